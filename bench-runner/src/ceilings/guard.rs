@@ -11,6 +11,7 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result};
 use results::text::quantity::quantity;
+use serde::{Deserialize, Serialize};
 use strategies::clock::Moment;
 use strategies::net::address::split_host;
 use strategies::net::ceiling::{Allowance, Delays, Meter};
@@ -26,9 +27,15 @@ use crate::ceilings::sockets::{Owner, Sockets, canonical};
 /// is not done on every check.
 const COUNT_EVERY: Duration = Duration::from_millis(400);
 
-/// The start of the advice in a message about an exceeded ceiling. Other code splits the message
-/// here to get only the cause.
-pub(crate) const ADVICE_PREFIX: &str = "; use fewer clients";
+/// A ceiling that the load exceeded.
+#[derive(Debug, Clone, Serialize, Deserialize, thiserror::Error)]
+#[error("{cause}; {remedy}, or ask the server's owner for a higher ceiling")]
+pub(crate) struct Exceeded {
+    /// Names the server, the ceiling and the measured value.
+    pub(crate) cause: String,
+    /// How to lower the load.
+    pub(crate) remedy: String,
+}
 
 /// Checks the ceilings of one trial. Dropping it stops the proxies, which closes the drivers'
 /// connections.
@@ -41,7 +48,7 @@ pub(crate) struct Guard {
     /// not count as exceeding the ceiling.
     load_started: bool,
     /// The first ceiling that was exceeded, with the measured value.
-    exceeded: Option<String>,
+    exceeded: Option<Exceeded>,
 }
 
 #[derive(Debug)]
@@ -153,17 +160,17 @@ impl Guard {
 
     /// Describes the first ceiling that was exceeded, if any. Cheap enough to poll, because it
     /// counts connections only every `COUNT_EVERY`.
-    pub(crate) fn check(&mut self) -> Option<&str> {
+    pub(crate) fn check(&mut self) -> Option<&Exceeded> {
         let due = self.last_counted.is_none_or(|at| at + COUNT_EVERY <= Moment::now());
         self.measure(due)
     }
 
     /// Like `check`, but always counts the connections.
-    pub(crate) fn check_now(&mut self) -> Option<&str> {
+    pub(crate) fn check_now(&mut self) -> Option<&Exceeded> {
         self.measure(true)
     }
 
-    fn measure(&mut self, connections: bool) -> Option<&str> {
+    fn measure(&mut self, connections: bool) -> Option<&Exceeded> {
         if self.exceeded.is_none() && self.load_started {
             self.exceeded = self.deployments.iter().find_map(Deployment::too_many_commands);
         }
@@ -174,7 +181,7 @@ impl Guard {
                 self.deployments.iter_mut().find_map(|it| it.too_many_connections(&open));
             self.last_counted = Some(Moment::now());
         }
-        self.exceeded.as_deref()
+        self.exceeded.as_ref()
     }
 
     /// The warnings so far about commands that were delayed or could not be counted.
@@ -184,7 +191,7 @@ impl Guard {
 
     /// Closes the drivers' proxied connections. Returns the exceeded ceiling, if any, and the
     /// warnings.
-    pub(crate) fn close(mut self) -> (Option<String>, Vec<String>) {
+    pub(crate) fn close(mut self) -> (Option<Exceeded>, Vec<String>) {
         self.measure(false);
         (self.exceeded.take(), self.warnings())
     }
@@ -199,19 +206,23 @@ impl Guard {
 impl Deployment {
     /// Describes how a driver exceeded the command rate, if it did. The built-in clients cannot
     /// exceed it: they wait at the meter, which causes only a warning.
-    fn too_many_commands(&self) -> Option<String> {
+    fn too_many_commands(&self) -> Option<Exceeded> {
         let (commands, time) = self.proxy.as_ref().and(self.meter.delays())?.burst;
         let Allowance { place, ceiling, share, .. } = self.meter.allowance();
         let seconds = time.as_secs_f64().max(0.001);
         let rate = commands as f64 / seconds;
         let limit =
             limit(&format!("{}/s", ceiling.0), &format!("{:.0}/s", share.0), ceiling != share);
-        Some(format!(
-            "{place}: the driver sent {commands} commands within {seconds:.2} s ({rate:.0}/s), above {limit}{ADVICE_PREFIX} or a lower rate, make the lock retry less often, or ask the server's owner for a higher ceiling"
-        ))
+        Some(Exceeded {
+            cause: format!(
+                "{place}: the driver sent {commands} commands within {seconds:.2} s \
+                 ({rate:.0}/s), above {limit}"
+            ),
+            remedy: "use fewer clients or a lower rate, make the lock retry less often".to_owned(),
+        })
     }
 
-    fn too_many_connections(&mut self, open: &[(SocketAddr, Owner)]) -> Option<String> {
+    fn too_many_connections(&mut self, open: &[(SocketAddr, Owner)]) -> Option<Exceeded> {
         let own = open.iter().filter(|(server, _)| self.nodes.contains(server));
         let direct = count(own.clone().filter(|(_, owner)| *owner == Owner::Driver));
         let opened = match &self.proxy {
@@ -221,10 +232,12 @@ impl Deployment {
         self.bypassed |= self.proxy.is_some() && direct > 0;
         let Allowance { place, ceiling, share, .. } = self.meter.allowance();
         (opened > share.1).then(|| {
-            let limit = limit(&quantity(ceiling.1, "connection"), &share.1.to_string(), ceiling != share);
-            format!(
-                "{place}: the run opened {opened} connections, above {limit}{ADVICE_PREFIX} or smaller connection pools, or ask the server's owner for a higher ceiling"
-            )
+            let limit =
+                limit(&quantity(ceiling.1, "connection"), &share.1.to_string(), ceiling != share);
+            Exceeded {
+                cause: format!("{place}: the run opened {opened} connections, above {limit}"),
+                remedy: "use fewer clients or smaller connection pools".to_owned(),
+            }
         })
     }
 

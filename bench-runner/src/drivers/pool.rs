@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::Result;
+use results::history::injection::property::Property;
 use results::history::trial::AgentFacts;
 use results::history::trial::DriverFacts;
 use strategies::program::Program;
@@ -40,7 +41,7 @@ impl std::fmt::Debug for Drivers {
 /// Whether a fault of `cell` kills drivers. Such drivers are not warmed up, because warming a new
 /// JVM for each trial would take longer than the trial.
 pub(crate) fn kills_drivers(cell: &ResolvedCell) -> bool {
-    cell.faults.iter().any(|fault| fault.name == "kill-client")
+    cell.faults.iter().any(|fault| fault.has(Property::KillsClient))
 }
 
 /// The pool key of `cell`. Cells with the same key run the same driver code, so they can reuse each

@@ -8,6 +8,7 @@ use rand::SeedableRng;
 use rand_xoshiro::Xoshiro256PlusPlus;
 use results::history::injection::Injection;
 use strategies::clock::Moment;
+use tracing::{debug, info};
 
 use crate::agent::pool::Agents;
 use crate::agent::protocol::Keys;
@@ -79,13 +80,22 @@ enum Phase {
 impl Injector {
     /// Schedules the fault of `plan` between `begin` and `end`. `seed` determines the targets.
     pub fn new(plan: &plan::Fault, (begin, end): (Moment, Moment), seed: u64) -> Option<Self> {
-        let entry = faults::find(&plan.name)?;
         let due = plan.due(end.since(begin)).into_iter().map(|after| begin + after).collect();
+        Self::due_at(due, plan, (begin, end), seed)
+    }
+
+    /// Like [`Injector::new`], with the start time of each injection.
+    pub(super) fn due_at(
+        due: Vec<Moment>,
+        plan: &plan::Fault,
+        (begin, end): (Moment, Moment),
+        seed: u64,
+    ) -> Option<Self> {
         Some(Self {
-            fault: (entry.build)(plan),
+            fault: (faults::find(&plan.name)?.build)(plan),
             plan: plan.clone(),
             random: Xoshiro256PlusPlus::seed_from_u64(seed),
-            due,
+            due: due.into(),
             end,
             busy_until: begin,
             active: None,
@@ -93,9 +103,18 @@ impl Injector {
         })
     }
 
-    /// Replaces the schedule.
-    pub(super) fn reschedule(&mut self, due: impl Iterator<Item = Moment>) {
-        self.due = due.collect();
+    pub(super) const fn plan(&self) -> &plan::Fault {
+        &self.plan
+    }
+
+    /// Whether an injection has started, and its target has not recovered yet.
+    pub(super) const fn is_active(&self) -> bool {
+        self.active.is_some()
+    }
+
+    /// The scheduled start of the first remaining injection.
+    pub(super) fn first_due(&self) -> Option<Moment> {
+        self.due.front().copied()
     }
 
     /// When to call [`Injector::act`] next. After [`Injector::stop`], `None` once the target has
@@ -168,6 +187,8 @@ impl Injector {
     async fn inject(&mut self, agents: &mut Agents, testbed: &mut Testbed) {
         let Some(planned) = self.due.pop_front() else { return };
         let (mut injection, awaiting_point) = (self.blank(planned), self.plan.point.is_some());
+        let late = Moment::now().since(planned);
+        debug!(fault = %self.plan.name, point = self.plan.point, ?late, "injecting");
         if awaiting_point {
             agents.next_turn();
         }
@@ -226,6 +247,7 @@ impl Injector {
             }
             Ok(None) if asked < *deadline => return,
             Ok(Some(proof)) => {
+                info!(fault = %injection.fault, target = injection.target, proof, "fault in effect");
                 let begun = self.fault.began().unwrap_or(seen);
                 (injection.begun, injection.proof) = (Some(begun.0), Some(proof));
                 injection.back = self.fault.back().map(|back| back.0);
@@ -310,6 +332,7 @@ impl Injector {
     /// Records the current injection with its end time, or with the error that prevented healing.
     fn close(&mut self, undone: Result<Moment>) {
         let Some(Active { mut injection, .. }) = self.active.take() else { return };
+        let healed = undone.is_ok();
         match undone {
             Ok(over) => injection.ended = Some(over.0),
             Err(error) => {
@@ -321,6 +344,8 @@ impl Injector {
         {
             injection.unproved = Some("the trial ended before the fault took effect".to_owned());
         }
+        let Injection { fault, target, unproved, missed, .. } = &injection;
+        info!(%fault, target, healed, unproved, missed, "injection ended");
         self.account.injections.push(injection);
     }
 

@@ -10,6 +10,7 @@ pub mod nemesis;
 pub(crate) mod network;
 pub(crate) mod redis;
 mod rounds;
+pub(crate) mod schedule;
 pub(crate) mod server;
 
 use crate::faults::fault::Entry;
@@ -46,4 +47,22 @@ pub const FAULTS: [&Entry; 23] = [
 /// The entry with this name.
 pub fn find(name: &str) -> Option<&'static Entry> {
     FAULTS.into_iter().find(|entry| entry.name == name)
+}
+
+#[cfg(test)]
+mod tests {
+    use itertools::assert_equal;
+    use results::history::injection::property::{Property, declared_faults};
+
+    use super::*;
+
+    #[test]
+    fn every_fault_declares_its_properties() {
+        assert_equal(declared_faults(), FAULTS.map(|entry| entry.name));
+        for Entry { name, points, lasts, .. } in FAULTS {
+            assert_eq!(Property::AcceptsPoint.holds_for(name), *points, "{name}");
+            let until_end = *lasts == Some(fault::REST);
+            assert_eq!(Property::LastsUntilEnd.holds_for(name), until_end, "{name}");
+        }
+    }
 }

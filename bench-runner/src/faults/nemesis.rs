@@ -1,36 +1,64 @@
-//! Injects and heals the faults of a trial on schedule. Several faults can be active at once.
+//! Injects and heals the faults of a trial on schedule. Faults with different targets can be
+//! active at once. Those with the same target take turns, even if one of them runs late.
 
+use itertools::Itertools;
 use strategies::clock::Moment;
 
 use crate::agent::pool::Agents;
 use crate::faults::injector::{Account, Injector};
+use crate::faults::schedule::{Schedule, Scheduled, shared_target};
 use crate::plan::Fault;
 use crate::testbed::Testbed;
 
 /// The faults of one trial.
 pub struct Nemesis {
     injectors: Vec<Injector>,
+    /// For each injector, the indices of the others that share a target with it.
+    rivals: Vec<Vec<usize>>,
 }
 
 impl Nemesis {
     /// Schedules the faults of `plan` within `window` (start, end). `seed` determines the targets.
     pub fn new(plan: &[Fault], window: (Moment, Moment), seed: u64) -> Self {
-        let injector = |(fault, number)| Injector::new(fault, window, seed.wrapping_add(number));
-        Self { injectors: plan.iter().zip(0..).filter_map(injector).collect() }
+        Self::following(Schedule::of(plan, window.1.since(window.0)).iter(), plan, window, seed)
     }
 
-    /// Replaces the schedule with `injections`, each the index of a fault and a start time.
-    pub(crate) fn only(mut self, injections: &[(usize, Moment)]) -> Self {
-        for (index, injector) in self.injectors.iter_mut().enumerate() {
-            injector.reschedule(injections.iter().filter(|it| it.0 == index).map(|it| it.1));
-        }
-        self
+    /// Like [`Nemesis::new`], but performs exactly the injections of `schedule`.
+    pub(crate) fn following(
+        schedule: impl Iterator<Item = Scheduled>,
+        plan: &[Fault],
+        window: (Moment, Moment),
+        seed: u64,
+    ) -> Self {
+        let mut due = schedule.map(|it| (it.fault, window.0 + it.at())).into_group_map();
+        let injectors = plan.iter().enumerate().filter_map(|(index, fault)| {
+            let own = due.remove(&index).unwrap_or_default();
+            Injector::due_at(own, fault, window, seed.wrapping_add(index as u64))
+        });
+        let injectors = injectors.collect_vec();
+        let rivals = injectors.iter().enumerate().map(|(index, one)| {
+            let shares = |other: &Injector| shared_target(one.plan(), other.plan()).is_some();
+            injectors.iter().positions(shares).filter(|other| *other != index).collect()
+        });
+        Self { rivals: rivals.collect(), injectors }
+    }
+
+    /// Whether injector `index` must not start its next injection yet, because a fault with the same
+    /// target has not recovered from its injection, or is due earlier.
+    fn must_wait(&self, index: usize) -> bool {
+        let own = &self.injectors[index];
+        let goes_first = |other: &usize| {
+            let rival = &self.injectors[*other];
+            rival.is_active() || rival.first_due().is_some_and(|it| Some(it) < own.first_due())
+        };
+        !own.is_active() && self.rivals[index].iter().any(goes_first)
     }
 
     /// When to call [`Nemesis::act`] next. After [`Nemesis::stop`], `None` once all targets have
     /// recovered.
     pub fn next(&self) -> Option<Moment> {
-        self.injectors.iter().filter_map(Injector::next).min()
+        let ready = self.injectors.iter().enumerate().filter(|(index, _)| !self.must_wait(*index));
+        ready.filter_map(|(_, injector)| injector.next()).min()
     }
 
     /// Describes the current injections, for the progress display.
@@ -42,8 +70,10 @@ impl Nemesis {
     /// Performs the steps that are due.
     pub async fn act(&mut self, agents: &mut Agents, testbed: &mut Testbed) {
         agents.relay_rounds().await;
-        for injector in &mut self.injectors {
-            injector.act(agents, testbed).await;
+        for index in 0..self.injectors.len() {
+            if !self.must_wait(index) {
+                self.injectors[index].act(agents, testbed).await;
+            }
         }
     }
 

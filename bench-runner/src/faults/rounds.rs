@@ -5,12 +5,12 @@
 use std::time::Duration;
 
 use results::history::injection::Injection;
+use results::history::injection::property::Property;
 
 use crate::agent::pool::Agents;
 use crate::agent::protocol::Keys;
 use crate::faults::fault::Target;
-use crate::faults::network::{drop_subscriptions, partition};
-use crate::faults::{clock_jump, find};
+use crate::faults::find;
 
 /// The last round starts this long before a fault is healed: as late as possible, so that leases
 /// have had time to expire.
@@ -24,7 +24,7 @@ pub(super) fn last(injection: &Injection, lasts: Duration) -> Option<Duration> {
 
 /// Starts a round while `injection` is in effect.
 pub(super) async fn during(injection: &Injection, agents: &mut Agents) {
-    if !injection.away || injection.fault == partition::ENTRY.name {
+    if !injection.away || injection.has(Property::CutsLinks) {
         // A server that lost data may have freed an awaited key. Leave that key to its waiters, and
         // try only the held ones.
         let of_process = find(&injection.fault).is_some_and(|it| it.target == Target::Process);
@@ -44,16 +44,15 @@ pub(super) async fn after(injection: &Injection, lasted: Duration, agents: &mut 
 }
 
 async fn round(injection: &Injection, keys: Keys, agents: &mut Agents) {
-    // Skip `drop-subscriptions`: a contender's release would wake the waiter that missed its
-    // notification, and hide the fault's effect.
-    if injection.proof.is_some() && injection.fault != drop_subscriptions::ENTRY.name {
+    // A contender's release would wake a waiter that missed its notification, and so hide the
+    // effect of a fault that drops notifications.
+    if injection.proof.is_some() && !injection.has(Property::DropsNotifications) {
         ask(injection, keys, agents).await;
     }
 }
 
 /// Starts a round in the agents that `injection` does not block. A clock jump blocks no agent.
 pub(super) async fn ask(injection: &Injection, keys: Keys, agents: &mut Agents) {
-    let hindered =
-        injection.workers.as_deref().filter(|_| injection.fault != clock_jump::ENTRY.name);
+    let hindered = injection.workers.as_deref().filter(|_| !injection.has(Property::ShiftsClock));
     agents.contend(keys, hindered.unwrap_or_default()).await;
 }

@@ -1,20 +1,20 @@
 //! Decides which process injects each fault of a distributed trial. The controller and every host
-//! compute the same placement from the trial's seed.
+//! compute the same placement from the trial's schedule and seed.
 //!
 //! A host injects, proves and heals its faults by itself, so the broker's latency does not lengthen
 //! a pause.
-
-use std::time::Duration;
 
 use itertools::Itertools;
 use rand::SeedableRng;
 use rand::seq::IndexedRandom;
 use rand_xoshiro::Xoshiro256PlusPlus;
+use results::history::injection::property::Property;
 use strategies::clock::Moment;
 
 use crate::faults::fault::Target;
 use crate::faults::nemesis::Nemesis;
 use crate::faults::network::link_fault::{AGENTS, ONE};
+use crate::faults::schedule::{Schedule, Scheduled};
 use crate::plan::{Cell, Fault};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -30,23 +30,18 @@ enum InjectedBy {
 pub(crate) struct Placement {
     faults: Vec<Fault>,
     seed: u64,
-    /// For each injection, sorted by time: its offset into the measured window, the index of its
-    /// fault, and the process that injects it.
-    injections: Vec<(Duration, usize, InjectedBy)>,
+    /// Each injection of the schedule, with the process that performs it.
+    injections: Vec<(Scheduled, InjectedBy)>,
 }
 
 impl Placement {
     /// Places the injections of `cell`. Agent `a` runs on host `a % hosts`. For a fault that
     /// targets one agent, a host is chosen in proportion to its agents that have not been killed.
-    pub(crate) fn new(cell: &Cell, window: Duration, seed: u64, hosts: u32) -> Self {
+    pub(crate) fn new(cell: &Cell, schedule: &Schedule, seed: u64, hosts: u32) -> Self {
         let mut random = Xoshiro256PlusPlus::seed_from_u64(seed);
         let mut living = (0..cell.clients.agents).collect_vec();
-        let due =
-            cell.faults.iter().enumerate().flat_map(|(index, fault)| {
-                fault.due(window).into_iter().map(move |at| (at, index))
-            });
-        let injections = due.sorted().map(|(at, index)| {
-            let fault = &cell.faults[index];
+        let injections = schedule.iter().map(|scheduled| {
+            let fault = &cell.faults[scheduled.fault];
             let injector = match crate::faults::find(&fault.name).map(|entry| entry.target) {
                 Some(Target::Link) if fault.word(AGENTS.name) != Some(ONE) => InjectedBy::EveryHost,
                 Some(Target::Client | Target::Link) if fault.point.is_some() => {
@@ -56,12 +51,12 @@ impl Placement {
                 // client.
                 Some(Target::Client | Target::Link | Target::Clock) => {
                     let agent = living.choose(&mut random).copied().unwrap_or(0);
-                    living.retain(|it| *it != agent || fault.name != "kill-client");
+                    living.retain(|it| *it != agent || !fault.has(Property::KillsClient));
                     InjectedBy::Host(agent % hosts)
                 }
                 _ => InjectedBy::Controller,
             };
-            (at, index, injector)
+            (scheduled, injector)
         });
         Self { injections: injections.collect(), faults: cell.faults.clone(), seed }
     }
@@ -69,7 +64,7 @@ impl Placement {
     /// The indices of the injections that `host` runs (`None` for the controller), in the order in
     /// which it reports them.
     pub(crate) fn of(&self, host: Option<u32>) -> impl Iterator<Item = usize> {
-        self.injections.iter().positions(move |(.., injector)| match injector {
+        self.injections.iter().positions(move |(_, injector)| match injector {
             InjectedBy::Controller => host.is_none(),
             InjectedBy::Host(chosen) => host == Some(*chosen),
             InjectedBy::EveryHost | InjectedBy::FirstHost => host.is_some(),
@@ -79,14 +74,11 @@ impl Placement {
     /// Whether all hosts report injection `number`, but only the first to reach its injection point
     /// performs it.
     pub(crate) fn is_race(&self, number: usize) -> bool {
-        self.injections[number].2 == InjectedBy::FirstHost
+        self.injections[number].1 == InjectedBy::FirstHost
     }
 
     pub(crate) fn nemesis(&self, host: Option<u32>, window: (Moment, Moment)) -> Nemesis {
-        let own = self
-            .of(host)
-            .map(|number| self.injections[number])
-            .map(|(at, fault, _)| (fault, window.0 + at));
-        Nemesis::new(&self.faults, window, self.seed).only(&own.collect_vec())
+        let own = self.of(host).map(|number| self.injections[number].0);
+        Nemesis::following(own, &self.faults, window, self.seed)
     }
 }

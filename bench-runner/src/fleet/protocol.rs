@@ -17,7 +17,9 @@ use strategies::strategy::BackendKind;
 use crate::agent::process::AgentEnd;
 use crate::agent::protocol::Assignment;
 use crate::agent::relay::Inbox;
+use crate::ceilings::guard::Exceeded;
 use crate::drivers::inputs::DriverInputs;
+use crate::faults::schedule::Schedule;
 use crate::network::links::LinkPlan;
 use crate::plan::{Cell, Chosen, Fault, Setting};
 
@@ -121,6 +123,7 @@ pub(crate) struct TrialOrder {
     pub(crate) cell: Cell,
     pub(crate) needs: Vec<BackendKind>,
     pub(crate) faults: Vec<FaultOrder>,
+    pub(crate) schedule: Schedule,
     pub(crate) assignments: Vec<Assignment>,
     /// The index of this host, and the number of hosts.
     pub(crate) place: (u32, u32),
@@ -184,8 +187,9 @@ pub(crate) struct TrialReport {
     pub(crate) late_ns: u64,
     pub(crate) ends: Vec<AgentEnd>,
     pub(crate) injections: Vec<Injection>,
-    /// A fault that could not be healed, or a ceiling that was exceeded.
+    /// Why a fault could not be healed, if so.
     pub(crate) broken: Option<String>,
+    pub(crate) exceeded: Option<Exceeded>,
     pub(crate) warnings: Vec<String>,
     pub(crate) host: HostFacts,
     pub(crate) driver: Option<DriverFacts>,

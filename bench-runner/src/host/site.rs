@@ -102,14 +102,23 @@ impl Site {
         order: TrialOrder,
         signals: &mut Signals,
     ) -> Result<Vec<String>, Failure> {
-        let TrialOrder { mut cell, needs, faults, mut assignments, place: (host, hosts), .. } =
-            order;
+        let TrialOrder {
+            mut cell,
+            needs,
+            faults,
+            schedule,
+            mut assignments,
+            place: (host, hosts),
+            ..
+        } = order;
         let &Assignment { trial, seed, warmup_ns, measure_ns, .. } =
             assignments.first().context("no agent is assigned")?;
         let [warmup, measure] = [warmup_ns, measure_ns].map(Duration::from_nanos);
         (cell.needs, cell.faults) =
             (needs, faults.into_iter().map(FaultOrder::resolve).try_collect()?);
-        let placement = Placement::new(&cell, measure, seed, hosts.max(1));
+        let known = schedule.iter().all(|it| it.fault < cell.faults.len());
+        known.then_some(()).context("the schedule names a fault that the trial does not have")?;
+        let placement = Placement::new(&cell, &schedule, seed, hosts.max(1));
         cell.clients.agents = assignments.len().try_into().context("too many agents")?;
         let job = TrialSpec {
             cell: cell.resolve()?.into(),
@@ -200,7 +209,7 @@ impl Site {
             std::future::pending().await
         };
         let view = View { testbed: &mut self.testbed, signals, display };
-        let watched = tokio::select! {
+        let (watched, exceeded) = tokio::select! {
             watched = view.watch_guarded(&mut agents, timetable, nemesis, guard) => watched,
             never = sample => never,
         };
@@ -235,6 +244,7 @@ impl Site {
                 .collect(),
             injections: watched.harm.injections,
             broken: watched.harm.broken,
+            exceeded,
             host: watched.host,
         })
     }

@@ -3,6 +3,7 @@
 
 use std::time::Duration;
 
+use results::history::injection::property::Property;
 use results::history::trial::{Check, Handoff};
 use results::history::verdict::{Promise, ViolationKind};
 use strategies::strategy::{BackendKind, Claims, Entry, Role, Strategy};
@@ -21,12 +22,6 @@ pub(crate) const PERMITS_COUNTED_WITHIN: std::time::Duration = std::time::Durati
 
 /// The extra time, beyond its longest sleep, that a waiter may need to wake up on a busy machine.
 const WAKE_SLACK: Duration = Duration::from_millis(250);
-
-/// The fault that makes two servers grant the same lock independently.
-const SPLIT_BRAIN: &str = "split-brain";
-
-/// The fault that partitions the leader from the other servers, with clients on both sides.
-pub(crate) const ISOLATE_LEADER: &str = "isolate-leader";
 
 /// All checks to run on the histories of `cell`.
 pub(crate) fn checks(cell: &ResolvedCell) -> Vec<Check> {
@@ -56,7 +51,7 @@ pub(crate) fn checks(cell: &ResolvedCell) -> Vec<Check> {
     if entry.role == Role::Lock && !workload.lapses() {
         checks.extend(ownership_checks(cell, entry, permits));
     }
-    if cell.faults.iter().any(|fault| [SPLIT_BRAIN, ISOLATE_LEADER].contains(&&*fault.name)) {
+    if cell.faults.iter().any(|fault| fault.has(Property::SplitsCluster)) {
         checks.extend((!permits).then_some(Check::SplitGrant));
         // A holder may release its own lock on one server after another server has granted it to a different client.
         checks.retain(|check| *check != Check::NonOwnerRelease);

@@ -17,6 +17,7 @@ pub mod session_length;
 
 use std::time::Duration;
 
+use results::history::injection::property::Property;
 use results::history::verdict::ViolationKind;
 use results::run::cell::CellHead;
 use results::run::left_out::LeftOut;
@@ -215,6 +216,11 @@ impl Fault {
     /// are numbered, such as `etcd-1`.
     pub fn is_on(&self, kind: BackendKind) -> bool {
         self.servers.iter().any(|server| server.starts_with(kind.name()))
+    }
+
+    /// Whether this kind of fault has `property`.
+    pub(crate) fn has(&self, property: Property) -> bool {
+        property.holds_for(&self.name)
     }
 
     /// Whether it affects a majority of its servers, so that the rest have no quorum.

@@ -6,6 +6,7 @@
 
 use std::time::Duration;
 
+use results::history::injection::property::Property;
 use results::text::quantity::quantity;
 use strategies::probe::Point;
 use strategies::strategy::BackendKind;
@@ -16,9 +17,9 @@ use crate::faults::fault::{AUTO, NODES, Target, nodes_meant};
 use crate::faults::network::isolate_leader;
 use crate::faults::network::link_fault::{AGENTS, LINK, ONE, REGISTER};
 use crate::faults::redis::replication_links::{RESET, SILENT};
+use crate::faults::schedule::{Overlap, Schedule};
 use crate::faults::{CLIENT, OF};
 use crate::plan::backend_spec::BackendSpec;
-use crate::plan::checks::ISOLATE_LEADER;
 use crate::plan::session_length;
 use crate::plan::{Fault, Setting, server_name};
 use crate::planning::fit::NO_POINT;
@@ -37,7 +38,6 @@ pub fn of_pair(
 ) -> Vec<(usize, Vec<Fault>)> {
     let mut faults = Vec::new();
     for (place, at) in scenario.faults.iter().enumerate() {
-        found.extend(collision(at));
         let mut together = Vec::new();
         for wanted in &at.wanted {
             match resolve(scenario, wanted, pair) {
@@ -49,52 +49,37 @@ pub fn of_pair(
             }
         }
         if together.len() == at.wanted.len() {
+            found.extend(schedule_errors(scenario, at.place, &together));
             faults.push((place, together));
         }
     }
     faults
 }
 
-/// Returns a validation error if two faults of a combination share a target. Each undoes its effect as if it were the
-/// only fault, so they would interfere.
-fn collision(at: &FaultAt) -> Option<ValidationError> {
-    at.wanted.iter().enumerate().find_map(|(index, wanted)| {
-        let hit = affected_targets(wanted);
-        let both =
-            |first| Some((first, affected_targets(first).into_iter().find(|it| hit.contains(it))?));
-        let (first, hit) = at.wanted[..index].iter().find_map(both)?;
-        let (first, second) = (first.entry.name, wanted.entry.name);
-        let problem =
-            format!("{first} and {second} both target {hit}: one would mask or undo the other");
-        Some(ValidationError::at(at.place, problem).remedy("combine faults with different targets"))
-    })
-}
-
-/// Describes every target that a fault affects.
-fn affected_targets(wanted: &WantedFault) -> Vec<String> {
-    let lock_link = || "a link to the lock servers".to_owned();
-    let agent = || "an agent".to_owned();
-    let target = match wanted.entry.target {
-        Target::Client => agent(),
-        Target::Process
-        | Target::Data
-        | Target::Scripts
-        | Target::Ensemble
-        | Target::Leader
-        | Target::Replicas
-        | Target::Sentinels
-        | Target::Slots => "the server under test".to_owned(),
-        Target::Session => "the sessions of an agent".to_owned(),
-        Target::Clock => format!("the clock of a {}", wanted.word(OF.name).unwrap_or(OF.default)),
-        Target::Link if wanted.word(LINK.name) == Some(REGISTER) => "a link to register".to_owned(),
-        Target::Link => lock_link(),
-    };
-    // A fault that waits at an injection point also pauses the agent that reaches it.
-    [target]
-        .into_iter()
-        .chain((wanted.entry.name == ISOLATE_LEADER).then(lock_link))
-        .chain(wanted.point.map(|_| agent()))
-        .collect()
+/// Validates the schedule that `faults` have together: injections into the same target must not
+/// overlap, and an agent must survive.
+fn schedule_errors(scenario: &Scenario, place: Place, faults: &[Fault]) -> Vec<ValidationError> {
+    let schedule = Schedule::of(faults, scenario.measure);
+    let overlap = schedule.first_overlap(faults).map(|Overlap { first, second, target, at }| {
+        let (first, second, at) = (&first.name, &second.name, show(at));
+        let problem = format!(
+            "{first} and {second} both target {target} at {at}: one would mask or undo the other"
+        );
+        ValidationError::at(place, problem).remedy(
+            "change `at`, `for` or `every` so that they do not overlap, or combine faults with \
+             different targets",
+        )
+    });
+    let all = schedule.iter().map(|it| &faults[it.fault]);
+    let kills: Vec<_> = all.filter(|fault| fault.has(Property::KillsClient)).collect();
+    let agents = scenario.clients.agents;
+    // A single agent is reported by `too_few_agents`.
+    let all_killed = (agents > 1 && kills.len() >= agents as usize).then(|| {
+        let (name, all) = (&kills[0].name, quantity(agents, "agent"));
+        ValidationError::at(place, format!("{name} would kill {} of {all}", kills.len()))
+            .remedy("at least one must survive: add agents, or increase `every`")
+    });
+    overlap.into_iter().chain(all_killed).collect()
 }
 
 /// Resolves the durations and target servers of a fault for `pair`. The error names the option that
@@ -285,75 +270,95 @@ fn validation_errors(
             "make `every` longer than `for`".to_owned(),
         ));
     }
-    let no_target = no_target(scenario, wanted, pair, times);
+    let no_target =
+        too_few_agents(scenario, wanted).or_else(|| unsuitable_servers(scenario, wanted, pair));
     found.extend(no_target.map(|(problem, remedy)| about(problem, remedy)));
     found
 }
 
-/// The problem and its remedy, if the fault has no suitable target for `times` injections.
-fn no_target(
+/// The problem and its remedy, if the scenario has too few agents for the fault.
+fn too_few_agents(scenario: &Scenario, wanted: &WantedFault) -> Option<(String, String)> {
+    const REMEDY: &str = "set clients: { agents: 2 } or more, with as many instances";
+    let (name, agents) = (wanted.entry.name, scenario.clients.agents);
+    match wanted.entry.target {
+        Target::Client | Target::Session if agents < 2 => Some((
+            format!("{name} affects the only agent, leaving none to contend with it"),
+            REMEDY.to_owned(),
+        )),
+        Target::Link if agents < 2 && wanted.word(AGENTS.name) == Some(ONE) => Some((
+            format!("{name} affects the links of the only agent, leaving none to contend with it"),
+            format!("{REMEDY}, or set agents: all on the fault"),
+        )),
+        _ if Property::SplitsClients.holds_for(name)
+            && agents.min(scenario.clients.instances) < 2 =>
+        {
+            Some((format!("{name} needs an agent on each side"), REMEDY.to_owned()))
+        }
+        _ => None,
+    }
+}
+
+/// The problem and its remedy, if the fault cannot be injected into the servers of `pair`.
+fn unsuitable_servers(
     scenario: &Scenario,
     wanted: &WantedFault,
     pair: &Pair,
-    times: usize,
 ) -> Option<(String, String)> {
-    let entry = wanted.entry;
-    let name = entry.name;
-    let agents = scenario.clients.agents;
+    let (entry, name) = (wanted.entry, wanted.entry.name);
     let with = |capability| backend_with(scenario, pair, capability);
+    let replicated = with(Capability::Replication).is_some();
     let external = with(Capability::Processes)
         .or_else(|| with(Capability::Replication))
         .filter(|(_, spec)| !spec.external().is_empty());
     let protected = with(Capability::Standalone)
         .is_some_and(|(_, spec)| spec.external().iter().any(|server| !server.disposable));
-    let no_sentinels = matches!(with(Capability::Sentinels), Some((_, BackendSpec::Managed(it))) if it.sentinels == Some(0));
+    let no_sentinels = matches!(
+        with(Capability::Sentinels),
+        Some((_, BackendSpec::Managed(it))) if it.sentinels == Some(0)
+    );
+    let needs_sentinels =
+        entry.target == Target::Sentinels || Property::SplitsClients.holds_for(name);
     let of_client = wanted.word(OF.name) == Some(CLIENT);
+    let problem = |what: &str, remedy: &str| Some((format!("{name} {what}"), remedy.to_owned()));
     match entry.target {
-        Target::Client | Target::Session if agents < 2 => Some((
-            format!(
-                "{name} affects the only agent, leaving none to contend with it"
-            ),
-            "set clients: { agents: 2 } or more, with as many instances".to_owned(),
-        )),
-        Target::Leader if name == ISOLATE_LEADER && agents.min(scenario.clients.instances) < 2 => Some((format!("{name} needs an agent on each side"), "set clients: { agents: 2 } or more, with as many instances".to_owned())),
-Target::Client if entry.lasts.is_none() && times >= agents as usize => Some((
-            format!("{name} would kill {times} of {}", quantity(agents, "agent")),
-            "at least one must survive: add agents, or increase `every`".to_owned(),
-        )),
         Target::Process | Target::Clock | Target::Leader | Target::Ensemble | Target::Session
             if !of_client && external.is_some() =>
         {
-            Some((
-                format!("{name} needs a managed server"),
-                format!("set backends: {{ {}: managed }}, or omit it", external?.0.name()),
-            ))
+            let remedy = format!("set backends: {{ {}: managed }}, or omit it", external?.0.name());
+            problem("needs a managed server", &remedy)
         }
-        Target::Replicas | Target::Sentinels | Target::Slots if external.is_some() && with(Capability::Replication).is_some() => Some((format!("{name} needs a managed server"), "remove the fault, and trigger the failover yourself during the run".to_owned())), Target::Data | Target::Scripts if protected => Some((
-            format!("{name} would destroy data on a server that is not marked disposable"),
-            "set disposable: true next to its address if all its data may be lost".to_owned(),
-        )),
-        Target::Link if agents < 2 && wanted.word(AGENTS.name) == Some(ONE) => Some((
-            format!(
-                "{name} affects the links of the only agent, leaving none to contend with it"
-            ),
-            "set clients: { agents: 2 } or more, with as many instances, or set agents: all on the fault".to_owned(),
-        )),
-        Target::Clock if !clock_shim::is_supported() => Some((
-            format!("{name} sets the clock of a single process, which works on Linux only"),
-            "remove the fault on this system".to_owned(),
-        )),
-        Target::Replicas if with(Capability::Replication).is_some() && with(Capability::ReplicationProxy).is_none() => {
-            let options = entry.options.iter().map(|option| option.name);
-            let silent = options.into_iter().find(|option| wanted.word(option) == Some(SILENT))?;
-            Some((
-                format!("{name} cannot silently cut replication in a Cluster: links between its nodes cannot be proxied"),
-                format!("set {silent}: {RESET} on the fault; the master then sees its replicas disconnect"),
-            ))
+        Target::Replicas | Target::Sentinels | Target::Slots
+            if external.is_some() && replicated =>
+        {
+            problem(
+                "needs a managed server",
+                "remove the fault, and trigger the failover yourself during the run",
+            )
         }
-        target if no_sentinels && (target == Target::Sentinels || name == ISOLATE_LEADER) => Some((
-            format!("{name} needs sentinels to promote a replica"),
-            "set backends: { redis-replicated: { managed: { sentinels: 3 } } }".to_owned(),
-        )),
+        Target::Data | Target::Scripts if protected => problem(
+            "would destroy data on a server that is not marked disposable",
+            "set disposable: true next to its address if all its data may be lost",
+        ),
+        Target::Clock if !clock_shim::is_supported() => problem(
+            "sets the clock of a single process, which works on Linux only",
+            "remove the fault on this system",
+        ),
+        Target::Replicas if replicated && with(Capability::ReplicationProxy).is_none() => {
+            let mut options = entry.options.iter().map(|option| option.name);
+            let silent = options.find(|option| wanted.word(option) == Some(SILENT))?;
+            problem(
+                "cannot silently cut replication in a Cluster: links between its nodes cannot be \
+                 proxied",
+                &format!(
+                    "set {silent}: {RESET} on the fault; the master then sees its replicas \
+                     disconnect"
+                ),
+            )
+        }
+        _ if no_sentinels && needs_sentinels => problem(
+            "needs sentinels to promote a replica",
+            "set backends: { redis-replicated: { managed: { sentinels: 3 } } }",
+        ),
         _ => None,
     }
 }

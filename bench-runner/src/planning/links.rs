@@ -4,13 +4,12 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use results::history::injection::property::Property;
 use serde_json::{Value, json};
 
 use crate::backends::capability::Capability;
 use crate::backends::catalog::supports;
 use crate::faults::fault::Target;
-
-use crate::plan::checks::ISOLATE_LEADER;
 use crate::plan::{Cell, Network, Plan, RedisBackend};
 use crate::planning::matrix::expansion::Matrix;
 use crate::scenario::Scenario;
@@ -40,7 +39,7 @@ fn isolates_leader(scenario: &Scenario) -> bool {
         .faults
         .iter()
         .flat_map(|at| &at.wanted)
-        .any(|wanted| wanted.entry.name == ISOLATE_LEADER)
+        .any(|wanted| Property::SplitsClients.holds_for(wanted.entry.name))
 }
 
 fn any_version(scenario: &Scenario, predicate: fn(&Scenario) -> bool) -> bool {

@@ -729,6 +729,16 @@ fn fault_that_cannot_be_injected_is_rejected() {
         ("[pause-client, none]", "", "cannot be combined with other faults"),
         ("[pause-server, evict]", "", "both target the server under test"),
         ("[partition, delay]", "", "both target a link to the lock servers"),
+        ("[pause-server: { for: 1s }, evict: { at: 1999ms }]", "", "under test at 1s 999ms"),
+        ("[pause-server: { for: 1s, every: 3s }, evict: { at: 4500ms }]", "", "at 4s 500ms"),
+        ("[evict, flush-all]", "", "so that they do not overlap"),
+        (
+            "[delay: { link: resource }, partition: { link: register }]",
+            "",
+            "both target a link to the resource store",
+        ),
+        ("[kill-client, kill-client: { at: 3s }]", "", "would kill 2 of 2 agents"),
+        ("delay: { at: soon, bye: 1s }", "", "did you mean `by`"),
         ("[pause-client, evct]", "", "did you mean `evict`"),
         ("partition", "clients: { agents: 1 }", "the only agent"),
         ("partition: { link: redsi }", "", "did you mean `redis`"),
@@ -742,6 +752,18 @@ fn fault_that_cannot_be_injected_is_rejected() {
         let text = format!("{MINIMAL}lock: {{ lease: 500ms }}\nfaults:\n  - {faults}\n{more}\n");
         let error = plan(&text).expect_err(faults);
         assert!(error.contains(message), "{faults}: {error}");
+    }
+}
+
+#[test]
+fn faults_with_the_same_target_can_take_turns() {
+    for faults in [
+        "[pause-server: { at: 1s, for: 500ms }, restart-server: { at: 6s }]",
+        "[pause-server: { for: 1s, every: 3s }, evict: { at: 2s, every: 3s }]",
+        "[pause-client: { for: 1s, point: after-grant }, kill-client: { at: 5s }]",
+    ] {
+        let plan = plan(&format!("{MINIMAL}measure: 8s\nfaults:\n  - {faults}\n")).expect(faults);
+        assert_eq!(plan.cells[0].faults.len(), 2, "{faults}");
     }
 }
 

@@ -22,10 +22,11 @@ use crate::plan::resolved::ResolvedCell;
 use crate::plan::{Cell, Clients, Plan};
 use crate::run::cleanup::{WARMUP_KEYS, warmup_names};
 use crate::run::warmup::{COMPILER_IDLE, IDLE_ROUNDS, JVM_ROUND};
-use crate::run::{jit, warmup_load};
+use crate::run::{jit, warmup};
 use crate::trial::progress::Display;
 use crate::trial::spec::TrialSpec;
-use crate::trial::{Stage, Taken, footprint, run_spec};
+use crate::trial::stage::TrialContext;
+use crate::trial::{Taken, footprint, run_spec};
 
 const CLIENTS: Clients = Clients { agents: 1, instances: 1, workers: 8 };
 const _: () = assert!(CLIENTS.workers as usize == WARMUP_KEYS.len());
@@ -44,11 +45,15 @@ pub(super) async fn build(plan: &Plan, display: &mut Display, fleet: Option<&Fle
 
 /// Makes the drivers of `job` active, and warms those that are new JVMs. However it ends,
 /// [`clean_warmup`] must follow.
-pub(super) async fn prepare(stage: &mut Stage<'_>, plan: &Plan, job: &TrialSpec) -> Result<()> {
+pub(super) async fn prepare(
+    context: &mut TrialContext<'_>,
+    plan: &Plan,
+    job: &TrialSpec,
+) -> Result<()> {
     let cell = &*job.cell;
-    stage.testbed.drivers.check_out(cell).await?;
+    context.testbed.drivers.check_out(cell).await?;
     let mut cold = false;
-    for process in stage
+    for process in context
         .testbed
         .drivers
         .active
@@ -58,21 +63,21 @@ pub(super) async fn prepare(stage: &mut Stage<'_>, plan: &Plan, job: &TrialSpec)
         (process.facts.warm, cold) = (Some(false), true);
     }
     let Some(endpoints) =
-        warmup_endpoints(stage, plan, cell).filter(|_| cold && !kills_drivers(cell))
+        warmup_endpoints(context, plan, cell).filter(|_| cold && !kills_drivers(cell))
     else {
         return Ok(());
     };
-    let (marker, prefix) = warmup_names(stage.directory, &job.tag);
+    let (marker, prefix) = warmup_names(context.directory, &job.tag);
     let (began, mut idle) = (Moment::now(), 0);
     while idle < IDLE_ROUNDS && Moment::now().since(began) < plan.server_warmup {
-        stage.display.status(format!(
+        context.display.status(format!(
             "warming up the JVMs of {} | {}s of at most {}s",
             cell.head.strategy,
             Moment::now().since(began).as_secs(),
             plan.server_warmup.as_secs()
         ));
         footprint::mark(&marker)?;
-        let rounds = stage
+        let rounds = context
             .testbed
             .drivers
             .active
@@ -81,7 +86,7 @@ pub(super) async fn prepare(stage: &mut Stage<'_>, plan: &Plan, job: &TrialSpec)
         let compiling = LocalSet::new().run_until(try_join_all(rounds)).await;
         idle = if compiling?.contains(&true) { 0 } else { idle + 1 };
     }
-    for process in &mut stage.testbed.drivers.active {
+    for process in &mut context.testbed.drivers.active {
         process.facts.warm = Some(idle >= IDLE_ROUNDS);
         process.greet(ROUND_TIMEOUT).await?;
     }
@@ -89,34 +94,34 @@ pub(super) async fn prepare(stage: &mut Stage<'_>, plan: &Plan, job: &TrialSpec)
 }
 
 /// Deletes the keys of the warm-up for `job`, also those of an earlier attempt at the run.
-pub(super) async fn clean_warmup(stage: &mut Stage<'_>, job: &TrialSpec, finished: bool) {
+pub(super) async fn clean_warmup(context: &mut TrialContext<'_>, job: &TrialSpec, finished: bool) {
     if !finished {
         // Kill the drivers first, because a call still in progress could recreate its key.
-        stage.testbed.drivers.active.clear();
+        context.testbed.drivers.active.clear();
     }
-    let (marker, prefix) = warmup_names(stage.directory, &job.tag);
+    let (marker, prefix) = warmup_names(context.directory, &job.tag);
     if !marker.exists() {
         return;
     }
     let locks = Locks::new(&*job.cell.strategy, &prefix, &WARMUP_KEYS);
     let deleted =
-        stage.testbed.delete_locks(&job.cell.needs, locks.objects(), &stage.signals).await;
+        context.testbed.delete_locks(&job.cell.needs, locks.objects(), context.signals).await;
     if let Err(error) = deleted.and_then(|()| footprint::unmark(&marker)) {
-        stage.warn_of_keys(&format!("the warm-up of {}", job.cell.head.strategy), &error);
+        context.warn_of_keys(&format!("the warm-up of {}", job.cell.head.strategy), &error);
     }
 }
 
 /// Warms up the driver JVMs on remote hosts before their first trial. Repeats the load of `job`
 /// without its faults, because that load is known to stay within the servers' ceilings.
 pub(super) async fn warm_remote(
-    stage: &mut Stage<'_>,
+    context: &mut TrialContext<'_>,
     plan: &Plan,
     job: &TrialSpec,
     fleet: &Fleet,
 ) -> Result<(), Failure> {
     if job.cell.strategy.driver().is_none()
         || kills_drivers(&job.cell)
-        || !stage.testbed.drivers.warmed_remotely.insert(key(&job.cell))
+        || !context.testbed.drivers.warmed_remotely.insert(key(&job.cell))
     {
         return Ok(());
     }
@@ -128,13 +133,13 @@ pub(super) async fn warm_remote(
         ..TrialSpec::new(job.job(), cell.into())
     };
     let deadline = Moment::now() + plan.server_warmup;
-    let label = stage.display.relabel(format!(
+    let label = context.display.relabel(format!(
         "warming up {}, for at most {}s",
         job.cell.head.strategy,
         plan.server_warmup.as_secs()
     ));
-    while Moment::now() < deadline && stage.signals.exit().is_none() {
-        let Taken { facts, hopeless, .. } = run_spec(stage, &round, Some(fleet)).await?;
+    while Moment::now() < deadline && context.signals.exit().is_none() {
+        let Taken { facts, hopeless, .. } = run_spec(context, &round, Some(fleet)).await?;
         let driver = facts.driver.unwrap_or_default();
         if let Some(why) = hopeless.or(driver.failure) {
             return Err(Failure {
@@ -146,19 +151,23 @@ pub(super) async fn warm_remote(
             break;
         }
     }
-    stage.display.relabel(label);
+    context.display.relabel(label);
     Ok(())
 }
 
 /// The endpoints for the warm-up, whose load is unthrottled and must not reach a server with a
 /// ceiling. The managed resource store stands in for a standalone Redis that has one. `None` if
 /// there is no suitable server.
-fn warmup_endpoints(stage: &Stage<'_>, plan: &Plan, cell: &ResolvedCell) -> Option<Endpoints> {
+fn warmup_endpoints(
+    context: &TrialContext<'_>,
+    plan: &Plan,
+    cell: &ResolvedCell,
+) -> Option<Endpoints> {
     let mut specs = cell.needs.iter().filter_map(|kind| plan.backends_of(cell).spec(*kind));
     if specs.all(|spec| spec.external().iter().all(|it| it.ceiling.is_none())) {
-        return Some(stage.testbed.endpoints(&cell.needs, Reach::Direct));
+        return Some(context.testbed.endpoints(&cell.needs, Reach::Direct));
     }
-    let witness = Some(stage.testbed.witness())
+    let witness = Some(context.testbed.witness())
         .filter(|it| it.info.managed && cell.needs == [BackendKind::Redis])?;
     Some(Endpoints { redis: Some(witness.address.clone()), ..Endpoints::default() })
 }
@@ -175,7 +184,7 @@ async fn round(
     let (before, began) = (jit::compile_time(process.pid), Moment::now());
     let done = timeout(
         ROUND_TIMEOUT,
-        warmup_load::round(&*cell.strategy, prefix, endpoints, CLIENTS, JVM_ROUND),
+        warmup::load::round(&*cell.strategy, prefix, endpoints, CLIENTS, JVM_ROUND),
     )
     .await
     .context("the driver hung")

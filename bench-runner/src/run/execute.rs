@@ -3,13 +3,10 @@
 
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
-use std::time::Duration;
 
-use anyhow::{Context, anyhow};
-use results::capacity::PROBE_FILE;
+use anyhow::Context;
 use results::report::model::View;
 use serde_json::Value;
-use strategies::strategy::Role;
 
 use crate::ceilings;
 use crate::exit::Exit;
@@ -18,24 +15,21 @@ use crate::fleet::Fleet;
 use crate::fleet::broker::BrokerArgs;
 use crate::os::signals::Signals;
 use crate::os::terminal;
-use crate::plan::{Keep, Plan};
+use crate::plan::Plan;
 use crate::run::capacity::plan::widest;
 use crate::run::cleanup;
 use crate::run::disk::{self, Reserve};
 use crate::run::drivers;
 use crate::run::environment::Environment;
-use crate::run::judging::{self, Ledger};
+use crate::run::judging::Ledger;
 use crate::run::limits;
 use crate::run::metrics_server::MetricsServer;
 use crate::run::output;
-use crate::run::source::{self, Batch};
+use crate::run::source;
 use crate::run::testbeds::Testbeds;
-use crate::run::warmup;
-use crate::store::run_directory::write_json;
+use crate::run::trials::{Trials, interruptible};
 use crate::store::run_directory::{DEFAULT_OUT, RUN_FILE, RunDirectory, SCENARIO_FILE};
 use crate::trial::progress::{Display, Loudness};
-use crate::trial::spec::TrialSpec;
-use crate::trial::{self, Stage, Taken};
 
 /// What is to be run, and how.
 #[derive(Debug, Clone)]
@@ -94,8 +88,9 @@ async fn execute_on(
     let _metrics = serve_metrics(&order, &display).await?;
     let directory = open(&order)?;
     let mut plan = ceilings::metered(&directory.with_saved_rules(order.plan)?)?;
-    display.warn_once(ceilings::warnings(&plan));
-    plan.warnings.extend(ceilings::warnings(&plan));
+    let warnings = ceilings::warnings(&plan);
+    display.warn_once(warnings.clone());
+    plan.warnings.extend(warnings);
     let order = Order { plan: &plan, ..order };
     if let Some(warning) = disk::warning(order.plan, directory.path()) {
         terminal::note(&format!("warning: {warning}\n"));
@@ -107,12 +102,12 @@ async fn execute_on(
     };
     let started = interruptible(signals.clone(), "anything was measured", starting).await;
     cleanup::after_interrupt(&directory, order.plan, &signals).await;
-    let (mut testbed, mut others) = started?;
-    let mut environment = Environment::of(&testbed).await?;
+    let mut testbeds = started?;
+    let mut environment = Environment::of(testbeds.first()).await?;
     environment.hosts = fleet.map(Fleet::machines);
     let mut interrupt = signals.clone();
     tokio::select! {
-        () = others.warm(&mut testbed, order.plan, &mut display, &mut environment) => {}
+        () = testbeds.warm(&mut display, &mut environment) => {}
         _ = interrupt.stop() => {}
     }
 
@@ -125,22 +120,21 @@ async fn execute_on(
         ledger.save(&run_file)?;
     }
     directory.become_latest();
-    let mut stage = Stage {
+    let trials = Trials {
+        plan: order.plan,
         directory: &directory,
-        testbed,
-        program: order.program.clone(),
-        signals,
-        display,
-        slo_response: order.plan.slo_response,
-        neighbour: order.plan.neighbour,
+        testbeds: &mut testbeds,
+        fleet,
+        program: &order.program,
+        signals: signals.clone(),
+        display: &mut display,
+        loudness: order.loudness,
         clock_step_back_ns: environment.clock_step_back_ns.unwrap_or(0),
     };
-    let stopped = measure(&mut stage, &order, &mut ledger, &mut others, fleet).await.err();
-    stage.display.end();
-    let interrupted = stage.signals.exit();
-    ledger.warn(stage.testbed.company().await);
-    stage.testbed.end().await;
-    others.end().await;
+    let stopped = trials.run(&mut ledger).await.err();
+    display.end();
+    let interrupted = signals.exit();
+    ledger.warn(testbeds.end().await);
     // Free the reserve, so that the stop reason can be saved even on a full disk.
     drop(reserve);
     ledger.warn(stopped.iter().map(Failure::to_string).collect());
@@ -174,147 +168,6 @@ fn open(order: &Order<'_>) -> Result<RunDirectory, Failure> {
     directory.write(SCENARIO_FILE, order.scenario.as_bytes())?;
     directory.write_json::<Value>("plan.json", &plan)?;
     Ok(directory)
-}
-
-/// The result of `work`, unless the user interrupts first.
-async fn interruptible<T>(
-    mut signals: Signals,
-    before: &str,
-    work: impl Future<Output = Result<T, Failure>>,
-) -> Result<T, Failure> {
-    tokio::select! {
-        biased;
-        done = Box::pin(work) => done,
-        exit = signals.stop() => Err(Failure { exit, error: anyhow!("interrupted before {before}") }),
-    }
-}
-
-/// Runs all trials (planned ones, then re-runs or a capacity search), until one fails or the user
-/// interrupts.
-async fn measure(
-    stage: &mut Stage<'_>,
-    order: &Order<'_>,
-    ledger: &mut Ledger<'_>,
-    others: &mut Testbeds,
-    fleet: Option<&Fleet>,
-) -> Result<(), Failure> {
-    for mut source in source::of_run(order.plan, stage.directory.path()) {
-        while stage.signals.exit().is_none()
-            && let Some(Batch { trials, reason }) = source.next(ledger)?
-        {
-            if let Some(reason) = reason {
-                stage.display.more(trials.len(), order.plan.each_trial());
-                if order.loudness == Loudness::Normal {
-                    stage.display.note(&reason);
-                }
-            }
-            run_batch(stage, order, &trials, ledger, (others, fleet)).await.map_or(Ok(()), Err)?;
-        }
-    }
-    Ok(())
-}
-
-/// Runs every trial that has no result yet. Returns the reason for stopping early, if any.
-async fn run_batch(
-    stage: &mut Stage<'_>,
-    order: &Order<'_>,
-    jobs: &[TrialSpec],
-    ledger: &mut Ledger<'_>,
-    (others, fleet): (&mut Testbeds, Option<&Fleet>),
-) -> Option<Failure> {
-    let mut previous_duration = Duration::ZERO;
-    let mut stopped = None;
-    for job in jobs {
-        if job.probe.is_some() {
-            stage.display.more(1, job.warmup + job.measure);
-        }
-        stage.display.begin(job.label(), previous_duration);
-        let quiet = if job.control { Duration::ZERO } else { order.plan.quiet() };
-        previous_duration = quiet + job.warmup + job.measure + crate::planning::OVERHEAD;
-        previous_duration +=
-            crate::planning::cleanup_time::of(&job.cell, order.plan.backends_of(&job.cell));
-        if stage.signals.exit().is_some() {
-            break;
-        }
-        let mut swap_testbed = |stage: &mut Stage<'_>, ledger: &mut Ledger<'_>| {
-            if let Some(own) = others.of(&job.cell) {
-                std::mem::swap(&mut stage.testbed, &mut own.testbed);
-                std::mem::swap(&mut ledger.processes, &mut own.processes);
-            }
-        };
-        swap_testbed(stage, ledger);
-        stopped = run_trial(stage, order, job, ledger, fleet).await.err();
-        swap_testbed(stage, ledger);
-        if stopped.is_some() {
-            break;
-        }
-    }
-    let merged = ledger.merge();
-    stopped.or(merged.err().map(Failure::from))
-}
-
-async fn run_trial(
-    stage: &mut Stage<'_>,
-    order: &Order<'_>,
-    job: &TrialSpec,
-    ledger: &mut Ledger<'_>,
-    fleet: Option<&Fleet>,
-) -> Result<(), Failure> {
-    let folder = stage.directory.trial(&job.cell.head.id, job.trial);
-    let measured = (!job.control).then_some(&job.cell.saved);
-    if job.probe.is_none()
-        && let Some(checked) = judging::finished(&folder, measured)?
-    {
-        ledger.record(&job.cell, &folder, &checked.result);
-        return Ok(());
-    }
-    ledger.warn(stage.testbed.company().await);
-    if let Some(fleet) = fleet {
-        Box::pin(drivers::warm_remote(stage, order.plan, job, fleet)).await?;
-    } else {
-        let signals = stage.signals.clone();
-        let preparing = async { Ok(drivers::prepare(stage, order.plan, job).await?) };
-        let prepared = interruptible(signals, "the drivers were ready", preparing).await;
-        drivers::clean_warmup(stage, job, prepared.is_ok()).await;
-        prepared?;
-    }
-    let Taken { facts, hopeless, warnings } = trial::run_spec(stage, job, fleet).await?;
-    stage.testbed.drivers.check_in(&job.cell);
-    if let Some(probe) = &job.probe {
-        write_json(&folder.join(PROBE_FILE), probe)?;
-    }
-    ledger.warn(warnings);
-    ledger.warn_first(
-        stage
-            .testbed
-            .take_failovers()
-            .iter()
-            .map(|it| format!("{it}, during or just before {}", job.label())),
-    );
-    ledger.warn(Vec::from_iter(warmup::restart_warning(
-        &stage.testbed,
-        &ledger.processes,
-        &job.cell,
-    )));
-    let checked = judging::judge_aside(&folder).await?;
-    if !job.control && job.cell.entry.role != Role::NoLock {
-        stage.display.judged(judging::violations(&checked, &job.cell));
-    }
-    if order.plan.keep == Keep::Violations {
-        judging::drop_clean_histories(&folder, &facts, &checked)?;
-    }
-    ledger.record(&job.cell, &folder, &checked.result);
-    if let Some(run) = ledger.checkpoint(&stage.directory.path().join(RUN_FILE))? {
-        stage.display.measured(run);
-    }
-    if stage.signals.exit().is_none() {
-        stage.signals.spare(disk::compress(&folder, &facts)).await;
-    }
-    match hopeless {
-        // With the disk full or a server gone, further trials would measure nothing.
-        Some(why) => Err(Failure { exit: Exit::Partial, error: anyhow!("stopped: {why}") }),
-        None => Ok(()),
-    }
 }
 
 fn conclude(

@@ -118,8 +118,6 @@ pub struct Ledger<'a> {
     plan: &'a Plan,
     run: String,
     environment: Value,
-    /// The server processes at the start of the run.
-    pub(crate) processes: BTreeMap<String, u32>,
     warnings: Vec<String>,
     cores: Option<f64>,
     trials: BTreeMap<String, BTreeMap<u32, PathBuf>>,
@@ -143,7 +141,6 @@ impl<'a> Ledger<'a> {
             warnings: [plan.warnings.clone(), environment.warnings.clone()].concat(),
             cores: environment.cpu_count.map(|cores| cores as f64),
             environment: environment.saved()?,
-            processes: environment.processes.clone(),
             trials: BTreeMap::new(),
             stale: BTreeMap::new(),
             next_checkpoint: Moment::now(),

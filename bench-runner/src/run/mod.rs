@@ -18,5 +18,5 @@ pub mod rejudging;
 mod source;
 mod testbeds;
 pub mod transport;
+mod trials;
 pub(crate) mod warmup;
-pub(crate) mod warmup_load;

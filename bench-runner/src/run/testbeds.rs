@@ -18,10 +18,12 @@ use crate::testbed::Testbed;
 use crate::trial::footprint;
 use crate::trial::progress::Display;
 
-/// The testbeds besides the first.
-pub(super) struct Testbeds(Vec<Extra>);
+/// The testbeds of a run. The first has the servers of the scenario itself; variants that change
+/// `backends` add the others.
+pub(super) struct Testbeds(Vec<Servers>);
 
-pub(super) struct Extra {
+/// One testbed, with the part of the plan that runs on it.
+pub(super) struct Servers {
     prefix: String,
     plan: Plan,
     pub(super) testbed: Testbed,
@@ -30,12 +32,12 @@ pub(super) struct Extra {
 }
 
 impl Testbeds {
-    /// Starts all testbeds, and returns the first separately.
+    /// Starts all testbeds.
     pub(super) async fn start(
         whole: &Plan,
         program: &Path,
         directory: &RunDirectory,
-    ) -> Result<(Testbed, Self), Failure> {
+    ) -> Result<Self, Failure> {
         let (mut all, connections) = (Vec::new(), limits::most_connections(&widest(whole)));
         let inputs = inputs(whole, &|name| std::env::var(name).ok())?;
         let marker = directory.path().join(cleanup::PREFLIGHT);
@@ -53,26 +55,25 @@ impl Testbeds {
             })
             .await?;
             testbed.drivers.inputs = inputs.clone();
-            all.push(Extra { prefix, plan, processes: testbed.pids().clone(), testbed });
+            all.push(Servers { prefix, plan, processes: testbed.pids().clone(), testbed });
         }
         footprint::unmark(&marker)?;
-        Ok((all.remove(0).testbed, Self(all)))
+        Ok(Self(all))
+    }
+
+    pub(super) fn first(&self) -> &Testbed {
+        &self.0[0].testbed
     }
 
     /// Warms up the servers of all testbeds, and records the outcome in `environment`. Also adds
     /// the servers of the additional testbeds to it.
-    pub(super) async fn warm(
-        &mut self,
-        first: &mut Testbed,
-        whole: &Plan,
-        display: &mut Display,
-        environment: &mut Environment,
-    ) {
-        environment.server_warmup = warmup::warm(first, &whole.parts()[0].1, display).await;
+    pub(super) async fn warm(&mut self, display: &mut Display, environment: &mut Environment) {
+        let Some((first, others)) = self.0.split_first_mut() else { return };
+        environment.server_warmup = warmup::warm(&mut first.testbed, &first.plan, display).await;
         environment
             .warnings
             .extend(environment.server_warmup.iter().filter_map(|(kind, it)| it.warning(*kind)));
-        for Extra { prefix, plan, testbed, .. } in &mut self.0 {
+        for Servers { prefix, plan, testbed, .. } in others {
             let warmed = warmup::warm(testbed, plan, display).await;
             let mut warnings: Vec<_> =
                 warmed.iter().filter_map(|(kind, it)| it.warning(*kind)).collect();
@@ -86,14 +87,20 @@ impl Testbeds {
         }
     }
 
-    /// The testbed of `cell`; `None` if it uses the first testbed.
-    pub(super) fn of(&mut self, cell: &Cell) -> Option<&mut Extra> {
-        self.0.iter_mut().find(|it| Some(&it.plan.backends) == cell.backends.as_ref())
+    /// The servers on which `cell` runs.
+    pub(super) fn of(&mut self, cell: &Cell) -> &mut Servers {
+        let is_own = |it: &Servers| Some(&it.plan.backends) == cell.backends.as_ref();
+        let index = self.0.iter().rposition(is_own).unwrap_or(0);
+        &mut self.0[index]
     }
 
-    pub(super) async fn end(self) {
-        for extra in self.0 {
-            extra.testbed.end().await;
+    /// Stops all testbeds. Returns warnings about other clients that used their servers.
+    pub(super) async fn end(self) -> Vec<String> {
+        let mut warnings = Vec::new();
+        for Servers { mut testbed, .. } in self.0 {
+            warnings.extend(testbed.company().await);
+            testbed.end().await;
         }
+        warnings
     }
 }

@@ -4,6 +4,8 @@
 //! compiler has become idle under load. Throughput alone does not show that, because it plateaus
 //! while the compiler is still working.
 
+pub(crate) mod load;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
@@ -15,7 +17,7 @@ use strategies::strategy::{BackendKind, Entry, Strategy};
 use tokio::task::LocalSet;
 use tokio::time::timeout;
 
-use super::{jit, warmup_load};
+use super::jit;
 use crate::backends::backend::Backend;
 use crate::backends::capability::Capability;
 use crate::backends::catalog::supports;
@@ -115,7 +117,7 @@ async fn rounds(
         let (length, compiled) = (length.min(left), compile_seconds(testbed, kind));
         let endpoints = testbed.endpoints(&[kind], Reach::Direct);
         let strategy = builtin_strategy(cell, kind)?;
-        let round = warmup_load::round(&*strategy, "warmup", endpoints, clients, length);
+        let round = load::round(&*strategy, "warmup", endpoints, clients, length);
         let acquisitions = timeout(length + GRACE, round).await.context("timed out")??;
         // Also warm up the server code for the requests that the controller sends between trials.
         testbed.snapshot().await;

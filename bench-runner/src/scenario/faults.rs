@@ -6,6 +6,7 @@ use strategies::probe::Point;
 
 pub use crate::faults::fault::REST;
 use crate::faults::fault::{AUTO, Entry, FaultOption, Takes};
+use crate::faults::network::link_fault::{REGISTER, RESOURCE};
 use crate::faults::{self, FAULTS};
 use crate::scenario::axes::{Item, item, items, unknown};
 use crate::scenario::syntax::diagnostic::{Place, ValidationError};
@@ -22,7 +23,7 @@ const DEFAULT_AT: Length = Length::Fixed(Duration::from_secs(1));
 /// The bounds of durations that must not be zero.
 const NON_ZERO: Bounds = Bounds::from(Duration::from_millis(1));
 
-/// One value of the axis: a set of faults that are injected concurrently.
+/// One value of the axis: the faults that are injected in the same trial.
 #[derive(Debug, Clone)]
 pub struct FaultAt {
     /// The name used in scenarios and results.
@@ -103,7 +104,7 @@ pub fn name_of<'n>(names: impl Iterator<Item = &'n str>) -> String {
     if names.is_empty() { NONE.to_owned() } else { names.join("+") }
 }
 
-/// Reads the list `node`. Each item is a name with its block, or a nested list of faults to inject concurrently.
+/// Reads the list `node`. Each item is a name with its block, or a nested list of faults to inject in the same trial.
 pub fn faults(node: &Node, errors: &mut Vec<ValidationError>) -> Vec<FaultAt> {
     let points = match &node.shape {
         Shape::List(points) if !points.is_empty() => points.as_slice(),
@@ -187,30 +188,35 @@ fn wanted(item: &Item<'_>, errors: &mut Vec<ValidationError>) -> Option<WantedFa
     };
     let Some(block) = item.block else { return Some(wanted) };
     let mut fields = Fields::open(block, entry.name, errors)?;
-    if let Some(node) = fields.take("at") {
-        wanted.at = length("at", Bounds::from(Duration::ZERO), node, errors)?;
-    }
-    if let Some(node) = fields.take("every") {
-        wanted.every = Some(length("every", NON_ZERO, node, errors)?);
-    }
+    let known_errors = errors.len();
+    let at =
+        fields.take("at").and_then(|it| length("at", Bounds::from(Duration::ZERO), it, errors));
+    wanted.at = at.unwrap_or(wanted.at);
+    wanted.every = fields.take("every").and_then(|it| length("every", NON_ZERO, it, errors));
     if entry.lasts.is_some()
         && let Some(node) = fields.take("for")
     {
-        wanted.lasts = Some(lasting(node, errors)?);
+        wanted.lasts = lasting(node, errors);
     }
     if entry.points
         && let Some(node) = fields.take("point")
     {
         let points = Point::ALL.map(|point| (point.name(), point));
-        wanted.point = Some(choice("point", &points, node, errors)?);
+        wanted.point = choice("point", &points, node, errors);
     }
     let mut explicit = Vec::new();
     for (option, (name, setting)) in entry.options.iter().zip(&mut wanted.settings) {
         let Some(node) = fields.take(name) else { continue };
-        *setting = read_setting(option, node, errors)?;
-        explicit.push((option, node.place));
+        if let Some(value) = read_setting(option, node, errors) {
+            *setting = value;
+            explicit.push((option, node.place));
+        }
     }
+    let has_bad_value = errors.len() > known_errors;
     fields.finish(errors);
+    if has_bad_value {
+        return None;
+    }
     for (option, place) in explicit {
         errors.extend(unmet_requirement(&wanted, option, place));
     }
@@ -234,7 +240,8 @@ fn read_setting(
 ) -> Option<WantedSetting> {
     match option.takes {
         Takes::Word(words) => {
-            let words: Vec<_> = words.iter().map(|word| (*word, *word)).collect();
+            let canonical = |word| if word == RESOURCE { REGISTER } else { word };
+            let words: Vec<_> = words.iter().map(|word| (*word, canonical(*word))).collect();
             let word = choice(option.name, &words, node, errors);
             word.map(|word| WantedSetting::Word(word.to_owned()))
         }

@@ -3,15 +3,18 @@
 use std::path::Path;
 
 use results::history::trial::{DriverFacts, TrialFacts};
+use tracing::debug;
 
 use crate::agent::pool::Agents;
 use crate::agent::process::AgentEnd;
 use crate::agent::protocol::Assignment;
 use crate::backends::backend::Backend;
-use crate::ceilings::guard::Guard;
+use crate::ceilings::guard::{Exceeded, Guard};
 use crate::drivers::process::DriverProcess;
 use crate::failure::Failure;
 use crate::faults::nemesis::Nemesis;
+use crate::faults::schedule::{SCHEDULE_FILE, Schedule};
+use crate::store::run_directory::write_json;
 use crate::trial::barrier::ready_within_ceilings;
 use crate::trial::monitor::{Timetable, View, Watched};
 use crate::trial::neighbour::{Probe, Visitor};
@@ -23,6 +26,7 @@ use crate::trial::timing::timetable;
 pub(super) struct Load<'a> {
     pub(super) job: &'a TrialSpec,
     pub(super) assignments: &'a [Assignment],
+    pub(super) schedule: &'a Schedule,
     pub(super) folder: &'a Path,
     pub(super) visitor: Option<Visitor>,
     /// The facts that are known beforehand.
@@ -32,6 +36,8 @@ pub(super) struct Load<'a> {
 pub(super) struct Loaded {
     pub(super) timetable: Timetable,
     pub(super) watched: Watched,
+    /// The ceiling that stopped the load, if any.
+    pub(super) exceeded: Option<Exceeded>,
     pub(super) ends: Vec<AgentEnd>,
     pub(super) driver: Option<DriverFacts>,
     pub(super) driver_cpu_us: Option<u64>,
@@ -48,6 +54,10 @@ impl Load<'_> {
             window_end: window_end.0,
             ..self.outline.clone()
         };
+        let faults = &self.job.cell.faults;
+        if !faults.is_empty() {
+            write_json(&self.folder.join(SCHEDULE_FILE), &self.schedule.saved(faults))?;
+        }
         foresee(self.folder, known, self.assignments)
     }
 
@@ -69,15 +79,16 @@ impl Load<'_> {
         ready_within_ceilings(&trial, &mut agents, (testbed, signals), &mut guard).await?;
         display.warn_once(guard.warnings());
         self.save_outline()?;
+        debug!(agents = assignments.len(), "agents are ready; starting the load");
 
         let timetable = timetable(job);
         agents.start(timetable.start).await;
         let window = (timetable.window_start, timetable.window_end);
         let probe = self.visitor.map(|visitor| visitor.probe(window)).transpose()?;
-        let nemesis = Nemesis::new(&job.cell.faults, window, job.seed);
+        let nemesis = Nemesis::following(self.schedule.iter(), &job.cell.faults, window, job.seed);
         let readings = at_idle_moments(timetable, &self.assignments[0]);
         let view = View { testbed, signals, display };
-        let watched = view.watch_guarded(&mut agents, readings, nemesis, guard).await;
+        let (watched, exceeded) = view.watch_guarded(&mut agents, readings, nemesis, guard).await;
 
         let ends = agents.finish().await;
         let reported: Vec<_> = ends.iter().map(|end| end.facts.clone()).collect();
@@ -86,6 +97,7 @@ impl Load<'_> {
             timetable,
             driver_cpu_us: watched.driver_cpu_us(),
             watched,
+            exceeded,
             ends,
             driver,
             probe,

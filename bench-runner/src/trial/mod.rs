@@ -17,11 +17,11 @@ mod remote;
 pub(crate) mod sampling;
 pub mod schedule;
 pub(crate) mod spec;
+pub(crate) mod stage;
 pub mod status;
 pub(crate) mod timing;
 
 use std::collections::BTreeMap;
-use std::path::PathBuf;
 use std::rc::Rc;
 use std::time::Duration;
 
@@ -30,8 +30,8 @@ use results::check::checked_trial::{AFTERMATH_FILE, NEIGHBOUR_FILE, TRIAL_FILE};
 use results::history::aftermath::Aftermath;
 use results::history::host::HostFacts;
 use results::history::trial::{AgentFacts, TrialFacts};
-use results::text::escape::shell;
 use strategies::strategy::{BackendKind, Endpoints};
+use tracing::{debug, info};
 use workloads::register::RegisterSetup;
 
 use crate::agent::process::AgentEnd;
@@ -42,23 +42,24 @@ use crate::ceilings::guard::Guard;
 use crate::failure::Failure;
 use crate::faults;
 use crate::faults::fault::Target;
+use crate::faults::schedule::Schedule;
 use crate::fleet::Fleet;
 use crate::network::links::Reach;
-use crate::os::signals::Signals;
 use crate::plan::Lock;
 use crate::plan::checks::checks;
 use crate::plan::session_length::{as_granted, asked};
-use crate::store::run_directory::{RunDirectory, write_json};
-use crate::testbed::{Attempt, Testbed};
+use crate::store::run_directory::write_json;
+use crate::testbed::Attempt;
 use crate::trial::assignment::{Names, assignments};
 use crate::trial::load::{Load, Loaded};
 use crate::trial::monitor::{Timetable, View, Watched};
 use crate::trial::names::TrialNames;
-use crate::trial::neighbour::{Neighbour, Visitor};
+use crate::trial::neighbour::Visitor;
 use crate::trial::permit_count::Census;
-use crate::trial::progress::Display;
 use crate::trial::schedule::Job;
 use crate::trial::spec::TrialSpec;
+pub use crate::trial::stage::Stage;
+use crate::trial::stage::TrialContext;
 use crate::trial::timing::{nanos, timetable};
 
 /// How long to wait for a lock's leftovers to disappear. One with a TTL will expire anyway.
@@ -71,38 +72,6 @@ const INTERRUPTED_WAIT: Duration = Duration::from_millis(300);
 /// How many keys are checked to be unused before a trial. A sample is enough: all keys share a
 /// prefix with a random run id, so a collision would affect all of them.
 const KEYS_CHECKED: u32 = 16;
-
-/// The context shared by all trials of a run.
-#[derive(Debug)]
-pub struct Stage<'a> {
-    /// Where results go.
-    pub directory: &'a RunDirectory,
-    /// The servers.
-    pub testbed: Testbed,
-    /// The binary that generates load.
-    pub program: PathBuf,
-    /// Interrupt requests from the user.
-    pub signals: Signals,
-    /// The progress display.
-    pub display: Display,
-    /// The response time limit of the SLO.
-    pub slo_response: Option<Duration>,
-    /// The settings for measuring the latency of unrelated requests to the lock server, if enabled.
-    pub neighbour: Option<Neighbour>,
-    /// How far the monotonic clock steps back between cores, in nanoseconds; 0 if it could not be
-    /// measured.
-    pub clock_step_back_ns: u64,
-}
-
-impl Stage<'_> {
-    /// Tells the user that the keys of `what` could not be deleted.
-    pub(crate) fn warn_of_keys(&self, what: &str, error: &anyhow::Error) {
-        self.display.note(&format!(
-            "warning: {what} may have left keys: {error:#}; delete them with `lockbench clean {}`",
-            shell(self.directory.path().display())
-        ));
-    }
-}
 
 /// A trial that is saved but not checked yet.
 #[derive(Debug)]
@@ -117,51 +86,54 @@ pub struct Taken {
 
 /// Runs one trial and saves the input for the checkers in its directory.
 pub async fn run(stage: &mut Stage<'_>, job: &Job<'_>) -> Result<Taken, Failure> {
-    run_spec(stage, &TrialSpec::new(job.clone(), Rc::new(job.cell.resolve()?)), None).await
+    let spec = TrialSpec::new(job.clone(), Rc::new(job.cell.resolve()?));
+    run_spec(&mut stage.context(), &spec, None).await
 }
 
 pub(crate) async fn run_spec(
-    stage: &mut Stage<'_>,
+    context: &mut TrialContext<'_>,
     job: &TrialSpec,
     fleet: Option<&Fleet>,
 ) -> Result<Taken, Failure> {
-    let names = Names::of(stage, job)?;
-    stage.testbed.refresh(job.cell.network).await?;
+    info!(cell = %job.cell.head.id, trial = job.trial, seed = job.seed, "starting trial");
+    let names = Names::of(context, job)?;
+    context.testbed.refresh(job.cell.network).await?;
     if footprint::is_uncleaned(&names.folder) {
         // Delete the keys of an earlier attempt now, before its histories are replaced.
         let keys = footprint::saved_keys(&names.folder, names.keys).await;
-        delete(stage, job, &names, &keys).await?;
+        delete(context, job, &names, &keys).await?;
     }
     let first: Vec<u32> = (0..names.keys.min(KEYS_CHECKED)).collect();
     let locks = Locks::new(&*job.cell.strategy, &names.lock_prefix, &first);
-    stage.testbed.claim(&job.cell.needs, locks.objects(), Attempt::First).await?;
+    context.testbed.claim(&job.cell.needs, locks.objects(), Attempt::First).await?;
 
     footprint::begin(&names.folder)?;
     let mut used = None;
-    let taken = Box::pin(measure(stage, job, fleet, &names, &mut used)).await;
+    let taken = Box::pin(measure(context, job, fleet, &names, &mut used)).await;
     let keys = match used {
         Some(keys) => keys,
         None => footprint::saved_keys(&names.folder, names.keys).await,
     };
     // A lost host may go on writing until it notices, so the trial stays marked for `clean`.
     let lost = taken.iter().flat_map(|it| &it.facts.host.remote).any(|it| it.lost.is_some());
-    let deleted = delete(stage, job, &names, &keys).await;
+    debug!(keys = keys.len(), "deleting the keys of the trial");
+    let deleted = delete(context, job, &names, &keys).await;
     if let Err(error) =
         deleted.and_then(|()| if lost { Ok(()) } else { footprint::end(&names.folder) })
     {
-        stage.warn_of_keys(&id(job), &error);
+        context.warn_of_keys(&id(job), &error);
     }
     taken
 }
 
 /// Deletes the locks and the resource of `keys`.
 async fn delete(
-    stage: &mut Stage<'_>,
+    context: &mut TrialContext<'_>,
     job: &TrialSpec,
     names: &Names,
     keys: &[u32],
 ) -> anyhow::Result<()> {
-    let Stage { testbed, signals, .. } = stage;
+    let TrialContext { testbed, signals, .. } = context;
     let locks = Locks::new(&*job.cell.strategy, &names.lock_prefix, keys);
     let deleted = testbed.delete_locks(&job.cell.needs, locks.objects(), signals).await;
     if job.cell.workload.register() {
@@ -173,7 +145,7 @@ async fn delete(
 
 /// Runs the load and saves the trial. Sets `used` to its keys as soon as they are known.
 async fn measure(
-    stage: &mut Stage<'_>,
+    context: &mut TrialContext<'_>,
     job: &TrialSpec,
     fleet: Option<&Fleet>,
     names: &Names,
@@ -185,26 +157,27 @@ async fn measure(
             id(job)
         ))
     })?;
-    let visitor = visitor(stage, job);
-    let quiet = neighbour::quiet(visitor.as_ref(), &mut stage.signals).await?;
-    let assignments = assignments(&stage.testbed, &stage.directory.journal().run, job, names);
+    let visitor = visitor(context, job);
+    let quiet = neighbour::quiet(visitor.as_ref(), context.signals).await?;
+    let assignments = assignments(context.testbed, &context.directory.journal().run, job, names);
+    let schedule = Schedule::of(&job.cell.faults, job.measure);
     let load = Load {
         job,
         assignments: &assignments,
+        schedule: &schedule,
         folder: &names.folder,
         visitor,
-        outline: outline(stage, job, names, timetable(job)),
+        outline: outline(context, job, names, timetable(job)),
     };
-    let logs = stage.directory.path().join("logs/hosts");
-    let view = View {
-        testbed: &mut stage.testbed,
-        signals: &mut stage.signals,
-        display: &mut stage.display,
-    };
-    let Loaded { timetable, mut watched, ends, driver, driver_cpu_us, probe } = match fleet {
-        Some(fleet) => Box::pin(remote::run(load, view, fleet, &logs)).await?,
-        None => load.run_locally(view, &stage.program).await?,
-    };
+    let logs = context.directory.path().join("logs/hosts");
+    let view =
+        View { testbed: context.testbed, signals: context.signals, display: context.display };
+    let Loaded { timetable, mut watched, exceeded, ends, driver, driver_cpu_us, probe } =
+        match fleet {
+            Some(fleet) => Box::pin(remote::run(load, view, fleet, &logs)).await?,
+            None => load.run_locally(view, context.program).await?,
+        };
+    debug!(interrupted = watched.interrupted, "the load has ended; reading the final state");
     if job.cell.strategy.needs_every_server() {
         for injection in &mut watched.harm.injections {
             injection.away |=
@@ -219,21 +192,21 @@ async fn measure(
         write_json(&names.folder.join(NEIGHBOUR_FILE), &facts)?;
     }
     // A driver that exceeded a ceiling was cut off, so its leftovers do not count against it.
-    let cut_off = driver.is_some() && watched.harm.broken.is_some();
+    let cut_off = driver.is_some() && exceeded.is_some();
     let aftermath =
-        if cut_off { Aftermath::default() } else { aftermath(stage, job, names, keys).await };
+        if cut_off { Aftermath::default() } else { aftermath(context, job, names, keys).await };
     write_json(&names.folder.join(AFTERMATH_FILE), &aftermath)?;
-    let hopeless = hopeless(stage, &watched, &ends).await;
-    let partial = partial::reasons(
-        &watched,
-        &ends,
-        hopeless.as_deref().or(driver.as_ref().and_then(|it| it.failure.as_deref())),
-    );
+    let hopeless = hopeless(context, &watched, &ends).await;
+    // The remedy for an exceeded ceiling goes only into the error that stops the run.
+    let cause = exceeded.as_ref().map(|it| &it.cause).or(hopeless.as_ref());
+    let cause = cause.or(driver.as_ref().and_then(|it| it.failure.as_ref()));
+    let partial = partial::reasons(&watched, &ends, cause.map(String::as_str));
+    let hopeless = exceeded.map(|it| it.to_string()).or(hopeless);
     let partial =
         partial.or_else(|| job.rehearsal.then(|| "only the warm-up of its drivers ran".to_owned()));
     let known =
-        TrialFacts { partial, driver, driver_cpu_us, ..outline(stage, job, names, timetable) };
-    let facts = facts(stage, job, known, &watched, &ends).await?;
+        TrialFacts { partial, driver, driver_cpu_us, ..outline(context, job, names, timetable) };
+    let facts = facts(context, job, known, &watched, &ends).await?;
     write_json(&names.folder.join(TRIAL_FILE), &facts)?;
     let told = |trouble: &String| format!("{}: {trouble}", id(job));
     let warnings = watched.troubles.iter().map(told).collect();
@@ -245,14 +218,14 @@ fn id(job: &TrialSpec) -> String {
 }
 
 impl Names {
-    fn of(stage: &Stage<'_>, job: &TrialSpec) -> Result<Self, Failure> {
-        let prefix = &stage.directory.journal().prefix;
+    fn of(context: &TrialContext<'_>, job: &TrialSpec) -> Result<Self, Failure> {
+        let prefix = &context.directory.journal().prefix;
         let named = TrialNames::of(prefix, &job.job(), &*job.cell.workload);
         Ok(Self {
-            folder: stage.directory.trial(&job.cell.head.id, job.trial),
-            lock_folder: stage.testbed.folder(&format!("locks-{}-{}", job.tag, job.trial))?,
+            folder: context.directory.trial(&job.cell.head.id, job.trial),
+            lock_folder: context.testbed.folder(&format!("locks-{}-{}", job.tag, job.trial))?,
             register: RegisterSetup {
-                witness: stage.testbed.witness().address.clone(),
+                witness: context.testbed.witness().address.clone(),
                 prefix: named.register_prefix,
             },
             lock_prefix: named.lock_prefix,
@@ -263,17 +236,17 @@ impl Names {
 
 /// The probe that measures unrelated requests to the first lock server. `None` if it is disabled,
 /// for a control (a trial with a known verdict), or if the lock does not use Redis.
-fn visitor(stage: &Stage<'_>, job: &TrialSpec) -> Option<Visitor> {
-    let neighbour = stage.neighbour.filter(|_| !job.control)?;
+fn visitor(context: &TrialContext<'_>, job: &TrialSpec) -> Option<Visitor> {
+    let neighbour = context.neighbour.filter(|_| !job.control)?;
     let Endpoints { redis, redis_quorum, .. } =
-        stage.testbed.endpoints(&job.cell.needs, Reach::Direct);
+        context.testbed.endpoints(&job.cell.needs, Reach::Direct);
     let server = redis.or_else(|| redis_quorum.into_iter().next())?;
-    let key = format!("{}:neighbour", stage.directory.journal().prefix);
+    let key = format!("{}:neighbour", context.directory.journal().prefix);
     Some(Visitor { neighbour, server, key })
 }
 
 async fn aftermath(
-    stage: &mut Stage<'_>,
+    context: &mut TrialContext<'_>,
     job: &TrialSpec,
     names: &Names,
     keys: &[u32],
@@ -281,15 +254,15 @@ async fn aftermath(
     let locks = Locks::new(&*job.cell.strategy, &names.lock_prefix, keys);
     let objects = locks.objects();
     // An unreadable resource has an unknown state, which the checkers report.
-    let read = stage.signals.spare(job.cell.workload.aftermath_of(&names.register, keys)).await;
+    let read = context.signals.spare(job.cell.workload.aftermath_of(&names.register, keys)).await;
     let register = read.and_then(Result::ok).unwrap_or_default();
     // Locks that are deliberately left to expire may still exist.
     let patience = if job.cell.workload.lapses() { Duration::ZERO } else { LEFTOVER_WAIT };
-    let mut signals = stage.signals.clone();
+    let mut signals = context.signals.clone();
     let found = tokio::select! {
         biased;
         _ = signals.stop() => None,
-        found = stage.testbed.leftovers(&job.cell.needs, objects, patience) => Some(found),
+        found = context.testbed.leftovers(&job.cell.needs, objects, patience) => Some(found),
     };
     let interrupted = found.is_none();
     let leftovers = if let Some(found) = found {
@@ -297,8 +270,8 @@ async fn aftermath(
     } else {
         // There is no time to wait for expiring objects, so it is unknown whether they would have
         // expired.
-        let looking = stage.testbed.leftovers(&job.cell.needs, objects, INTERRUPTED_WAIT);
-        let found = stage.signals.spare(looking).await.flatten();
+        let looking = context.testbed.leftovers(&job.cell.needs, objects, INTERRUPTED_WAIT);
+        let found = context.signals.spare(looking).await.flatten();
         found.filter(|found| found.iter().all(|object| object.expires_in_ms.is_none()))
     };
     let permits = match register.permits {
@@ -306,7 +279,7 @@ async fn aftermath(
             let mut census = Census {
                 entry: job.cell.entry,
                 options: job.cell.saved.strategy.options.clone(),
-                endpoints: stage.testbed.endpoints(&job.cell.needs, Reach::Direct),
+                endpoints: context.testbed.endpoints(&job.cell.needs, Reach::Direct),
                 locks: names.lock_prefix.clone(),
                 lease: job.cell.lock.policy(),
                 patience,
@@ -323,7 +296,12 @@ async fn aftermath(
 }
 
 /// The facts of a trial that are known before it starts.
-fn outline(stage: &Stage<'_>, job: &TrialSpec, names: &Names, timetable: Timetable) -> TrialFacts {
+fn outline(
+    context: &TrialContext<'_>,
+    job: &TrialSpec,
+    names: &Names,
+    timetable: Timetable,
+) -> TrialFacts {
     let sessions = job.cell.needs.iter().any(|kind| supports(*kind, Capability::Sessions));
     let Lock { renewed, lease, .. } = job.cell.lock;
     let lease = asked(&*job.cell.strategy).filter(|_| renewed).unwrap_or(lease);
@@ -333,7 +311,7 @@ fn outline(stage: &Stage<'_>, job: &TrialSpec, names: &Names, timetable: Timetab
         driver: None,
         driver_cpu_us: None,
         format: 1,
-        run: stage.directory.journal().run.clone(),
+        run: context.directory.journal().run.clone(),
         cell: job.cell.head.id.clone(),
         trial: job.trial,
         window_start: timetable.window_start.0,
@@ -342,7 +320,7 @@ fn outline(stage: &Stage<'_>, job: &TrialSpec, names: &Names, timetable: Timetab
         keys: names.keys,
         open_load: job.cell.load.arrivals().is_some(),
         scheduled: None,
-        slo_response_ns: stage.slo_response.map(nanos),
+        slo_response_ns: context.slo_response.map(nanos),
         checks: checks(&job.cell),
         counted: job.cell.counted.clone(),
         agents: Vec::new(),
@@ -350,12 +328,12 @@ fn outline(stage: &Stage<'_>, job: &TrialSpec, names: &Names, timetable: Timetab
         servers_seen: None,
         partial: None,
         injections: Vec::new(),
-        host: HostFacts { clock_step_back_ns: stage.clock_step_back_ns, ..HostFacts::default() },
+        host: HostFacts { clock_step_back_ns: context.clock_step_back_ns, ..HostFacts::default() },
     }
 }
 
 async fn facts(
-    stage: &mut Stage<'_>,
+    context: &mut TrialContext<'_>,
     job: &TrialSpec,
     mut known: TrialFacts,
     watched: &Watched,
@@ -363,12 +341,12 @@ async fn facts(
 ) -> Result<TrialFacts, Failure> {
     let (before, after) = (&watched.before, &watched.after);
     let snapshots = (&before.counters, &after.counters);
-    let told = stage.signals.spare(stage.testbed.facts(&job.cell.needs, snapshots)).await;
+    let told = context.signals.spare(context.testbed.facts(&job.cell.needs, snapshots)).await;
     let servers = told.unwrap_or_default();
     let agents: Vec<AgentFacts> = ends.iter().map(|end| end.facts.clone()).collect();
     // A clock anomaly cannot affect a control, because none has a lease that could expire.
     let anomaly = watched.host.anomaly.clone().filter(|_| !job.control);
-    let clock_step_back_ns = stage.clock_step_back_ns.max(watched.host.clock_step_back_ns);
+    let clock_step_back_ns = context.clock_step_back_ns.max(watched.host.clock_step_back_ns);
     if agents.iter().any(|agent| agent.session_timeout.is_some()) {
         known.checks = checks(&as_granted(&job.cell, &agents).resolve()?);
     }
@@ -384,14 +362,18 @@ async fn facts(
     })
 }
 
-async fn hopeless(stage: &mut Stage<'_>, watched: &Watched, ends: &[AgentEnd]) -> Option<String> {
+async fn hopeless(
+    context: &mut TrialContext<'_>,
+    watched: &Watched,
+    ends: &[AgentEnd],
+) -> Option<String> {
     let stopped = ends.iter().find_map(|end| {
         end.recording_stopped.as_ref().map(|why| format!("agent {}: {why}", end.facts.agent))
     });
     // Nothing is measured after an interrupt, so it does not matter whether a server has recovered
     // from a fault.
-    let stopping = stage.signals.exit().is_some();
-    let silent = if stopping { Vec::new() } else { stage.testbed.silent().await };
+    let stopping = context.signals.exit().is_some();
+    let silent = if stopping { Vec::new() } else { context.testbed.silent().await };
     let gone = silent.first().map(|server| format!("{server} stopped responding"));
     watched.harm.broken.clone().or(stopped).or(gone)
 }

@@ -8,7 +8,7 @@ use tokio::time::{sleep, timeout};
 
 use crate::agent::pool::Agents;
 use crate::backends::backend::Snapshot;
-use crate::ceilings::guard::Guard;
+use crate::ceilings::guard::{Exceeded, Guard};
 use crate::faults::injector::Account;
 use crate::faults::nemesis::Nemesis;
 use crate::os::signals::Signals;
@@ -106,18 +106,18 @@ impl View<'_> {
         timetable: Timetable,
         nemesis: Nemesis,
     ) -> Watched {
-        self.watch_guarded(agents, timetable, nemesis, Guard::default()).await
+        self.watch_guarded(agents, timetable, nemesis, Guard::default()).await.0
     }
 
     /// Like `watch`, but also stops the agents when they exceed a command or connection limit of
-    /// `guard`.
+    /// `guard`, and returns which.
     pub(crate) async fn watch_guarded(
         self,
         agents: &mut Agents,
         timetable: Timetable,
         nemesis: Nemesis,
         guard: Guard,
-    ) -> Watched {
+    ) -> (Watched, Option<Exceeded>) {
         self.watch_until(agents, timetable, (nemesis, guard), |agents| {
             (agents.ended(), agents.progress().granted)
         })
@@ -132,7 +132,7 @@ impl View<'_> {
         timetable: Timetable,
         (mut nemesis, mut guard): (Nemesis, Guard),
         state: impl Fn(&Agents) -> (bool, u64),
-    ) -> Watched {
+    ) -> (Watched, Option<Exceeded>) {
         let (mut before, mut after) = (None, None);
         let (mut interrupted, mut stopping) = (false, false);
         let (mut cpu, mut cpu_percent) = (HostCpu::now(), None);
@@ -181,8 +181,7 @@ impl View<'_> {
             self.display.show(state(agents).1, since, doing);
         }
         let (exceeded, warnings) = guard.close();
-        let mut harm = self.heal(agents, nemesis).await;
-        harm.broken = exceeded.or(harm.broken);
+        let harm = self.heal(agents, nemesis).await;
         // Agents with think time may exit just before the window ends. The counters no longer
         // increase after that, so read them now.
         if after.is_none() && !stopping {
@@ -191,14 +190,15 @@ impl View<'_> {
         }
         let unread = |at| Look { at, counters: Snapshot::new() };
         let (troubles, host) = clocks.end();
-        Watched {
+        let watched = Watched {
             before: before.unwrap_or_else(|| unread(timetable.window_start)),
             after: after.unwrap_or_else(|| unread(timetable.window_end)),
             interrupted,
             harm,
             troubles: [warnings, troubles].concat(),
             host: HostFacts { cpu_percent, ..host },
-        }
+        };
+        (watched, exceeded)
     }
 
     /// Ends the faults, and waits until the servers have recovered for the next trial, unless the

@@ -11,7 +11,6 @@ use results::text::quantity::quantity;
 
 use crate::agent::process::AgentEnd;
 use crate::agent::protocol::Assignment;
-use crate::ceilings::guard::ADVICE_PREFIX;
 use crate::store::run_directory::write_json;
 use crate::trial::monitor::Watched;
 
@@ -42,9 +41,7 @@ pub(super) fn placeholder_facts(assignment: &Assignment) -> AgentFacts {
 /// Why the `watched` trial, whose agents finished with `ends`, is incomplete; `None` if it is
 /// complete. `hopeless` is the failure that ends the whole run, if any.
 pub fn reasons(watched: &Watched, ends: &[AgentEnd], hopeless: Option<&str>) -> Option<String> {
-    // Drop the advice from the message, because the run's error already includes it.
-    let cause = hopeless.map(|it| it.split_once(ADVICE_PREFIX).map_or(it, |(cause, _)| cause));
-    let mut reasons: Vec<String> = cause.map(str::to_owned).into_iter().collect();
+    let mut reasons: Vec<String> = hopeless.map(str::to_owned).into_iter().collect();
     if watched.interrupted {
         reasons.push("interrupted".to_owned());
     }

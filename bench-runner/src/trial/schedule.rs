@@ -7,6 +7,7 @@ use std::time::Duration;
 use rand::SeedableRng;
 use rand::seq::SliceRandom;
 use rand_xoshiro::Xoshiro256PlusPlus;
+use results::history::injection::property::Property;
 
 use crate::backends::capability::Capability;
 use crate::backends::catalog::supports;
@@ -94,9 +95,8 @@ fn rounds(
 }
 
 fn restarts_jvm(cell: &Cell) -> bool {
-    const RESTARTS: [&str; 4] = ["restart-server", "kill-server", "kill-leader", "lose-quorum"];
     cell.needs.iter().any(|kind| supports(*kind, Capability::Jvm))
-        && cell.faults.iter().any(|fault| RESTARTS.contains(&&*fault.name))
+        && cell.faults.iter().any(|fault| fault.has(Property::RestartsServer))
 }
 
 /// Reduces `plan` to a single trial that reproduces trial `trial`, with no repeats.

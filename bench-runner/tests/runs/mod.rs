@@ -16,6 +16,7 @@ mod endpoints;
 mod etcd;
 mod external_servers;
 mod failover;
+mod fault_sequences;
 mod faults;
 mod fencing;
 mod hosts;

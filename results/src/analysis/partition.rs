@@ -7,6 +7,7 @@ use crate::analysis::overlaps::exclude;
 use crate::analysis::tally::{epsilon, reported};
 use crate::history::event::{Nanos, Released, flags};
 use crate::history::hold::Hold;
+use crate::history::injection::property::Property;
 use crate::history::injection::{Cut, Injection};
 
 /// A confirmed partition with servers and clients on both sides.
@@ -85,8 +86,7 @@ const fn failed_within(wait: &Wait, from: Nanos, to: Nanos) -> bool {
 /// is down does not count: it rejects nothing, so it does not show whether it would have lost a
 /// lock.
 fn impaired(injection: &Injection) -> Option<(Nanos, Nanos)> {
-    let rejects =
-        matches!(&*injection.fault, "partition" | "lost-reply" | "out-of-memory" | "split-brain");
+    let rejects = injection.has(Property::BlocksAcquires);
     let lasted = injection.active_interval().filter(|_| rejects);
     injection.degraded.or(lasted.map(|(from, to)| (injection.back.unwrap_or(from), to)))
 }
@@ -164,7 +164,8 @@ pub(crate) fn is_split(history: &History, earlier: &Hold, later: &Hold) -> bool 
             }
             // There are two masters, but it is not known which client used which.
             None => {
-                injection.fault == "split-brain"
+                injection.has(Property::SplitsCluster)
+                    && !injection.has(Property::SplitsClients)
                     && injection
                         .active_interval()
                         .is_some_and(|(from, to)| (from..to).contains(&later.start))

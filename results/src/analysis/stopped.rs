@@ -3,9 +3,7 @@
 
 use crate::history::event::{Event, Nanos};
 use crate::history::injection::Injection;
-
-/// The fault that stops its targets completely while it lasts.
-const PAUSE: &str = "pause-client";
+use crate::history::injection::property::Property;
 
 /// How long a process may still record events after it was seen to stop, because its threads stop
 /// one at a time.
@@ -13,7 +11,7 @@ const SLACK: Nanos = 1_000_000;
 
 /// Whether any of `injections` paused clients.
 pub(crate) fn any_pause(injections: &[Injection]) -> bool {
-    injections.iter().any(|injection| injection.fault == PAUSE)
+    injections.iter().any(|injection| injection.has(Property::PausesClient))
 }
 
 /// Marks a pause as unconfirmed if a supposedly paused worker recorded one of `events` during it.
@@ -21,7 +19,8 @@ pub(crate) fn any_pause(injections: &[Injection]) -> bool {
 pub(crate) fn verify_pauses(events: &[Event], injections: &mut [Injection]) {
     let times = || events.iter().map(|event| event.at);
     let (Some(first), Some(last)) = (times().min(), times().max()) else { return };
-    for injection in injections.iter_mut().filter(|injection| injection.fault == PAUSE) {
+    for injection in injections.iter_mut().filter(|injection| injection.has(Property::PausesClient))
+    {
         let Some((begun, ended)) = injection.active_interval() else { continue };
         let begun = begun.saturating_add(SLACK);
         let recorded_in_pause = |event: &Event| {

@@ -5,20 +5,7 @@ use itertools::Itertools as _;
 
 use crate::history::event::Nanos;
 use crate::history::injection::Injection;
-
-/// The faults that accept the scenario option `point`, which injects them when a client reaches a
-/// given step of its operation.
-const WITH_POINT: [&str; 9] = [
-    "pause-client",
-    "kill-client",
-    "partition",
-    "delay",
-    "lost-reply",
-    "kill-leader",
-    "isolate-leader",
-    "lose-quorum",
-    "expire-session",
-];
+use crate::history::injection::property::Property;
 
 const LONGER_CUT: &str = "lengthen `for`, or use more clients per key";
 const LONGER_LOAD: &str = "increase `measure`, or use more clients per key";
@@ -27,20 +14,21 @@ const LONGER_WORK: &str = "make the work last longer, or use more clients per ke
 /// The suggested scenario changes that an `unknown` verdict can give for `fault`. Includes only
 /// those that name an option.
 pub fn remedies(fault: &str) -> Vec<&'static str> {
-    let cut = (fault == "isolate-leader").then_some(LONGER_CUT);
+    let cut = Property::SplitsClients.holds_for(fault).then_some(LONGER_CUT);
     [LONGER_LOAD, timing_advice(fault)].into_iter().chain(cut).collect()
 }
 
 /// Suggests how to inject `fault` while a lock is held.
 fn timing_advice(fault: &str) -> &'static str {
-    match fault {
+    if Property::KillsClient.holds_for(fault) {
         // `every` is not suggested, because each repetition would kill another load process.
-        "kill-client" => "`point: after-grant` injects right after an acquisition",
-        "kill-server" => "a short `for` with `every` injects more often",
-        _ if WITH_POINT.contains(&fault) => {
-            "`every` injects more often, and `point: after-grant` right after an acquisition"
-        }
-        _ => "`every` injects more often",
+        "`point: after-grant` injects right after an acquisition"
+    } else if Property::LastsUntilEnd.holds_for(fault) {
+        "a short `for` with `every` injects more often"
+    } else if Property::AcceptsPoint.holds_for(fault) {
+        "`every` injects more often, and `point: after-grant` right after an acquisition"
+    } else {
+        "`every` injects more often"
     }
 }
 
@@ -74,6 +62,16 @@ pub(super) fn untested(injections: &[Injection], locks: u64, load_end: Nanos) ->
     let remedy =
         injections.iter().map(|it| &*it.fault).all_equal_value().map_or(LONGER_WORK, timing_advice);
     format!("no fault was injected while a lock was held{why}; {remedy}")
+}
+
+/// The reason for `unknown` if the fault of `injection` never tested the lock, although another
+/// fault of the same trial did.
+pub(super) fn untested_in_sequence(injection: &Injection) -> String {
+    let fault = &injection.fault;
+    match &injection.missed {
+        Some(why) => format!("{fault} did not test the lock: {why}; {LONGER_LOAD}"),
+        None => format!("{fault} did not test the lock; {LONGER_WORK}"),
+    }
 }
 
 #[cfg(test)]

@@ -1,34 +1,63 @@
-//! Which injections were followed by a violation.
+//! Attributes each violation to the last injection before it.
+
+use std::collections::BTreeMap;
+
+use itertools::Itertools as _;
 
 use crate::history::event::Nanos;
 use crate::history::injection::Injection;
 use crate::history::verdict::Finding;
 
-/// Counts the confirmed injections that were followed by a violation before the next injection;
-/// `None` if the trial mixes different faults.
-///
-/// A violation that shows only in the final state of the resource has no timestamp. If all
-/// violations are of that type, they can be attributed to a single injection, but with several
-/// injections the result is `None`.
-pub(super) fn violated(injections: &[Injection], findings: &[&Finding]) -> Option<u64> {
-    let instants: Vec<Nanos> = findings.iter().flat_map(|it| &it.instants).copied().collect();
-    count(injections, &instants, findings.iter().any(|it| it.count > 0))
+/// Different faults that are scheduled at most this far apart are meant to act together. The margin
+/// covers the conversion between the clocks of load hosts.
+const SAME_TIME: Nanos = 10_000_000;
+
+/// Whether `injections` ran one at a time, so that each is a separate test of the lock. Otherwise
+/// some acted together, and a violation cannot be attributed to one of them.
+pub(super) fn are_sequential(injections: &[Injection]) -> bool {
+    let mut by_plan = injections.iter().sorted_by_key(|it| it.planned).tuple_windows();
+    let scheduled_together = by_plan.any(|(one, next)| {
+        let margin = if one.fault == next.fault { 0 } else { SAME_TIME };
+        next.planned - one.planned <= margin
+    });
+    let active = injections.iter().filter_map(|it| Some((it.active_interval()?, &it.fault)));
+    let mut last_end = BTreeMap::new();
+    let overlapped = active.sorted().any(|((from, to), fault)| {
+        last_end.insert(fault, to);
+        last_end.iter().any(|(other, end)| *other != fault && from < *end)
+    });
+    !scheduled_together && !overlapped
 }
 
-fn count(injections: &[Injection], instants: &[Nanos], any: bool) -> Option<u64> {
-    if injections.iter().any(|it| it.fault != injections[0].fault) {
+/// The confirmed injections that were followed by a violation of `findings` before the next
+/// injection; `None` if violations cannot be attributed.
+///
+/// A violation that shows only in the final state of the resource has no timestamp. If all
+/// violations are of that type, they can be attributed only if there is a single injection.
+pub(super) fn violated<'a>(
+    injections: &'a [Injection],
+    findings: &[&Finding],
+) -> Option<Vec<&'a Injection>> {
+    let instants = findings.iter().flat_map(|it| &it.instants).copied().collect_vec();
+    followed_by(injections, &instants, findings.iter().any(|it| it.count > 0))
+}
+
+fn followed_by<'a>(
+    injections: &'a [Injection],
+    instants: &[Nanos],
+    any_violation: bool,
+) -> Option<Vec<&'a Injection>> {
+    if !are_sequential(injections) {
         return None;
     }
-    let proved = injections.iter().filter(|it| it.unproved.is_none());
-    let proved: Vec<_> = proved.filter_map(Injection::effective_at).collect();
-    if any && instants.is_empty() {
-        return (proved.len() == 1).then_some(1);
+    let confirmed = injections.iter().filter(|it| it.is_confirmed());
+    let confirmed = confirmed.sorted_by_key(|it| it.effective_at()).collect_vec();
+    if any_violation && instants.is_empty() {
+        return (confirmed.len() == 1).then_some(confirmed);
     }
-    let violated = proved.iter().filter(|start| {
-        let end = proved.iter().filter(|at| at > start).min().copied().unwrap_or(Nanos::MAX);
-        instants.iter().any(|at| (**start..end).contains(at))
-    });
-    Some(violated.count() as u64)
+    let last_before =
+        |at: &Nanos| confirmed.partition_point(|it| it.effective_at() <= Some(*at)).checked_sub(1);
+    Some(instants.iter().filter_map(last_before).unique().map(|it| confirmed[it]).collect())
 }
 
 #[cfg(test)]
@@ -36,15 +65,41 @@ mod tests {
     use super::*;
     use crate::history::injection::tests::pause;
 
+    const MS: Nanos = 1_000_000;
+
+    fn injection(fault: &str, from_ms: Nanos, to_ms: Nanos) -> Injection {
+        Injection { fault: fault.into(), ended: Some(to_ms * MS), ..pause(from_ms * MS, None) }
+    }
+
     #[test]
     fn violations_count_once_for_the_injection_before_them() {
+        let count = |injections, instants, any| Some(followed_by(injections, instants, any)?.len());
         let pauses = [100, 200, 300].map(|at| pause(at, None));
         assert_eq!(count(&pauses, &[110, 120, 390], true), Some(2));
         assert_eq!(count(&pauses, &[50], true), Some(0));
         assert_eq!(count(&pauses, &[], false), Some(0));
         assert_eq!(count(&pauses, &[], true), None);
-        let mixed = [pause(100, None), Injection { fault: "delay".into(), ..pause(100, None) }];
-        assert_eq!(count(&mixed, &[110], true), None);
         assert_eq!(count(&pauses[..1], &[], true), Some(1));
+    }
+
+    #[test]
+    fn violation_in_a_sequence_is_attributed_to_the_fault_before_it() {
+        let sequence = [injection("pause-server", 100, 600), injection("evict", 900, 900)];
+        for (at, expected) in [(100, "pause-server"), (899, "pause-server"), (900, "evict")] {
+            let violated = followed_by(&sequence, &[at * MS], true).unwrap();
+            assert_eq!(violated.iter().map(|it| &it.fault).collect_vec(), [expected]);
+        }
+    }
+
+    #[test]
+    fn faults_that_act_together_get_no_attribution() {
+        let late = Injection { planned: 100 * MS, ..injection("delay", 130, 600) };
+        for together in [
+            vec![injection("delay", 100, 600), injection("evict", 500, 500)],
+            vec![injection("flush-all", 100, 101), late],
+            vec![injection("delay", 100, 600), injection("delay", 100, 600)],
+        ] {
+            assert_eq!(followed_by(&together, &[700 * MS], true), None, "{together:?}");
+        }
     }
 }

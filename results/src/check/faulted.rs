@@ -1,19 +1,25 @@
 //! Adjusts the findings of a trial with faults. In such a trial, the opportunities for a violation
 //! are fault injections instead of acquisitions.
 
+use std::collections::HashSet;
+
 use itertools::Itertools as _;
 
 use crate::analysis::checker::History;
 use crate::analysis::tally::UNCONTENDED;
+use crate::check::advice;
+use crate::check::attribution;
+use crate::check::opportunity;
 use crate::check::trial_result::TrialMetrics;
-use crate::check::{advice, attribution, opportunity};
 use crate::history::event::Nanos;
-use crate::history::injection::unconfirmed_reason;
+use crate::history::injection::{Injection, unconfirmed_reason};
 use crate::history::trial::TrialFacts;
 use crate::history::verdict::{Finding, Promise, Verdict};
+use crate::metrics::trial_series::FaultOutcome;
 
 /// Counts the injections that were opportunities for a violation, and those that caused one. A
-/// finding cannot be `valid` if there was no opportunity, or if an injection is unconfirmed.
+/// finding cannot be `valid` if there was no opportunity, if a fault of a sequence had none, or if
+/// an injection is unconfirmed.
 pub(super) fn apply(
     facts: &TrialFacts,
     history: &History,
@@ -22,19 +28,27 @@ pub(super) fn apply(
 ) {
     let Some(injections) = &mut metrics.injections else { return };
     let counted = |finding: &&Finding| facts.counted.contains(&finding.kind);
-    metrics.violated_injections =
+    let violated =
         attribution::violated(&history.injections, &findings.iter().filter(counted).collect_vec());
+    metrics.violated_injections = violated.as_ref().map(|it| it.len() as u64);
+    if let (Some(violated), Some(activity)) = (&violated, &mut metrics.activity) {
+        activity.by_fault = by_fault(&history.injections, violated);
+    }
     // Overlaps are included even if they do not count towards the verdict, because they test the
     // resource-side protection, such as fencing.
     let relevant = findings
         .iter()
         .filter(|it| it.kind.is_overlap() || counted(it) && it.kind.promise() == Promise::Safety);
     let violations = relevant.flat_map(|it| &it.instants).copied().sorted().collect_vec();
-    injections.hit = opportunity::count(history, unrecorded_lease(facts), &violations);
+    let tested = opportunity::tested(history, unrecorded_lease(facts), &violations);
+    injections.hit = tested.len() as u64;
 
     let doubt = unconfirmed_reason(&history.injections).or_else(|| {
-        (injections.hit == 0)
-            .then(|| advice::untested(&history.injections, injections.locks, facts.window_end))
+        if tested.is_empty() {
+            Some(advice::untested(&history.injections, injections.locks, facts.window_end))
+        } else {
+            untested_fault(&history.injections, &tested).map(advice::untested_in_sequence)
+        }
     });
     let rejected = metrics.impact.is_some_and(|it| it.refused > 0);
     for finding in findings {
@@ -50,6 +64,26 @@ pub(super) fn apply(
             finding.cast_doubt(why);
         }
     }
+}
+
+/// The outcome of each fault, if the trial had different ones.
+fn by_fault(injections: &[Injection], violated: &[&Injection]) -> Vec<FaultOutcome> {
+    let faults = injections.iter().map(|it| &it.fault).unique().collect_vec();
+    let outcome = |fault: &&String| FaultOutcome {
+        fault: (*fault).clone(),
+        proved: injections.iter().filter(|it| it.fault == **fault && it.is_confirmed()).count()
+            as u64,
+        violated: violated.iter().filter(|it| it.fault == **fault).count() as u64,
+    };
+    faults.iter().filter(|_| faults.len() > 1).map(outcome).collect()
+}
+
+/// An injection of a fault that ran in sequence with others, but never tested the lock. The
+/// opportunities of the others say nothing about it.
+fn untested_fault<'a>(injections: &'a [Injection], tested: &[&Injection]) -> Option<&'a Injection> {
+    let tested: HashSet<_> = tested.iter().map(|it| &it.fault).collect();
+    let untested = injections.iter().find(|it| !tested.contains(&it.fault));
+    untested.filter(|_| attribution::are_sequential(injections))
 }
 
 /// The session timeout, or else the duration of a renewed lease. The history records the expiry of

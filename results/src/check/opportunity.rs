@@ -1,4 +1,4 @@
-//! Counts the fault injections that tested the lock. An injection is such an opportunity for a
+//! Finds the fault injections that tested the lock. An injection is such an opportunity for a
 //! violation if another client sent an acquire while the lock could have been granted twice.
 
 #[cfg(test)]
@@ -7,9 +7,11 @@ mod tests;
 use crate::analysis::by_key::by_key;
 use crate::analysis::checker::History;
 use crate::analysis::partition::{Partition, refused};
+use crate::check::attribution::are_sequential;
 use crate::history::event::{Nanos, OpId, flags};
 use crate::history::hold::Hold;
 use crate::history::injection::Injection;
+use crate::history::injection::property::Property;
 
 /// The assumed transit time of a request. An unanswered acquire counts only if it was called at
 /// least this long before the release; otherwise it may have reached the server after the release.
@@ -31,15 +33,17 @@ enum Effect {
 
 impl Effect {
     fn of(injection: &Injection) -> Self {
-        match injection.fault.as_str() {
-            _ if injection.away => Self::Loss,
-            "clock-jump" if injection.workers.is_some() => Self::Persistent,
-            "flush-scripts" => Self::Persistent,
-            "evict" | "flush-all" | "clock-jump" | "expire-session" | "restart-server" => {
-                Self::Loss
-            }
-            "drop-subscriptions" => Self::LostNotifications,
-            _ => Self::Disruption,
+        let of_client_clock = injection.has(Property::ShiftsClock) && injection.workers.is_some();
+        if injection.away {
+            Self::Loss
+        } else if of_client_clock || injection.has(Property::AffectsLaterOperations) {
+            Self::Persistent
+        } else if injection.has(Property::DropsLocks) {
+            Self::Loss
+        } else if injection.has(Property::DropsNotifications) {
+            Self::LostNotifications
+        } else {
+            Self::Disruption
         }
     }
 }
@@ -63,22 +67,33 @@ struct Acquires<'a> {
     lease: Option<Nanos>,
 }
 
-/// Counts the confirmed injections that were opportunities for a violation. An injection followed
-/// by one of `violations` (sorted timestamps) always counts. `lease` is the length of a lease or
-/// session whose expiry is not recorded.
-pub(super) fn count(history: &History, lease: Option<Nanos>, violations: &[Nanos]) -> u64 {
+/// The confirmed injections that were opportunities for a violation. An injection to which one of
+/// `violations` (sorted timestamps) is attributed always is one. `lease` is the length of a lease
+/// or session whose expiry is not recorded.
+pub(super) fn tested<'a>(
+    history: &'a History,
+    lease: Option<Nanos>,
+    violations: &[Nanos],
+) -> Vec<&'a Injection> {
     let acquires = Acquires::of(history, lease);
-    let confirmed = history.injections.iter().filter(|it| it.unproved.is_none());
+    let sequential = are_sequential(&history.injections);
+    let confirmed = history.injections.iter().filter(|it| it.is_confirmed());
     let tested = confirmed.filter(|injection| {
         let Some(at) = injection.effective_at() else { return false };
-        let same = history.injections.iter().filter(|it| it.fault == injection.fault);
-        let next = same.filter_map(Injection::effective_at).filter(|it| *it > at).min();
-        let next = next.unwrap_or(Nanos::MAX);
-        violations.get(violations.partition_point(|it| *it < at)).is_some_and(|it| *it < next)
+        let next = |any_fault: bool| {
+            let all =
+                history.injections.iter().filter(|it| any_fault || it.fault == injection.fault);
+            all.filter_map(Injection::effective_at)
+                .filter(|it| *it > at)
+                .min()
+                .unwrap_or(Nanos::MAX)
+        };
+        let violation = violations.get(violations.partition_point(|it| *it < at));
+        violation.is_some_and(|it| *it < next(sequential))
             || refused(injection, history)
-            || acquires.test(injection, at, next)
+            || acquires.test(injection, at, next(false))
     });
-    tested.count() as u64
+    tested.collect()
 }
 
 impl<'a> Acquires<'a> {
@@ -119,7 +134,9 @@ impl<'a> Acquires<'a> {
         let affects_later = |hold: &Hold| match effect {
             Effect::Disruption if partition.is_some() => false,
             // A delayed reply can arrive after the fault has ended.
-            Effect::Disruption if injection.fault == "delay" => hold.request_sent() < ended,
+            Effect::Disruption if injection.has(Property::DelaysReplies) => {
+                hold.request_sent() < ended
+            }
             Effect::Disruption => hold.start < ended,
             _ => effect == Effect::Persistent,
         };
@@ -146,7 +163,7 @@ impl<'a> Acquires<'a> {
         let Some(at_risk_from) = injection.rival_can_acquire_from() else { return false };
         let margin = self.history.clocks.widest;
         let at_risk_from = at_risk_from.max(hold.start).saturating_add(margin);
-        let killed = injection.fault == "kill-client" && hold.release_return().is_none();
+        let killed = injection.has(Property::KillsClient) && hold.release_return().is_none();
         let until = if killed { Nanos::MAX } else { hold.release_call().unwrap_or(hold.end()) };
         let until = until.saturating_sub(margin);
         let rival = |op: OpId, shared: bool| {

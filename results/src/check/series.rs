@@ -35,7 +35,7 @@ impl Series {
         let activity = Activity {
             step_us: step as f64 / 1e3,
             served: (0..steps).map(|_| 0).collect(),
-            faults_us: Vec::new(),
+            ..Activity::default()
         };
         let mut series = Self { window, counts, step, activity, lapse: false };
         for (from, to) in facts.injections.iter().filter_map(Injection::active_interval) {

@@ -1,10 +1,13 @@
 //! The faults injected during a trial, and the evidence that they took effect.
 
+pub mod property;
+
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::history::event::{Nanos, OpId, Released, flags};
 use crate::history::hold::Hold;
+use crate::history::injection::property::Property;
 use crate::history::operation::Operation;
 
 /// One scheduled injection of a fault.
@@ -65,6 +68,16 @@ impl Cut {
 }
 
 impl Injection {
+    /// Whether its fault has `property`.
+    pub fn has(&self, property: Property) -> bool {
+        property.holds_for(&self.fault)
+    }
+
+    /// Whether it took effect, and nothing contradicts the proof.
+    pub(crate) fn is_confirmed(&self) -> bool {
+        self.unproved.is_none() && self.effective_at().is_some()
+    }
+
     /// When the fault took effect, if that is confirmed.
     pub(crate) fn effective_at(&self) -> Option<Nanos> {
         self.begun.filter(|_| self.proof.is_some())

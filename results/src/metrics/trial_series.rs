@@ -36,4 +36,19 @@ pub struct Activity {
     pub served: Vec<u64>,
     /// Start and end of each fault, from the start of the window.
     pub faults_us: Vec<(f64, f64)>,
+    /// The outcome of each fault, if different faults ran one after another.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub by_fault: Vec<FaultOutcome>,
+}
+
+/// The injections of one fault of a sequence.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[non_exhaustive]
+pub struct FaultOutcome {
+    /// The name of the fault.
+    pub fault: String,
+    /// Injections with a confirmed effect.
+    pub proved: u64,
+    /// Of these, the ones followed by a counted violation before the next injection of any fault.
+    pub violated: u64,
 }

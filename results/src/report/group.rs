@@ -83,8 +83,8 @@ pub(crate) fn verdict(cell: &CellResult, lang: Lang) -> String {
     if let Some(text) = unavailable(cell, lang) {
         return text;
     }
-    // Injections of combined faults (`a+b`) are not independent tests, so their count is not shown.
-    match (cell.verdict, cell.injections.filter(|_| !cell.head.fault.contains('+'))) {
+    // Injections of faults that act together are not separate tests, so their count is not shown.
+    match (cell.verdict, cell.injections.filter(|_| !cell.has_joint_faults())) {
         _ if !cell.head.applicable => lang.pick("not applicable", "不适用").to_owned(),
         (None, _) => lang.pick("not run", "未运行").to_owned(),
         (Some(Verdict::Unknown), _) => lang.pick("unknown", "无法判定").to_owned(),

@@ -22,6 +22,7 @@ pub(crate) fn remarks(cell: &CellResult, lang: Lang) -> Vec<String> {
         .chain(unavoidable_anomalies(cell, lang))
         .chain(wake_ups(cell, lang))
         .chain(faults(cell, lang))
+        .chain(violations_by_fault(cell, lang))
         .chain(violated_trials(cell, lang))
         .chain(availability(cell, lang))
         .chain(loss_notice(cell, lang))
@@ -62,6 +63,16 @@ fn faults(cell: &CellResult, lang: Lang) -> Option<String> {
         "injections: {planned} planned, {proved} proved, {hit} tested the lock{several}{stuck}",
         "注入：计划 {planned} 次，证实 {proved} 次，有效检验 {hit} 次{several}{stuck}"
     ))
+}
+
+/// Which faults of a sequence were followed by violations, if any was.
+fn violations_by_fault(cell: &CellResult, lang: Lang) -> Option<String> {
+    cell.violated_injections.filter(|count| *count > 0)?;
+    let each = cell
+        .fault_outcomes()
+        .map(|(fault, seen, of)| tr!(lang, "{fault} {seen} of {of}", "{fault} {seen}/{of}"));
+    let each = each.reduce(|all, next| format!("{all}, {next}"))?;
+    Some(tr!(lang, "injections followed by a violation: {each}", "注入后出现违规：{each}"))
 }
 
 /// How many trials with faults were violated, with the confidence interval of that rate.

@@ -19,6 +19,7 @@ pub(crate) mod measure;
 pub mod metric;
 #[cfg(test)]
 pub(crate) mod sample;
+mod sequence;
 pub(crate) mod serving;
 pub(crate) mod wording;
 
@@ -55,7 +56,7 @@ pub use crate::metrics::cell_metrics::{
 };
 pub use crate::metrics::cost::Cost;
 pub use crate::metrics::per_outcome::{LatencyByOutcome, PerOutcome};
-pub use crate::metrics::trial_series::{Activity, TrialSeries};
+pub use crate::metrics::trial_series::{Activity, FaultOutcome, TrialSeries};
 pub use crate::run::control_result::ControlResult;
 pub use crate::run::gate_result::{GateDetail, GateOutcome, GateResult};
 pub use crate::run::left_out::LeftOut;
@@ -167,7 +168,8 @@ pub struct CellResult {
     #[serde(default)]
     pub broken_trials: Option<Rate>,
     /// Per-trial values of the metrics used to compare runs. Also `requests`, the number offered, and `utilisation.workers` and
-    /// `utilisation.server`, as fractions.
+    /// `utilisation.server`, as fractions. If different faults ran one after another, `injections.FAULT` counts the
+    /// confirmed injections of each, and `violated-injections.FAULT` those followed by a counted violation.
     #[serde(default)]
     pub per_trial: BTreeMap<String, Vec<Option<f64>>>,
     /// Operations in the measured windows, by outcome.

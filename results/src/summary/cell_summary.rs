@@ -117,7 +117,11 @@ impl<'a> CellSummary<'a> {
         if let Some(bounds) = &mut cell.lower_bounds {
             bounds.extend(self.per_trial_bounds);
         }
-        CellResult { per_trial: self.per_trial, ..cell }
+        cell.per_trial = self.per_trial;
+        let activities = self.trials.iter().map(|it| it.result.figures.activity.as_ref());
+        let outcomes = activities.map(|it| it.map_or(&[][..], |it| &it.by_fault));
+        cell.set_fault_outcomes(&outcomes.collect::<Vec<_>>());
+        cell
     }
 }
 

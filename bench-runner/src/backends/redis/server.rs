@@ -9,7 +9,7 @@ use std::time::Duration;
 use anyhow::{Context, Result};
 use async_trait::async_trait;
 use redis::aio::MultiplexedConnection;
-use redis::{Cmd, FromRedisValue, Pipeline, RedisError, RedisResult, Value};
+use redis::{FromRedisValue, Pipeline, RedisError, RedisResult, Value};
 use results::history::aftermath::Leftover;
 use results::history::trial::{ServerFacts, SlowCommand};
 use strategies::clock::Moment;
@@ -118,13 +118,13 @@ impl RedisServer {
     ) -> Result<T> {
         let mut pipeline = Pipeline::new();
         for words in commands {
-            let mut command = Cmd::new();
-            for word in *words {
-                command.arg(*word);
-            }
-            pipeline.add_command(command);
+            pipeline.cmd(words[0]).arg(&words[1..]);
         }
-        let answer = pipeline.query_async(&mut self.connection).await;
+        let mut answer = pipeline.query_async(&mut self.connection).await;
+        // An earlier fault may have restarted the server. `answers` connects again.
+        if answer.as_ref().is_err_and(RedisError::is_unrecoverable_error) && self.answers().await {
+            answer = pipeline.query_async(&mut self.connection).await;
+        }
         answer.with_context(|| format!("{} at {} failed", self.name, self.address))
     }
 

@@ -49,7 +49,7 @@ With `point`, the fault starts when the first client reaches that point; its age
 **Proof.** The proxy has buffered bytes that it has not yet forwarded, and a controller PING over the
 same link is delayed by the requested amount.
 
-**What to expect.** With `link: register`, a write sent under a valid lease arrives after another client has acquired the
+**What to expect.** With `link: resource`, a write sent under a valid lease arrives after another client has acquired the
 lock. Checking the lease before writing does not help; fencing at the resource does. With `link: redis`, if the acquire
 request or reply takes longer than the lease, the lease has expired by the time acquire returns.
 ";

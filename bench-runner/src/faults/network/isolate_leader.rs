@@ -15,10 +15,9 @@ use crate::faults::fault::{AUTO, Entry, Fault, FaultOption, Hit, Scene, Takes, T
 use crate::faults::leadership;
 use crate::faults::network::cut::{CutLinks, check_no_bypass};
 use crate::network::redis_connection::PATIENCE;
-use crate::plan::checks::ISOLATE_LEADER;
 
 pub(crate) const ENTRY: Entry = Entry {
-    name: ISOLATE_LEADER,
+    name: "isolate-leader",
     summary: "partitions the leader and half of the agents from all other servers and agents",
     page: PAGE,
     target: Target::Leader,

@@ -23,14 +23,18 @@ use crate::proxy::counts::Counts;
 /// The option that selects the destination of the affected links.
 pub const LINK: FaultOption = FaultOption {
     name: "link",
-    takes: Takes::Word(&["redis", "lock", REGISTER]),
+    takes: Takes::Word(&["redis", "lock", RESOURCE, REGISTER]),
     default: "redis",
     goes_with: None,
-    meaning: "link to affect: to the lock servers of any backend (redis or lock), or to the resource store (witness)",
+    meaning: "link to affect: to the lock servers of any backend (redis or lock), or to the \
+              resource store (resource or register)",
 };
 
 /// The value of [`LINK`] that selects the link to the resource store.
 pub const REGISTER: &str = "register";
+
+/// Another name for [`REGISTER`]. Plans and results do not use it.
+pub(crate) const RESOURCE: &str = "resource";
 
 /// The option that selects the agents whose links are affected.
 pub const AGENTS: FaultOption = FaultOption {

@@ -115,7 +115,7 @@ static KEYS: &[Key] = &[
         "faults",
         Form::Axis("faults"),
         "[none]",
-        "axis: the faults to inject: `pause-client: { at: 1s, for: 1.5x lease, every: 3s, point: after-grant }`. Faults in a nested list, such as `[flush-all, delay]`, run concurrently; see [faults](faults.md)",
+        "axis: the faults to inject: `pause-client: { at: 1s, for: 1.5x lease, every: 3s, point: after-grant }`. Faults in a nested list, such as `[flush-all, delay]`, are [combined](correctness.md#combined-faults) in one trial; see [faults](faults.md)",
     ),
     key(
         "variants",

@@ -11,6 +11,7 @@ use results::stats::intervals::union;
 use crate::agent::load::schedule::due_in_window;
 use crate::agent::process::AgentEnd;
 use crate::agent::protocol::Assignment;
+use crate::ceilings::guard::Exceeded;
 use crate::fleet::placement::Placement;
 use crate::fleet::protocol::TrialReport;
 use crate::trial::load::Loaded;
@@ -22,7 +23,7 @@ pub(super) fn merge(
     assignments: &[Assignment],
     placement: &Placement,
 ) {
-    let Loaded { watched, ends, driver, driver_cpu_us, .. } = loaded;
+    let Loaded { watched, exceeded, ends, driver, driver_cpu_us, .. } = loaded;
     let (all, harm) = (&mut watched.host, &mut watched.harm);
     let (mut injections, mut stalls, mut drivers) =
         (BTreeMap::<_, Vec<_>>::new(), Vec::new(), Vec::new());
@@ -56,6 +57,8 @@ pub(super) fn merge(
             watched.troubles.extend(late.map(named));
             all.anomaly = all.anomaly.take().or(report.host.anomaly.map(named));
             harm.broken = harm.broken.take().or(report.broken.map(named));
+            let own = report.exceeded.map(|it| Exceeded { cause: named(it.cause), ..it });
+            *exceeded = exceeded.take().or(own);
             (host.late_ns, host.cpu_percent) = (report.late_ns, report.host.cpu_percent);
             host.scheduled = report.ends.iter().map(|it| it.scheduled).sum();
             // The controller later compresses or removes these files, so a host must not choose

@@ -63,7 +63,7 @@ pub(super) async fn run(
     load.outline.host.remote = shares.iter().map(|it| it.facts.clone()).collect();
     load.save_outline()?;
 
-    let placement = Placement::new(&job.cell, job.measure, job.seed, count);
+    let placement = Placement::new(&job.cell, load.schedule, job.seed, count);
     let timetable = timing::starting_at(job, schedule_start(&mut shares));
     let window = (timetable.window_start, timetable.window_end);
     let probe = load.visitor.map(|visitor| visitor.probe(window)).transpose()?;
@@ -74,7 +74,7 @@ pub(super) async fn run(
     let reports = join_all(shares.iter().map(async |share| {
         let report = share.link.order::<TrialReport>(Command::Run(share.facts.start)).await;
         running.update(|it| it - 1);
-        if !report.as_ref().is_ok_and(|it| it.broken.is_none()) {
+        if !report.as_ref().is_ok_and(|it| it.broken.is_none() && it.exceeded.is_none()) {
             stop();
         }
         report
@@ -89,7 +89,7 @@ pub(super) async fn run(
         stop();
         std::future::pending().await
     };
-    let (reports, mut watched) = tokio::select! {
+    let (reports, (mut watched, exceeded)) = tokio::select! {
         both = futures_util::future::join(reports, watching) => both,
         never = interrupt => never,
         never = exchange::run(&links, &relay), if !job.cell.faults.is_empty() => match never {},
@@ -107,8 +107,15 @@ pub(super) async fn run(
         share.save_logs(folder, logs).await;
         (share.facts, report)
     }));
-    let mut loaded =
-        Loaded { timetable, watched, ends: Vec::new(), driver: None, driver_cpu_us: None, probe };
+    let mut loaded = Loaded {
+        timetable,
+        watched,
+        exceeded,
+        ends: Vec::new(),
+        driver: None,
+        driver_cpu_us: None,
+        probe,
+    };
     merge::merge(&mut loaded, collected.await, load.assignments, &placement);
     Ok(loaded)
 }
@@ -142,6 +149,7 @@ async fn prepare(
             cell: cell.clone(),
             needs: cell.needs.clone(),
             faults: faults.clone(),
+            schedule: load.schedule.clone(),
             assignments,
             place: (index, count),
         };

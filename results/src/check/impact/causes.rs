@@ -9,6 +9,7 @@ use crate::history::event::Nanos;
 use crate::history::event::OpId;
 use crate::history::hold::Hold;
 use crate::history::injection::Injection;
+use crate::history::injection::property::Property;
 use crate::history::trial::TrialFacts;
 use crate::history::verdict::{Finding, ViolationKind};
 use crate::metrics::impact::{Impact, Overlaps};
@@ -125,8 +126,8 @@ fn could_not_renew(facts: &TrialFacts, hold: &Hold, learned: Option<&Nanos>, at:
         // No client can renew during an election, so one on the majority side may abandon its
         // session too.
         let gave_up = session.is_some()
-            && injection.fault.ends_with("-leader")
+            && injection.has(Property::ForcesElection)
             && learned.is_some_and(|it| (from..at).contains(it));
-        gave_up || affected && (long || injection.fault == "expire-session")
+        gave_up || affected && (long || injection.has(Property::EndsSessions))
     })
 }

@@ -40,6 +40,7 @@ pub(super) fn conclusion(run: &RunResult, groups: &[Group<'_>], lang: Lang) -> V
             sentences.extend(safety(&tr!(lang, "Under {fault}", "注入 {fault} 时"), &cells, lang));
         }
     }
+    sentences.extend(preceding_faults(&faulted, lang).take(SENTENCES_MAX));
     sentences.extend(gaps::missed_injections(groups, lang));
     sentences.extend(gaps::ended_sales(groups, lang));
     if let Some(settings) = Settings::of(&run.scenario) {
@@ -54,6 +55,22 @@ pub(super) fn conclusion(run: &RunResult, groups: &[Group<'_>], lang: Lang) -> V
         sentences.push(lang.pick("Nothing was measured.", "没有测量结果。").to_owned());
     }
     sentences
+}
+
+/// For each sequence of different faults with violations, the faults that came just before them.
+fn preceding_faults(cells: &[&CellResult], lang: Lang) -> impl Iterator<Item = String> {
+    cells.iter().map(|cell| &cell.head.fault).unique().filter_map(move |sequence| {
+        let outcomes = cells.iter().filter(|cell| cell.head.fault == *sequence);
+        let outcomes = outcomes.flat_map(|cell| cell.fault_outcomes());
+        let violated = outcomes.filter(|(_, seen, _)| *seen > 0.0).map(|it| it.0);
+        let faults = violated.unique().collect_vec();
+        let names = (!faults.is_empty()).then(|| lang.list(&faults))?;
+        Some(tr!(
+            lang,
+            "In {sequence}, the violations followed {names}.",
+            "在 {sequence} 中，违规出现在 {names} 之后。"
+        ))
+    })
 }
 
 fn strategies(cells: &[&CellResult], lang: Lang) -> String {

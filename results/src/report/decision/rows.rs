@@ -2,6 +2,7 @@
 
 use itertools::Itertools as _;
 
+use crate::history::injection::property::Property;
 use crate::metrics::impact::Span;
 use crate::report::column::Column;
 use crate::report::columns::{
@@ -18,9 +19,6 @@ use crate::text::lang::{Lang, tr};
 
 /// A test condition: its label in the matrix, and the cells that ran under it, one per strategy.
 pub(super) type Condition<'a> = (String, &'a Group<'a>);
-
-/// The faults after which another server takes over.
-const FAILOVERS: [&str; 4] = ["kill-leader", "isolate-leader", "failover", "split-brain"];
 
 /// The `throughput` column, under the name that it has in the matrix rows of `run.json`.
 pub(super) const ACQUISITIONS: Column = Column { name: ["acquisitions/s"; 2], ..THROUGHPUT };
@@ -109,10 +107,9 @@ pub(super) fn all(conditions: &[Condition<'_>], strategies: &[&str], lang: Lang)
     for condition in conditions {
         table.add("consistency", lang.pick("violations", "违规"), condition, safety::consistency);
     }
-    for condition in conditions
-        .iter()
-        .filter(|it| it.1.cells[0].head.fault.split('+').any(|fault| FAILOVERS.contains(&fault)))
-    {
+    for condition in conditions.iter().filter(|it| {
+        it.1.cells[0].head.fault.split('+').any(|fault| Property::CausesFailover.holds_for(fault))
+    }) {
         table.add(
             "failover",
             lang.pick("double grants", "重复授予"),

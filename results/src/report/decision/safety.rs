@@ -27,9 +27,9 @@ pub(super) fn classify(cell: &CellResult) -> Safety {
 }
 
 /// The number of fault injections with a confirmed effect, and the number that tested the lock.
-/// Combined faults (`a+b`) count once per trial.
+/// Faults that act together count once per trial.
 fn injections(cell: &CellResult) -> Option<(u64, u64)> {
-    let limit = if cell.head.fault.contains('+') { cell.trials.into() } else { u64::MAX };
+    let limit = if cell.has_joint_faults() { cell.trials.into() } else { u64::MAX };
     cell.injections.map(|it| (it.proved.min(limit), it.hit.min(limit)))
 }
 
@@ -40,7 +40,7 @@ fn observed(
     lang: Lang,
 ) -> Entry {
     let injections = injections(cell).map(|it| it.0);
-    match injections.filter(|_| seen > 0 && !cell.head.fault.contains('+')) {
+    match injections.filter(|_| seen > 0 && !cell.has_joint_faults()) {
         Some(of) => Entry {
             text: tr!(lang, "{seen} of {of}", "{seen}/{of}"),
             value: Some(seen as f64),

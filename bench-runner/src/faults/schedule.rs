@@ -1,0 +1,130 @@
+//! The schedule of a trial: when each of its faults is injected.
+//!
+//! The controller computes it once for each trial, saves it, and sends it to the load hosts.
+
+use std::time::Duration;
+
+use itertools::Itertools;
+use results::history::injection::property::Property;
+use serde::{Deserialize, Serialize};
+
+use crate::faults::fault::Target;
+use crate::faults::network::link_fault::{LINK, REGISTER};
+use crate::faults::{CLIENT, OF, find};
+use crate::plan::Fault;
+
+/// The name of the saved schedule in the directory of a trial.
+pub(crate) const SCHEDULE_FILE: &str = "schedule.json";
+
+/// The injections of one trial, in order of time.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub(crate) struct Schedule(Vec<Scheduled>);
+
+/// One planned injection.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub(crate) struct Scheduled {
+    /// Nanoseconds from the start of the measured window.
+    at_ns: u64,
+    /// The index of its fault among the faults of the cell.
+    pub(crate) fault: usize,
+}
+
+/// Two faults whose injections would affect the same target at the same time.
+pub(crate) struct Overlap<'a> {
+    pub(crate) first: &'a Fault,
+    pub(crate) second: &'a Fault,
+    pub(crate) target: &'static str,
+    /// The start of the second injection, from the start of the measured window.
+    pub(crate) at: Duration,
+}
+
+/// An entry of [`SCHEDULE_FILE`].
+#[derive(Serialize)]
+struct Saved<'a> {
+    fault: &'a str,
+    index: usize,
+    at_ns: u64,
+    for_ns: u128,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    point: Option<&'a str>,
+}
+
+impl Scheduled {
+    /// The time from the start of the measured window.
+    pub(crate) const fn at(self) -> Duration {
+        Duration::from_nanos(self.at_ns)
+    }
+}
+
+impl Schedule {
+    /// Schedules every injection of `faults` that ends within a measured window of this length.
+    pub(crate) fn of(faults: &[Fault], window: Duration) -> Self {
+        let all = faults.iter().enumerate().flat_map(|(index, fault)| {
+            fault.due(window).into_iter().map(move |at| Scheduled {
+                at_ns: u64::try_from(at.as_nanos()).unwrap_or(u64::MAX),
+                fault: index,
+            })
+        });
+        Self(all.sorted().collect())
+    }
+
+    pub(crate) fn iter(&self) -> impl Iterator<Item = Scheduled> {
+        self.0.iter().copied()
+    }
+
+    /// The contents of [`SCHEDULE_FILE`].
+    pub(crate) fn saved<'a>(&self, faults: &'a [Fault]) -> Vec<impl Serialize + use<'a>> {
+        let saved = self.iter().map(|Scheduled { at_ns, fault: index }| {
+            let Fault { name, lasts, point, .. } = &faults[index];
+            Saved { fault: name, index, at_ns, for_ns: lasts.as_nanos(), point: point.as_deref() }
+        });
+        saved.collect()
+    }
+
+    /// The first injection that starts before an injection of another fault into the same target
+    /// has ended. Each fault is healed as if it were the only one, so the two would interfere.
+    pub(crate) fn first_overlap<'a>(&self, faults: &'a [Fault]) -> Option<Overlap<'a>> {
+        let mut last_start = vec![None; faults.len()];
+        self.iter().find_map(|injection| {
+            let (second, at) = (&faults[injection.fault], injection.at());
+            let overlap = faults.iter().enumerate().find_map(|(index, first)| {
+                let start: Duration = last_start[index].filter(|_| index != injection.fault)?;
+                let is_active = at == start || at < start + first.lasts;
+                let target = is_active.then(|| shared_target(first, second))??;
+                Some(Overlap { first, second, target, at })
+            });
+            last_start[injection.fault] = Some(at);
+            overlap
+        })
+    }
+}
+
+/// Describes a target that both faults affect, if there is one.
+pub(super) fn shared_target(one: &Fault, other: &Fault) -> Option<&'static str> {
+    targets(one).find(|target| targets(other).contains(target))
+}
+
+fn targets(fault: &Fault) -> impl Iterator<Item = &'static str> {
+    const AGENT: &str = "an agent";
+    const LOCK_LINK: &str = "a link to the lock servers";
+    let own = find(&fault.name).map(|entry| match entry.target {
+        Target::Client => AGENT,
+        Target::Process
+        | Target::Data
+        | Target::Scripts
+        | Target::Ensemble
+        | Target::Leader
+        | Target::Replicas
+        | Target::Sentinels
+        | Target::Slots => "the server under test",
+        Target::Session => "the sessions of an agent",
+        Target::Clock if fault.word(OF.name) == Some(CLIENT) => "the clock of a client",
+        Target::Clock => "the clock of a server",
+        Target::Link if fault.word(LINK.name) == Some(REGISTER) => "a link to the resource store",
+        Target::Link => LOCK_LINK,
+    });
+    let links = fault.has(Property::SplitsClients).then_some(LOCK_LINK);
+    // A fault that waits at an injection point also pauses the agent that reaches it.
+    let paused = fault.point.as_ref().map(|_| AGENT);
+    [own, links, paused].into_iter().flatten()
+}

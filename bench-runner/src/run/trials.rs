@@ -1,0 +1,175 @@
+//! The trial loop of a run: runs each trial on the testbed of its cell, checks it, and records its
+//! result.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+use std::time::Duration;
+
+use anyhow::anyhow;
+use results::capacity::PROBE_FILE;
+use strategies::strategy::Role;
+use tracing::debug;
+
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::fleet::Fleet;
+use crate::os::signals::Signals;
+use crate::plan::{Keep, Plan};
+use crate::planning::{OVERHEAD, cleanup_time};
+use crate::run::judging::{self, Ledger};
+use crate::run::source::{self, Batch};
+use crate::run::testbeds::{Servers, Testbeds};
+use crate::run::{disk, drivers, warmup};
+use crate::store::run_directory::{RUN_FILE, RunDirectory, write_json};
+use crate::trial::progress::{Display, Loudness};
+use crate::trial::spec::TrialSpec;
+use crate::trial::stage::TrialContext;
+use crate::trial::{self, Taken};
+
+/// What all trials of a run share.
+pub(super) struct Trials<'a> {
+    pub(super) plan: &'a Plan,
+    pub(super) directory: &'a RunDirectory,
+    pub(super) testbeds: &'a mut Testbeds,
+    /// The load hosts; `None` if the load is generated locally.
+    pub(super) fleet: Option<&'a Fleet>,
+    pub(super) program: &'a Path,
+    pub(super) signals: Signals,
+    pub(super) display: &'a mut Display,
+    pub(super) loudness: Loudness,
+    pub(super) clock_step_back_ns: u64,
+}
+
+impl Trials<'_> {
+    /// Runs all trials (planned ones, then re-runs or a capacity search), until one fails or the
+    /// user interrupts.
+    pub(super) async fn run(mut self, ledger: &mut Ledger<'_>) -> Result<(), Failure> {
+        for mut source in source::of_run(self.plan, self.directory.path()) {
+            while self.signals.exit().is_none()
+                && let Some(Batch { trials, reason }) = source.next(ledger)?
+            {
+                if let Some(reason) = reason {
+                    self.display.more(trials.len(), self.plan.each_trial());
+                    if self.loudness == Loudness::Normal {
+                        self.display.note(&reason);
+                    }
+                }
+                let outcome = self.run_batch(&trials, ledger).await;
+                // Merge the finished trials even if the batch stopped early.
+                let merged = ledger.merge();
+                outcome.and(merged.map_err(Failure::from))?;
+            }
+        }
+        Ok(())
+    }
+
+    async fn run_batch(
+        &mut self,
+        jobs: &[TrialSpec],
+        ledger: &mut Ledger<'_>,
+    ) -> Result<(), Failure> {
+        let plan = self.plan;
+        let mut previous_duration = Duration::ZERO;
+        for job in jobs {
+            if job.probe.is_some() {
+                self.display.more(1, job.warmup + job.measure);
+            }
+            self.display.begin(job.label(), previous_duration);
+            let quiet = if job.control { Duration::ZERO } else { plan.quiet() };
+            previous_duration = quiet + job.warmup + job.measure + OVERHEAD;
+            previous_duration += cleanup_time::of(&job.cell, plan.backends_of(&job.cell));
+            if self.signals.exit().is_some() {
+                break;
+            }
+            let Servers { testbed, processes, .. } = self.testbeds.of(&job.cell);
+            let mut context = TrialContext {
+                directory: self.directory,
+                testbed,
+                program: self.program,
+                signals: &mut self.signals,
+                display: self.display,
+                slo_response: plan.slo_response,
+                neighbour: plan.neighbour,
+                clock_step_back_ns: self.clock_step_back_ns,
+            };
+            run_trial(&mut context, (plan, job), processes, ledger, self.fleet).await?;
+        }
+        Ok(())
+    }
+}
+
+/// The result of `work`, unless the user interrupts first.
+pub(super) async fn interruptible<T>(
+    mut signals: Signals,
+    before: &str,
+    work: impl Future<Output = Result<T, Failure>>,
+) -> Result<T, Failure> {
+    tokio::select! {
+        biased;
+        done = Box::pin(work) => done,
+        exit = signals.stop() => Err(Failure { exit, error: anyhow!("interrupted before {before}") }),
+    }
+}
+
+/// Runs and checks `job`, unless it already has a result. `processes` are the ids that the servers
+/// had at their warm-up.
+async fn run_trial(
+    context: &mut TrialContext<'_>,
+    (plan, job): (&Plan, &TrialSpec),
+    processes: &BTreeMap<String, u32>,
+    ledger: &mut Ledger<'_>,
+    fleet: Option<&Fleet>,
+) -> Result<(), Failure> {
+    let folder = context.directory.trial(&job.cell.head.id, job.trial);
+    let measured = (!job.control).then_some(&job.cell.saved);
+    if job.probe.is_none()
+        && let Some(checked) = judging::finished(&folder, measured)?
+    {
+        ledger.record(&job.cell, &folder, &checked.result);
+        return Ok(());
+    }
+    ledger.warn(context.testbed.company().await);
+    if let Some(fleet) = fleet {
+        Box::pin(drivers::warm_remote(context, plan, job, fleet)).await?;
+    } else {
+        let signals = context.signals.clone();
+        let preparing = async { Ok(drivers::prepare(context, plan, job).await?) };
+        let prepared = interruptible(signals, "the drivers were ready", preparing).await;
+        drivers::clean_warmup(context, job, prepared.is_ok()).await;
+        prepared?;
+    }
+    let Taken { facts, hopeless, warnings } = trial::run_spec(context, job, fleet).await?;
+    context.testbed.drivers.check_in(&job.cell);
+    if let Some(probe) = &job.probe {
+        write_json(&folder.join(PROBE_FILE), probe)?;
+    }
+    ledger.warn(warnings);
+    ledger.warn_first(
+        context
+            .testbed
+            .take_failovers()
+            .iter()
+            .map(|it| format!("{it}, during or just before {}", job.label())),
+    );
+    ledger.warn(Vec::from_iter(warmup::restart_warning(context.testbed, processes, &job.cell)));
+    debug!("checking the histories");
+    let checked = judging::judge_aside(&folder).await?;
+    if !job.control && job.cell.entry.role != Role::NoLock {
+        context.display.judged(judging::violations(&checked, &job.cell));
+    }
+    if plan.keep == Keep::Violations {
+        judging::drop_clean_histories(&folder, &facts, &checked)?;
+    }
+    ledger.record(&job.cell, &folder, &checked.result);
+    if let Some(run) = ledger.checkpoint(&context.directory.path().join(RUN_FILE))? {
+        context.display.measured(run);
+    }
+    if context.signals.exit().is_none() {
+        context.signals.spare(disk::compress(&folder, &facts)).await;
+    }
+    match hopeless {
+        // With the disk full or a server gone, further trials would measure nothing.
+        Some(why) => Err(Failure { exit: Exit::Partial, error: anyhow!("stopped: {why}") }),
+        None => Ok(()),
+    }
+}

@@ -1,0 +1,72 @@
+//! The servers, output directory and settings that a trial runs with.
+
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use results::text::escape::shell;
+
+use crate::os::signals::Signals;
+use crate::store::run_directory::RunDirectory;
+use crate::testbed::Testbed;
+use crate::trial::neighbour::Neighbour;
+use crate::trial::progress::Display;
+
+/// Everything that a series of trials on the same servers needs.
+#[derive(Debug)]
+pub struct Stage<'a> {
+    /// Where results go.
+    pub directory: &'a RunDirectory,
+    /// The servers.
+    pub testbed: Testbed,
+    /// The binary that generates load.
+    pub program: PathBuf,
+    /// Interrupt requests from the user.
+    pub signals: Signals,
+    /// The progress display.
+    pub display: Display,
+    /// The response time limit of the SLO.
+    pub slo_response: Option<Duration>,
+    /// The settings for measuring the latency of unrelated requests to the lock server, if enabled.
+    pub neighbour: Option<Neighbour>,
+    /// How far the monotonic clock steps back between cores, in nanoseconds; 0 if it could not be
+    /// measured.
+    pub clock_step_back_ns: u64,
+}
+
+/// The fields of a [`Stage`], borrowed for one trial. A run with several testbeds passes the one of
+/// the trial's cell.
+pub(crate) struct TrialContext<'a> {
+    pub(crate) directory: &'a RunDirectory,
+    pub(crate) testbed: &'a mut Testbed,
+    pub(crate) program: &'a Path,
+    pub(crate) signals: &'a mut Signals,
+    pub(crate) display: &'a mut Display,
+    pub(crate) slo_response: Option<Duration>,
+    pub(crate) neighbour: Option<Neighbour>,
+    pub(crate) clock_step_back_ns: u64,
+}
+
+impl Stage<'_> {
+    pub(super) fn context(&mut self) -> TrialContext<'_> {
+        TrialContext {
+            directory: self.directory,
+            testbed: &mut self.testbed,
+            program: &self.program,
+            signals: &mut self.signals,
+            display: &mut self.display,
+            slo_response: self.slo_response,
+            neighbour: self.neighbour,
+            clock_step_back_ns: self.clock_step_back_ns,
+        }
+    }
+}
+
+impl TrialContext<'_> {
+    /// Tells the user that the keys of `what` could not be deleted.
+    pub(crate) fn warn_of_keys(&self, what: &str, error: &anyhow::Error) {
+        self.display.note(&format!(
+            "warning: {what} may have left keys: {error:#}; delete them with `lockbench clean {}`",
+            shell(self.directory.path().display())
+        ));
+    }
+}
