@@ -8,8 +8,9 @@ use serde_json::Value;
 
 use crate::lock::{AcquireRequest, LeasePolicy, LockError, Mode};
 use crate::net::address::{SENTINEL_LOGIN, split_host};
+use crate::net::protocol::UnknownScheme;
 use crate::net::tls;
-use crate::strategy::{InstanceSetup, ServerAddress};
+use crate::strategy::{BackendKind, InstanceSetup, ServerAddress};
 
 pub(super) const VERSION: u32 = 1;
 
@@ -114,19 +115,11 @@ impl Open {
                 "a driver takes neither a Unix socket nor `tls` settings or #insecure; use a TCP address and the library's own trust store",
             ));
         }
-        let topologies = [
-            "redis-sentinel",
-            "redis-replicated",
-            "redis-cluster",
-            "zookeeper",
-            "etcd",
-            "postgres",
-        ];
-        let plain = if addresses.len() > 1 { "redis-quorum" } else { "redis" };
-        let topology =
-            topologies.into_iter().find(|name| first.scheme().starts_with(name)).unwrap_or(plain);
+        let protocol =
+            first.protocol().map_err(|_| LockError::Unsupported(UnknownScheme::MESSAGE))?;
+        let is_quorum = endpoints.redis_quorum.len() > 1;
         Ok(Self {
-            topology,
+            topology: if is_quorum { BackendKind::RedisQuorum.name() } else { protocol.topology },
             servers: addresses
                 .iter()
                 .flat_map(|address| address.hosts().map(move |host| Server::new(address, host)))
@@ -155,5 +148,31 @@ impl Server {
             database,
             tls: address.is_encrypted(),
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::net::protocol::PROTOCOLS;
+    use crate::strategy::Endpoints;
+
+    fn open(endpoints: Endpoints) -> Result<Open, LockError> {
+        let setup = InstanceSetup { endpoints, identity: "a".into(), workers: 1, seed: 0 };
+        Open::new(&setup, Duration::ZERO, Value::Null)
+    }
+
+    #[test]
+    fn driver_gets_the_topology_and_port_of_the_protocol() {
+        let at = |scheme| Endpoints::of_service(BackendKind::Etcd, format!("{scheme}://host"));
+        for protocol in PROTOCOLS {
+            let open = open(at(protocol.scheme())).unwrap();
+            assert_eq!(open.topology, protocol.topology);
+            assert_eq!(open.servers[0].port, protocol.default_port);
+        }
+        assert!(matches!(open(at("other")), Err(LockError::Unsupported(UnknownScheme::MESSAGE))));
+        let redis_quorum = ["redis://a", "redis://b"].map(ServerAddress::new).into();
+        let quorum = open(Endpoints { redis_quorum, ..Endpoints::default() });
+        assert_eq!(quorum.unwrap().topology, "redis-quorum");
     }
 }

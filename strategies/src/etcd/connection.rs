@@ -9,14 +9,9 @@ use crate::clock::Moment;
 use crate::etcd::errors::never_sent;
 use crate::etcd::pacing::Paced;
 use crate::net::ceiling::Meter;
+use crate::net::protocol::ETCD;
 use crate::net::tls;
 use crate::strategy::ServerAddress;
-
-/// The URL scheme that selects TLS.
-const TLS_SCHEME: &str = "etcds";
-
-/// The default client port.
-const PORT: u16 = 2379;
 
 /// The initial and maximum delay before retrying a request to an unreachable member. Another member
 /// may be up.
@@ -24,10 +19,10 @@ const RETRY_DELAYS: [Duration; 2] = [Duration::from_millis(10), Duration::from_m
 
 /// The URL of each member in the form that the client expects: `http://host:2379`.
 pub fn members(address: &ServerAddress) -> Vec<String> {
-    let scheme = if address.scheme() == TLS_SCHEME { "https" } else { "http" };
+    let scheme = if address.is_encrypted() { "https" } else { "http" };
     let with_port = |host: &str| match host.rsplit_once(':') {
         Some((_, port)) if !port.ends_with(']') => format!("{scheme}://{host}"),
-        _ => format!("{scheme}://{host}:{PORT}"),
+        _ => format!("{scheme}://{host}:{}", ETCD.default_port),
     };
     address.hosts().map(with_port).collect()
 }
@@ -35,7 +30,7 @@ pub fn members(address: &ServerAddress) -> Vec<String> {
 /// Connection options for the cluster at `address`, with `patience` as the connection timeout.
 pub fn options(address: &ServerAddress, patience: Duration) -> ConnectOptions {
     let mut options = ConnectOptions::new().with_connect_timeout(patience);
-    if address.scheme() == TLS_SCHEME {
+    if address.is_encrypted() {
         crate::cryptography::choose();
         let mut settings = match tls::pem(address, tls::CA) {
             Some(ca) => TlsOptions::new().ca_certificate(Certificate::from_pem(ca)),

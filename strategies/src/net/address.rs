@@ -3,6 +3,11 @@
 
 use percent_encoding::{NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
 
+use crate::net::protocol::{
+    Login, Protocol, REDIS, REDIS_CLUSTER, REDIS_REPLICATED, REDIS_SENTINEL, Socket, Tls,
+    UnknownScheme,
+};
+
 /// URL prefix for a master that is discovered by querying the role of each server.
 pub const REPLICATED: &str = "redis-replicated://";
 
@@ -19,15 +24,28 @@ pub const CLUSTER: &str = "redis-cluster://";
 #[derive(Clone, PartialEq, Eq)]
 pub struct ServerAddress {
     url: String,
+    protocol: Option<&'static Protocol>,
 }
 
 #[doc(hidden)]
 pub type RedisAddress = ServerAddress;
 
 impl ServerAddress {
-    /// An address from a URL that may name several hosts.
+    /// An address from a URL that may name several hosts. Its scheme is not checked.
     pub fn new(url: impl Into<String>) -> Self {
-        Self { url: url.into() }
+        let url = url.into();
+        let protocol = url.split_once("://").and_then(|(scheme, _)| Protocol::of_scheme(scheme));
+        Self { url, protocol }
+    }
+
+    /// The protocol that its scheme names.
+    pub fn protocol(&self) -> Result<&'static Protocol, UnknownScheme> {
+        self.protocol.ok_or(UnknownScheme)
+    }
+
+    /// Whether its scheme is `scheme`, or an alias of it.
+    fn has_scheme(&self, scheme: &str) -> bool {
+        self.protocol.and_then(|it| it.canonical(self.scheme())) == Some(scheme)
     }
 
     /// The URL with its credentials, for connecting and for passing to lockbench's own processes.
@@ -38,12 +56,17 @@ impl ServerAddress {
 
     /// Whether this is a Redis Cluster address.
     pub fn is_cluster(&self) -> bool {
-        self.url.starts_with(CLUSTER)
+        self.protocol == Some(&REDIS_CLUSTER)
+    }
+
+    /// Whether this address lists Redis Sentinels.
+    pub fn is_sentinel(&self) -> bool {
+        self.protocol == Some(&REDIS_SENTINEL)
     }
 
     /// Whether this address refers to masters that may have replicas.
     pub(crate) fn is_replicated(&self) -> bool {
-        [REPLICATED, SENTINEL, CLUSTER].iter().any(|scheme| self.url.starts_with(scheme))
+        self.protocol == Some(&REDIS_REPLICATED) || self.is_sentinel() || self.is_cluster()
     }
 
     /// The part before `://`.
@@ -69,7 +92,13 @@ impl ServerAddress {
     }
 
     fn encodes_login(&self) -> bool {
-        ["redis", "unix", "postgres"].iter().any(|it| self.scheme().starts_with(it))
+        self.protocol.is_some_and(|it| it.login != Login::Literal)
+    }
+
+    /// Whether `#` starts a fragment. In the path of a Unix socket it never does.
+    fn has_fragment(&self) -> bool {
+        let is_path = |it: &Protocol| it.socket_scheme().is_some_and(|it| self.has_scheme(it));
+        self.protocol.is_some_and(|it| it.fragment && !is_path(it))
     }
 
     /// The same address for this literal user and password; without credentials if both are empty.
@@ -91,7 +120,7 @@ impl ServerAddress {
     /// The URL up to its options, the options, and the fragment with its `#`.
     fn parts(&self) -> (&str, &str, &str) {
         let hosts = self.url.rfind('@').unwrap_or(0);
-        let end = self.url[hosts..].find('#').filter(|_| self.scheme().starts_with("redis"));
+        let end = self.url[hosts..].find('#').filter(|_| self.has_fragment());
         let (url, fragment) = self.url.split_at(end.map_or(self.url.len(), |at| hosts + at));
         let (base, options) =
             url.split_at(url[hosts..].find('?').map_or(url.len(), |at| hosts + at));
@@ -141,7 +170,7 @@ impl ServerAddress {
         let (host, port) = split_host(&server);
         let host = if host.contains(':') { format!("[{host}]") } else { host.to_owned() };
         self.at(
-            if self.is_encrypted() { "rediss" } else { "redis" },
+            REDIS.tls_scheme().filter(|_| self.is_encrypted()).unwrap_or(REDIS.scheme()),
             &format!("{host}:{}", port.unwrap_or_else(|| self.default_port())),
         )
     }
@@ -172,22 +201,30 @@ impl ServerAddress {
             .1
     }
 
-    /// The port for hosts that do not specify one.
+    /// The port for hosts that do not specify one. For an unknown scheme it is 0, on which no server
+    /// listens.
     pub fn default_port(&self) -> u16 {
-        let ports =
-            [("redis-sentinel", 26379), ("zookeeper", 2181), ("etcd", 2379), ("postgres", 5432)];
-        ports.into_iter().find(|it| self.scheme().starts_with(it.0)).map_or(6379, |it| it.1)
+        self.protocol.map_or(0, |it| it.default_port)
     }
 
     /// The path of its Unix socket, if it has one.
     pub fn socket(&self) -> Option<String> {
-        if self.scheme() == "unix" {
-            return Some(decode(self.servers()));
+        match self.protocol?.socket? {
+            Socket::Scheme(scheme) => self.has_scheme(scheme).then(|| decode(self.servers())),
+            Socket::Directory(file) => {
+                let (host, port) = split_host(self.hosts().next()?);
+                let directory = Some(decode(host)).filter(|it| it.starts_with('/'))?;
+                Some(format!("{directory}/{file}{}", port.unwrap_or_else(|| self.default_port())))
+            }
         }
-        let (host, port) = split_host(self.hosts().next()?);
-        let directory = Some(decode(host))
-            .filter(|it| it.starts_with('/') && self.scheme().starts_with("postgres"))?;
-        Some(format!("{directory}/.s.PGSQL.{}", port.unwrap_or_else(|| self.default_port())))
+    }
+
+    /// Whether the client library opens the sockets, so that lockbench cannot limit their requests.
+    pub fn is_dialled_by_client(&self) -> bool {
+        let prefixes = self.protocol.map_or(&[][..], |it| it.dialling_options);
+        let has_one_host = self.hosts().count() == 1 && !self.hosts().any(str::is_empty);
+        (!prefixes.is_empty() && !has_one_host)
+            || self.options().any(|(name, _)| prefixes.iter().any(|it| name.starts_with(it)))
     }
 
     /// Whether all its servers are on loopback or a Unix socket.
@@ -208,11 +245,30 @@ impl ServerAddress {
 
     /// Whether its servers speak TLS.
     pub fn is_encrypted(&self) -> bool {
-        ["rediss", "zookeepers", "etcds"].contains(&self.scheme())
-            || self.option("sslmode").is_some_and(|mode| {
-                ["require", "verify-ca", "verify-full"].contains(&&*mode)
-                    && (self.scheme().starts_with("postgres") || self.is_replicated())
-            })
+        self.protocol.is_some_and(|it| match it.tls {
+            Tls::Scheme(scheme) => self.has_scheme(scheme),
+            Tls::SslMode => self
+                .option("sslmode")
+                .is_some_and(|mode| ["require", "verify-ca", "verify-full"].contains(&&*mode)),
+        })
+    }
+
+    /// The same address with TLS and a verified certificate, unless it already has TLS.
+    pub fn with_tls(&self) -> Result<Self, UnknownScheme> {
+        Ok(match self.protocol()?.tls {
+            _ if self.is_encrypted() => self.clone(),
+            Tls::Scheme(scheme) => Self::new(format!("{scheme}://{}", self.rest())),
+            Tls::SslMode => self.with_option("sslmode", Some("verify-full")),
+        })
+    }
+
+    /// The same address without TLS.
+    #[must_use]
+    pub fn without_tls(&self) -> Self {
+        let Some(protocol) = self.protocol.filter(|_| self.is_encrypted()) else {
+            return self.clone();
+        };
+        Self::new(format!("{}://{}", protocol.scheme(), self.rest())).with_option("sslmode", None)
     }
 
     /// Hosts and path, without credentials and options: `host:port,host:port/path`.
@@ -233,8 +289,7 @@ impl std::fmt::Display for ServerAddress {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self.scheme() {
             "" => f.write_str("(not a URL)"),
-            // Only Redis URLs have a fragment; elsewhere `#` may be part of the path.
-            scheme if scheme.starts_with("redis") => {
+            scheme if self.has_fragment() => {
                 write!(f, "{scheme}://{}", self.servers().split('#').next().unwrap_or_default())
             }
             scheme => write!(f, "{scheme}://{}", self.servers()),
@@ -296,6 +351,36 @@ pub fn is_loopback(host: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn unknown_scheme_inherits_nothing_from_another_protocol() {
+        for url in ["other://me:a%40b@host", "redis-other://me:a%40b@host", "me:a%40b@host"] {
+            let address = ServerAddress::new(url);
+            assert_eq!(address.protocol(), Err(UnknownScheme), "{url}");
+            assert_eq!(address.with_tls(), Err(UnknownScheme), "{url}");
+            assert_eq!(address.default_port(), 0, "{url}");
+            assert_eq!(address.login().1.as_deref(), Some("a%40b"), "{url}");
+        }
+    }
+
+    #[test]
+    fn released_prefixes_name_their_protocols() {
+        let protocols = [REPLICATED, SENTINEL, CLUSTER].map(|it| ServerAddress::new(it).protocol);
+        assert_eq!(protocols, [&REDIS_REPLICATED, &REDIS_SENTINEL, &REDIS_CLUSTER].map(Some));
+    }
+
+    #[test]
+    fn client_library_dials_only_what_needs_its_sockets() {
+        for (url, expected) in [
+            ("postgres://a/db?sslmode=require", false),
+            ("postgres://a,b/db", true),
+            ("postgres:///db", true),
+            ("postgres://a/db?keepalives_idle=1", true),
+            ("etcd://a,b?host=c", false),
+        ] {
+            assert_eq!(ServerAddress::new(url).is_dialled_by_client(), expected, "{url}");
+        }
+    }
 
     #[test]
     fn only_loopback_and_sockets_are_local() {

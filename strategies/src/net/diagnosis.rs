@@ -30,9 +30,9 @@ pub async fn probe(address: &ServerAddress) -> Option<String> {
         let speaks = handshake.err().is_none_or(|it| {
             matches!(tls_error(&it), Some(Error::InvalidCertificate(_) | Error::AlertReceived(_)))
         });
-        return speaks.then(|| {
-            format!("the server expects TLS; use {}s:// or add a `tls` block", address.scheme())
-        });
+        let scheme = address.protocol().ok()?.tls_scheme();
+        let scheme = scheme.map(|it| format!("use {it}:// or ")).unwrap_or_default();
+        return speaks.then(|| format!("the server expects TLS; {scheme}add a `tls` block"));
     }
     match handshake {
         // In TLS 1.3, a server rejects the client's certificate after the handshake.

@@ -3,5 +3,6 @@
 pub mod address;
 pub mod ceiling;
 pub mod diagnosis;
+pub mod protocol;
 pub mod stream;
 pub mod tls;

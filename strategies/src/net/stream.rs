@@ -37,8 +37,8 @@ impl Stream {
             Box::new(UnixStream::connect(path).await?)
         } else {
             let (host, port) = split_host(address.hosts().next().unwrap_or_default());
-            let stream =
-                TcpStream::connect((host, port.unwrap_or_else(|| address.default_port()))).await?;
+            let default = || address.protocol().map(|it| it.default_port).map_err(io::Error::other);
+            let stream = TcpStream::connect((host, port.map_or_else(default, Ok)?)).await?;
             stream.set_nodelay(nodelay)?;
             Box::new(stream)
         };

@@ -48,9 +48,7 @@ pub async fn connect(
 /// Whether `address` has several hosts or dialling options, which only the client library's own
 /// sockets honour.
 pub fn is_dialled_by_client(address: &ServerAddress) -> bool {
-    let dialling = ["host", "port", "keepalives", "tcp_", "target_session"];
-    config(address).is_ok_and(|it| it.get_hosts().len() != 1)
-        || address.options().any(|(name, _)| dialling.iter().any(|it| name.starts_with(it)))
+    address.is_dialled_by_client()
 }
 
 /// The client's settings, without the TLS options that it does not support. Fails on an unknown or

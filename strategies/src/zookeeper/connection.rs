@@ -11,15 +11,13 @@ use zookeeper_client::{Client, Connector, Error, TlsOptions};
 use crate::cryptography;
 use crate::net::address::split_host;
 use crate::net::ceiling::{Meter, Pacer};
+use crate::net::protocol::ZOOKEEPER;
 use crate::net::tls;
 use crate::strategy::ServerAddress;
 
-/// The URL scheme that selects TLS.
-const TLS_SCHEME: &str = "zookeepers";
-
 /// Whether the servers at `address` speak TLS.
 pub fn is_encrypted(address: &ServerAddress) -> bool {
-    address.scheme() == TLS_SCHEME
+    address.is_encrypted()
 }
 
 /// Opens a session with the settings in `connector`, and authenticates if `address` has
@@ -34,8 +32,8 @@ pub async fn connect(address: &ServerAddress, mut connector: Connector) -> Resul
         Meter::of(address).map_err(|error| Error::UnexpectedError(error.to_string()))?
     {
         for (host, port) in address.hosts().map(split_host) {
-            let (meter, ensemble) = (Arc::clone(&meter), address.clone());
-            let pacer = move || Box::new(Pacer::new(Arc::clone(&meter), &ensemble)) as _;
+            let meter = Arc::clone(&meter);
+            let pacer = move || Box::new(Pacer::new(Arc::clone(&meter), &ZOOKEEPER)) as _;
             async_net::throttle(
                 host,
                 port.unwrap_or_else(|| address.default_port()),

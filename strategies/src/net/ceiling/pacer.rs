@@ -14,6 +14,7 @@ use crate::clock::Moment;
 use crate::net::address::ServerAddress;
 use crate::net::ceiling::meter::Meter;
 use crate::net::ceiling::requests::Requests;
+use crate::net::protocol::Protocol;
 
 /// Rate-limits one connection. The writer must resubmit unwritten bytes, as buffered writers do.
 #[derive(Debug)]
@@ -32,12 +33,13 @@ pub(crate) struct Pacer {
 impl Pacer {
     /// A pacer for a new connection to `address`, or `None` if it has no rate limit.
     pub(crate) fn of(address: &ServerAddress) -> io::Result<Option<Self>> {
-        Ok(Meter::of(address)?.map(|meter| Self::new(meter, address)))
+        let Some(meter) = Meter::of(address)? else { return Ok(None) };
+        Ok(Some(Self::new(meter, address.protocol().map_err(io::Error::other)?)))
     }
 
-    pub(crate) fn new(meter: Arc<Meter>, address: &ServerAddress) -> Self {
+    pub(crate) fn new(meter: Arc<Meter>, protocol: &Protocol) -> Self {
         let load = !meter.is_own();
-        Self { meter, load, requests: Requests::to(address), admitted: 0, wait: None }
+        Self { meter, load, requests: Requests::new(protocol.framing), admitted: 0, wait: None }
     }
 }
 

@@ -1,7 +1,7 @@
 //! Detects where each request starts in the bytes that a client sends, however they are split into
 //! writes. The rate limiter uses this to count requests.
 
-use crate::net::address::ServerAddress;
+use crate::net::protocol::Framing;
 
 const HTTP2_PREFACE: usize = 24;
 const TLS_HANDSHAKE: u8 = 22;
@@ -11,8 +11,9 @@ const POSTGRES_NEGOTIATION: [u8; 2] = [0x04, 0xd2];
 /// The longest protocol line that Redis accepts.
 const LINE_MAX: usize = 64 << 10;
 
+/// What the parser expects next.
 #[derive(Debug, Clone, Copy)]
-enum Protocol {
+enum State {
     /// Counts commands. Holds the number of arguments left in the current command.
     Redis(usize),
     /// Counts packets, including pings.
@@ -29,7 +30,7 @@ enum Protocol {
 
 #[derive(Debug)]
 pub(super) struct Requests {
-    protocol: Protocol,
+    state: State,
     /// The header bytes of the current message that have been read so far.
     header: Vec<u8>,
     /// The number of body bytes to skip before the next header.
@@ -37,14 +38,14 @@ pub(super) struct Requests {
 }
 
 impl Requests {
-    pub(super) fn to(address: &ServerAddress) -> Self {
-        let (protocol, body) = match address.scheme() {
-            scheme if scheme.starts_with("zookeeper") => (Protocol::ZooKeeper, 0),
-            scheme if scheme.starts_with("postgres") => (Protocol::PostgresStartup, 0),
-            scheme if scheme.starts_with("etcd") => (Protocol::Http2, HTTP2_PREFACE),
-            _ => (Protocol::Redis(0), 0),
+    pub(super) const fn new(framing: Framing) -> Self {
+        let (state, body) = match framing {
+            Framing::Resp => (State::Redis(0), 0),
+            Framing::ZooKeeper => (State::ZooKeeper, 0),
+            Framing::Postgres => (State::PostgresStartup, 0),
+            Framing::Grpc => (State::Http2, HTTP2_PREFACE),
         };
-        Self { protocol, header: Vec::new(), body }
+        Self { state, header: Vec::new(), body }
     }
 
     /// Consumes `bytes` to the end of the next request's header, and returns that length. If they
@@ -56,7 +57,7 @@ impl Requests {
             (self.body, at) = (self.body - skipped, at + skipped);
             self.header.push(*bytes.get(at)?);
             at += 1;
-            if let Some((body, is_request)) = self.protocol.read(&self.header) {
+            if let Some((body, is_request)) = self.state.read(&self.header) {
                 self.header.clear();
                 self.body = body;
                 if is_request {
@@ -67,7 +68,7 @@ impl Requests {
     }
 }
 
-impl Protocol {
+impl State {
     /// Returns the length of the body after `header`, and whether the message starts a request.
     /// Returns `None` while `header` is incomplete.
     fn read(&mut self, header: &[u8]) -> Option<(usize, bool)> {
@@ -115,6 +116,7 @@ impl Protocol {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::net::address::ServerAddress;
 
     #[test]
     fn requests_are_counted_for_every_size_of_a_write() {
@@ -137,8 +139,9 @@ mod tests {
             ("postgres://a", &[&postgres[..8], tls].concat(), 2),
             ("etcd://a", &grpc.concat(), 1),
         ] {
+            let framing = ServerAddress::new(url).protocol().unwrap().framing;
             for size in 1..=bytes.len() {
-                let (mut requests, mut count) = (Requests::to(&ServerAddress::new(url)), 0);
+                let (mut requests, mut count) = (Requests::new(framing), 0);
                 for mut write in bytes.chunks(size) {
                     while let Some(length) = requests.next(write) {
                         (write, count) = (&write[length..], count + 1);

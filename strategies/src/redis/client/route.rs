@@ -14,7 +14,7 @@ use std::time::Duration;
 use redis::{ErrorKind, RedisConnectionInfo, RedisError, RedisResult, Value};
 
 use crate::redis::client::dial;
-use crate::strategy::{SENTINEL, ServerAddress};
+use crate::strategy::ServerAddress;
 
 /// Resolves an address to one server.
 #[derive(Debug)]
@@ -42,7 +42,7 @@ impl Route {
         if !self.follows_master() {
             return Ok(self.0.clone());
         }
-        if !self.0.reveal().starts_with(SENTINEL) {
+        if !self.0.is_sentinel() {
             return first(self.0.hosts().map(|host| self.master_at(host, limit))).await;
         }
         let master =
