@@ -1,5 +1,5 @@
-//! Re-exports that keep the Rust paths of released versions compiling. lockbench itself does not
-//! use them.
+//! Re-exports and wrappers that keep programs written against released versions compiling.
+//! lockbench itself does not use them.
 #![allow(missing_docs, reason = "hidden from the documentation")]
 
 pub use crate::agent::{driver, pool as agents, protocol as assignment};
@@ -54,7 +54,9 @@ pub mod setup {
 }
 
 pub mod services {
-    pub use crate::backends::catalog::{OPTIONAL, find};
+    pub use crate::backends::catalog::find;
+
+    pub const OPTIONAL: [&str; 2] = ["etcd", "postgres"];
 
     pub static SERVICES: &[&crate::backends::service::Entry] = &[
         crate::backends::zookeeper::PROVIDER.entry,
@@ -66,3 +68,17 @@ pub mod services {
 }
 
 pub use server_setup::{port, program, tether};
+
+impl links::Links {
+    /// Opens and calibrates the links to each of `servers`, if `plan` needs any.
+    pub async fn open(
+        supervisor: &mut supervisor_link::SupervisorLink,
+        plan: &crate::plan::Plan,
+        servers: Vec<(String, strategies::strategy::ServerAddress)>,
+    ) -> anyhow::Result<Self> {
+        let (mut all, ping) = (Self::default(), crate::backends::catalog::ping);
+        let upstreams = links::Upstreams { servers: &servers, redirect: false, ping };
+        all.add(supervisor, &links::LinkPlan::of(plan), upstreams).await?;
+        Ok(all)
+    }
+}

@@ -38,6 +38,12 @@ pub(crate) enum Capability {
     Slots,
     /// The servers run on a JVM, and are slow until their code is compiled.
     Jvm,
+    /// Managed servers sync every change of a lock to disk. For Redis this depends on `persistence`
+    /// instead, and the advisory locks of PostgreSQL are only in memory.
+    Durable,
+    /// In a plan, a fault that does not choose among the servers has a placeholder instead of their
+    /// names, which `--resume` expects. A new backend does not declare this.
+    PlaceholderName,
 }
 
 impl Capability {

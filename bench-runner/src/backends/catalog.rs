@@ -1,12 +1,14 @@
-//! The list of all backends. To add one, add a variant of `BackendKind`, a folder beside this file,
-//! and a line in `PROVIDERS`.
+//! The list of all backends. CONTRIBUTING.md says how to add one.
 
-use strategies::strategy::BackendKind;
+use anyhow::Context as _;
+use strategies::net::protocol::PROTOCOLS;
+use strategies::strategy::{BackendKind, ServerAddress};
 
 use crate::backends::capability::Capability;
 use crate::backends::provider::Provider;
 use crate::backends::redis::provider::Redis;
 use crate::backends::service::Entry;
+use crate::network::ping::Connecting;
 
 static PROVIDERS: &[&dyn Provider] = &[
     &Redis::Standalone,
@@ -21,9 +23,6 @@ static PROVIDERS: &[&dyn Provider] = &[
     &super::postgres::PROVIDER,
 ];
 
-/// Backends that need the cargo feature of the same name.
-pub const OPTIONAL: [&str; 2] = ["etcd", "postgres"];
-
 pub(crate) fn provider(kind: BackendKind) -> Option<&'static dyn Provider> {
     PROVIDERS.iter().copied().find(|provider| provider.kind() == kind)
 }
@@ -31,6 +30,28 @@ pub(crate) fn provider(kind: BackendKind) -> Option<&'static dyn Provider> {
 /// Whether backends of this `kind` have `capability`.
 pub(crate) fn supports(kind: BackendKind, capability: Capability) -> bool {
     provider(kind).is_some_and(|provider| provider.capabilities().contains(&capability))
+}
+
+/// Whether a backend of this `product` has `capability`.
+pub(crate) fn product_supports(product: &str, capability: Capability) -> bool {
+    let mut providers = PROVIDERS.iter().filter(|it| it.protocol().product == product);
+    providers.any(|it| it.capabilities().contains(&capability))
+}
+
+/// The products that this build lacks. Each needs the cargo feature of the same name.
+pub(crate) fn left_out() -> impl Iterator<Item = &'static str> {
+    let products = PROTOCOLS.iter().map(|protocol| protocol.product);
+    products.filter(|product| PROVIDERS.iter().all(|it| it.protocol().product != *product))
+}
+
+/// Opens a connection for pings to the single server at `address`, in the protocol of its scheme.
+pub(crate) fn ping(address: &ServerAddress) -> Connecting<'_> {
+    Box::pin(async move {
+        let protocol = address.protocol()?;
+        let provider = PROVIDERS.iter().find(|it| it.protocol() == protocol);
+        let provider = provider.with_context(|| format!("this build cannot ping {address}"))?;
+        provider.ping(address).await
+    })
 }
 
 pub(crate) fn under_test() -> impl Iterator<Item = BackendKind> {
@@ -49,14 +70,4 @@ pub fn find(kind: BackendKind) -> Option<&'static Entry> {
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn keys_are_named_after_their_kind() {
-        for entry in services() {
-            assert_eq!(entry.key, format!("backends.{}", entry.kind.name()));
-            assert!(entry.sizes.contains(&entry.size), "{}", entry.key);
-        }
-    }
-}
+mod tests;

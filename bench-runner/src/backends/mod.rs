@@ -17,4 +17,5 @@ pub(crate) mod refusal;
 pub mod server_info;
 pub mod service;
 pub mod several;
+pub(crate) mod url_rules;
 pub(crate) mod zookeeper;

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use async_trait::async_trait;
+use strategies::net::protocol::Protocol;
 use strategies::strategy::{BackendKind, ServerAddress};
 
 use crate::backends::backend::Backend;
@@ -11,8 +12,10 @@ use crate::backends::capability::Capability;
 use crate::backends::lock_objects::LockObjects;
 use crate::backends::login::either;
 use crate::backends::service::{Entry, Order};
+use crate::backends::url_rules::UrlRules;
 use crate::failure::Failure;
 use crate::network::peers::PeerLinks;
+use crate::network::ping::{Connect, Connecting};
 use crate::os::wall_clock::WallClock;
 use crate::plan::Plan;
 use crate::plan::backend_spec::BackendSpec;
@@ -51,6 +54,14 @@ pub(crate) trait Provider: Sync {
 
     fn capabilities(&self) -> &'static [Capability];
 
+    /// The protocol of the addresses that a scenario gives for it.
+    fn protocol(&self) -> &'static Protocol;
+
+    fn url_rules(&self) -> &'static dyn UrlRules;
+
+    /// Opens a connection for pings to the single server at `address`.
+    fn ping<'a>(&self, address: &'a ServerAddress) -> Connecting<'a>;
+
     /// The catalogue entry of a backend with the common scenario syntax (`managed: { nodes }` or
     /// `address`); `None` for Redis.
     fn service(&self) -> Option<&'static Entry> {
@@ -77,6 +88,9 @@ pub(crate) trait Provider: Sync {
 pub(crate) struct ServiceProvider {
     pub(crate) entry: &'static Entry,
     pub(crate) capabilities: &'static [Capability],
+    pub(crate) protocol: &'static Protocol,
+    pub(crate) url_rules: &'static dyn UrlRules,
+    pub(crate) ping: Connect,
 }
 
 #[async_trait(?Send)]
@@ -87,6 +101,18 @@ impl Provider for ServiceProvider {
 
     fn capabilities(&self) -> &'static [Capability] {
         self.capabilities
+    }
+
+    fn protocol(&self) -> &'static Protocol {
+        self.protocol
+    }
+
+    fn url_rules(&self) -> &'static dyn UrlRules {
+        self.url_rules
+    }
+
+    fn ping<'a>(&self, address: &'a ServerAddress) -> Connecting<'a> {
+        (self.ping)(address)
     }
 
     fn service(&self) -> Option<&'static Entry> {

@@ -11,7 +11,7 @@ use std::thread::{self, JoinHandle};
 use std::time::Duration;
 
 use itertools::Itertools as _;
-use strategies::net::address::{SENTINEL, ServerAddress, split_host};
+use strategies::net::address::{ServerAddress, split_host};
 use strategies::net::ceiling::OPTION;
 use strategies::net::stream::{check_reply_size, relay};
 use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _, copy, split};
@@ -23,16 +23,14 @@ use tokio::time::sleep;
 use crate::ceilings::announcements::{LOOPBACK, Node, Reply, Role};
 use crate::network::address::with_hosts;
 
-/// Whether the proxy can count the commands to `address`. It does not support Unix sockets. It must
-/// also open the TLS connection itself, which it cannot do for etcd and PostgreSQL, because they
-/// negotiate TLS in their own ways.
-pub(super) fn supports(address: &ServerAddress) -> bool {
-    let starts_with_tls = ["redis", "zookeeper"].iter().any(|it| address.scheme().starts_with(it));
-    address.socket().is_none() && (starts_with_tls || !address.is_encrypted())
-}
-
-pub(super) fn is_sentinel(address: &ServerAddress) -> bool {
-    address.reveal().starts_with(SENTINEL)
+/// Why the proxy cannot count the commands to `address`; `None` if it can. It must see them in
+/// plain text, so it opens any TLS connection itself.
+pub(super) fn why_unsupported(address: &ServerAddress) -> Option<&'static str> {
+    if address.socket().is_some() {
+        return Some("the counting proxy does not support Unix sockets");
+    }
+    (address.is_encrypted() && !address.protocol().is_ok_and(|it| it.proxy_can_encrypt))
+        .then_some("the counting proxy does not support TLS to this backend")
 }
 
 /// A proxy that runs on its own thread. Dropping it closes every connection.
@@ -84,7 +82,7 @@ impl CountingProxy {
     /// Returns the address that a driver should use instead of `address`: it has this proxy's
     /// ports, no TLS and no meter.
     pub(super) fn route(&self, address: &ServerAddress) -> io::Result<ServerAddress> {
-        let role = match (address.is_cluster(), is_sentinel(address)) {
+        let role = match (address.is_cluster(), address.is_sentinel()) {
             (true, _) => Role::Cluster,
             (_, true) => Role::Sentinel,
             _ => Role::Server,
@@ -95,17 +93,7 @@ impl CountingProxy {
             io::Result::Ok(format!("{LOOPBACK}:{local}"))
         };
         let hosts: Vec<_> = address.hosts().map(split_host).map(route).try_collect()?;
-        let mut routed = with_hosts(address, &hosts.join(",")).with_option(OPTION, None);
-        if address.is_encrypted() {
-            let scheme = match address.scheme() {
-                "rediss" => "redis",
-                "zookeepers" => "zookeeper",
-                other => other,
-            };
-            let url = routed.with_option("sslmode", None);
-            routed = ServerAddress::new(url.reveal().replacen(address.scheme(), scheme, 1));
-        }
-        Ok(routed)
+        Ok(with_hosts(address, &hosts.join(",")).with_option(OPTION, None).without_tls())
     }
 
     pub(super) fn connections(&self) -> u32 {

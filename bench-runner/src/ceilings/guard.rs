@@ -110,7 +110,7 @@ impl Guard {
         driver: bool,
     ) -> Result<ServerAddress> {
         let Some(meter) = Meter::of(address)? else { return Ok(address.clone()) };
-        let proxied = driver && counting_proxy::supports(address);
+        let proxied = driver && counting_proxy::why_unsupported(address).is_none();
         let index = self.add(meter, address, nodes, proxied).await?;
         Ok(match &self.deployments[index].proxy {
             Some((proxy, _)) => proxy.route(address)?,
@@ -135,7 +135,7 @@ impl Guard {
             Allowance::of(node).is_ok_and(|it| it.is_some_and(|it| it.place == *place))
         };
         // `nodes` does not list Sentinels, so add them to count their connections too.
-        let sentinels = Some(address).filter(|it| counting_proxy::is_sentinel(it));
+        let sentinels = Some(address).filter(|it| it.is_sentinel());
         let nodes = resolve(nodes.iter().filter(is_own).chain(sentinels)).await;
         let mut proxy = None;
         if proxied {

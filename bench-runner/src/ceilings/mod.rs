@@ -86,16 +86,9 @@ pub(crate) fn warnings(plan: &Plan) -> Vec<String> {
 /// driver or a built-in client sends them.
 fn why_uncountable(address: &ServerAddress, driver: bool) -> Option<&'static str> {
     if driver {
-        return (!counting_proxy::supports(address))
-            .then_some("the counting proxy does not support TLS to this backend");
+        return counting_proxy::why_unsupported(address);
     }
-    #[cfg(feature = "postgres")]
-    if address.scheme().starts_with("postgres")
-        && strategies::postgres::connection::is_dialled_by_client(address)
-    {
-        return Some("the address has several hosts or connection options");
-    }
-    None
+    address.is_dialled_by_client().then_some("the address has several hosts or connection options")
 }
 
 /// Limits the `assignments` of one load host to a share of each ceiling, in proportion to the
@@ -156,4 +149,29 @@ fn each_allowance<'a>(
         }
     }
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn uncountable_address_is_explained_by_its_cause() {
+        for (url, driver, cause) in [
+            ("unix:///run/redis.sock", true, Some("Unix sockets")),
+            ("postgres://me@%2Frun%2Fpostgresql/db", true, Some("Unix sockets")),
+            ("postgres://me@host/db?sslmode=verify-full", true, Some("TLS")),
+            ("etcds://host", true, Some("TLS")),
+            ("postgres://me@one,two/db", false, Some("several hosts")),
+            ("rediss://host", true, None),
+            ("redis-cluster://host?sslmode=require", true, None),
+            ("zookeepers://host", true, None),
+            ("unix:///run/redis.sock", false, None),
+        ] {
+            match (why_uncountable(&ServerAddress::new(url), driver), cause) {
+                (Some(why), Some(cause)) => assert!(why.contains(cause), "{url}: {why}"),
+                (why, cause) => assert_eq!(why, cause, "{url}"),
+            }
+        }
+    }
 }

@@ -10,7 +10,7 @@ use strategies::clock::Moment;
 use strategies::strategy::ServerAddress;
 use tokio::time::timeout;
 
-use crate::network::ping::Pinger;
+use crate::network::ping::{Connect, Pinger};
 use crate::network::redis_connection::PATIENCE;
 use crate::network::through::Through;
 use crate::plan::Network;
@@ -51,15 +51,16 @@ pub(super) async fn calibrate(
     supervisor: &mut SupervisorLink,
     link: &Through,
     networks: &BTreeSet<Network>,
+    ping: Connect,
 ) -> Result<BTreeMap<Network, Calibrated>> {
-    let direct = round_trips(&link.server).await?;
-    let idle = round_trips(&link.address).await?;
+    let direct = round_trips(ping, &link.server).await?;
+    let idle = round_trips(ping, &link.address).await?;
     let mut calibrated = BTreeMap::new();
     for network in networks {
         let (condition, seen) = if network.rtt.is_zero() {
             (Condition::default(), idle)
         } else {
-            delayed(supervisor, link, (direct, idle), *network).await?
+            delayed(supervisor, link, (direct, idle), *network, ping).await?
         };
         let facts = LinkFacts {
             direct_us: micros(direct.median),
@@ -78,6 +79,7 @@ async fn delayed(
     link: &Through,
     (direct, idle): (RoundTrips, RoundTrips),
     network: Network,
+    ping: Connect,
 ) -> Result<(Condition, RoundTrips)> {
     let baseline = |seen: RoundTrips, delay| {
         seen.median.saturating_sub(delay).min(direct.quick + MAX_OVERHEAD)
@@ -85,10 +87,10 @@ async fn delayed(
     let guess = network.rtt.saturating_sub(baseline(idle, Duration::ZERO));
     supervisor.set_link(&link.name, Condition::of_round_trip(guess, Duration::ZERO)).await?;
     // Timers fire slightly late, which is only measurable with a delay configured.
-    let tried = round_trips(&link.address).await?;
+    let tried = round_trips(ping, &link.address).await?;
     let delay = network.rtt.saturating_sub(baseline(tried, guess));
     supervisor.set_link(&link.name, Condition::of_round_trip(delay, Duration::ZERO)).await?;
-    let seen = round_trips(&link.address).await?;
+    let seen = round_trips(ping, &link.address).await?;
     Ok((Condition::of_round_trip(delay, network.jitter), seen))
 }
 
@@ -102,8 +104,8 @@ struct RoundTrips {
 
 /// Measures PING round trips on a new connection. A permission error counts as a reply, because it
 /// arrives just as fast.
-async fn round_trips(address: &ServerAddress) -> Result<RoundTrips> {
-    let mut pinger = Pinger::open(address).await?;
+async fn round_trips(ping: Connect, address: &ServerAddress) -> Result<RoundTrips> {
+    let mut pinger = Pinger::open(ping, address).await?;
     let (most, fewest) = SAMPLES;
     let give_up = Moment::now() + SAMPLING;
     let mut samples = Vec::with_capacity(most);

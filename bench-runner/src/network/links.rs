@@ -15,6 +15,7 @@ use strategies::strategy::ServerAddress;
 use crate::network::address::{host_and_port, port, with_hosts};
 use crate::network::calibration::{Calibrated, calibrate, micros};
 use crate::network::peers::PeerLinks;
+use crate::network::ping::Connect;
 use crate::os::local_ports;
 use crate::os::process::Process;
 use crate::plan::{Network, Plan};
@@ -94,26 +95,23 @@ impl NetworkFacts {
     }
 }
 
-impl Links {
-    /// Opens and calibrates the links to each of `servers`, if `plan` needs any.
-    pub async fn open(
-        supervisor: &mut SupervisorLink,
-        plan: &Plan,
-        servers: Vec<(String, ServerAddress)>,
-    ) -> Result<Self> {
-        let mut links = Self::default();
-        links.add(supervisor, &LinkPlan::of(plan), &servers, false).await?;
-        Ok(links)
-    }
+/// The servers of one backend, to which links are opened.
+#[derive(Clone, Copy)]
+pub(crate) struct Upstreams<'a> {
+    pub(crate) servers: &'a [(String, ServerAddress)],
+    /// Whether the servers send clients to each other. The links then rewrite the announced
+    /// addresses.
+    pub(crate) redirect: bool,
+    pub(crate) ping: Connect,
+}
 
-    /// Adds the links to the `servers` of one backend. Set `redirect` if the servers send clients
-    /// to each other: the links then rewrite the announced addresses.
+impl Links {
+    /// Opens and calibrates the links to the servers of one backend, if `plan` needs any.
     pub(crate) async fn add(
         &mut self,
         supervisor: &mut SupervisorLink,
         plan: &LinkPlan,
-        servers: &[(String, ServerAddress)],
-        redirect: bool,
+        Upstreams { servers, redirect, ping }: Upstreams<'_>,
     ) -> Result<()> {
         let networks = &plan.networks;
         let Some(apart) = networks.first().map(|network| network.apart) else { return Ok(()) };
@@ -133,7 +131,7 @@ impl Links {
                 let calibrated =
                     match self.all.values().find(|known| host(&known.each[0]) == host(&link)) {
                         Some(known) => known.calibrated.clone(),
-                        None => calibrate(supervisor, &link, networks)
+                        None => calibrate(supervisor, &link, networks, ping)
                             .await
                             .with_context(|| format!("the link to {server}"))?,
                     };
@@ -270,12 +268,13 @@ impl AgentLinks<'_> {
     /// `links`.
     pub(crate) fn route(links: Option<Self>, real: &ServerAddress) -> ServerAddress {
         let Some(Self { links, agent }) = links else { return real.clone() };
+        let product = |address: &ServerAddress| address.protocol().map(|it| it.product);
         let mut hosts = real.hosts().map(|host| {
             let mut own = links.all.keys().filter_map(|server| links.find(server, agent));
-            // Compare the scheme too: different services on one host look alike if their addresses
+            // Compare the product too: different services on one host look alike if their addresses
             // omit the port.
             let link = own.find(|link| {
-                link.server.hosts().eq([host]) && real.scheme().starts_with(link.server.scheme())
+                link.server.hosts().eq([host]) && product(&link.server) == product(real)
             });
             link.and_then(|link| link.address.hosts().next()).unwrap_or(host)
         });

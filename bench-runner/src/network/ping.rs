@@ -1,25 +1,30 @@
-//! A ping for each backend protocol: the cheapest request that a server can answer without
-//! contacting its peers.
+//! The ping with which links are calibrated and network faults are observed. Each backend supplies
+//! its own.
 
-use std::time::Duration;
-
-use anyhow::{Context as _, Result, anyhow};
-use redis::aio::MultiplexedConnection;
+use anyhow::{Context as _, Result};
+use async_trait::async_trait;
+use futures_util::future::BoxFuture;
 use strategies::strategy::ServerAddress;
 use tokio::time::timeout;
-use zookeeper_client::Error as ZooKeeperError;
 
-use crate::network::redis_connection::{PATIENCE, ask, connect};
+use crate::network::redis_connection::PATIENCE;
 
-/// A connection to one server.
-pub(crate) enum Pinger {
-    Redis(MultiplexedConnection),
-    ZooKeeper(zookeeper_client::Client),
-    #[cfg(feature = "etcd")]
-    Etcd(Box<etcd_client::Client>),
-    #[cfg(feature = "postgres")]
-    Postgres(tokio_postgres::Client, strategies::postgres::connection::Carrier),
+/// A connection that sends the cheapest request that a server can answer without contacting its
+/// peers.
+#[async_trait]
+pub(crate) trait Ping: Send {
+    /// Sends a ping and waits for the reply, without a timeout. Returns `false` if the connection
+    /// breaks. A permission error counts as a reply.
+    async fn ping(&mut self) -> bool;
 }
+
+pub(crate) type Connecting<'a> = BoxFuture<'a, Result<Box<dyn Ping>>>;
+
+/// Opens a connection for pings to one server.
+pub(crate) type Connect = fn(&ServerAddress) -> Connecting<'_>;
+
+/// A connection to one server that has answered a ping.
+pub(crate) struct Pinger(Box<dyn Ping>);
 
 impl std::fmt::Debug for Pinger {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
@@ -29,63 +34,16 @@ impl std::fmt::Debug for Pinger {
 
 impl Pinger {
     /// Connects, and waits for a first reply.
-    pub(crate) async fn open(address: &ServerAddress) -> Result<Self> {
+    pub(crate) async fn open(connect: Connect, address: &ServerAddress) -> Result<Self> {
         let opening = async {
-            let mut pinger = Self::connect(address).await?;
+            let mut pinger = Self(connect(address).await?);
             pinger.ping().await.then_some(pinger).context("connection lost")
         };
-        timeout(PATIENCE, Box::pin(opening)).await.context("no answer")?
+        timeout(PATIENCE, opening).await.context("no answer")?
     }
 
-    async fn connect(address: &ServerAddress) -> Result<Self> {
-        Ok(match address.scheme() {
-            "zookeeper" => {
-                let connector = zookeeper_client::Client::connector()
-                    .with_session_timeout(Duration::from_mins(1));
-                Self::ZooKeeper(
-                    strategies::zookeeper::connection::connect(address, connector).await?,
-                )
-            }
-            #[cfg(feature = "etcd")]
-            "etcd" => Self::Etcd(Box::new(
-                strategies::etcd::connection::connect(address, PATIENCE).await?,
-            )),
-            #[cfg(feature = "postgres")]
-            "postgres" | "postgresql" => {
-                let (client, carrier) =
-                    strategies::postgres::connection::connect(address, PATIENCE).await?;
-                Self::Postgres(client, carrier)
-            }
-            _ => {
-                let mut connection = connect(address).await.map_err(|error| anyhow!("{error}"))?;
-                connection.set_response_timeout(Duration::MAX);
-                Self::Redis(connection)
-            }
-        })
-    }
-
-    /// Sends a ping and waits for the reply, without a timeout. Returns `false` if the connection
-    /// breaks. A permission error counts as a reply.
+    /// See [`Ping::ping`].
     pub(crate) async fn ping(&mut self) -> bool {
-        match self {
-            Self::Redis(connection) => ask::<redis::Value>(connection, &["PING"])
-                .await
-                .err()
-                .is_none_or(|error| error.code().is_some()),
-            Self::ZooKeeper(client) => {
-                matches!(client.check_stat("/").await, Ok(_) | Err(ZooKeeperError::NoAuth))
-            }
-            #[cfg(feature = "etcd")]
-            Self::Etcd(client) => client
-                .status()
-                .await
-                .err()
-                .is_none_or(|error| error.to_string().contains("etcdserver:")),
-            #[cfg(feature = "postgres")]
-            Self::Postgres(client, carrier) => tokio::select! {
-                reply = client.simple_query("") => reply.is_ok(),
-                _ = carrier => false,
-            },
-        }
+        self.0.ping().await
     }
 }

@@ -53,6 +53,12 @@ pub fn server_name(kind: BackendKind, number: usize) -> String {
     }
 }
 
+/// Whether `name` is the [`server_name`] of a server of this `kind`.
+pub(super) fn is_server_of(kind: BackendKind, name: &str) -> bool {
+    let number = name.rsplit_once('-').and_then(|(_, number)| number.parse().ok());
+    server_name(kind, number.unwrap_or(1)) == name
+}
+
 impl Backends {
     /// Whether every backend that `self` and `other` have in common is configured identically.
     pub(crate) fn agrees_with(&self, other: &Self) -> bool {
@@ -183,4 +189,18 @@ pub struct Ceiling {
     pub operations: f64,
     /// Connections over all agents.
     pub connections: u32,
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn server_name_belongs_to_one_kind_even_if_another_is_its_prefix() {
+        let kinds = [BackendKind::Redis, BackendKind::RedisQuorum, BackendKind::Etcd];
+        for (own, other) in itertools::iproduct!(kinds, kinds) {
+            let name = server_name(own, 12);
+            assert_eq!(is_server_of(other, &name), own == other, "{name} of {other:?}");
+        }
+    }
 }

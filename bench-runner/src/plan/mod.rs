@@ -212,10 +212,9 @@ impl Fault {
     /// The most injections of one fault in a trial.
     pub(crate) const INJECTIONS_MAX: usize = 100_000;
 
-    /// Whether the servers under test are of this `kind`. Works only for kinds whose server names
-    /// are numbered, such as `etcd-1`.
+    /// Whether the servers under test are of this `kind`.
     pub fn is_on(&self, kind: BackendKind) -> bool {
-        self.servers.iter().any(|server| server.starts_with(kind.name()))
+        self.servers.iter().any(|server| backends::is_server_of(kind, server))
     }
 
     /// Whether this kind of fault has `property`.

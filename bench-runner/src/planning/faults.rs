@@ -159,14 +159,13 @@ fn backend_with(
 /// The names of the servers among which a fault chooses.
 fn servers_of(scenario: &Scenario, wanted: &WantedFault, pair: &Pair) -> Vec<String> {
     let chooses = matches!(wanted.entry.target, Target::Link | Target::Process | Target::Leader);
-    let named =
-        |kind| chooses || !matches!(kind, BackendKind::RedisReplicated | BackendKind::Postgres);
+    let named = |kind| chooses || !supports(kind, Capability::PlaceholderName);
     let Some((kind, spec)) =
         backend_with(scenario, pair, Capability::Proxy).filter(|(kind, _)| named(*kind))
     else {
         // This name is only a placeholder, but it must not change: `--resume` compares it with
         // saved plans.
-        return vec!["redis".to_owned()];
+        return vec![server_name(BackendKind::Redis, 1)];
     };
     let size = match spec.external() {
         [ensemble] if chooses => ensemble.address.hosts().count(),

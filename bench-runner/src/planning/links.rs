@@ -61,7 +61,7 @@ pub fn complaints(
         return Vec::new();
     }
     let encrypted = scenario.backends.redis_servers().filter(|backend| {
-        matches!(&backend.value, RedisBackend::Address { address, .. } if address.reveal().starts_with("rediss://"))
+        matches!(&backend.value, RedisBackend::Address { address, .. } if address.is_encrypted())
     });
     let has_peer_latency = network.and_then(|it| it.peer_rtt).is_some_and(|rtt| !rtt.is_zero());
     let backends = scenario.backends.resolve(|kind| matrix.needs.contains(&kind));

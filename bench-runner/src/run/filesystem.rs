@@ -4,6 +4,8 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::path::Path;
 
+use crate::backends::capability::Capability;
+use crate::backends::catalog::product_supports;
 use crate::backends::server_info::ServerInfo;
 
 /// The type of the file system that holds `directory`, such as `ext4`.
@@ -26,7 +28,7 @@ fn mounted<'a>(mounts: &'a str, directory: &Path) -> Option<&'a str> {
 /// A warning if managed servers sync their locks to a `filesystem` in memory.
 pub(crate) fn warning(filesystem: &str, servers: &BTreeMap<String, ServerInfo>) -> Option<String> {
     let syncs = |server: &ServerInfo| {
-        matches!(server.product.as_deref(), Some("zookeeper" | "etcd"))
+        server.product.as_deref().is_some_and(|it| product_supports(it, Capability::Durable))
             || server.persistence.as_deref().is_some_and(|persistence| persistence != "none")
     };
     let durable = servers.iter().filter(|(_, server)| server.managed && syncs(server));

@@ -168,7 +168,8 @@ fn connections_to(cell: &ResolvedCell, kind: BackendKind) -> (u64, u64) {
     let workers = cell.clients.total();
     // The pool sizes of a library with a user-supplied `config` are unknown, so assume one
     // connection per worker. The ceiling is still enforced at run time.
-    if kind == BackendKind::Witness || !cell.saved.strategy.options["config"].is_null() {
+    let configured = cell.strategy.driver().is_some_and(|driver| driver.config.is_some());
+    if kind == BackendKind::Witness || configured {
         return (workers.into(), 1);
     }
     // A library with connection pools fills them for masters and replicas alike. Other clients

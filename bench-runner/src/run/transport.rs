@@ -69,15 +69,12 @@ fn is_behind_tls(backend: &dyn Backend) -> bool {
     let mut endpoints = Endpoints::default();
     backend.enter(&mut endpoints, None);
     let redis = endpoints.redis.iter().chain(&endpoints.redis_quorum).chain(&endpoints.witness);
-    let services = endpoints.services.values().map(ServerAddress::reveal);
-    redis.map(ServerAddress::reveal).chain(services).any(asks_for_tls)
+    redis.chain(endpoints.services.values()).any(uses_tls)
 }
 
-/// Whether `url` requires TLS.
-fn asks_for_tls(url: &str) -> bool {
-    let (server, options) = url.rsplit_once('?').unwrap_or((url, ""));
-    ["rediss://", "etcds://", "zookeepers://"].iter().any(|scheme| server.starts_with(scheme))
-        || options.contains("sslmode=require")
+/// Whether connections to `address` use TLS. A Unix socket never does, whatever its options.
+fn uses_tls(address: &ServerAddress) -> bool {
+    address.is_encrypted() && address.socket().is_none()
 }
 
 #[cfg(test)]
@@ -93,8 +90,12 @@ mod tests {
             ("zookeepers://h:1/lab", true),
             ("postgres://u:rediss://@h/db", false),
             ("postgres://u@h/db?application_name=x&sslmode=require", true),
+            ("postgres://u@h/db?sslmode=verify-ca", true),
+            ("postgres://u@h/db?sslmode=verify-full", true),
+            ("postgres://u@%2Frun/db?sslmode=require", false),
+            ("redis-cluster://h:1?sslmode=verify-full", true),
         ] {
-            assert_eq!(asks_for_tls(url), behind, "{url}");
+            assert_eq!(uses_tls(&ServerAddress::new(url)), behind, "{url}");
         }
     }
 }

@@ -10,8 +10,9 @@ use results::report::commands;
 use results::report::model::{Picture, Report};
 use results::run::finding_summary::Place;
 use results::trace::{LeaseTerm, Subject, Trace};
-use strategies::strategy::BackendKind;
 
+use crate::backends::capability::Capability;
+use crate::backends::catalog::supports;
 use crate::plan::Cell;
 use crate::plan::session_length::asked;
 use crate::store::saved_run::{SavedRun, SavedTrial};
@@ -53,9 +54,7 @@ impl SavedRun {
         // A driver (an external client process) uses sessions if the trial recorded no lease
         // length: one is recorded for every driver whose backend has no sessions.
         let sessions = driver && facts.renewed_lease_ns.is_none()
-            || cell.entry.needs.iter().any(|kind| {
-                matches!(kind, BackendKind::ZooKeeper | BackendKind::Etcd | BackendKind::Postgres)
-            });
+            || cell.entry.needs.iter().any(|kind| supports(*kind, Capability::Sessions));
         let length = facts.renewed_lease_ns.map_or(cell.lock.lease, Duration::from_nanos);
         let renews = cell.lock.renewed && cell.entry.renews && !driver;
         Some(if sessions {

@@ -21,8 +21,7 @@ use strategies::strategy::{BackendKind, Endpoints};
 
 use crate::backends::backend::{Backend, Counters, Snapshot};
 use crate::backends::capability::Capability;
-use crate::backends::catalog::provider;
-use crate::backends::catalog::supports;
+use crate::backends::catalog::{ping, provider, supports};
 use crate::backends::lock_objects::LockObjects;
 use crate::backends::provider::{Provision, Setup};
 use crate::backends::redis::cluster::RedisCluster;
@@ -33,7 +32,7 @@ use crate::backends::several;
 use crate::drivers::pool::Drivers;
 use crate::drivers::process::DriverProcess;
 use crate::failure::Failure;
-use crate::network::links::{LinkPlan, Links, NetworkFacts, Reach};
+use crate::network::links::{LinkPlan, Links, NetworkFacts, Reach, Upstreams};
 use crate::os::process::Process;
 use crate::os::wall_clock::WallClock;
 use crate::plan::Network;
@@ -93,9 +92,10 @@ impl Testbed {
         // to calibrate the links to all managed servers. In a distributed run, each load host opens
         // its own links instead.
         for backend in backends.iter().filter(|_| setup.plan.hosts().is_none()) {
-            let redirects = supports(backend.kind(), Capability::Redirects);
+            let redirect = supports(backend.kind(), Capability::Redirects);
+            let upstreams = Upstreams { servers: &backend.nodes(), redirect, ping };
             links
-                .add(&mut link, &LinkPlan::of(setup.plan), &backend.nodes(), redirects)
+                .add(&mut link, &LinkPlan::of(setup.plan), upstreams)
                 .await
                 .map_err(Failure::environment)?;
         }
@@ -119,8 +119,8 @@ impl Testbed {
         secrets: Vec<String>,
     ) -> anyhow::Result<Self> {
         let (mut link, mut links) = (SupervisorLink::start(program).await?, Links::default());
-        for nodes in backends {
-            links.add(&mut link, plan, nodes, false).await?;
+        for servers in backends {
+            links.add(&mut link, plan, Upstreams { servers, redirect: false, ping }).await?;
         }
         Ok(Self {
             shim: own_clocks.then(|| Shim::unpack(link.folder())).transpose()?,

@@ -6,6 +6,7 @@ mod folders;
 mod import_cycles;
 mod open_types;
 mod pages;
+mod products;
 mod sources;
 mod test_modules;
 mod tree;

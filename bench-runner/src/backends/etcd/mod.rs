@@ -4,26 +4,41 @@ pub mod cluster;
 mod errors;
 pub mod managed;
 pub mod metrics;
+mod ping;
 pub mod preflight;
 
 use async_trait::async_trait;
 use strategies::clock::Moment;
+use strategies::net::protocol::ETCD;
 use strategies::strategy::{BackendKind, ServerAddress};
 
 use crate::backends::backend::Backend;
 use crate::backends::capability::Capability::{
-    Election, Leader, PeerProxy, Processes, Proxy, SessionExpiry, Sessions,
+    Durable, Election, Leader, PeerProxy, Processes, Proxy, SessionExpiry, Sessions,
 };
 use crate::backends::provider::ServiceProvider;
 use crate::backends::server_info::millis_since;
 use crate::backends::service::{Entry, Order, Service, Started};
+use crate::backends::url_rules::HostsOnly;
 use crate::failure::Failure;
 use crate::network::peers::PeerLinks;
 use crate::plan::server_name;
 
 pub(crate) const PROVIDER: ServiceProvider = ServiceProvider {
     entry: &ENTRY,
-    capabilities: &[Processes, Election, Leader, Sessions, SessionExpiry, Proxy, PeerProxy],
+    capabilities: &[
+        Processes,
+        Election,
+        Leader,
+        Sessions,
+        SessionExpiry,
+        Proxy,
+        PeerProxy,
+        Durable,
+    ],
+    protocol: &ETCD,
+    url_rules: &HostsOnly,
+    ping: ping::connect,
 };
 
 const ENTRY: Entry = Entry {
@@ -32,7 +47,7 @@ const ENTRY: Entry = Entry {
     meaning: "an etcd cluster. `managed: { nodes: 3 }` starts 1 or 3 members that fsync every write and allow session timeouts from 1s, in whole seconds. For an external cluster use `etcd://user:password@host:2379,host:2380`, or `etcds://` for TLS",
     sizes: &[1, 3],
     size: 3,
-    schemes: &["etcd", "etcds"],
+    schemes: ETCD.schemes,
     example: "etcd://127.0.0.1:2379",
     program: managed::find,
     rights: |_, prefix| {

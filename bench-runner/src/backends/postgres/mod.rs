@@ -2,22 +2,30 @@
 
 mod connection_limit;
 pub mod managed;
+mod ping;
 pub mod preflight;
 pub mod server;
+mod url;
 
 use async_trait::async_trait;
 use strategies::clock::Moment;
+use strategies::net::protocol::POSTGRES;
 use strategies::strategy::{BackendKind, ServerAddress};
 
 use crate::backends::backend::Backend;
-use crate::backends::capability::Capability::{Proxy, SessionExpiry, Sessions};
+use crate::backends::capability::Capability::{PlaceholderName, Proxy, SessionExpiry, Sessions};
 use crate::backends::provider::ServiceProvider;
 use crate::backends::server_info::millis_since;
 use crate::backends::service::{Entry, Order, Service, Started};
 use crate::failure::Failure;
 
-pub(crate) const PROVIDER: ServiceProvider =
-    ServiceProvider { entry: &ENTRY, capabilities: &[Sessions, SessionExpiry, Proxy] };
+pub(crate) const PROVIDER: ServiceProvider = ServiceProvider {
+    entry: &ENTRY,
+    capabilities: &[Sessions, SessionExpiry, Proxy, PlaceholderName],
+    protocol: &POSTGRES,
+    url_rules: &url::Rules,
+    ping: ping::connect,
+};
 
 const ENTRY: Entry = Entry {
     kind: BackendKind::Postgres,
@@ -25,7 +33,7 @@ const ENTRY: Entry = Entry {
     meaning: "a PostgreSQL server. `managed` starts one as an unprivileged user, with `fsync` and `synchronous_commit` on. For an external server use `postgres://user:password@host:5432/database`, with `?sslmode=verify-full` for TLS",
     sizes: &[1],
     size: 1,
-    schemes: &["postgres", "postgresql"],
+    schemes: POSTGRES.schemes,
     example: "postgres://user@127.0.0.1:5432/database",
     program: managed::find,
     rights: |address, _| {

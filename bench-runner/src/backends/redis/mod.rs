@@ -9,7 +9,7 @@ pub mod memory;
 pub mod permissions;
 pub mod preflight;
 pub(crate) mod preflight_names;
-pub(super) mod provider;
+pub(crate) mod provider;
 pub mod quorum;
 pub mod replica;
 pub mod replicated;

@@ -1,13 +1,17 @@
 //! The providers for the Redis topologies and the resource store.
 
+mod ping;
+mod url;
+
 use anyhow::Context;
 use async_trait::async_trait;
+use strategies::net::protocol::{Protocol, REDIS};
 use strategies::strategy::{BackendKind, ServerAddress};
 
 use crate::backends::backend::Backend;
 use crate::backends::capability::Capability::{
-    self, Clock, Leader, Neighbour, PeerProxy, Processes, Proxy, Redirects, Replication,
-    ReplicationProxy, Sentinels, Slots, Standalone, Voting,
+    self, Clock, Leader, Neighbour, PeerProxy, PlaceholderName, Processes, Proxy, Redirects,
+    Replication, ReplicationProxy, Sentinels, Slots, Standalone, Voting,
 };
 use crate::backends::lock_objects::LockObjects;
 use crate::backends::login::either;
@@ -19,7 +23,9 @@ use crate::backends::redis::replicated_setup::{start_cluster, start_with};
 use crate::backends::redis::server::RedisServer;
 use crate::backends::redis::startup::{Needs, Origin, reconnect};
 use crate::backends::refusal::{Cause, Classified};
+use crate::backends::url_rules::UrlRules;
 use crate::failure::Failure;
+use crate::network::ping::Connecting;
 use crate::plan::backend_spec::BackendSpec;
 use crate::plan::{Persistence, Plan, server_name};
 
@@ -114,10 +120,23 @@ impl Provider for Redis {
                 Redirects,
                 PeerProxy,
                 Leader,
+                PlaceholderName,
             ],
             Self::Cluster => &[Replication, Slots, Proxy, Redirects],
             Self::Witness => &[Proxy],
         }
+    }
+
+    fn protocol(&self) -> &'static Protocol {
+        &REDIS
+    }
+
+    fn url_rules(&self) -> &'static dyn UrlRules {
+        &url::Rules
+    }
+
+    fn ping<'a>(&self, address: &'a ServerAddress) -> Connecting<'a> {
+        ping::connect(address)
     }
 
     async fn open(

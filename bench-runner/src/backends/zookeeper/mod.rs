@@ -5,26 +5,42 @@ pub mod ensemble;
 pub mod eviction;
 pub mod four_letter_words;
 pub mod managed;
+mod ping;
 pub mod preflight;
 
 use async_trait::async_trait;
 use strategies::clock::Moment;
+use strategies::net::protocol::ZOOKEEPER;
 use strategies::strategy::{BackendKind, ServerAddress};
 
 use crate::backends::backend::Backend;
 use crate::backends::capability::Capability::{
-    Election, Jvm, Leader, PeerProxy, Processes, Proxy, SessionExpiry, Sessions,
+    Durable, Election, Jvm, Leader, PeerProxy, Processes, Proxy, SessionExpiry, Sessions,
 };
 use crate::backends::provider::ServiceProvider;
 use crate::backends::server_info::millis_since;
 use crate::backends::service::{Entry, Order, Service, Started};
+use crate::backends::url_rules::HostsOnly;
 use crate::failure::Failure;
 use crate::network::peers::PeerLinks;
 use crate::plan::server_name;
 
 pub(crate) const PROVIDER: ServiceProvider = ServiceProvider {
     entry: &ENTRY,
-    capabilities: &[Processes, Election, Sessions, SessionExpiry, Jvm, Leader, Proxy, PeerProxy],
+    capabilities: &[
+        Processes,
+        Election,
+        Sessions,
+        SessionExpiry,
+        Jvm,
+        Leader,
+        Proxy,
+        PeerProxy,
+        Durable,
+    ],
+    protocol: &ZOOKEEPER,
+    url_rules: &HostsOnly,
+    ping: ping::connect,
 };
 
 const ENTRY: Entry = Entry {
@@ -33,7 +49,7 @@ const ENTRY: Entry = Entry {
     meaning: "a ZooKeeper ensemble. `managed: { nodes: 3 }` starts 1, 3 or 5 servers that fsync every write and allow session timeouts from 400ms to 60s. For an external ensemble use `zookeeper://user:password@host:2181,host:2182/chroot`, or `zookeepers://` for TLS (this host must trust the certificates). The lease of a session-based lock is its session timeout",
     sizes: &[1, 3, 5],
     size: 3,
-    schemes: &["zookeeper", "zookeepers"],
+    schemes: ZOOKEEPER.schemes,
     example: "zookeeper://127.0.0.1:2181,127.0.0.1:2182/chroot",
     program: || managed::find().map(|(java, _)| java),
     rights: |address, _| {

@@ -2,6 +2,7 @@
 
 use anyhow::Error;
 use strategies::net::diagnosis;
+use strategies::net::protocol::ZOOKEEPER;
 use strategies::strategy::ServerAddress;
 use strategies::zookeeper::connection::is_encrypted;
 use zookeeper_client::{Acls, Client, CreateMode, Error as ZooKeeperError};
@@ -138,7 +139,7 @@ fn expected(address: &ServerAddress) -> Expected {
 fn with_port(host: &str) -> String {
     match host.rsplit_once(':') {
         Some((_, port)) if !port.ends_with(']') => host.to_owned(),
-        _ => format!("{host}:2181"),
+        _ => format!("{host}:{}", ZOOKEEPER.default_port),
     }
 }
 

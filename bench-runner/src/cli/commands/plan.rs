@@ -168,7 +168,9 @@ fn needs(plan: &Plan) -> BTreeSet<&'static str> {
     let mut names = BTreeSet::new();
     for (_, part) in plan.parts() {
         let managed = part.backends.specs().filter(|(_, spec)| spec.external().is_empty());
-        names.extend(managed.map(|(kind, _)| catalog::find(kind).map_or("redis", |_| kind.name())));
+        names.extend(
+            managed.filter_map(|(kind, _)| Some(catalog::provider(kind)?.protocol().product)),
+        );
     }
     names.extend(plan.resolved().filter_map(|cell| match cell.strategy.driver()?.program {
         Program::Library(Library::Redisson | Library::Curator, _) => Some("maven"),

@@ -8,6 +8,7 @@ use strategies::strategy::ServerAddress;
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 
+use crate::backends::catalog;
 use crate::network::ping::Pinger;
 use crate::network::redis_connection::PATIENCE;
 
@@ -81,7 +82,7 @@ impl Echo {
 
 impl ProbeConnection {
     async fn open(address: &ServerAddress) -> Result<Self> {
-        let mut pinger = Pinger::open(address).await?;
+        let mut pinger = Pinger::open(catalog::ping, address).await?;
         match timeout(PATIENCE, ping(&mut pinger, Moment::now())).await {
             Ok(Answer::Heard(usual)) => Ok(Self { pinger: Some(pinger), usual }),
             Ok(Answer::Broken) | Err(_) => Err(anyhow!("no answer")),

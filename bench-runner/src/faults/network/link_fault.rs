@@ -10,6 +10,7 @@ use anyhow::{Context, Result, bail};
 use strategies::clock::Moment;
 use tokio::time::timeout;
 
+use crate::backends::catalog;
 use crate::faults::breakpoint::Breakpoint;
 use crate::faults::fault::{AUTO, FaultOption, Hit, NODES, Scene, Takes};
 use crate::faults::network::echo::Echo;
@@ -243,7 +244,7 @@ impl LinkFault {
         for link in &chosen {
             let through = links.through(&link.id)?;
             let answers = async |address, within| {
-                matches!(timeout(within, Pinger::open(address)).await, Ok(Ok(_)))
+                matches!(timeout(within, Pinger::open(catalog::ping, address)).await, Ok(Ok(_)))
             };
             // Another fault may have stopped the server, in which case the link cannot be checked.
             if answers(through.server(), SERVER_TIMEOUT).await

@@ -2,10 +2,13 @@
 
 use itertools::Itertools;
 use strategies::net::address::{SENTINEL_LOGIN, ServerAddress};
+use strategies::net::protocol::{REDIS_CLUSTER, REDIS_SENTINEL};
 use strategies::net::tls;
 use strategies::strategy::BackendKind;
 
 use crate::backends::login::{ALTERNATIVE, SENTINEL_ALTERNATIVE};
+use crate::backends::provider::Provider;
+use crate::backends::redis::provider::Redis;
 use crate::plan::ServiceBackend;
 use crate::scenario::backends::addresses::{Environment, Terms, Written, expand, written};
 use crate::scenario::backends::url;
@@ -16,7 +19,7 @@ use crate::scenario::syntax::values::scalar;
 use crate::scenario::syntax::yaml::{Node, Shape};
 
 pub(super) struct Reader<'a> {
-    pub(super) product: &'a str,
+    pub(super) provider: &'a dyn Provider,
     /// The syntax hint for errors.
     pub(super) form: &'a str,
     pub(super) environment: Environment<'a>,
@@ -50,15 +53,15 @@ impl Reader<'_> {
 
     fn server(&mut self, block: &Node, node: &Node, terms: Terms) -> Option<ServerAddress> {
         let text = self.text("address", node)?;
-        let mut address = self.check(node, url::parse(self.product, &text))?;
+        let mut address = self.check(node, url::parse(self.provider, &text))?;
         if let Some(settings) = block.get("tls") {
             address = self.tls(settings, address)?;
         }
-        if let Err((problem, remedy)) = check_options(self.product, &text, &address) {
+        if let Err((problem, remedy)) = check_options(self.provider, &text, &address) {
             self.errors.push(ValidationError::at(node.place, problem).remedy(remedy));
             return None;
         }
-        self.check(node, url::validate(self.product, &address))?;
+        self.check(node, url::validate(self.provider, &address))?;
 
         let Some(error) = terms.complaint(&address.to_string(), address.is_local(), node.place)
         else {
@@ -86,11 +89,7 @@ impl Reader<'_> {
             );
             return None;
         }
-        Some(match self.product {
-            _ if address.is_encrypted() => address,
-            "postgres" => address.with_option("sslmode", Some("verify-full")),
-            _ => ServerAddress::new(address.reveal().replacen("://", "s://", 1)),
-        })
+        self.check(node, address.with_tls().map_err(|error| error.to_string()))
     }
 
     fn login(&mut self, block: &Node, mut address: ServerAddress) -> Option<ServerAddress> {
@@ -125,7 +124,7 @@ impl Reader<'_> {
         let hosts = all.iter().flat_map(ServerAddress::hosts).join(",");
         let mode = first.option("sslmode").unwrap_or_else(|| "verify-full".to_owned());
         let address = first.with_option("sslmode", first.is_encrypted().then_some(&mode));
-        let Some(master) = master else { return Some(address.at("redis-cluster", &hosts)) };
+        let Some(master) = master else { return Some(address.at(REDIS_CLUSTER.scheme(), &hosts)) };
         let (user, password) = first.login();
         let options = [
             (SENTINEL_LOGIN[0], user),
@@ -133,7 +132,8 @@ impl Reader<'_> {
             (SENTINEL_ALTERNATIVE, first.option(ALTERNATIVE)),
             (ALTERNATIVE, None),
         ];
-        let address = address.at("redis-sentinel", &format!("{hosts}/{master}")).with_login("", "");
+        let address =
+            address.at(REDIS_SENTINEL.scheme(), &format!("{hosts}/{master}")).with_login("", "");
         Some(
             options
                 .iter()
@@ -162,7 +162,7 @@ pub(super) fn topology(
     } else {
         "write `managed`, or { sentinels: [redis://127.0.0.1:26379], master: NAME }"
     };
-    let mut reader = Reader { product: "redis", form, environment, errors };
+    let mut reader = Reader { provider: &Redis::Standalone, form, environment, errors };
     let mut master = None;
     if !cluster {
         let node = block

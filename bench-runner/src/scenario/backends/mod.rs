@@ -15,7 +15,7 @@ use std::collections::BTreeMap;
 
 use strategies::strategy::BackendKind;
 
-use crate::backends::catalog::{self, OPTIONAL};
+use crate::backends::catalog;
 use crate::plan::Backends;
 use crate::plan::{ClusterBackend, CustomServer, RedisBackend, ReplicatedBackend, ServiceBackend};
 use crate::scenario::backends::addresses::Environment;
@@ -122,9 +122,7 @@ fn services(
         let value = backend(entry, &pair.value, environment, errors);
         found.extend(value.map(|value| (entry.kind, Placed { value, place: pair.place })));
     }
-    for name in
-        OPTIONAL.into_iter().filter(|name| catalog::services().all(|e| e.kind.name() != *name))
-    {
+    for name in catalog::left_out() {
         let asked = fields.take_pair(name);
         errors.extend(asked.map(|pair| left_out(pair.place, name, name)));
     }

@@ -2,6 +2,7 @@
 
 use redis::IntoConnectionInfo;
 
+use crate::backends::redis::provider::Redis;
 use crate::plan::{Persistence, RedisBackend};
 use crate::scenario::backends::addresses::{Environment, Terms, Written, written};
 use crate::scenario::backends::external::Reader;
@@ -168,7 +169,8 @@ fn by_address(
     errors: &mut Vec<ValidationError>,
 ) -> Option<RedisBackend> {
     let form = "write redis://user:password@host:6379, rediss:// for TLS, or unix:///path";
-    let address = Reader { product: "redis", form, environment, errors }.read(node, terms)?;
+    let address =
+        Reader { provider: &Redis::Standalone, form, environment, errors }.read(node, terms)?;
     let Terms { disposable, ceiling } = terms;
     Some(RedisBackend::Address { address, disposable, ceiling })
 }

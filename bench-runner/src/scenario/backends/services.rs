@@ -4,12 +4,13 @@ use std::collections::BTreeMap;
 
 use strategies::strategy::BackendKind;
 
+use crate::backends::catalog;
 use crate::backends::service::Entry;
 use crate::plan::ServiceBackend;
 use crate::scenario::backends::addresses::{Environment, Terms, Written, written};
 use crate::scenario::backends::external::Reader;
 use crate::scenario::syntax::diagnostic::ValidationError;
-use crate::scenario::syntax::fields::{Fields, Placed};
+use crate::scenario::syntax::fields::{Fields, Placed, left_out};
 use crate::scenario::syntax::values::choice;
 use crate::scenario::syntax::yaml::{Node, Shape};
 
@@ -73,8 +74,11 @@ fn by_address(
     environment: Environment<'_>,
     errors: &mut Vec<ValidationError>,
 ) -> Option<ServiceBackend> {
-    let address = Reader { product: entry.kind.name(), form: &form(entry), environment, errors }
-        .read(node, terms)?;
+    let Some(provider) = catalog::provider(entry.kind) else {
+        errors.push(left_out(node.place, entry.kind.name(), entry.kind.name()));
+        return None;
+    };
+    let address = Reader { provider, form: &form(entry), environment, errors }.read(node, terms)?;
     let Terms { disposable, ceiling } = terms;
     Some(ServiceBackend::Address { address, disposable, ceiling })
 }

@@ -24,7 +24,9 @@ fn mutual(files: &Path, strategy: &str, kind: &str, address: &str) {
             &["measure: 2s"],
         )
     };
-    works(&with(&[&ca, &own, name]));
+    let run = works(&with(&[&ca, &own, name]));
+    let transport = &run["environment"]["transport"]["protocol"];
+    assert_eq!(transport, &format!("tls to {kind}, tcp to the others"));
     diagnosed(&with(&[&own, name]), 3, "certificate is not trusted");
     // A load host may trust other certificates than the controller.
     let (backend, url) = match kind {

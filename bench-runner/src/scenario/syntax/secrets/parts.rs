@@ -4,6 +4,7 @@ use std::ops::Range;
 
 use itertools::Itertools;
 use results::stats::intervals::union;
+use strategies::net::protocol::{Login, PROTOCOLS, Protocol};
 
 /// The minimum length of a secret that is also searched for in other text. A shorter one would
 /// match everywhere.
@@ -85,11 +86,13 @@ pub(super) fn in_address(text: &str) -> Vec<Range<usize>> {
         {
             begin += scheme.len() + 3;
         }
+        let names_user =
+            |it: &&Protocol| it.login == Login::Encoded && text.starts_with(it.scheme());
         match password(text, begin..at) {
             // The path of a Unix socket.
             _ if text[begin..].starts_with('/') => {}
             Some(secret) => found.extend(secret),
-            None if text.starts_with("postgres") => {}
+            None if PROTOCOLS.iter().any(names_user) => {}
             // Some Redis clients read a single word as the password.
             None => found.extend(literals(text, begin..at)),
         }

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use serde_json::Value;
+use strategies::net::protocol::PROTOCOLS;
 
 use super::parts::{self, WORD_MIN, is_harmless, is_secret_name, literals, merged, replaced};
 use crate::scenario::syntax::spelling;
@@ -183,9 +184,9 @@ fn zone_of_value(zone: Zone, Pair { key, value, .. }: &Pair) -> (Zone, bool) {
         Zone::Scenario if is(key, "backends backend") => (Zone::Backends, false),
         Zone::Variants => (Zone::Scenario, false),
         Zone::Backends => {
-            let names =
-                "redis redis-quorum redis-replicated redis-cluster zookeeper etcd postgres witness";
-            (Zone::Backend, matches!(value.shape, Shape::Scalar(_)) && !is(key, names))
+            let known = PROTOCOLS.iter().any(|it| is(key, it.product))
+                || is(key, "redis-quorum redis-replicated redis-cluster witness");
+            (Zone::Backend, matches!(value.shape, Shape::Scalar(_)) && !known)
         }
         Zone::Backend if is(key, "address sentinels tls") => (zone, false),
         Zone::Backend

@@ -1,0 +1,41 @@
+//! The rules for PostgreSQL addresses, which follow libpq.
+
+use strategies::net::address::{ServerAddress, encode};
+use strategies::net::tls;
+use strategies::postgres::connection::config;
+
+use crate::backends::login::ALTERNATIVE;
+use crate::backends::url_rules::{UrlRules, check_hosts};
+
+pub(super) struct Rules;
+
+impl UrlRules for Rules {
+    /// Moves the options `host` and `port` into the URL, if it has no host.
+    fn normalise(&self, address: ServerAddress) -> ServerAddress {
+        let Some(host) = address.option("host").filter(|_| address.hosts().eq([""])) else {
+            return address;
+        };
+        let host = if host.starts_with('/') { encode(&host) } else { host };
+        let port = address.option("port").unwrap_or_else(|| address.default_port().to_string());
+        let servers = format!("{host}:{port}/{}", address.path());
+        address.at(address.scheme(), &servers).with_option("host", None).with_option("port", None)
+    }
+
+    fn check(&self, address: &ServerAddress) -> Result<(), String> {
+        check_hosts(address)?;
+        // Diagnostics mask backquoted text that is part of a secret. This message quotes only an
+        // option name, so use plain quotes to keep it visible.
+        config(&address.with_option(ALTERNATIVE, None))
+            .map_err(|error| format!("{:#}", anyhow::Error::from(error)).replace('`', "'"))?;
+        let has = |option| address.option(option).is_some();
+        if tls::OPTIONS.iter().any(|it| has(it.1)) && !has("sslmode") {
+            return Err("the address has TLS files but no sslmode: add verify-full".to_owned());
+        }
+        Ok(())
+    }
+
+    /// The client rejects unknown options itself, in `check`.
+    fn honours(&self, _: (&str, &str), _: &ServerAddress) -> bool {
+        true
+    }
+}
