@@ -1,18 +1,27 @@
-//! The description and interface of a service, which is any backend other than Redis.
+//! The description and interface of a service, which is any backend other than Redis, and the steps
+//! that services with several servers share.
 
 use std::collections::BTreeMap;
 use std::fmt::Debug;
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use async_trait::async_trait;
+use itertools::Itertools as _;
+use results::history::aftermath::Leftover;
+use strategies::clock::Moment;
 use strategies::strategy::{BackendKind, ServerAddress};
+use tokio::time::sleep;
 
 use crate::backends::backend::Backend;
+use crate::backends::own_server::OwnServer;
+use crate::backends::server_info::{ServerInfo, millis_since};
 use crate::failure::Failure;
 use crate::network::address::with_hosts;
 use crate::network::peers::PeerLinks;
 use crate::plan::server_name;
 use crate::supervisor::client::SupervisorLink;
+use crate::supervisor::protocol::ServerCommand;
 
 /// An entry of the catalogue of services. Its name in scenarios is that of its kind.
 #[derive(Debug)]
@@ -93,4 +102,88 @@ pub(crate) fn nodes(kind: BackendKind, address: &ServerAddress) -> Vec<(String, 
         .zip(address.hosts())
         .map(|(number, host)| (server_name(kind, number), with_hosts(address, host)))
         .collect()
+}
+
+/// The command for the managed server `name`, which also names its folder and its log.
+pub(crate) fn command(
+    name: String,
+    program: PathBuf,
+    arguments: Vec<String>,
+    logs: &Path,
+) -> ServerCommand {
+    let log = logs.join(format!("{name}.log"));
+    ServerCommand { folder: name, program, arguments, environment: BTreeMap::new(), log }
+}
+
+/// Starts managed servers with `launch`, and passes them to `preflight` with the milliseconds that
+/// they took to become ready.
+pub(crate) async fn start<S: OwnServer, B: Backend + 'static>(
+    launch: impl Future<Output = anyhow::Result<Vec<S>>>,
+    preflight: impl AsyncFnOnce(Vec<S>, Option<u64>) -> Result<B, Failure>,
+) -> Result<Started, Failure> {
+    let began = Moment::now();
+    let servers = launch.await.map_err(Failure::environment)?;
+    let pids = servers.iter().map(OwnServer::pid).collect_vec();
+    let backend = preflight(servers, millis_since(began)).await?;
+    let names = (1..).map(|number| server_name(backend.kind(), number));
+    Ok(Started { pids: names.zip(pids).collect(), backend: Box::new(backend) })
+}
+
+/// Records that a server is managed, with its `settings` and an optional extra one.
+pub(crate) fn mark_managed(
+    info: &mut ServerInfo,
+    mut settings: Vec<String>,
+    tuning: Option<&str>,
+    ready_ms: Option<u64>,
+) {
+    settings.extend(tuning.map(str::to_owned));
+    (info.managed, info.same_host) = (true, true);
+    (info.settings, info.ready_ms) = (settings, ready_ms);
+}
+
+/// Runs `check` with the zero-based index of each host of an external `address`. Returns the
+/// servers that passed and the failures of the others, or the first failure if none passed.
+pub(crate) async fn check_each<T>(
+    address: &ServerAddress,
+    check: impl AsyncFn(usize, &str) -> Result<T, Failure>,
+) -> Result<(Vec<T>, Vec<Failure>), Failure> {
+    let (mut passed, mut failures) = (Vec::new(), Vec::new());
+    for (index, host) in address.hosts().enumerate() {
+        match check(index, host).await {
+            Ok(server) => passed.push(server),
+            Err(failure) => failures.push(failure),
+        }
+    }
+    if passed.is_empty() { Err(failures.remove(0)) } else { Ok((passed, failures)) }
+}
+
+/// Warnings about what the preflight of an external service could not check: whether it syncs its
+/// writes, and the servers with `failures`.
+pub(crate) fn unchecked(kind: BackendKind, failures: &[Failure]) -> Vec<String> {
+    let name = kind.name();
+    let fsync = format!("{name}: could not check whether servers fsync each write before replying");
+    [fsync].into_iter().chain(failures.iter().map(|it| format!("could not check {it}"))).collect()
+}
+
+/// The result of [`Backend::company`] for a service that cannot list its clients.
+pub(crate) fn unknown_company(kind: BackendKind, managed: bool) -> Vec<String> {
+    let warning = format!("{}: could not check for other clients during the run", kind.name());
+    (!managed).then_some(warning).into_iter().collect()
+}
+
+/// Polls `remaining` until none of its objects will expire, or for at most `patience`, and returns
+/// its last result.
+pub(crate) async fn wait_for_expiry(
+    patience: Duration,
+    mut remaining: impl AsyncFnMut() -> anyhow::Result<Vec<Leftover>>,
+) -> anyhow::Result<Vec<Leftover>> {
+    const POLL_INTERVAL: Duration = Duration::from_millis(50);
+    let deadline = Moment::now() + patience;
+    loop {
+        let found = remaining().await?;
+        if found.iter().all(|it| it.expires_in_ms.is_none()) || Moment::now() >= deadline {
+            return Ok(found);
+        }
+        sleep(POLL_INTERVAL).await;
+    }
 }

@@ -64,7 +64,7 @@ fn external_cluster_is_used_and_keeps_other_keys() {
     assert_eq!(cell["violations"]["leak"]["verdict"], "valid", "{cell:#}");
     assert!(cell["cost"]["commands_per_grant"].is_null(), "others use it too");
     let warnings = bench.run_json()["warnings"].to_string();
-    assert!(warnings.contains("whether members fsync each write"), "{warnings}");
+    assert!(warnings.contains("whether servers fsync each write"), "{warnings}");
     let left: Vec<String> = cluster.keys().into_iter().map(|(key, _)| key).collect();
     assert_eq!(left, ["lockbench", "lockbench:precious", "somebody"]);
 }

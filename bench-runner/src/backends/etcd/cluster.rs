@@ -10,14 +10,13 @@ use etcd_client::{
     StatusResponse,
 };
 use results::history::aftermath::Leftover;
-use strategies::clock::Moment;
 use strategies::etcd::connection::connect;
 use strategies::etcd::connection::{answer, members, options};
 use strategies::etcd::errors::is_auth_failure;
 use strategies::etcd::errors::words;
 use strategies::etcd::lease_id;
 use strategies::strategy::{BackendKind, Endpoints, ServerAddress};
-use tokio::time::{sleep, timeout};
+use tokio::time::timeout;
 
 use crate::backends::backend::{Backend, Counters, Snapshot};
 use crate::backends::etcd::errors::{RequestError, is_denied};
@@ -33,9 +32,6 @@ use crate::os::process::cpu_us;
 
 /// The request timeout.
 pub const PATIENCE: Duration = Duration::from_secs(5);
-
-/// The polling interval while waiting for leased keys to expire.
-const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// One member of a cluster.
 #[derive(Debug)]
@@ -204,10 +200,7 @@ impl Backend for EtcdCluster {
     }
 
     async fn company(&mut self) -> Vec<String> {
-        if self.is_managed() {
-            return Vec::new();
-        }
-        vec!["etcd: could not check for other clients during the run".to_owned()]
+        service::unknown_company(self.kind(), self.is_managed())
     }
 
     /// Deletes all keys and compacts the revision history, whose growth would slow later trials.
@@ -247,15 +240,7 @@ impl Backend for EtcdCluster {
         objects: LockObjects<'_>,
         patience: Duration,
     ) -> Result<Vec<Leftover>> {
-        let deadline = Moment::now() + patience;
-        loop {
-            let found = self.remaining_keys(objects).await?;
-            let expiring = found.iter().any(|key| key.expires_in_ms.is_some());
-            if !expiring || Moment::now() >= deadline {
-                return Ok(found);
-            }
-            sleep(POLL_INTERVAL).await;
-        }
+        service::wait_for_expiry(patience, async || self.remaining_keys(objects).await).await
     }
 
     async fn counters(&mut self) -> Snapshot {

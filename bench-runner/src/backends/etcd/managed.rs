@@ -1,6 +1,5 @@
 //! Finds the etcd binary and starts managed clusters with explicit configuration.
 
-use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use anyhow::Result;
@@ -11,7 +10,7 @@ pub use server_setup::etcd::{REMEDY, settings};
 
 use crate::backends::etcd::metrics::fetch;
 use crate::backends::own_server::{OwnServer, wait_until_ready};
-use crate::backends::service::Order;
+use crate::backends::service::{self, Order};
 use crate::failure::Failure;
 use crate::network::peers::PeerLinks;
 use crate::proxy::adapter::{Adapter, Listen};
@@ -92,14 +91,7 @@ pub(super) async fn launch(
     }
     let mut members = Vec::new();
     for (number, Member { port, arguments, .. }) in (1..).zip(cluster) {
-        let name = format!("etcd-{number}");
-        let command = ServerCommand {
-            environment: BTreeMap::new(),
-            program: program.clone(),
-            arguments,
-            log: logs.join(format!("{name}.log")),
-            folder: name,
-        };
+        let command = service::command(format!("etcd-{number}"), program.clone(), arguments, logs);
         let pid = link.start_server(command.clone()).await?;
         let address = format!("127.0.0.1:{port}");
         members.push(ManagedMember { pid, address, command, tuning });

@@ -8,7 +8,6 @@ mod ping;
 pub mod preflight;
 
 use async_trait::async_trait;
-use strategies::clock::Moment;
 use strategies::net::protocol::ETCD;
 use strategies::strategy::{BackendKind, ServerAddress};
 
@@ -17,12 +16,10 @@ use crate::backends::capability::Capability::{
     Durable, Election, Leader, PeerProxy, Processes, Proxy, SessionExpiry, Sessions,
 };
 use crate::backends::provider::ServiceProvider;
-use crate::backends::server_info::millis_since;
-use crate::backends::service::{Entry, Order, Service, Started};
+use crate::backends::service::{self, Entry, Order, Service, Started};
 use crate::backends::url_rules::HostsOnly;
 use crate::failure::Failure;
 use crate::network::peers::PeerLinks;
-use crate::plan::server_name;
 
 pub(crate) const PROVIDER: ServiceProvider = ServiceProvider {
     entry: &ENTRY,
@@ -72,13 +69,7 @@ impl Service for Etcd {
         order: Order<'_>,
         peers: Option<&mut PeerLinks>,
     ) -> Result<Started, Failure> {
-        let began = Moment::now();
-        let members = managed::launch(order, peers).await.map_err(Failure::environment)?;
-        let ready_ms = millis_since(began);
-        let names = (1..).map(|number| server_name(BackendKind::Etcd, number));
-        let pids = names.zip(members.iter().map(|member| member.pid)).collect();
-        let cluster = preflight::check_ours(members, ready_ms).await?;
-        Ok(Started { pids, backend: Box::new(cluster) })
+        service::start(managed::launch(order, peers), preflight::check_ours).await
     }
 
     async fn look_at(

@@ -4,7 +4,7 @@ use anyhow::Result;
 use etcd_client::{Client, Compare, CompareOp, Txn, TxnOp};
 use strategies::etcd::connection::{connect, members};
 use strategies::net::diagnosis;
-use strategies::strategy::ServerAddress;
+use strategies::strategy::{BackendKind, ServerAddress};
 use tokio::net::TcpStream;
 use tokio::time::timeout;
 
@@ -17,6 +17,7 @@ use crate::backends::etcd::errors::{
 use crate::backends::etcd::managed::{ManagedMember, settings};
 use crate::backends::refusal::Refusal;
 use crate::backends::server_info::ServerInfo;
+use crate::backends::service::{check_each, mark_managed, unchecked};
 use crate::failure::Failure;
 
 /// Checks the managed cluster `started`, whose members were all ready after `ready_ms`.
@@ -29,15 +30,8 @@ pub async fn check_ours(
     let mut checked = Vec::new();
     for (place, member) in started.into_iter().enumerate() {
         let mut found = check_member(&address, place).await?;
+        mark_managed(&mut found.info, settings(), member.tuning, ready_ms);
         found.process = Some(member);
-        found.info.managed = true;
-        found.info.same_host = true;
-        found.info.settings = settings();
-        found
-            .info
-            .settings
-            .extend(found.process.as_ref().and_then(|it| it.tuning).map(str::to_owned));
-        found.info.ready_ms = ready_ms;
         checked.push(found);
     }
     let connected = answered_by_any(async || connect(&address, PATIENCE).await).await;
@@ -47,27 +41,16 @@ pub async fn check_ours(
 
 /// Checks the external cluster at `address`, including permission to write `probe`.
 pub async fn check(address: ServerAddress, probe: &str) -> Result<EtcdCluster, Failure> {
-    let mut found = Vec::new();
-    let mut refusals = Vec::new();
-    for place in 0..address.hosts().count() {
-        match check_member(&address, place).await {
-            Ok(mut member) => {
-                member.info.address = Some(member.address.clone());
-                found.push(member);
-            }
-            Err(refusal) => refusals.push(refusal),
-        }
+    let (mut found, refusals) =
+        check_each(&address, async |place, _| check_member(&address, place).await).await?;
+    for member in &mut found {
+        member.info.address = Some(member.address.clone());
     }
-    // At least one member must be up.
-    let Some(first) = found.first_mut() else { return Err(refusals.remove(0)) };
-    first.info.warnings.push(FSYNC_WARNING.to_owned());
+    let warnings = &mut found[0].info.warnings;
+    warnings.extend(unchecked(BackendKind::Etcd, &refusals));
     if !address.path().is_empty() {
-        first
-            .info
-            .warnings
-            .push("etcd: the path in the address is ignored; set `prefix` instead".to_owned());
+        warnings.push("etcd: the path in the address is ignored; set `prefix` instead".to_owned());
     }
-    first.info.warnings.extend(refusals.iter().map(|why| format!("could not check {why}")));
     let leaderless =
         found.iter().all(|member| member.info.role.is_none() && member.info.version.is_some());
     if leaderless || found.len() <= refusals.len() {
@@ -82,9 +65,6 @@ pub async fn check(address: ServerAddress, probe: &str) -> Result<EtcdCluster, F
         .map_err(|error| refuse(&address, diagnose_write_error(&error)))?;
     Ok(EtcdCluster::new(address, found, client))
 }
-
-const FSYNC_WARNING: &str =
-    "etcd: could not check whether members fsync each write before replying";
 
 /// Checks the member at zero-based index `place` in `address`.
 async fn check_member(address: &ServerAddress, place: usize) -> Result<EtcdMember, Failure> {

@@ -8,10 +8,9 @@ use std::time::Duration;
 use anyhow::{Context, Result, anyhow};
 use async_trait::async_trait;
 use results::history::aftermath::Leftover;
-use strategies::clock::Moment;
 use strategies::strategy::{BackendKind, Endpoints, ServerAddress};
 use strategies::zookeeper::connection::{self as zookeeper_connection, is_encrypted};
-use tokio::time::{sleep, timeout};
+use tokio::time::timeout;
 use zookeeper_client::{Acls, Client, CreateMode, Error, SessionState};
 
 use crate::backends::backend::{Backend, Counters, ReadOverhead, Snapshot};
@@ -28,9 +27,6 @@ use crate::network::links::AgentLinks;
 use crate::os::local_ports;
 use crate::os::process::{Process, cpu_us};
 use crate::plan::Plan;
-
-/// The polling interval while waiting for ephemeral nodes to disappear.
-const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// The node reserved for the servers' internal data.
 const RESERVED_NODE: &str = "zookeeper";
@@ -151,10 +147,7 @@ impl Backend for ZooKeeperEnsemble {
     }
 
     async fn company(&mut self) -> Vec<String> {
-        if self.is_managed() {
-            return Vec::new();
-        }
-        vec!["zookeeper: could not check for other clients during the run".to_owned()]
+        service::unknown_company(self.kind(), self.is_managed())
     }
 
     async fn refresh(&mut self) -> Result<()> {
@@ -180,16 +173,9 @@ impl Backend for ZooKeeperEnsemble {
         objects: LockObjects<'_>,
         patience: Duration,
     ) -> Result<Vec<Leftover>> {
-        let deadline = Moment::now() + patience;
         let mut paths = self.paths(objects).await?;
-        loop {
-            let found = self.remaining_nodes(objects, &mut paths).await?;
-            let expiring = found.iter().any(|node| node.expires_in_ms.is_some());
-            if !expiring || Moment::now() >= deadline {
-                return Ok(found);
-            }
-            sleep(POLL_INTERVAL).await;
-        }
+        service::wait_for_expiry(patience, async || self.remaining_nodes(objects, &mut paths).await)
+            .await
     }
 
     async fn counters(&mut self) -> Snapshot {

@@ -1,6 +1,5 @@
 //! Finds the ZooKeeper installation and starts managed ensembles with explicit configuration.
 
-use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -11,6 +10,7 @@ pub use server_setup::zookeeper::REMEDY;
 use server_setup::zookeeper::{Config, JVM, class_path, java, peer_ports};
 
 use crate::backends::own_server::{OwnServer, wait_until_ready};
+use crate::backends::service;
 use crate::backends::zookeeper::four_letter_words::role;
 use crate::failure::Failure;
 use crate::network::peers::PeerLinks;
@@ -100,13 +100,7 @@ pub(super) async fn launch(
     };
     let mut started = Vec::new();
     for (number, port) in (1..).zip(ports.context("could not configure ZooKeeper")?) {
-        let command = ServerCommand {
-            environment: BTreeMap::new(),
-            folder: name(number),
-            program: java()?,
-            arguments: config.arguments()?,
-            log: logs.join(format!("zookeeper-{number}.log")),
-        };
+        let command = service::command(name(number), java()?, config.arguments()?, logs);
         let pid = link.start_server(command.clone()).await?;
         let address = format!("127.0.0.1:{port}");
         started.push(ManagedServer { pid, address, command, tuning });

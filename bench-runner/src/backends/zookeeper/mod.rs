@@ -9,7 +9,6 @@ mod ping;
 pub mod preflight;
 
 use async_trait::async_trait;
-use strategies::clock::Moment;
 use strategies::net::protocol::ZOOKEEPER;
 use strategies::strategy::{BackendKind, ServerAddress};
 
@@ -18,12 +17,10 @@ use crate::backends::capability::Capability::{
     Durable, Election, Jvm, Leader, PeerProxy, Processes, Proxy, SessionExpiry, Sessions,
 };
 use crate::backends::provider::ServiceProvider;
-use crate::backends::server_info::millis_since;
-use crate::backends::service::{Entry, Order, Service, Started};
+use crate::backends::service::{self, Entry, Order, Service, Started};
 use crate::backends::url_rules::HostsOnly;
 use crate::failure::Failure;
 use crate::network::peers::PeerLinks;
-use crate::plan::server_name;
 
 pub(crate) const PROVIDER: ServiceProvider = ServiceProvider {
     entry: &ENTRY,
@@ -78,15 +75,11 @@ impl Service for ZooKeeper {
         order: Order<'_>,
         peers: Option<&mut PeerLinks>,
     ) -> Result<Started, Failure> {
-        let began = Moment::now();
-        let servers = managed::launch(order.link, order.servers, order.logs, peers)
-            .await
-            .map_err(Failure::environment)?;
-        let ready_ms = millis_since(began);
-        let names = (1..).map(|number| server_name(BackendKind::ZooKeeper, number));
-        let pids = names.zip(servers.iter().map(|server| server.pid)).collect();
-        let ensemble = preflight::check_ours(servers, ready_ms).await?;
-        Ok(Started { pids, backend: Box::new(ensemble) })
+        service::start(
+            managed::launch(order.link, order.servers, order.logs, peers),
+            preflight::check_ours,
+        )
+        .await
     }
 
     async fn look_at(

@@ -3,12 +3,13 @@
 use anyhow::Error;
 use strategies::net::diagnosis;
 use strategies::net::protocol::ZOOKEEPER;
-use strategies::strategy::ServerAddress;
+use strategies::strategy::{BackendKind, ServerAddress};
 use strategies::zookeeper::connection::is_encrypted;
 use zookeeper_client::{Acls, Client, CreateMode, Error as ZooKeeperError};
 
 use crate::backends::refusal::{Expected, Refusal};
 use crate::backends::server_info::ServerInfo;
+use crate::backends::service::{check_each, mark_managed, unchecked};
 use crate::backends::zookeeper::ensemble::{ZooKeeperEnsemble, ZooKeeperServer, connect};
 use crate::backends::zookeeper::four_letter_words::{Srvr, ask, reach};
 use crate::backends::zookeeper::managed::{ManagedServer, settings};
@@ -24,15 +25,8 @@ pub async fn check_ours(
     let mut checked = Vec::new();
     for (number, server) in (1..).zip(servers) {
         let (mut found, _) = check_server(&address, (number, &server.address)).await?;
+        mark_managed(&mut found.info, settings(), server.tuning, ready_ms);
         found.process = Some(server);
-        found.info.managed = true;
-        found.info.same_host = true;
-        found.info.settings = settings();
-        found
-            .info
-            .settings
-            .extend(found.process.as_ref().and_then(|it| it.tuning).map(str::to_owned));
-        found.info.ready_ms = ready_ms;
         checked.push(found);
     }
     let client = connect(&address).await.map_err(Failure::environment)?;
@@ -41,25 +35,17 @@ pub async fn check_ours(
 
 /// Checks the external ensemble at `address` by creating and deleting the node `probe`.
 pub async fn check(address: ServerAddress, probe: &str) -> Result<ZooKeeperEnsemble, Failure> {
-    let (mut servers, mut said) = (Vec::new(), Vec::new());
-    let mut refusals = Vec::new();
-    for place in (1..).zip(address.hosts()) {
-        match check_server(&address, place).await {
-            Ok((mut server, srvr)) => {
-                server.info.address = Some(server.address.clone());
-                servers.push(server);
-                said.push(srvr);
-            }
-            Err(refusal) => refusals.push(refusal),
-        }
-    }
-    // At least one server must be up.
-    let Some(first) = servers.first_mut() else { return Err(refusals.remove(0)) };
+    let check = async |index, host: &str| check_server(&address, (index + 1, host)).await;
+    let (found, refusals) = check_each(&address, check).await?;
+    let (mut servers, said): (Vec<_>, Vec<_>) = found.into_iter().unzip();
     if let Some(what) = without_quorum(&said) {
         return Err(refuse(&address, what));
     }
-    first.info.warnings.push(FSYNC_WARNING.to_owned());
-    first.info.warnings.extend(refusals.iter().map(|why| format!("could not check {why}")));
+    for server in &mut servers {
+        server.info.address = Some(server.address.clone());
+    }
+    let first = &mut servers[0];
+    first.info.warnings.extend(unchecked(BackendKind::ZooKeeper, &refusals));
     let client = match connect(&address).await {
         Ok(client) => client,
         Err(error) => {
@@ -74,9 +60,6 @@ pub async fn check(address: ServerAddress, probe: &str) -> Result<ZooKeeperEnsem
         .map_err(|error| refuse(&address, diagnose_write_error(&error)))?;
     Ok(ZooKeeperEnsemble::new(address, servers, client))
 }
-
-const FSYNC_WARNING: &str =
-    "zookeeper: could not check whether servers fsync each write before replying";
 
 /// The reason, if any, why servers with these `srvr` replies cannot serve locks.
 fn without_quorum(said: &[Srvr]) -> Option<&'static str> {
