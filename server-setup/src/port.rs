@@ -2,13 +2,15 @@
 
 use std::collections::VecDeque;
 use std::io;
+use std::iter::StepBy;
 use std::net::{TcpListener, UdpSocket};
 use std::ops::Range;
 use std::sync::{Mutex, PoisonError};
 
 /// The ports to use. They are below the ephemeral range, so that an outgoing connection cannot take
-/// a port between the check that it is free and the server's start.
-pub(crate) const PORTS: Range<u16> = 12_000..32_000;
+/// a port between the check that it is free and the server's start. So are the bus ports of a
+/// Redis Cluster, which are 10,000 above its client ports.
+const PORTS: Range<u16> = 12_000..22_000;
 
 /// Spreads consecutive process ids over the blocks (Fibonacci hashing), so that concurrent
 /// processes start their search far apart.
@@ -46,13 +48,16 @@ impl Reservations {
     }
 }
 
+/// The first port of each block.
+fn blocks() -> StepBy<Range<u16>> {
+    PORTS.step_by(BLOCK.into())
+}
+
 fn reserve_block() -> Option<(u16, UdpSocket)> {
-    // The upper half is left for Redis Cluster bus ports, which are 10,000 above the client port.
-    let blocks = (PORTS.start..PORTS.start.midpoint(PORTS.end)).step_by(BLOCK.into());
-    let count = blocks.len();
+    let count = blocks().len();
     let offset = std::process::id().wrapping_mul(SPREAD) as usize % count;
     let reserve = |first| Some((first, UdpSocket::bind(("127.0.0.1", first)).ok()?));
-    blocks.cycle().skip(offset).take(count).find_map(reserve)
+    blocks().cycle().skip(offset).take(count).find_map(reserve)
 }
 
 /// Returns a free loopback port, reserved for this process. Fails if none is free.
@@ -61,10 +66,14 @@ pub fn free_port() -> io::Result<u16> {
     let mut reserved = RESERVED.lock().unwrap_or_else(PoisonError::into_inner);
     let mut ports = std::iter::from_fn(|| reserved.next_port()).take(PORTS.len());
     let is_free = |port: &u16| TcpListener::bind(("127.0.0.1", *port)).is_ok();
-    ports.find(is_free).ok_or_else(|| {
-        let Range { start, end } = PORTS;
-        io::Error::other(format!("no port from {start} to {end} is free on loopback"))
-    })
+    ports.find(is_free).ok_or_else(exhausted)
+}
+
+fn exhausted() -> io::Error {
+    let (first, last) = (PORTS.start, PORTS.end - 1);
+    io::Error::other(format!(
+        "no port from {first} to {last} is free on loopback; stop the programs that use them"
+    ))
 }
 
 #[cfg(test)]
@@ -87,6 +96,13 @@ mod tests {
             .map(|owner| (0..5_000).map(|_| owner.next_port().unwrap()).collect::<HashSet<_>>());
         assert!(first.is_disjoint(&second));
         assert_eq!(first.len(), BLOCKS_MAX * usize::from(BLOCK));
+    }
+
+    #[test]
+    fn error_names_the_ports_that_are_tried() {
+        let (first, last) = (blocks().next().unwrap(), blocks().next_back().unwrap() + BLOCK - 1);
+        let message = exhausted().to_string();
+        assert!(message.contains(&format!("from {first} to {last} ")), "{message}");
     }
 
     #[test]
