@@ -18,6 +18,7 @@ use tokio::process::ChildStdout;
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 use tokio::task::JoinSet;
 use tokio::time::timeout;
+use tracing::{debug, info};
 use workloads::session::trap::Snap;
 
 use crate::agent::process::{AgentEnd, AgentProcess};
@@ -104,6 +105,7 @@ impl Agents {
                 (log, clock),
                 groups.get(number).copied(),
             )?;
+            debug!(agent = assignment.agent, pid = agent.child.id(), "agent started");
             readers.spawn(read(number, output, sender.clone()));
             // An agent that has already exited is detected at the start barrier.
             let _ = agent.tell(&FirstLine { assignment: assignment.clone(), contender }).await;
@@ -192,14 +194,24 @@ impl Agents {
     /// Updates the state of the agent that sent `news`.
     pub async fn note(&mut self, news: News) {
         let agent = &mut self.all[news.agent];
+        let id = agent.assignment.agent;
         match news.message {
-            Output::Parsed(Report::Ready) => agent.ready = true,
+            Output::Parsed(Report::Ready) => {
+                debug!(agent = id, "agent ready");
+                agent.ready = true;
+            }
             Output::Parsed(Report::Progress(progress)) => agent.progress = progress,
             Output::Parsed(Report::Time(ahead)) => agent.times.push(ahead),
             Output::Parsed(Report::Done(done)) => agent.done = Some(done),
-            Output::Parsed(Report::Failed(reason)) => agent.failed = Some(reason),
+            Output::Parsed(Report::Failed(reason)) => {
+                info!(agent = id, "agent failed: {reason}");
+                agent.failed = Some(reason);
+            }
             Output::Invalid(line) => agent.failed = Some(format!("unexpected output `{line}`")),
-            Output::Closed => agent.wait().await,
+            Output::Closed => {
+                agent.wait().await;
+                debug!(agent = id, "agent {}", agent.ended.as_deref().unwrap_or("ended"));
+            }
         }
     }
 
@@ -301,6 +313,7 @@ impl Agents {
     pub async fn finish(mut self) -> Vec<AgentEnd> {
         for agent in &mut self.all {
             if agent.ended.is_none() {
+                info!(agent = agent.assignment.agent, "killing an agent that is still running");
                 agent.kill().await;
             }
         }

@@ -24,6 +24,7 @@ pub(crate) async fn either<T, E: Classified>(
     });
     match (Box::pin(open(&first)).await, second) {
         (Err(error), Some(second)) if error.cause() == Cause::Login => {
+            tracing::debug!(%address, "login rejected; trying the other decoding of the password");
             Box::pin(open(&second)).await
         }
         (result, _) => result,

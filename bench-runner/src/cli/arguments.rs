@@ -28,6 +28,7 @@ pub use crate::host::HostArgs;
 /// real servers, and every timed acquisition is also checked for violations.
 #[derive(Debug, Parser)]
 #[command(name = "lockbench", version, propagate_version = true, max_term_width = 100)]
+#[command(arg = view::verbose())]
 #[command(after_help = "Examples:
   lockbench init                       create a starter scenario
   lockbench plan scenario.yaml         preview its cells and duration

@@ -12,23 +12,26 @@ use std::ffi::OsString;
 use std::panic::catch_unwind;
 
 use clap::error::ErrorKind;
-use clap::{CommandFactory, FromArgMatches};
+use clap::{ArgMatches, CommandFactory, FromArgMatches};
 use results::report::model::View;
 
 use crate::cli::arguments::{Arguments, Command};
 use crate::cli::usage::Misuse;
 use crate::exit::Exit;
-use crate::os::terminal;
+use crate::os::{log, terminal};
 use crate::{agent, supervisor};
 
 /// Runs the command in `arguments`, whose first item is the program name.
 pub fn run(arguments: impl IntoIterator<Item = OsString>) -> Exit {
     let matches = Arguments::command().try_get_matches_from(arguments);
-    match matches.and_then(|it| {
-        Ok((Arguments::from_arg_matches(&it)?, view::chosen(&it), view::launch(&it)?))
-    }) {
-        // The panic hook has already printed the message; only the exit code remains.
-        Ok((arguments, view, launch)) => {
+    match matches.and_then(|it| Ok((Arguments::from_arg_matches(&it)?, view::launch(&it)?, it))) {
+        Ok((arguments, launch, matches)) => {
+            if let Err(error) = start_log(&arguments.command, &matches) {
+                terminal::error(&error.into());
+                return Exit::Usage;
+            }
+            let view = view::chosen(&matches);
+            // The panic hook has already printed the message; only the exit code remains.
             catch_unwind(|| dispatch(arguments, view, &launch)).unwrap_or(Exit::Internal)
         }
         Err(error) => {
@@ -45,6 +48,17 @@ pub fn run(arguments: impl IntoIterator<Item = OsString>) -> Exit {
             }
         }
     }
+}
+
+/// Starts the debug log, except in agents and the supervisor: they inherit `LOCKBENCH_LOG`, but run
+/// the measured operations and the proxies. The process that starts them logs what they do.
+fn start_log(command: &Command, matches: &ArgMatches) -> Result<(), Misuse> {
+    if !matches!(command, Command::Agent | Command::Supervisor) {
+        log::start(matches.get_count("verbose"))?;
+        let (command, pid) = (matches.subcommand_name(), std::process::id());
+        tracing::info!(command, pid, "lockbench {}", env!("CARGO_PKG_VERSION"));
+    }
+    Ok(())
 }
 
 fn dispatch(arguments: Arguments, view: View, launch: &view::Launch) -> Exit {

@@ -1,6 +1,6 @@
-//! The flags `--lang`, `--details`, `--allow-exec`, `--hosts` and those for NATS. They are defined
-//! apart from the argument structs, because adding a field to those public structs would break code
-//! that constructs them.
+//! The flags `--verbose`, `--lang`, `--details`, `--allow-exec`, `--hosts` and those for NATS. They
+//! are defined apart from the argument structs, because adding a field to those public structs
+//! would break code that constructs them.
 
 use clap::error::ErrorKind;
 use clap::parser::ValueSource;
@@ -9,6 +9,15 @@ use results::report::model::View;
 use results::text::lang::Lang;
 
 use crate::fleet::broker::BrokerArgs;
+
+pub(super) fn verbose() -> Arg {
+    Arg::new("verbose")
+        .long("verbose")
+        .short('v')
+        .global(true)
+        .action(ArgAction::Count)
+        .help("Log each step to standard error; -vv adds details. LOCKBENCH_LOG selects targets")
+}
 
 pub(super) fn lang() -> Arg {
     Arg::new("lang")

@@ -14,6 +14,7 @@ use strategies::clock::Moment;
 use strategies::program::{Library, Program};
 use tokio::process::Command;
 use tokio::time::{interval, sleep};
+use tracing::{debug, info};
 
 use crate::drivers::sources;
 use crate::os::cache;
@@ -42,6 +43,7 @@ pub(crate) async fn command(
     let usual = cache::directory().map(|it| it.join(&folder));
     // Check this first, so that drivers in a read-only cache are still used.
     if let Some(command) = usual.as_ref().and_then(|it| built(library, it)) {
+        debug!(%folder, "using a cached driver");
         return Ok(command);
     }
     let directory = match usual.filter(|it| it.parent().is_some_and(cache::is_writable)) {
@@ -51,6 +53,7 @@ pub(crate) async fn command(
     let (began, mut ticks) = (Moment::now(), interval(Duration::from_secs(1)));
     let mut building = std::pin::pin!(cached(library, version, &directory));
     let what = format!("the driver for {} {version}", name(library));
+    info!(log = %directory.join("build.log").display(), "building {what}");
     while Moment::now() < began + BUILD_TIMEOUT {
         tokio::select! {
             biased;
@@ -75,6 +78,7 @@ async fn cached(library: Library, version: &str, directory: &Path) -> Result<Vec
         .with_context(|| format!("could not create {}", directory.display()))?;
     // Another run may be building the same driver.
     let guard = File::create(format!("{}.lock", directory.display()))?;
+    debug!("waiting for other builds of this driver");
     while matches!(guard.try_lock(), Err(TryLockError::WouldBlock)) {
         sleep(Duration::from_millis(100)).await;
     }
@@ -134,6 +138,7 @@ async fn cached(library: Library, version: &str, directory: &Path) -> Result<Vec
         }
     }
     fs::write(directory.join(BUILT), "")?;
+    info!("driver built");
     launch_command(library, directory).context("the build left nothing that can be started")
 }
 
@@ -215,6 +220,7 @@ async fn step(directory: &Path, toolchain: &str, words: &[&str]) -> Result<()> {
     ];
     let (program, path) = (words[0], directory.join("build.log"));
     let log = File::options().create(true).append(true).open(&path)?;
+    info!("running `{}`", words.join(" "));
     let mut command = Command::new(program);
     command
         .args(&words[1..])

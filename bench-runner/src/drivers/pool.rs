@@ -80,6 +80,7 @@ impl Drivers {
             if let Some(process) =
                 self.idle.get_mut(&key(cell)).and_then(Vec::pop).filter(|it| it.ended().is_none())
             {
+                tracing::debug!(pid = process.pid, "reusing a driver");
                 self.active.push(process);
                 continue;
             }

@@ -21,6 +21,7 @@ use strategies::driver::channel::{Channel, SOCKET};
 use strategies::driver::secrets::{Mask, SECRETS};
 use strategies::program::GRACE;
 use tokio::time::{sleep, timeout};
+use tracing::{debug, info};
 
 use crate::os::group_guard::GroupGuard;
 use crate::os::process::cpu_us;
@@ -66,6 +67,7 @@ impl DriverProcess {
         let child = process.spawn().with_context(|| {
             format!("could not start the driver `{}`; check its path and permissions", command[0])
         })?;
+        info!(program = %command[0], pid = child.id(), log = %log.display(), "driver started");
         Ok(Self {
             pid: child.id(),
             guard: Some(GroupGuard::new(child.id())),
@@ -104,6 +106,7 @@ impl DriverProcess {
             .pid()
             .filter(|pid| getpgid(Some(Pid::from_raw(*pid))) == Ok(Pid::from_raw(self.group())));
         self.pid = pid.context("the driver left its process group, so faults cannot reach it; do not start it through a daemon or setsid")?.unsigned_abs();
+        debug!(pid = self.pid, "driver listens; sending hello");
         let mut times = [Duration::ZERO; 101];
         for time in &mut times {
             let sent = Moment::now();
@@ -114,6 +117,8 @@ impl DriverProcess {
         }
         times.sort_unstable();
         self.facts.call_us = times[times.len() / 2].as_micros().try_into()?;
+        let DriverFacts { library, version, call_us, .. } = &self.facts;
+        info!(pid = self.pid, library, version, call_us, "driver ready");
         Ok(())
     }
 
@@ -151,6 +156,7 @@ impl DriverProcess {
 
 impl Drop for DriverProcess {
     fn drop(&mut self) {
+        info!(pid = self.pid, "driver {}", self.ended().as_deref().unwrap_or("is being stopped"));
         drop(self.guard.take());
         // Fails only if it is already gone.
         let _ = self.child.wait();

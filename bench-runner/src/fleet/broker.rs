@@ -14,6 +14,7 @@ use strategies::net::tls;
 use tokio::runtime::{Builder, Handle};
 use tokio::sync::{oneshot, watch};
 use tokio::time::sleep;
+use tracing::{debug, info};
 
 use crate::failure::Misuse;
 use crate::os::terminal;
@@ -151,9 +152,16 @@ impl BrokerArgs {
     async fn connect(self, denials: watch::Sender<String>) -> Result<[Client; 2]> {
         use ConnectErrorKind::{Authentication, AuthorizationViolation, Dns, Io, TimedOut};
         let (url, servers) = self.servers()?;
-        let options = || {
+        info!(%url, group = %self.group, "connecting to NATS");
+        let options = |connection: &'static str| {
             let denials = denials.clone();
             anyhow::Ok(self.options(url, true)?.event_callback(move |event| {
+                // A client error repeats with every attempt to reconnect.
+                if matches!(event, Event::ClientError(_)) {
+                    debug!(%connection, "NATS: {event}");
+                } else {
+                    info!(%connection, "NATS: {event}");
+                }
                 // NATS has no code for this error, so match its text.
                 if let Event::ServerError(ServerError::Other(text)) = event
                     && text.to_lowercase().contains("permissions violation")
@@ -165,10 +173,11 @@ impl BrokerArgs {
         };
         let (began, mut noted) = (Moment::now(), false);
         let control = loop {
-            let error = match Box::pin(options()?.connect(&servers)).await {
+            let error = match Box::pin(options("control")?.connect(&servers)).await {
                 Ok(client) => break client,
                 Err(error) => error,
             };
+            debug!("could not connect to NATS: {error}");
             let remedy = match error.kind() {
                 Dns | Io | TimedOut if Moment::now().since(began) < *self.wait => {
                     if !std::mem::replace(&mut noted, true) {
@@ -199,7 +208,7 @@ impl BrokerArgs {
                 Err(_) => {}
             }
         }
-        Ok([control, Box::pin(options()?.connect(&servers)).await?])
+        Ok([control, Box::pin(options("transfers")?.connect(&servers)).await?])
     }
 }
 

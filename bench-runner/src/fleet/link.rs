@@ -14,6 +14,7 @@ use strategies::clock::Moment;
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
+use tracing::{debug, info};
 
 use crate::agent::relay::{Inbox, Outbox};
 use crate::fleet::broker::Broker;
@@ -75,6 +76,7 @@ impl Channel {
             if let Some(reply) = self.ask(request).await? {
                 return Ok((reply, sent));
             }
+            debug!(subject = %self.subject, "no reply; repeating the request");
         }
         let connected = self.client.connection_state() == connection::State::Connected;
         bail!(
@@ -119,8 +121,11 @@ impl HostLink {
             state: watch::Sender::default(),
         });
         let (mut heartbeats, own) = (JoinSet::new(), Arc::clone(&channel));
+        let host = identity.name.clone();
+        info!(%host, machine = identity.machine, "claiming a host");
         let task = async move {
             let Err(error) = own.heartbeats().await;
+            info!(%host, "host lost: {error:#}");
             own.state.send_modify(|state| state.lost = Some(format!("{error:#}")));
         };
         heartbeats.spawn_on(task, &broker.thread);
@@ -148,6 +153,8 @@ impl HostLink {
     /// heartbeats.
     pub(crate) async fn order<T: DeserializeOwned>(&self, command: Command) -> Result<T> {
         let number = self.orders.replace(self.orders.get() + 1) + 1;
+        let (host, order) = (&self.identity.name, command.name());
+        info!(%host, %order, number, "sending an order");
         let result = async {
             self.until(|state| state.probes.len() >= RECENT_PROBES).await;
             let mut text = String::new();
@@ -162,7 +169,12 @@ impl HostLink {
                 }
             }
         };
-        self.unless_lost(result).await
+        let result = self.unless_lost(result).await;
+        match &result {
+            Ok(_) => debug!(%host, %order, number, "order done"),
+            Err(error) => info!(%host, %order, number, "order failed: {error:#}"),
+        }
+        result
     }
 
     /// Awaits `result`, but cancels it and fails if the host is lost first.
@@ -214,6 +226,7 @@ impl HostLink {
     }
 
     pub(super) async fn release(self) {
+        info!(host = %self.identity.name, "releasing a host");
         // A host that misses this request becomes free after its own timeout.
         let _ = self.channel.ask::<()>(&Request::Release).await;
     }

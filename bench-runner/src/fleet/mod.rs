@@ -46,6 +46,7 @@ impl Fleet {
         let broker = Broker::connect(args).await?;
         let need = plan.cells.iter().map(|cell| cell.history_bytes).max().unwrap_or(0);
         let bucket = bucket::choose(&broker, need).await?;
+        tracing::info!(wanted = plan.hosts(), %bucket, "looking for hosts");
         let found = discover(&broker, args, plan.hosts().unwrap_or(1) as usize);
         let found = broker.permitted(found).await?;
         let (addresses, here) = (plan.addresses(), protocol::loopback()?);
@@ -158,6 +159,7 @@ async fn discover(broker: &Broker, args: &BrokerArgs, wanted: usize) -> Result<V
             args.group,
             if names.is_empty() { "none" } else { &names }
         );
+        tracing::debug!("{state}");
         ensure!(
             Moment::now().since(began) < *args.wait,
             "after {}, {state}; run `lockbench host` with the same --nats and --group on each machine, or raise --wait",

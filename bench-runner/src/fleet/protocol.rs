@@ -100,6 +100,20 @@ pub(crate) enum Command {
     Logs,
 }
 
+impl Command {
+    /// Its name for the log. Its contents may be secret.
+    pub(crate) const fn name(&self) -> &'static str {
+        match self {
+            Self::Check(_) => "check",
+            Self::Build(_) => "build",
+            Self::Prepare(_) => "prepare",
+            Self::Run(_) => "run",
+            Self::Upload(_) => "upload",
+            Self::Logs => "logs",
+        }
+    }
+}
+
 /// The settings of a host that stay the same for all trials on one set of servers.
 #[derive(Clone, PartialEq, Serialize, Deserialize)]
 pub(crate) struct SiteOrder {

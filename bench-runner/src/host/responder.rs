@@ -10,6 +10,7 @@ use strategies::clock::Moment;
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 use tokio::sync::{oneshot, watch};
 use tokio::time::sleep;
+use tracing::info;
 
 use crate::agent::relay::Relay;
 use crate::exit::Exit;
@@ -74,6 +75,7 @@ impl Responder {
             let reply = tokio::select! {
                 biased;
                 () = sleep(left.unwrap_or(Duration::ZERO)), if left.is_some() => {
+                    info!("controller lost: no heartbeat for {CONTROLLER_TIMEOUT:?}");
                     self.end(Exit::Partial);
                     None
                 }
@@ -134,18 +136,23 @@ impl Responder {
             let ((sender, jobs), (wish, signals)) = (unbounded_channel(), Signals::channel());
             let relay = Relay::default();
             self.claims.send(Claim { jobs, signals, relay: relay.clone() }).ok()?;
+            info!(controller = %id, "claimed by a controller");
             let order = (0, Progress::Done(Ok(String::new())));
             self.controller =
                 Some(Controller { id, heard: Moment::now(), jobs: sender, wish, relay, order });
             return Some(Ok(Value::Null));
         };
         if controller.id != id {
+            info!(controller = %id, "rejecting a second controller");
             return Some(Err("another controller has claimed it".to_owned()));
         }
         controller.heard = Moment::now();
         match request {
             Request::Claim => {}
-            Request::Release => self.end(Exit::Pass),
+            Request::Release => {
+                info!("released by the controller");
+                self.end(Exit::Pass);
+            }
             Request::Probe { stop } => {
                 if stop {
                     controller.wish.send_replace(Wish::Stop(Exit::Interrupted));

@@ -3,6 +3,7 @@
 use anyhow::{Context as _, Result, anyhow};
 use serde_json::{Value, json};
 use tokio::sync::mpsc::UnboundedReceiver;
+use tracing::{debug, info};
 
 use crate::agent::relay::Relay;
 use crate::drivers::build;
@@ -36,6 +37,8 @@ impl Session<'_> {
     pub(super) async fn serve(mut self, mut jobs: UnboundedReceiver<Job>) -> Exit {
         let mut signals = self.signals.clone();
         while let Some((command, reply)) = jobs.recv().await {
+            let order = command.name();
+            info!(%order, "executing an order");
             // `Run` is not cancelled: it handles the abort itself, so that it can heal its faults
             // first.
             let cancellable = !matches!(command, Command::Run(_));
@@ -44,6 +47,10 @@ impl Session<'_> {
                 _ = signals.abort(), if cancellable => Err(anyhow!("cancelled")),
                 result = Box::pin(self.execute(command)) => result,
             };
+            match &result {
+                Ok(_) => debug!(%order, "order done"),
+                Err(error) => info!(%order, "order failed: {error:#}"),
+            }
             let explain = |error| {
                 self.sites
                     .iter()

@@ -132,6 +132,7 @@ impl Site {
             rehearsal: false,
         };
 
+        tracing::info!(agents = assignments.len(), "preparing {}", job.label());
         fs::remove_dir_all(&self.trial)?;
         fs::create_dir(&self.trial)?;
         self.sent.retain(|path, _| path.exists());

@@ -53,6 +53,7 @@ pub(super) async fn calibrate(
     networks: &BTreeSet<Network>,
     ping: Connect,
 ) -> Result<BTreeMap<Network, Calibrated>> {
+    tracing::info!(server = %link.server, "calibrating the added latency");
     let direct = round_trips(ping, &link.server).await?;
     let idle = round_trips(ping, &link.address).await?;
     let mut calibrated = BTreeMap::new();
@@ -67,6 +68,7 @@ pub(super) async fn calibrate(
             own_cost_us: micros(idle.median.saturating_sub(direct.median)),
             round_trip_us: micros(seen.median),
         };
+        tracing::debug!(wanted = ?network.rtt, measured = ?seen.median, "round trip calibrated");
         calibrated.insert(*network, Calibrated { condition, facts });
     }
     Ok(calibrated)

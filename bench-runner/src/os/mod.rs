@@ -1,8 +1,9 @@
-//! Processes, signals, clocks and the terminal.
+//! Processes, signals, clocks, the terminal and the debug log.
 
 pub(crate) mod cache;
 pub(crate) mod group_guard;
 pub mod local_ports;
+pub(crate) mod log;
 pub mod process;
 pub mod signals;
 pub mod terminal;

@@ -139,6 +139,7 @@ async fn forward(
             Some(()) = receive(hangup.as_mut()) => Exit::Terminated,
             else => return,
         };
+        tracing::info!(?exit, "received a signal");
         wish.send_modify(|wish| {
             *wish = match *wish {
                 Wish::GoOn => Wish::Stop(exit),

@@ -2,8 +2,18 @@
 //! if enabled.
 
 use std::io::{Error, ErrorKind, Write as _};
+use std::sync::{Mutex, PoisonError};
 
+use indicatif::{ProgressBar, WeakProgressBar};
 use results::text::escape::for_terminal;
+
+/// The progress bar that is on standard error, if any.
+static BAR: Mutex<Option<WeakProgressBar>> = Mutex::new(None);
+
+/// Makes notes and errors appear above `bar` for as long as it exists.
+pub(crate) fn write_above(bar: &ProgressBar) {
+    *BAR.lock().unwrap_or_else(PoisonError::into_inner) = Some(bar.downgrade());
+}
 
 /// Writes a result to standard output, escaping control characters and bidirectional marks. JSON
 /// must use its own escapes for those. A broken pipe (`| head`) is not an error.
@@ -25,9 +35,16 @@ pub fn note(text: &str) {
 }
 
 fn styled_note(text: &str) {
-    let mut output = anstream::stderr().lock();
-    // Ignore a failure, because there is nowhere left to report it.
-    let _ = output.write_all(text.as_bytes()).and_then(|()| output.flush());
+    let write = || {
+        let mut output = anstream::stderr().lock();
+        // Ignore a failure, because there is nowhere left to report it.
+        let _ = output.write_all(text.as_bytes()).and_then(|()| output.flush());
+    };
+    let bar = BAR.lock().unwrap_or_else(PoisonError::into_inner).clone();
+    match bar.and_then(|it| it.upgrade()) {
+        Some(bar) => bar.suspend(write),
+        None => write(),
+    }
 }
 
 /// Writes an error and its causes to standard error.

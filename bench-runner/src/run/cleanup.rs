@@ -157,6 +157,7 @@ async fn delete(
     for (kind, spec) in backends.specs().filter(|(kind, _)| kinds.contains(kind)) {
         let Some(provider) = catalog::provider(kind) else { continue };
         for External { address, .. } in spec.external() {
+            tracing::info!(%address, prefix = objects.prefix, "deleting keys");
             let cleaning = either(address, async |it| provider.clean(it, objects).await);
             deleted.push(cleaning.await.with_context(|| unusable(address)));
         }

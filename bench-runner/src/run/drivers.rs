@@ -68,6 +68,7 @@ pub(super) async fn prepare(
         return Ok(());
     };
     let (marker, prefix) = warmup_names(context.directory, &job.tag);
+    tracing::info!(strategy = %cell.head.strategy, limit = ?plan.server_warmup, "warming up drivers");
     let (began, mut idle) = (Moment::now(), 0);
     while idle < IDLE_ROUNDS && Moment::now().since(began) < plan.server_warmup {
         context.display.status(format!(
@@ -85,7 +86,9 @@ pub(super) async fn prepare(
             .map(|process| round(process, cell, &endpoints, &prefix));
         let compiling = LocalSet::new().run_until(try_join_all(rounds)).await;
         idle = if compiling?.contains(&true) { 0 } else { idle + 1 };
+        tracing::debug!(idle_rounds = idle, "driver warm-up round ended");
     }
+    tracing::info!(warm = idle >= IDLE_ROUNDS, "driver warm-up ended");
     for process in &mut context.testbed.drivers.active {
         process.facts.warm = Some(idle >= IDLE_ROUNDS);
         process.greet(ROUND_TIMEOUT).await?;
@@ -132,6 +135,7 @@ pub(super) async fn warm_remote(
         rehearsal: true,
         ..TrialSpec::new(job.job(), cell.into())
     };
+    tracing::info!(strategy = %job.cell.head.strategy, "warming up drivers on the hosts");
     let deadline = Moment::now() + plan.server_warmup;
     let label = context.display.relabel(format!(
         "warming up {}, for at most {}s",

@@ -39,6 +39,7 @@ impl Testbeds {
         directory: &RunDirectory,
     ) -> Result<Self, Failure> {
         let (mut all, connections) = (Vec::new(), limits::most_connections(&widest(whole)));
+        tracing::info!(directory = %directory.path().display(), "starting the servers of the run");
         let inputs = inputs(whole, &|name| std::env::var(name).ok())?;
         let marker = directory.path().join(cleanup::PREFLIGHT);
         footprint::mark(&marker)?;

@@ -87,11 +87,14 @@ pub(crate) async fn warm(
         managed.map(Backend::kind).filter(|kind| kind.under_test() && used(kind)).collect();
     let mut all = BTreeMap::new();
     for kind in kinds {
+        tracing::info!(backend = %kind.name(), limit = ?plan.server_warmup, "warming up");
         let mut warmup = Warmup::default();
         let rounds = Box::pin(rounds(testbed, plan, kind, display, &mut warmup));
         if let Err(error) = LocalSet::new().run_until(rounds).await {
             warmup.error = Some(format!("{error:#}"));
         }
+        let Warmup { rounds, warm, error, .. } = &warmup;
+        tracing::info!(rounds = rounds.len(), warm, error, "warm-up ended");
         all.insert(kind, warmup);
     }
     all
@@ -133,6 +136,7 @@ async fn rounds(
             0
         };
         let rate = (acquisitions as f64 / length.as_secs_f64()).round();
+        tracing::debug!(strategy = %cell.strategy.name, per_second = rate, "warm-up round ended");
         warmup.rounds.push(rate);
         warmup.seconds = Moment::now().since(began).as_secs_f64();
         warmup.warm =

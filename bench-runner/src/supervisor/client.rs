@@ -8,6 +8,7 @@ use anyhow::{Context, Result, bail};
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader, Lines};
 use tokio::process::{Child, ChildStdin, ChildStdout, Command};
 use tokio::time::timeout;
+use tracing::{debug, info, trace};
 
 use crate::proxy::adapter::Adapter;
 use crate::proxy::condition::Condition;
@@ -42,6 +43,7 @@ impl SupervisorLink {
             Reply::Failed(reason) => bail!("{reason}"),
             other => bail!("the supervisor began with {other:?} instead of a greeting"),
         }
+        debug!(pid = link.pid(), directory = %link.folder.display(), "supervisor started");
         Ok(link)
     }
 
@@ -57,33 +59,36 @@ impl SupervisorLink {
 
     /// Starts a server and returns its process id.
     pub async fn start_server(&mut self, command: ServerCommand) -> Result<u32> {
-        let name = command.program.display().to_string();
-        self.started(&Request::Start(command), &name).await
+        self.started(&Request::Start(command.clone()), &command).await
     }
 
     /// Like [`SupervisorLink::start_server`], with a specific user or shutdown signal.
     pub async fn start_with(&mut self, command: ServerCommand, manners: Manners) -> Result<u32> {
-        let name = command.program.display().to_string();
-        self.started(&Request::StartWith(command, manners), &name).await
+        self.started(&Request::StartWith(command.clone(), manners), &command).await
     }
 
-    async fn started(&mut self, request: &Request, name: &str) -> Result<u32> {
+    async fn started(&mut self, request: &Request, command: &ServerCommand) -> Result<u32> {
+        let program = command.program.display();
         match self.ask(request).await? {
-            Reply::Started(pid) => Ok(pid),
-            other => bail!("could not start {name}: {other:?}"),
+            Reply::Started(pid) => {
+                info!(%program, pid, log = %command.log.display(), "server process started");
+                Ok(pid)
+            }
+            other => bail!("could not start {program}: {other:?}"),
         }
     }
 
     /// Describes how a server exited; `None` while it is running.
     pub async fn status(&mut self, pid: u32) -> Result<Option<String>> {
         match self.ask(&Request::Status(pid)).await? {
-            Reply::Status(status) => Ok(status),
+            Reply::Status(status) => Ok(status.inspect(|how| info!(pid, "server process {how}"))),
             other => bail!("the supervisor could not report the state of process {pid}: {other:?}"),
         }
     }
 
     /// Kills a server and waits for it to exit.
     pub async fn stop_server(&mut self, pid: u32) -> Result<()> {
+        info!(pid, "killing a server process");
         self.done(&Request::Stop(pid)).await
     }
 
@@ -93,15 +98,19 @@ impl SupervisorLink {
     }
 
     pub(crate) async fn open_adapted(&mut self, order: LinkOrder, adapter: Adapter) -> Result<u16> {
-        let server = order.server.clone();
+        let (name, server) = (order.name.clone(), order.server.clone());
         match self.ask(&Request::OpenWith(order, adapter)).await? {
-            Reply::Opened(port) => Ok(port),
+            Reply::Opened(port) => {
+                debug!(%name, port, %server, "proxy opened");
+                Ok(port)
+            }
             other => bail!("could not open a link to {server}: {other:?}"),
         }
     }
 
     /// Changes the condition of a link.
     pub async fn set_link(&mut self, name: &str, condition: Condition) -> Result<()> {
+        trace!(%name, ?condition, "setting a proxy");
         self.done(&Request::Set(LinkSetting { name: name.to_owned(), condition })).await
     }
 
@@ -139,11 +148,14 @@ impl SupervisorLink {
     /// Shuts the supervisor down and waits for its clean-up. If that fails, kills it, which also
     /// kills its servers, and removes its folder.
     pub async fn end(mut self) {
-        if self.clean_up().await.is_err() {
+        info!("stopping the managed servers and proxies");
+        if let Err(error) = self.clean_up().await {
+            info!("killing the supervisor: {error:#}");
             // The process and its folder may already be gone.
             let _ = self.child.kill().await;
             let _ = std::fs::remove_dir_all(&self.folder);
         }
+        debug!("supervisor stopped");
     }
 
     async fn clean_up(&mut self) -> Result<()> {

@@ -4,6 +4,7 @@
 //! resource store (`witness`) is the Redis that holds the data protected by the locks.
 
 mod deletion;
+mod log;
 mod servers;
 
 use std::collections::BTreeMap;
@@ -86,7 +87,10 @@ impl Testbed {
                 pids: &mut pids,
                 peers: proxied.then_some(&mut links.peers),
             };
-            backends.push(provider(kind).ok_or_else(missing)?.open(&spec, cx).await?);
+            log::opening(kind, &spec);
+            let backend = provider(kind).ok_or_else(missing)?.open(&spec, cx).await?;
+            log::ready(&*backend, &pids);
+            backends.push(backend);
         }
         // The resource store comes before the backends with slower protocols, so its PING is used
         // to calibrate the links to all managed servers. In a distributed run, each load host opens
@@ -252,6 +256,7 @@ impl Testbed {
     /// Empties the managed servers, resets their clocks and applies `network` to their links, so
     /// that a trial inherits no state from the previous one.
     pub async fn refresh(&mut self, network: Option<Network>) -> Result<(), Failure> {
+        tracing::debug!("resetting the managed servers and the proxies");
         self.links.set(&mut self.link, network).await.map_err(Failure::environment)?;
         for clock in self.clocks.values_mut() {
             clock.set_right()?;

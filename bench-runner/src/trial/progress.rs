@@ -1,6 +1,6 @@
 //! The progress display on standard error: a bar on a terminal, periodic lines otherwise.
 
-use std::io::{self, IsTerminal, Write};
+use std::io::{self, IsTerminal};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -10,6 +10,7 @@ use results::text::quantity::quantity;
 use strategies::clock::Moment;
 use tokio::sync::watch;
 
+use crate::os::terminal;
 use crate::trial::status::Standing;
 
 /// The minimum interval between lines when there is no terminal.
@@ -139,17 +140,14 @@ impl Display {
         self.last = Some(now);
         match &self.output {
             Output::Bar(bar) => bar.set_message(text),
-            Output::Lines => say(&text),
+            Output::Lines => self.note(&text),
             Output::Silence => {}
         }
     }
 
     /// Shows a message immediately.
     pub fn note(&self, text: &str) {
-        match &self.output {
-            Output::Bar(bar) => bar.suspend(|| say(text)),
-            Output::Lines | Output::Silence => say(text),
-        }
+        terminal::note(&format!("{text}\n"));
     }
 
     /// Shows those of `warnings` that it has not shown yet.
@@ -188,12 +186,9 @@ fn line(standing: &Standing) -> String {
 fn bar(trials: usize) -> ProgressBar {
     let style = ProgressStyle::with_template("{bar:6} {wide_msg}")
         .unwrap_or_else(|_| ProgressStyle::default_bar());
-    ProgressBar::new(trials as u64).with_style(style)
-}
-
-/// Prints a line to standard error. Write errors are ignored, because it may be closed.
-fn say(text: &str) {
-    let _ = writeln!(io::stderr(), "{}", results::text::escape::for_terminal(text));
+    let bar = ProgressBar::new(trials as u64).with_style(style);
+    terminal::write_above(&bar);
+    bar
 }
 
 #[cfg(test)]

@@ -11,6 +11,7 @@ mod clock_faults;
 mod cluster;
 mod compare;
 mod connections;
+mod debug_log;
 mod drivers;
 mod endpoints;
 mod etcd;

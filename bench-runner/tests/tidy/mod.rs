@@ -2,6 +2,7 @@
 
 mod catalogues;
 mod crates;
+mod debug_log;
 mod folders;
 mod import_cycles;
 mod open_types;

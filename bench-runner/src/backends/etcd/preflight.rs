@@ -72,6 +72,7 @@ async fn check_member(address: &ServerAddress, place: usize) -> Result<EtcdMembe
     let url = members(address).swap_remove(place);
     let host = url.split_once("://").map_or(url.as_str(), |(_, host)| host).to_owned();
     let (expected, fail) = (expected(address), |why: Refusal| why.at(&name, &host));
+    tracing::debug!(server = %name, address = %host, "preflight: reading the status");
     match timeout(PATIENCE, TcpStream::connect(&host)).await {
         Ok(Ok(_)) => {}
         Ok(Err(error)) => return Err(fail(expected.io(&error))),
@@ -104,6 +105,7 @@ fn refuse(address: &ServerAddress, why: impl Into<Refusal>) -> Failure {
 /// Commits a transaction whose `put` never executes. etcd still checks that the user may write the
 /// key and that the database has space.
 async fn check_write_access(client: &mut Client, probe: &str) -> Result<()> {
+    tracing::debug!(key = probe, "preflight: checking write access");
     let never = Txn::new()
         .when([Compare::version(probe, CompareOp::Less, 0)])
         .and_then([TxnOp::put(probe, "", None)])

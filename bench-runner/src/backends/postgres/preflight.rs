@@ -42,6 +42,7 @@ pub async fn check_ours(started: ManagedServer) -> Result<PostgresServer, Failur
 /// Checks the external server at `address` by acquiring and releasing the lock `probe`.
 pub async fn check(address: &ServerAddress, probe: &str) -> Result<PostgresServer, Failure> {
     let mut server = connect_and_check(address).await?;
+    tracing::debug!(lock = probe, "preflight: acquiring a lock");
     let tried = server
         .connection
         .ask(&TEST_LOCK_QUERY.replace("$1", &format!("'{}'", probe.replace(['\'', '\\'], ""))), &[])
@@ -54,6 +55,7 @@ pub async fn check(address: &ServerAddress, probe: &str) -> Result<PostgresServe
 }
 
 async fn connect_and_check(address: &ServerAddress) -> Result<PostgresServer, Failure> {
+    tracing::debug!(%address, "preflight: connecting and reading the settings");
     let encrypted = address.is_encrypted();
     let expected = Expected { product: "PostgreSQL", limit: "max_connections", encrypted };
     let connection = match timeout(PATIENCE, PostgresConnection::open(address)).await {

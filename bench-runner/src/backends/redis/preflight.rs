@@ -49,11 +49,15 @@ pub struct Candidate<'a> {
 pub async fn check(
     candidate: Candidate<'_>,
 ) -> Result<(MultiplexedConnection, ServerInfo), Failure> {
+    let server = candidate.name;
+    tracing::debug!(%server, address = %candidate.address, "preflight: connecting");
     let mut connection = candidate.connect().await?;
+    tracing::debug!(%server, "preflight: reading INFO and CONFIG");
     let (info, save) = candidate.info(&mut connection).await?;
     if let Some(info) = &info {
         candidate.check_suitability(info)?;
     }
+    tracing::debug!(%server, commands = %candidate.commands.join(","), "preflight: trying commands");
     candidate.try_commands(&mut connection).await?;
     let mut server =
         info.map(|info| ServerInfo::from_info(&info, save.as_deref())).unwrap_or_default();

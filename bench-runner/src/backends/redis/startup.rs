@@ -117,6 +117,7 @@ impl Setup<'_> {
         }
         let mut server = RedisServer::new((kind, name), address, info, connection);
         if managed.is_none() {
+            tracing::debug!(server = %server.name, "preflight: checking key names and maxclients");
             preflight_names::check(&mut server, self.plan, &probe_key).await?;
             check_connection_limit(&mut server, self.plan).await?;
         }

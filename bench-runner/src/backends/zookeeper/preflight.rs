@@ -79,6 +79,7 @@ async fn check_server(
 ) -> Result<(ZooKeeperServer, Srvr), Failure> {
     let (name, address) = (format!("zookeeper-{number}"), with_port(host));
     let (expected, fail) = (expected(ensemble), |why: Refusal| why.at(&name, &address));
+    tracing::debug!(server = %name, %address, "preflight: reading the status");
     let said = if is_encrypted(ensemble) {
         // Four-letter words work only without TLS.
         reach(&address).await.map(|()| Ok(Srvr::Withheld))
@@ -150,6 +151,7 @@ async fn diagnose_session_error(address: &ServerAddress, server: &str, error: &E
 /// Creates and deletes a node.
 async fn check_write_access(client: &Client, probe: &str) -> Result<(), ZooKeeperError> {
     let path = format!("/{probe}");
+    tracing::debug!(node = path, "preflight: checking write access");
     let options = CreateMode::Ephemeral.with_acls(Acls::anyone_all());
     match client.create(&path, b"", &options).await {
         // A killed run may have left the node behind.

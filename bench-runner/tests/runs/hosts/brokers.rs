@@ -5,6 +5,7 @@ use std::fs;
 use test_servers::free_port;
 
 use super::rig::{Rig, exits};
+use crate::runs::debug_log::assert_steps;
 
 /// The subjects of docs/hosts.md.
 const PUBLISH: [&str; 8] = [
@@ -83,4 +84,17 @@ fn a_cluster_serves_runs_after_losing_any_node() {
     run(&rig);
     nodes[owner] = None;
     run(&rig);
+}
+
+#[test]
+fn debug_log_of_controller_and_host_shows_orders_and_no_secret() {
+    let mut rig = Rig::loopback(0);
+    rig.add_host("-vv");
+    rig.scenario(&[]);
+    let controller = exits(rig.start("-vv"), 0, "Load hosts");
+    let steps = ["connecting to NATS", "claiming a host host=h0", "order=run", "releasing a host"];
+    assert_steps(&controller, &steps);
+    let host = rig.hosts.remove(0).until("released by the controller").output();
+    assert_steps(&host, &["NATS: connected", "claimed by", "order=prepare", "agent ready"]);
+    assert!(!host.contains("hush"), "{host}");
 }
