@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::Result;
+use nix::sys::signal::Signal;
 use results::history::injection::property::Property;
 use results::history::trial::AgentFacts;
 use results::history::trial::DriverFacts;
@@ -13,7 +14,7 @@ use strategies::program::Program;
 
 use crate::drivers::build;
 use crate::drivers::inputs::DriverInputs;
-use crate::drivers::process::DriverProcess;
+use crate::drivers::process::{DriverExit, DriverProcess};
 use crate::plan::checks::unchecked;
 use crate::plan::resolved::ResolvedCell;
 
@@ -142,8 +143,9 @@ impl Drivers {
 }
 
 fn failure(process: &DriverProcess, agent: &AgentFacts) -> Option<String> {
-    let crashed =
-        process.ended().filter(|how| agent.obituary.is_none() || !how.ends_with("SIGKILL"));
+    let crashed = process
+        .ended()
+        .filter(|how| agent.obituary.is_none() || *how != DriverExit::Signal(Signal::SIGKILL));
     let reported = agent
         .errors
         .contains_key("driver")

@@ -28,6 +28,15 @@ use crate::os::process::cpu_us;
 
 const LOG_MAX: u64 = 16 << 20;
 
+/// How a driver exited.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+pub(crate) enum DriverExit {
+    #[error("exited with code {0}")]
+    Code(i32),
+    #[error("was killed by {0}")]
+    Signal(Signal),
+}
+
 /// A driver process. Dropping it kills its process group.
 #[derive(Debug)]
 pub(crate) struct DriverProcess {
@@ -135,16 +144,16 @@ impl DriverProcess {
         self.child.stdin = None;
     }
 
-    /// Describes how the driver exited; `None` while it is running.
-    pub(crate) fn ended(&self) -> Option<String> {
+    /// How the driver exited; `None` while it is running.
+    pub(crate) fn ended(&self) -> Option<DriverExit> {
         match waitid(
             Id::Pid(Pid::from_raw(self.group())),
             WaitPidFlag::WEXITED | WaitPidFlag::WNOHANG | WaitPidFlag::WNOWAIT,
         )
         .ok()?
         {
-            WaitStatus::Exited(_, code) => Some(format!("exited with code {code}")),
-            WaitStatus::Signaled(_, signal, _) => Some(format!("was killed by {signal}")),
+            WaitStatus::Exited(_, code) => Some(DriverExit::Code(code)),
+            WaitStatus::Signaled(_, signal, _) => Some(DriverExit::Signal(signal)),
             _ => None,
         }
     }
@@ -156,7 +165,8 @@ impl DriverProcess {
 
 impl Drop for DriverProcess {
     fn drop(&mut self) {
-        info!(pid = self.pid, "driver {}", self.ended().as_deref().unwrap_or("is being stopped"));
+        let how = self.ended().map_or_else(|| "is being stopped".to_owned(), |it| it.to_string());
+        info!(pid = self.pid, "driver {how}");
         drop(self.guard.take());
         // Fails only if it is already gone.
         let _ = self.child.wait();

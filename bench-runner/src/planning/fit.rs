@@ -12,6 +12,16 @@ use crate::scenario::syntax::diagnostic::{Place, ValidationError};
 /// injection point of a fault.
 pub(super) const NO_POINT: &str = "its clients never pass this fault point";
 
+// Misfits that have a specific remedy.
+pub(super) const COVERED_BY_CONTROL: &str = "already covered by control-none";
+pub(super) const ONE_PROCESS: &str =
+    "it works within one process only, and there are several agents";
+pub(super) const NO_RENEWAL: &str = "its client does not renew leases";
+pub(super) const NO_LOSS_SIGNAL: &str = "its client does not signal lock loss";
+pub(super) const NEEDS_NO_LOCK: &str = "an atomic update needs no lock";
+pub(super) const NO_TOKENS: &str = "this lock has no fencing tokens";
+pub(super) const NO_TOKEN_ISSUER: &str = "there is no lock to issue fencing tokens";
+
 /// One value of an axis.
 struct Value {
     axis: Field,
@@ -100,20 +110,16 @@ impl Fit {
 /// The suggested fix for a value that applies to no cell.
 fn remedy(axis: Field, reason: &str) -> &'static str {
     match reason {
-        "already covered by control-none" if axis == Field::Strategy => {
+        COVERED_BY_CONTROL if axis == Field::Strategy => {
             "add the guards cas or atomic, or remove it"
         }
-        _ if axis == Field::Strategy && reason.contains("one process") => {
-            "set clients: { agents: 1 }, or remove it"
-        }
-        _ if axis == Field::Strategy && reason.contains("renew") => "give it a fixed lease",
-        "an atomic update needs no lock" if axis == Field::Guard => {
-            "add no-lock to strategies, or remove it"
-        }
-        _ if axis == Field::Guard && reason.contains("fencing tokens") => {
+        ONE_PROCESS if axis == Field::Strategy => "set clients: { agents: 1 }, or remove it",
+        NO_RENEWAL if axis == Field::Strategy => "give it a fixed lease",
+        NEEDS_NO_LOCK if axis == Field::Guard => "add no-lock to strategies, or remove it",
+        NO_TOKENS | NO_TOKEN_ISSUER if axis == Field::Guard => {
             "add a lock that issues them, such as redis-lua-fenced, or remove it"
         }
-        "its client does not signal lock loss" if axis == Field::Caller => {
+        NO_LOSS_SIGNAL if axis == Field::Caller => {
             "add a lock that renews, as in redisson-lock: { lease: { renewed: 30s } }, or remove it"
         }
         "this lock does not support permits" if axis == Field::Workload => {

@@ -12,7 +12,7 @@ use workloads::workload::{Demand, Workload};
 use crate::plan::checks;
 pub use crate::plan::checks::{kind, scarce_connections};
 use crate::plan::{Cell, Clients, Lock};
-use crate::planning::fit::Misfit;
+use crate::planning::fit::{self, Misfit};
 
 /// Why this combination of strategy, workload and settings is inapplicable; `None` if it applies.
 pub fn nonsense(
@@ -27,28 +27,27 @@ pub fn nonsense(
         || workload.supports(guard).err().and_then(|why| misfit(Field::Guard, why));
     if entry.role == Role::NoLock {
         return match guard {
-            Guard::None => misfit(Field::Strategy, "already covered by control-none"),
-            Guard::Fence => misfit(Field::Guard, "there is no lock to issue fencing tokens"),
+            Guard::None => misfit(Field::Strategy, fit::COVERED_BY_CONTROL),
+            Guard::Fence => misfit(Field::Guard, fit::NO_TOKEN_ISSUER),
             _ if caller != Caller::Naive => misfit(Field::Caller, "there is no lease to check"),
             Guard::Cas | Guard::Atomic => unsupported_guard(),
         };
     }
     if guard == Guard::Fence && !entry.claims.tokens {
-        return misfit(Field::Guard, "this lock has no fencing tokens");
+        return misfit(Field::Guard, fit::NO_TOKENS);
     }
     if guard == Guard::Atomic {
-        return misfit(Field::Guard, "an atomic update needs no lock");
+        return misfit(Field::Guard, fit::NEEDS_NO_LOCK);
     }
     // Only a client that renews can detect a lost lock, and a control's lease never expires.
     if caller == Caller::LostSignal && !(lock.renewed && entry.renews && entry.role == Role::Lock) {
-        return misfit(Field::Caller, "its client does not signal lock loss");
+        return misfit(Field::Caller, fit::NO_LOSS_SIGNAL);
     }
     if lock.renewed && !entry.renews {
-        return misfit(Field::Strategy, "its client does not renew leases");
+        return misfit(Field::Strategy, fit::NO_RENEWAL);
     }
     if entry.one_process && clients.agents > 1 {
-        let reason = "it works within one process only, and there are several agents";
-        return misfit(Field::Strategy, reason);
+        return misfit(Field::Strategy, fit::ONE_PROCESS);
     }
     unsupported_guard()
 }

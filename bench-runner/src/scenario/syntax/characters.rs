@@ -48,7 +48,7 @@ pub(crate) fn root_causes(
     let lines: Vec<_> = causes.iter().filter_map(line).collect();
     errors.retain(|error| {
         lines.iter().all(|cause| {
-            !error.message.starts_with("invalid YAML")
+            !error.message.starts_with(yaml::INVALID)
                 && line(error).is_some_and(|it| it.abs_diff(*cause) > 1)
         })
     });

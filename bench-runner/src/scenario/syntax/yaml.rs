@@ -11,6 +11,9 @@ use crate::scenario::syntax::validation_error::{Place, ValidationError};
 
 /// Longest text that is parsed, in bytes.
 pub const MAX_BYTES: usize = 1 << 20;
+
+/// The start of the message of every syntax error.
+pub(super) const INVALID: &str = "invalid YAML";
 /// The maximum number of nodes in a tree, including those repeated by aliases.
 const MAX_NODES: usize = 20_000;
 /// After this many errors, further mapping keys are dropped unchecked.
@@ -332,8 +335,7 @@ fn syntax_error(text: &str, error: &granit_parser::ScanError) -> ValidationError
             format!("nested deeper than {MAX_DEPTH} levels"),
         );
     }
-    let error =
-        ValidationError::at(Place { start, end: start + 1 }, format!("invalid YAML: {info}"));
+    let error = ValidationError::at(Place { start, end: start + 1 }, format!("{INVALID}: {info}"));
     let line = text[..start.min(text.len())].rfind('\n').map_or(0, |at| at + 1);
     if text.get(line..).is_some_and(|rest| {
         rest.lines().next().is_some_and(|line| {

@@ -83,9 +83,9 @@ impl Versus {
                     })
                     .map(|head| head.id.clone())
                     .collect();
-                let details = cells
-                    .iter()
-                    .map(|cell| self.detail(run, cell, None, (GateOutcome::NoData, why.clone())));
+                let details = cells.iter().map(|cell| {
+                    self.detail(run, cell, None, (GateOutcome::NoData, why.to_string()))
+                });
                 let details = details.collect();
                 (cells, details)
             }

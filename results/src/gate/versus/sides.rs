@@ -13,6 +13,23 @@ pub type Baselines = BTreeMap<String, Result<RunResult, String>>;
 /// The most differences between two runs that a message lists.
 const DIFFERENCES_SHOWN: usize = 3;
 
+/// Why the two sides of a rule cannot be compared.
+#[derive(Debug, thiserror::Error)]
+pub(super) enum SidesError {
+    #[error("the run does not record how many trials were planned")]
+    TrialsUnknown,
+    #[error("the baseline {0} was not read")]
+    NotRead(String),
+    #[error("the baseline {0} is the current run; specify another run directory")]
+    SameRun(String),
+    /// A run is unreadable, untrusted or incomplete.
+    #[error("{0}")]
+    Unusable(String),
+    /// The baseline has these differences in its scenario or environment.
+    #[error("the baseline is not comparable: {}", summarise(.0))]
+    Differs(Vec<String>),
+}
+
 /// A candidate cell and its base.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Pair<'r> {
@@ -33,20 +50,20 @@ pub(super) struct Sides<'r> {
     together: bool,
     /// How the baseline's scenario or environment differs from this run, if it does. Only request
     /// and command counts can then be compared.
-    pub(super) incomparable: Option<String>,
+    pub(super) incomparable: Option<SidesError>,
 }
 
 impl<'r> Sides<'r> {
-    /// Pairs the cells for `rule`. The error explains why the sides cannot be compared.
+    /// Pairs the cells for `rule`.
     pub(super) fn of(
         rule: &Versus,
         run: &'r RunResult,
         baselines: &'r Baselines,
-    ) -> Result<Self, String> {
+    ) -> Result<Self, SidesError> {
         ensure_trusted("candidate", run)?;
         let planned = run.scenario.get("trials").and_then(serde_json::Value::as_u64);
         let planned = planned.and_then(|trials| usize::try_from(trials).ok());
-        let planned = planned.ok_or("the run does not record how many trials were planned")?;
+        let planned = planned.ok_or(SidesError::TrialsUnknown)?;
         let (mut pairs, mut unpaired) = (Vec::new(), Vec::new());
         let mut add = |base, candidate, whole| {
             let Paired { pairs: both, unpaired: one } = paired(base, candidate, whole);
@@ -62,7 +79,7 @@ impl<'r> Sides<'r> {
             }
             Base::Baseline(name) => {
                 let base = baseline(name, run, baselines)?;
-                match (comparable(base, run), rule.subject) {
+                match (ensure_comparable(base, run), rule.subject) {
                     (Err(why), Subject::Figure { figure, .. }) if figure.is_count() => {
                         incomparable = Some(why);
                     }
@@ -122,34 +139,31 @@ fn baseline<'r>(
     name: &str,
     run: &RunResult,
     baselines: &'r Baselines,
-) -> Result<&'r RunResult, String> {
+) -> Result<&'r RunResult, SidesError> {
     let base = match baselines.get(name) {
         Some(Ok(base)) => base,
-        Some(Err(why)) => return Err(why.clone()),
-        None => return Err(format!("the baseline {name} was not read")),
+        Some(Err(why)) => return Err(SidesError::Unusable(why.clone())),
+        None => return Err(SidesError::NotRead(name.to_owned())),
     };
     if base.run == run.run {
-        return Err(format!(
-            "the baseline {name} is the current run; specify another run directory"
-        ));
+        return Err(SidesError::SameRun(name.to_owned()));
     }
     ensure_trusted("base", base)?;
     Ok(base)
 }
 
-fn comparable(base: &RunResult, run: &RunResult) -> Result<(), String> {
+fn ensure_comparable(base: &RunResult, run: &RunResult) -> Result<(), SidesError> {
     let found = differences(base, run);
-    if found.is_empty() {
-        return Ok(());
-    }
-    let more = match found.len().saturating_sub(DIFFERENCES_SHOWN) {
-        0 => String::new(),
-        more => format!("; and {more} more"),
-    };
-    let shown: Vec<String> = found.into_iter().take(DIFFERENCES_SHOWN).collect();
-    Err(format!("the baseline is not comparable: {}{more}", shown.join("; ")))
+    if found.is_empty() { Ok(()) } else { Err(SidesError::Differs(found)) }
 }
 
-fn ensure_trusted(side: &str, run: &RunResult) -> Result<(), String> {
-    doubt((side, run)).map_or(Ok(()), Err)
+fn summarise(differences: &[String]) -> String {
+    match differences.split_at(differences.len().min(DIFFERENCES_SHOWN)) {
+        (shown, []) => shown.join("; "),
+        (shown, more) => format!("{}; and {} more", shown.join("; "), more.len()),
+    }
+}
+
+fn ensure_trusted(side: &str, run: &RunResult) -> Result<(), SidesError> {
+    doubt((side, run)).map_or(Ok(()), |why| Err(SidesError::Unusable(why)))
 }
