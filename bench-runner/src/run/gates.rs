@@ -67,18 +67,20 @@ impl Gates {
     /// a baseline.
     pub fn against(self, baseline: &str) -> anyhow::Result<Self> {
         let saved = |gate: &Gate| matches!(gate.base(), Some(Base::Baseline(_)));
-        let mut rules = self.rules;
+        let (mut rules, run) = (self.rules, self::baseline(baseline));
         if !rules.iter().any(saved) {
             // Add the `served` rule only if the baseline has that metric; version 0.1.0 did not
             // measure it.
-            let served = self::baseline(baseline)
+            let served = run
+                .as_ref()
                 .is_ok_and(|run| run.cells.iter().any(|cell| cell.served().is_some()))
                 .then_some("served -5% versus baseline RUN");
             let usual = DEFAULT_BASELINE_RULES.into_iter().chain(served);
             rules.extend(usual.map(Gate::parse).collect::<Result<Vec<_>, _>>()?);
         }
         let moved = |gate: Gate| gate.against(baseline).unwrap_or(gate);
-        Ok(Self::of(rules.into_iter().map(moved).collect()))
+        let rules = rules.into_iter().map(moved).collect();
+        Ok(Self { rules, baselines: [(baseline.to_owned(), run)].into() })
     }
 
     /// Whether there are no rules.

@@ -132,7 +132,7 @@ pub const DEFAULT_PATIENCE: Length = Length::Fixed(Duration::from_millis(500));
 /// The default number of trials, unless a gate needs more.
 pub const DEFAULT_TRIALS: u32 = 3;
 /// The default gate.
-pub const DEFAULT_GATE: &str = "violations == 0 where fault == none";
+pub const DEFAULT_GATE: &str = results::gate::DEFAULT_GATE;
 
 impl Scenario {
     /// Reads the file `path`. Fails only on I/O errors; validation errors go to `complaints`.

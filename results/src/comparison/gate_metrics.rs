@@ -1,25 +1,16 @@
 //! Metrics that gates use but that have no per-trial values. A comparison shows them without a
 //! significance test.
 
-use std::sync::LazyLock;
-
 use itertools::Itertools;
 
 use crate::comparison::column::{Change, gated};
 use crate::run::measure::Measure;
 use crate::run::{CellResult, RunResult};
 
-static NAMES: LazyLock<Vec<String>> = LazyLock::new(Measure::names);
-
 /// The change of each such metric that a gate of either run uses. Both arrays hold the base first,
 /// then the candidate.
 pub(super) fn changes(runs: [&RunResult; 2], cells: [&CellResult; 2]) -> Vec<Change> {
-    let used = runs.iter().flat_map(|run| &run.gates).filter_map(|gate| {
-        Measure::named(gate.rule.trim_start().split([' ', '<', '>', '=']).next()?)
-    });
-    let named = used.filter_map(|metric| {
-        Some((NAMES.iter().find(|name| Measure::named(name) == Some(metric))?.as_str(), metric))
-    });
+    let named = runs.iter().flat_map(|run| &run.gates).filter_map(|it| Measure::of_rule(&it.rule));
     let shown = |name: &str| name == "violations" || gated().any(|it| it.name == name);
     let change = |(name, metric): (&'static str, Measure)| {
         let [before, after] = [0, 1].map(|side| {

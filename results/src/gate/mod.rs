@@ -21,6 +21,9 @@ pub use crate::gate::metric_words::{
 };
 pub use crate::gate::rule::GateError;
 
+/// The gate of a scenario that defines none. It states no requirement about faults.
+pub const DEFAULT_GATE: &str = "violations == 0 where fault == none";
+
 /// A parsed rule, with its source text.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Gate {

@@ -3,7 +3,7 @@
 use std::fmt;
 
 use crate::run::cell::CellHead;
-use crate::run::measure::Measure;
+use crate::run::measure::{Measure, ends_word};
 use crate::run::metric::{Metric, Unit};
 use crate::text::duration;
 use crate::text::nearest::nearest;
@@ -33,6 +33,8 @@ pub(crate) struct Threshold {
     pub(crate) metric: Measure,
     pub(crate) comparison: Comparison,
     pub(crate) value: f64,
+    /// The value as it is written in the rule.
+    pub(crate) written: String,
     pub(crate) conditions: Vec<Condition>,
     pub(crate) exposures_min: Option<u64>,
 }
@@ -188,7 +190,7 @@ impl fmt::Display for Remedy<'_> {
 
 /// Parses a threshold on a [`Metric`]. [`Gate::parse`](crate::gate::Gate::parse) accepts all rules.
 pub fn parse(text: &str) -> Result<Rule, GateError> {
-    let Threshold { metric, comparison, value, conditions, exposures_min } = threshold(text)?;
+    let Threshold { metric, comparison, value, conditions, exposures_min, .. } = threshold(text)?;
     let Measure::Released(metric) = metric else {
         return Err(error(0, "only `Gate::parse` reads this metric", None));
     };
@@ -199,9 +201,11 @@ pub(crate) fn threshold(text: &str) -> Result<Threshold, GateError> {
     let mut reader = Reader::open(text)?;
     let metric = reader.metric()?;
     let comparison = reader.comparison()?;
+    let start = reader.at;
     let value = reader.value(metric.unit())?;
+    let written = text[start..reader.at].trim().to_owned();
     let (conditions, exposures_min) = reader.conditions()?;
-    Ok(Threshold { metric, comparison, value, conditions, exposures_min })
+    Ok(Threshold { metric, comparison, value, written, conditions, exposures_min })
 }
 
 pub(crate) fn error(
@@ -237,8 +241,7 @@ impl<'a> Reader<'a> {
     /// The offset and text of the next token, which ends at whitespace or an operator.
     pub(crate) fn word(&mut self) -> Option<(usize, &'a str)> {
         let rest = self.rest();
-        let stop = |c: char| c.is_whitespace() || matches!(c, '<' | '>' | '=' | '!');
-        let mut length = rest.find(stop).unwrap_or(rest.len());
+        let mut length = rest.find(ends_word).unwrap_or(rest.len());
         if length == 0 {
             length = rest.chars().next()?.len_utf8();
         }

@@ -4,16 +4,15 @@ use serde_json::Value;
 
 use crate::gate::rule::Comparison::{AtLeast, AtMost, Below};
 use crate::gate::{Gate, GateKind};
-use crate::run::metric::Unit;
+use crate::run::measure::Measure;
+use crate::run::metric::{Metric, Unit};
 use crate::text::lang::{Lang, tr};
 
 /// A warning if no measured value can fail `rule`. `scenario` is the effective scenario of its run.
 pub fn weakness(rule: &str, scenario: &Value, lang: Lang) -> Option<String> {
     let GateKind::Limit(limit) = Gate::parse(rule).ok()?.kind else { return None };
     let (comparison, value) = (limit.rule.comparison, limit.rule.value);
-    let mut words = rule.split(|it: char| it.is_whitespace() || "<>=".contains(it));
-    let mut word = || words.find(|it| !it.is_empty());
-    let (metric, written) = (word()?, word()?);
+    let ((metric, _), written) = (Measure::of_rule(rule)?, &limit.rule.written);
     let why = match (limit.rule.metric.unit(), comparison) {
         (_, AtLeast) if value <= 0.0 => {
             tr!(lang, "{metric} is never below 0", "{metric} 不会小于 0")
@@ -26,7 +25,7 @@ pub fn weakness(rule: &str, scenario: &Value, lang: Lang) -> Option<String> {
         (Unit::Share, Below | AtMost) if value >= 1.0 => {
             tr!(lang, "a share never exceeds 100%", "比例不会超过 100%")
         }
-        (Unit::Count, Below | AtMost) if metric.ends_with(".trials") => {
+        (Unit::Count, Below | AtMost) if matches!(*limit.rule.metric, Metric::BrokenTrials(_)) => {
             let trials = most_trials(scenario).filter(|all| comparison.holds(*all, value))?;
             tr!(lang, "no cell has more trials than {trials}", "每个单元最多只有 {trials} 轮")
         }

@@ -7,6 +7,7 @@ use crate::history::event::Outcome;
 use crate::history::verdict::Verdict;
 use crate::metrics::saturation;
 use crate::report::group::Group;
+use crate::run::measure::Measure;
 use crate::run::{CellResult, GateResult, RunResult};
 use crate::text::escape::shell;
 use crate::text::lang::{Lang, tr};
@@ -142,7 +143,8 @@ fn misleading_gates(run: &RunResult, lang: Lang) -> Vec<String> {
     let warning = |gate: &GateResult| {
         let rule = gate.rule.trim();
         let pairs = [("throughput", "served"), ("goodput", "slo-attainment")];
-        let (old, new) = pairs.into_iter().find(|it| rule.starts_with(it.0))?;
+        let (metric, _) = Measure::of_rule(rule)?;
+        let (old, new) = pairs.into_iter().find(|it| it.0 == metric)?;
         let mut cells = run.cells.iter().filter(|cell| gate.cells.contains(&cell.head.id));
         let cell = cells.find(|it| distorted(it) && (old == "throughput" || it.cache.is_none()))?;
         let workload = &cell.head.workload;

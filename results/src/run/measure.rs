@@ -2,6 +2,7 @@
 //! released API and cannot gain variants.
 
 use std::ops::Deref;
+use std::sync::LazyLock;
 
 use crate::run::metric::Metric;
 use crate::run::serving::{SERVED, SLO_ATTAINMENT};
@@ -30,6 +31,11 @@ impl Deref for Measure {
 const ADDED: [(&str, Measure); 2] =
     [(SERVED, Measure::Served), (SLO_ATTAINMENT, Measure::SloAttainment)];
 
+/// Whether `sign` ends a word of a gate rule.
+pub(crate) const fn ends_word(sign: char) -> bool {
+    sign.is_whitespace() || matches!(sign, '<' | '>' | '=' | '!')
+}
+
 impl Measure {
     pub(crate) fn named(name: &str) -> Option<Self> {
         let added = ADDED.into_iter().find(|(known, _)| *known == name);
@@ -38,6 +44,13 @@ impl Measure {
 
     pub(crate) fn names() -> Vec<String> {
         ADDED.into_iter().map(|(name, _)| name.to_owned()).chain(Metric::names()).collect()
+    }
+
+    /// The metric that the gate `rule` tests, which is its first word, and the name of that metric.
+    pub(crate) fn of_rule(rule: &str) -> Option<(&'static str, Self)> {
+        static NAMES: LazyLock<Vec<String>> = LazyLock::new(Measure::names);
+        let metric = Self::named(rule.trim_start().split(ends_word).next()?)?;
+        Some((NAMES.iter().find(|name| Self::named(name) == Some(metric))?, metric))
     }
 
     /// Its value in `cell`; `None` if it was not measured.

@@ -3,14 +3,11 @@
 
 use itertools::Itertools as _;
 
-use crate::gate::Gate;
 use crate::gate::weakness::weakness;
+use crate::gate::{DEFAULT_GATE, Gate};
 use crate::run::decision::{Candidate, Decision, Safety, Unmet};
 use crate::run::{GateOutcome, RunResult};
 use crate::text::lang::{Lang, tr};
-
-/// The default gate, used if a scenario defines none. It states no requirement about faults.
-const DEFAULT_GATE: &str = "violations == 0 where fault == none";
 
 impl Decision {
     /// [`Self::headline`], followed by why each other strategy does not qualify.
