@@ -57,6 +57,21 @@ pub trait Throttle: Debug + Send + Sync {
     fn written(&mut self, bytes: usize);
 }
 
+/// Writes as much of `bytes` as `throttle` admits.
+#[inline]
+pub fn poll_write(
+    throttle: Option<&mut (impl Throttle + ?Sized)>,
+    writer: &mut (impl tokio::io::AsyncWrite + Unpin),
+    cx: &mut Context<'_>,
+    bytes: &[u8],
+) -> Poll<Result<usize>> {
+    let Some(throttle) = throttle else { return Pin::new(writer).poll_write(cx, bytes) };
+    let admitted = ready!(throttle.poll_admit(cx, bytes));
+    let written = ready!(Pin::new(writer).poll_write(cx, &bytes[..admitted]))?;
+    throttle.written(written);
+    Poll::Ready(Ok(written))
+}
+
 type NewThrottle = Box<dyn Fn() -> Box<dyn Throttle> + Send>;
 
 static THROTTLES: Mutex<BTreeMap<(String, u16), NewThrottle>> = Mutex::new(BTreeMap::new());
@@ -117,11 +132,7 @@ impl AsyncWrite for TcpStream {
     ) -> Poll<Result<usize>> {
         let Self(stream, read, throttle) = &mut *self;
         *read = 0;
-        let Some(throttle) = throttle else { return Pin::new(stream).poll_write(cx, buffer) };
-        let admitted = ready!(throttle.poll_admit(cx, buffer));
-        let written = ready!(Pin::new(stream).poll_write(cx, &buffer[..admitted]))?;
-        throttle.written(written);
-        Poll::Ready(Ok(written))
+        poll_write(throttle.as_deref_mut(), stream, cx, buffer)
     }
 
     fn poll_write_vectored(

@@ -327,18 +327,7 @@ pub fn decode(text: &str) -> String {
 /// Replaces `secret` in `text` with `cover`. A secret of up to three bytes is replaced only as a
 /// whole word, because masking it inside a familiar word would let the reader guess it.
 pub fn mask(text: &str, secret: &str, cover: &str) -> String {
-    let (mut masked, mut from) = (String::new(), 0);
-    for (at, _) in text.match_indices(secret) {
-        let end = at + secret.len();
-        if secret.len() > 3
-            || !(text[..at].ends_with(char::is_alphanumeric)
-                || text[end..].starts_with(char::is_alphanumeric))
-        {
-            masked.extend([&text[from..at], cover]);
-            from = end;
-        }
-    }
-    masked + &text[from..]
+    super::mask::Mask::literal(secret).replace(text, cover)
 }
 
 /// Whether `host` is a loopback name or address.

@@ -3,6 +3,7 @@
 pub mod address;
 pub mod ceiling;
 pub mod diagnosis;
+pub(crate) mod mask;
 pub mod protocol;
 pub mod stream;
 pub mod tls;

@@ -12,7 +12,7 @@ use tokio::net::{TcpStream, UnixStream};
 use tokio_rustls::TlsConnector;
 
 use crate::net::address::{ServerAddress, split_host};
-use crate::net::ceiling::{self, Pacer};
+use crate::net::ceiling::Pacer;
 use crate::net::tls;
 
 trait Io: AsyncRead + AsyncWrite + Send + Unpin {}
@@ -100,7 +100,7 @@ impl AsyncWrite for Stream {
     ) -> Poll<io::Result<usize>> {
         let Self { io, read, pacer, .. } = &mut *self;
         *read = 0;
-        ceiling::poll_write(pacer.as_mut(), io, cx, bytes)
+        async_net::poll_write(pacer.as_mut(), io, cx, bytes)
     }
 
     fn poll_flush(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {

@@ -12,4 +12,4 @@ mod requests;
 
 pub use allowance::{Allowance, OPTION, batch_size};
 pub use meter::{Delays, Meter};
-pub(crate) use pacer::{Pacer, poll_write};
+pub(crate) use pacer::Pacer;

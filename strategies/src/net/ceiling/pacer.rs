@@ -4,10 +4,9 @@
 use std::io;
 use std::pin::Pin;
 use std::sync::Arc;
-use std::task::{Context, Poll, ready};
+use std::task::{Context, Poll};
 
 use async_net::Throttle;
-use tokio::io::AsyncWrite;
 use tokio::time::{Sleep, sleep};
 
 use crate::clock::Moment;
@@ -69,19 +68,4 @@ impl Throttle for Pacer {
     fn written(&mut self, bytes: usize) {
         self.admitted -= bytes;
     }
-}
-
-/// Writes as much of `bytes` as `pacer` admits.
-#[inline]
-pub(crate) fn poll_write(
-    pacer: Option<&mut Pacer>,
-    writer: &mut (impl AsyncWrite + Unpin),
-    cx: &mut Context<'_>,
-    bytes: &[u8],
-) -> Poll<io::Result<usize>> {
-    let Some(pacer) = pacer else { return Pin::new(writer).poll_write(cx, bytes) };
-    let admitted = ready!(pacer.poll_admit(cx, bytes));
-    let written = ready!(Pin::new(writer).poll_write(cx, &bytes[..admitted]))?;
-    pacer.written(written);
-    Poll::Ready(Ok(written))
 }

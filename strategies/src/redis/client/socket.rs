@@ -18,7 +18,7 @@ use tokio::net::TcpStream;
 use tokio::time::{Instant, Sleep, sleep};
 
 use crate::net::address::{ServerAddress, split_host};
-use crate::net::ceiling::{self, Pacer};
+use crate::net::ceiling::Pacer;
 use crate::redis::client::replies::ReplyReader;
 
 /// A batch of this size is sent at once, so that the server works on it while the next one is
@@ -192,7 +192,7 @@ impl SocketState {
 
     fn send(&mut self, cx: &mut Context<'_>) -> io::Result<()> {
         while !self.outgoing.is_empty() {
-            match ceiling::poll_write(self.pacer.as_mut(), &mut self.stream, cx, &self.outgoing) {
+            match async_net::poll_write(self.pacer.as_mut(), &mut self.stream, cx, &self.outgoing) {
                 Poll::Ready(taken) => drop(self.outgoing.drain(..taken?)),
                 Poll::Pending => break,
             }

@@ -1,0 +1,206 @@
+//! Masks secrets in the output of servers and drivers, including their escaped and encoded forms.
+
+use std::ops::Range;
+
+use base64::Engine as _;
+use base64::prelude::{BASE64_STANDARD, BASE64_URL_SAFE};
+
+/// The most backslashes skipped before a character. Three levels of quoting turn one into eight.
+const BACKSLASHES_MAX: usize = 8;
+/// A secret with fewer bytes is masked only as a whole word. Masking it inside a familiar word
+/// would let the reader guess it.
+const WORD_MIN: usize = 4;
+
+/// Replaces secrets with `***`.
+pub struct Mask(Vec<Vec<Letter>>);
+
+/// One character of a secret, and its escapes.
+struct Letter(String, Vec<String>);
+
+impl Mask {
+    /// A mask for `secrets`, each of their lines, and their Base64 and hexadecimal forms.
+    pub fn new(secrets: &[String]) -> Self {
+        let mut all: Vec<String> = secrets.iter().filter(|it| !it.is_empty()).cloned().collect();
+        for secret in secrets.iter().filter(|it| it.len() >= WORD_MIN) {
+            let lines = secret.lines().map(str::trim).filter(|it| it.len() >= WORD_MIN);
+            all.extend(lines.map(str::to_owned).chain(encodings(secret)));
+        }
+        all.sort();
+        all.dedup();
+        Self(all.iter().map(|secret| secret.chars().map(Letter::new).collect()).collect())
+    }
+
+    /// A mask for `secret` alone, without its other forms. It is cheap enough to build for each
+    /// failed request.
+    pub(crate) fn literal(secret: &str) -> Self {
+        let letters: Vec<_> = secret.chars().map(|it| Letter(it.into(), Vec::new())).collect();
+        Self(Vec::from_iter((!letters.is_empty()).then_some(letters)))
+    }
+
+    /// `text` without the secrets.
+    pub fn apply(&self, text: &str) -> String {
+        self.replace(text, "***")
+    }
+
+    /// `text` with `cover` in place of each secret.
+    pub(crate) fn replace(&self, text: &str, cover: &str) -> String {
+        let mut found: Vec<Range<usize>> = Vec::new();
+        for (start, _) in text.char_indices() {
+            let ends = self.0.iter().filter_map(|secret| {
+                let end = end_of(secret, text, start)?;
+                let inside = text[..start].ends_with(char::is_alphanumeric)
+                    || text[end..].starts_with(char::is_alphanumeric);
+                let bytes: usize = secret.iter().map(|letter| letter.0.len()).sum();
+                (bytes >= WORD_MIN || !inside).then_some(end)
+            });
+            let Some(end) = ends.max() else { continue };
+            match found.last_mut() {
+                Some(last) if start < last.end => last.end = last.end.max(end),
+                _ => found.push(start..end),
+            }
+        }
+        let (mut masked, mut from) = (String::new(), 0);
+        for place in found {
+            masked.extend([&text[from..place.start], cover]);
+            from = place.end;
+        }
+        masked + &text[from..]
+    }
+}
+
+impl std::fmt::Debug for Mask {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("Mask")
+    }
+}
+
+/// The end offset of the longest match of `secret`, literal or escaped, at offset `start` of
+/// `text`.
+fn end_of(secret: &[Letter], text: &str, start: usize) -> Option<usize> {
+    let first = text.as_bytes()[start];
+    // This fast path rejects most offsets, which keeps masking a large log cheap.
+    if (first.is_ascii_alphanumeric() || first == b' ') && first != secret[0].0.as_bytes()[0] {
+        return None;
+    }
+    let mut ends = vec![start];
+    for letter in secret {
+        ends = ends.into_iter().flat_map(|at| letter.ends(text.as_bytes(), at)).collect();
+        ends.sort_unstable();
+        ends.dedup();
+        ends.first()?;
+    }
+    ends.pop()
+}
+
+impl Letter {
+    /// Pairs `letter` with its escaped forms in JSON, URLs, HTML, shells, SQL, and the string
+    /// literals of Python, Java, Go and Rust.
+    fn new(letter: char) -> Self {
+        let (text, code) = (letter.to_string(), u32::from(letter));
+        let bytes = |write: fn(u8) -> String| text.bytes().map(write).collect::<String>();
+        let units = text.encode_utf16().map(|it| format!("\\u{it:04x}")).collect::<Vec<_>>();
+        let mut escapes = vec![
+            bytes(|it| format!("%{it:02x}")),
+            bytes(|it| format!("%25{it:02x}")),
+            bytes(|it| format!("\\x{it:02x}")),
+            bytes(|it| format!("\\\\x{it:02x}")),
+            bytes(|it| format!("\\{it:03o}")),
+            units.concat(),
+            units.join("\\"),
+            format!("\\x{code:02x}"),
+            format!("\\U{code:08x}"),
+            format!("\\u{{{code:x}}}"),
+            format!("&#{code};"),
+            format!("&#x{code:x};"),
+        ];
+        let special: &[&str] = match letter {
+            ' ' => &["+"],
+            '\n' => &["\\n"],
+            '\r' => &["\\r"],
+            '\t' => &["\\t"],
+            '&' => &["&amp;"],
+            '<' => &["&lt;"],
+            '>' => &["&gt;"],
+            '"' => &["&quot;", "\"\""],
+            '\'' => &["&apos;", "''", "'\\''", "'\"'\"'"],
+            // What a process with an ASCII locale prints.
+            _ if !letter.is_ascii() => &["?", "\u{fffd}"],
+            _ => &[],
+        };
+        escapes.extend(special.iter().map(|it| (*it).to_owned()));
+        Self(text, escapes)
+    }
+
+    /// The end offsets of all matches of this character, literal or escaped, at `start`. Leading
+    /// backslashes may be skipped.
+    fn ends(&self, text: &[u8], start: usize) -> impl Iterator<Item = usize> {
+        let backslashes = text[start..].iter().take(BACKSLASHES_MAX).take_while(|it| **it == b'\\');
+        (start..=start + backslashes.count()).flat_map(move |at| {
+            let escapes = self.1.iter().filter(move |escape| {
+                text.get(at..at + escape.len())
+                    .is_some_and(|it| it.eq_ignore_ascii_case(escape.as_bytes()))
+            });
+            let literal = text[at..].starts_with(self.0.as_bytes()).then_some(&self.0);
+            escapes.chain(literal).map(move |it| at + it.len())
+        })
+    }
+}
+
+/// The hexadecimal and Base64 forms of `secret`. Base64 depends on the offset in the encoded text,
+/// so there is a form for each of the three alignments, without the digits that depend on
+/// neighbouring bytes.
+fn encodings(secret: &str) -> Vec<String> {
+    let hex = secret.bytes().map(|it| format!("{it:02x}")).collect::<Vec<_>>().concat();
+    let mut all = vec![hex.to_uppercase(), hex];
+    for (before, engine) in (0..3).flat_map(|it| [(it, BASE64_STANDARD), (it, BASE64_URL_SAFE)]) {
+        let digits = engine.encode(" ".repeat(before) + secret);
+        all.push(digits[(before * 8).div_ceil(6)..(before + secret.len()) * 8 / 6].to_owned());
+    }
+    all
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn escaped_forms_are_masked() {
+        let secret = "p\"a\\s/s w'ö<😀";
+        let mask = Mask::new(&[secret.to_owned()]);
+        let json = serde_json::to_string(secret).unwrap();
+        for form in [
+            secret,
+            &json,
+            &serde_json::to_string(&json).unwrap(),
+            &crate::net::address::encode(secret),
+            &secret.escape_default().to_string(),
+            &secret.as_bytes().escape_ascii().to_string(),
+            r#"p\"a\\s\/s w\u0027\u00F6\u003c\ud83d\ude00"#,
+            r#"p"a\\s/s w\'\xf6<\U0001f600"#,
+            "p%22a%5Cs/s+w%27%C3%B6%3C%F0%9F%98%80",
+            r"p&quot;a\s/s w&#x27;?&lt;?",
+        ] {
+            let masked = mask.apply(&format!("login {form} failed"));
+            assert_eq!(masked.replace(['"', '\\'], ""), "login *** failed", "{form}");
+        }
+        for user in ["u", "us", "use"] {
+            let header = BASE64_STANDARD.encode(format!("{user}:{secret}"));
+            assert!(mask.apply(&header).len() < 13, "{header}");
+        }
+    }
+
+    #[test]
+    fn literal_mask_hides_a_short_secret_only_as_a_word() {
+        let hide = |secret, text| Mask::literal(secret).replace(text, "_");
+        assert_eq!(hide("ab", "table ab"), "table _");
+        assert_eq!(hide("hush", "xhushx"), "x_x");
+        assert_eq!(hide("密码", "错误密码"), "错误_");
+        assert_eq!(hide("", "a b"), "a b");
+    }
+
+    #[test]
+    fn overlapping_short_and_multi_line_secrets_are_masked() {
+        let mask = Mask::new(&["hush", "hush-nats", "ab", "", "first\nsecond"].map(str::to_owned));
+        assert_eq!(mask.apply("hush-nats, table, ab, second"), "***, table, ***, ***");
+    }
+}
