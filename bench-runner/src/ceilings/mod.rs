@@ -22,7 +22,7 @@ use crate::plan::{Backends, Ceiling, Plan, RedisBackend, ServiceBackend};
 
 /// The connections to each server that are reserved for uses other than workers: those of the
 /// controller, and the per-instance ones of agents.
-pub(crate) const CONNECTIONS_ASIDE: u32 = 4;
+pub(crate) const CONNECTIONS_ASIDE: u64 = 4;
 
 /// Returns a copy of `plan` with a meter attached to every address that has a ceiling.
 pub(crate) fn metered(plan: &Plan) -> Result<Plan> {
@@ -111,7 +111,7 @@ pub(crate) fn share(
             let reserved =
                 probed.as_ref().filter(|it| it.0 == allowance.place).map_or(0.0, |it| it.1);
             let connections =
-                u64::from(connections.saturating_sub(CONNECTIONS_ASIDE)) * u64::from(own);
+                u64::from(connections).saturating_sub(CONNECTIONS_ASIDE) * u64::from(own);
             allowance.share = (
                 (operations - reserved) * f64::from(own) / f64::from(all),
                 connections.div_ceil(all.into()).try_into().unwrap_or(u32::MAX),

@@ -173,24 +173,24 @@ fn unusable(address: &impl Display) -> String {
     )
 }
 
+/// The external servers in a `backends` object of `plan.json`: the name of each one's backend, and
+/// its `address`, `disposable` and `ceiling`.
+pub(crate) fn external_servers(backends: &Value) -> impl Iterator<Item = (&str, &Value)> {
+    backends.as_object().into_iter().flatten().flat_map(|(name, servers)| {
+        let servers = servers.as_array().map_or(std::slice::from_ref(servers), Vec::as_slice);
+        servers.iter().filter_map(|it| Some((name.as_str(), it.get("address")?)))
+    })
+}
+
 /// A hint for the user if the latest run in `out` was aborted and may have left keys on external
 /// servers.
 pub fn hint(out: &Path) -> Option<String> {
     let run: PathBuf = fs::canonicalize(out.join("latest")).ok()?;
     let journal: Journal = read_json(&run.join(JOURNAL_FILE)).ok()?;
     let plan: Value = read_json(&run.join("plan.json")).ok()?;
-    let all = plan["cells"]
-        .as_array()
-        .into_iter()
-        .flatten()
-        .chain([&plan])
-        .filter_map(|it| it["backends"].as_object());
-    let backends = all.flat_map(|it| it.values());
-    let owned =
-        |backend: &Value| Some(backend.get("address")?.get("address")?.as_str()?.to_owned());
-    let single = backends.clone().filter_map(owned);
-    let nodes = backends.filter_map(Value::as_array).flatten().filter_map(owned);
-    let servers: Vec<String> = single.chain(nodes).unique().collect();
+    let owners = plan["cells"].as_array().into_iter().flatten().chain([&plan]);
+    let servers = owners.flat_map(|it| external_servers(&it["backends"]));
+    let servers = servers.filter_map(|(_, it)| it["address"].as_str()).unique().collect_vec();
     let cells = fs::read_dir(run.join("cells")).into_iter().flatten().flatten();
     let trials: usize = cells.map(|cell| uncleaned_trials(&cell.path()).len()).sum();
     let mut files = fs::read_dir(&run).ok()?.flatten();

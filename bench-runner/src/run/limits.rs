@@ -11,7 +11,7 @@ use strategies::strategy::BackendKind;
 
 use crate::backends::capability::Capability;
 use crate::backends::catalog::supports;
-use crate::ceilings;
+use crate::ceilings::CONNECTIONS_ASIDE;
 use crate::failure::Failure;
 use crate::failure::Misuse;
 use crate::os::terminal;
@@ -24,8 +24,6 @@ use crate::scenario::syntax::diagnostic::{Source, ValidationError};
 
 /// Files that a process opens besides its connections: libraries, pipes, logs, timers.
 const EXTRA_FILES: u64 = 64;
-
-const CONNECTIONS_ASIDE: u64 = ceilings::CONNECTIONS_ASIDE as u64;
 
 /// The number of Cluster masters that the estimate assumes, which is the minimum for automatic
 /// failover.

@@ -10,6 +10,7 @@ use strategies::strategy::{BackendKind, ServerAddress};
 
 use crate::fleet::protocol::FaultOrder;
 use crate::plan::{Backends, Ceiling, Cell, Control, Keep, Plan, RedisBackend, ServiceBackend};
+use crate::run::cleanup::external_servers;
 use crate::scenario::Scenario;
 use crate::scenario::backends::WantedBackends;
 
@@ -74,29 +75,26 @@ fn cell(saved: &Value, known: &[ServerAddress]) -> Result<Cell> {
 
 fn backends(saved: &Value, known: &[ServerAddress]) -> Result<Backends> {
     let mut backends = WantedBackends::default().resolve(|_| false);
-    for (name, servers) in saved.as_object().into_iter().flatten() {
-        let servers = servers.as_array().map_or(std::slice::from_ref(servers), Vec::as_slice);
-        for server in servers.iter().filter_map(|it| it.get("address")) {
-            let shown: String = field(server, "address")?;
-            let address = known.iter().find(|it| it.to_string() == shown).cloned();
-            let address = address.unwrap_or_else(|| ServerAddress::new(shown));
-            let ceiling = match &server["ceiling"] {
-                Value::Null => None,
-                it => Some(Ceiling {
-                    operations: field(it, "operations")?,
-                    connections: field(it, "connections")?,
-                }),
-            };
-            let disposable = server["disposable"] == true;
-            let redis = RedisBackend::Address { address: address.clone(), disposable, ceiling };
-            match BackendKind::deserialize(Value::from(&**name))? {
-                BackendKind::Redis => backends.redis = Some(redis),
-                BackendKind::RedisQuorum => backends.redis_quorum.push(redis),
-                BackendKind::Witness => backends.witness = redis,
-                kind => {
-                    let service = ServiceBackend::Address { address, disposable, ceiling };
-                    backends.services.insert(kind, service);
-                }
+    for (name, server) in external_servers(saved) {
+        let shown: String = field(server, "address")?;
+        let address = known.iter().find(|it| it.to_string() == shown).cloned();
+        let address = address.unwrap_or_else(|| ServerAddress::new(shown));
+        let ceiling = match &server["ceiling"] {
+            Value::Null => None,
+            it => Some(Ceiling {
+                operations: field(it, "operations")?,
+                connections: field(it, "connections")?,
+            }),
+        };
+        let disposable = server["disposable"] == true;
+        let redis = RedisBackend::Address { address: address.clone(), disposable, ceiling };
+        match BackendKind::deserialize(Value::from(name))? {
+            BackendKind::Redis => backends.redis = Some(redis),
+            BackendKind::RedisQuorum => backends.redis_quorum.push(redis),
+            BackendKind::Witness => backends.witness = redis,
+            kind => {
+                let service = ServiceBackend::Address { address, disposable, ceiling };
+                backends.services.insert(kind, service);
             }
         }
     }
