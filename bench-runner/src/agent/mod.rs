@@ -292,7 +292,8 @@ fn read_orders() -> Result<UnboundedReceiver<Result<Line>>> {
         for line in std::io::stdin().lock().lines().map_while(Result::ok) {
             let order = serde_json::from_str(&line).with_context(|| {
                 format!(
-                    "unknown command `{line}`, expected `start`, `stop`, `set-trap` or `remove-trap`"
+                    "unknown command `{line}`, expected `start`, `stop`, `set-trap`, \
+                     `remove-trap`, `tell-time`, `race` or `contend`"
                 )
             });
             if sender.send(order).is_err() {

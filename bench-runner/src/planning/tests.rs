@@ -408,6 +408,19 @@ fn misspelt_option_gets_a_suggestion() {
 }
 
 #[test]
+fn unknown_key_is_reported_beside_an_invalid_value() {
+    for block in [
+        "load: [closed: { think: soon, extra: 1 }]",
+        "load: [closed: { think: 1ms, spread: wide, extra: 1 }]",
+        "backends: { redis-cluster: { managed: { promotion: never, extra: 1 } } }",
+        "backends: { redis-replicated: { managed: { replicas: 9, extra: 1 } } }",
+    ] {
+        let message = plan(&format!("{MINIMAL}{block}\n")).expect_err(block);
+        assert!(message.contains("unknown key `extra`"), "{message}");
+    }
+}
+
+#[test]
 fn misspelt_key_is_not_also_reported_as_missing() {
     for (text, meant) in [
         ("name: x\nstrategey: [redis-lua]\nworkloads: [seckill]\n", "strategies"),

@@ -96,18 +96,18 @@ fn unknown_load(item: &Item<'_>) -> ValidationError {
 }
 
 fn closed(item: &Item<'_>, errors: &mut Vec<ValidationError>) -> Option<WantedLoad> {
-    let mut think = Length::Fixed(Duration::ZERO);
-    let mut spread = Spread::None;
+    let mut think = Some(Length::Fixed(Duration::ZERO));
+    let mut spread = Some(Spread::None);
     if let Some(block) = item.block {
         let mut fields = Fields::open(block, "closed", errors)?;
         let asked = fields.take("think");
         if let Some(node) = asked {
-            think = length("think", Bounds::from(Duration::ZERO), node, errors)?;
+            think = length("think", Bounds::from(Duration::ZERO), node, errors);
         }
         if let Some(node) = fields.take("spread") {
             let choices =
                 [Spread::None, Spread::Jitter, Spread::Exponential].map(|it| (it.name(), it));
-            spread = choice("spread", &choices, node, errors)?;
+            spread = choice("spread", &choices, node, errors);
             if asked.is_none() {
                 errors.push(
                     ValidationError::at(node.place, "`spread` requires a think time")
@@ -117,7 +117,7 @@ fn closed(item: &Item<'_>, errors: &mut Vec<ValidationError>) -> Option<WantedLo
         }
         fields.finish(errors);
     }
-    Some(WantedLoad::Closed { think, spread })
+    Some(WantedLoad::Closed { think: think?, spread: spread? })
 }
 
 fn constant(item: &Item<'_>, errors: &mut Vec<ValidationError>) -> Option<WantedLoad> {

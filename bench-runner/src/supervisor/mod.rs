@@ -219,6 +219,7 @@ impl Supervisor {
 
     fn stop(&mut self, pid: u32) -> io::Result<()> {
         let mut server = self.servers.remove(&pid).ok_or_else(|| unknown(pid))?;
+        self.graceful.retain(|it| *it != pid);
         server.kill()?;
         server.wait().map(|_| ())
     }
@@ -264,12 +265,14 @@ impl Supervisor {
     /// [`QUIT_TIMEOUT`] for them to exit.
     #[allow(clippy::disallowed_methods, reason = "waits for an end, with a deadline")]
     fn quit_gracefully(&mut self) {
-        let told = std::mem::take(&mut self.graceful);
+        let lives = |server: &mut Child| matches!(server.try_wait(), Ok(None));
+        let mut told = std::mem::take(&mut self.graceful);
+        // The id of a reaped process may belong to another process by now.
+        told.retain(|pid| self.servers.get_mut(pid).is_some_and(lives));
         for pid in &told {
             send_signal(*pid, Signal::SIGQUIT);
         }
         let give_up = Moment::now() + QUIT_TIMEOUT;
-        let lives = |server: &mut Child| matches!(server.try_wait(), Ok(None));
         while told.iter().any(|pid| self.servers.get_mut(pid).is_some_and(lives)) {
             if Moment::now() > give_up {
                 return;

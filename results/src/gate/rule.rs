@@ -325,10 +325,8 @@ impl<'a> Reader<'a> {
         let Some(field) = Field::ALL.into_iter().find(|field| field.name() == word) else {
             let names: Vec<&str> =
                 Field::ALL.into_iter().map(Field::name).chain(["exposures"]).collect();
-            let remedy = nearest(word, &names).map_or_else(
-                || "one of strategy, workload, load, caller, guard, fault, exposures".to_owned(),
-                did_you_mean,
-            );
+            let remedy = nearest(word, &names)
+                .map_or_else(|| format!("one of {}", names.join(", ")), did_you_mean);
             return Err(error(offset, format!("unknown field `{word}`"), Some(remedy)));
         };
         let at = self.at;

@@ -18,8 +18,8 @@ pub fn backend(node: &Node, errors: &mut Vec<ValidationError>) -> Option<Cluster
     let choices = [Promotion::Automatic, Promotion::Operator].map(|it| (it.name(), it));
     let promotion = fields.take("promotion");
     let promotion = promotion
-        .map_or(Some(Promotion::Automatic), |node| choice("promotion", &choices, node, errors))?;
-    let persistence = persistence(&mut fields, errors)?;
+        .map_or(Some(Promotion::Automatic), |node| choice("promotion", &choices, node, errors));
+    let persistence = persistence(&mut fields, errors);
     fields.finish(errors);
-    Some(ClusterBackend::Managed { promotion, persistence })
+    Some(ClusterBackend::Managed { promotion: promotion?, persistence: persistence? })
 }

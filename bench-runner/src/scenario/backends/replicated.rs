@@ -18,15 +18,14 @@ pub const REPLICAS: (u64, u64) = (1, 4);
 pub fn backend(node: &Node, errors: &mut Vec<ValidationError>) -> Option<ReplicatedBackend> {
     let mut fields = managed(node, "redis-replicated", errors)?;
     let replicas = fields.take("replicas");
-    let replicas = replicas.map_or(Some(1), |node| count("replicas", REPLICAS, node, errors))?;
+    let replicas = replicas.map_or(Some(1), |node| count("replicas", REPLICAS, node, errors));
     let sentinels = fields.take("sentinels");
     let choices = [("0", 0), ("3", 3)];
-    let sentinels =
-        sentinels.map_or(Some(3), |node| choice("sentinels", &choices, node, errors))?;
-    let persistence = persistence(&mut fields, errors)?;
+    let sentinels = sentinels.map_or(Some(3), |node| choice("sentinels", &choices, node, errors));
+    let persistence = persistence(&mut fields, errors);
     fields.finish(errors);
-    let replicas = usize::try_from(replicas).ok()?;
-    Some(ReplicatedBackend::Managed { replicas, sentinels, persistence })
+    let replicas = usize::try_from(replicas?).ok()?;
+    Some(ReplicatedBackend::Managed { replicas, sentinels: sentinels?, persistence: persistence? })
 }
 
 /// Opens the options under `managed`; the bare word `managed` has none.

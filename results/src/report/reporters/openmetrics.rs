@@ -157,7 +157,8 @@ fn latencies(
 ) -> io::Result<()> {
     for (latency, name, help) in LATENCIES {
         let name = format!("lockbench_{name}{}_seconds", if bounds { "_lower_bound" } else { "" });
-        head(&name, ("gauge", "seconds"), help, out)?;
+        let caveat = if bounds { " A lower bound, because some waits had not ended." } else { "" };
+        head(&name, ("gauge", "seconds"), &format!("{help}{caveat}"), out)?;
         for (cell, labels) in cells {
             let Some(points) = latency.of(cell) else { continue };
             for (percentile, quantile) in POINTS {
