@@ -166,7 +166,11 @@ fn overlaps(turns: &[Turn]) -> u64 {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 20_000, failure_persistence: None, ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig {
+        cases: 20_000,
+        failure_persistence: None,
+        ..ProptestConfig::default()
+    })]
 
     #[test]
     fn mutual_exclusion_matches_brute_force(turns in turns(7)) {
@@ -181,10 +185,18 @@ proptest! {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 100, failure_persistence: None, ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig {
+        cases: 100,
+        failure_persistence: None,
+        ..ProptestConfig::default()
+    })]
 
     #[test]
-    fn findings_ignore_file_split_key_names_and_time_shift(turns in turns(12), parts in 2..5_u32, shift in 0..1_u64 << 40) {
+    fn findings_ignore_file_split_key_names_and_time_shift(
+        turns in turns(12),
+        parts in 2..5_u32,
+        shift in 0..1_u64 << 40,
+    ) {
         let before = counts_of(&findings(&events_of(&turns, 0), 1));
         prop_assert_eq!(&counts_of(&findings(&events_of(&turns, 0), parts)), &before);
         prop_assert_eq!(&counts_of(&findings(&events_of(&turns, shift), 1)), &before);
@@ -242,7 +254,10 @@ proptest! {
 
     #[test]
     fn arbitrary_events_never_panic(
-        raw in prop::collection::vec((0..6_u64, 0..4_u64, 1..=20_u8, 0..3_u8, any::<u64>(), any::<u64>(), 0..16_u16), 0..60)
+        raw in prop::collection::vec(
+            (0..6_u64, 0..4_u64, 1..=20_u8, 0..3_u8, any::<u64>(), any::<u64>(), 0..16_u16),
+            0..60,
+        )
     ) {
         let events: Vec<Event> = raw.into_iter().map(|(at, op, kind, outcome, arg, seq, flags)| Event {
             at: if at == 5 { u64::MAX } else { at * MICRO },

@@ -102,7 +102,11 @@ fn forbidden(turns: &[Turn]) -> u64 {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 3_000, failure_persistence: None, ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig {
+        cases: 3_000,
+        failure_persistence: None,
+        ..ProptestConfig::default()
+    })]
 
     #[test]
     fn reader_writer_overlap_matches_brute_force(turns in turns(4)) {

@@ -193,7 +193,11 @@ fn every_prefix_of_a_history_is_readable() {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 200, failure_persistence: None, ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig {
+        cases: 200,
+        failure_persistence: None,
+        ..ProptestConfig::default()
+    })]
 
     #[test]
     fn flipped_bytes_never_panic_and_never_invent_an_event(

@@ -25,7 +25,8 @@ const RECONNECT: Duration = Duration::from_millis(200);
 #[command(next_help_heading = "NATS")]
 pub(crate) struct BrokerArgs {
     /// The broker; off loopback, a TLS URL with authentication.
-    #[arg(long, value_name = "URL", env = "LOCKBENCH_NATS", hide_env_values = true, value_parser = |url: &str| anyhow::Ok(one_url(url)))]
+    #[arg(long, value_name = "URL", env = "LOCKBENCH_NATS", hide_env_values = true)]
+    #[arg(value_parser = |url: &str| anyhow::Ok(one_url(url)))]
     pub(crate) nats: Option<ServerAddress>,
     /// The CA of the broker's certificate, instead of the system's.
     #[arg(long, value_name = "FILE")]

@@ -43,7 +43,8 @@ pub fn idle(scenario: &Scenario, plan: &Plan) -> Vec<ValidationError> {
     let Some(gates) = &scenario.gates else {
         let usual = idle(DEFAULT_GATE).then(|| {
             ValidationError::of_file(format!(
-                "every cell has a fault, so the default gate matches none of them: {DEFAULT_GATE}"
+                "every cell has a fault, so the default gate matches none of them: \
+                 {DEFAULT_GATE}"
             ))
             .remedy("set gates for these faults, such as gates: [error-share < 5%], or gates: [] to disable them; or add `none` to faults")
         });
@@ -51,7 +52,8 @@ pub fn idle(scenario: &Scenario, plan: &Plan) -> Vec<ValidationError> {
     };
     let unmatched = gates.iter().filter(|gate| idle(&gate.value));
     let error = |gate: &Placed<String>| {
-        ValidationError::at(gate.place, format!("no cell matches the gate `{}`", gate.value)).remedy(
+        let message = format!("no cell matches the gate `{}`", gate.value);
+        ValidationError::at(gate.place, message).remedy(
             "correct the `where` clause; run `lockbench plan` without this gate to list the cells",
         )
     };

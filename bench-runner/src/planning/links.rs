@@ -66,16 +66,34 @@ pub fn complaints(
     let has_peer_latency = network.and_then(|it| it.peer_rtt).is_some_and(|rtt| !rtt.is_zero());
     let backends = scenario.backends.resolve(|kind| matrix.needs.contains(&kind));
     let direct = backends.specs().filter_map(|(kind, spec)| {
-let (name, can) = (kind.name(), |capability| supports(kind, capability));
-if backends.services.contains_key(&kind) && spec.external().iter().any(|it| it.address.is_encrypted()) {
- let problem = format!("backends.{name}: a TLS address cannot be reached through a proxy, which `network` and network faults need: the certificate would not match the host");
- return Some(ValidationError::of_file(problem).remedy("remove them, or use an address without TLS")); }
-if spec.external().iter().any(|it| can(Capability::Redirects) || it.address.socket().is_some()) {
-let problem = format!("backends.{name}: a Unix socket, or an external Sentinel or Cluster, cannot be reached through a proxy, which `network` and network faults need");
-return Some(ValidationError::of_file(problem).remedy("remove them, or use a managed backend")); }
-let has_peers = can(Capability::Election) || can(Capability::Replication);
-(has_peer_latency && has_peers && !(can(Capability::PeerProxy) && spec.external().is_empty())).then(|| {
- ValidationError::of_file(format!("network.peer-rtt: the links between the servers of backends.{name} cannot be proxied")).remedy("remove it, or use a managed zookeeper, etcd or redis-replicated") }) });
+        let (name, external) = (kind.name(), spec.external());
+        let can = |capability| supports(kind, capability);
+        if backends.services.contains_key(&kind)
+            && external.iter().any(|it| it.address.is_encrypted())
+        {
+            let error = ValidationError::of_file(format!(
+                "backends.{name}: a TLS address cannot be reached through a proxy, which `network` \
+                 and network faults need: the certificate would not match the host"
+            ));
+            return Some(error.remedy("remove them, or use an address without TLS"));
+        }
+        if external.iter().any(|it| can(Capability::Redirects) || it.address.socket().is_some()) {
+            let error = ValidationError::of_file(format!(
+                "backends.{name}: a Unix socket, or an external Sentinel or Cluster, cannot be \
+                 reached through a proxy, which `network` and network faults need"
+            ));
+            return Some(error.remedy("remove them, or use a managed backend"));
+        }
+        let has_peers = can(Capability::Election) || can(Capability::Replication);
+        let proxied = can(Capability::PeerProxy) && external.is_empty();
+        (has_peer_latency && has_peers && !proxied).then(|| {
+            ValidationError::of_file(format!(
+                "network.peer-rtt: the links between the servers of backends.{name} cannot be \
+                 proxied"
+            ))
+            .remedy("remove it, or use a managed zookeeper, etcd or redis-replicated")
+        })
+    });
     let encrypted = encrypted
         .map(|backend| {
             ValidationError::at(

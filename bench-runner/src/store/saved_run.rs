@@ -53,8 +53,8 @@ impl SavedTrial {
         let mut names = kept.flat_map(|agent| &agent.histories);
         let Some(gone) = names.find(|name| !self.folder.join(name).exists()) else { return Ok(()) };
         Err(Misuse(format!(
-            "{gone} of trial {} of `{}` no longer exists: `keep: violations` removes the histories of trials without violations; run the \
-             scenario again with `keep: all` to keep them",
+            "{gone} of trial {} of `{}` no longer exists: `keep: violations` removes the histories \
+             of trials without violations; run the scenario again with `keep: all` to keep them",
             self.facts.trial, self.facts.cell
         ))
         .into())

@@ -68,8 +68,9 @@ fn the_comparison_of_a_failed_gate_shows_its_metric() {
         ])
     };
     let bench = Bench::new(&lines(
-        "variants: { base: { backends: { redis-quorum: { managed: { nodes: 3 } } } }, candidate: {} }
-gates: [cost.round-trips +10% versus variant base]",
+        "variants: { base: { backends: { redis-quorum: { managed: { nodes: 3 } } } }, \
+         candidate: {} }\n\
+         gates: [cost.round-trips +10% versus variant base]",
     ));
     let failed = bench.run(&[]).ends().stdout;
     assert!(failed.contains("FAIL: cost.round-trips"), "{failed}");

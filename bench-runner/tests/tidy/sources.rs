@@ -1,9 +1,18 @@
 //! Limits on the names, contents and length of source files.
 
+use regex::{Captures, Regex};
+
 use super::tree::{File, expect_none, files, lines_with_word, without_tests};
 
 /// Longest file, tests not counted.
 const LINES_MAX: usize = 400;
+
+/// Longest line, strings and comments not counted. It exceeds the width of rustfmt, which does not
+/// format the bodies of macros.
+const COLUMNS_MAX: usize = 110;
+
+/// A comment, a raw string, a string or a character.
+const NOT_CODE: &str = r#"(?s)//[^\n]*|\br#".*?"[#]|\br"[^"]*"|"(\\.|[^"\\])*"|'(\\.|[^'\\])'"#;
 
 /// Names that say nothing about what is inside.
 const VAGUE_NAMES: [&str; 6] = ["util", "utils", "helper", "helpers", "common", "misc"];
@@ -29,6 +38,17 @@ fn too_long(file: &File) -> Option<String> {
             file.path
         )
     })
+}
+
+fn too_wide(file: &File, not_code: &Regex) -> Vec<String> {
+    let code =
+        not_code.replace_all(&file.text, |it: &Captures<'_>| it[0].replace(|c| c != '\n', ""));
+    let wide = (1..).zip(code.lines()).filter(|it| it.1.trim_end().chars().count() > COLUMNS_MAX);
+    let remedy = "split the long string that stops rustfmt with `\\`, or wrap the line of a macro";
+    wide.map(|(line, _)| {
+        format!("{}:{line}: over {COLUMNS_MAX} columns of code: {remedy}", file.path)
+    })
+    .collect()
 }
 
 fn badly_named(path: &str) -> Option<String> {
@@ -79,6 +99,15 @@ fn files_stay_short() {
 }
 
 #[test]
+fn code_lines_stay_narrow() {
+    let (files, not_code) = (files(), Regex::new(NOT_CODE).unwrap());
+    // The lists of released items have one line per item, and are never edited.
+    let sources =
+        files.iter().filter(|it| it.has_extension(&["rs"]) && !it.path.contains("/released_"));
+    expect_none(&sources.flat_map(|it| too_wide(it, &not_code)).collect::<Vec<_>>());
+}
+
+#[test]
 fn file_names_say_what_is_inside() {
     let files = files();
     let sources = files.iter().filter(|file| file.has_extension(&["rs", "sh", "py"]));
@@ -109,6 +138,15 @@ fn length_counts_code_only() {
         None
     );
     assert!(too_long(&file("a.rs", format!("{code}y\n"))).expect("too long").contains("401 lines"));
+}
+
+#[test]
+fn width_counts_code_only() {
+    let long = "x".repeat(COLUMNS_MAX);
+    let text =
+        format!("f('\"', \"\\\"{long}\n{long}\"); // {long}\nr#\"\"{long}\"#\n{long}\n{long};");
+    let found = too_wide(&file("a.rs", text), &Regex::new(NOT_CODE).unwrap());
+    assert!(found.len() == 1 && found[0].starts_with("a.rs:5:"), "{found:?}");
 }
 
 #[test]

@@ -77,7 +77,8 @@ impl Gate {
     /// Whether the rule requires violations, like `violations >= 1` in a scenario that demonstrates
     /// an unsafe lock.
     pub(crate) fn expects_violations(&self) -> bool {
-        matches!(&self.kind, GateKind::Limit(Limit { rule, .. }) if rule.metric.unit() == Unit::Count && !rule.comparison.holds(0.0, rule.value))
+        let GateKind::Limit(Limit { rule, .. }) = &self.kind else { return false };
+        rule.metric.unit() == Unit::Count && !rule.comparison.holds(0.0, rule.value)
     }
 
     /// The base that it compares with, if any.
@@ -97,7 +98,8 @@ impl Gate {
     /// Whether it compares a request or command count with a base, which one uncontended trial can
     /// decide.
     pub const fn compares_counts(&self) -> bool {
-        matches!(&self.kind, GateKind::Versus(Versus { subject: Subject::Figure { figure, .. }, .. }) if figure.is_count())
+        let GateKind::Versus(versus) = &self.kind else { return false };
+        matches!(&versus.subject, Subject::Figure { figure, .. } if figure.is_count())
     }
 
     /// A copy that compares with the saved run `baseline`; `None` unless the rule already compares

@@ -59,15 +59,26 @@ proptest! {
     #[test]
     fn offsets_and_drift_add_no_violation_to_random_histories(
         clocks in prop::collection::vec(Clock::any(), 2..4),
-        delays in prop::collection::vec(prop::array::uniform5(prop_oneof![8 => 10_000..MS / 2, 1 => MS..9 * MS]), 5..30),
+        delays in prop::collection::vec(
+            prop::array::uniform5(prop_oneof![8 => 10_000..MS / 2, 1 => MS..9 * MS]),
+            5..30,
+        ),
         lease in prop_oneof![2 * MS..8 * MS, Just(CORRECT.lease)],
         admits in 1..4_usize,
         flags in prop::sample::select(vec![0, flags::CHECKING_CALLER, flags::PERMIT]),
         resource: bool,
     ) {
         let handoff = Handoff { expiry_ns: lease, rejects_only_if_held: true, fifo_timeout_ns: None };
-        let mut checks = vec![Check::MutualExclusion, Check::StaleWriteAccepted, Check::NonOwnerRelease, Check::GrantBornDead];
-        checks.extend([Check::TokenNotMonotonic, Check::FifoInversion, Check::FalseRelease(handoff), Check::LostWakeUp { bound_ns: MS }]);
+        let mut checks = vec![
+            Check::MutualExclusion,
+            Check::StaleWriteAccepted,
+            Check::NonOwnerRelease,
+            Check::GrantBornDead,
+            Check::TokenNotMonotonic,
+            Check::FifoInversion,
+            Check::FalseRelease(handoff),
+            Check::LostWakeUp { bound_ns: MS },
+        ];
         checks.extend((flags == flags::PERMIT).then_some(Check::PermitOverIssue { limit: 2 }));
         let events = Lock { lease, admits, flags, resource }.events(4, &delays);
         assert_adds_nothing("random", &Trial { events, checks, workers: 4, ..Trial::default() }, &clocks);
@@ -78,7 +89,9 @@ proptest! {
     #![proptest_config(ProptestConfig { max_shrink_iters: 0, ..seeded(8) })]
 
     #[test]
-    fn offsets_and_drift_add_no_violation_to_golden_histories(clocks in prop::collection::vec(Clock::any(), 2..4)) {
+    fn offsets_and_drift_add_no_violation_to_golden_histories(
+        clocks in prop::collection::vec(Clock::any(), 2..4),
+    ) {
         for (name, trial) in goldens() {
             assert_adds_nothing(&name, &trial, &clocks);
         }

@@ -81,7 +81,9 @@ fn check(backend: &str, mut command: Vec<String>) -> Result<Exit> {
         let mut signals = Signals::listen(&mut listeners)?;
         let mut testbed = Testbed::start(setup).await.map_err(|failure| failure.error)?;
         let exit = tokio::select! {
-            passed = Box::pin(exercise(&mut testbed, &plan)) => passed.map(|it| if it { Exit::Pass } else { Exit::Gate }),
+            passed = Box::pin(exercise(&mut testbed, &plan)) => {
+                passed.map(|it| if it { Exit::Pass } else { Exit::Gate })
+            }
             exit = signals.stop() => Ok(exit),
         };
         testbed.end().await;

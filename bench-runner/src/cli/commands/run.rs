@@ -137,7 +137,9 @@ fn execute_blocking(
         let mut abort = signals.clone();
         tokio::select! {
             done = Box::pin(execute_with(order, signals, view, broker)) => done,
-            exit = abort.abort() => Err(Failure { exit, error: anyhow!("aborted; completed trials are saved") }),
+            exit = abort.abort() => {
+                Err(Failure { exit, error: anyhow!("aborted; completed trials are saved") })
+            }
         }
     });
     // Do not wait for a running checker: its result is no longer needed.

@@ -238,7 +238,8 @@ fn hostile_names_are_harmless_everywhere() {
             let shown = render(entry.name, &run);
             for c in shown.chars() {
                 let bad = c != '\n' && c.is_control()
-                    || matches!(c, '\u{200b}'..='\u{200f}' | '\u{2028}'..='\u{202e}' | '\u{2060}'..='\u{206f}' | '\u{feff}');
+                    || matches!(c, '\u{200b}'..='\u{200f}' | '\u{2028}'..='\u{202e}')
+                    || matches!(c, '\u{2060}'..='\u{206f}' | '\u{feff}');
                 assert!(!bad, "{} shows {c:?} of {text:?}", entry.name);
             }
         }
