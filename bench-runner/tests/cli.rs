@@ -165,7 +165,8 @@ fn zero_negative_and_overflowing_values_are_refused() {
 
 #[test]
 fn contradictions_are_errors_or_warnings() {
-    let text = b"name: x\nstrategies: [redis-lua]\nworkloads: [seckill: { work: 20ms }]\nlock: { lease: 10ms }";
+    let text = b"name: x\nstrategies: [redis-lua]\nworkloads: [seckill: { work: 20ms }]\n\
+        lock: { lease: 10ms }";
     assert_rejected(
         &plan_bytes(text),
         ":4:16",
@@ -322,7 +323,8 @@ fn all_validation_errors_are_reported_sorted_by_position() {
 fn remote_addresses_need_a_ceiling() {
     let answer = plan_with("backends: { redis: redis://redis.example.com:6379 }");
     assert_rejected(&answer, ":4:20", &["is not on this host and has no ceiling", "ceiling: {"]);
-    let extra = "backends: { redis: { address: redis://redis.example.com, ceiling: { operations: 10/s, connections: 4 } } }";
+    let extra = "backends: { redis: { address: redis://redis.example.com, ceiling: { operations: \
+        10/s, connections: 4 } } }";
     assert_rejected(
         &plan_with(extra),
         ":4:13",

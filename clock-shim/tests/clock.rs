@@ -71,7 +71,8 @@ fn monotonic_clock_is_unaffected() {
     let folder = tempfile::tempdir().unwrap();
     let clock = Shim::unpack(folder.path()).unwrap().clock("one").unwrap();
     clock.set(DAY * SECOND).unwrap();
-    let read = "import time; print(time.clock_gettime(time.CLOCK_MONOTONIC), time.clock_gettime(time.CLOCK_REALTIME), time.time())";
+    let read = "import time; print(time.clock_gettime(time.CLOCK_MONOTONIC), \
+        time.clock_gettime(time.CLOCK_REALTIME), time.time())";
     let times = Command::new("python3").args(["-c", read]).envs(clock.environment()).output();
     let times = String::from_utf8(times.unwrap().stdout).unwrap();
     let times: Vec<f64> = times.split_whitespace().map(|word| word.parse().unwrap()).collect();

@@ -8,7 +8,8 @@ use crate::program::{self, flatten, missing};
 use crate::port::free_port;
 
 /// How to install etcd.
-pub const REMEDY: &str = "install it: `apt-get install etcd-server` (Debian, Ubuntu), or unpack a release of etcd and put its `etcd` on PATH";
+pub const REMEDY: &str = "install it: `apt-get install etcd-server` (Debian, Ubuntu), or unpack a \
+    release of etcd and put its `etcd` on PATH";
 
 /// Flags common to all members. The minimum lease is 1.5 election timeouts, so the election timeout
 /// is shorter than the default to allow one-second sessions.

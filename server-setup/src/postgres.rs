@@ -11,7 +11,8 @@ use crate::program::{self, flatten, missing};
 const DEBIAN: &str = "/usr/lib/postgresql";
 
 /// How to install PostgreSQL.
-const REMEDY: &str = "install it: `apt-get install postgresql` (Debian, Ubuntu), `dnf install postgresql-server` (Fedora)";
+const REMEDY: &str = "install it: `apt-get install postgresql` (Debian, Ubuntu), `dnf install \
+    postgresql-server` (Fedora)";
 
 /// PostgreSQL refuses to run as root, so root runs it as the first of these users that exists.
 const UNPRIVILEGED_USERS: [&str; 2] = ["postgres", "nobody"];

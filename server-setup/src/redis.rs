@@ -9,7 +9,8 @@ use crate::program::{self, flatten, missing};
 pub const PROGRAMS: [&str; 2] = ["redis-server", "valkey-server"];
 
 /// How to install a Redis server.
-pub const REMEDY: &str = "install one: `apt-get install redis-server` (Debian, Ubuntu), `dnf install valkey` (Fedora), or `brew install redis` (macOS)";
+pub const REMEDY: &str = "install one: `apt-get install redis-server` (Debian, Ubuntu), `dnf \
+    install valkey` (Fedora), or `brew install redis` (macOS)";
 
 /// The first Redis server on PATH.
 pub fn find() -> io::Result<PathBuf> {

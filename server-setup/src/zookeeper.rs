@@ -25,7 +25,9 @@ const ARCHIVES: [&str; 7] = [
 const OPTIONAL: [&str; 3] = ["netty-codec", "netty-handler", "commons-cli"];
 
 /// How to install ZooKeeper.
-pub const REMEDY: &str = "install it: `apt-get install zookeeper default-jre-headless` (Debian, Ubuntu), or install Java and either run `scripts/fetch-zookeeper` or set ZOOKEEPER_HOME to an unpacked Apache ZooKeeper";
+pub const REMEDY: &str = "install it: `apt-get install zookeeper default-jre-headless` (Debian, \
+    Ubuntu), or install Java and either run `scripts/fetch-zookeeper` or set ZOOKEEPER_HOME to an \
+    unpacked Apache ZooKeeper";
 
 /// The default JVM flags.
 pub const JVM: [&str; 5] = [

@@ -146,7 +146,8 @@ fn main() {
             match took.as_slice() {
                 [] => println!("{words}: kept in {ROUNDS} of {ROUNDS}"),
                 [first, .., last] | [first @ last] => println!(
-                    "{words}: granted again in {} of {ROUNDS}, after {first:.0} to {last:.0} ms, median {:.0}",
+                    "{words}: granted again in {} of {ROUNDS}, after {first:.0} to {last:.0} ms, \
+                     median {:.0}",
                     took.len(),
                     took[took.len() / 2]
                 ),

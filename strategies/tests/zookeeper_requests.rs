@@ -203,7 +203,9 @@ async fn measure(server: &Server, caller: &mut Caller, who: &str) -> Vec<Counted
 
 /// Formats the counts as the snapshot's table.
 fn table(native: &[Counted], upstream: &[Counted]) -> String {
-    let mut table = "| operation | requests | writes | events | Curator: requests | writes | events |\n| --- | --- | --- | --- | --- | --- | --- |\n".to_owned();
+    let mut table = "| operation | requests | writes | events | Curator: requests | writes | \
+        events |\n| --- | --- | --- | --- | --- | --- | --- |\n"
+        .to_owned();
     for ((act, native), upstream) in OPERATIONS.iter().zip(native).zip(upstream) {
         let columns = |it: &Counted| format!("{} | {} | {}", it.requests, it.writes, it.events);
         writeln!(table, "| {act} | {} | {} |", columns(native), columns(upstream)).unwrap();

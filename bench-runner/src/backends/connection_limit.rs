@@ -35,7 +35,8 @@ impl Limit<'_> {
         let free = value.saturating_sub(used);
         Ok((most > free).then(|| {
             format!(
-                "this run may open {most} connections, but {setting} leaves {free} of {value} free; {remedy}"
+                "this run may open {most} connections, but {setting} leaves {free} of {value} \
+                 free; {remedy}"
             )
         }))
     }

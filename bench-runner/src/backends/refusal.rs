@@ -118,7 +118,9 @@ impl Expected {
 
     pub(crate) fn closed(self) -> Refusal {
         self.down(&format!(
-            "the server closed the connection without a reply: it is at its connection limit ({}), is a proxy whose server is down, or does not speak the {} protocol; check the server and its address",
+            "the server closed the connection without a reply: it is at its connection limit \
+             ({}), is a proxy whose server is down, or does not speak the {} protocol; \
+             check the server and its address",
             self.limit, self.product
         ))
     }

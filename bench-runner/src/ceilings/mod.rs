@@ -69,11 +69,20 @@ pub(crate) fn warnings(plan: &Plan) -> Vec<String> {
                 let driver = cell.strategy.driver().is_some();
                 warnings.extend(match why_uncountable(address, driver) {
                     Some(why) => Some(format!(
-                        "{name} at {address}: the commands of `{lock}` cannot be counted, because {why}; only the estimate and the number of connections are checked against the ceiling"
+                        "{name} at {address}: the commands of `{lock}` cannot be counted, because \
+                         {why}; only the estimate and the number of connections are checked \
+                         against the ceiling"
                     )),
                     None => driver.then(|| {
-                        let tls = if address.is_encrypted() { ", and performs the TLS instead of the library" } else { "" };
-                        format!("{name}: the driver of `{lock}` connects through a local proxy that enforces the ceiling; it adds about 0.1 ms to each round trip{tls}")
+                        let tls = if address.is_encrypted() {
+                            ", and performs the TLS instead of the library"
+                        } else {
+                            ""
+                        };
+                        format!(
+                            "{name}: the driver of `{lock}` connects through a local proxy that \
+                             enforces the ceiling; it adds about 0.1 ms to each round trip{tls}"
+                        )
                     }),
                 });
             }

@@ -47,7 +47,10 @@ pub(super) fn chosen(matches: &ArgMatches) -> View {
 }
 
 pub(super) fn allow_exec() -> Arg {
-    Arg::new("allow-exec").long("allow-exec").action(ArgAction::SetTrue).help("Let the scenario run its own code: `external` commands, and a server's `binary` or `config`")
+    Arg::new("allow-exec").long("allow-exec").action(ArgAction::SetTrue).help(
+        "Let the scenario run its own code: `external` commands, and a server's `binary` or \
+         `config`",
+    )
 }
 
 pub(super) fn host_count() -> clap::builder::RangedI64ValueParser<u32> {

@@ -139,7 +139,8 @@ fn show_one(
     let Some((_, violation)) = found else {
         let known = result.violations().count();
         return Err(Misuse(format!(
-            "trial {} of `{}` has no violation {number}: valid numbers are 1 to {known}, see --violation list",
+            "trial {} of `{}` has no violation {number}: valid numbers are 1 to {known}, see \
+             --violation list",
             result.trial, args.cell
         ))
         .into());

@@ -114,7 +114,12 @@ impl DriverProcess {
         let pid = channel
             .pid()
             .filter(|pid| getpgid(Some(Pid::from_raw(*pid))) == Ok(Pid::from_raw(self.group())));
-        self.pid = pid.context("the driver left its process group, so faults cannot reach it; do not start it through a daemon or setsid")?.unsigned_abs();
+        self.pid = pid
+            .context(
+                "the driver left its process group, so faults cannot reach it; \
+                 do not start it through a daemon or setsid",
+            )?
+            .unsigned_abs();
         debug!(pid = self.pid, "driver listens; sending hello");
         let mut times = [Duration::ZERO; 101];
         for time in &mut times {

@@ -224,7 +224,8 @@ pub const WHICH: FaultOption = FaultOption {
     takes: Takes::Word(&["any", FIRST, LAST]),
     default: "any",
     goes_with: None,
-    meaning: "which servers: random for each injection, or the first or last in order, so that concurrent faults can target different servers",
+    meaning: "which servers: random for each injection, or the first or last in order, so that \
+        concurrent faults can target different servers",
 };
 
 const FIRST: &str = "first";

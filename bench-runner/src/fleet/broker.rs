@@ -123,7 +123,11 @@ impl BrokerArgs {
             Misuse("no broker is given; pass --nats URL, or set LOCKBENCH_NATS".into())
         })?;
         if url.reveal().matches("://").count() > 1 {
-            return Err(Misuse("the URLs in --nats differ in scheme or credentials; write nats://A:4222,nats://B:4222 or tls://USER:PASSWORD@A:4222,B:4222".into()));
+            return Err(Misuse(
+                "the URLs in --nats differ in scheme or credentials; \
+                 write nats://A:4222,nats://B:4222 or tls://USER:PASSWORD@A:4222,B:4222"
+                    .into(),
+            ));
         }
         let server = |host: &str| {
             format!("{}://{host}", url.scheme()).parse().ok().filter(|_| !host.is_empty())
@@ -131,7 +135,13 @@ impl BrokerArgs {
         let servers: Option<Vec<_>> = url.hosts().map(server).collect();
         let servers =
             servers.filter(|_| ["nats", "tls"].contains(&url.scheme()) && url.path().is_empty());
-        let servers = servers.ok_or_else(|| Misuse("--nats is not a valid URL; write nats://127.0.0.1:4222 or tls://USER:PASSWORD@HOST:4222".into()))?;
+        let servers = servers.ok_or_else(|| {
+            Misuse(
+                "--nats is not a valid URL; \
+                 write nats://127.0.0.1:4222 or tls://USER:PASSWORD@HOST:4222"
+                    .into(),
+            )
+        })?;
         let plain = url.scheme() == "nats";
         let problem = if plain && (self.nats_ca.is_some() || self.nats_cert.is_some()) {
             "has TLS files but no TLS; use tls://"

@@ -90,7 +90,10 @@ impl NetworkFacts {
         let links = self.links.iter().filter(move |(_, link)| asked > 0.0 && off(link));
         links.map(move |(server, link)| {
             let seen = link.round_trip_us;
-            format!("network: a round trip to {server} took {seen:.0} µs before the run, not {asked:.0}: the host is busy or slow, or the real latency exceeds the target")
+            format!(
+                "network: a round trip to {server} took {seen:.0} µs before the run, not \
+                 {asked:.0}: the host is busy or slow, or the real latency exceeds the target"
+            )
         })
     }
 }

@@ -5,7 +5,8 @@ use crate::plan::Plan;
 use crate::scenario::Scenario;
 
 /// The warning on every result of a run with adjustable clocks.
-const WARNING: &str = "clocks: a clock fault gives the server under test and all agents adjustable wall clocks; each clock read costs a system call";
+const WARNING: &str = "clocks: a clock fault gives the server under test and all agents \
+    adjustable wall clocks; each clock read costs a system call";
 
 /// Whether any fault sets a wall clock, including those in variants and sweeps.
 fn sets_any(scenario: &Scenario) -> bool {

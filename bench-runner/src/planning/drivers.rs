@@ -32,8 +32,15 @@ pub(crate) fn errors(
         .filter(|(_, it)| it.for_driver && !contains_value(resumed, it.value()));
     let mut errors: Vec<_> = exposed
         .map(|(place, _)| {
-            ValidationError::at(*place, "this looks like a secret, and what a driver is given is saved with the results")
-                .remedy("write env: { NAME: \"${VARIABLE}\" } beside command, and read NAME in the driver; if it is no secret, rename it")
+            ValidationError::at(
+                *place,
+                "this looks like a secret, and what a driver is \
+                 given is saved with the results",
+            )
+            .remedy(
+                "write env: { NAME: \"${VARIABLE}\" } beside command, and read NAME in the \
+                 driver; if it is no secret, rename it",
+            )
         })
         .collect();
     let versions = scenario.versions.iter().map(|it| &it.scenario);

@@ -46,7 +46,10 @@ pub fn idle(scenario: &Scenario, plan: &Plan) -> Vec<ValidationError> {
                 "every cell has a fault, so the default gate matches none of them: \
                  {DEFAULT_GATE}"
             ))
-            .remedy("set gates for these faults, such as gates: [error-share < 5%], or gates: [] to disable them; or add `none` to faults")
+            .remedy(
+                "set gates for these faults, such as gates: [error-share < 5%], or gates: [] to \
+                 disable them; or add `none` to faults",
+            )
         });
         return usual.into_iter().collect();
     };

@@ -94,14 +94,14 @@ pub fn complaints(
             .remedy("remove it, or use a managed zookeeper, etcd or redis-replicated")
         })
     });
-    let encrypted = encrypted
-        .map(|backend| {
-            ValidationError::at(
-                backend.place,
-                "a rediss:// address cannot be reached through a proxy, which `network` and network faults need: the certificate would not match the host",
-            )
-            .remedy("remove them, or use a redis:// address")
-        });
+    let encrypted = encrypted.map(|backend| {
+        ValidationError::at(
+            backend.place,
+            "a rediss:// address cannot be reached through a proxy, which `network` and network \
+             faults need: the certificate would not match the host",
+        )
+        .remedy("remove them, or use a redis:// address")
+    });
     direct.chain(encrypted).collect()
 }
 
@@ -136,7 +136,11 @@ pub fn warning(plan: &Plan) -> Option<String> {
     lengths.dedup();
     let slowest = networks.last()?;
     if slowest.rtt.is_zero() {
-        return Some("network: all cells use proxies because a network fault or peer-rtt needs them; do not compare with unproxied cells".to_owned());
+        return Some(
+            "network: all cells use proxies because a network fault or peer-rtt needs them; \
+             do not compare with unproxied cells"
+                .to_owned(),
+        );
     }
     Some(format!(
         "network: all cells use a proxy so that a round trip takes {}; do not compare with unproxied cells",
@@ -153,7 +157,10 @@ pub fn too_far(plan: &Plan) -> BTreeSet<String> {
             && patience <= network.rtt
         {
             let (patience, rtt) = (show(patience), show(network.rtt));
-            found.insert(format!("{name}: the node timeout is {patience}, but a round trip takes {rtt}: every acquire will fail; increase `node-timeout`"));
+            found.insert(format!(
+                "{name}: the node timeout is {patience}, but a round trip takes {rtt}: every \
+                 acquire will fail; increase `node-timeout`"
+            ));
         }
     }
     found

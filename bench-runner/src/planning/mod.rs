@@ -298,7 +298,8 @@ fn unchecked_wake_ups(pair: &Pair, clients: Clients) -> Option<String> {
     let claimed = pair.strategy_entry.claims.wake_up;
     claimed.then(|| {
         format!(
-            "{}: {} workers of an instance share a pool of {pooled}: a release cannot wake a worker that is waiting for a connection, so lost-wake-up is not checked",
+            "{}: {} workers of an instance share a pool of {pooled}: a release cannot wake a \
+             worker that is waiting for a connection, so lost-wake-up is not checked",
             pair.strategy_entry.name, clients.workers
         )
     })
@@ -311,7 +312,8 @@ fn warnings(scenario: &Scenario, pairs: &[Vec<Option<Pair>>], matrix: &Matrix) -
         warnings.extend(unchecked_wake_ups(pair, scenario.clients));
         if pair.lock.patience > scenario.measure {
             warnings.push(format!(
-                "an acquire timeout of {} is longer than the window of {}: clients still waiting at the end are cancelled, not denied",
+                "an acquire timeout of {} is longer than the window of {}: clients still waiting \
+                 at the end are cancelled, not denied",
                 show(pair.lock.patience),
                 show(scenario.measure)
             ));

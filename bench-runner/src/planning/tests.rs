@@ -62,7 +62,8 @@ fn time_and_disk_estimates_include_confirming_reruns() {
     let (all, twice) = again("[{ versus: { variant: old }, throughput: -5% }]");
     assert_eq!(all, Some(6));
     assert!(twice > once * 19 / 10, "{once} {twice}");
-    let some = "[{ versus: { variant: old }, throughput: -5%, where: workload == seckill and variant == new }]";
+    let some = "[{ versus: { variant: old }, throughput: -5%, where: workload == seckill and \
+        variant == new }]";
     assert_eq!(again(some).0, Some(2));
     assert_eq!(again("[{ versus: { baseline: runs/main }, throughput: -5% }]").0, Some(6));
 }
@@ -114,7 +115,10 @@ fn invalid_gate_block_error_suggests_a_fix() {
 #[test]
 fn every_shape_of_load_is_read_and_stored_in_full() {
     let plan = plan(&format!(
-        "{MINIMAL}measure: 10s\nload:\n  - closed: {{ think: 2x work, spread: exponential }}\n  - ramp: {{ from: 60/m, to: 2000/s, arrivals: poisson }}\n  - spike: {{ base: 100/s, times: 100x, for: 500ms }}\n  - spike: {{ base: 100/s, peak: 50/s, at: 9s, for: 1s }}\n  - steps: {{ rates: [10/s, 20/s], each: 5s }}\n"
+        "{MINIMAL}measure: 10s\nload:\n  - closed: {{ think: 2x work, spread: exponential }}\n  - \
+         ramp: {{ from: 60/m, to: 2000/s, arrivals: poisson }}\n  - spike: {{ base: 100/s, times: \
+         100x, for: 500ms }}\n  - spike: {{ base: 100/s, peak: 50/s, at: 9s, for: 1s }}\n  - \
+         steps: {{ rates: [10/s, 20/s], each: 5s }}\n"
     ))
     .expect("it is a scenario");
     let expected = [
@@ -161,7 +165,8 @@ fn ids(text: &str) -> Vec<String> {
 
 #[test]
 fn a_sweep_is_an_axis_and_its_value_is_used() {
-    let text = "name: x\nstrategies: [redis-lua]\nworkloads: [lock-only]\nsweep: { clients.workers: [1, 64], lock.lease: [1s, 3s] }\n";
+    let text = "name: x\nstrategies: [redis-lua]\nworkloads: [lock-only]\n\
+        sweep: { clients.workers: [1, 64], lock.lease: [1s, 3s] }\n";
     let plan = plan(text).expect("it is a scenario");
     let seen: Vec<_> = plan
         .cells
@@ -185,7 +190,9 @@ fn a_sweep_is_an_axis_and_its_value_is_used() {
 
 #[test]
 fn sweep_changes_only_the_named_list_item() {
-    let text = "name: x\nstrategies: [redis-lua, redis-set-nx]\nworkloads: [lock-only: { hold: 1ms }]\nload: [closed, constant: { rate: 1/s }]\nsweep: { strategies.redis-lua.retry.fixed: [1ms, 9ms], load.constant.rate: [5/s, 6/s] }\n";
+    let text = "name: x\nstrategies: [redis-lua, redis-set-nx]\n\
+        workloads: [lock-only: { hold: 1ms }]\nload: [closed, constant: { rate: 1/s }]\n\
+        sweep: { strategies.redis-lua.retry.fixed: [1ms, 9ms], load.constant.rate: [5/s, 6/s] }\n";
     assert_eq!(
         ids(text),
         [
@@ -207,7 +214,9 @@ fn sweep_changes_only_the_named_list_item() {
 
 #[test]
 fn variants_are_the_scenario_with_parts_replaced() {
-    let text = "name: x\nstrategies: [redis-lua]\nworkloads: [seckill]\nlock: { lease: 3s, patience: 1s }\nvariants:\n  now:\n  once: { lock: { patience: 0ms } }\n  other: { strategies: [redis-set-nx] }\n";
+    let text = "name: x\nstrategies: [redis-lua]\nworkloads: [seckill]\n\
+        lock: { lease: 3s, patience: 1s }\nvariants:\n  now:\n  once: { lock: { patience: 0ms } \
+        }\n  other: { strategies: [redis-set-nx] }\n";
     let plan = plan(text).expect("it is a scenario");
     let seen: Vec<_> = plan
         .cells
@@ -268,7 +277,9 @@ fn sweep_and_variant_errors_have_a_position() {
 #[test]
 fn strategy_lock_settings_override_workload_and_scenario() {
     let plan = plan(
-        "name: x\nlock: { lease: 3s, patience: 1s }\nstrategies:\n  - redis-lua\n  - redis-lua: { lease: 15ms, allow-short-lease: true }\nworkloads:\n  - seckill: { work: 20ms, lease: 30ms, patience: 2x lease }\n",
+        "name: x\nlock: { lease: 3s, patience: 1s }\nstrategies:\n  - redis-lua\n  - redis-lua: { \
+         lease: 15ms, allow-short-lease: true }\nworkloads:\n  - seckill: { work: 20ms, lease: \
+         30ms, patience: 2x lease }\n",
     )
     .expect("it is a scenario");
     let millis: Vec<_> = plan
@@ -313,7 +324,8 @@ fn watchdog_option_requires_a_renewed_lease() {
 #[test]
 fn inapplicable_cells_are_kept_with_their_reason() {
     let plan = plan(
-        "name: x\nstrategies: [no-lock, redis-lua]\nworkloads: [seckill]\nguards: [none, cas, atomic]\n",
+        "name: x\nstrategies: [no-lock, redis-lua]\nworkloads: [seckill]\n\
+         guards: [none, cas, atomic]\n",
     )
     .expect("it is a scenario");
     let reasons: Vec<_> = plan.cells.iter().map(|cell| cell.head.reason.as_deref()).collect();
@@ -381,7 +393,8 @@ fn invalid_nested_option_is_reported_once() {
         let message = only_error(&format!("redis-lua: {{ {options} }}"), "seckill", "");
         assert!(message.contains(words), "{message}");
     }
-    let two = "name: x\nworkloads: [seckill]\nstrategies: [redis-lua: { retry: { back-off: { form: 5ms, too: 9ms } } }]\n";
+    let two = "name: x\nworkloads: [seckill]\nstrategies: [redis-lua: { retry: { back-off: { \
+        form: 5ms, too: 9ms } } }]\n";
     let message = plan(two).expect_err("two keys are misspelt");
     assert!(message.contains("`form`") && message.contains("`too`"), "{message}");
     assert!(message.ends_with("\n2 validation errors; nothing was started\n"), "{message}");
@@ -583,7 +596,8 @@ proptest! {
 
 #[test]
 fn expiry_workload_requires_a_lock_that_expires() {
-    let text = "name: x\nstrategies: [redis-lua, control-in-process]\nclients: { agents: 1 }\nworkloads:\n  - rate-limit: { mode: lapse, limit: 1, algorithm: sliding-log }\n";
+    let text = "name: x\nstrategies: [redis-lua, control-in-process]\nclients: { agents: 1 }\n\
+        workloads:\n  - rate-limit: { mode: lapse, limit: 1, algorithm: sliding-log }\n";
     let error = plan(text).expect_err("the control fits no cell");
     assert!(error.contains("its locks do not expire"), "{error}");
     let plan = plan(&text.replace(", control-in-process", "")).expect("it is a scenario");
@@ -595,7 +609,8 @@ fn expiry_workload_requires_a_lock_that_expires() {
 
 #[test]
 fn workload_applies_only_to_locks_with_its_mode() {
-    let text = "name: x\nstrategies: [redis-lua, zookeeper-semaphore, zookeeper-read-write-lock]\nworkloads: [concurrency-limit, read-mostly]\n";
+    let text = "name: x\nstrategies: [redis-lua, zookeeper-semaphore, zookeeper-read-write-lock]\n\
+        workloads: [concurrency-limit, read-mostly]\n";
     let plan = plan(text).expect("it is a scenario");
     let reasons: Vec<Option<&str>> =
         plan.cells.iter().map(|cell| cell.head.reason.as_deref()).collect();
@@ -663,7 +678,8 @@ fn neighbour_warns_about_unsupported_backends() {
 #[test]
 fn faults_are_stored_in_full_and_multiply() {
     let plan = plan(&format!(
-        "{MINIMAL}lock: {{ lease: 1s }}\nfaults:\n  - none\n  - pause-client\n  - pause-client: {{ at: 2x lease, for: 500ms, every: 1s, point: before-write }}\n  - kill-client\n"
+        "{MINIMAL}lock: {{ lease: 1s }}\nfaults:\n  - none\n  - pause-client\n  - pause-client: \
+         {{ at: 2x lease, for: 500ms, every: 1s, point: before-write }}\n  - kill-client\n"
     ))
     .expect("it is a scenario");
     let faults = plan.effective["faults"].as_array().expect("a list");
@@ -782,7 +798,8 @@ fn faults_with_the_same_target_can_take_turns() {
 
 #[test]
 fn server_faults_do_not_apply_without_a_server() {
-    let text = "name: x\nstrategies: [no-lock, redis-lua]\nworkloads: [seckill]\nguards: [none, atomic]\nfaults: [none, flush-all]\n";
+    let text = "name: x\nstrategies: [no-lock, redis-lua]\nworkloads: [seckill]\n\
+        guards: [none, atomic]\nfaults: [none, flush-all]\n";
     let plan = plan(text).expect("it is a scenario");
     let reasons: Vec<Option<&str>> =
         plan.cells.iter().map(|cell| cell.head.reason.as_deref()).collect();
@@ -791,7 +808,8 @@ fn server_faults_do_not_apply_without_a_server() {
 
 #[test]
 fn flush_scripts_does_not_apply_without_scripts() {
-    let text = "name: x\nstrategies: [redis-set-nx, redis-lua]\nworkloads: [lock-only]\nfaults: [none, flush-scripts]\n";
+    let text = "name: x\nstrategies: [redis-set-nx, redis-lua]\nworkloads: [lock-only]\n\
+        faults: [none, flush-scripts]\n";
     let plan = plan(text).expect("it is a scenario");
     let reasons: Vec<Option<&str>> =
         plan.cells.iter().map(|cell| cell.head.reason.as_deref()).collect();
@@ -800,7 +818,9 @@ fn flush_scripts_does_not_apply_without_scripts() {
 
 #[test]
 fn fault_with_an_injection_point_also_targets_an_agent() {
-    let text = "name: x\nstrategies: [zookeeper-mutex]\nworkloads: [lock-only]\nclients: { agents: 2, instances: 2 }\nfaults:\n  - [pause-client, kill-leader]\ngates: []\n";
+    let text = "name: x\nstrategies: [zookeeper-mutex]\nworkloads: [lock-only]\n\
+        clients: { agents: 2, instances: 2 }\nfaults:\n  - [pause-client, kill-leader]\n\
+        gates: []\n";
     assert!(plan(text).is_ok(), "without a point it leaves agents alone");
     let error = plan(&text.replace("kill-leader", "kill-leader: { point: after-grant }"));
     let error = error.expect_err("the breakpoint would let go on whom the pause had stopped");
@@ -809,7 +829,9 @@ fn fault_with_an_injection_point_also_targets_an_agent() {
 
 #[test]
 fn ensemble_faults_apply_only_to_locks_on_an_ensemble() {
-    let text = "name: x\nstrategies: [redis-lua, redlock, zookeeper-mutex]\nworkloads: [seckill]\nfaults:\n  - kill-leader\n  - expire-session\n  - restart-server: { nodes: minority }\n  - evict\ngates: []\n";
+    let text = "name: x\nstrategies: [redis-lua, redlock, zookeeper-mutex]\nworkloads: [seckill]\n\
+        faults:\n  - kill-leader\n  - expire-session\n  - restart-server: { nodes: minority }\n  \
+        - evict\ngates: []\n";
     let plan = plan(text).expect("it is a scenario");
     let reasons: Vec<&str> =
         plan.cells.iter().map(|cell| cell.head.reason.as_deref().unwrap_or_default()).collect();
@@ -823,7 +845,9 @@ fn ensemble_faults_apply_only_to_locks_on_an_ensemble() {
 
 #[test]
 fn unsupported_faults_are_distinguished_from_inapplicable_ones() {
-    let text = "name: x\nstrategies: [zookeeper-mutex, redisson-lock, etcd-mutex, postgres-advisory-lock]\nworkloads: [lock-only]\nlock: { lease: { renewed: 2s } }\nfaults: [none, expire-session, kill-server, flush-scripts]\ngates: []\n";
+    let text = "name: x\nstrategies: [zookeeper-mutex, redisson-lock, etcd-mutex, \
+        postgres-advisory-lock]\nworkloads: [lock-only]\nlock: { lease: { renewed: 2s } }\n\
+        faults: [none, expire-session, kill-server, flush-scripts]\ngates: []\n";
     let planned = plan(text).expect("it is a scenario");
     let reason = |strategy: &str, fault: &str| {
         let is_it = |cell: &&Cell| cell.strategy.name == strategy && cell.head.fault == fault;
@@ -924,7 +948,8 @@ fn rtt_that_reaches_the_node_timeout_causes_a_warning() {
 
 #[test]
 fn resource_link_fault_does_not_apply_without_a_resource() {
-    let text = "name: x\nstrategies: [redis-lua]\nworkloads: [lock-only, seckill]\nfaults:\n  - none\n  - partition: { link: register }\n";
+    let text = "name: x\nstrategies: [redis-lua]\nworkloads: [lock-only, seckill]\n\
+        faults:\n  - none\n  - partition: { link: register }\n";
     let plan = plan(text).expect("it is a scenario");
     let reasons: Vec<Option<&str>> =
         plan.cells.iter().map(|cell| cell.head.reason.as_deref()).collect();

@@ -43,7 +43,8 @@ fn shortage(plan: &Plan, free: u64) -> Option<String> {
     };
     (needed > free).then(|| {
         format!(
-            "histories may take {}, and {} are free; the run stops if the disk fills up: {remedy}, or choose another directory with --out",
+            "histories may take {}, and {} are free; the run stops if the disk fills up: \
+             {remedy}, or choose another directory with --out",
             ByteSize(needed).display().iec(),
             ByteSize(free).display().iec()
         )
@@ -96,7 +97,13 @@ pub(crate) fn caveats(plan: &Plan) -> Vec<String> {
             .saturating_mul(plan.trials_of(cell).into())
     });
     let most = more.fold(plan.history_bytes(), u64::saturating_add);
-    let faster = (most > plan.history_bytes()).then(|| format!("disk: {} if closed-loop operations skip their work (cache hits, rejections), assuming at most {MOST_PER_SECOND}/s", size(most)));
+    let faster = (most > plan.history_bytes()).then(|| {
+        format!(
+            "disk: {} if closed-loop operations skip their work (cache hits, rejections), \
+             assuming at most {MOST_PER_SECOND}/s",
+            size(most)
+        )
+    });
     faster
         .into_iter()
         .chain([format!(

@@ -213,7 +213,8 @@ mod tests {
     fn cpu_model_falls_back_to_numeric_ids() {
         let cpu_model =
             |text: &str| cpu_model(&procfs::FromBufRead::from_buf_read(text.as_bytes()).unwrap());
-        let arm = "processor\t: 0\nCPU implementer\t: 0x41\nCPU architecture: 8\nCPU variant\t: 0x3\nCPU part\t: 0xd0c\n";
+        let arm = "processor\t: 0\nCPU implementer\t: 0x41\nCPU architecture: 8\n\
+            CPU variant\t: 0x3\nCPU part\t: 0xd0c\n";
         let model = cpu_model(arm);
         assert_eq!(model.as_deref(), Some("CPU implementer 0x41, CPU part 0xd0c, CPU variant 0x3"));
         let named = "processor\t: 0\nmodel name\t: Example CPU\n";

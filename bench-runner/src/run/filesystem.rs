@@ -33,7 +33,13 @@ pub(crate) fn warning(filesystem: &str, servers: &BTreeMap<String, ServerInfo>) 
     };
     let durable = servers.iter().filter(|(_, server)| server.managed && syncs(server));
     let names: Vec<&str> = durable.map(|(name, _)| name.as_str()).collect();
-    (["tmpfs", "ramfs"].contains(&filesystem) && !names.is_empty()).then(|| format!("server data is on {filesystem}, where fsync costs nothing, so results are better than on a disk; set TMPDIR to a directory on a disk (affects {})", names.join(", ")))
+    (["tmpfs", "ramfs"].contains(&filesystem) && !names.is_empty()).then(|| {
+        format!(
+            "server data is on {filesystem}, where fsync costs nothing, so results are better \
+             than on a disk; set TMPDIR to a directory on a disk (affects {})",
+            names.join(", ")
+        )
+    })
 }
 
 #[cfg(test)]

@@ -146,8 +146,10 @@ fn describe_excess(
         return Some((what, remedy));
     }
     let Some(demand) = Demand::of_resolved(cell, kind) else {
-        let what = "a closed-loop load without `think` has no maximum rate, so it may exceed the operations ceiling";
-        let remedy = "use closed: { think: 10ms }, or an open-loop load such as `constant`; for the controls use another witness or `controls: false`";
+        let what = "a closed-loop load without `think` has no maximum rate, so it may exceed the \
+            operations ceiling";
+        let remedy = "use closed: { think: 10ms }, or an open-loop load such as `constant`; \
+            for the controls use another witness or `controls: false`";
         return Some((what.to_owned(), remedy));
     };
     let has_neighbour = cell.needs.contains(&kind) && supports(kind, Capability::Neighbour);

@@ -33,7 +33,8 @@ impl MetricsServer {
     pub async fn start(address: SocketAddr, outlook: Outlook) -> Result<Self, Failure> {
         let listener = TcpListener::bind(address).await.map_err(|error| {
             Failure::environment(anyhow!(
-                "cannot serve metrics at {address}: {error}; choose another --metrics-address, or port 0 for any free one"
+                "cannot serve metrics at {address}: {error}; choose another --metrics-address, or \
+                 port 0 for any free one"
             ))
         })?;
         let address = listener.local_addr()?;

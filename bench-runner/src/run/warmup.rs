@@ -195,5 +195,11 @@ pub(crate) fn restart_warning(
         .pids()
         .iter()
         .any(|(name, pid)| name.starts_with(kind) && warmed.get(name) != Some(pid));
-    restarted.then(|| format!("a {kind} server was cold again after a restart by a fault, which lowers the throughput of {}", cell.head.id))
+    restarted.then(|| {
+        format!(
+            "a {kind} server was cold again after a restart by a fault, which lowers the \
+             throughput of {}",
+            cell.head.id
+        )
+    })
 }

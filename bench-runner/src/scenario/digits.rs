@@ -27,7 +27,8 @@ pub(crate) fn warnings(json: &Value) -> impl Iterator<Item = String> {
         let pointer = pointer.as_str()?;
         let text = json["options"].pointer(pointer)?.as_str()?;
         Some(format!(
-            "the driver option `{}` is sent as the number {text}, which a driver may read as {}; if it is text, write \"{text}\"",
+            "the driver option `{}` is sent as the number {text}, which a driver may read as {}; \
+             if it is text, write \"{text}\"",
             pointer.get(1..)?,
             text.parse::<f64>().ok()?
         ))

@@ -153,7 +153,8 @@ impl SavedRun {
         let part = |name: &str| self.plan.get(name).cloned().unwrap_or_default();
         let mut warnings: Vec<String> = serde_json::from_value(part("warnings"))?;
         warnings.push(format!(
-            "{RUN_FILE} was {state} and has been rebuilt from the trials: host details, server details and earlier warnings are lost"
+            "{RUN_FILE} was {state} and has been rebuilt from the trials: host details, server \
+             details and earlier warnings are lost"
         ));
         Ok(RunResult {
             format: FORMAT,
@@ -212,8 +213,12 @@ impl SavedRun {
         let journal = self.journal()?;
         if (&*facts.run, &*facts.cell, facts.trial) != (&*journal.run, cell, trial) {
             return Err(Misuse(format!(
-                "{} contains trial {} of `{}` from the run {}: it was moved manually; restore the original layout",
-                folder.display(), facts.trial, facts.cell, facts.run
+                "{} contains trial {} of `{}` from the run {}: it was moved manually; \
+                 restore the original layout",
+                folder.display(),
+                facts.trial,
+                facts.cell,
+                facts.run
             ))
             .into());
         }

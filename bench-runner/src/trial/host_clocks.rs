@@ -172,7 +172,8 @@ fn detect(before: Reading, now: Reading) -> Option<Anomaly> {
     }
     (passed > STALL).then(|| {
         Anomaly::Controller(format!(
-            "the controller stalled for {}: faults and server counter samples were delayed by as much",
+            "the controller stalled for {}: faults and server counter samples were delayed by as \
+             much",
             seconds(passed)
         ))
     })

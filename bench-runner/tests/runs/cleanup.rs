@@ -82,7 +82,8 @@ fn resources_and_permits_exist_only_for_the_keys_that_were_used() {
     let workloads = "workloads: [seckill: { items: 100000 }, serial-number: { series: 100000 }, transfer: { accounts: 100000 }, \
         order-states: { orders: 100000 }, scheduled-job: { jobs: 100000 }, read-mostly: { documents: 100000 }, \
         cache-rebuild: { keys: 100000 }, rate-limit: { users: 100000 }]";
-    let permits = "variants: { locks: {}, permits: { strategies: [redisson-semaphore], workloads: [concurrency-limit: { resources: 100000, limit: 2 }] } }";
+    let permits = "variants: { locks: {}, permits: { strategies: [redisson-semaphore], workloads: \
+        [concurrency-limit: { resources: 100000, limit: 2 }] } }";
     let (bench, _) = run(
         0,
         &[

@@ -59,7 +59,10 @@ fn an_unknown_host_is_refused() {
     let address = "redis://no-such-host.invalid:6379";
     let text = scenario(address).replace(
         &format!("{{ address: \"{address}\" }}"),
-        &format!("{{ address: \"{address}\", disposable: false, ceiling: {{ operations: 1000/s, connections: 10 }} }}"),
+        &format!(
+            "{{ address: \"{address}\", disposable: false, ceiling: {{ operations: 1000/s, \
+             connections: 10 }} }}"
+        ),
     );
     let text = format!("{text}load:\n  - constant: {{ rate: 50/s }}\n");
     let ended = Bench::new(&text).run(&[]).ends();

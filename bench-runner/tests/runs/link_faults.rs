@@ -149,7 +149,8 @@ fn lost_setnx_reply_leaks_the_lock() {
 
 #[test]
 fn concurrent_faults_are_all_confirmed_and_undone() {
-    let fault = "[evict: { at: 300ms, every: 500ms }, delay: { by: 20ms, at: 400ms, for: 1s }, pause-client: { at: 500ms, for: 100ms }]";
+    let fault = "[evict: { at: 300ms, every: 500ms }, delay: { by: 20ms, at: 400ms, for: 1s }, \
+        pause-client: { at: 500ms, for: 100ms }]";
     let (bench, cell) = measured(&scenario("redis-lua", "100ms", fault));
     assert_eq!(cell["fault"], "evict+delay+pause-client", "{cell}");
     let injections = injections(&bench, &cell);

@@ -429,7 +429,8 @@ fn damage_history(bench: &Bench, run: &Path) {
 
 #[test]
 fn hostile_names_are_harmless_in_every_format() {
-    let name = "=cmd|' /C calc'!A0 <img src=x onerror=alert(1)> </script> `x` \\u2028 \\u202e \\u001b[2J | **b**";
+    let name = "=cmd|' /C calc'!A0 <img src=x onerror=alert(1)> </script> `x` \\u2028 \\u202e \
+        \\u001b[2J | **b**";
     let server = RedisServer::start(&[]);
     let text =
         scenario(&server.url(), "200ms").replace("name: reliability", &format!("name: \"{name}\""));

@@ -7,7 +7,8 @@ use crate::support::faulted::count;
 use crate::support::single::{run, scenario};
 use crate::support::{Bench, json};
 
-const SPLIT: &str = "workloads: [seckill: { items: 3, stock: 10, segments: [3, 2], work: 20ms, pick: zipf, duplicates: 0.2 }]";
+const SPLIT: &str = "workloads: [seckill: { items: 3, stock: 10, segments: [3, 2], work: 20ms, \
+    pick: zipf, duplicates: 0.2 }]";
 
 #[test]
 fn segments_add_up_to_the_stock_and_are_checked_one_by_one() {

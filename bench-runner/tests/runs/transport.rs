@@ -29,7 +29,8 @@ pub(super) fn certificates() -> TempDir {
         "subjectAltName=IP:127.0.0.1,DNS:locks.test\nbasicConstraints=CA:FALSE\n",
     )
     .unwrap();
-    let sign = "x509 -req -in server.csr -CA ca.crt -CAkey ca.key -CAcreateserial -days 2 -extfile server.ext -out server.crt";
+    let sign = "x509 -req -in server.csr -CA ca.crt -CAkey ca.key -CAcreateserial -days 2 \
+        -extfile server.ext -out server.crt";
     openssl(here, &sign.split(' ').collect::<Vec<_>>());
     folder
 }

@@ -69,7 +69,8 @@ fn problems(folder: &str, entries: &[Listed], defining: &[String]) -> Vec<String
     for file in defining {
         if !entries.iter().any(|entry| entry.name.replace('-', "_") == *file) {
             all.push(format!(
-                "{folder}/{file}.rs: its ENTRY is not in the catalogue under this name: add `mod {file};` and `&{file}::ENTRY,` to {folder}/mod.rs"
+                "{folder}/{file}.rs: its ENTRY is not in the catalogue under this name: add `mod \
+                 {file};` and `&{file}::ENTRY,` to {folder}/mod.rs"
             ));
         }
     }
@@ -119,7 +120,8 @@ fn names_in(package: &str, kind: &str, entries: &[Listed]) -> Vec<String> {
         for name in entries.iter().flat_map(|e| [e.name.to_owned(), e.name.replace('-', "_")]) {
             all.extend(lines_with_word(&code, &name).into_iter().map(|line| {
                 format!(
-                    "{}:{line}: names the {kind} `{name}`: {package} must work for every {kind}; ask its claims or options instead",
+                    "{}:{line}: names the {kind} `{name}`: {package} must work for every {kind}; \
+                     ask its claims or options instead",
                     file.path
                 )
             }));

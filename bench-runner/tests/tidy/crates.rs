@@ -71,7 +71,8 @@ fn crate_dependencies_follow_the_architecture() {
         let names = dependencies(&read(&format!("{package}/Cargo.toml")));
         all.extend(names.iter().filter(|name| forbidden.contains(&name.as_str())).map(|name| {
             format!(
-                "{package}/Cargo.toml: depends on `{name}` against the drawing in ARCHITECTURE.md: move what is shared down, or the code up"
+                "{package}/Cargo.toml: depends on `{name}` against the drawing in \
+                 ARCHITECTURE.md: move what is shared down, or the code up"
             )
         }));
     }
@@ -83,7 +84,12 @@ fn results_has_no_async_and_no_network() {
     let mut all: Vec<String> = dependencies(&read("results/Cargo.toml"))
         .iter()
         .filter(|name| is_async_or_network(name))
-        .map(|name| format!("results/Cargo.toml: depends on `{name}`: a judge needs no network and no runtime; do that in bench-runner"))
+        .map(|name| {
+            format!(
+                "results/Cargo.toml: depends on `{name}`: a judge needs no network and no \
+                 runtime; do that in bench-runner"
+            )
+        })
         .collect();
     for file in sources("results") {
         let code = code(&file.text);

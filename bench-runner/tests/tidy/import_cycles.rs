@@ -156,7 +156,8 @@ fn modules_do_not_import_each_other_in_a_loop() {
             files.iter().map(|file| (&file.path[source.len()..], file.text.as_str())).collect();
         if let Some(found) = find_loop(&graph(&files)) {
             all.push(format!(
-                "{package}/src: modules import each other in a loop: {}: move what both need into a module below both",
+                "{package}/src: modules import each other in a loop: {}: move what both need into \
+                 a module below both",
                 found.join(" -> ")
             ));
         }

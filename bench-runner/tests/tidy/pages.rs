@@ -91,7 +91,8 @@ fn both_readmes_say_the_same() {
     let mut all = Vec::new();
     if english.headings != chinese.headings {
         all.push(format!(
-            "README.zh-CN.md: headings of depth {:?}, but README.md has {:?}: bring both to the same content",
+            "README.zh-CN.md: headings of depth {:?}, but README.md has {:?}: bring both to the \
+             same content",
             chinese.headings, english.headings
         ));
     }
@@ -105,7 +106,8 @@ fn both_readmes_say_the_same() {
     for (english, chinese) in english.blocks.iter().zip(&chinese.blocks) {
         if english != chinese {
             all.push(format!(
-                "README.zh-CN.md: this code block differs from README.md:\n{chinese}it should be\n{english}"
+                "README.zh-CN.md: this code block differs from README.md:\n{chinese}it should be\n\
+                 {english}"
             ));
         }
     }
@@ -177,7 +179,8 @@ fn outlines_ignore_comments_and_prose() {
 
 #[test]
 fn links_are_found_outside_code_only() {
-    let page = "[a](docs/a.md#part) and [b](https://example.org), ![c](c.svg \"title\")\n```\n[d](d.md)\n```\n[e](#here)\n";
+    let page = "[a](docs/a.md#part) and [b](https://example.org), ![c](c.svg \"title\")\n```\n\
+        [d](d.md)\n```\n[e](#here)\n";
     assert_eq!(local_links(page), ["docs/a.md", "c.svg"]);
 }
 

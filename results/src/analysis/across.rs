@@ -73,7 +73,11 @@ pub(crate) fn unreliable_clocks_reason(history: &History) -> Option<String> {
             });
         }
     }
-    (!agree).then(|| "the resource store's sequence numbers contradict the clock bounds; it may have lost its data".to_owned())
+    (!agree).then(|| {
+        "the resource store's sequence numbers contradict the clock bounds; \
+         it may have lost its data"
+            .to_owned()
+    })
 }
 
 /// Keeps holds marked as contended only if the clock of one host, or the offset bounds, prove it.

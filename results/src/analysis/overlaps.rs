@@ -124,7 +124,8 @@ pub(crate) fn each(history: &History, visit: &mut impl FnMut(Overlap<'_>)) -> u6
 fn unchecked_lease_reason(history: &History) -> Option<&'static str> {
     let checks_lease = |hold: &Hold| hold.contended && hold.has(flags::CHECKING_CALLER);
     history.holds.iter().any(checks_lease).then_some(
-        "holders did not check their lease while working, and this caller's hold is definite only up to its last check",
+        "holders did not check their lease while working, and this caller's hold is definite only \
+         up to its last check",
     )
 }
 

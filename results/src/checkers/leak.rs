@@ -34,7 +34,8 @@ impl Checker for Leak {
             tally.violation(1, || (what, last_user(history, &leftover.name)));
         }
         if left_by_cancelled {
-            let reason = "the leftover state may belong to waiting clients that were cancelled at the end of the trial";
+            let reason = "the leftover state may belong to waiting clients that were cancelled at \
+                the end of the trial";
             return tally.undecided(history, reason);
         }
         tally.conclude(history, "no acquisition")

@@ -58,7 +58,8 @@ fn check_series(history: &History, series: &Series, tally: &mut Tally) {
         let count = review.gaps.len();
         tally.violation(count as u64, || {
             let what = format!(
-                "{}: {count} numbers were allocated but never used, the first {} by {}, which ran to completion",
+                "{}: {count} numbers were allocated but never used, the first {} by {}, which ran \
+                 to completion",
                 series.name,
                 first.number,
                 Named(first.op)

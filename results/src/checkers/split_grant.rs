@@ -45,7 +45,11 @@ impl Checker for SplitGrant {
             }
         }
         if independent {
-            return tally.undecided(history, "the minority side granted locks, but none overlapped with the other side; use a longer hold or fewer keys");
+            return tally.undecided(
+                history,
+                "the minority side granted locks, but none overlapped with the other side; \
+                 use a longer hold or fewer keys",
+            );
         }
         tally.conclude(history, "no partition took effect")
     }

@@ -52,7 +52,11 @@ impl Checker for StaleWriteAccepted {
             }
         }
         if unordered {
-            return tally.undecided(history, "a write followed another holder's access, and the clock bounds do not show who acquired first");
+            return tally.undecided(
+                history,
+                "a write followed another holder's access, and the clock bounds do not show who \
+                 acquired first",
+            );
         }
         tally.conclude(history, "no contended acquisition accessed the resource")
     }

@@ -9,7 +9,8 @@ use super::column::{Change, Outcome};
 use crate::run::RunResult;
 
 /// The reason given for an inconclusive change between two separate runs.
-pub const APART: &str = "the runs were measured at different times, so the host may be the cause; confirm with interleaved variants in one run";
+pub const APART: &str = "the runs were measured at different times, so the host may be the cause; \
+    confirm with interleaved variants in one run";
 
 /// Downgrades the outcome of a `change` between separate runs, and keeps the original in `looks`.
 pub(super) fn downgrade(change: &mut Change) {

@@ -22,10 +22,23 @@ pub(crate) const fn columns(lang: Lang) -> [&'static str; 6] {
 
 pub(crate) const fn legend(lang: Lang) -> [&'static str; 3] {
     [
-lang.pick("Base and candidate are medians of the trials; the change is their ratio, with a bootstrap interval.", "基线与候选均为各轮中位数；变化为二者之比，附 bootstrap 置信区间。"),
-lang.pick("Worse or better: significant at 5% (Mann-Whitney over the trials, Holm-corrected for the number of cells). Same: not significant, and the interval is within ±10%. Inconclusive: neither is shown.", "变差或变好：在 5% 水平上显著（对各轮做 Mann-Whitney 检验，按单元数做 Holm 校正）。持平：不显著，且置信区间在 ±10% 以内。无法判定：两者均未证实。"),
-lang.pick("One more counted violation is worse, whatever the speed.", "计入判定的违规只要增加即为变差，与速度无关。"),
-]
+        lang.pick(
+            "Base and candidate are medians of the trials; \
+             the change is their ratio, with a bootstrap interval.",
+            "基线与候选均为各轮中位数；变化为二者之比，附 bootstrap 置信区间。",
+        ),
+        lang.pick(
+            "Worse or better: significant at 5% (Mann-Whitney over the trials, Holm-corrected for \
+             the number of cells). Same: not significant, and the interval is within ±10%. \
+             Inconclusive: neither is shown.",
+            "变差或变好：在 5% 水平上显著（对各轮做 Mann-Whitney 检验，按单元数做 Holm 校正）。\
+             持平：不显著，且置信区间在 ±10% 以内。无法判定：两者均未证实。",
+        ),
+        lang.pick(
+            "One more counted violation is worse, whatever the speed.",
+            "计入判定的违规只要增加即为变差，与速度无关。",
+        ),
+    ]
 }
 
 /// Writes `comparison` as text for a terminal.

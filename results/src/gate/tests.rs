@@ -314,7 +314,8 @@ proptest! {
 
     #[test]
     fn almost_valid_rules_parse_or_have_a_valid_error_offset(
-        text in "(violations|response\\.p99|damage|µ) ?(<|<=|==|>|=) ?[0-9.]{0,4}(ms|%|/s|)( where [a-z]{0,8} == é?)?"
+        text in "(violations|response\\.p99|damage|µ) ?(<|<=|==|>|=) ?[0-9.]{0,4}(ms|%|/s|)( \
+            where [a-z]{0,8} == é?)?"
     ) {
         if let Err(error) = Gate::parse(&text) {
             prop_assert!(text.is_char_boundary(error.offset));

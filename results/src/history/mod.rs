@@ -233,7 +233,8 @@ pub enum HistoryError {
     },
     /// Two histories whose times cannot be compared.
     #[error(
-        "{} and {} were recorded on different clocks (another boot, host or time namespace); check them separately",
+        "{} and {} were recorded on different clocks (another boot, host or time namespace); \
+         check them separately",
         first.display(), second.display()
     )]
     ClocksDiffer {

@@ -196,7 +196,8 @@ fn map_slot(file: &File) -> std::io::Result<MmapMut> {
 
 #[allow(
     unsafe_code,
-    reason = "only a shared mapping keeps the last events of a killed process, and mapping a file is unsafe"
+    reason = "only a shared mapping keeps the last events of a killed process, and mapping a file \
+        is unsafe"
 )]
 fn map(file: &File) -> std::io::Result<MmapMut> {
     // SAFETY: this process created the file under a new name and has just allocated the range. No

@@ -58,9 +58,15 @@ pub(super) fn conclusion(
     }
     let pause = duration(settings.pause_us);
     lines.extend(leases.iter().map(|(lease, names)| {
-let names = lang.list(names);
-tr!(lang, "A lease of {lease} covers the measured holds and a {pause} pause for {names}; a crashed holder then blocks its key for up to about that lease.", "{names}：{lease} 的租约可覆盖实测持锁时间和 {pause} 的暂停；持锁者崩溃后，该键最长约有一个租约的时间不可用。")
-}));
+        let names = lang.list(names);
+        tr!(
+            lang,
+            "A lease of {lease} covers the measured holds and a {pause} pause for {names}; \
+             a crashed holder then blocks its key for up to about that lease.",
+            "{names}：{lease} 的租约可覆盖实测持锁时间和 {pause} 的暂停；持锁者崩溃后，\
+             该键最长约有一个租约的时间不可用。"
+        )
+    }));
     lines
 }
 

@@ -211,7 +211,8 @@ mod tests {
         let mut cell = CellResult::empty(head("redis-lua", "closed", "none"), Vec::new());
         let (before, during, after) = (phase(47, 2_000), phase(0, 3_890), phase(0, 108));
         cell.availability = Some(Availability { before, during, after });
-        let expected = "acquisitions/s around the faults: 23.5 before (2.00s), 0.00 during (3.89s), after too short to tell (108ms)";
+        let expected = "acquisitions/s around the faults: 23.5 before (2.00s), 0.00 during \
+            (3.89s), after too short to tell (108ms)";
         assert_eq!(remarks(&cell, Lang::En), [expected]);
     }
 
@@ -225,7 +226,8 @@ mod tests {
             sessions: 1,
             ..Injections::default()
         });
-        let expected = "injections: 1 planned, 1 proved, 0 tested the lock; each affected instance held 3.00 locks on average";
+        let expected = "injections: 1 planned, 1 proved, 0 tested the lock; \
+            each affected instance held 3.00 locks on average";
         assert_eq!(remarks(&cell, Lang::En), [expected]);
     }
 

@@ -163,8 +163,10 @@ fn estimated(run: &RunResult, lang: Lang) -> Option<String> {
     rates.any(|it| it.per_trial.is_empty()).then(|| {
         tr!(
             lang,
-            "served/s is estimated, because an earlier version checked this run; `lockbench judge {place}` computes it from the histories",
-            "处理请求/秒为估计值，因为本次运行由旧版本校验；`lockbench judge {place}` 可根据历史记录重新计算"
+            "served/s is estimated, because an earlier version checked this run; \
+             `lockbench judge {place}` computes it from the histories",
+            "处理请求/秒为估计值，因为本次运行由旧版本校验；`lockbench judge {place}` \
+             可根据历史记录重新计算"
         )
     })
 }

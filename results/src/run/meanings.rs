@@ -3,15 +3,21 @@
 
 use crate::run::metric::Latency;
 
-pub(crate) const SERVED: &str = "Requests answered per second, median of the trials. Includes business rejections (sold out, rate limited) and cache hits; excludes timeouts and errors.";
+pub(crate) const SERVED: &str = "Requests answered per second, median of the trials. \
+    Includes business rejections (sold out, rate limited) and cache hits; \
+    excludes timeouts and errors.";
 
-pub(crate) const SLO_ATTAINMENT: &str = "Share of all offered requests that were served within the SLO. A timely business rejection counts as served.";
+pub(crate) const SLO_ATTAINMENT: &str = "Share of all offered requests that were served within \
+    the SLO. A timely business rejection counts as served.";
 
-pub(crate) const THROUGHPUT: &str = "Requests per second that acquired the lock and were not rejected, median of the trials. Excludes cache hits, and cannot exceed a rate limit.";
+pub(crate) const THROUGHPUT: &str = "Requests per second that acquired the lock and were not \
+    rejected, median of the trials. Excludes cache hits, and cannot exceed a rate limit.";
 
-pub(crate) const GOODPUT: &str = "Share of all requests that succeeded within the SLO. Business rejections count against it, so it falls when a faster lock rejects more.";
+pub(crate) const GOODPUT: &str = "Share of all requests that succeeded within the SLO. \
+    Business rejections count against it, so it falls when a faster lock rejects more.";
 
-pub(crate) const COMMANDS: &str = "Commands that the lock's servers executed per acquisition. Redis also counts those inside a script.";
+pub(crate) const COMMANDS: &str = "Commands that the lock's servers executed per acquisition. \
+    Redis also counts those inside a script.";
 
 /// Describes the start and end points of `latency`.
 pub(crate) const fn latency(latency: Latency) -> &'static str {

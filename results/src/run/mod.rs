@@ -123,7 +123,13 @@ impl RunResult {
     /// A notice about the cells whose safety was not exercised, if there are any.
     pub fn unexercised(&self) -> Option<String> {
         let cells = self.cells.iter().filter(|cell| cell.uncontended).count();
-        (cells > 0).then(|| format!("safety was not exercised in {}: too little contention; use fewer keys or a longer hold to test it", quantity(cells, "cell")))
+        (cells > 0).then(|| {
+            format!(
+                "safety was not exercised in {}: too little contention; \
+                 use fewer keys or a longer hold to test it",
+                quantity(cells, "cell")
+            )
+        })
     }
 
     /// Why the run is untrusted; `None` if it is trusted.

@@ -349,7 +349,10 @@ fn annotate(cell: &mut CellResult, trials: &[CheckedTrial], cores: Option<f64>) 
         }
         if let Some(channel) = metrics.channels_left.first() {
             let count = metrics.channels_left.len();
-            cell.notes.push(format!("trial {trial}: {count} lock channels still had subscribers after all clients exited, such as {channel}"));
+            cell.notes.push(format!(
+                "trial {trial}: {count} lock channels still had subscribers after all clients \
+                 exited, such as {channel}"
+            ));
         }
     }
     cell.notes.extend(cell.session_timeout.and_then(session_timeout_note));
@@ -360,7 +363,10 @@ fn session_timeout_note(timeout: SessionTimeout) -> Option<String> {
     let SessionTimeout { granted_us, asked_us } = timeout;
     let [granted, asked] = [granted_us, asked_us].map(|us| wording::duration(us as f64));
     (granted_us != asked_us).then(|| {
-        format!("the servers set a session timeout of {granted} instead of the requested {asked}: a dead client keeps its locks that long")
+        format!(
+            "the servers set a session timeout of {granted} instead of the requested {asked}: a \
+             dead client keeps its locks that long"
+        )
     })
 }
 

@@ -38,7 +38,8 @@ pub(crate) fn remark(head: &CellHead, trials: &[&TrialMetrics]) -> Option<String
     let noise = ERRORS_MIN * early_error.hypot(late_error);
     (apart > noise && apart > CHANGE_MIN * early.max(late)).then(|| {
         format!(
-            "not steady: {} acquisitions/s in the first third of the windows, {} in the last; increase warmup, unless a resource is being depleted",
+            "not steady: {} acquisitions/s in the first third of the windows, {} in the last; \
+             increase warmup, unless a resource is being depleted",
             wording::number(early),
             wording::number(late)
         )
@@ -70,7 +71,14 @@ pub(crate) fn drift(head: &CellHead, trials: &[&TrialMetrics]) -> Option<String>
     let apart = first.iter().all(|one| last.iter().all(|other| ahead(*one, *other)));
     let trend = apart && ahead(early, median(middle.to_vec())?);
     let threshold = if first.len() == 1 { DRIFT_MIN_SINGLE } else { DRIFT_MIN };
-    (trend && (early - late).abs() > threshold * early.max(late)).then(|| format!("throughput drifted from {}/s in the first trials to {}/s in the last; raise server-warmup, or check for other load on the host", wording::number(early), wording::number(late)))
+    (trend && (early - late).abs() > threshold * early.max(late)).then(|| {
+        format!(
+            "throughput drifted from {}/s in the first trials to {}/s in the last; \
+             raise server-warmup, or check for other load on the host",
+            wording::number(early),
+            wording::number(late)
+        )
+    })
 }
 
 /// The mean of some values, and its standard error.

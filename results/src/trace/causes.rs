@@ -33,7 +33,10 @@ pub(super) fn late_replies(
         moment.label = format!("late reply: {}", moment.label);
         sentence.get_or_insert_with(|| {
             let fault = plain(&fault.fault);
-            format!(" The fault {fault} hit {who} while it waited, and the reply came {took} after the request: {effect}.")
+            format!(
+                " The fault {fault} hit {who} while it waited, and the reply came {took} after \
+                 the request: {effect}."
+            )
         });
     }
     sentence

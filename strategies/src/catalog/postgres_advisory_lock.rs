@@ -27,7 +27,8 @@ use crate::units::Period;
 
 pub(super) const ENTRY: Entry = Entry {
     name: "postgres-advisory-lock",
-    summary: "PostgreSQL advisory lock at session or transaction level; waiters queue on the server",
+    summary: "PostgreSQL advisory lock at session or transaction level; \
+        waiters queue on the server",
     page: PAGE,
     role: Role::Lock,
     claims: Claims {

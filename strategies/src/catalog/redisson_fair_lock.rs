@@ -198,7 +198,8 @@ impl Default for FairOptions {
 fn build(block: &Value) -> Result<Box<dyn Strategy>, OptionError> {
     let (client, own) = own_options::read::<FairOptions>(block)?;
     if own.fair_lock_wait_timeout.0.is_zero() {
-        let message = "with 0 no waiter could reach the head of the queue: use a positive timeout, for example 5m";
+        let message = "with 0 no waiter could reach the head of the queue: use a positive \
+            timeout, for example 5m";
         let path = "fair-lock-wait-timeout".to_owned();
         return Err(OptionError { path, message: message.to_owned() });
     }

@@ -11,7 +11,8 @@ use crate::zookeeper::options::SessionOptions;
 
 pub(super) const ENTRY: Entry = Entry {
     name: "zookeeper-herd",
-    summary: "zookeeper-mutex with the herd effect: all waiters watch the parent, so a release wakes them all",
+    summary: "zookeeper-mutex with the herd effect: all waiters watch the parent, so a release \
+        wakes them all",
     page: PAGE,
     role: Role::Lock,
     claims: CLAIMS,

@@ -11,7 +11,8 @@ use crate::zookeeper::options::SessionOptions;
 
 pub(super) const ENTRY: Entry = Entry {
     name: "zookeeper-mutex",
-    summary: "Curator's InterProcessMutex: a queue of ephemeral nodes; each waiter watches its predecessor",
+    summary: "Curator's InterProcessMutex: a queue of ephemeral nodes; \
+        each waiter watches its predecessor",
     page: PAGE,
     role: Role::Lock,
     claims: CLAIMS,

@@ -12,7 +12,8 @@ use crate::zookeeper::options::SessionOptions;
 
 pub(super) const ENTRY: Entry = Entry {
     name: "zookeeper-read-write-lock",
-    summary: "Curator's InterProcessReadWriteLock: readers and writers in one queue of ephemeral nodes",
+    summary: "Curator's InterProcessReadWriteLock: readers and writers in one queue of ephemeral \
+        nodes",
     page: PAGE,
     role: Role::Lock,
     claims: CLAIMS,

@@ -18,7 +18,8 @@ const WAIT: Duration = Duration::from_secs(1);
 /// The timeout for a server that should answer but may be slow, such as a cold JVM on a busy
 /// machine.
 const LONG_WAIT: Duration = Duration::from_secs(5);
-const NO_TLS: &str = "the server did not complete a TLS handshake; if this port does not use TLS, remove TLS from the address";
+const NO_TLS: &str = "the server did not complete a TLS handshake; \
+    if this port does not use TLS, remove TLS from the address";
 
 /// Diagnoses a failed connection by trying a TLS handshake with the first server of `address`.
 /// Returns an explanation only if TLS is certainly the cause.
@@ -78,13 +79,32 @@ pub fn explain(error: &io::Error) -> Option<String> {
     };
     use CertificateError::{BadSignature, NotValidForNameContext, UnknownIssuer};
     Some(match tls_error(error)? {
-        Error::InvalidCertificate(UnknownIssuer | BadSignature) => "the server's certificate is not trusted; name its CA in tls: { ca: FILE } or in SSL_CERT_FILE".to_owned(),
-        Error::InvalidCertificate(why @ NotValidForNameContext { .. }) => format!("{why}; set tls: {{ server-name: NAME }}"),
+        Error::InvalidCertificate(UnknownIssuer | BadSignature) => "the server's certificate is \
+            not trusted; name its CA in tls: { ca: FILE } or in SSL_CERT_FILE"
+            .to_owned(),
+        Error::InvalidCertificate(why @ NotValidForNameContext { .. }) => {
+            format!("{why}; set tls: {{ server-name: NAME }}")
+        }
         // Mostly the result of a plain `openssl req -x509`.
-        Error::InvalidCertificate(CertificateError::Other(why)) => format!("the server's certificate is not trusted ({why}); it must be an X.509 v3 certificate that is not itself a CA, and its issuer must be in tls: {{ ca: FILE }}"),
-        Error::InvalidCertificate(why) => format!("the server's certificate is invalid ({why}); renew or replace it"),
-        Error::AlertReceived(alert @ (BadCertificate | CertificateExpired | CertificateRequired | CertificateUnknown | DecryptError | UnknownCA)) => format!("the server requires a client certificate that it trusts ({alert:?}); set tls: {{ cert: FILE, key: FILE }}"),
-        Error::AlertReceived(HandshakeFailure) => "the server rejected the TLS handshake; it needs a client certificate (tls: { cert: FILE, key: FILE }), or offers no modern cipher".to_owned(),
+        Error::InvalidCertificate(CertificateError::Other(why)) => format!(
+            "the server's certificate is not trusted ({why}); \
+             it must be an X.509 v3 certificate that is not itself a CA, and its issuer must be \
+             in tls: {{ ca: FILE }}"
+        ),
+        Error::InvalidCertificate(why) => {
+            format!("the server's certificate is invalid ({why}); renew or replace it")
+        }
+        Error::AlertReceived(
+            alert @ (BadCertificate | CertificateExpired | CertificateRequired | CertificateUnknown
+            | DecryptError | UnknownCA),
+        ) => format!(
+            "the server requires a client certificate that it trusts ({alert:?}); \
+             set tls: {{ cert: FILE, key: FILE }}"
+        ),
+        Error::AlertReceived(HandshakeFailure) => "the server rejected the TLS handshake; \
+            it needs a client certificate (tls: { cert: FILE, key: FILE }), or offers no modern \
+            cipher"
+            .to_owned(),
         Error::InvalidMessage(_) => NO_TLS.to_owned(),
         other => format!("TLS failed: {other}; the server must offer TLS 1.2 or 1.3"),
     })

@@ -28,7 +28,8 @@ use documents::STEPS;
 
 pub(super) static ENTRY: Entry = Entry {
     name: "read-mostly",
-    summary: "documents with many readers and few writers: measures read sharing and writer starvation",
+    summary: "documents with many readers and few writers: measures read sharing and writer \
+        starvation",
     page: PAGE,
     schema: options::schema::<Options>,
     build,

@@ -26,7 +26,8 @@ use resource::STEPS;
 
 pub(super) static ENTRY: Entry = Entry {
     name: "scheduled-job",
-    summary: "a job that must run once per tick: lock, read the completion marker, work, mark it done",
+    summary: "a job that must run once per tick: lock, read the completion marker, work, mark it \
+        done",
     page: PAGE,
     schema: options::schema::<Options>,
     build,

@@ -64,12 +64,24 @@ pub(super) fn diagnose_write_error(error: &anyhow::Error) -> Refusal {
     // Several errors share a code. etcd's own client tells them apart by these fixed messages.
     match (code, message.trim_start_matches("etcdserver: ")) {
         (DEADLINE_EXCEEDED, _) => timed_out.into(),
-        (PERMISSION_DENIED, _) => "the user has no write permission; `lockbench plan --acl SCENARIO` prints the required permissions".into(),
-        (_, "user name is empty") => "authentication required; add credentials to the address: etcd://user:${PASSWORD}@host:2379".into(),
-        (_, "authentication failed, invalid user ID or password") => Refusal::login("wrong user or password; correct them in the address"),
-        (_, "authentication is not enabled") => "authentication is disabled; remove the user and password from the address".into(),
-        (_, "mvcc: database space exceeded") => "writes are rejected: the database is full; compact and defragment it, then disarm the alarm".into(),
-        (_, "rpc not supported for learner") => "the member is a learner and does not serve clients; use the addresses of voting members".into(),
+        (PERMISSION_DENIED, _) => "the user has no write permission; \
+            `lockbench plan --acl SCENARIO` prints the required permissions"
+            .into(),
+        (_, "user name is empty") => "authentication required; \
+            add credentials to the address: etcd://user:${PASSWORD}@host:2379"
+            .into(),
+        (_, "authentication failed, invalid user ID or password") => {
+            Refusal::login("wrong user or password; correct them in the address")
+        }
+        (_, "authentication is not enabled") => {
+            "authentication is disabled; remove the user and password from the address".into()
+        }
+        (_, "mvcc: database space exceeded") => "writes are rejected: the database is full; \
+            compact and defragment it, then disarm the alarm"
+            .into(),
+        (_, "rpc not supported for learner") => "the member is a learner and does not serve \
+            clients; use the addresses of voting members"
+            .into(),
         _ => format!("a key could not be written and deleted: {error:#}").into(),
     }
 }

@@ -45,7 +45,8 @@ mod tests {
 
     #[test]
     fn metric_is_summed_over_all_labels() {
-        let page = "# HELP calls All.\n# TYPE calls counter\ncalls{method=\"Range\"} 3\ncalls{method=\"Txn\"} 1.5e+03\ncalls_late 7\nfree 2\n";
+        let page = "# HELP calls All.\n# TYPE calls counter\ncalls{method=\"Range\"} 3\n\
+            calls{method=\"Txn\"} 1.5e+03\ncalls_late 7\nfree 2\n";
         assert_eq!(sum(page, "calls"), Some(1503.0));
         assert_eq!(sum(page, "free"), Some(2.0));
         assert_eq!(sum(page, "busy"), None);

@@ -41,7 +41,10 @@ pub(crate) const PROVIDER: ServiceProvider = ServiceProvider {
 const ENTRY: Entry = Entry {
     kind: BackendKind::Etcd,
     key: "backends.etcd",
-    meaning: "an etcd cluster. `managed: { nodes: 3 }` starts 1 or 3 members that fsync every write and allow session timeouts from 1s, in whole seconds. For an external cluster use `etcd://user:password@host:2379,host:2380`, or `etcds://` for TLS",
+    meaning: "an etcd cluster. `managed: { nodes: 3 }` starts 1 or 3 members that fsync every \
+        write and allow session timeouts from 1s, in whole seconds. \
+        For an external cluster use `etcd://user:password@host:2379,host:2380`, or `etcds://` for \
+        TLS",
     sizes: &[1, 3],
     size: 3,
     schemes: ETCD.schemes,

@@ -30,7 +30,10 @@ pub(crate) const PROVIDER: ServiceProvider = ServiceProvider {
 const ENTRY: Entry = Entry {
     kind: BackendKind::Postgres,
     key: "backends.postgres",
-    meaning: "a PostgreSQL server. `managed` starts one as an unprivileged user, with `fsync` and `synchronous_commit` on. For an external server use `postgres://user:password@host:5432/database`, with `?sslmode=verify-full` for TLS",
+    meaning: "a PostgreSQL server. `managed` starts one as an unprivileged user, with `fsync` and \
+        `synchronous_commit` on. \
+        For an external server use `postgres://user:password@host:5432/database`, with \
+        `?sslmode=verify-full` for TLS",
     sizes: &[1],
     size: 1,
     schemes: POSTGRES.schemes,

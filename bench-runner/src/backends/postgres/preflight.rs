@@ -100,18 +100,34 @@ fn diagnose_connect_error(expected: Expected, error: &Error) -> Refusal {
     let Some(reply) = error.as_db_error() else { return diagnose_transport_error(expected, error) };
     let with = |remedy: &str| format!("{remedy} ({})", reply.message());
     match *reply.code() {
-        SqlState::INVALID_PASSWORD => Refusal::login(with("wrong user or password; correct them in the address")),
+        SqlState::INVALID_PASSWORD => {
+            Refusal::login(with("wrong user or password; correct them in the address"))
+        }
         // LDAP and PAM reject passwords with this code too.
-        SqlState::INVALID_AUTHORIZATION_SPECIFICATION => Refusal::login(with(if expected.encrypted {
-            "access denied; correct the user, add a client certificate (tls: { cert: FILE, key: FILE }) if one is required, or update pg_hba.conf"
-        } else {
-            "access denied; correct the user, add ?sslmode=require if TLS is required, or update pg_hba.conf"
-        })),
+        SqlState::INVALID_AUTHORIZATION_SPECIFICATION => {
+            Refusal::login(with(if expected.encrypted {
+                "access denied; correct the user, add a client certificate (tls: { cert: FILE, \
+                 key: FILE }) if one is required, or update pg_hba.conf"
+            } else {
+                "access denied; correct the user, add ?sslmode=require if TLS is required, or \
+                 update pg_hba.conf"
+            }))
+        }
         // PgBouncer has no other code, whether for a wrong password or for max_client_conn.
-        SqlState::PROTOCOL_VIOLATION => Refusal::login(with("the server or its pooler rejected the connection")),
-        SqlState::INVALID_CATALOG_NAME => with("end the address with the name of an existing database").into(),
-        SqlState::INSUFFICIENT_PRIVILEGE => with("`lockbench plan --acl SCENARIO` prints the required permissions").into(),
-        SqlState::TOO_MANY_CONNECTIONS => with("the server is full; raise max_connections or the CONNECTION LIMIT, or retry when other clients have disconnected").into(),
+        SqlState::PROTOCOL_VIOLATION => {
+            Refusal::login(with("the server or its pooler rejected the connection"))
+        }
+        SqlState::INVALID_CATALOG_NAME => {
+            with("end the address with the name of an existing database").into()
+        }
+        SqlState::INSUFFICIENT_PRIVILEGE => {
+            with("`lockbench plan --acl SCENARIO` prints the required permissions").into()
+        }
+        SqlState::TOO_MANY_CONNECTIONS => with(
+            "the server is full; raise max_connections or the CONNECTION LIMIT, or retry when \
+             other clients have disconnected",
+        )
+        .into(),
         SqlState::CANNOT_CONNECT_NOW => with("retry when the server is ready").into(),
         _ => format!("server error: {}", reply.message()).into(),
     }
@@ -125,8 +141,12 @@ fn diagnose_transport_error(expected: Expected, error: &Error) -> Refusal {
     // `tokio_postgres` does not expose the kinds of its own errors, so match on their messages.
     match std::error::Error::source(error).map(ToString::to_string).as_deref() {
         _ if error.is_closed() => expected.closed(),
-        Some("server does not support TLS") => "the server does not offer TLS; enable it there, or remove `sslmode` and `tls`".into(),
-        Some("password missing") => "password required; add it to the address: postgres://user:${PASSWORD}@host:5432/database".into(),
+        Some("server does not support TLS") => {
+            "the server does not offer TLS; enable it there, or remove `sslmode` and `tls`".into()
+        }
+        Some("password missing") => "password required; \
+            add it to the address: postgres://user:${PASSWORD}@host:5432/database"
+            .into(),
         Some(cause) => format!("{error}: {cause}; correct the address").into(),
         None => expected.foreign(),
     }

@@ -126,17 +126,39 @@ impl Candidate<'_> {
     fn reply(&self, code: &str, error: &RedisError) -> String {
         let details = self.details(error);
         match code {
-            "NOPERM" => format!("permission denied (NOPERM): {details}; `lockbench plan --acl SCENARIO` prints the required permissions"),
+            "NOPERM" => format!(
+                "permission denied (NOPERM): {details}; `lockbench plan --acl SCENARIO` prints \
+                 the required permissions"
+            ),
             "READONLY" => REPLICA.to_owned(),
-            "MASTERDOWN" => "the server is a replica whose master is down (MASTERDOWN); use the address of a running master".to_owned(),
-            "LOADING" => "the server is still loading its data (LOADING); retry when it is ready".to_owned(),
-            "BUSY" => "a script, function or module blocks the server (BUSY); retry when it has ended, or have its owner stop it with SCRIPT KILL or FUNCTION KILL".to_owned(),
-            "CLUSTERDOWN" if self.name.starts_with(BackendKind::RedisCluster.name()) => "the Cluster is down (CLUSTERDOWN); retry when every slot is served".to_owned(),
+            "MASTERDOWN" => "the server is a replica whose master is down (MASTERDOWN); \
+                use the address of a running master"
+                .to_owned(),
+            "LOADING" => {
+                "the server is still loading its data (LOADING); retry when it is ready".to_owned()
+            }
+            "BUSY" => "a script, function or module blocks the server (BUSY); \
+                retry when it has ended, or have its owner stop it with SCRIPT KILL or FUNCTION \
+                KILL"
+                .to_owned(),
+            "CLUSTERDOWN" if self.name.starts_with(BackendKind::RedisCluster.name()) => {
+                "the Cluster is down (CLUSTERDOWN); retry when every slot is served".to_owned()
+            }
             "CLUSTERDOWN" | "MOVED" | "ASK" | "CROSSSLOT" => CLUSTER.to_owned(),
-            "DENIED" => "the server is in protected mode and accepts only local clients (DENIED); set a password on it".to_owned(),
-            "OOM" | "MISCONF" | "NOREPLICAS" => format!("writes are rejected ({code}): {details}; repair the server first"),
-            _ if dial::is_full(error) => format!("the server is full ({details}); raise its maxclients, or retry when other clients have disconnected"),
-            _ => format!("the server replied {} {details}; check its state, and the address", self.without_secrets(code)),
+            "DENIED" => "the server is in protected mode and accepts only local clients (DENIED); \
+                set a password on it"
+                .to_owned(),
+            "OOM" | "MISCONF" | "NOREPLICAS" => {
+                format!("writes are rejected ({code}): {details}; repair the server first")
+            }
+            _ if dial::is_full(error) => format!(
+                "the server is full ({details}); raise its maxclients, or retry when other \
+                 clients have disconnected"
+            ),
+            _ => format!(
+                "the server replied {} {details}; check its state, and the address",
+                self.without_secrets(code)
+            ),
         }
     }
 
@@ -219,7 +241,9 @@ impl Candidate<'_> {
         }
         if info.text("redis_mode").or_else(|| info.text("server_mode")) == Some("sentinel") {
             return Err(self.refuse(
-                "the server is a sentinel and holds no data; use the address of a master, or backends.redis-replicated: { sentinels: [URL], master: NAME }",
+                "the server is a sentinel and holds no data; \
+                 use the address of a master, or backends.redis-replicated: { sentinels: [URL], \
+                 master: NAME }",
             ));
         }
         let version = info.text("redis_version").unwrap_or_default();
@@ -269,19 +293,22 @@ impl Candidate<'_> {
         let _ = ask::<Value>(connection, &[REMOVE, self.probe_key]).await;
         if !unknown.is_empty() {
             return Err(self.refuse(format!(
-                "the server does not support {}, which this run needs: the server is too old, or the command is disabled or not forwarded by a proxy",
+                "the server does not support {}, which this run needs: the server is too old, or \
+                 the command is disabled or not forwarded by a proxy",
                 unknown.join(", ")
             )));
         }
         if !missing.is_empty() {
             return Err(self.refuse(format!(
-                "the user may not run {}, which this run needs (NOPERM); `lockbench plan --acl SCENARIO` prints the minimal ACL",
+                "the user may not run {}, which this run needs (NOPERM); \
+                 `lockbench plan --acl SCENARIO` prints the minimal ACL",
                 missing.join(", ")
             )));
         }
         if keys {
             return Err(self.refuse(format!(
-                "the user has no access to the keys of this run, such as {} (NOPERM); `lockbench plan --acl SCENARIO` prints the minimal ACL",
+                "the user has no access to the keys of this run, such as {} (NOPERM); \
+                 `lockbench plan --acl SCENARIO` prints the minimal ACL",
                 self.probe_key
             )));
         }
@@ -292,9 +319,13 @@ impl Candidate<'_> {
 const REPLICA: &str =
     "the server is a read-only replica (READONLY, role slave); use the address of its master";
 
-const CLUSTER: &str = "the server runs in cluster mode (cluster-enabled yes), where a lock must keep all its keys in one slot, using a hash tag such as {order-7}, and locate that slot's master. Move the address to backends.redis-cluster and set `backend: redis-cluster` on the strategy, or use a standalone server";
+const CLUSTER: &str = "the server runs in cluster mode (cluster-enabled yes), where a lock must \
+    keep all its keys in one slot, using a hash tag such as {order-7}, and locate that slot's \
+    master. Move the address to backends.redis-cluster and set `backend: redis-cluster` on the \
+    strategy, or use a standalone server";
 
-const ONE_CLUSTER: &str = "the server is a Redis Cluster node, where each key belongs to one master: a quorum lock needs independent servers";
+const ONE_CLUSTER: &str = "the server is a Redis Cluster node, where each key belongs to one \
+    master: a quorum lock needs independent servers";
 
 /// Whether a command was renamed, disabled, or is not forwarded by a proxy.
 fn is_unknown(error: &RedisError) -> bool {

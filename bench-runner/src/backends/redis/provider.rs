@@ -83,7 +83,10 @@ impl Redis {
                             failure.error.context("a majority of the quorum is down"),
                         ));
                     }
-                    warnings.push(format!("the quorum runs with a node down, which is neither checked nor cleaned: {failure}"));
+                    warnings.push(format!(
+                        "the quorum runs with a node down, which is neither checked nor cleaned: \
+                         {failure}"
+                    ));
                 }
                 (opened, _) => up.push(opened?),
             }

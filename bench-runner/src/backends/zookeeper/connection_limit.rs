@@ -40,7 +40,9 @@ pub(super) async fn check<'a>(
         }
     }
     Err(format!(
-        "other sessions connected, but the servers do not admit all {needed} that this run opens from this host; raise maxClientCnxns (60 per client host by default), or lower `clients.instances`"
+        "other sessions connected, but the servers do not admit all {needed} that this run opens \
+         from this host; raise maxClientCnxns (60 per client host by default), or lower \
+         `clients.instances`"
     )
     .into())
 }

@@ -43,7 +43,11 @@ pub(crate) const PROVIDER: ServiceProvider = ServiceProvider {
 const ENTRY: Entry = Entry {
     kind: BackendKind::ZooKeeper,
     key: "backends.zookeeper",
-    meaning: "a ZooKeeper ensemble. `managed: { nodes: 3 }` starts 1, 3 or 5 servers that fsync every write and allow session timeouts from 400ms to 60s. For an external ensemble use `zookeeper://user:password@host:2181,host:2182/chroot`, or `zookeepers://` for TLS (this host must trust the certificates). The lease of a session-based lock is its session timeout",
+    meaning: "a ZooKeeper ensemble. `managed: { nodes: 3 }` starts 1, 3 or 5 servers that fsync \
+        every write and allow session timeouts from 400ms to 60s. \
+        For an external ensemble use `zookeeper://user:password@host:2181,host:2182/chroot`, or \
+        `zookeepers://` for TLS (this host must trust the certificates). \
+        The lease of a session-based lock is its session timeout",
     sizes: &[1, 3, 5],
     size: 3,
     schemes: ZOOKEEPER.schemes,

@@ -139,11 +139,19 @@ async fn diagnose_session_error(address: &ServerAddress, server: &str, error: &E
         Some(ZooKeeperError::AuthFailed) => {
             Refusal::login("wrong user or password; correct them in the address")
         }
-        Some(ZooKeeperError::NoNode) => "the chroot path in the address does not exist; create it".into(),
+        Some(ZooKeeperError::NoNode) => {
+            "the chroot path in the address does not exist; create it".into()
+        }
         _ if diagnosis::closes_at_once(&server).await => expected(address).closed(),
-        _ if is_encrypted(address) => diagnosis::probe(&server).await.unwrap_or_else(|| format!(
-            "{error:#}; check that the ensemble has a quorum, that this port uses TLS, and whether it requires a client certificate in `tls`"
-        )).into(),
+        _ if is_encrypted(address) => diagnosis::probe(&server)
+            .await
+            .unwrap_or_else(|| {
+                format!(
+                    "{error:#}; check that the ensemble has a quorum, that this port uses TLS, \
+                     and whether it requires a client certificate in `tls`"
+                )
+            })
+            .into(),
         _ => format!("{error:#}; check that the ensemble has a quorum").into(),
     }
 }

@@ -40,7 +40,8 @@ pub fn run(args: &CleanArgs) -> anyhow::Result<Exit> {
             Some(plan) => plan,
             None => restore::plan(saved.plan(), &text).map_err(|error| {
                 Misuse(format!(
-                    "neither {} nor its plan.json is usable: {error:#}; pass the original file with --scenario",
+                    "neither {} nor its plan.json is usable: {error:#}; \
+                     pass the original file with --scenario",
                     saved_scenario.display()
                 ))
             })?,

@@ -63,7 +63,8 @@ pub fn run() -> anyhow::Result<Exit> {
     text.push_str(if blocked {
         "\nthe quickstart cannot run yet\n"
     } else {
-        "\nthe quickstart can run: lockbench init --from quickstart quickstart.yaml && lockbench run quickstart.yaml\n"
+        "\nthe quickstart can run: lockbench init --from quickstart quickstart.yaml && lockbench \
+         run quickstart.yaml\n"
     });
     print(&text)?;
     Ok(if blocked { Exit::Environment } else { Exit::Pass })

@@ -19,7 +19,8 @@ pub fn pages() -> Vec<Page> {
     ]
 }
 
-const GENERATED_NOTICE: &str = "<!-- Generated from the code. Regenerate with `UPDATE=1 cargo test -p bench-runner --test runner_tests docs::`. -->";
+const GENERATED_NOTICE: &str = "<!-- Generated from the code. \
+    Regenerate with `UPDATE=1 cargo test -p bench-runner --test runner_tests docs::`. -->";
 
 fn scenario() -> String {
     let mut text = format!(

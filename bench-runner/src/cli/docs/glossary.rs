@@ -255,7 +255,8 @@ fn of_fault(entry: &fault::Entry) -> Word {
     }
     if entry.points {
         let points: Vec<&str> = Point::ALL.iter().map(|point| point.name()).collect();
-        let meaning = "injection point: from its scheduled start, the fault waits for the first client of any agent to reach this point";
+        let meaning = "injection point: from its scheduled start, the fault waits for the first \
+            client of any agent to reach this point";
         options.push(option("point", &points.join(" | "), "", meaning));
     }
     for FaultOption { name, takes, default, goes_with, meaning } in entry.options {

@@ -41,7 +41,8 @@ const RESET_AFTER: FaultOption = FaultOption {
     takes: Takes::Length,
     default: "1s",
     goes_with: None,
-    meaning: "when silent client connections across the cut are reset, as TCP keepalive would do. Set it above `for` to leave detection to the client",
+    meaning: "when silent client connections across the cut are reset, as TCP keepalive would do. \
+        Set it above `for` to leave detection to the client",
 };
 
 const PAGE: &str = "\

@@ -50,7 +50,8 @@ pub const AGENTS: FaultOption = FaultOption {
 pub(crate) const SERVERS: FaultOption = FaultOption {
     default: AUTO,
     takes: Takes::Word(&[AUTO, ONE, "minority", "majority", "all"]),
-    meaning: "how many servers to affect; auto: one of independent Redis servers, and all of any other backend",
+    meaning: "how many servers to affect; auto: one of independent Redis servers, and all of any \
+        other backend",
     ..NODES
 };
 

@@ -30,7 +30,8 @@ const HOW: FaultOption = FaultOption {
     takes: Takes::Word(&[SILENT, "reset"]),
     default: SILENT,
     goes_with: None,
-    meaning: "silent: connections stay open but deliver nothing, as with an unplugged cable; reset: existing and new connections are reset immediately",
+    meaning: "silent: connections stay open but deliver nothing, as with an unplugged cable; \
+        reset: existing and new connections are reset immediately",
 };
 
 const WAY: FaultOption = FaultOption {

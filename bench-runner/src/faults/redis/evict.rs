@@ -9,7 +9,8 @@ use crate::faults::fault::{Entry, Fault, FaultOption, Hit, Scene, Takes, Target}
 
 pub(crate) const ENTRY: Entry = Entry {
     name: "evict",
-    summary: "forces the server under test to evict keys, including locks, as under memory pressure",
+    summary: "forces the server under test to evict keys, including locks, as under memory \
+        pressure",
     page: PAGE,
     target: Target::Process,
     lasts: None,
@@ -27,7 +28,8 @@ const POLICY: FaultOption = FaultOption {
     takes: Takes::Word(&["allkeys-lru", "allkeys-random", "volatile-lru", "volatile-ttl"]),
     default: "allkeys-lru",
     goes_with: None,
-    meaning: "`maxmemory-policy` during the fault: evict any key, or only keys with a TTL, such as leased locks",
+    meaning: "`maxmemory-policy` during the fault: evict any key, or only keys with a TTL, such \
+        as leased locks",
 };
 
 const PAGE: &str = "\

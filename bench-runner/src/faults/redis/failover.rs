@@ -16,7 +16,8 @@ use crate::plan;
 
 pub(crate) const ENTRY: Entry = Entry {
     name: "failover",
-    summary: "kills the master of a replicated Redis, or a lock's master in a Cluster, and promotes a replica",
+    summary: "kills the master of a replicated Redis, or a lock's master in a Cluster, and \
+        promotes a replica",
     page: PAGE,
     target: Target::Replicas,
     lasts: Some("1ms"),
@@ -34,7 +35,8 @@ const REPLICATION: FaultOption = FaultOption {
     takes: Takes::Word(&[SILENT, RESET, HEALTHY]),
     default: SILENT,
     goes_with: None,
-    meaning: "silent: replication is cut before the kill without the master noticing; reset: the master notices; healthy: replication continues until the kill",
+    meaning: "silent: replication is cut before the kill without the master noticing; \
+        reset: the master notices; healthy: replication continues until the kill",
 };
 
 const CUT_FOR: FaultOption = FaultOption {
@@ -42,7 +44,8 @@ const CUT_FOR: FaultOption = FaultOption {
     takes: Takes::Length,
     default: "1x lease",
     goes_with: None,
-    meaning: "how long replication is cut before the kill. Use at least one lease, or an already replicated lock masks the lost ones. Not used with healthy replication",
+    meaning: "how long replication is cut before the kill. Use at least one lease, or an already \
+        replicated lock masks the lost ones. Not used with healthy replication",
 };
 
 const PAGE: &str = "\

@@ -27,7 +27,8 @@ pub const HOW: FaultOption = FaultOption {
     takes: Takes::Word(&[SILENT, RESET]),
     default: SILENT,
     goes_with: None,
-    meaning: "silent: the master still considers its replicas connected; reset: it sees them disconnect",
+    meaning: "silent: the master still considers its replicas connected; \
+        reset: it sees them disconnect",
 };
 
 /// The proxied links between a master and its replicas.

@@ -51,7 +51,12 @@ pub(crate) fn convert(plan: &mut Plan, mut settings: Settings) -> Result<()> {
         plan.cells.push(cell);
     }
     if settings.cells.is_empty() {
-        return Err(Misuse("no cell to search: capacity needs a cell without faults whose workload releases its locks; add `none` to `faults`, or use another workload".into()).into());
+        return Err(Misuse(
+            "no cell to search: capacity needs a cell without faults whose workload releases its \
+             locks; add `none` to `faults`, or use another workload"
+                .into(),
+        )
+        .into());
     }
     for rule in std::mem::take(&mut plan.gates) {
         let gate = Gate::parse(&rule)?;

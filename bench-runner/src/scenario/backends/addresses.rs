@@ -30,9 +30,11 @@ impl Terms {
     /// Returns a validation error if a server that is not on loopback has no ceiling.
     pub fn complaint(&self, shown: &str, loopback: bool, place: Place) -> Option<ValidationError> {
         (!loopback && self.ceiling.is_none()).then(|| {
-            ValidationError::at(place, format!("{shown} is not on this host and has no ceiling")).remedy(
-                "set the limits that its owner allows: { address: .., ceiling: { operations: 20000/s, connections: 200 } }",
-            )
+            ValidationError::at(place, format!("{shown} is not on this host and has no ceiling"))
+                .remedy(
+                    "set the limits that its owner allows: { address: .., ceiling: { operations: \
+                     20000/s, connections: 200 } }",
+                )
         })
     }
 }

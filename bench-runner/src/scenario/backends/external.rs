@@ -120,7 +120,14 @@ impl Reader<'_> {
             nodes.iter().map(|node| self.server(block, node, terms)).collect::<Option<Vec<_>>>()?;
         let alike = all.iter().map(|it| it.at(it.scheme(), "")).all_equal()
             && all.iter().all(|it| it.socket().is_none() && matches!(it.path(), "" | "0"));
-        let first = self.check(list, all.first().filter(|_| alike).ok_or_else(|| "expected TCP addresses with the same scheme, credentials and options, and without a database".to_owned()))?;
+        let first = self.check(
+            list,
+            all.first().filter(|_| alike).ok_or_else(|| {
+                "expected TCP addresses with the same scheme, credentials and options, and \
+                 without a database"
+                    .to_owned()
+            }),
+        )?;
         let hosts = all.iter().flat_map(ServerAddress::hosts).join(",");
         let mode = first.option("sslmode").unwrap_or_else(|| "verify-full".to_owned());
         let address = first.with_option("sslmode", first.is_encrypted().then_some(&mode));

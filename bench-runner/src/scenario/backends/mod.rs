@@ -187,8 +187,10 @@ impl WantedBackends {
             && under_test().any(|server| same_server(&server.value, &witness.value))
         {
             errors.push(
-                ValidationError::at(witness.place, "the witness is the server under test")
-                    .remedy("the resource store must be isolated from the lock's load and faults; use another server, or omit it to start a managed one"),
+                ValidationError::at(witness.place, "the witness is the server under test").remedy(
+                    "the resource store must be isolated from the lock's load and faults; \
+                     use another server, or omit it to start a managed one",
+                ),
             );
         }
         for (place, node) in self.redis_quorum.iter().enumerate() {

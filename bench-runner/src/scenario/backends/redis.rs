@@ -22,7 +22,8 @@ const NODES_RANGE: (u64, u64) = (3, 9);
 
 const FORM: &str = "write managed: { persistence: none } or address: redis://127.0.0.1:6379";
 
-const QUORUM_FORM: &str = "write managed: { nodes: 5 }, or a list of addresses: [redis://127.0.0.1:7001, redis://127.0.0.1:7002, redis://127.0.0.1:7003]";
+const QUORUM_FORM: &str = "write managed: { nodes: 5 }, or a list of addresses: \
+    [redis://127.0.0.1:7001, redis://127.0.0.1:7002, redis://127.0.0.1:7003]";
 
 /// Whether both are the same server, as far as their addresses tell.
 pub fn same_server(one: &RedisBackend, other: &RedisBackend) -> bool {

@@ -107,6 +107,7 @@ pub fn left_out(place: Place, name: &str, feature: &str) -> ValidationError {
         "`{name}` is not in this build, which was compiled without the feature `{feature}`"
     );
     ValidationError::at(place, message).remedy(format!(
-        "build lockbench with it: `cargo build --release --features {feature}` (`scripts/setup` installs what that needs)"
+        "build lockbench with it: `cargo build --release --features {feature}` (`scripts/setup` \
+         installs what that needs)"
     ))
 }

@@ -13,8 +13,10 @@ fn inherited_settings_and_an_unusual_tmpdir_do_not_matter() {
         .permissions(PermissionsExt::from_mode(0o755))
         .tempdir()
         .unwrap();
-    let strategies = "postgres-advisory-lock, etcd-mutex, zookeeper-mutex, redisson-lock: { backend: redis-replicated }, redis-lua: { backend: redis-cluster }";
-    let clock = "variants: { plain: {}, clock: { strategies: [redis-lua], faults: [clock-jump: { at: 0ms }] } }";
+    let strategies = "postgres-advisory-lock, etcd-mutex, zookeeper-mutex, redisson-lock: { \
+        backend: redis-replicated }, redis-lua: { backend: redis-cluster }";
+    let clock = "variants: { plain: {}, clock: { strategies: [redis-lua], faults: [clock-jump: { \
+        at: 0ms }] } }";
     let bench = bench(
         strategies,
         "etcd: { managed: { nodes: 1 } }, zookeeper: { managed: { nodes: 1 } }",

@@ -72,7 +72,8 @@ fn an_extra_round_trip_fails_against_a_baseline_from_another_machine() {
             .map(|it| it["outcome"].clone())
             .collect::<Vec<_>>()
     };
-    let gates = "gates: [cost.round-trips +10% versus baseline base, cost.commands +10% versus baseline base]";
+    let gates = "gates: [cost.round-trips +10% versus baseline base, cost.commands +10% versus \
+        baseline base]";
     scenario(own, gates);
     assert_eq!(outcomes(0), ["pass"; 2]);
     edit(

@@ -64,7 +64,12 @@ fn a_cluster_serves_runs_after_losing_any_node() {
     let routes = ports.map(|it| format!("nats://127.0.0.1:{}", it.1)).join(",");
     let start = |rig: &Rig, node: usize| {
         let (port, route) = ports[node];
-        rig.spawn(&format!("nats-server --name n{node} --addr 127.0.0.1 --port {port} --jetstream --store_dir $RIG/n{node} --user bench --pass hush-nats --cluster_name c --cluster nats://127.0.0.1:{route} --routes {routes}")).until("Server is ready")
+        rig.spawn(&format!(
+            "nats-server --name n{node} --addr 127.0.0.1 --port {port} --jetstream --store_dir \
+             $RIG/n{node} --user bench --pass hush-nats --cluster_name c --cluster \
+             nats://127.0.0.1:{route} --routes {routes}"
+        ))
+        .until("Server is ready")
     };
     let urls = ports.map(|it| format!("nats://bench:hush-nats@127.0.0.1:{}", it.0)).join(",");
     let mixed = urls.replacen("bench", "other", 1);

@@ -70,7 +70,10 @@ fn a_library_driver_runs_where_it_is_allowed() {
 #[test]
 fn a_host_runs_only_its_own_commands_and_returns_their_logs() {
     let mut rig = Rig::loopback(0);
-    rig.add_host("--allow-exec 'python3 faulty.py crash' --allow-exec 'touch other' --allow-exec 'echo hush-nats hush-redis'");
+    rig.add_host(
+        "--allow-exec 'python3 faulty.py crash' --allow-exec 'touch other' --allow-exec 'echo \
+         hush-nats hush-redis'",
+    );
     let home = rig.hosts[0].home.folder.path();
     fs::write(home.join("faulty.py"), include_str!("../drivers/faulty.py")).unwrap();
     fs::write(home.join("driver.py"), include_str!("../../../../drivers/python/driver.py"))

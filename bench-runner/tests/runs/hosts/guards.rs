@@ -106,7 +106,13 @@ fn passwords_and_tls_keys_reach_the_hosts_but_not_jetstream() {
     fs::write(rig.path("small.conf"), "max_payload: 10000").unwrap();
     rig.start_broker("--jetstream --user bench --pass hush-nats --trace --config $RIG/small.conf");
     let port = free_port();
-    let _redis = rig.spawn(&format!("redis-server --bind 127.0.0.1 --port 0 --tls-port {port} --requirepass $PW --tls-ca-cert-file $RIG/ca.crt --tls-cert-file $RIG/tls.crt --tls-key-file $RIG/tls.key")).until("Ready to accept");
+    let _redis = rig
+        .spawn(&format!(
+            "redis-server --bind 127.0.0.1 --port 0 --tls-port {port} --requirepass $PW \
+             --tls-ca-cert-file $RIG/ca.crt --tls-cert-file $RIG/tls.crt --tls-key-file \
+             $RIG/tls.key"
+        ))
+        .until("Ready to accept");
     let backends = rig.backends("").replace(
         &format!(":{}", rig.ports[1]),
         &format!(":{port}\n    tls: {{ ca: ca.crt, cert: tls.crt, key: tls.key }}"),
@@ -144,9 +150,13 @@ fn the_hosts_share_a_ceiling() {
     let run = |options: &str| {
         let program = command.replace(' ', ", ");
         rig.scenario(&[
-            &format!("strategies: [external: {{ command: [{program}], options: {{ {options} }} }}]"),
             &format!(
-                "backends: {{ witness: 'redis://:${{PW}}@127.0.0.1:{witness}', redis: {{ address: 'redis://:${{PW}}@127.0.0.1:{redis}', ceiling: {{ operations: 800/s, connections: 24 }} }} }}"
+                "strategies: [external: {{ command: [{program}], options: {{ {options} }} }}]"
+            ),
+            &format!(
+                "backends: {{ witness: 'redis://:${{PW}}@127.0.0.1:{witness}', redis: {{ address: \
+                 'redis://:${{PW}}@127.0.0.1:{redis}', ceiling: {{ operations: 800/s, \
+                 connections: 24 }} }} }}"
             ),
             "workloads: [lock-only: { keys: 1, hold: 1ms }]",
             "clients: { instances: 2, workers: 2 }",

@@ -73,7 +73,8 @@ fn drivers_get_their_variables_and_configurations() {
     fs::write(rig.path("private.yaml"), "singleServerConfig: { password: hush }").unwrap();
     rig.scenario(&[
         "name: checkout@peak",
-        "strategies: [java-redisson: { config: public.yaml }, java-redisson: { config: private.yaml }, external: { command: [./run], env: { KEY: '${API}' } }]",
+        "strategies: [java-redisson: { config: public.yaml }, java-redisson: { config: \
+         private.yaml }, external: { command: [./run], env: { KEY: '${API}' } }]",
     ]);
     let print = rig.lockbench(&format!("{PRINT} --allow-exec"));
     let yaml = exits(print, 0, "--from-file=file-0=private.yaml");
@@ -107,14 +108,26 @@ fn control_plane(rig: &Rig) -> [Process; 3] {
         rig.shell(&format!("{KUBECTL} config {setting}"));
     }
     let etcd = rig.spawn("etcd");
-    let api = rig.spawn(&format!("kube-apiserver --etcd-servers http://127.0.0.1:2379 --advertise-address {SERVERS} --tls-cert-file $RIG/tls.crt --tls-private-key-file $RIG/tls.key --token-auth-file $RIG/tokens --service-account-issuer test --service-account-key-file $RIG/tls.crt --service-account-signing-key-file $RIG/tls.key"));
+    let api = rig.spawn(&format!(
+        "kube-apiserver --etcd-servers http://127.0.0.1:2379 --advertise-address {SERVERS} \
+         --tls-cert-file $RIG/tls.crt --tls-private-key-file $RIG/tls.key --token-auth-file \
+         $RIG/tokens --service-account-issuer test --service-account-key-file $RIG/tls.crt \
+         --service-account-signing-key-file $RIG/tls.key"
+    ));
     let api = api.until("Serving securely");
     let restrict =
         format!("{KUBECTL} label namespace default pod-security.kubernetes.io/enforce=restricted");
     within(3 * test_servers::PATIENCE, "the API server is ready", || {
         rig.try_shell(&format!("{KUBECTL} get --raw /readyz && {restrict}")).is_ok()
     });
-    [etcd, api, rig.spawn("kube-controller-manager --kubeconfig $RIG/config --leader-elect=false --secure-port 0 --controllers job,deployment,replicaset,serviceaccount")]
+    [
+        etcd,
+        api,
+        rig.spawn(
+            "kube-controller-manager --kubeconfig $RIG/config --leader-elect=false --secure-port \
+             0 --controllers job,deployment,replicaset,serviceaccount",
+        ),
+    ]
 }
 
 #[test]

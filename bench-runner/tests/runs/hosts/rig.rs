@@ -87,7 +87,12 @@ impl Rig {
                     .until("online"),
             );
         }
-        rig.shell(&format!("openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=nats -addext subjectAltName=IP:{} -addext basicConstraints=CA:FALSE -keyout tls.key -out tls.crt && cp tls.crt ca.crt", rig.address()));
+        rig.shell(&format!(
+            "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=nats \
+             -addext subjectAltName=IP:{} -addext basicConstraints=CA:FALSE -keyout tls.key -out \
+             tls.crt && cp tls.crt ca.crt",
+            rig.address()
+        ));
         for port in &ports[1..] {
             rig.servers.push(
                 rig.spawn(&format!(
@@ -201,15 +206,27 @@ impl Rig {
                     && !host.running.children().is_empty()
             });
             let net = format!("10.77.{}", number + 1);
-            self.shell(&format!("ip link add h{number} up type veth peer eth0 netns {pid} && ip address add {net}.1/24 dev h{number}"));
-            self.shell(&format!("nsenter --net --target {pid} sh -c 'ip link set lo up && ip link set eth0 up && ip address add {net}.2/24 dev eth0 && ip route add default via {net}.1'"));
+            self.shell(&format!(
+                "ip link add h{number} up type veth peer eth0 netns {pid} && ip address add \
+                 {net}.1/24 dev h{number}"
+            ));
+            self.shell(&format!(
+                "nsenter --net --target {pid} sh -c 'ip link set lo up && ip link set eth0 up && \
+                 ip address add {net}.2/24 dev eth0 && ip route add default via {net}.1'"
+            ));
         }
         self.hosts.push(host.until("is ready"));
     }
 
     /// The `backends` of a scenario, with `more` of them.
     pub(super) fn backends(&self, more: &str) -> String {
-        let [_, redis, witness] = self.ports.map(|port| format!("\n    address: redis://{}:{port}\n    password: ${{PW}}\n    disposable: true\n    ceiling: {{ operations: 5000000/s, connections: 500 }}", self.address()));
+        let [_, redis, witness] = self.ports.map(|port| {
+            format!(
+                "\n    address: redis://{}:{port}\n    password: ${{PW}}\n    disposable: \
+                 true\n    ceiling: {{ operations: 5000000/s, connections: 500 }}",
+                self.address()
+            )
+        });
         format!("backends:\n  redis:{redis}\n  witness:{witness}\n  {more}")
     }
 

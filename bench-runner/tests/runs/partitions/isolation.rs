@@ -70,7 +70,8 @@ fn plain_lua_on_sentinel_grants_on_both_sides() {
 
 #[test]
 fn leader_crashes_and_restarts_apply_to_replicated_redis_and_redlock() {
-    let faults = "kill-leader: { at: 200ms, point: after-grant }\n  - restart-server: { at: 200ms, nodes: all }";
+    let faults = "kill-leader: { at: 200ms, point: after-grant }\n  - restart-server: { at: \
+        200ms, nodes: all }";
     let (bench, _) = measured(
         &scenario(&format!("{SENTINEL}, redlock"), "20ms", faults).replace("2500ms", "4s").replace(
             "gates:",

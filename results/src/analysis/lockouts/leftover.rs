@@ -37,10 +37,21 @@ pub(crate) fn find(holds: &[Hold]) -> impl Iterator<Item = Lockout<'_>> {
         let proved = holds[run.clone()].iter().any(|hold| hold.has(flags::STILL_HELD));
         let worker = first.op.worker();
         let cause = if proved {
-            format!("worker {worker} re-entered its own leftover hold, so its releases did not free the key")
+            format!(
+                "worker {worker} re-entered its own leftover hold, so its releases did not free \
+                 the key"
+            )
         } else {
             format!("only worker {worker} acquired the key, and its releases failed")
         };
-        (proved || run.end == holds.len()).then(|| Lockout { key: first.key, from: first.start, to: last.last_seen(), after: Some(first), owner: Some(worker), proved, cause })
+        (proved || run.end == holds.len()).then(|| Lockout {
+            key: first.key,
+            from: first.start,
+            to: last.last_seen(),
+            after: Some(first),
+            owner: Some(worker),
+            proved,
+            cause,
+        })
     })
 }

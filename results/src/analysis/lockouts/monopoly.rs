@@ -29,16 +29,31 @@ pub(crate) fn find<'a>(
     let runs = runs
         .filter(|run| run.iter().all(|hold| hold.is_exclusive() && !hold.has(flags::STILL_HELD)));
     runs.filter_map(|run| {
-        let pairs = run.windows(2).filter(|pair| skips_queue(history, &pair[0], &pair[1], waits, timeout));
+        let pairs =
+            run.windows(2).filter(|pair| skips_queue(history, &pair[0], &pair[1], waits, timeout));
         let skipped: Vec<&[Hold]> = pairs.collect();
         let (first, last) = (&skipped.first()?[0], &skipped.last()?[1]);
         let (from, to, worker) = (first.last_seen(), last.start, first.op.worker());
-        (skipped.len() >= SKIPPED_MIN && history.host.running_time(from, to) > SLACK + history.clocks.widest).then(|| {
-            let times = skipped.len();
-            let cause = format!("worker {worker} released and reacquired the key {times} times ahead of queued clients, which timed out");
-            Lockout { key: first.key, from, to, after: Some(first), owner: Some(worker), proved: true, cause }
-        })
-    }).collect()
+        (skipped.len() >= SKIPPED_MIN
+            && history.host.running_time(from, to) > SLACK + history.clocks.widest)
+            .then(|| {
+                let times = skipped.len();
+                let cause = format!(
+                    "worker {worker} released and reacquired the key {times} times ahead of \
+                     queued clients, which timed out"
+                );
+                Lockout {
+                    key: first.key,
+                    from,
+                    to,
+                    after: Some(first),
+                    owner: Some(worker),
+                    proved: true,
+                    cause,
+                }
+            })
+    })
+    .collect()
 }
 
 /// Whether `next` acquired the key at once although a waiter should have received it after `hold`.

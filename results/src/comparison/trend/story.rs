@@ -25,7 +25,8 @@ pub fn text(trend: &Trend) -> String {
     }
     lines.push(String::new());
     lines.push(format!(
-        "a change is a level shift with p < {P_MAX} in a t-test (E-divisive means); if the run is not comparable with the previous one, the different setup may be the cause"
+        "a change is a level shift with p < {P_MAX} in a t-test (E-divisive means); \
+         if the run is not comparable with the previous one, the different setup may be the cause"
     ));
     lines.join("\n") + "\n"
 }

@@ -56,7 +56,8 @@ pub(super) fn advice(sizing: &Sizing, shape: &Shape, lang: Lang) -> Vec<String> 
     lines.extend(sizing.sold_out.map(percentage).map(|share| {
         tr!(
             lang,
-            "Segments this small rejected {share} of the buyers as sold out, which lightened the load; raise `stock` and search again.",
+            "Segments this small rejected {share} of the buyers as sold out, which lightened the \
+             load; raise `stock` and search again.",
             "分段过小，{share} 的买家因售罄被拒绝，负载因此偏轻；请增大 `stock` 后重新搜索。"
         )
     }));

@@ -44,7 +44,8 @@ const FAMILIES: [Family; 11] = [
     Family {
         name: "lockbench_served",
         unit: "",
-        help: "Requests answered per second, including business rejections and cache hits; median of the trials.",
+        help: "Requests answered per second, including business rejections and cache hits; \
+            median of the trials.",
         value: |cell| Some(cell.served()?.median),
     },
     Family {
@@ -56,13 +57,15 @@ const FAMILIES: [Family; 11] = [
     Family {
         name: "lockbench_throughput",
         unit: "",
-        help: "Requests per second that acquired the lock and were not rejected; median of the trials.",
+        help: "Requests per second that acquired the lock and were not rejected; \
+            median of the trials.",
         value: |cell| cell.throughput.as_ref().map(|spread| spread.median),
     },
     Family {
         name: "lockbench_goodput_ratio",
         unit: "ratio",
-        help: "Fraction of offered requests that succeeded within the SLO; business rejections count as failures.",
+        help: "Fraction of offered requests that succeeded within the SLO; \
+            business rejections count as failures.",
         value: |cell| cell.goodput,
     },
     Family {
@@ -80,7 +83,8 @@ const FAMILIES: [Family; 11] = [
     Family {
         name: "lockbench_error_ratio",
         unit: "ratio",
-        help: "Fraction of operations that ended with an error or an unknown outcome, or whose release failed.",
+        help: "Fraction of operations that ended with an error or an unknown outcome, or whose \
+            release failed.",
         value: |cell| Metric::ErrorShare.measure(cell),
     },
     Family {

@@ -9,7 +9,8 @@ use crate::run::RunResult;
 
 pub(super) const ENTRY: Entry = Entry {
     name: "prometheus",
-    summary: "the same samples in the Prometheus text format, for Pushgateway and the textfile collector",
+    summary: "the same samples in the Prometheus text format, for Pushgateway and the textfile \
+        collector",
     extension: "prom",
     reporter: &Prometheus,
 };

@@ -98,8 +98,9 @@ impl RedissonOptions {
         Err(OptionError {
             path: "watchdog-batch-size".to_owned(),
             message:
-                "a fixed lease has no watchdog: remove this option, or set `lease: { renewed: 30s }`"
-                    .to_owned(),
+                "a fixed lease has no watchdog: remove this option, or set `lease: { renewed: 30s \
+                 }`"
+                .to_owned(),
         })
     }
 

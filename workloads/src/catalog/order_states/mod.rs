@@ -30,7 +30,8 @@ use resource::STEPS;
 
 pub(super) static ENTRY: Entry = Entry {
     name: "order-states",
-    summary: "an order state machine (pay, ship, receive, cancel): lock, read the state, work, write the next",
+    summary: "an order state machine (pay, ship, receive, cancel): lock, read the state, work, \
+        write the next",
     page: PAGE,
     schema: options::schema::<Options>,
     build,

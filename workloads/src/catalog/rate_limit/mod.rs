@@ -27,7 +27,8 @@ use settings::{Mode, Options};
 
 pub(super) static ENTRY: Entry = Entry {
     name: "rate-limit",
-    summary: "a rate limiter: lock the user, check the count, work, admit; or use the lock itself as the limit",
+    summary: "a rate limiter: lock the user, check the count, work, admit; \
+        or use the lock itself as the limit",
     page: PAGE,
     schema: options::schema::<Options>,
     build,

@@ -84,14 +84,20 @@ async fn of_cluster(node: Candidate<'_>) -> Result<Masters, Failure> {
     let mut masters = Masters::new();
     for (slots, host) in read_slots(&reply).unwrap_or_default() {
         if host.starts_with("?:") {
-            return Err(node.refuse("a master announces no host name; set its cluster-announce-hostname, or change cluster-preferred-endpoint-type"));
+            return Err(node.refuse(
+                "a master announces no host name; set its cluster-announce-hostname, or change \
+                 cluster-preferred-endpoint-type",
+            ));
         }
         masters.entry(node.address.resolve(&host)).or_default().push(slots);
     }
     if masters.values().flatten().map(ExactSizeIterator::len).sum::<usize>() < SLOTS.into()
         || masters.values().flatten().any(|it| it.is_empty() || *it.end() >= SLOTS)
     {
-        return Err(node.refuse("not every slot has a master with a known address; check the Cluster with `redis-cli --cluster check`"));
+        return Err(node.refuse(
+            "not every slot has a master with a known address; \
+             check the Cluster with `redis-cli --cluster check`",
+        ));
     }
     Ok(masters)
 }

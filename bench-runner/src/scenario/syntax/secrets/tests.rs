@@ -122,7 +122,8 @@ fn an_alias_makes_its_anchor_secret() {
 
 #[test]
 fn a_redisson_configuration_has_secrets_despite_its_tags() {
-    let text = "singleServerConfig:\n  password: null\n  sslKeystorePassword: 'it''s'\ncodec: !<org.redisson.codec.Kryo5Codec> {}";
+    let text = "singleServerConfig:\n  password: null\n  sslKeystorePassword: 'it''s'\n\
+        codec: !<org.redisson.codec.Kryo5Codec> {}";
     assert_eq!(values(text), ["it's"]);
 }
 
