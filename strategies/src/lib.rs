@@ -63,6 +63,7 @@ mod compat;
 pub mod connecting;
 pub mod cryptography;
 pub mod driver;
+mod entry_base;
 #[cfg(feature = "etcd")]
 pub mod etcd;
 mod keyed_lock;

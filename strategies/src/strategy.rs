@@ -83,6 +83,18 @@ pub struct Claims {
     pub tokens: bool,
 }
 
+impl Claims {
+    /// No guarantees.
+    pub(crate) const NONE: Self = Self {
+        mutual_exclusion: false,
+        no_leak: false,
+        fifo: false,
+        no_starvation: false,
+        wake_up: false,
+        tokens: false,
+    };
+}
+
 /// The purpose of a strategy.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Role {

@@ -14,6 +14,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use crate::clock::Moment;
+use crate::entry_base::BASE;
 use crate::lock::{
     AcquireRequest, Acquisition, Extension, Lease, LeasePolicy, LockClient, LockError,
     LockInstance, Mode, Release,
@@ -39,15 +40,13 @@ pub(super) const ENTRY: Entry = Entry {
     },
     renews: true,
     needs: &[BackendKind::Folder],
-    commands: |_| &[],
-    one_process: false,
-    calibration: None,
     schema: options::schema::<FlockOptions>,
     build: |block| {
         let options: FlockOptions = options::read(block)?;
         options.retry.validate("retry")?;
         Ok(Box::new(FlockStrategy { options }))
     },
+    ..BASE
 };
 
 const PAGE: &str = "\

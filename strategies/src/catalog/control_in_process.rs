@@ -8,6 +8,7 @@ use async_trait::async_trait;
 use serde_json::Value;
 
 use crate::clock::Moment;
+use crate::entry_base::BASE;
 use crate::keyed_lock::{self, Held};
 use crate::lock::{
     AcquireRequest, Acquisition, Extension, Lease, LeasePolicy, LockClient, LockError,
@@ -31,15 +32,12 @@ pub(super) const ENTRY: Entry = Entry {
         tokens: false,
     },
     renews: true,
-    needs: &[],
-    commands: |_| &[],
     one_process: true,
-    calibration: None,
-    schema: options::schema::<NoOptions>,
     build: |block| {
         options::read::<NoOptions>(block)?;
         Ok(Box::new(InProcess))
     },
+    ..BASE
 };
 
 const PAGE: &str = "\

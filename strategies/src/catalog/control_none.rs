@@ -1,22 +1,18 @@
 //! `control-none`: no lock and no resource-side protection, so the checkers must detect violations.
 
-use crate::catalog::no_lock::{self, NOTHING};
-use crate::options::{self, NoOptions};
-use crate::strategy::{Entry, Role};
+use crate::catalog::no_lock;
+use crate::entry_base::BASE;
+use crate::strategy::{Claims, Entry, Role};
 
 pub(super) const ENTRY: Entry = Entry {
     name: "control-none",
     summary: "control: no lock and no guard; must show violations",
     page: PAGE,
     role: Role::Control { guilty: true },
-    claims: NOTHING,
+    claims: Claims::NONE,
     renews: true,
-    needs: &[],
-    commands: |_| &[],
-    one_process: false,
-    calibration: None,
-    schema: options::schema::<NoOptions>,
     build: no_lock::build,
+    ..BASE
 };
 
 const PAGE: &str = "\

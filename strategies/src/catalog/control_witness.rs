@@ -6,10 +6,9 @@ use std::time::Duration;
 
 use crate::clock::Moment;
 use crate::lock::{Extension, Lease, LockError, Mode, Modes, Release};
-use crate::options;
 use crate::redis::client::script::Script;
 use crate::redis::line::Line;
-use crate::redis::polling::{AcquireArgs, CLAIMS, PollingOptions, PollingStrategy, Wire};
+use crate::redis::polling::{AcquireArgs, BASE, CLAIMS, PollingStrategy, Wire};
 use crate::strategy::{BackendKind, Claims, Entry, Role};
 
 pub(super) const ENTRY: Entry = Entry {
@@ -21,16 +20,8 @@ pub(super) const ENTRY: Entry = Entry {
     renews: true,
     needs: &[BackendKind::Witness],
     commands: |_| &["HLEN", "HGETALL", "HSET", "HEXISTS", "HDEL", "EVALSHA", "EVAL", "SCRIPT|LOAD"],
-    one_process: false,
-    calibration: None,
-    schema: options::schema::<PollingOptions>,
-    build: |block| {
-        let polling: PollingOptions = options::read(block)?;
-        polling.validate()?;
-        let options = options::filled(&polling);
-        let wire = OnWitness { take: Script::new(TAKE) };
-        Ok(Box::new(PollingStrategy { wire, polling, options }))
-    },
+    build: |block| PollingStrategy::build(OnWitness { take: Script::new(TAKE) }, block),
+    ..BASE
 };
 
 const PAGE: &str = "\

@@ -13,6 +13,7 @@ use serde_json::Value;
 use tokio::time::{sleep, timeout};
 
 use crate::clock::Moment;
+use crate::entry_base::BASE;
 use crate::etcd::connection::connect;
 use crate::etcd::errors::is_lease_gone;
 use crate::etcd::options::{EtcdOptions, Owner};
@@ -24,13 +25,12 @@ use crate::lock::{
 };
 use crate::options;
 use crate::probe::{Probe, WakeUp};
-use crate::strategy::{BackendKind, Claims, Entry, InstanceSetup, Role, Strategy};
+use crate::strategy::{BackendKind, Claims, Entry, InstanceSetup, Strategy};
 
 pub(super) const ENTRY: Entry = Entry {
     name: "etcd-mutex",
     summary: "etcd's concurrency.Mutex: a queue of keys tied to their owners' sessions",
     page: PAGE,
-    role: Role::Lock,
     claims: Claims {
         mutual_exclusion: true,
         no_leak: true,
@@ -41,15 +41,13 @@ pub(super) const ENTRY: Entry = Entry {
     },
     renews: true,
     needs: &[BackendKind::Etcd],
-    commands: |_| &[],
-    one_process: false,
-    calibration: None,
     schema: options::schema::<EtcdOptions>,
     build: |block| {
         let options: EtcdOptions = options::read(block)?;
         options.validate()?;
         Ok(Box::new(EtcdMutex { options }))
     },
+    ..BASE
 };
 
 const PAGE: &str = "\

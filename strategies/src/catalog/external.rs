@@ -8,25 +8,22 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use crate::driver::strategy::{CLAIMS, DriverStrategy};
+use crate::entry_base::BASE;
 use crate::lock::Modes;
 use crate::options;
 use crate::program::{Driver, Program};
-use crate::strategy::{BackendKind, Claims, Entry, OptionError, Role, Strategy};
+use crate::strategy::{BackendKind, Claims, Entry, OptionError, Strategy};
 use crate::units::Period;
 
 pub(super) const ENTRY: Entry = Entry {
     name: "external",
     summary: "your own lock, in any language",
     page: PAGE,
-    role: Role::Lock,
     claims: Claims { no_leak: false, ..CLAIMS },
-    renews: false,
     needs: &[BackendKind::Redis],
-    commands: |_| &[],
-    one_process: false,
-    calibration: None,
     schema: options::schema::<Options>,
     build,
+    ..BASE
 };
 
 const PAGE: &str = "\

@@ -8,23 +8,22 @@ use serde_json::Value;
 
 use crate::driver::strategy::{CLAIMS, DriverStrategy};
 use crate::driver::version::library;
+use crate::entry_base::BASE;
 use crate::options;
 use crate::program::{Driver, Library};
-use crate::strategy::{BackendKind, Entry, OptionError, Role, Strategy};
+use crate::strategy::{BackendKind, Entry, OptionError, Strategy};
 
 pub(super) const ENTRY: Entry = Entry {
     name: "go-redsync",
     summary: "the redsync library itself, Go's RedLock",
     page: PAGE,
-    role: Role::Lock,
     claims: CLAIMS,
     renews: true,
     needs: &[BackendKind::RedisQuorum],
     commands: |_| &["SET", "EVAL", "EVALSHA", "GET", "DEL", "PEXPIRE"],
-    one_process: false,
-    calibration: None,
     schema: options::schema::<Options>,
     build,
+    ..BASE
 };
 
 const PAGE: &str = "\

@@ -6,26 +6,25 @@ use serde_json::Value;
 
 use crate::driver::strategy::{CLAIMS, DriverStrategy};
 use crate::driver::version::library;
+use crate::entry_base::BASE;
 use crate::options;
 use crate::program::{Driver, Library};
-use crate::strategy::{BackendKind, Entry, OptionError, Role, Strategy};
+use crate::strategy::{BackendKind, Entry, OptionError, Strategy};
 use crate::units::Period;
 
 pub(super) const ENTRY: Entry = Entry {
     name: "java-redisson",
     summary: "the Redisson library itself, in a JVM",
     page: PAGE,
-    role: Role::Lock,
     claims: CLAIMS,
     renews: true,
     needs: &[BackendKind::Redis],
     commands: |block| {
         (twin(options::read::<Options>(block).unwrap_or_default().kind).commands)(&Value::Null)
     },
-    one_process: false,
-    calibration: None,
     schema: options::schema::<Options>,
     build,
+    ..BASE
 };
 
 const PAGE: &str = "\

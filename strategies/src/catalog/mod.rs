@@ -102,3 +102,18 @@ pub fn all() -> impl Iterator<Item = &'static Entry> {
 pub fn find(name: &str) -> Option<&'static Entry> {
     all().find(|entry| entry.name == name)
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::strategy::Role;
+
+    /// An entry that omits `claims` inherits none, which would turn off its checks.
+    #[test]
+    fn every_lock_claims_mutual_exclusion() {
+        for entry in all() {
+            let excludes = matches!(entry.role, Role::Lock | Role::Control { guilty: false });
+            assert_eq!(entry.claims.mutual_exclusion, excludes, "{}", entry.name);
+        }
+    }
+}

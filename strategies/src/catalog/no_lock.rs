@@ -7,6 +7,7 @@ use async_trait::async_trait;
 use serde_json::Value;
 
 use crate::clock::Moment;
+use crate::entry_base::BASE;
 use crate::lock::{
     AcquireRequest, Acquisition, Extension, Lease, LeasePolicy, LockClient, LockError,
     LockInstance, Modes, Release,
@@ -20,14 +21,10 @@ pub(super) const ENTRY: Entry = Entry {
     summary: "no lock: only the guard (cas or atomic) protects the resource",
     page: PAGE,
     role: Role::NoLock,
-    claims: NOTHING,
+    claims: Claims::NONE,
     renews: true,
-    needs: &[],
-    commands: |_| &[],
-    one_process: false,
-    calibration: None,
-    schema: options::schema::<NoOptions>,
     build,
+    ..BASE
 };
 
 const PAGE: &str = "\
@@ -41,16 +38,6 @@ the whole operation is one atomic step on the server. If that is as fast and as 
 **Limitations.** No guarantees of its own. It requires `cas` or `atomic`, because without a guard it would equal
 `control-none`.
 ";
-
-/// No guarantees.
-pub(super) const NOTHING: Claims = Claims {
-    mutual_exclusion: false,
-    no_leak: false,
-    fifo: false,
-    no_starvation: false,
-    wake_up: false,
-    tokens: false,
-};
 
 /// Builds the strategy, which accepts no options.
 pub(super) fn build(block: &Value) -> Result<Box<dyn Strategy>, OptionError> {

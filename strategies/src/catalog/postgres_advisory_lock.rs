@@ -12,6 +12,7 @@ use tokio_postgres::Error;
 use tokio_postgres::error::SqlState;
 
 use crate::clock::Moment;
+use crate::entry_base::BASE;
 use crate::lock::{
     AcquireRequest, Acquisition, Extension, Lease, LeasePolicy, LockClient, LockError,
     LockInstance, Modes, Release,
@@ -21,7 +22,7 @@ use crate::options;
 use crate::postgres::session::PostgresSession;
 use crate::probe::Probe;
 use crate::strategy::{
-    BackendKind, Claims, Entry, InstanceSetup, OptionError, Role, ServerAddress, Strategy,
+    BackendKind, Claims, Entry, InstanceSetup, OptionError, ServerAddress, Strategy,
 };
 use crate::units::Period;
 
@@ -30,7 +31,6 @@ pub(super) const ENTRY: Entry = Entry {
     summary: "PostgreSQL advisory lock at session or transaction level; \
         waiters queue on the server",
     page: PAGE,
-    role: Role::Lock,
     claims: Claims {
         mutual_exclusion: true,
         no_leak: true,
@@ -41,9 +41,6 @@ pub(super) const ENTRY: Entry = Entry {
     },
     renews: true,
     needs: &[BackendKind::Postgres],
-    commands: |_| &[],
-    one_process: false,
-    calibration: None,
     schema: options::schema::<PostgresOptions>,
     build: |block| {
         let options: PostgresOptions = options::read(block)?;
@@ -53,6 +50,7 @@ pub(super) const ENTRY: Entry = Entry {
         }
         Ok(Box::new(PostgresAdvisoryLock { options }))
     },
+    ..BASE
 };
 
 const PAGE: &str = "\

@@ -8,23 +8,21 @@ use serde_json::Value;
 
 use crate::driver::strategy::{CLAIMS, DriverStrategy};
 use crate::driver::version::library;
+use crate::entry_base::BASE;
 use crate::options;
 use crate::program::{Driver, Library};
-use crate::strategy::{BackendKind, Entry, OptionError, Role, Strategy};
+use crate::strategy::{BackendKind, Entry, OptionError, Strategy};
 
 pub(super) const ENTRY: Entry = Entry {
     name: "python-redis",
     summary: "the Lock of redis-py itself",
     page: PAGE,
-    role: Role::Lock,
     claims: CLAIMS,
-    renews: false,
     needs: &[BackendKind::Redis],
     commands: |_| &["SET", "SCRIPT|LOAD", "EVALSHA", "GET", "DEL"],
-    one_process: false,
-    calibration: None,
     schema: options::schema::<Options>,
     build,
+    ..BASE
 };
 
 const PAGE: &str = "\

@@ -12,22 +12,19 @@ use crate::redis::client::link::RedisLink;
 use crate::redis::client::links::Connections;
 use crate::redis::client::script::Script;
 use crate::redis::line::{Line, compare_and_delete, compare_and_expire, extend};
-use crate::redis::polling::{AcquireArgs, CLAIMS, PollingOptions, PollingStrategy, Wire, set_nx};
+use crate::redis::polling::{
+    AcquireArgs, BASE, CLAIMS, PollingOptions, PollingStrategy, Wire, set_nx,
+};
 use crate::retry::Retry;
-use crate::strategy::{BackendKind, Entry, Role};
+use crate::strategy::Entry;
 use crate::units::Period;
 
 pub(super) const ENTRY: Entry = Entry {
     name: "redis-lua",
     summary: "SET NX PX, released by an atomic compare-and-delete, as in most libraries",
     page: PAGE,
-    role: Role::Lock,
     claims: CLAIMS,
-    renews: false,
-    needs: &[BackendKind::Redis],
     commands,
-    one_process: false,
-    calibration: None,
     schema: options::schema::<LuaOptions>,
     build: |block| {
         let lua: LuaOptions = options::read(block)?;
@@ -36,6 +33,7 @@ pub(super) const ENTRY: Entry = Entry {
         let options = options::filled(&lua);
         Ok(Box::new(PollingStrategy { wire: Lua::new(lua.delete), polling, options }))
     },
+    ..BASE
 };
 
 fn commands(block: &Value) -> &'static [&'static str] {
@@ -135,8 +133,6 @@ impl Lua {
 }
 
 impl Wire for Lua {
-    const BACKEND: BackendKind = BackendKind::Redis;
-
     fn scripts(&self) -> Vec<Script> {
         vec![self.compare_and_delete.clone(), self.compare_and_expire.clone()]
     }

@@ -4,30 +4,19 @@ use std::time::Duration;
 
 use crate::clock::Moment;
 use crate::lock::{Extension, Lease, LockError, Release};
-use crate::options;
 use crate::redis::client::script::Script;
 use crate::redis::line::{Line, compare_and_delete, compare_and_expire, extend, millis};
-use crate::redis::polling::{AcquireArgs, CLAIMS, PollingOptions, PollingStrategy, Wire};
-use crate::strategy::{BackendKind, Claims, Entry, Role};
+use crate::redis::polling::{AcquireArgs, BASE, CLAIMS, PollingStrategy, Wire};
+use crate::strategy::{Claims, Entry};
 
 pub(super) const ENTRY: Entry = Entry {
     name: "redis-lua-fenced",
     summary: "redis-lua with an increasing fencing token from the same server",
     page: PAGE,
-    role: Role::Lock,
     claims: Claims { tokens: true, ..CLAIMS },
-    renews: false,
-    needs: &[BackendKind::Redis],
     commands: |_| &["SET", "INCR", "GET", "DEL", "PEXPIRE", "EVALSHA", "EVAL", "SCRIPT|LOAD"],
-    one_process: false,
-    calibration: None,
-    schema: options::schema::<PollingOptions>,
-    build: |block| {
-        let polling: PollingOptions = options::read(block)?;
-        polling.validate()?;
-        let options = options::filled(&polling);
-        Ok(Box::new(PollingStrategy { wire: Fenced::new(), polling, options }))
-    },
+    build: |block| PollingStrategy::build(Fenced::new(), block),
+    ..BASE
 };
 
 const PAGE: &str = "\
@@ -71,8 +60,6 @@ fn counter(key: &str) -> String {
 }
 
 impl Wire for Fenced {
-    const BACKEND: BackendKind = BackendKind::Redis;
-
     fn scripts(&self) -> Vec<Script> {
         vec![
             self.set_and_incr.clone(),

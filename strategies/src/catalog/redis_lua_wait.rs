@@ -12,22 +12,20 @@ use crate::probe::Request;
 use crate::redis::client::links::Connections;
 use crate::redis::client::script::Script;
 use crate::redis::line::{Line, compare_and_delete, compare_and_expire, extend, millis};
-use crate::redis::polling::{AcquireArgs, CLAIMS, PollingOptions, PollingStrategy, Wire, set_nx};
+use crate::redis::polling::{
+    AcquireArgs, BASE, CLAIMS, PollingOptions, PollingStrategy, Wire, set_nx,
+};
 use crate::retry::Retry;
-use crate::strategy::{BackendKind, Entry, OptionError, Role};
+use crate::strategy::{BackendKind, Entry, OptionError};
 use crate::units::Period;
 
 pub(super) const ENTRY: Entry = Entry {
     name: "redis-lua-wait",
     summary: "redis-lua on replicated Redis, with WAIT after each acquisition",
     page: PAGE,
-    role: Role::Lock,
     claims: CLAIMS,
-    renews: false,
     needs: &[BackendKind::RedisReplicated],
     commands: |_| &["SET", "WAIT", "GET", "DEL", "PEXPIRE", "EVALSHA", "EVAL", "SCRIPT|LOAD"],
-    one_process: false,
-    calibration: None,
     schema: options::schema::<WaitOptions>,
     build: |block| {
         let wait: WaitOptions = options::read(block)?;
@@ -35,6 +33,7 @@ pub(super) const ENTRY: Entry = Entry {
         let options = options::filled(&wait);
         Ok(Box::new(PollingStrategy { wire: Waited::new(&wait), polling: wait.polling(), options }))
     },
+    ..BASE
 };
 
 const PAGE: &str = "\
@@ -169,8 +168,6 @@ impl Waited {
 }
 
 impl Wire for Waited {
-    const BACKEND: BackendKind = BackendKind::Redis;
-
     fn scripts(&self) -> Vec<Script> {
         vec![self.compare_and_delete.clone(), self.compare_and_expire.clone()]
     }

@@ -3,30 +3,19 @@
 use std::time::Duration;
 
 use crate::lock::{Extension, Lease, LockError, Release};
-use crate::options;
 use crate::probe::Point;
 use crate::redis::line::Line;
-use crate::redis::polling::{AcquireArgs, CLAIMS, PollingOptions, PollingStrategy, Wire, set_nx};
-use crate::strategy::{BackendKind, Entry, Role};
+use crate::redis::polling::{AcquireArgs, BASE, CLAIMS, PollingStrategy, Wire, set_nx};
+use crate::strategy::Entry;
 
 pub(super) const ENTRY: Entry = Entry {
     name: "redis-owner-check",
     summary: "SET NX PX, released non-atomically by GET, a client-side comparison and DEL",
     page: PAGE,
-    role: Role::Lock,
     claims: CLAIMS,
-    renews: false,
-    needs: &[BackendKind::Redis],
     commands: |_| &["SET", "GET", "DEL"],
-    one_process: false,
-    calibration: None,
-    schema: options::schema::<PollingOptions>,
-    build: |block| {
-        let polling: PollingOptions = options::read(block)?;
-        polling.validate()?;
-        let options = options::filled(&polling);
-        Ok(Box::new(PollingStrategy { wire: OwnerCheck, polling, options }))
-    },
+    build: |block| PollingStrategy::build(OwnerCheck, block),
+    ..BASE
 };
 
 const PAGE: &str = "\
@@ -45,7 +34,6 @@ holder's lock. No lease extension, renewal, fairness or reentrancy.
 struct OwnerCheck;
 
 impl Wire for OwnerCheck {
-    const BACKEND: BackendKind = BackendKind::Redis;
     const POINTS: &'static [Point] = &[Point::BetweenGetAndDel];
 
     async fn take(&self, line: &Line<'_>, args: &AcquireArgs) -> Result<Option<Lease>, LockError> {

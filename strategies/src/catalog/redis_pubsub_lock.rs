@@ -14,28 +14,25 @@ use crate::options;
 use crate::probe::Probe;
 use crate::redis::client::link::Transport;
 use crate::redis::client::links::{Connections, LinkOptions};
-use crate::redis::polling::CLAIMS;
+use crate::redis::polling::{BASE, CLAIMS};
 use crate::redis::spring::registry::{RegistryInstance, channel};
-use crate::strategy::{BackendKind, Entry, InstanceSetup, OptionError, Role, Strategy};
+use crate::strategy::{Entry, InstanceSetup, OptionError, Strategy};
 use crate::units::Period;
 
 pub(super) const ENTRY: Entry = Entry {
     name: "redis-pubsub-lock",
     summary: "Spring's RedisLockRegistry: a string key behind a local lock, with pub/sub wake-ups",
     page: PAGE,
-    role: Role::Lock,
     claims: CLAIMS,
     renews: true,
-    needs: &[BackendKind::Redis],
     commands: |_| &["EVALSHA", "EVAL", "GET", "SET", "PEXPIRE", "UNLINK", "PUBLISH", "PSUBSCRIBE"],
-    one_process: false,
-    calibration: None,
     schema: options::schema::<RegistryOptions>,
     build: |block| {
         let options: RegistryOptions = options::read(block)?;
         options.validate()?;
         Ok(Box::new(PubSubLock { options }))
     },
+    ..BASE
 };
 
 const PAGE: &str = "\

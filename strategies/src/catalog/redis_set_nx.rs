@@ -4,29 +4,18 @@ use std::time::Duration;
 
 use crate::clock::Moment;
 use crate::lock::{Extension, Lease, LockError, Release};
-use crate::options;
 use crate::redis::line::{Line, millis};
-use crate::redis::polling::{AcquireArgs, CLAIMS, PollingOptions, PollingStrategy, Wire, set_nx};
-use crate::strategy::{BackendKind, Entry, Role};
+use crate::redis::polling::{AcquireArgs, BASE, CLAIMS, PollingStrategy, Wire, set_nx};
+use crate::strategy::Entry;
 
 pub(super) const ENTRY: Entry = Entry {
     name: "redis-set-nx",
     summary: "SET NX PX, released by a plain DEL without an owner check",
     page: PAGE,
-    role: Role::Lock,
     claims: CLAIMS,
-    renews: false,
-    needs: &[BackendKind::Redis],
     commands: |_| &["SET", "DEL"],
-    one_process: false,
-    calibration: None,
-    schema: options::schema::<PollingOptions>,
-    build: |block| {
-        let polling: PollingOptions = options::read(block)?;
-        polling.validate()?;
-        let options = options::filled(&polling);
-        Ok(Box::new(PollingStrategy { wire: SetNx, polling, options }))
-    },
+    build: |block| PollingStrategy::build(SetNx, block),
+    ..BASE
 };
 
 const PAGE: &str = "\
@@ -47,8 +36,6 @@ client's lock, and a successful `release` may have removed one. No renewal, fair
 struct SetNx;
 
 impl Wire for SetNx {
-    const BACKEND: BackendKind = BackendKind::Redis;
-
     async fn take(&self, line: &Line<'_>, args: &AcquireArgs) -> Result<Option<Lease>, LockError> {
         set_nx(line, args).await
     }

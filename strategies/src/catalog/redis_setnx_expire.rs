@@ -4,30 +4,19 @@ use std::time::Duration;
 
 use crate::clock::Moment;
 use crate::lock::{Extension, Lease, LockError, Release};
-use crate::options;
 use crate::probe::Point;
 use crate::redis::line::{Line, millis};
-use crate::redis::polling::{AcquireArgs, CLAIMS, PollingOptions, PollingStrategy, Wire};
-use crate::strategy::{BackendKind, Entry, Role};
+use crate::redis::polling::{AcquireArgs, BASE, CLAIMS, PollingStrategy, Wire};
+use crate::strategy::Entry;
 
 pub(super) const ENTRY: Entry = Entry {
     name: "redis-setnx-expire",
     summary: "SETNX then EXPIRE, released by DEL: the historical pattern, with a crash window",
     page: PAGE,
-    role: Role::Lock,
     claims: CLAIMS,
-    renews: false,
-    needs: &[BackendKind::Redis],
     commands: |_| &["SETNX", "EXPIRE", "PEXPIRE", "DEL"],
-    one_process: false,
-    calibration: None,
-    schema: options::schema::<PollingOptions>,
-    build: |block| {
-        let polling: PollingOptions = options::read(block)?;
-        polling.validate()?;
-        let options = options::filled(&polling);
-        Ok(Box::new(PollingStrategy { wire: SetnxExpire, polling, options }))
-    },
+    build: |block| PollingStrategy::build(SetnxExpire, block),
+    ..BASE
 };
 
 const PAGE: &str = "\
@@ -49,7 +38,6 @@ extension, renewal or fairness.
 struct SetnxExpire;
 
 impl Wire for SetnxExpire {
-    const BACKEND: BackendKind = BackendKind::Redis;
     const POINTS: &'static [Point] = &[Point::AfterSetnx];
 
     async fn take(&self, line: &Line<'_>, args: &AcquireArgs) -> Result<Option<Lease>, LockError> {

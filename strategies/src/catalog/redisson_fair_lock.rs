@@ -15,19 +15,16 @@ use crate::redis::redisson::hash_lock::{
 };
 use crate::redis::redisson::names;
 use crate::redis::redisson::own_options;
-use crate::redis::redisson::strategy::{CLAIMS, RedissonStrategy};
+use crate::redis::redisson::strategy::{BASE, CLAIMS, RedissonStrategy};
 use crate::redis::redisson::wall_clock;
-use crate::strategy::{BackendKind, Claims, Entry, OptionError, Role, Strategy};
+use crate::strategy::{Claims, Entry, OptionError, Strategy};
 use crate::units::Period;
 
 pub(super) const ENTRY: Entry = Entry {
     name: "redisson-fair-lock",
     summary: "Redisson's RFairLock: redisson-lock with a FIFO queue of waiters",
     page: PAGE,
-    role: Role::Lock,
     claims: Claims { fifo: true, ..CLAIMS },
-    renews: true,
-    needs: &[BackendKind::Redis],
     commands: |_| {
         &[
             "EVALSHA",
@@ -56,10 +53,9 @@ pub(super) const ENTRY: Entry = Entry {
             "UNSUBSCRIBE",
         ]
     },
-    one_process: false,
-    calibration: None,
     schema: own_options::schema::<FairOptions>,
     build,
+    ..BASE
 };
 
 const PAGE: &str = "\

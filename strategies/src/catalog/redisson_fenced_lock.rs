@@ -1,16 +1,14 @@
 //! `redisson-fenced-lock`: Redisson's re-entrant lock with fencing tokens.
 
 use crate::lock::{LockError, Release};
-use crate::options;
 use crate::redis::client::script::Script;
 use crate::redis::redisson::call::Call;
 use crate::redis::redisson::hash_lock::{
     AcquireArgs, Answer, COMMANDS, NotifyingRelease, ReleaseArgs, Waiting, Wire, taken_for,
 };
 use crate::redis::redisson::names;
-use crate::redis::redisson::options::RedissonOptions;
-use crate::redis::redisson::strategy::{CLAIMS, RedissonStrategy};
-use crate::strategy::{BackendKind, Claims, Entry, Role};
+use crate::redis::redisson::strategy::{BASE, CLAIMS, RedissonStrategy};
+use crate::strategy::{Claims, Entry};
 
 /// The commands of `redisson-lock`, plus `INCR` for the token.
 const WITH_TOKEN: [&str; COMMANDS.len() + 1] = {
@@ -27,15 +25,10 @@ pub(super) const ENTRY: Entry = Entry {
     name: "redisson-fenced-lock",
     summary: "Redisson's RFencedLock: redisson-lock with an increasing fencing token",
     page: PAGE,
-    role: Role::Lock,
     claims: Claims { tokens: true, ..CLAIMS },
-    renews: true,
-    needs: &[BackendKind::Redis],
     commands: |_| &WITH_TOKEN,
-    one_process: false,
-    calibration: None,
-    schema: options::schema::<RedissonOptions>,
     build: |block| RedissonStrategy::build(FencedLock::new(), block),
+    ..BASE
 };
 
 const PAGE: &str = "\

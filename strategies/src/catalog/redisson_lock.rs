@@ -1,31 +1,23 @@
 //! `redisson-lock`: Redisson's re-entrant lock, with watchdog renewal and pub/sub wake-ups.
 
 use crate::calibration::Calibration;
-use crate::options;
-use crate::redis::redisson::hash_lock::COMMANDS;
-use crate::redis::redisson::options::RedissonOptions;
 use crate::redis::redisson::plain_lock::PlainLock;
-use crate::redis::redisson::strategy::{CLAIMS, RedissonStrategy};
-use crate::strategy::{BackendKind, Entry, Role};
+use crate::redis::redisson::strategy::{BASE, CLAIMS, RedissonStrategy};
+use crate::strategy::Entry;
 
 pub(super) const ENTRY: Entry = Entry {
     name: "redisson-lock",
     summary: "Redisson's RLock: re-entrant, with watchdog renewal and pub/sub wake-ups",
     page: PAGE,
-    role: Role::Lock,
     claims: CLAIMS,
-    renews: true,
-    needs: &[BackendKind::Redis],
-    commands: |_| &COMMANDS,
-    one_process: false,
     calibration: Some(Calibration {
         original: "Redisson 4.8.0",
         own_locks: 3.1,
         one_lock: 2.7,
         measured: "2026-12-17, 2 shared cores",
     }),
-    schema: options::schema::<RedissonOptions>,
     build: |block| RedissonStrategy::build(PlainLock::new(), block),
+    ..BASE
 };
 
 const PAGE: &str = "\

@@ -1,14 +1,15 @@
 //! `redisson-multi-lock`: acquires a Redisson lock on each of several servers.
 
-use crate::redis::redisson::multi_lock::{Needed, build, entry};
+use crate::redis::redisson::multi_lock::{BASE, Needed, build};
 use crate::strategy::Entry;
 
-pub(super) const ENTRY: Entry = entry(
-    "redisson-multi-lock",
-    "RedissonMultiLock: locks all of several independent servers, sequentially",
-    PAGE,
-    |block| build(Needed::All, block),
-);
+pub(super) const ENTRY: Entry = Entry {
+    name: "redisson-multi-lock",
+    summary: "RedissonMultiLock: locks all of several independent servers, sequentially",
+    page: PAGE,
+    build: |block| build(Needed::All, block),
+    ..BASE
+};
 
 const PAGE: &str = "\
 Acquires `redisson-lock` on several independent servers in sequence, and succeeds only with all of them. Redisson recommends

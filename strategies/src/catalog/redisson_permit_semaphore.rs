@@ -17,18 +17,16 @@ use crate::redis::redisson::hash_lock::{
 };
 use crate::redis::redisson::names;
 use crate::redis::redisson::permits::{Permits, SemaphoreOptions, build, channel};
-use crate::redis::redisson::strategy::CLAIMS;
+use crate::redis::redisson::strategy::{BASE, CLAIMS};
 use crate::redis::redisson::wall_clock;
-use crate::strategy::{BackendKind, Entry, Role};
+use crate::strategy::Entry;
 
 pub(super) const ENTRY: Entry = Entry {
     name: "redisson-permit-semaphore",
     summary: "Redisson's RPermitExpirableSemaphore: each permit has an ID and a lease",
     page: PAGE,
-    role: Role::Lock,
     claims: CLAIMS,
     renews: false,
-    needs: &[BackendKind::Redis],
     commands: |_| {
         &[
             "EVALSHA",
@@ -49,10 +47,9 @@ pub(super) const ENTRY: Entry = Entry {
             "UNSUBSCRIBE",
         ]
     },
-    one_process: false,
-    calibration: None,
     schema: options::schema::<SemaphoreOptions>,
     build: |block| build(block, PermitSemaphore::new()),
+    ..BASE
 };
 
 const PAGE: &str = "\

@@ -14,17 +14,14 @@ use crate::redis::redisson::hash_lock::{
 };
 use crate::redis::redisson::names;
 use crate::redis::redisson::own_options;
-use crate::redis::redisson::strategy::{CLAIMS, RedissonStrategy};
-use crate::strategy::{BackendKind, Entry, OptionError, Role, Strategy};
+use crate::redis::redisson::strategy::{BASE, CLAIMS, RedissonStrategy};
+use crate::strategy::{Entry, OptionError, Strategy};
 
 pub(super) const ENTRY: Entry = Entry {
     name: "redisson-read-write-lock",
     summary: "Redisson's RReadWriteLock: shared readers and exclusive writers; writers may starve",
     page: PAGE,
-    role: Role::Lock,
     claims: CLAIMS,
-    renews: true,
-    needs: &[BackendKind::Redis],
     commands: |_| {
         &[
             "EVALSHA",
@@ -46,10 +43,9 @@ pub(super) const ENTRY: Entry = Entry {
             "UNSUBSCRIBE",
         ]
     },
-    one_process: false,
-    calibration: None,
     schema: own_options::schema::<ReadWriteOptions>,
     build,
+    ..BASE
 };
 
 const PAGE: &str = "\

@@ -1,14 +1,15 @@
 //! `redisson-red-lock`: acquires a Redisson lock on a majority of several servers.
 
-use crate::redis::redisson::multi_lock::{Needed, build, entry};
+use crate::redis::redisson::multi_lock::{BASE, Needed, build};
 use crate::strategy::Entry;
 
-pub(super) const ENTRY: Entry = entry(
-    "redisson-red-lock",
-    "RedissonRedLock: Redisson's deprecated Redlock variant, without a validity check",
-    PAGE,
-    |block| build(Needed::Majority, block),
-);
+pub(super) const ENTRY: Entry = Entry {
+    name: "redisson-red-lock",
+    summary: "RedissonRedLock: Redisson's deprecated Redlock variant, without a validity check",
+    page: PAGE,
+    build: |block| build(Needed::Majority, block),
+    ..BASE
+};
 
 const PAGE: &str = "\
 `redisson-multi-lock` that needs only a majority of its nodes. For the algorithm in the Redis documentation, see `redlock`.

@@ -11,17 +11,14 @@ use crate::redis::redisson::hash_lock::{
     AcquireArgs, Answer, Ending, PUBLISH, ReleaseArgs, Waiting, Wire,
 };
 use crate::redis::redisson::permits::{Permits, SemaphoreOptions, build, channel};
-use crate::redis::redisson::strategy::CLAIMS;
-use crate::strategy::{BackendKind, Claims, Entry, Role};
+use crate::redis::redisson::strategy::{BASE, CLAIMS};
+use crate::strategy::{Claims, Entry};
 
 pub(super) const ENTRY: Entry = Entry {
     name: "redisson-semaphore",
     summary: "Redisson's RSemaphore: a permit counter; a crashed holder's permit is lost",
     page: PAGE,
-    role: Role::Lock,
     claims: Claims { no_leak: false, wake_up: false, ..CLAIMS },
-    renews: true,
-    needs: &[BackendKind::Redis],
     commands: |_| {
         &[
             "EVALSHA",
@@ -35,10 +32,9 @@ pub(super) const ENTRY: Entry = Entry {
             "UNSUBSCRIBE",
         ]
     },
-    one_process: false,
-    calibration: None,
     schema: options::schema::<SemaphoreOptions>,
     build: |block| build(block, Semaphore::new()),
+    ..BASE
 };
 
 const PAGE: &str = "\

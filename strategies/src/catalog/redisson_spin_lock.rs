@@ -3,25 +3,20 @@
 use std::time::Duration;
 
 use crate::lock::{LockError, Release};
-use crate::options;
 use crate::redis::client::script::Script;
 use crate::redis::redisson::call::Call;
 use crate::redis::redisson::hash_lock::{
     AcquireArgs, Answer, ReleaseArgs, Waiting, Wire, parse_release, taken,
 };
-use crate::redis::redisson::options::RedissonOptions;
 use crate::redis::redisson::spin;
-use crate::redis::redisson::strategy::{CLAIMS, RedissonStrategy};
-use crate::strategy::{BackendKind, Entry, Role};
+use crate::redis::redisson::strategy::{BASE, CLAIMS, RedissonStrategy};
+use crate::strategy::Entry;
 
 pub(super) const ENTRY: Entry = Entry {
     name: "redisson-spin-lock",
     summary: "Redisson's RSpinLock: re-entrant, with watchdog renewal; waiters poll with backoff",
     page: PAGE,
-    role: Role::Lock,
     claims: CLAIMS,
-    renews: true,
-    needs: &[BackendKind::Redis],
     commands: |_| {
         &[
             "EVALSHA",
@@ -36,10 +31,8 @@ pub(super) const ENTRY: Entry = Entry {
             "DEL",
         ]
     },
-    one_process: false,
-    calibration: None,
-    schema: options::schema::<RedissonOptions>,
     build: |block| RedissonStrategy::build(SpinLock::new(), block),
+    ..BASE
 };
 
 const PAGE: &str = "\

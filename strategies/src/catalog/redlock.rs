@@ -1,15 +1,16 @@
 //! `redlock`: a lock that must be acquired on a majority of independent servers within its lease.
 
 use crate::redis::redlock::recipe::Recipe;
-use crate::redis::redlock::{build, entry};
+use crate::redis::redlock::{BASE, build};
 use crate::strategy::Entry;
 
-pub(super) const ENTRY: Entry = entry(
-    "redlock",
-    "the Redlock algorithm of the Redis documentation: a majority of independent servers",
-    PAGE,
-    |block| build(block, Recipe::CORRECT),
-);
+pub(super) const ENTRY: Entry = Entry {
+    name: "redlock",
+    summary: "the Redlock algorithm of the Redis documentation: a majority of independent servers",
+    page: PAGE,
+    build: |block| build(block, Recipe::CORRECT),
+    ..BASE
+};
 
 const PAGE: &str = "\
 The algorithm in the Redis documentation: a lock on several independent servers that tolerates the failure of a minority.

@@ -1,15 +1,16 @@
 //! `redlock-plain-del`: a RedLock that deletes other clients' keys after a failed attempt.
 
 use crate::redis::redlock::recipe::{Recipe, Rollback};
-use crate::redis::redlock::{build, entry};
+use crate::redis::redlock::{BASE, build};
 use crate::strategy::Entry;
 
-pub(super) const ENTRY: Entry = entry(
-    "redlock-plain-del",
-    "redlock that deletes other clients' keys after a failed attempt",
-    PAGE,
-    |block| build(block, PLAIN_DEL),
-);
+pub(super) const ENTRY: Entry = Entry {
+    name: "redlock-plain-del",
+    summary: "redlock that deletes other clients' keys after a failed attempt",
+    page: PAGE,
+    build: |block| build(block, PLAIN_DEL),
+    ..BASE
+};
 
 const PLAIN_DEL: Recipe = Recipe { rollback: Rollback::AnyKey, ..Recipe::CORRECT };
 

@@ -1,15 +1,16 @@
 //! `redlock-sketch`: a RedLock from an article that uses the node timeout as the key's TTL.
 
 use crate::redis::redlock::recipe::{KeyTtl, Recipe};
-use crate::redis::redlock::{build, entry};
+use crate::redis::redlock::{BASE, build};
 use crate::strategy::Entry;
 
-pub(super) const ENTRY: Entry = entry(
-    "redlock-sketch",
-    "redlock as sketched in one article: uses the node timeout as the key TTL",
-    PAGE,
-    |block| build(block, SKETCH),
-);
+pub(super) const ENTRY: Entry = Entry {
+    name: "redlock-sketch",
+    summary: "redlock as sketched in one article: uses the node timeout as the key TTL",
+    page: PAGE,
+    build: |block| build(block, SKETCH),
+    ..BASE
+};
 
 const SKETCH: Recipe = Recipe { key_ttl: KeyTtl::NodeTimeout, ..Recipe::CORRECT };
 

@@ -1,15 +1,16 @@
 //! `redlock-wall-clock`: a RedLock that measures elapsed time with the wall clock.
 
 use crate::redis::redlock::recipe::{Clock, Recipe};
-use crate::redis::redlock::{build, entry};
+use crate::redis::redlock::{BASE, build};
 use crate::strategy::Entry;
 
-pub(super) const ENTRY: Entry = entry(
-    "redlock-wall-clock",
-    "redlock that measures elapsed time with the wall clock",
-    PAGE,
-    |block| build(block, WALL_CLOCK),
-);
+pub(super) const ENTRY: Entry = Entry {
+    name: "redlock-wall-clock",
+    summary: "redlock that measures elapsed time with the wall clock",
+    page: PAGE,
+    build: |block| build(block, WALL_CLOCK),
+    ..BASE
+};
 
 const WALL_CLOCK: Recipe = Recipe { clock: Clock::Wall, ..Recipe::CORRECT };
 

@@ -2,32 +2,19 @@
 
 use zookeeper_client::Error;
 
-use crate::options;
-use crate::strategy::{BackendKind, Entry, Role};
+use crate::strategy::Entry;
 use crate::zookeeper::context::{AcquireContext, Outcome};
-use crate::zookeeper::locks::{CLAIMS, Recipe, ZooKeeperStrategy};
+use crate::zookeeper::locks::{BASE, CLAIMS, Recipe, ZooKeeperStrategy};
 use crate::zookeeper::node::Number;
-use crate::zookeeper::options::SessionOptions;
 
 pub(super) const ENTRY: Entry = Entry {
     name: "zookeeper-herd",
     summary: "zookeeper-mutex with the herd effect: all waiters watch the parent, so a release \
         wakes them all",
     page: PAGE,
-    role: Role::Lock,
     claims: CLAIMS,
-    renews: true,
-    needs: &[BackendKind::ZooKeeper],
-    commands: |_| &[],
-    one_process: false,
-    calibration: None,
-    schema: options::schema::<SessionOptions>,
-    build: |block| {
-        let session: SessionOptions = options::read(block)?;
-        session.validate()?;
-        let options = options::filled(&session);
-        Ok(Box::new(ZooKeeperStrategy { recipe: Herd, session, options }))
-    },
+    build: |block| ZooKeeperStrategy::build(Herd, block),
+    ..BASE
 };
 
 const PAGE: &str = "\

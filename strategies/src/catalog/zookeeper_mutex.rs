@@ -3,36 +3,24 @@
 use zookeeper_client::Error;
 
 use crate::calibration::Calibration;
-use crate::options;
-use crate::strategy::{BackendKind, Entry, Role};
+use crate::strategy::Entry;
 use crate::zookeeper::context::{AcquireContext, Outcome};
-use crate::zookeeper::locks::{CLAIMS, Recipe, ZooKeeperStrategy};
-use crate::zookeeper::options::SessionOptions;
+use crate::zookeeper::locks::{BASE, CLAIMS, Recipe, ZooKeeperStrategy};
 
 pub(super) const ENTRY: Entry = Entry {
     name: "zookeeper-mutex",
     summary: "Curator's InterProcessMutex: a queue of ephemeral nodes; \
         each waiter watches its predecessor",
     page: PAGE,
-    role: Role::Lock,
     claims: CLAIMS,
-    renews: true,
-    needs: &[BackendKind::ZooKeeper],
-    commands: |_| &[],
-    one_process: false,
     calibration: Some(Calibration {
         original: "Curator 5.9.0",
         own_locks: 1.7,
         one_lock: 1.6,
         measured: "2026-12-17, 2 shared cores",
     }),
-    schema: options::schema::<SessionOptions>,
-    build: |block| {
-        let session: SessionOptions = options::read(block)?;
-        session.validate()?;
-        let options = options::filled(&session);
-        Ok(Box::new(ZooKeeperStrategy { recipe: Mutex, session, options }))
-    },
+    build: |block| ZooKeeperStrategy::build(Mutex, block),
+    ..BASE
 };
 
 const PAGE: &str = "\

@@ -3,32 +3,19 @@
 use zookeeper_client::Error;
 
 use crate::lock::{Mode, Modes};
-use crate::options;
-use crate::strategy::{BackendKind, Entry, Role};
+use crate::strategy::Entry;
 use crate::zookeeper::context::{AcquireContext, Outcome};
-use crate::zookeeper::locks::{CLAIMS, Recipe, ZooKeeperStrategy};
+use crate::zookeeper::locks::{BASE, CLAIMS, Recipe, ZooKeeperStrategy};
 use crate::zookeeper::node::Number;
-use crate::zookeeper::options::SessionOptions;
 
 pub(super) const ENTRY: Entry = Entry {
     name: "zookeeper-read-write-lock",
     summary: "Curator's InterProcessReadWriteLock: readers and writers in one queue of ephemeral \
         nodes",
     page: PAGE,
-    role: Role::Lock,
     claims: CLAIMS,
-    renews: true,
-    needs: &[BackendKind::ZooKeeper],
-    commands: |_| &[],
-    one_process: false,
-    calibration: None,
-    schema: options::schema::<SessionOptions>,
-    build: |block| {
-        let session: SessionOptions = options::read(block)?;
-        session.validate()?;
-        let options = options::filled(&session);
-        Ok(Box::new(ZooKeeperStrategy { recipe: ReadWriteLock, session, options }))
-    },
+    build: |block| ZooKeeperStrategy::build(ReadWriteLock, block),
+    ..BASE
 };
 
 const PAGE: &str = "\

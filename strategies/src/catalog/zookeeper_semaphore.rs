@@ -3,31 +3,18 @@
 use zookeeper_client::Error;
 
 use crate::lock::{Mode, Modes};
-use crate::options;
-use crate::strategy::{BackendKind, Entry, Role};
+use crate::strategy::Entry;
 use crate::zookeeper::context::{AcquireContext, Outcome};
-use crate::zookeeper::locks::{CLAIMS, Recipe, ZooKeeperStrategy};
+use crate::zookeeper::locks::{BASE, CLAIMS, Recipe, ZooKeeperStrategy};
 use crate::zookeeper::node::Number;
-use crate::zookeeper::options::SessionOptions;
 
 pub(super) const ENTRY: Entry = Entry {
     name: "zookeeper-semaphore",
     summary: "Curator's InterProcessSemaphoreV2: permits issued in order through an internal lock",
     page: PAGE,
-    role: Role::Lock,
     claims: CLAIMS,
-    renews: true,
-    needs: &[BackendKind::ZooKeeper],
-    commands: |_| &[],
-    one_process: false,
-    calibration: None,
-    schema: options::schema::<SessionOptions>,
-    build: |block| {
-        let session: SessionOptions = options::read(block)?;
-        session.validate()?;
-        let options = options::filled(&session);
-        Ok(Box::new(ZooKeeperStrategy { recipe: Semaphore, session, options }))
-    },
+    build: |block| ZooKeeperStrategy::build(Semaphore, block),
+    ..BASE
 };
 
 const PAGE: &str = "\

@@ -1,20 +1,17 @@
 //! Locks with a broken acquire, which succeeds while another client holds the lock.
 
-use std::time::Duration;
-
 use redis::Value;
 
 use crate::clock::Moment;
-use crate::lock::{Extension, Lease, LockError, Release};
-use crate::mutants::mutant::{Mutant, build, mutant_entry};
+use crate::lock::{Lease, LockError, Release};
+use crate::mutants::mutant::{Mutant, mutant_entry};
 use crate::redis::client::script::Script;
 use crate::redis::line::{Line, compare_and_delete, millis};
-use crate::redis::polling::{AcquireArgs, Wire};
-use crate::strategy::BackendKind;
+use crate::redis::polling::{AcquireArgs, PollingStrategy, Wire};
 
 pub(super) static IGNORES_NX: Mutant = Mutant {
     entry: mutant_entry("mutant-ignores-nx", "SET without NX: every acquire succeeds", |block| {
-        build(block, Broken::new(AcquireDefect::IgnoresNx))
+        PollingStrategy::build(Broken::new(AcquireDefect::IgnoresNx), block)
     }),
     shows: "mutual-exclusion",
 };
@@ -23,7 +20,7 @@ pub(super) static GET_THEN_SET: Mutant = Mutant {
     entry: mutant_entry(
         "mutant-get-then-set",
         "checks that the key is absent, then sets it non-atomically",
-        |block| build(block, Broken::new(AcquireDefect::GetThenSet)),
+        |block| PollingStrategy::build(Broken::new(AcquireDefect::GetThenSet), block),
     ),
     shows: "mutual-exclusion",
 };
@@ -32,7 +29,7 @@ pub(super) static REENTRANT_FOR_ALL: Mutant = Mutant {
     entry: mutant_entry(
         "mutant-reentrant-for-all",
         "treats any client's acquire as a re-entry",
-        |block| build(block, Broken::new(AcquireDefect::CountsEveryone)),
+        |block| PollingStrategy::build(Broken::new(AcquireDefect::CountsEveryone), block),
     ),
     shows: "mutual-exclusion",
 };
@@ -41,7 +38,7 @@ pub(super) static LEASE_TOO_SHORT: Mutant = Mutant {
     entry: mutant_entry(
         "mutant-lease-too-short",
         "passes seconds where milliseconds are expected",
-        |block| build(block, Broken::new(AcquireDefect::SecondsAsMillis)),
+        |block| PollingStrategy::build(Broken::new(AcquireDefect::SecondsAsMillis), block),
     ),
     shows: "mutual-exclusion",
 };
@@ -68,8 +65,6 @@ impl Broken {
 }
 
 impl Wire for Broken {
-    const BACKEND: BackendKind = BackendKind::Redis;
-
     fn scripts(&self) -> Vec<Script> {
         vec![self.compare_and_delete.clone()]
     }
@@ -94,15 +89,6 @@ impl Wire for Broken {
             }
         };
         Ok(won.then(|| Lease::new(args.key.clone(), args.owner.clone(), sent, args.ttl)))
-    }
-
-    async fn extend(
-        &self,
-        _line: &Line<'_>,
-        _lease: &mut Lease,
-        _ttl: Duration,
-    ) -> Result<Extension, LockError> {
-        Err(LockError::Unsupported("a mutant cannot extend a lease"))
     }
 
     async fn release(&self, line: &Line<'_>, lease: &Lease) -> Result<Release, LockError> {

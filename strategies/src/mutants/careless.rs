@@ -4,23 +4,22 @@ use std::time::Duration;
 
 use tokio::time::sleep;
 
-use crate::lock::{Extension, Lease, LockError, Release};
-use crate::mutants::mutant::{Mutant, build, mutant_entry};
+use crate::lock::{Lease, LockError, Release};
+use crate::mutants::mutant::{Mutant, mutant_entry};
 use crate::redis::client::script::Script;
 use crate::redis::line::{Line, compare_and_delete};
-use crate::redis::polling::{AcquireArgs, Wire, set_nx};
-use crate::strategy::BackendKind;
+use crate::redis::polling::{AcquireArgs, PollingStrategy, Wire, set_nx};
 
 pub(super) static PLAIN_DEL: Mutant = Mutant {
     entry: mutant_entry("mutant-plain-del", "releases with DEL, without an owner check", |block| {
-        build(block, Careless::new(ReleaseDefect::PlainDel))
+        PollingStrategy::build(Careless::new(ReleaseDefect::PlainDel), block)
     }),
     shows: "non-owner-release",
 };
 
 pub(super) static SHARED_OWNER: Mutant = Mutant {
     entry: mutant_entry("mutant-shared-owner", "all clients use the same owner value", |block| {
-        build(block, Careless::new(ReleaseDefect::SharedOwner))
+        PollingStrategy::build(Careless::new(ReleaseDefect::SharedOwner), block)
     }),
     shows: "non-owner-release",
 };
@@ -29,7 +28,7 @@ pub(super) static GET_THEN_DEL: Mutant = Mutant {
     entry: mutant_entry(
         "mutant-get-then-del",
         "compares the owner, pauses, and deletes",
-        |block| build(block, Careless::new(ReleaseDefect::GetThenDel)),
+        |block| PollingStrategy::build(Careless::new(ReleaseDefect::GetThenDel), block),
     ),
     // The release starts before the successor acquires, so the checker cannot prove a release by a
     // non-owner, only its consequence: a third client overlaps with the second.
@@ -60,8 +59,6 @@ impl Careless {
 }
 
 impl Wire for Careless {
-    const BACKEND: BackendKind = BackendKind::Redis;
-
     fn scripts(&self) -> Vec<Script> {
         vec![self.compare_and_delete.clone()]
     }
@@ -72,15 +69,6 @@ impl Wire for Careless {
             return set_nx(line, &shared).await;
         }
         set_nx(line, args).await
-    }
-
-    async fn extend(
-        &self,
-        _line: &Line<'_>,
-        _lease: &mut Lease,
-        _ttl: Duration,
-    ) -> Result<Extension, LockError> {
-        Err(LockError::Unsupported("a mutant cannot extend a lease"))
     }
 
     async fn release(&self, line: &Line<'_>, lease: &Lease) -> Result<Release, LockError> {

@@ -2,21 +2,19 @@
 
 use std::cell::Cell;
 use std::rc::Rc;
-use std::time::Duration;
 
 use crate::clock::Moment;
-use crate::lock::{Extension, Lease, LockError, Mode, Modes, Release};
-use crate::mutants::mutant::{Mutant, build, mutant_entry};
+use crate::lock::{Lease, LockError, Mode, Modes, Release};
+use crate::mutants::mutant::{Mutant, mutant_entry};
 use crate::redis::client::script::Script;
 use crate::redis::line::{Line, millis};
-use crate::redis::polling::{AcquireArgs, Wire};
-use crate::strategy::BackendKind;
+use crate::redis::polling::{AcquireArgs, PollingStrategy, Wire};
 
 pub(super) static READER_BESIDE_WRITER: Mutant = Mutant {
     entry: mutant_entry(
         "mutant-reader-beside-writer",
         "readers do not check for a writer",
-        |block| build(block, Readers { take: Script::new(READ_OR_WRITE) }),
+        |block| PollingStrategy::build(Readers { take: Script::new(READ_OR_WRITE) }, block),
     ),
     shows: "reader-writer-overlap",
 };
@@ -25,7 +23,12 @@ pub(super) static PERMIT_RETURNED_TWICE: Mutant = Mutant {
     entry: mutant_entry(
         "mutant-permit-returned-twice",
         "resends a release whose reply is late",
-        |block| build(block, Counter { take: Script::new(COUNT_UP), releases: Rc::default() }),
+        |block| {
+            PollingStrategy::build(
+                Counter { take: Script::new(COUNT_UP), releases: Rc::default() },
+                block,
+            )
+        },
     ),
     shows: "permit-over-issue",
 };
@@ -47,7 +50,6 @@ struct Readers {
 }
 
 impl Wire for Readers {
-    const BACKEND: BackendKind = BackendKind::Redis;
     const MODES: Modes = Modes::READ_WRITE;
 
     fn scripts(&self) -> Vec<Script> {
@@ -60,15 +62,6 @@ impl Wire for Readers {
         let arguments = [&*args.owner, access, &millis(args.ttl).to_string()];
         let won = line.ask(&self.take, &args.key, &arguments).await?;
         Ok(won.then(|| Lease::new(args.key.clone(), args.owner.clone(), sent, args.ttl)))
-    }
-
-    async fn extend(
-        &self,
-        _: &Line<'_>,
-        _: &mut Lease,
-        _: Duration,
-    ) -> Result<Extension, LockError> {
-        Err(LockError::Unsupported("a mutant cannot extend a lease"))
     }
 
     async fn release(&self, line: &Line<'_>, lease: &Lease) -> Result<Release, LockError> {
@@ -84,7 +77,6 @@ struct Counter {
 }
 
 impl Wire for Counter {
-    const BACKEND: BackendKind = BackendKind::Redis;
     const MODES: Modes = Modes::PERMITS;
 
     fn scripts(&self) -> Vec<Script> {
@@ -97,15 +89,6 @@ impl Wire for Counter {
         let arguments = [permits.to_string(), millis(args.ttl).to_string()];
         let won = line.ask(&self.take, &args.key, &arguments.each_ref().map(|it| &**it)).await?;
         Ok(won.then(|| Lease::new(args.key.clone(), args.owner.clone(), sent, args.ttl)))
-    }
-
-    async fn extend(
-        &self,
-        _: &Line<'_>,
-        _: &mut Lease,
-        _: Duration,
-    ) -> Result<Extension, LockError> {
-        Err(LockError::Unsupported("a mutant cannot extend a lease"))
     }
 
     async fn release(&self, line: &Line<'_>, lease: &Lease) -> Result<Release, LockError> {

@@ -2,14 +2,13 @@
 
 use std::cell::RefCell;
 use std::rc::Rc;
-use std::time::Duration;
 
-use crate::lock::{Extension, Lease, LockError, Release};
-use crate::mutants::mutant::{Mutant, build, mutant_entry};
+use crate::lock::{Lease, LockError, Release};
+use crate::mutants::mutant::{Mutant, mutant_entry};
 use crate::redis::client::script::Script;
 use crate::redis::line::{Line, compare_and_delete};
-use crate::redis::polling::{AcquireArgs, CLAIMS, Wire, set_nx};
-use crate::strategy::{BackendKind, Claims, Entry};
+use crate::redis::polling::{AcquireArgs, CLAIMS, PollingStrategy, Wire, set_nx};
+use crate::strategy::{Claims, Entry};
 
 const TOKENS: Claims = Claims { tokens: true, ..CLAIMS };
 
@@ -17,7 +16,7 @@ pub(super) static CONSTANT_TOKEN: Mutant = Mutant {
     entry: Entry {
         claims: TOKENS,
         ..mutant_entry("mutant-token-stands-still", "issues the same token every time", |block| {
-            build(block, Fenced::new(Draw::Never))
+            PollingStrategy::build(Fenced::new(Draw::Never), block)
         })
     },
     shows: "token-not-monotonic",
@@ -29,7 +28,7 @@ pub(super) static TOKEN_BEFORE_GRANT: Mutant = Mutant {
         ..mutant_entry(
             "mutant-token-before-grant",
             "takes its token before acquiring, so other clients can overtake it",
-            |block| build(block, Fenced::new(Draw::BeforeWaiting)),
+            |block| PollingStrategy::build(Fenced::new(Draw::BeforeWaiting), block),
         )
     },
     shows: "token-not-monotonic",
@@ -77,8 +76,6 @@ fn counter(key: &str) -> String {
 }
 
 impl Wire for Fenced {
-    const BACKEND: BackendKind = BackendKind::Redis;
-
     fn objects(&self, key: &str) -> Vec<String> {
         vec![key.to_owned(), counter(key)]
     }
@@ -98,15 +95,6 @@ impl Wire for Fenced {
             lease.token = Some(token);
         }
         Ok(lease)
-    }
-
-    async fn extend(
-        &self,
-        _line: &Line<'_>,
-        _lease: &mut Lease,
-        _ttl: Duration,
-    ) -> Result<Extension, LockError> {
-        Err(LockError::Unsupported("a mutant cannot extend a lease"))
     }
 
     async fn release(&self, line: &Line<'_>, lease: &Lease) -> Result<Release, LockError> {

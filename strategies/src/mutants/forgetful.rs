@@ -2,19 +2,17 @@
 
 use std::cell::Cell;
 use std::rc::Rc;
-use std::time::Duration;
 
 use crate::clock::Moment;
-use crate::lock::{Extension, Lease, LockError, Release};
-use crate::mutants::mutant::{Mutant, build, mutant_entry};
+use crate::lock::{Lease, LockError, Release};
+use crate::mutants::mutant::{Mutant, mutant_entry};
 use crate::redis::client::script::Script;
 use crate::redis::line::{Line, compare_and_delete, millis};
-use crate::redis::polling::{AcquireArgs, Wire};
-use crate::strategy::BackendKind;
+use crate::redis::polling::{AcquireArgs, PollingStrategy, Wire};
 
 pub(super) static NO_TTL: Mutant = Mutant {
     entry: mutant_entry("mutant-no-ttl", "no TTL, and a client that fails to release", |block| {
-        build(block, Forgetful::new(Life::Endless))
+        PollingStrategy::build(Forgetful::new(Life::Endless), block)
     }),
     shows: "leak",
 };
@@ -23,7 +21,7 @@ pub(super) static LEASE_TOO_LONG: Mutant = Mutant {
     entry: mutant_entry(
         "mutant-lease-too-long",
         "passes milliseconds where seconds are expected",
-        |block| build(block, Forgetful::new(Life::MillisAsSeconds)),
+        |block| PollingStrategy::build(Forgetful::new(Life::MillisAsSeconds), block),
     ),
     shows: "lost-wake-up",
 };
@@ -53,8 +51,6 @@ impl Forgetful {
 }
 
 impl Wire for Forgetful {
-    const BACKEND: BackendKind = BackendKind::Redis;
-
     fn scripts(&self) -> Vec<Script> {
         vec![self.compare_and_delete.clone()]
     }
@@ -68,15 +64,6 @@ impl Wire for Forgetful {
         let sent = Moment::now();
         let won = line.set(&command).await?;
         Ok(won.then(|| Lease::new(args.key.clone(), args.owner.clone(), sent, args.ttl)))
-    }
-
-    async fn extend(
-        &self,
-        _line: &Line<'_>,
-        _lease: &mut Lease,
-        _ttl: Duration,
-    ) -> Result<Extension, LockError> {
-        Err(LockError::Unsupported("a mutant cannot extend a lease"))
     }
 
     async fn release(&self, line: &Line<'_>, lease: &Lease) -> Result<Release, LockError> {

@@ -3,20 +3,19 @@
 use std::cell::{Cell, RefCell};
 use std::collections::HashSet;
 use std::rc::Rc;
-use std::time::Duration;
 
-use crate::lock::{Extension, Lease, LockError, Release};
-use crate::mutants::mutant::{Mutant, build, mutant_entry};
+use crate::lock::{Lease, LockError, Release};
+use crate::mutants::mutant::{Mutant, mutant_entry};
 use crate::redis::client::script::Script;
 use crate::redis::line::{Line, compare_and_delete};
-use crate::redis::polling::{AcquireArgs, CLAIMS, Wire, set_nx};
-use crate::strategy::{BackendKind, Claims, Entry};
+use crate::redis::polling::{AcquireArgs, CLAIMS, PollingStrategy, Wire, set_nx};
+use crate::strategy::{Claims, Entry};
 
 pub(super) static TIMEOUT_KEEPS_LOCK: Mutant = Mutant {
     entry: mutant_entry(
         "mutant-timeout-keeps-lock",
         "times out although it acquired the lock",
-        |block| build(block, Misreporting::new(Defect::TimeoutKeepsLock)),
+        |block| PollingStrategy::build(Misreporting::new(Defect::TimeoutKeepsLock), block),
     ),
     shows: "phantom-hold",
 };
@@ -25,7 +24,7 @@ pub(super) static RELEASE_ALWAYS_SUCCEEDS: Mutant = Mutant {
     entry: mutant_entry(
         "mutant-release-always-succeeds",
         "ignores the reply to a release",
-        |block| build(block, Misreporting::new(Defect::ReleaseAlwaysSucceeds)),
+        |block| PollingStrategy::build(Misreporting::new(Defect::ReleaseAlwaysSucceeds), block),
     ),
     shows: "false-release",
 };
@@ -34,7 +33,7 @@ pub(super) static QUEUE_IGNORED: Mutant = Mutant {
     entry: Entry {
         claims: Claims { fifo: true, ..CLAIMS },
         ..mutant_entry("mutant-queue-ignored", "enqueues waiters, serves in any order", |block| {
-            build(block, Misreporting::new(Defect::QueueIgnored))
+            PollingStrategy::build(Misreporting::new(Defect::QueueIgnored), block)
         })
     },
     shows: "fifo-inversion",
@@ -42,7 +41,7 @@ pub(super) static QUEUE_IGNORED: Mutant = Mutant {
 
 pub(super) static SILENT_EXPIRY: Mutant = Mutant {
     entry: mutant_entry("mutant-silent-expiry", "hides that its lease expires", |block| {
-        build(block, Misreporting::new(Defect::SilentExpiry))
+        PollingStrategy::build(Misreporting::new(Defect::SilentExpiry), block)
     }),
     shows: "loss-unnoticed",
 };
@@ -78,8 +77,6 @@ impl Misreporting {
 }
 
 impl Wire for Misreporting {
-    const BACKEND: BackendKind = BackendKind::Redis;
-
     async fn take(&self, line: &Line<'_>, args: &AcquireArgs) -> Result<Option<Lease>, LockError> {
         let Some(lease) = set_nx(line, args).await? else {
             if self.defect == Defect::QueueIgnored
@@ -97,15 +94,6 @@ impl Wire for Misreporting {
             }
             _ => Some(lease),
         })
-    }
-
-    async fn extend(
-        &self,
-        _line: &Line<'_>,
-        _lease: &mut Lease,
-        _ttl: Duration,
-    ) -> Result<Extension, LockError> {
-        Err(LockError::Unsupported("a mutant cannot extend a lease"))
     }
 
     async fn release(&self, line: &Line<'_>, lease: &Lease) -> Result<Release, LockError> {

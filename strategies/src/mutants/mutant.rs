@@ -3,9 +3,8 @@
 
 use serde_json::Value;
 
-use crate::options;
-use crate::redis::polling::{CLAIMS, PollingOptions, PollingStrategy, Wire};
-use crate::strategy::{BackendKind, Entry, OptionError, Role, Strategy};
+use crate::redis::polling::{BASE, CLAIMS};
+use crate::strategy::{Entry, OptionError, Strategy};
 
 /// A lock with a known defect.
 pub struct Mutant {
@@ -17,6 +16,9 @@ pub struct Mutant {
     pub shows: &'static str,
 }
 
+/// The page of every mutant.
+pub(crate) const PAGE: &str = "A deliberately broken lock, used only by `lockbench selftest`.";
+
 /// The default entry of a mutant, which claims to be a correct polling lock on one Redis server.
 pub(crate) const fn mutant_entry(
     name: &'static str,
@@ -26,11 +28,8 @@ pub(crate) const fn mutant_entry(
     Entry {
         name,
         summary,
-        page: "A deliberately broken lock, used only by `lockbench selftest`.",
-        role: Role::Lock,
+        page: PAGE,
         claims: CLAIMS,
-        renews: false,
-        needs: &[BackendKind::Redis],
         commands: |_| {
             &[
                 "SET",
@@ -47,17 +46,7 @@ pub(crate) const fn mutant_entry(
                 "SCRIPT|LOAD",
             ]
         },
-        one_process: false,
-        calibration: None,
-        schema: options::schema::<PollingOptions>,
         build,
+        ..BASE
     }
-}
-
-/// Builds a polling strategy from the lock's commands (`wire`) and the standard polling options.
-pub(crate) fn build<W: Wire>(block: &Value, wire: W) -> Result<Box<dyn Strategy>, OptionError> {
-    let polling: PollingOptions = options::read(block)?;
-    polling.validate()?;
-    let options = options::filled(&polling);
-    Ok(Box::new(PollingStrategy { wire, polling, options }))
 }

@@ -2,19 +2,17 @@
 
 use std::cell::Cell;
 use std::rc::Rc;
-use std::time::Duration;
 
-use crate::lock::{Extension, Lease, LockError, Release};
-use crate::mutants::mutant::{Mutant, build, mutant_entry};
+use crate::lock::{Lease, LockError, Release};
+use crate::mutants::mutant::{Mutant, mutant_entry};
 use crate::redis::client::script::Script;
 use crate::redis::line::{Line, compare_and_delete};
-use crate::redis::polling::{AcquireArgs, Wire, set_nx};
-use crate::strategy::BackendKind;
+use crate::redis::polling::{AcquireArgs, PollingStrategy, Wire, set_nx};
 
 pub(super) static PANICS: Mutant = Mutant {
     entry: mutant_entry("mutant-panics", "panics in the middle of an acquire", |block| {
         let wire = Panics { tries: Rc::default(), compare_and_delete: compare_and_delete() };
-        build(block, wire)
+        PollingStrategy::build(wire, block)
     }),
     shows: "partial",
 };
@@ -29,8 +27,6 @@ struct Panics {
 }
 
 impl Wire for Panics {
-    const BACKEND: BackendKind = BackendKind::Redis;
-
     fn scripts(&self) -> Vec<Script> {
         vec![self.compare_and_delete.clone()]
     }
@@ -39,15 +35,6 @@ impl Wire for Panics {
         self.tries.set(self.tries.get() + 1);
         assert!(self.tries.get() != PANIC_AT, "deliberately injected panic");
         set_nx(line, args).await
-    }
-
-    async fn extend(
-        &self,
-        _line: &Line<'_>,
-        _lease: &mut Lease,
-        _ttl: Duration,
-    ) -> Result<Extension, LockError> {
-        Err(LockError::Unsupported("a mutant cannot extend a lease"))
     }
 
     async fn release(&self, line: &Line<'_>, lease: &Lease) -> Result<Release, LockError> {

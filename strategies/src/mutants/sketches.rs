@@ -4,18 +4,17 @@ use std::time::Duration;
 
 use tokio::time::sleep;
 
-use crate::lock::{Extension, Lease, LockError, Release};
-use crate::mutants::mutant::{Mutant, build, mutant_entry};
+use crate::lock::{Lease, LockError, Release};
+use crate::mutants::mutant::{Mutant, mutant_entry};
 use crate::redis::client::script::Script;
 use crate::redis::line::{Line, compare_and_delete};
-use crate::redis::polling::{AcquireArgs, Wire, set_nx};
-use crate::strategy::BackendKind;
+use crate::redis::polling::{AcquireArgs, PollingStrategy, Wire, set_nx};
 
 pub(super) static OWNER_NOT_RETURNED: Mutant = Mutant {
     entry: mutant_entry(
         "sketch-never-tells-its-value",
         "does not return its unique owner value, so the lock cannot be released",
-        |block| build(block, Sketch::new(Defect::OwnerNotReturned)),
+        |block| PollingStrategy::build(Sketch::new(Defect::OwnerNotReturned), block),
     ),
     shows: "lost-wake-up",
 };
@@ -24,7 +23,7 @@ pub(super) static RELEASES_ANYWAY: Mutant = Mutant {
     entry: mutant_entry(
         "sketch-releases-anyway",
         "unlocks in `finally` even if the acquire failed",
-        |block| build(block, Sketch::new(Defect::ReleasesAnyway)),
+        |block| PollingStrategy::build(Sketch::new(Defect::ReleasesAnyway), block),
     ),
     shows: "mutual-exclusion",
 };
@@ -33,7 +32,7 @@ pub(super) static HELD_BY_ME_THEN_UNLOCK: Mutant = Mutant {
     entry: mutant_entry(
         "sketch-held-by-me-then-unlock",
         "checks ownership, then unlocks: check-then-act with an extra round trip",
-        |block| build(block, Sketch::new(Defect::ChecksThenUnlocks)),
+        |block| PollingStrategy::build(Sketch::new(Defect::ChecksThenUnlocks), block),
     ),
     shows: "mutual-exclusion",
 };
@@ -61,8 +60,6 @@ impl Sketch {
 }
 
 impl Wire for Sketch {
-    const BACKEND: BackendKind = BackendKind::Redis;
-
     fn scripts(&self) -> Vec<Script> {
         vec![self.compare_and_delete.clone()]
     }
@@ -80,15 +77,6 @@ impl Wire for Sketch {
             }
             (_, taken) => Ok(taken),
         }
-    }
-
-    async fn extend(
-        &self,
-        _line: &Line<'_>,
-        _lease: &mut Lease,
-        _ttl: Duration,
-    ) -> Result<Extension, LockError> {
-        Err(LockError::Unsupported("a sketch cannot extend a lease"))
     }
 
     async fn release(&self, line: &Line<'_>, lease: &Lease) -> Result<Release, LockError> {

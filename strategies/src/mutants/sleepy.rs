@@ -6,7 +6,7 @@ use std::time::Duration;
 use async_trait::async_trait;
 use serde_json::Value;
 
-use crate::lock::{Extension, Lease, LeasePolicy, LockError, LockInstance, Release};
+use crate::lock::{Lease, LeasePolicy, LockError, LockInstance, Release};
 use crate::mutants::mutant::{Mutant, mutant_entry};
 use crate::options;
 use crate::probe::Probe;
@@ -14,7 +14,7 @@ use crate::redis::client::script::Script;
 use crate::redis::line::{Line, compare_and_delete};
 use crate::redis::polling::{AcquireArgs, PollingOptions, PollingStrategy, Wire, set_nx};
 use crate::retry::Retry;
-use crate::strategy::{BackendKind, InstanceSetup, Strategy};
+use crate::strategy::{InstanceSetup, Strategy};
 use crate::units::Period;
 
 pub(super) static SLEEPY_WAITER: Mutant = Mutant {
@@ -72,23 +72,12 @@ struct CorrectLock {
 }
 
 impl Wire for CorrectLock {
-    const BACKEND: BackendKind = BackendKind::Redis;
-
     fn scripts(&self) -> Vec<Script> {
         vec![self.compare_and_delete.clone()]
     }
 
     async fn take(&self, line: &Line<'_>, args: &AcquireArgs) -> Result<Option<Lease>, LockError> {
         set_nx(line, args).await
-    }
-
-    async fn extend(
-        &self,
-        _line: &Line<'_>,
-        _lease: &mut Lease,
-        _ttl: Duration,
-    ) -> Result<Extension, LockError> {
-        Err(LockError::Unsupported("a mutant cannot extend a lease"))
     }
 
     async fn release(&self, line: &Line<'_>, lease: &Lease) -> Result<Release, LockError> {

@@ -1,32 +1,22 @@
 //! Locks whose watchdog renewals have no effect.
 
 use crate::lock::{LockError, Release};
-use crate::mutants::mutant::Mutant;
-use crate::options;
+use crate::mutants::mutant::{Mutant, PAGE};
 use crate::redis::client::script::Script;
 use crate::redis::redisson::call::Call;
-use crate::redis::redisson::hash_lock::{
-    AcquireArgs, Answer, COMMANDS, ReleaseArgs, Waiting, Wire, taken,
-};
+use crate::redis::redisson::hash_lock::{AcquireArgs, Answer, ReleaseArgs, Waiting, Wire, taken};
 use crate::redis::redisson::names;
-use crate::redis::redisson::options::RedissonOptions;
-use crate::redis::redisson::strategy::{CLAIMS, RedissonStrategy};
-use crate::strategy::{BackendKind, Entry, Role};
+use crate::redis::redisson::strategy::{BASE, CLAIMS, RedissonStrategy};
+use crate::strategy::Entry;
 
 pub(super) static RENEWS_WRONG_OWNER: Mutant = Mutant {
     entry: Entry {
         name: "mutant-watchdog-asks-for-a-stranger",
         summary: "acquires and renews the lock under different names",
-        page: "A deliberately broken lock, used only by `lockbench selftest`.",
-        role: Role::Lock,
+        page: PAGE,
         claims: CLAIMS,
-        renews: true,
-        needs: &[BackendKind::Redis],
-        commands: |_| &COMMANDS,
-        one_process: false,
-        calibration: None,
-        schema: options::schema::<RedissonOptions>,
         build: |block| RedissonStrategy::build(Renamed::new(), block),
+        ..BASE
     },
     shows: "mutual-exclusion",
 };

@@ -13,17 +13,19 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use crate::clock::Moment;
+use crate::entry_base;
 use crate::lock::{
     AcquireRequest, Acquisition, Extension, Lease, LeasePolicy, LockClient, LockError,
     LockInstance, Mode, Modes, Release,
 };
+use crate::options;
 use crate::probe::{Point, Probe};
 use crate::redis::client::link::{RedisLink, Transport};
 use crate::redis::client::links::{Connections, LinkOptions, Links, WorkerLink};
 use crate::redis::client::script::Script;
 use crate::redis::line::{Line, millis};
 use crate::retry::{Pauses, Retry};
-use crate::strategy::{BackendKind, Claims, InstanceSetup, OptionError, Strategy};
+use crate::strategy::{BackendKind, Claims, Entry, InstanceSetup, OptionError, Strategy};
 use crate::units::Period;
 
 /// The guarantees of the polling locks: mutual exclusion, expiring leases and regular retries.
@@ -35,6 +37,13 @@ pub(crate) const CLAIMS: Claims = Claims {
     no_starvation: false,
     wake_up: true,
     tokens: false,
+};
+
+/// The catalogue defaults of the polling locks.
+pub(crate) const BASE: Entry = Entry {
+    needs: &[BackendKind::Redis],
+    schema: options::schema::<PollingOptions>,
+    ..entry_base::BASE
 };
 
 /// Options of a lock that polls one Redis server.
@@ -107,7 +116,7 @@ pub(crate) struct AcquireArgs {
 /// The commands of one lock.
 pub(crate) trait Wire: Clone + 'static {
     /// The backend that stores the lock.
-    const BACKEND: BackendKind;
+    const BACKEND: BackendKind = BackendKind::Redis;
 
     /// Whether the lock expires without renewal, so that only fixed leases are supported.
     const NEEDS_FIXED_LEASE: bool = true;
@@ -141,13 +150,15 @@ pub(crate) trait Wire: Clone + 'static {
     /// Makes one attempt. Returns `None` if another client holds the lock.
     async fn take(&self, line: &Line<'_>, args: &AcquireArgs) -> Result<Option<Lease>, LockError>;
 
-    /// Extends the lease to `ttl` from now.
+    /// Extends the lease to `ttl` from now, if the lock has a command for that.
     async fn extend(
         &self,
-        line: &Line<'_>,
-        lease: &mut Lease,
-        ttl: Duration,
-    ) -> Result<Extension, LockError>;
+        _line: &Line<'_>,
+        _lease: &mut Lease,
+        _ttl: Duration,
+    ) -> Result<Extension, LockError> {
+        Err(LockError::Unsupported("this lock cannot extend a lease"))
+    }
 
     /// Releases the lock.
     async fn release(&self, line: &Line<'_>, lease: &Lease) -> Result<Release, LockError>;
@@ -159,6 +170,16 @@ pub(crate) struct PollingStrategy<W> {
     pub(crate) polling: PollingOptions,
     /// All options, including the lock's own.
     pub(crate) options: Value,
+}
+
+impl<W: Wire> PollingStrategy<W> {
+    /// Builds a lock that has no options of its own, with the polling options in `block`.
+    pub(crate) fn build(wire: W, block: &Value) -> Result<Box<dyn Strategy>, OptionError> {
+        let polling: PollingOptions = options::read(block)?;
+        polling.validate()?;
+        let options = options::filled(&polling);
+        Ok(Box::new(Self { wire, polling, options }))
+    }
 }
 
 #[async_trait(?Send)]

@@ -11,12 +11,14 @@ use serde_json::Value;
 use zookeeper_client::Error;
 
 use crate::clock::Moment;
+use crate::entry_base;
 use crate::lock::{
     AcquireRequest, Acquisition, Extension, Lease, LeasePolicy, LockClient, LockError,
     LockInstance, Mode, Modes, Release,
 };
+use crate::options;
 use crate::probe::Probe;
-use crate::strategy::{BackendKind, Claims, InstanceSetup, Strategy};
+use crate::strategy::{BackendKind, Claims, Entry, InstanceSetup, OptionError, Strategy};
 use crate::zookeeper::context::{AcquireContext, Grant, Outcome};
 use crate::zookeeper::errors::is_session_over;
 use crate::zookeeper::node::Node;
@@ -32,6 +34,14 @@ pub(crate) const CLAIMS: Claims = Claims {
     no_starvation: true,
     wake_up: true,
     tokens: true,
+};
+
+/// The catalogue defaults of the ZooKeeper locks.
+pub(crate) const BASE: Entry = Entry {
+    renews: true,
+    needs: &[BackendKind::ZooKeeper],
+    schema: options::schema::<SessionOptions>,
+    ..entry_base::BASE
 };
 
 /// The acquire algorithm of one lock.
@@ -53,10 +63,17 @@ pub(crate) trait Recipe: Clone + 'static {
 
 /// A strategy made of a recipe and options.
 pub(crate) struct ZooKeeperStrategy<R> {
-    pub(crate) recipe: R,
-    pub(crate) session: SessionOptions,
-    /// All options, including the recipe's own.
-    pub(crate) options: Value,
+    recipe: R,
+    session: SessionOptions,
+}
+
+impl<R: Recipe> ZooKeeperStrategy<R> {
+    /// Builds a lock with the session options in `block`.
+    pub(crate) fn build(recipe: R, block: &Value) -> Result<Box<dyn Strategy>, OptionError> {
+        let session: SessionOptions = options::read(block)?;
+        session.validate()?;
+        Ok(Box::new(Self { recipe, session }))
+    }
 }
 
 #[async_trait(?Send)]
@@ -73,7 +90,7 @@ impl<R: Recipe> Strategy for ZooKeeperStrategy<R> {
     }
 
     fn options(&self) -> Value {
-        self.options.clone()
+        options::filled(&self.session)
     }
 
     fn modes(&self) -> Modes {

@@ -7,11 +7,11 @@ use async_trait::async_trait;
 use serde_json::Value;
 
 use super::client::{RedissonClient, RedissonInstance};
-use super::hash_lock::{COMMANDS, Wire};
+use super::hash_lock::Wire;
 use super::names;
 use super::options::RedissonOptions;
 use super::plain_lock::PlainLock;
-use super::strategy::CLAIMS;
+use super::strategy::{self, CLAIMS};
 use crate::clock::Moment;
 use crate::lock::{
     AcquireRequest, Acquisition, Certainty, Extension, Lease, LeasePolicy, LockClient, LockError,
@@ -22,7 +22,7 @@ use crate::probe::{Probe, Request};
 use crate::redis::client::script::Script;
 use crate::redis::line::millis;
 use crate::redis::redlock::quorum::{Answer, undecided};
-use crate::strategy::{BackendKind, Claims, Entry, InstanceSetup, OptionError, Role, Strategy};
+use crate::strategy::{BackendKind, Claims, Entry, InstanceSetup, OptionError, Strategy};
 
 /// How many of the nodes must be locked.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -55,29 +55,13 @@ impl Needed {
     }
 }
 
-/// The catalogue entry of a multi-lock.
-pub(crate) const fn entry(
-    name: &'static str,
-    summary: &'static str,
-    page: &'static str,
-    build: fn(&Value) -> Result<Box<dyn Strategy>, OptionError>,
-) -> Entry {
-    Entry {
-        name,
-        summary,
-        page,
-        role: Role::Lock,
-        // No wake-up guarantee: a waiter on one node gets no notifications from the others.
-        claims: Claims { wake_up: false, ..CLAIMS },
-        renews: true,
-        needs: &[BackendKind::RedisQuorum],
-        commands: |_| &COMMANDS,
-        one_process: false,
-        calibration: None,
-        schema: options::schema::<RedissonOptions>,
-        build,
-    }
-}
+/// The catalogue defaults of the multi-locks.
+pub(crate) const BASE: Entry = Entry {
+    // No wake-up guarantee: a waiter on one node gets no notifications from the others.
+    claims: Claims { wake_up: false, ..CLAIMS },
+    needs: &[BackendKind::RedisQuorum],
+    ..strategy::BASE
+};
 
 /// Builds a multi-lock with the options in `block`.
 pub(crate) fn build(needed: Needed, block: &Value) -> Result<Box<dyn Strategy>, OptionError> {

@@ -7,12 +7,13 @@ use async_trait::async_trait;
 use serde_json::Value;
 
 use super::client::RedissonInstance;
-use super::hash_lock::{Ending, Waiting, Wire};
+use super::hash_lock::{COMMANDS, Ending, Waiting, Wire};
 use super::options::RedissonOptions;
+use crate::entry_base;
 use crate::lock::{LeasePolicy, LockError, LockInstance, Modes};
 use crate::options;
 use crate::probe::Probe;
-use crate::strategy::{Claims, InstanceSetup, OptionError, Strategy};
+use crate::strategy::{BackendKind, Claims, Entry, InstanceSetup, OptionError, Strategy};
 
 /// The guarantees of the Redisson locks that do not order their waiters.
 pub(crate) const CLAIMS: Claims = Claims {
@@ -22,6 +23,15 @@ pub(crate) const CLAIMS: Claims = Claims {
     no_starvation: false,
     wake_up: true,
     tokens: false,
+};
+
+/// The catalogue defaults of the Redisson locks.
+pub(crate) const BASE: Entry = Entry {
+    renews: true,
+    needs: &[BackendKind::Redis],
+    commands: |_| &COMMANDS,
+    schema: options::schema::<RedissonOptions>,
+    ..entry_base::BASE
 };
 
 /// A strategy built from a [`Wire`] and the client's options.

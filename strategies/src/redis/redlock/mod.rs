@@ -13,6 +13,7 @@ use async_trait::async_trait;
 use serde_json::Value;
 
 use crate::clock::Moment;
+use crate::entry_base;
 use crate::lock::{
     AcquireRequest, Acquisition, Certainty, Extension, Lease, LeasePolicy, LockClient, LockError,
     LockInstance, Modes, Release,
@@ -30,33 +31,19 @@ use crate::redis::redlock::quorum::{
 use crate::redis::redlock::recipe::{KeyTtl, LateMajority, Quorum, Recipe, Rollback};
 use crate::retry::Pauses;
 use crate::strategy::{
-    BackendKind, Claims, Entry, InstanceSetup, OptionError, Role, ServerAddress, Strategy,
+    BackendKind, Claims, Entry, InstanceSetup, OptionError, ServerAddress, Strategy,
 };
 
-/// The catalogue entry of a Redlock variant.
-pub(crate) const fn entry(
-    name: &'static str,
-    summary: &'static str,
-    page: &'static str,
-    build: fn(&Value) -> Result<Box<dyn Strategy>, OptionError>,
-) -> Entry {
-    Entry {
-        name,
-        summary,
-        page,
-        role: Role::Lock,
-        // No wake-up guarantee: clients can split the vote so that none succeeds, any number of
-        // times in a row.
-        claims: Claims { wake_up: false, ..CLAIMS },
-        renews: false,
-        needs: &[BackendKind::RedisQuorum],
-        commands: |_| &["SET", "GET", "DEL", "PEXPIRE", "EVALSHA", "EVAL", "SCRIPT|LOAD"],
-        one_process: false,
-        calibration: None,
-        schema: crate::options::schema::<RedlockOptions>,
-        build,
-    }
-}
+/// The catalogue defaults of the Redlock variants.
+pub(crate) const BASE: Entry = Entry {
+    // No wake-up guarantee: clients can split the vote so that none succeeds, any number of times
+    // in a row.
+    claims: Claims { wake_up: false, ..CLAIMS },
+    needs: &[BackendKind::RedisQuorum],
+    commands: |_| &["SET", "GET", "DEL", "PEXPIRE", "EVALSHA", "EVAL", "SCRIPT|LOAD"],
+    schema: crate::options::schema::<RedlockOptions>,
+    ..entry_base::BASE
+};
 
 /// Builds the variant `recipe` with the options in `block`.
 pub(crate) fn build(block: &Value, recipe: Recipe) -> Result<Box<dyn Strategy>, OptionError> {

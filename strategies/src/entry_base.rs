@@ -1,0 +1,26 @@
+//! The defaults of a catalogue entry.
+
+use crate::options::{self, NoOptions};
+use crate::strategy::{Claims, Entry, OptionError, Role};
+
+/// A lock without servers, options or guarantees. A family of locks extends it in its own `BASE`.
+///
+/// An entry sets `name`, `summary`, `page`, `build` and whatever differs from its base. It also sets
+/// `claims`, unless all locks of its family run the same algorithm.
+pub(crate) const BASE: Entry = Entry {
+    name: "",
+    summary: "",
+    page: "",
+    role: Role::Lock,
+    claims: Claims::NONE,
+    renews: false,
+    needs: &[],
+    commands: |_| &[],
+    one_process: false,
+    calibration: None,
+    schema: options::schema::<NoOptions>,
+    build: |_| {
+        let message = "the catalogue entry of this strategy does not set `build`".to_owned();
+        Err(OptionError { path: String::new(), message })
+    },
+};
