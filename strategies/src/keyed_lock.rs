@@ -159,7 +159,7 @@ impl Drop for Waiting {
 fn shard(key: &str) -> MutexGuard<'static, Shard> {
     let mut hasher = DefaultHasher::new();
     key.hash(&mut hasher);
-    let place = usize::try_from(hasher.finish() % 64).expect("below 64");
+    let place = usize::try_from(hasher.finish() % SHARDS as u64).expect("it is below SHARDS");
     KEYS[place].lock().unwrap_or_else(PoisonError::into_inner)
 }
 

@@ -3,9 +3,10 @@
 
 use std::sync::Arc;
 
-use rand::SeedableRng;
+use rand::{Rng as _, SeedableRng};
 use rand_distr::{Distribution, Zipf};
 use rand_xoshiro::SplitMix64;
+use results::history::event::OpId;
 
 /// Makes the choice of a segment independent of the choice of its item.
 const SEGMENT_SALT: u64 = 0x0073_6567_6d65_6e74;
@@ -88,12 +89,16 @@ fn rank(sample: f64) -> u32 {
     (sample as u32).saturating_sub(1)
 }
 
-/// `SplitMix64` of a counter: <https://prng.di.unimi.it/splitmix64.c>.
+/// Output number `counter` (from 0) of the `SplitMix64` generator with this `seed`.
 fn mix(seed: u64, counter: u64) -> u64 {
-    let mut z = seed.wrapping_add(counter.wrapping_add(1).wrapping_mul(0x9e37_79b9_7f4a_7c15));
-    z = (z ^ (z >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-    z = (z ^ (z >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
-    z ^ (z >> 31)
+    /// What each output adds to the generator's state.
+    const INCREMENT: u64 = 0x9e37_79b9_7f4a_7c15;
+    SplitMix64::seed_from_u64(seed.wrapping_add(counter.wrapping_mul(INCREMENT))).next_u64()
+}
+
+/// A pseudo-random number that depends only on `op`.
+pub(crate) fn op_hash(op: OpId) -> u64 {
+    mix(op.0, 0)
 }
 
 /// Maps `bits` to a number below `bound` by multiply-shift.
@@ -110,7 +115,16 @@ pub(crate) fn random_fraction(seed: u64, arrival: u64) -> f64 {
 
 #[cfg(test)]
 mod tests {
-    use super::{KeyPicker, Pick};
+    use super::*;
+
+    /// Runs with the same seed must get the same traffic in every release.
+    #[test]
+    fn seeded_values_are_stable() {
+        assert_eq!(mix(0, 0), 0xe220_a839_7b1d_cdaf);
+        assert_eq!(mix(42, 1_000), 0x5566_dbe8_93f1_b4ae);
+        assert_eq!(mix(u64::MAX, u64::MAX), 0xb4d0_55fc_f2cb_bd7b);
+        assert_eq!(op_hash(OpId(7)), 0x63cb_e1e4_5932_0dd7);
+    }
 
     fn counts(pick: Pick, keys: u32) -> Vec<u32> {
         let picker = KeyPicker::new(pick, keys, 42);

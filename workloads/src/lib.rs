@@ -18,7 +18,6 @@ pub mod catalog;
 mod compat;
 pub mod keys;
 pub mod op;
-mod op_hash;
 pub mod perform;
 mod range;
 pub mod register;

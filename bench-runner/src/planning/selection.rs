@@ -4,6 +4,7 @@ use results::gate::Gate;
 use results::gate::versus::Base;
 use results::run::cell::CellHead;
 use results::run::left_out::LeftOut;
+use wildmatch::WildMatch;
 
 use crate::plan::{Cell, Plan};
 
@@ -42,19 +43,7 @@ fn can_evaluate(rule: &str, cells: &[Cell]) -> bool {
 }
 
 fn matches(pattern: &str, id: &str) -> bool {
-    let mut rest = pattern.chars();
-    match rest.next() {
-        None => id.is_empty(),
-        Some('*') => {
-            let ends = id.char_indices().map(|(at, _)| at).chain([id.len()]);
-            ends.into_iter().any(|at| matches(rest.as_str(), &id[at..]))
-        }
-        Some(wanted) => {
-            let mut letters = id.chars();
-            letters.next().is_some_and(|letter| wanted == '?' || wanted == letter)
-                && matches(rest.as_str(), letters.as_str())
-        }
-    }
+    WildMatch::new(pattern).matches(id)
 }
 
 #[cfg(test)]

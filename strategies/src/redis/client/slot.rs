@@ -2,6 +2,7 @@
 
 use std::ops::RangeInclusive;
 
+use crc16::{State, XMODEM};
 use redis::Value;
 
 /// The number of hash slots.
@@ -10,21 +11,12 @@ pub const SLOTS: u16 = 16_384;
 /// The slot of `key`, computed from its hash tag (the text in the first braces) if that is
 /// non-empty, or from the whole key.
 pub fn slot_of(key: &str) -> u16 {
-    checksum(tag(key).as_bytes()) % SLOTS
+    State::<XMODEM>::calculate(tag(key).as_bytes()) % SLOTS
 }
 
 fn tag(key: &str) -> &str {
     let inner = key.split_once('{').and_then(|(_, rest)| rest.split_once('}'));
     inner.map(|(tag, _)| tag).filter(|tag| !tag.is_empty()).unwrap_or(key)
-}
-
-/// CRC-16/XMODEM.
-fn checksum(bytes: &[u8]) -> u16 {
-    bytes.iter().fold(0, |sum, byte| {
-        (0..8).fold(sum ^ (u16::from(*byte) << 8), |sum, _| {
-            if sum & 0x8000 == 0 { sum << 1 } else { (sum << 1) ^ 0x1021 }
-        })
-    })
 }
 
 /// Parses a `CLUSTER SLOTS` reply. Each entry has the first and last slot, the master (host, port

@@ -2,7 +2,7 @@
 
 use results::history::event::OpId;
 
-use crate::op_hash::op_hash;
+use crate::keys::op_hash;
 
 /// The state names, indexed by their number in the resource store. A new order has the first.
 pub(super) const STATES: [&str; 5] = ["created", "paid", "shipped", "received", "cancelled"];

@@ -1,7 +1,7 @@
 //! The accounts and amount of a transfer, derived deterministically from its operation.
 
+use crate::keys::op_hash;
 use crate::op::Op;
-use crate::op_hash::op_hash;
 
 /// The maximum amount of one transfer.
 const MAX_AMOUNT: u64 = 10;
