@@ -17,13 +17,13 @@ use strategies::units::Period;
 use crate::op::Op;
 use crate::range::within;
 use crate::register::guard::Guard;
-use crate::register::{RegisterError, RegisterSetup};
+use crate::register::{RegisterError, RegisterSetup, ledger};
 use crate::session::{Held, Session, Standing};
-use crate::workload::{Entry, Pick, Workload};
+use crate::workload::{Entry, Workload};
 
 mod resource;
 
-use resource::STEPS;
+use resource::{KINDS, STEPS};
 
 pub(super) static ENTRY: Entry = Entry {
     name: "cache-rebuild",
@@ -125,16 +125,8 @@ impl Workload for CacheRebuild {
         self.options.keys
     }
 
-    fn pick(&self) -> Pick {
-        Pick::Uniform
-    }
-
     fn work(&self) -> Duration {
         self.options.rebuild.0
-    }
-
-    fn register(&self) -> bool {
-        true
     }
 
     fn supports(&self, guard: Guard) -> Result<(), &'static str> {
@@ -147,7 +139,7 @@ impl Workload for CacheRebuild {
     }
 
     async fn prepare(&self, setup: &RegisterSetup) -> Result<(), RegisterError> {
-        resource::open(setup).await
+        ledger::load(setup, &STEPS.all()).await
     }
 
     async fn operate(&self, op: &Op, session: &mut Session) -> Outcome {
@@ -181,7 +173,7 @@ impl Workload for CacheRebuild {
     }
 
     async fn clear_keys(&self, setup: &RegisterSetup, keys: &[u32]) -> Result<(), RegisterError> {
-        resource::clear(setup, keys).await
+        ledger::clear(setup, KINDS, keys).await
     }
 
     fn commands(&self) -> &'static [&'static str] {

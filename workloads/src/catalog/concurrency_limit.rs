@@ -19,13 +19,13 @@ use strategies::units::Period;
 use crate::op::Op;
 use crate::range::within;
 use crate::register::guard::Guard;
-use crate::register::{RegisterError, RegisterSetup};
+use crate::register::{RegisterError, RegisterSetup, ledger};
 use crate::session::{Held, Session, Standing};
-use crate::workload::{Demand, Entry, Pick, Workload};
+use crate::workload::{Demand, Entry, Workload};
 
 mod resource;
 
-use resource::STEPS;
+use resource::{KINDS, STEPS};
 
 pub(super) static ENTRY: Entry = Entry {
     name: "concurrency-limit",
@@ -114,20 +114,12 @@ impl Workload for ConcurrencyLimit {
         self.options.resources
     }
 
-    fn pick(&self) -> Pick {
-        Pick::Uniform
-    }
-
     fn work(&self) -> Duration {
         self.options.work.0
     }
 
     fn demand(&self) -> Demand {
         Demand::Permits(self.options.limit)
-    }
-
-    fn register(&self) -> bool {
-        true
     }
 
     fn books(&self) -> bool {
@@ -143,7 +135,7 @@ impl Workload for ConcurrencyLimit {
     }
 
     async fn prepare(&self, setup: &RegisterSetup) -> Result<(), RegisterError> {
-        resource::open(setup).await
+        ledger::load(setup, &[&STEPS.enter, &STEPS.enter_below_limit, &STEPS.leave]).await
     }
 
     async fn operate(&self, op: &Op, session: &mut Session) -> Outcome {
@@ -167,7 +159,7 @@ impl Workload for ConcurrencyLimit {
     }
 
     async fn clear_keys(&self, setup: &RegisterSetup, keys: &[u32]) -> Result<(), RegisterError> {
-        resource::clear(setup, keys).await
+        ledger::clear(setup, KINDS, keys).await
     }
 
     fn commands(&self) -> &'static [&'static str] {

@@ -18,13 +18,13 @@ use crate::keys::random_fraction;
 use crate::op::Op;
 use crate::range::within;
 use crate::register::guard::Guard;
-use crate::register::{RegisterError, RegisterSetup};
+use crate::register::{RegisterError, RegisterSetup, ledger};
 use crate::session::{Held, Session, Standing};
-use crate::workload::{Demand, Entry, Pick, Workload};
+use crate::workload::{Demand, Entry, Workload};
 
 mod documents;
 
-use documents::STEPS;
+use documents::{KINDS, STEPS};
 
 pub(super) static ENTRY: Entry = Entry {
     name: "read-mostly",
@@ -123,20 +123,12 @@ impl Workload for ReadMostly {
         self.options.documents
     }
 
-    fn pick(&self) -> Pick {
-        Pick::Uniform
-    }
-
     fn work(&self) -> Duration {
         self.options.work.0
     }
 
     fn demand(&self) -> Demand {
         Demand::ReadWrite
-    }
-
-    fn register(&self) -> bool {
-        true
     }
 
     fn supports(&self, guard: Guard) -> Result<(), &'static str> {
@@ -147,7 +139,7 @@ impl Workload for ReadMostly {
     }
 
     async fn prepare(&self, setup: &RegisterSetup) -> Result<(), RegisterError> {
-        documents::open(setup).await
+        ledger::open(setup, &STEPS.all()).await
     }
 
     async fn operate(&self, op: &Op, session: &mut Session) -> Outcome {
@@ -178,7 +170,7 @@ impl Workload for ReadMostly {
     }
 
     async fn clear_keys(&self, setup: &RegisterSetup, keys: &[u32]) -> Result<(), RegisterError> {
-        documents::clear(setup, keys).await
+        ledger::clear(setup, KINDS, keys).await
     }
 
     fn commands(&self) -> &'static [&'static str] {

@@ -17,7 +17,7 @@ use crate::range::within;
 use crate::register::guard::Guard;
 use crate::register::{RegisterError, RegisterSetup};
 use crate::session::Session;
-use crate::workload::{Entry, Pick, Workload};
+use crate::workload::{Entry, Workload};
 
 pub(super) static ENTRY: Entry = Entry {
     name: "reentrant",
@@ -91,10 +91,6 @@ impl Workload for Reentrant {
 
     fn keys(&self, _workers: u32) -> u32 {
         self.options.keys
-    }
-
-    fn pick(&self) -> Pick {
-        Pick::Uniform
     }
 
     fn work(&self) -> Duration {

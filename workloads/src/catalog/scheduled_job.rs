@@ -16,13 +16,13 @@ use strategies::units::Period;
 use crate::op::Op;
 use crate::range::within;
 use crate::register::guard::Guard;
-use crate::register::{RegisterError, RegisterSetup};
+use crate::register::{RegisterError, RegisterSetup, ledger};
 use crate::session::{Held, Session, Standing};
-use crate::workload::{Entry, Pick, Workload};
+use crate::workload::{Entry, Workload};
 
 mod resource;
 
-use resource::STEPS;
+use resource::{KINDS, STEPS};
 
 pub(super) static ENTRY: Entry = Entry {
     name: "scheduled-job",
@@ -119,26 +119,12 @@ impl Workload for ScheduledJob {
         self.options.jobs
     }
 
-    fn pick(&self) -> Pick {
-        Pick::Uniform
-    }
-
     fn work(&self) -> Duration {
         self.options.work.0
     }
 
-    fn register(&self) -> bool {
-        true
-    }
-
-    fn supports(&self, guard: Guard) -> Result<(), &'static str> {
-        match guard {
-            Guard::None | Guard::Fence | Guard::Cas | Guard::Atomic => Ok(()),
-        }
-    }
-
     async fn prepare(&self, setup: &RegisterSetup) -> Result<(), RegisterError> {
-        resource::open(setup).await
+        ledger::open(setup, &STEPS.all()).await
     }
 
     async fn operate(&self, op: &Op, session: &mut Session) -> Outcome {
@@ -170,7 +156,7 @@ impl Workload for ScheduledJob {
     }
 
     async fn clear_keys(&self, setup: &RegisterSetup, keys: &[u32]) -> Result<(), RegisterError> {
-        resource::clear(setup, keys).await
+        ledger::clear(setup, KINDS, keys).await
     }
 
     fn commands(&self) -> &'static [&'static str] {

@@ -8,20 +8,28 @@ use crate::register::{Register, RegisterError, RegisterSetup, Step};
 /// How many keys one command deletes.
 const KEYS_PER_COMMAND: usize = 500;
 
-/// Loads `steps` into the resource store.
-pub(crate) async fn load(register: &Register, steps: &[&Step]) -> Result<(), RegisterError> {
+/// Connects to the resource store and loads `steps` into it.
+async fn connect_and_load(
+    setup: &RegisterSetup,
+    steps: &[&Step],
+) -> Result<Register, RegisterError> {
+    let register = Register::connect(setup).await?;
     for step in steps {
         register.load(step).await?;
     }
-    Ok(())
+    Ok(register)
+}
+
+/// Loads `steps`, for a resource whose keys have no initial value.
+pub(crate) async fn load(setup: &RegisterSetup, steps: &[&Step]) -> Result<(), RegisterError> {
+    connect_and_load(setup, steps).await.map(drop)
 }
 
 /// Loads `steps` and sets the key `open`, without which they may not initialize keys. If Redis
 /// loses its data, it also loses `open`, so the steps fail instead of starting again from the
 /// initial values.
 pub(crate) async fn open(setup: &RegisterSetup, steps: &[&Step]) -> Result<(), RegisterError> {
-    let register = Register::connect(setup).await?;
-    load(&register, steps).await?;
+    let register = connect_and_load(setup, steps).await?;
     register.query(pipe().set(format!("{}:open", setup.prefix), 1).ignore()).await
 }
 
@@ -78,7 +86,7 @@ pub(crate) async fn unlink(
 
 /// Deletes `<kind>:<key>` for every combination of `kinds` and `keys`, and the keys shared by the
 /// whole resource.
-pub(crate) async fn clear(
+pub(crate) async fn unlink_kinds(
     register: &Register,
     kinds: &[&str],
     keys: &[u32],
@@ -86,6 +94,15 @@ pub(crate) async fn clear(
     let shared = ["open", "seq"].map(str::to_owned);
     unlink(register, shared.into_iter().chain(kinds.iter().flat_map(|kind| names(kind, keys))))
         .await
+}
+
+/// Connects to the resource store and calls [`unlink_kinds`].
+pub(crate) async fn clear(
+    setup: &RegisterSetup,
+    kinds: &[&str],
+    keys: &[u32],
+) -> Result<(), RegisterError> {
+    unlink_kinds(&Register::connect(setup).await?, kinds, keys).await
 }
 
 /// Splits `items` into batches of `size`.

@@ -17,7 +17,10 @@ use redis::{Value, pipe};
 use results::history::books::{CacheEntry, Rebuild};
 use results::history::event::OpId;
 
-use crate::register::{Register, RegisterError, RegisterSetup, Step, ledger};
+use crate::register::{Register, RegisterError, RegisterSetup, Step};
+
+/// The kinds of Redis keys that the steps create for each lock key.
+pub(super) const KINDS: &[&str] = &["value", "missed", "began", "ended", "present", "fence"];
 
 /// The Lua scripts that access the resource. `ARGV[1]` is the operation id, followed by the key,
 /// the epoch and step-specific arguments.
@@ -48,7 +51,7 @@ pub(super) static STEPS: LazyLock<Steps> = LazyLock::new(|| Steps {
 });
 
 impl Steps {
-    fn all(&self) -> [&Step; 5] {
+    pub(super) fn all(&self) -> [&Step; 5] {
         [&self.precheck, &self.read, &self.put, &self.cas, &self.leave]
     }
 }
@@ -99,15 +102,6 @@ const LEAVE: &str = r"
 leave()
 return answer(true, true, 0, epoch, epoch)
 ";
-
-/// Loads the steps into Redis. An empty cache has no keys.
-pub(super) async fn open(setup: &RegisterSetup) -> Result<(), RegisterError> {
-    let register = Register::connect(setup).await?;
-    for step in STEPS.all() {
-        register.load(step).await?;
-    }
-    Ok(())
-}
 
 /// The replies for one value: started rebuilds, their results, and misses by epoch.
 type Replies = (Vec<String>, HashMap<u64, String>, HashMap<u64, u64>);
@@ -160,10 +154,4 @@ fn entry(key: u32, (began, ended, missed): &Replies) -> CacheEntry {
 fn numbers(line: &str) -> [u64; 3] {
     let mut numbers = line.split(' ').map(|number| number.parse().unwrap_or(0));
     std::array::from_fn(|_| numbers.next().unwrap_or(0))
-}
-
-/// Deletes all keys that the steps created.
-pub(super) async fn clear(setup: &RegisterSetup, keys: &[u32]) -> Result<(), RegisterError> {
-    let kinds = ["value", "missed", "began", "ended", "present", "fence"];
-    ledger::clear(&Register::connect(setup).await?, &kinds, keys).await
 }

@@ -6,8 +6,10 @@
 
 use std::sync::LazyLock;
 
-use crate::register::ledger;
-use crate::register::{Register, RegisterError, RegisterSetup, Step};
+use crate::register::Step;
+
+/// The kinds of Redis keys that the steps create for each lock key.
+pub(super) const KINDS: &[&str] = &["present"];
 
 /// The Lua scripts that access the resource. `ARGV[1]` is the operation id, followed by the
 /// resource and step-specific arguments.
@@ -43,15 +45,3 @@ if others >= arg(3) then return answer(false, false, others, others, 0) end
 come()
 return answer(true, false, others, others, 0)
 ";
-
-/// Loads the steps into Redis. An unused resource has no key.
-pub(super) async fn open(setup: &RegisterSetup) -> Result<(), RegisterError> {
-    let register = Register::connect(setup).await?;
-    ledger::load(&register, &[&STEPS.enter, &STEPS.enter_below_limit, &STEPS.leave]).await
-}
-
-/// Deletes all keys that the steps created.
-pub(super) async fn clear(setup: &RegisterSetup, keys: &[u32]) -> Result<(), RegisterError> {
-    let kinds = ["present"];
-    ledger::clear(&Register::connect(setup).await?, &kinds, keys).await
-}

@@ -19,6 +19,9 @@ use super::action::STATES;
 use crate::register::ledger;
 use crate::register::{Register, RegisterError, RegisterSetup, Step};
 
+/// The kinds of Redis keys that the steps create for each lock key.
+pub(super) const KINDS: &[&str] = &["open", "states", "log", "present", "fence"];
+
 /// The Lua scripts that access the resource. `ARGV[1]` is the operation id, followed by the order
 /// file (the lock key), the order and step-specific arguments.
 #[derive(Debug)]
@@ -52,7 +55,7 @@ pub(super) static STEPS: LazyLock<Steps> = LazyLock::new(|| Steps {
 });
 
 impl Steps {
-    fn all(&self) -> [&Step; 6] {
+    pub(super) fn all(&self) -> [&Step; 6] {
         [&self.precheck, &self.read, &self.put, &self.cas, &self.atomic, &self.leave]
     }
 }
@@ -109,11 +112,6 @@ if current ~= arg(4) and current ~= arg(5) then return answer(false, false, 0, c
 return move(string.format('%d', current), ARGV[6])
 ";
 
-/// Loads the steps into Redis and allows them to initialize each key on first use.
-pub(super) async fn open(setup: &RegisterSetup) -> Result<(), RegisterError> {
-    ledger::open(setup, &STEPS.all()).await
-}
-
 /// Reads the transition log of each order file in `files`.
 pub(super) async fn order_files(
     setup: &RegisterSetup,
@@ -133,10 +131,4 @@ pub(super) async fn order_files(
 
 fn transition([order, from, to, op]: [u64; 4]) -> Transition {
     Transition { order, from, to, op: OpId(op) }
-}
-
-/// Deletes all keys that [`open`] and the steps created.
-pub(super) async fn clear(setup: &RegisterSetup, keys: &[u32]) -> Result<(), RegisterError> {
-    let kinds = ["open", "states", "log", "present", "fence"];
-    ledger::clear(&Register::connect(setup).await?, &kinds, keys).await
 }

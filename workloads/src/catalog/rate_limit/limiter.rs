@@ -172,11 +172,7 @@ return answer(true, true, 0, 0, 0)
 
 /// Loads the steps into Redis. An unused limiter has no keys.
 pub(super) async fn open(setup: &RegisterSetup, options: &Options) -> Result<(), RegisterError> {
-    let register = Register::connect(setup).await?;
-    for step in steps(options.algorithm).all() {
-        register.load(step).await?;
-    }
-    Ok(())
+    ledger::load(setup, &steps(options.algorithm).all()).await
 }
 
 /// The admitted operations with their timestamps, and the timestamps of the rejections.
@@ -237,7 +233,7 @@ fn of_user(
 pub(super) async fn clear(setup: &RegisterSetup, keys: &[u32]) -> Result<(), RegisterError> {
     let register = Register::connect(setup).await?;
     ledger::unlink(&register, ["last", "setback"].map(str::to_owned)).await?;
-    ledger::clear(&register, &["log", "state", "refused", "present", "fence"], keys).await
+    ledger::unlink_kinds(&register, &["log", "state", "refused", "present", "fence"], keys).await
 }
 
 #[cfg(test)]

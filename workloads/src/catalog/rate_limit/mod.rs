@@ -17,7 +17,7 @@ use crate::range::within;
 use crate::register::guard::Guard;
 use crate::register::{RegisterError, RegisterSetup};
 use crate::session::{Held, Session, Standing};
-use crate::workload::{Entry, Pick, Workload};
+use crate::workload::{Entry, Workload};
 
 mod limiter;
 mod settings;
@@ -116,10 +116,6 @@ impl Workload for RateLimit {
         self.options.users
     }
 
-    fn pick(&self) -> Pick {
-        Pick::Uniform
-    }
-
     fn work(&self) -> Duration {
         // In `mode: lapse` the configured lease is ignored, so no work is validated against it.
         if self.lapses() { Duration::ZERO } else { self.options.work.0 }
@@ -127,10 +123,6 @@ impl Workload for RateLimit {
 
     fn lapses(&self) -> bool {
         self.options.mode == Mode::Lapse
-    }
-
-    fn register(&self) -> bool {
-        true
     }
 
     fn supports(&self, guard: Guard) -> Result<(), &'static str> {

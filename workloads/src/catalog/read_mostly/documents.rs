@@ -14,6 +14,9 @@ use results::history::event::OpId;
 use crate::register::ledger;
 use crate::register::{Register, RegisterError, RegisterSetup, Step};
 
+/// The kinds of Redis keys that the steps create for each lock key.
+pub(super) const KINDS: &[&str] = &["revision", "revisions", "torn", "present"];
+
 /// The Lua scripts that access the resource. `ARGV[1]` is the operation id, followed by the
 /// document and step-specific arguments.
 #[derive(Debug)]
@@ -55,7 +58,7 @@ pub(super) static STEPS: LazyLock<Steps> = LazyLock::new(|| {
 });
 
 impl Steps {
-    fn all(&self) -> [&Step; 8] {
+    pub(super) fn all(&self) -> [&Step; 8] {
         [
             &self.read,
             &self.reread,
@@ -98,11 +101,6 @@ write(current)
 return answer(true, true, 0, current + 1, 0)
 ";
 
-/// Loads the steps into Redis and allows them to initialize each key on first use.
-pub(super) async fn open(setup: &RegisterSetup) -> Result<(), RegisterError> {
-    ledger::open(setup, &STEPS.all()).await
-}
-
 /// Reads the written revisions and the torn reads of each of `documents`.
 pub(super) async fn documents(
     setup: &RegisterSetup,
@@ -123,10 +121,4 @@ pub(super) async fn documents(
         torn: torn.next().into_iter().flatten().map(|[op]| OpId(op)).collect(),
     });
     Ok(documents.collect())
-}
-
-/// Deletes all keys that [`open`] and the steps created.
-pub(super) async fn clear(setup: &RegisterSetup, keys: &[u32]) -> Result<(), RegisterError> {
-    let kinds = ["revision", "revisions", "torn", "present"];
-    ledger::clear(&Register::connect(setup).await?, &kinds, keys).await
 }

@@ -15,6 +15,9 @@ use results::history::event::OpId;
 use crate::register::ledger;
 use crate::register::{Register, RegisterError, RegisterSetup, Step};
 
+/// The kinds of Redis keys that the steps create for each lock key.
+pub(super) const KINDS: &[&str] = &["mark", "begun", "ended", "present", "fence"];
+
 /// The Lua scripts that access the resource. `ARGV[1]` is the operation id, followed by the job,
 /// the tick and step-specific arguments.
 #[derive(Debug)]
@@ -48,7 +51,7 @@ pub(super) static STEPS: LazyLock<Steps> = LazyLock::new(|| Steps {
 });
 
 impl Steps {
-    fn all(&self) -> [&Step; 6] {
+    pub(super) fn all(&self) -> [&Step; 6] {
         [&self.precheck, &self.read, &self.put, &self.cas, &self.claim, &self.leave]
     }
 }
@@ -93,11 +96,6 @@ finish()
 return answer(true, false, 0, tick, tick)
 ";
 
-/// Loads the steps into Redis and allows them to initialize each key on first use.
-pub(super) async fn open(setup: &RegisterSetup) -> Result<(), RegisterError> {
-    ledger::open(setup, &STEPS.all()).await
-}
-
 /// Reads the runs of each of `jobs`.
 pub(super) async fn jobs(setup: &RegisterSetup, jobs: &[u32]) -> Result<Vec<Job>, RegisterError> {
     let register = Register::connect(setup).await?;
@@ -120,10 +118,4 @@ fn runs(begun: Vec<[u64; 3]>, ended: Vec<[u64; 3]>) -> Vec<Run> {
         ended: ends.get(&op).copied(),
     };
     begun.into_iter().map(run).collect()
-}
-
-/// Deletes all keys that [`open`] and the steps created.
-pub(super) async fn clear(setup: &RegisterSetup, keys: &[u32]) -> Result<(), RegisterError> {
-    let kinds = ["mark", "begun", "ended", "present", "fence"];
-    ledger::clear(&Register::connect(setup).await?, &kinds, keys).await
 }

@@ -16,7 +16,7 @@ use crate::keys::{KeyPicker, random_fraction};
 use crate::op::{Attempt, Op};
 use crate::range::within;
 use crate::register::guard::Guard;
-use crate::register::{RegisterError, RegisterSetup};
+use crate::register::{RegisterError, RegisterSetup, ledger};
 use crate::session::{Held, Session, Standing};
 use crate::workload::{Entry, Pick, Workload};
 
@@ -148,18 +148,8 @@ impl Workload for Seckill {
         self.options.work.0
     }
 
-    fn register(&self) -> bool {
-        true
-    }
-
-    fn supports(&self, guard: Guard) -> Result<(), &'static str> {
-        match guard {
-            Guard::None | Guard::Fence | Guard::Cas | Guard::Atomic => Ok(()),
-        }
-    }
-
     async fn prepare(&self, setup: &RegisterSetup) -> Result<(), RegisterError> {
-        sale::open(setup).await
+        ledger::open(setup, &STEPS.all()).await
     }
 
     async fn operate(&self, op: &Op, session: &mut Session) -> Outcome {

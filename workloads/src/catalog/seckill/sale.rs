@@ -55,7 +55,7 @@ pub(super) static STEPS: LazyLock<Steps> = LazyLock::new(|| Steps {
 });
 
 impl Steps {
-    fn all(&self) -> [&Step; 6] {
+    pub(super) fn all(&self) -> [&Step; 6] {
         [&self.precheck, &self.read, &self.put, &self.cas, &self.atomic, &self.leave]
     }
 }
@@ -137,11 +137,6 @@ leave()
 return answer(true, true, 0, 0, round)
 ";
 
-/// Loads the steps into Redis and allows them to initialize each key on first use.
-pub(super) async fn open(setup: &RegisterSetup) -> Result<(), RegisterError> {
-    ledger::open(setup, &STEPS.all()).await
-}
-
 /// The replies for one pool: its stock, its orders and its `pool` hash.
 type Replies = (Option<i64>, Vec<String>, HashMap<String, String>);
 
@@ -208,7 +203,7 @@ fn parse_order(text: &str) -> Option<(OpId, u64)> {
     Some((OpId(op.parse().ok()?), order.parse().ok()?))
 }
 
-/// Deletes all keys that [`open`] and the steps created.
+/// Deletes all keys of the resource.
 pub(super) async fn clear(setup: &RegisterSetup, keys: &[u32]) -> Result<(), RegisterError> {
     let register = Register::connect(setup).await?;
     let kinds = |(item, round)| {
@@ -217,5 +212,5 @@ pub(super) async fn clear(setup: &RegisterSetup, keys: &[u32]) -> Result<(), Reg
     ledger::unlink(&register, item_rounds(&register, keys).await?.into_iter().flat_map(kinds))
         .await?;
     // Delete the rounds last, because the key names above are derived from them.
-    ledger::clear(&register, &["present", "fence", "round"], keys).await
+    ledger::unlink_kinds(&register, &["present", "fence", "round"], keys).await
 }

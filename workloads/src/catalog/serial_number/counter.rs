@@ -14,6 +14,9 @@ use results::history::event::OpId;
 use crate::register::ledger;
 use crate::register::{Register, RegisterError, RegisterSetup, Step};
 
+/// The kinds of Redis keys that the steps create for each lock key.
+pub(super) const KINDS: &[&str] = &["last", "drawn", "issued", "present", "fence"];
+
 /// The Lua scripts that access the resource. `ARGV[1]` is the operation id, followed by the series
 /// and step-specific arguments.
 #[derive(Debug)]
@@ -47,7 +50,7 @@ pub(super) static STEPS: LazyLock<Steps> = LazyLock::new(|| Steps {
 });
 
 impl Steps {
-    fn all(&self) -> [&Step; 6] {
+    pub(super) fn all(&self) -> [&Step; 6] {
         [&self.read, &self.put, &self.issue, &self.cas, &self.atomic, &self.leave]
     }
 }
@@ -88,11 +91,6 @@ issue(number)
 return answer(true, false, 0, number, 0)
 ";
 
-/// Loads the steps into Redis and allows them to initialize each key on first use.
-pub(super) async fn open(setup: &RegisterSetup) -> Result<(), RegisterError> {
-    ledger::open(setup, &STEPS.all()).await
-}
-
 /// Reads the allocated and the used numbers of each of `series`.
 pub(super) async fn serials(
     setup: &RegisterSetup,
@@ -114,10 +112,4 @@ pub(super) async fn serials(
 
 fn numbered(records: Vec<[u64; 2]>) -> Vec<Numbered> {
     records.into_iter().map(|[number, op]| Numbered { number, op: OpId(op) }).collect()
-}
-
-/// Deletes all keys that [`open`] and the steps created.
-pub(super) async fn clear(setup: &RegisterSetup, keys: &[u32]) -> Result<(), RegisterError> {
-    let kinds = ["last", "drawn", "issued", "present", "fence"];
-    ledger::clear(&Register::connect(setup).await?, &kinds, keys).await
 }

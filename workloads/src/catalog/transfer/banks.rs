@@ -44,7 +44,7 @@ pub(super) static STEPS: LazyLock<Steps> = LazyLock::new(|| {
 });
 
 impl Steps {
-    fn all(&self) -> [&Step; 4] {
+    pub(super) fn all(&self) -> [&Step; 4] {
         [&self.read, &self.put, &self.cas, &self.leave]
     }
 }
@@ -79,11 +79,6 @@ fn keys(kind: &'static str, accounts: &[u32]) -> impl Iterator<Item = String> {
     accounts.iter().map(move |account| format!("{}:{kind}:{account}", account % 2))
 }
 
-/// Loads the steps into Redis and allows them to initialize each key on first use.
-pub(super) async fn open(setup: &RegisterSetup) -> Result<(), RegisterError> {
-    ledger::open(setup, &STEPS.all()).await
-}
-
 /// Reads the final balance and the writes of each of `accounts`.
 pub(super) async fn accounts(
     setup: &RegisterSetup,
@@ -107,10 +102,10 @@ fn to_move([op, seen, left]: [u64; 3]) -> Move {
     Move { op: OpId(op), seen: signed(seen), left: signed(left) }
 }
 
-/// Deletes all keys that [`open`] and the steps created.
+/// Deletes all keys of the resource.
 pub(super) async fn clear(setup: &RegisterSetup, accounts: &[u32]) -> Result<(), RegisterError> {
     let register = Register::connect(setup).await?;
     let all = ["balance", "moves", "present"].into_iter().flat_map(|kind| keys(kind, accounts));
     ledger::unlink(&register, all).await?;
-    ledger::clear(&register, &["fence"], accounts).await
+    ledger::unlink_kinds(&register, &["fence"], accounts).await
 }

@@ -17,9 +17,9 @@ use strategies::units::Period;
 use crate::op::Op;
 use crate::range::within;
 use crate::register::guard::Guard;
-use crate::register::{RegisterError, RegisterSetup};
+use crate::register::{RegisterError, RegisterSetup, ledger};
 use crate::session::{Held, Session, Standing};
-use crate::workload::{Entry, Pick, Workload};
+use crate::workload::{Entry, Workload};
 
 mod banks;
 mod order;
@@ -117,16 +117,8 @@ impl Workload for Transfer {
         self.options.accounts
     }
 
-    fn pick(&self) -> Pick {
-        Pick::Uniform
-    }
-
     fn work(&self) -> Duration {
         self.options.work.0
-    }
-
-    fn register(&self) -> bool {
-        true
     }
 
     fn supports(&self, guard: Guard) -> Result<(), &'static str> {
@@ -139,7 +131,7 @@ impl Workload for Transfer {
     }
 
     async fn prepare(&self, setup: &RegisterSetup) -> Result<(), RegisterError> {
-        banks::open(setup).await
+        ledger::open(setup, &STEPS.all()).await
     }
 
     async fn operate(&self, op: &Op, session: &mut Session) -> Outcome {
