@@ -3,11 +3,9 @@
 use crate::capacity::settings::Shape;
 use crate::check::trial_result::TrialMetrics;
 use crate::history::trial::{Check, ServerFacts, TrialFacts};
-use crate::metrics::saturation::cores;
+use crate::metrics::saturation::{SATURATED, cores};
 use crate::run::capacity::Bottleneck;
 
-/// A resource with at least this utilisation is saturated.
-pub(super) const SATURATED: f64 = 0.9;
 /// The minimum utilisation of a bottleneck. It is far below `SATURATED`, because queueing breaks an
 /// SLO well before saturation.
 const BUSY: f64 = 0.4;

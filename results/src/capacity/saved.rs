@@ -6,7 +6,6 @@ use std::path::Path;
 
 use itertools::Itertools;
 
-use crate::capacity::bottleneck::SATURATED;
 use crate::capacity::demand::Demand;
 use crate::capacity::probe::{self, NextProbe, Probe};
 use crate::capacity::search::{Bracket, Replay};
@@ -14,6 +13,7 @@ use crate::capacity::settings::{Settings, Shape};
 use crate::capacity::sizing::{self, Target};
 use crate::capacity::usl::fit;
 use crate::check::checked_trial::{self, CheckError};
+use crate::metrics::saturation::SATURATED;
 use crate::run::capacity::{Bottleneck, Capacity, ProbeSpec, Stage};
 use crate::run::cell::CellHead;
 use crate::run::{CellResult, RunResult};

@@ -4,11 +4,11 @@
 //! A segment is a part of an item's stock with its own lock. A probe is one trial of the search, at
 //! one arrival rate.
 
-use crate::capacity::bottleneck::SATURATED;
 use crate::capacity::demand::{Demand, ceil_count};
 use crate::capacity::probe::{NextProbe, Probe};
 use crate::capacity::search::Replay;
 use crate::capacity::settings::{Lease, Settings, Shape, WORKERS_MAX};
+use crate::metrics::saturation::SATURATED;
 use crate::run::capacity::Bottleneck::{self, Ceiling, Generator, HotKey, Slo, Workers};
 use crate::run::capacity::{LeaseAdvice, ProbeSpec, ShorterHold, Sizing, Stage};
 use crate::workload::segments::Segments;

@@ -4,8 +4,8 @@ use crate::analysis::window::Window;
 use crate::history::trial::{AgentFacts, TrialFacts};
 use crate::stats::percentiles::Percentiles;
 
-/// The CPU utilisation, per core, at which a process counts as saturated.
-const BUSY: f64 = 0.9;
+/// The utilisation at which a resource, such as a core or a key, counts as saturated.
+pub(crate) const SATURATED: f64 = 0.9;
 /// The highest acceptable p99 of the delay between an operation's scheduled start and its dispatch,
 /// in microseconds. Beyond it, latencies measure the load generator instead of the lock.
 pub(crate) const LAG_MAX_US: f64 = 10_000.0;
@@ -40,7 +40,7 @@ pub(crate) fn generator(
 pub(crate) fn agent(agent: &AgentFacts, window: Window) -> Option<String> {
     let (used, threads) =
         (cores(agent.cpu_us?, window.length()), agent.histories.len().max(1) as f64);
-    (used >= BUSY * threads)
+    (used >= SATURATED * threads)
         .then(|| format!("agent {} used {used:.2} of {threads} cores", agent.agent))
 }
 
@@ -48,12 +48,12 @@ pub(crate) fn agent(agent: &AgentFacts, window: Window) -> Option<String> {
 /// `None` if unknown.
 pub(crate) fn witness(facts: &TrialFacts, window: Window) -> Option<bool> {
     let cpu = facts.servers.get("witness")?.cpu_us?;
-    Some(cores(cpu, window.length()) >= BUSY)
+    Some(cores(cpu, window.length()) >= SATURATED)
 }
 
 /// Whether a host with this CPU utilisation was saturated.
 pub(crate) fn host(percent: Option<u64>) -> bool {
-    percent.is_some_and(|percent| percent as f64 / 100.0 >= BUSY)
+    percent.is_some_and(|percent| percent as f64 / 100.0 >= SATURATED)
 }
 
 /// The mean number of cores in use, given `cpu_us` of CPU time within `window_ns`.
@@ -69,5 +69,5 @@ pub(crate) fn machine(
     available: Option<f64>,
 ) -> Option<String> {
     let (used, available) = (cores(cpu_us?, window_ns), available?);
-    (used >= BUSY * available).then(|| format!("agents used {used:.2} of {available} cores"))
+    (used >= SATURATED * available).then(|| format!("agents used {used:.2} of {available} cores"))
 }

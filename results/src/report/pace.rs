@@ -1,12 +1,10 @@
 //! Detects when something other than the speed of the lock determines the request rate of a cell,
 //! such as the offered load, the think time or the hold time.
 
+use crate::metrics::saturation::SATURATED;
 use crate::run::serving::WORKER_UTILISATION;
 use crate::run::{CellResult, wording};
 use crate::text::lang::{Lang, tr};
-
-/// A resource with at least this utilisation is considered the bottleneck.
-pub(super) const SATURATED: f64 = 0.9;
 
 /// What determines the request rate.
 #[derive(Debug, Clone, Copy, PartialEq)]

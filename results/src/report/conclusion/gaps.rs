@@ -3,10 +3,10 @@
 
 use itertools::Itertools;
 
-use crate::metrics::saturation;
+use crate::metrics::saturation::{self, SATURATED};
 use crate::report::capacity::bottleneck;
 use crate::report::group::Group;
-use crate::report::pace::{SATURATED, permit_utilisation, shortfall, workers};
+use crate::report::pace::{permit_utilisation, shortfall, workers};
 use crate::run::CellResult;
 use crate::run::capacity::Bottleneck;
 use crate::run::serving::{SERVER_UTILISATION, WORKER_UTILISATION};
@@ -107,6 +107,7 @@ fn limit(cell: &CellResult, lang: Lang) -> String {
     let key = cell.time_split.map(|it| 1.0 - it.idle).or_else(|| permit_utilisation(cell));
     // Key utilisation is not measured for shared locks, so compare wait and hold times instead.
     let [wait, hold] = [cell.wait_us, cell.hold_us].map(|it| it?.granted?.p50);
+    let workers_busy = busy(cell.trial_median(WORKER_UTILISATION));
     let known = |limit| bottleneck(limit, lang).to_owned();
     if saturated.witness == Some(true) {
         known(Bottleneck::ResourceStore)
@@ -114,9 +115,9 @@ fn limit(cell: &CellResult, lang: Lang) -> String {
         lang.pick("the lock server", "锁服务器").to_owned()
     } else if busy(key) || (cell.business.reading.is_some() && key.is_none() && wait > hold) {
         known(Bottleneck::HotKey)
-    } else if saturated.generator == Some(true) && !busy(cell.trial_median(WORKER_UTILISATION)) {
+    } else if saturated.generator == Some(true) && !workers_busy {
         known(Bottleneck::Generator)
-    } else if busy(cell.trial_median(WORKER_UTILISATION)) {
+    } else if workers_busy {
         let count = workers(cell).unwrap_or_default();
         let cpu = if saturation::host(cell.host_cpu_percent) {
             lang.pick(", on a saturated host", "，且主机 CPU 已饱和")
