@@ -1,5 +1,6 @@
 //! The effective scenario stored with each result: defaults filled in, secrets removed.
 
+use itertools::Itertools;
 use serde_json::{Map, Value, json};
 
 use crate::plan::{Backends, Cell, Keep, Plan};
@@ -37,10 +38,10 @@ fn common_fields(scenario: &Scenario, plan: &Plan, pairs: &[Vec<Option<Pair>>]) 
         "seed": plan.seed,
         "strategies": strategies(scenario, pairs),
         "workloads": workloads(scenario, pairs),
-        "load": loads(&plan.cells),
+        "load": axis(&plan.cells, |cell| load_value(&cell.load)),
         "callers": scenario.callers.iter().map(|caller| caller.value.name()).collect::<Vec<_>>(),
         "guards": scenario.guards.iter().map(|guard| guard.value.name()).collect::<Vec<_>>(),
-        "faults": faults(&plan.cells),
+        "faults": axis(&plan.cells, |cell| faults_value(&cell.faults)),
         "clients": clients_value(scenario.clients),
         "lock": lock(scenario),
         "network": network_value(scenario.network),
@@ -121,26 +122,9 @@ fn named(name: &str, block: &Value) -> Value {
     json!({ name: block })
 }
 
-fn loads(cells: &[Cell]) -> Value {
-    let mut loads: Vec<Value> = Vec::new();
-    for cell in cells {
-        let load = load_value(&cell.load);
-        if !loads.contains(&load) {
-            loads.push(load);
-        }
-    }
-    loads.into()
-}
-
-fn faults(cells: &[Cell]) -> Value {
-    let mut faults: Vec<Value> = Vec::new();
-    for cell in cells {
-        let fault = faults_value(&cell.faults);
-        if !faults.contains(&fault) {
-            faults.push(fault);
-        }
-    }
-    faults.into()
+/// The distinct values of an axis, in the order of their first cells.
+fn axis(cells: &[Cell], value: impl Fn(&Cell) -> Value) -> Value {
+    cells.iter().map(value).unique().collect()
 }
 
 fn lock(scenario: &Scenario) -> Value {

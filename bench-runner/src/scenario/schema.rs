@@ -14,7 +14,7 @@ use crate::faults::fault::{AUTO, Entry, Takes};
 use crate::scenario::backends::homes::{self, HOMES};
 use crate::scenario::faults::{NONE, REST};
 use crate::scenario::syntax::reference::{Form, keys};
-use crate::scenario::syntax::value_schema::load_blocks;
+use crate::scenario::syntax::value_schema::{load_blocks, mapping};
 
 /// The JSON Schema of a scenario file.
 pub fn schema() -> Value {
@@ -86,12 +86,7 @@ fn items(axis: &str, definitions: &mut Map<String, Value>) -> Value {
             block["properties"][homes::KEY] =
                 json!({ "enum": homes.map(BackendKind::name).collect::<Vec<_>>() });
         }
-        forms.push(json!({
-            "type": "object",
-            "properties": { name: block },
-            "required": [name],
-            "additionalProperties": false,
-        }));
+        forms.push(mapping(&json!({ name: block }), &[name]));
     }
     if axis == "faults" {
         // A nested list of concurrent faults.

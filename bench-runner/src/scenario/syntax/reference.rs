@@ -6,7 +6,7 @@ use strategies::strategy::BackendKind;
 use crate::backends::catalog::{self};
 use crate::backends::service::Entry;
 use crate::scenario::syntax::value_schema::{
-    backend, cluster, duration, length, quorum, replicated, service,
+    backend, cluster, duration, length, mapping, quorum, replicated, service,
 };
 
 /// One key.
@@ -340,14 +340,10 @@ impl Form {
             Self::Duration => duration(),
             Self::Rate => json!({ "type": "string", "pattern": "^[0-9.]+ */ *(s|m|min|h)$" }),
             Self::Length => length(),
-            Self::Lease => json!({
-                "anyOf": [length(), {
-                    "type": "object",
-                    "properties": { "renewed": length() },
-                    "required": ["renewed"],
-                    "additionalProperties": false
-                }]
-            }),
+            Self::Lease => {
+                let renewed = mapping(&json!({ "renewed": length() }), &["renewed"]);
+                json!({ "anyOf": [length(), renewed] })
+            }
             Self::Flag => json!({ "type": "boolean" }),
             Self::Word(words) => json!({ "enum": words }),
             Self::Axis(_) => json!({ "type": "array", "minItems": 1 }),

@@ -7,6 +7,16 @@ use crate::backends::service::Entry;
 const UNITS: &str =
     "[0-9.]+ ?(ns|us|µs|ms|s|sec|m|min|h|d)( ?[0-9.]+ ?(ns|us|µs|ms|s|sec|m|min|h|d))*";
 
+/// A mapping that has no keys but those of `properties`, and at least those in `required`.
+pub(crate) fn mapping(properties: &Value, required: &[&str]) -> Value {
+    let mut schema = json!({ "type": "object", "properties": properties });
+    if !required.is_empty() {
+        schema["required"] = required.into();
+    }
+    schema["additionalProperties"] = false.into();
+    schema
+}
+
 /// A duration with its unit.
 pub fn duration() -> Value {
     json!({ "type": "string", "pattern": format!("^{UNITS}$") })
@@ -32,14 +42,10 @@ fn factor() -> Value {
 /// The option blocks of the loads, by name.
 pub fn load_blocks() -> Value {
     json!({
-        "closed": {
-            "type": "object",
-            "properties": {
-                "think": length(),
-                "spread": { "enum": ["none", "jitter", "exponential"] }
-            },
-            "additionalProperties": false
-        },
+        "closed": mapping(
+            &json!({ "think": length(), "spread": { "enum": ["none", "jitter", "exponential"] } }),
+            &[],
+        ),
         "constant": scheduled(&json!({ "rate": rate() }), &["rate"]),
         "ramp": scheduled(&json!({ "from": rate(), "to": rate() }), &["from", "to"]),
         "spike": scheduled(
@@ -65,12 +71,7 @@ pub fn load_blocks() -> Value {
 fn scheduled(keys: &Value, required: &[&str]) -> Value {
     let mut properties = keys.clone();
     properties["arrivals"] = json!({ "enum": ["uniform", "poisson"] });
-    json!({
-        "type": "object",
-        "properties": properties,
-        "required": required,
-        "additionalProperties": false
-    })
+    mapping(&properties, required)
 }
 
 /// One Redis server: managed, or an address.
@@ -150,16 +151,7 @@ fn managed_redis(mut properties: Value) -> Value {
 }
 
 fn managed(properties: &Value) -> Value {
-    json!({
-        "type": "object",
-        "properties": { "managed": {
-            "type": "object",
-            "properties": properties,
-            "additionalProperties": false
-        } },
-        "required": ["managed"],
-        "additionalProperties": false
-    })
+    mapping(&json!({ "managed": mapping(properties, &[]) }), &["managed"])
 }
 
 fn url() -> Value {
@@ -168,29 +160,18 @@ fn url() -> Value {
 
 fn address() -> Value {
     let text = json!({ "type": "string" });
-    json!({
-        "type": "object",
-        "properties": {
-            "address": text,
-            "username": text,
-            "password": text,
-            "tls": {
-                "type": "object",
-                "properties": { "ca": text, "cert": text, "key": text, "server-name": text },
-                "additionalProperties": false
-            },
-            "disposable": { "type": "boolean" },
-            "ceiling": {
-                "type": "object",
-                "properties": {
-                    "operations": rate(),
-                    "connections": { "type": "integer", "minimum": 1, "maximum": 100_000 }
-                },
-                "required": ["operations", "connections"],
-                "additionalProperties": false
-            }
-        },
-        "required": ["address"],
-        "additionalProperties": false
-    })
+    let tls = json!({ "ca": text, "cert": text, "key": text, "server-name": text });
+    let ceiling = json!({
+        "operations": rate(),
+        "connections": { "type": "integer", "minimum": 1, "maximum": 100_000 }
+    });
+    let properties = json!({
+        "address": text,
+        "username": text,
+        "password": text,
+        "tls": mapping(&tls, &[]),
+        "disposable": { "type": "boolean" },
+        "ceiling": mapping(&ceiling, &["operations", "connections"])
+    });
+    mapping(&properties, &["address"])
 }
