@@ -5,7 +5,6 @@
 
 #![allow(clippy::print_stdout, reason = "a measurement is there to be printed")]
 
-use std::collections::BTreeMap;
 use std::error::Error;
 use std::fmt::Write as _;
 use std::path::Path;
@@ -15,7 +14,6 @@ use results::analysis::assemble::assemble;
 use results::checkers::all_findings;
 use results::history::aftermath::Aftermath;
 use results::history::event::{Event, EventKind, OpId, StepOutcome};
-use results::history::host::HostFacts;
 use results::history::trial::{AgentFacts, Check, Handoff, TrialFacts};
 use results::history::writer::HistoryWriter;
 use results::history::{Header, Origin};
@@ -133,40 +131,11 @@ fn operation(op: OpId, key: u32, at: u64) -> [Event; 6] {
 }
 
 fn facts(histories: Vec<String>, keys: u32) -> TrialFacts {
-    let agent = AgentFacts {
-        agent: 0,
-        histories,
-        lost: None,
-        obituary: None,
-        cpu_us: None,
-        finished: None,
-        errors: BTreeMap::new(),
-        scripts_reloaded: 0,
-        requests: None,
-        ..AgentFacts::default()
-    };
+    let agent = AgentFacts { histories, ..AgentFacts::default() };
     TrialFacts {
-        format: 1,
-        run: "speed".to_owned(),
-        cell: "speed".to_owned(),
-        trial: 1,
-        window_start: 0,
-        window_end: u64::MAX,
         workers: FILES * WORKERS_PER_FILE,
         keys,
-        open_load: false,
-        scheduled: None,
-        slo_response_ns: None,
-        checks: Vec::new(),
-        counted: Vec::new(),
         agents: vec![agent],
-        servers: BTreeMap::new(),
-        renewed_lease_ns: None,
-        driver: None,
-        driver_cpu_us: None,
-        servers_seen: None,
-        partial: None,
-        injections: Vec::new(),
-        host: HostFacts::default(),
+        ..TrialFacts::new("speed", "speed")
     }
 }

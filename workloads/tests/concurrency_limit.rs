@@ -5,16 +5,15 @@ use std::time::Duration;
 use results::history::event::Outcome;
 use results::history::verdict::Verdict;
 use serde_json::json;
-use test_servers::RedisServer;
 use workloads::register::guard::Guard;
 
 use crate::support::verdict::{findings, findings_of};
-use crate::support::{Trial, assert_all_valid, assert_totals_match, left_after_clearing, run};
+use crate::support::{Trial, assert_all_valid, run};
 
 /// Eight clients and a limit of three.
 fn trial(strategy: &str) -> Trial<'_> {
     let options = json!({ "limit": 3, "work": "2ms" });
-    Trial { strategy, workload: "concurrency-limit", options, ..Trial::default() }
+    Trial::of(strategy, "concurrency-limit", options)
 }
 
 const PERMITS: results::history::trial::Check =
@@ -22,9 +21,7 @@ const PERMITS: results::history::trial::Check =
 
 #[test]
 fn without_a_lock_the_limit_is_exceeded() {
-    let redis = RedisServer::start(&[]);
-    let outcomes = run(&redis, &trial("control-none"));
-    assert_totals_match(&outcomes);
+    let outcomes = run(&trial("control-none"));
     for finding in [findings(&outcomes), findings_of(&outcomes, &[PERMITS])].concat() {
         assert_eq!(finding.verdict, Verdict::Violated, "{finding:?}");
         assert!(!finding.violations[0].evidence.is_empty());
@@ -34,9 +31,7 @@ fn without_a_lock_the_limit_is_exceeded() {
 #[test]
 fn there_are_never_more_holders_than_permits() {
     for strategy in ["control-in-process", "control-witness"] {
-        let redis = RedisServer::start(&[]);
-        let outcomes = run(&redis, &trial(strategy));
-        assert_totals_match(&outcomes);
+        let outcomes = run(&trial(strategy));
         assert_all_valid(&outcomes);
         let finding = &findings_of(&outcomes, &[PERMITS])[0];
         assert_eq!(finding.verdict, Verdict::Valid, "{strategy}: {finding:?}");
@@ -46,19 +41,9 @@ fn there_are_never_more_holders_than_permits() {
 
 #[test]
 fn atomic_guard_needs_no_lock() {
-    let redis = RedisServer::start(&[]);
     let guard = Guard::Atomic;
     let length = Duration::from_millis(700);
-    let outcomes = run(&redis, &Trial { guard, length, ..trial("no-lock") });
-    assert_totals_match(&outcomes);
+    let outcomes = run(&Trial { guard, length, ..trial("no-lock") });
     assert_all_valid(&outcomes);
     assert!(outcomes.of(Outcome::Granted) > 50, "{:?}", outcomes.tally);
-}
-
-#[test]
-fn nothing_is_left_after_clearing() {
-    let redis = RedisServer::start(&[]);
-    let length = Duration::from_millis(300);
-    let outcomes = run(&redis, &Trial { length, ..trial("control-none") });
-    assert_eq!(left_after_clearing(&redis, &outcomes), Vec::<String>::new());
 }

@@ -13,7 +13,7 @@ use workloads::register::guard::Guard;
 use workloads::register::{Fence, Register, RegisterSetup, Step};
 
 use crate::support::verdict::findings;
-use crate::support::{Outcomes, Trial, assert_totals_match, left_after_clearing, run, runtime};
+use crate::support::{Outcomes, Trial, run, runtime};
 
 /// Options for 30 ms of work, which outlasts the 20 ms lease. `None` if the workload does not
 /// support fencing.
@@ -61,24 +61,21 @@ fn fencing_is_supported_by_exactly_the_tested_workloads() {
 #[test]
 fn fencing_rejects_stale_holders_and_prevents_anomalies() {
     for entry in WORKLOADS.iter().filter(|entry| slow_options(entry.name).is_some()) {
-        let redis = RedisServer::start(&[]);
-        let outcomes = run(&redis, &trial(entry.name, Guard::Fence));
-        assert_totals_match(&outcomes);
+        let outcomes = run(&trial(entry.name, Guard::Fence));
         assert!(!stale_rejections(&outcomes).is_empty(), "{}: nobody came late", entry.name);
         assert!(outcomes.of(Outcome::Granted) > 0, "{}", entry.name);
         // Fencing protects the resource, but cannot prevent duplicate rebuilds.
         for finding in findings(&outcomes).iter().filter(|_| entry.name != "cache-rebuild") {
             assert_ne!(finding.verdict, Verdict::Violated, "{}: {finding:?}", entry.name);
         }
-        let left = left_after_clearing(&redis, &outcomes);
+        let left = outcomes.left_after_clearing();
         assert!(left.iter().all(|key| key.starts_with("t:lock:")), "{}: {left:?}", entry.name);
     }
 }
 
 #[test]
 fn rejected_holder_writes_nothing() {
-    let redis = RedisServer::start(&[]);
-    let outcomes = run(&redis, &trial("seckill", Guard::Fence));
+    let outcomes = run(&trial("seckill", Guard::Fence));
     let mut ended: HashMap<OpId, u64> = HashMap::new();
     for event in stale_rejections(&outcomes) {
         assert_eq!(event.outcome, StepOutcome::Fail);
@@ -93,8 +90,7 @@ fn rejected_holder_writes_nothing() {
 
 #[test]
 fn without_a_guard_no_access_is_rejected() {
-    let redis = RedisServer::start(&[]);
-    let outcomes = run(&redis, &trial("seckill", Guard::None));
+    let outcomes = run(&trial("seckill", Guard::None));
     assert!(stale_rejections(&outcomes).is_empty());
 }
 

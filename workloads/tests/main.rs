@@ -3,6 +3,7 @@
 #![allow(clippy::unwrap_used, reason = "a panic fails the test")]
 
 mod cache_rebuild;
+mod clearing;
 mod concurrency_limit;
 mod fence;
 mod order_states;

@@ -3,29 +3,24 @@
 use std::time::Duration;
 
 use results::history::event::{EventKind, Outcome, StepOutcome};
+use results::history::trial::TrialFacts;
 use results::history::verdict::Verdict;
 use serde_json::{Value, json};
-use test_servers::RedisServer;
 use workloads::caller::Caller;
 use workloads::register::guard::Guard;
 
-use crate::support::verdict::{aftermath, findings, history};
-use crate::support::{Outcomes, Trial, left_after_clearing, run};
+use crate::support::verdict::{aftermath, history, verdict};
+use crate::support::{Outcomes, Trial, build, run};
 
 const ALGORITHMS: [&str; 3] = ["fixed", "sliding-log", "token-bucket"];
 
 fn trial(strategy: &str, options: Value) -> Trial<'_> {
-    Trial { strategy, workload: "rate-limit", options, ..Trial::default() }
+    Trial::of(strategy, "rate-limit", options)
 }
 
 /// Options under which a missing lock causes violations.
 fn exposed(algorithm: &str) -> Value {
-    let entry = workloads::catalog::find("rate-limit").unwrap();
-    (entry.build)(&json!({ "algorithm": algorithm })).unwrap().exposed()
-}
-
-fn verdict(outcomes: &Outcomes) -> Verdict {
-    findings(outcomes)[0].verdict
+    build("rate-limit", &json!({ "algorithm": algorithm })).exposed()
 }
 
 fn admitted(outcomes: &Outcomes) -> usize {
@@ -35,8 +30,7 @@ fn admitted(outcomes: &Outcomes) -> usize {
 #[test]
 fn without_a_lock_the_limit_is_exceeded() {
     for algorithm in ALGORITHMS {
-        let redis = RedisServer::start(&[]);
-        let outcomes = run(&redis, &trial("control-none", exposed(algorithm)));
+        let outcomes = run(&trial("control-none", exposed(algorithm)));
         assert_eq!(verdict(&outcomes), Verdict::Violated, "{algorithm}");
     }
 }
@@ -45,8 +39,7 @@ fn without_a_lock_the_limit_is_exceeded() {
 fn under_a_lock_the_limit_holds() {
     for algorithm in ALGORITHMS {
         for strategy in ["control-in-process", "redis-lua"] {
-            let redis = RedisServer::start(&[]);
-            let outcomes = run(&redis, &trial(strategy, exposed(algorithm)));
+            let outcomes = run(&trial(strategy, exposed(algorithm)));
             assert_eq!(verdict(&outcomes), Verdict::Valid, "{strategy} {algorithm}");
             assert!(outcomes.of(Outcome::Refused) > 0, "{strategy} {algorithm}: nobody refused");
             // The limit is four per 100 ms, for one second.
@@ -60,8 +53,7 @@ fn cas_and_atomic_guards_need_no_lock() {
     for algorithm in ALGORITHMS {
         for guard in [Guard::Cas, Guard::Atomic] {
             let trial = Trial { guard, ..trial("no-lock", exposed(algorithm)) };
-            let redis = RedisServer::start(&[]);
-            let outcomes = run(&redis, &trial);
+            let outcomes = run(&trial);
             assert_eq!(verdict(&outcomes), Verdict::Valid, "{algorithm} {guard:?}");
             assert!(admitted(&outcomes) > 10, "{algorithm} {guard:?}: {}", admitted(&outcomes));
         }
@@ -71,23 +63,14 @@ fn cas_and_atomic_guards_need_no_lock() {
 #[test]
 fn under_a_lock_no_request_is_rejected_below_the_limit() {
     for algorithm in ALGORITHMS {
-        let redis = RedisServer::start(&[]);
-        let outcomes = run(&redis, &trial("control-in-process", exposed(algorithm)));
-        let facts = facts();
+        let outcomes = run(&trial("control-in-process", exposed(algorithm)));
+        let facts =
+            TrialFacts { window_end: 1_000_000_000, workers: 8, ..TrialFacts::new("r", "c") };
         let collector = results::check::collector::MetricsCollector::new(&facts).unwrap();
         let admission = collector.finish(&history(&outcomes)).0.admission.unwrap();
         assert_eq!(admission.wrongly_refused, Some(0), "{algorithm}: {admission:?}");
         assert!(admission.refused > 0 && admission.admitted > 0, "{algorithm}: {admission:?}");
     }
-}
-
-fn facts() -> results::history::trial::TrialFacts {
-    serde_json::from_value(json!({
-        "format": 1, "run": "r", "cell": "c", "trial": 1, "window_start": 0, "window_end": 1_000_000_000_u64,
-        "workers": 8, "keys": 1, "open_load": false, "scheduled": null, "slo_response_ns": null, "checks": [],
-        "counted": [], "agents": [], "servers": {}, "partial": null
-    }))
-    .unwrap()
 }
 
 fn lapse() -> Value {
@@ -99,8 +82,7 @@ fn lapse() -> Value {
 #[test]
 fn expiring_lock_admits_one_request_per_window() {
     for strategy in ["redis-set-nx", "redis-lua"] {
-        let redis = RedisServer::start(&[]);
-        let outcomes = run(&redis, &trial(strategy, lapse()));
+        let outcomes = run(&trial(strategy, lapse()));
         assert_eq!(verdict(&outcomes), Verdict::Valid, "{strategy}");
         let admitted = admitted(&outcomes);
         // Two users, each admitted once per 50 ms, for one second.
@@ -117,8 +99,7 @@ fn expiring_lock_admits_one_request_per_window() {
 
 #[test]
 fn lapse_mode_without_a_lock_exceeds_the_limit() {
-    let redis = RedisServer::start(&[]);
-    let outcomes = run(&redis, &trial("control-none", lapse()));
+    let outcomes = run(&trial("control-none", lapse()));
     assert_eq!(verdict(&outcomes), Verdict::Violated);
 }
 
@@ -132,8 +113,7 @@ fn cancelled_operation_leaves_its_lock_to_expire() {
         length: Duration::from_secs(2),
         ..trial("redis-lua", options)
     };
-    let redis = RedisServer::start(&[]);
-    let outcomes = run(&redis, &trial);
+    let outcomes = run(&trial);
     let of = |kind| outcomes.events.iter().filter(|event| event.kind == kind).count();
     assert!(of(EventKind::Lapse) > 0, "{:?}", outcomes.tally);
     assert_eq!(of(EventKind::ReleaseCall), 0);
@@ -147,11 +127,4 @@ fn validation_errors_name_the_option() {
     assert_eq!(path(json!({ "mode": "lapse", "limit": 1 })), Some("algorithm".to_owned()));
     assert_eq!(path(json!({ "window": "10us" })), Some("window".to_owned()));
     assert_eq!(path(lapse()), None);
-}
-
-#[test]
-fn nothing_is_left_after_clearing() {
-    let redis = RedisServer::start(&[]);
-    let outcomes = run(&redis, &trial("control-in-process", exposed("fixed")));
-    assert_eq!(left_after_clearing(&redis, &outcomes), Vec::<String>::new());
 }

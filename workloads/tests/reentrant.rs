@@ -6,14 +6,13 @@ use results::history::event::{Event, EventKind, Outcome, StepOutcome, flags};
 use results::history::trial::Check;
 use results::history::verdict::Verdict;
 use serde_json::json;
-use test_servers::RedisServer;
 
 use crate::support::verdict::findings_of;
-use crate::support::{Outcomes, Trial, assert_totals_match, run};
+use crate::support::{Outcomes, Trial, run};
 
 fn trial(strategy: &str) -> Trial<'_> {
     let options = json!({ "work": "1ms" });
-    Trial { strategy, workload: "reentrant", options, ..Trial::default() }
+    Trial::of(strategy, "reentrant", options)
 }
 
 /// The results of the nested acquires.
@@ -26,9 +25,7 @@ fn answers(outcomes: &Outcomes) -> Vec<&Event> {
 #[test]
 fn reentrant_lock_grants_nested_acquires() {
     for strategy in ["control-in-process", "control-witness", "redisson-lock"] {
-        let redis = RedisServer::start(&[]);
-        let outcomes = run(&redis, &trial(strategy));
-        assert_totals_match(&outcomes);
+        let outcomes = run(&trial(strategy));
         let answers = answers(&outcomes);
         assert!(answers.len() > 20, "{strategy}: {:?}", outcomes.tally);
         assert!(answers.iter().all(|event| event.outcome == StepOutcome::Ok), "{strategy}");
@@ -39,11 +36,9 @@ fn reentrant_lock_grants_nested_acquires() {
 
 #[test]
 fn non_reentrant_lock_blocks_its_holder_until_the_lease_expires() {
-    let redis = RedisServer::start(&[]);
     // A single client, so that no other acquires the lock when its lease expires.
     let lease = Duration::from_millis(100);
-    let outcomes = run(&redis, &Trial { workers: 1, lease, ..trial("redis-lua") });
-    assert_totals_match(&outcomes);
+    let outcomes = run(&Trial { workers: 1, lease, ..trial("redis-lua") });
     let answers = answers(&outcomes);
     assert!(!answers.is_empty(), "{:?}", outcomes.tally);
     let outer_lease_end = |answer: &Event| {
@@ -66,8 +61,7 @@ fn non_reentrant_lock_blocks_its_holder_until_the_lease_expires() {
 
 #[test]
 fn without_a_lock_holds_overlap() {
-    let redis = RedisServer::start(&[]);
-    let outcomes = run(&redis, &trial("control-none"));
+    let outcomes = run(&trial("control-none"));
     let finding = &findings_of(&outcomes, &[Check::MutualExclusion])[0];
     assert_eq!(finding.verdict, Verdict::Violated, "{finding:?}");
 }

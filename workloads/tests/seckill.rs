@@ -6,21 +6,14 @@ use std::time::Duration;
 use results::history::books::Pool;
 use results::history::event::{EventKind, OpId, Outcome, StepOutcome};
 use serde_json::json;
-use test_servers::RedisServer;
 use workloads::caller::Caller;
 use workloads::register::guard::Guard;
 
-use crate::support::{Outcomes, Trial, assert_totals_match, left_after_clearing, run};
+use crate::support::verdict::aftermath;
+use crate::support::{Outcomes, Trial, run};
 
 fn pools(outcomes: &Outcomes) -> Vec<Pool> {
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
-    let pools = outcomes.workload.aftermath(&outcomes.setup);
-    runtime
-        .expect("a runtime")
-        .block_on(pools)
-        .expect("the witness answers")
-        .pools
-        .expect("a register")
+    aftermath(outcomes).pools.expect("a register")
 }
 
 /// Units sold beyond the stock, and units sold but not deducted from it.
@@ -49,9 +42,7 @@ fn assert_orders_are_the_writes(outcomes: &Outcomes, pools: &[Pool]) {
 
 #[test]
 fn without_a_lock_units_are_sold_twice() {
-    let redis = RedisServer::start(&[]);
-    let outcomes = run(&redis, &Trial { strategy: "control-none", ..Trial::default() });
-    assert_totals_match(&outcomes);
+    let outcomes = run(&Trial { strategy: "control-none", ..Trial::default() });
     let pools = pools(&outcomes);
     assert_orders_are_the_writes(&outcomes, &pools);
     let (oversold, lost) = anomalies(&pools);
@@ -61,15 +52,13 @@ fn without_a_lock_units_are_sold_twice() {
 #[test]
 fn under_a_lock_every_unit_is_sold_once() {
     for strategy in ["control-in-process", "redis-lua"] {
-        let redis = RedisServer::start(&[]);
         let trial = Trial {
             strategy,
             options: json!({ "items": 2, "stock": 20, "work": "100us" }),
             caller: Caller::Deadline,
             ..Trial::default()
         };
-        let outcomes = run(&redis, &trial);
-        assert_totals_match(&outcomes);
+        let outcomes = run(&trial);
         let pools = pools(&outcomes);
         assert_orders_are_the_writes(&outcomes, &pools);
         assert_eq!(anomalies(&pools), (0, 0), "{strategy}");
@@ -83,16 +72,8 @@ fn under_a_lock_every_unit_is_sold_once() {
 #[test]
 fn cas_and_atomic_guards_need_no_lock() {
     for guard in [Guard::Cas, Guard::Atomic] {
-        let redis = RedisServer::start(&[]);
-        let trial = Trial {
-            strategy: "no-lock",
-            options: json!({ "stock": 50, "work": "200us" }),
-            guard,
-            length: Duration::from_millis(700),
-            ..Trial::default()
-        };
-        let outcomes = run(&redis, &trial);
-        assert_totals_match(&outcomes);
+        let outcomes =
+            run(&Trial::guarded(guard, "seckill", json!({ "stock": 50, "work": "200us" })));
         let pools = pools(&outcomes);
         assert_orders_are_the_writes(&outcomes, &pools);
         assert_eq!(anomalies(&pools), (0, 0), "{guard:?}");
@@ -102,13 +83,12 @@ fn cas_and_atomic_guards_need_no_lock() {
 
 #[test]
 fn sale_ends_after_the_configured_rounds() {
-    let redis = RedisServer::start(&[]);
     let trial = Trial {
         options: json!({ "stock": 5, "work": "0ms", "rounds": 3 }),
         length: Duration::from_millis(500),
         ..Trial::default()
     };
-    let outcomes = run(&redis, &trial);
+    let outcomes = run(&trial);
     let pools = pools(&outcomes);
     let names: Vec<&str> = pools.iter().map(|pool| pool.name.as_str()).collect();
     assert_eq!(names, ["item 0, round 1", "item 0, round 2", "item 0, round 3"]);
@@ -117,7 +97,6 @@ fn sale_ends_after_the_configured_rounds() {
 
 #[test]
 fn cancelled_operation_releases_its_lock() {
-    let redis = RedisServer::start(&[]);
     let trial = Trial {
         strategy: "redis-lua",
         options: json!({ "work": "10s" }),
@@ -127,8 +106,7 @@ fn cancelled_operation_releases_its_lock() {
         patience: Duration::from_mins(1),
         ..Trial::default()
     };
-    let outcomes = run(&redis, &trial);
-    assert_totals_match(&outcomes);
+    let outcomes = run(&trial);
     assert_eq!(outcomes.of(Outcome::Cancelled), 2);
     let granted = outcomes
         .events
@@ -139,11 +117,4 @@ fn cancelled_operation_releases_its_lock() {
         event.op == op && event.kind == EventKind::ReleaseReturn && event.outcome == StepOutcome::Ok
     });
     assert!(released, "the lock was left behind");
-}
-
-#[test]
-fn nothing_is_left_after_clearing() {
-    let redis = RedisServer::start(&[]);
-    let outcomes = run(&redis, &Trial { length: Duration::from_millis(300), ..Trial::default() });
-    assert_eq!(left_after_clearing(&redis, &outcomes), Vec::<String>::new());
 }

@@ -4,13 +4,11 @@ use std::time::Duration;
 
 use results::history::books::Series;
 use results::history::event::Outcome;
-use results::history::verdict::Verdict;
 use serde_json::json;
-use test_servers::RedisServer;
 use workloads::register::guard::Guard;
 
-use crate::support::verdict::{aftermath, findings, history};
-use crate::support::{Trial, assert_all_valid, assert_totals_match, left_after_clearing, run};
+use crate::support::verdict::{aftermath, history};
+use crate::support::{Outcomes, Trial, assert_all_valid, assert_violated, run};
 
 fn numbers(series: &Series) -> Vec<u64> {
     series.issued.iter().map(|used| used.number).collect()
@@ -18,24 +16,15 @@ fn numbers(series: &Series) -> Vec<u64> {
 
 #[test]
 fn without_a_lock_numbers_are_duplicated() {
-    let redis = RedisServer::start(&[]);
-    let trial = Trial { strategy: "control-none", workload: "serial-number", ..Trial::default() };
-    let outcomes = run(&redis, &trial);
-    assert_totals_match(&outcomes);
-    let finding = &findings(&outcomes)[0];
-    assert_eq!(finding.verdict, Verdict::Violated, "{finding:?}");
-    assert!(finding.violations[0].what.contains("allocated twice or used out of order"));
-    assert!(!finding.violations[0].evidence.is_empty());
+    let outcomes = run(&Trial::of("control-none", "serial-number", json!({})));
+    assert_violated(&outcomes, "allocated twice or used out of order");
 }
 
 #[test]
 fn under_a_lock_numbers_rise_by_one() {
     for strategy in ["control-in-process", "redis-lua"] {
-        let redis = RedisServer::start(&[]);
         let options = json!({ "series": 2, "work": "100us" });
-        let trial = Trial { strategy, workload: "serial-number", options, ..Trial::default() };
-        let outcomes = run(&redis, &trial);
-        assert_totals_match(&outcomes);
+        let outcomes = run(&Trial::of(strategy, "serial-number", options));
         let history = history(&outcomes);
         let serials = history.aftermath.serials.as_ref().expect("a register");
         assert_eq!(serials.len(), 2);
@@ -53,17 +42,7 @@ fn under_a_lock_numbers_rise_by_one() {
 #[test]
 fn cas_and_atomic_guards_need_no_lock() {
     for guard in [Guard::Cas, Guard::Atomic] {
-        let redis = RedisServer::start(&[]);
-        let trial = Trial {
-            strategy: "no-lock",
-            workload: "serial-number",
-            options: json!({ "work": "200us" }),
-            guard,
-            length: Duration::from_millis(700),
-            ..Trial::default()
-        };
-        let outcomes = run(&redis, &trial);
-        assert_totals_match(&outcomes);
+        let outcomes = run(&Trial::guarded(guard, "serial-number", json!({ "work": "200us" })));
         assert_all_valid(&outcomes);
         let serials = aftermath(&outcomes).serials.expect("a register");
         let used = numbers(&serials[0]);
@@ -73,20 +52,11 @@ fn cas_and_atomic_guards_need_no_lock() {
 }
 
 #[test]
-fn nothing_is_left_after_clearing() {
-    let redis = RedisServer::start(&[]);
-    let length = Duration::from_millis(300);
-    let trial = Trial { workload: "serial-number", length, ..Trial::default() };
-    assert_eq!(left_after_clearing(&redis, &run(&redis, &trial)), Vec::<String>::new());
-}
-
-#[test]
 fn steps_fail_after_the_resource_store_loses_its_data() {
     use workloads::register::{Register, Step};
 
-    let redis = RedisServer::start(&[]);
     let trial = Trial { workload: "serial-number", length: Duration::ZERO, ..Trial::default() };
-    let setup = run(&redis, &trial).setup;
+    let Outcomes { redis, setup, .. } = run(&trial);
     let step = Step::new(&["return answer(true, false, 0, (stored(P .. ':new', 5)), 0)"]);
     let value = || {
         crate::support::runtime().block_on(async {

@@ -5,38 +5,24 @@ use std::collections::HashMap;
 use std::time::Duration;
 
 use results::history::event::{EventKind, OpId, Outcome, StepOutcome};
-use results::history::verdict::Verdict;
 use serde_json::json;
-use test_servers::RedisServer;
 use workloads::register::guard::Guard;
 
-use crate::support::verdict::{aftermath, findings, history};
-use crate::support::{
-    Outcomes, Trial, assert_all_valid, assert_totals_match, left_after_clearing, run,
-};
+use crate::support::verdict::{aftermath, history};
+use crate::support::{Outcomes, Trial, assert_all_valid, assert_violated, build, run};
 
 #[test]
 fn without_a_lock_balances_are_overwritten() {
-    let redis = RedisServer::start(&[]);
     let options = json!({ "accounts": 2, "work": "2ms" });
-    let trial =
-        Trial { strategy: "control-none", workload: "transfer", options, ..Trial::default() };
-    let outcomes = run(&redis, &trial);
-    assert_totals_match(&outcomes);
-    let finding = &findings(&outcomes)[0];
-    assert_eq!(finding.verdict, Verdict::Violated, "{finding:?}");
-    assert!(finding.violations[0].what.contains("and wrote"), "{finding:?}");
-    assert!(!finding.violations[0].evidence.is_empty());
+    let outcomes = run(&Trial::of("control-none", "transfer", options));
+    assert_violated(&outcomes, "and wrote");
 }
 
 #[test]
 fn under_two_locks_the_total_balance_is_conserved() {
     for strategy in ["control-in-process", "redis-lua", "control-flock", "control-witness"] {
-        let redis = RedisServer::start(&[]);
         let options = json!({ "accounts": 5, "work": "100us" });
-        let trial = Trial { strategy, workload: "transfer", options, ..Trial::default() };
-        let outcomes = run(&redis, &trial);
-        assert_totals_match(&outcomes);
+        let outcomes = run(&Trial::of(strategy, "transfer", options));
         assert_all_valid(&outcomes);
         assert!(outcomes.of(Outcome::Granted) > 20, "{strategy}: {:?}", outcomes.tally);
         assert_two_holds_each(&outcomes);
@@ -69,31 +55,20 @@ fn assert_two_holds_each(outcomes: &Outcomes) {
 
 #[test]
 fn cas_guard_needs_no_lock() {
-    let redis = RedisServer::start(&[]);
-    let trial = Trial {
-        strategy: "no-lock",
-        workload: "transfer",
-        options: json!({ "accounts": 4, "work": "200us" }),
-        guard: Guard::Cas,
-        length: Duration::from_millis(700),
-        ..Trial::default()
-    };
-    let outcomes = run(&redis, &trial);
-    assert_totals_match(&outcomes);
+    let outcomes =
+        run(&Trial::guarded(Guard::Cas, "transfer", json!({ "accounts": 4, "work": "200us" })));
     assert_all_valid(&outcomes);
     assert!(outcomes.of(Outcome::Granted) > 50, "{:?}", outcomes.tally);
 }
 
 #[test]
 fn atomic_guard_is_unsupported_across_two_resources() {
-    let entry = workloads::catalog::find("transfer").expect("it is in the catalogue");
-    let transfer = (entry.build)(&json!({})).expect("good options");
+    let transfer = build("transfer", &json!({}));
     assert!(transfer.supports(Guard::Atomic).is_err_and(|reason| reason.contains("two resources")));
 }
 
 #[test]
 fn cancelled_transfer_releases_both_locks() {
-    let redis = RedisServer::start(&[]);
     let trial = Trial {
         strategy: "redis-lua",
         workload: "transfer",
@@ -104,8 +79,7 @@ fn cancelled_transfer_releases_both_locks() {
         patience: Duration::from_mins(1),
         ..Trial::default()
     };
-    let outcomes = run(&redis, &trial);
-    assert_totals_match(&outcomes);
+    let outcomes = run(&trial);
     assert_eq!(outcomes.of(Outcome::Cancelled), 2);
     let of = |kind| {
         let ok = move |event: &&results::history::event::Event| {
@@ -115,12 +89,4 @@ fn cancelled_transfer_releases_both_locks() {
     };
     assert_eq!(of(EventKind::AcquireReturn), [0, 1]);
     assert_eq!(of(EventKind::ReleaseReturn), [1, 0]);
-}
-
-#[test]
-fn nothing_is_left_after_clearing() {
-    let redis = RedisServer::start(&[]);
-    let length = Duration::from_millis(300);
-    let trial = Trial { workload: "transfer", length, ..Trial::default() };
-    assert_eq!(left_after_clearing(&redis, &run(&redis, &trial)), Vec::<String>::new());
 }

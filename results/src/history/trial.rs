@@ -198,6 +198,35 @@ pub struct AgentFacts {
 }
 
 impl TrialFacts {
+    /// The facts of trial 1 of `cell`: one closed-loop worker on one key, a window that covers all
+    /// time, and no agents, checks or measurements. Set other fields with struct update syntax.
+    pub fn new(run: &str, cell: &str) -> Self {
+        Self {
+            format: 1,
+            run: run.to_owned(),
+            cell: cell.to_owned(),
+            trial: 1,
+            window_start: 0,
+            window_end: Nanos::MAX,
+            workers: 1,
+            keys: 1,
+            open_load: false,
+            scheduled: None,
+            slo_response_ns: None,
+            checks: Vec::new(),
+            counted: Vec::new(),
+            agents: Vec::new(),
+            servers: BTreeMap::new(),
+            servers_seen: None,
+            partial: None,
+            injections: Vec::new(),
+            host: HostFacts::default(),
+            renewed_lease_ns: None,
+            driver: None,
+            driver_cpu_us: None,
+        }
+    }
+
     /// Workers per application instance. Every instance has the same number of workers, and one
     /// history.
     pub(crate) fn workers_per_instance(&self) -> u32 {

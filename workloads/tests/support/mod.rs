@@ -29,13 +29,6 @@ use workloads::workload::Workload;
 
 pub(crate) mod verdict;
 
-/// Clears the protected resource of `outcomes`, and returns the keys that remain on `redis`.
-pub(crate) fn left_after_clearing(redis: &RedisServer, outcomes: &Outcomes) -> Vec<String> {
-    let cleared = runtime().block_on(outcomes.workload.clear(&outcomes.setup));
-    cleared.expect("the witness answers");
-    redis.keys()
-}
-
 /// The settings of a test trial.
 pub(crate) struct Trial<'a> {
     pub(crate) strategy: &'a str,
@@ -65,8 +58,27 @@ impl Default for Trial<'_> {
     }
 }
 
+impl<'a> Trial<'a> {
+    pub(crate) fn of(strategy: &'a str, workload: &'a str, options: Value) -> Self {
+        Self { strategy, workload, options, ..Self::default() }
+    }
+
+    /// A short trial in which only `guard` protects the resource.
+    pub(crate) fn guarded(guard: Guard, workload: &'a str, options: Value) -> Self {
+        Self { guard, length: Duration::from_millis(700), ..Self::of("no-lock", workload, options) }
+    }
+}
+
+/// Builds the workload `name`.
+pub(crate) fn build(name: &str, options: &Value) -> Box<dyn Workload> {
+    let entry = workloads::catalog::find(name).expect("the workload exists");
+    (entry.build)(options).expect("good options")
+}
+
 /// The results of a test trial.
 pub(crate) struct Outcomes {
+    /// The server of both the lock and the resource.
+    pub(crate) redis: RedisServer,
     pub(crate) tally: Tally,
     pub(crate) events: Vec<Event>,
     pub(crate) workload: Box<dyn Workload>,
@@ -77,10 +89,16 @@ impl Outcomes {
     pub(crate) fn of(&self, outcome: Outcome) -> u64 {
         self.tally.outcomes[outcome as usize]
     }
+
+    /// Clears the protected resource, and returns the keys that remain on the server.
+    pub(crate) fn left_after_clearing(&self) -> Vec<String> {
+        runtime().block_on(self.workload.clear(&self.setup)).expect("the resource store answers");
+        self.redis.keys()
+    }
 }
 
 /// Asserts that each operation starts and ends once, and that the totals match the history.
-pub(crate) fn assert_totals_match(outcomes: &Outcomes) {
+fn assert_totals_match(outcomes: &Outcomes) {
     let of = |kind| outcomes.events.iter().filter(move |event| event.kind == kind);
     let started: HashSet<OpId> = of(EventKind::Start).map(|event| event.op).collect();
     let mut ends = HashMap::<u64, u64>::new();
@@ -102,6 +120,15 @@ pub(crate) fn assert_all_valid(outcomes: &Outcomes) {
     }
 }
 
+/// Asserts that the workload's first checker finds a violation whose description contains `what`,
+/// with evidence.
+pub(crate) fn assert_violated(outcomes: &Outcomes, what: &str) {
+    let finding = &verdict::findings(outcomes)[0];
+    assert_eq!(finding.verdict, Verdict::Violated, "{finding:?}");
+    assert!(finding.violations[0].what.contains(what), "{finding:?}");
+    assert!(!finding.violations[0].evidence.is_empty());
+}
+
 /// Keeps events where the test can still reach them after the recorder has ended.
 #[derive(Clone, Default)]
 struct Shared(Rc<std::cell::RefCell<Vec<Event>>>);
@@ -121,14 +148,16 @@ pub(crate) fn runtime() -> tokio::runtime::Runtime {
     tokio::runtime::Builder::new_current_thread().enable_all().build().expect("a runtime")
 }
 
-/// Runs `trial` on `redis`, every worker in a closed loop.
-pub(crate) fn run(redis: &RedisServer, trial: &Trial<'_>) -> Outcomes {
-    LocalSet::new().block_on(&runtime(), Box::pin(run_trial(redis, trial)))
+/// Runs `trial` on a new Redis, every worker in a closed loop, and checks its totals.
+pub(crate) fn run(trial: &Trial<'_>) -> Outcomes {
+    let redis = RedisServer::start(&[]);
+    let outcomes = LocalSet::new().block_on(&runtime(), Box::pin(run_trial(redis, trial)));
+    assert_totals_match(&outcomes);
+    outcomes
 }
 
-async fn run_trial(redis: &RedisServer, trial: &Trial<'_>) -> Outcomes {
-    let entry = workloads::catalog::find(trial.workload).expect("the workload exists");
-    let workload = (entry.build)(&trial.options).expect("good options");
+async fn run_trial(redis: RedisServer, trial: &Trial<'_>) -> Outcomes {
+    let workload = build(trial.workload, &trial.options);
     let setup = RegisterSetup { witness: ServerAddress::new(redis.url()), prefix: "t:reg".into() };
     workload.prepare(&setup).await.expect("the register is laid out");
     let shared = Shared::default();
@@ -166,7 +195,7 @@ async fn run_trial(redis: &RedisServer, trial: &Trial<'_>) -> Outcomes {
     lock.close().await.expect("the lock closes");
     recorder.finish();
     let events = shared.0.take();
-    Outcomes { tally: recorder.tally(), events, workload, setup }
+    Outcomes { redis, tally: recorder.tally(), events, workload, setup }
 }
 
 async fn work(

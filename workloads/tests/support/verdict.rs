@@ -1,14 +1,11 @@
 //! Runs the checkers on a test trial's events and the final state of its resource.
 
-use std::collections::BTreeMap;
-
 use results::analysis::assemble::assemble;
 use results::analysis::checker::History;
 use results::checkers::all_findings;
 use results::history::aftermath::Aftermath;
-use results::history::host::HostFacts;
 use results::history::trial::{AgentFacts, Check, TrialFacts};
-use results::history::verdict::Finding;
+use results::history::verdict::{Finding, Verdict};
 use results::history::writer::HistoryWriter;
 use results::history::{Header, Origin};
 
@@ -38,6 +35,11 @@ pub(crate) fn findings(outcomes: &Outcomes) -> Vec<Finding> {
     findings_of(outcomes, &outcomes.workload.checks())
 }
 
+/// The verdict of the workload's first checker.
+pub(crate) fn verdict(outcomes: &Outcomes) -> Verdict {
+    findings(outcomes)[0].verdict
+}
+
 /// What each of `checks` finds.
 pub(crate) fn findings_of(outcomes: &Outcomes, checks: &[Check]) -> Vec<Finding> {
     all_findings(checks, &history(outcomes))
@@ -45,38 +47,15 @@ pub(crate) fn findings_of(outcomes: &Outcomes, checks: &[Check]) -> Vec<Finding>
 
 fn facts(outcomes: &Outcomes) -> TrialFacts {
     TrialFacts {
-        format: 1,
-        run: "run".into(),
-        cell: "cell".into(),
-        trial: 1,
         window_start: 1,
-        window_end: u64::MAX,
         workers: 8,
         keys: outcomes.workload.keys(8),
-        open_load: false,
-        scheduled: None,
-        slo_response_ns: None,
         checks: outcomes.workload.checks(),
-        counted: Vec::new(),
         agents: vec![AgentFacts {
-            agent: 0,
             histories: vec!["history-0.lbh".into()],
-            lost: None,
-            obituary: None,
-            cpu_us: None,
             finished: Some(outcomes.tally.finished()),
-            errors: BTreeMap::new(),
-            scripts_reloaded: 0,
-            requests: None,
             ..AgentFacts::default()
         }],
-        servers: BTreeMap::new(),
-        renewed_lease_ns: None,
-        driver: None,
-        driver_cpu_us: None,
-        servers_seen: None,
-        partial: None,
-        injections: Vec::new(),
-        host: HostFacts::default(),
+        ..TrialFacts::new("run", "cell")
     }
 }

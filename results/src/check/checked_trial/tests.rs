@@ -1,5 +1,3 @@
-use std::collections::BTreeMap;
-
 use super::*;
 use crate::history::event::{Event, EventKind, OpId, Outcome, Released, StepOutcome};
 use crate::history::host::HostFacts;
@@ -14,39 +12,19 @@ const SECOND: Nanos = 1_000_000_000;
 
 fn facts(finished: u64) -> TrialFacts {
     TrialFacts {
-        format: 1,
-        run: "run".to_owned(),
-        cell: "cell".to_owned(),
-        trial: 1,
         window_start: BEGIN,
         window_end: BEGIN + 2 * SECOND,
         workers: 2,
-        keys: 1,
-        open_load: false,
-        scheduled: None,
         slo_response_ns: Some(80_000_000),
         checks: vec![Check::MutualExclusion],
         counted: vec![ViolationKind::MutualExclusion],
         agents: vec![AgentFacts {
-            agent: 0,
             histories: vec!["history-0.lbh".to_owned()],
-            lost: None,
-            obituary: None,
             cpu_us: Some(100_000),
             finished: Some(finished),
-            errors: BTreeMap::new(),
-            scripts_reloaded: 0,
-            requests: None,
             ..AgentFacts::default()
         }],
-        servers: BTreeMap::new(),
-        renewed_lease_ns: None,
-        driver: None,
-        driver_cpu_us: None,
-        servers_seen: None,
-        partial: None,
-        injections: Vec::new(),
-        host: HostFacts::default(),
+        ..TrialFacts::new("run", "cell")
     }
 }
 

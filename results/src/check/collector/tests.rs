@@ -1,5 +1,3 @@
-use std::collections::BTreeMap;
-
 use super::*;
 use crate::analysis::checker::Wait;
 use crate::analysis::tally::Tally;
@@ -8,7 +6,6 @@ use crate::history::books::Pool;
 use crate::history::books::{Account, Job, Move, Numbered, OrderFile, Run, Series, Transition};
 use crate::history::event::OpId;
 use crate::history::hold::Hold;
-use crate::history::host::HostFacts;
 use crate::history::injection::tests::pause;
 use crate::history::trial::{AgentFacts, ServerFacts};
 use crate::history::verdict::ViolationKind;
@@ -18,28 +15,14 @@ const BEGIN: Nanos = 10 * SECOND;
 
 fn facts() -> TrialFacts {
     TrialFacts {
-        format: 1,
-        run: "run".to_owned(),
-        cell: "cell".to_owned(),
         trial: 2,
         window_start: BEGIN,
         window_end: BEGIN + 2 * SECOND,
         workers: 4,
-        keys: 1,
         open_load: true,
         scheduled: Some(4),
         slo_response_ns: Some(20 * MS),
-        checks: Vec::new(),
-        counted: Vec::new(),
-        agents: Vec::new(),
-        servers: BTreeMap::new(),
-        renewed_lease_ns: None,
-        driver: None,
-        driver_cpu_us: None,
-        servers_seen: None,
-        partial: None,
-        injections: Vec::new(),
-        host: HostFacts::default(),
+        ..TrialFacts::new("run", "cell")
     }
 }
 
@@ -145,15 +128,8 @@ fn goodput_excludes_operations_that_lost_the_lock() {
 fn dead_agent_lowers_goodput_without_saturation() {
     let mut facts = facts();
     facts.agents = vec![AgentFacts {
-        agent: 0,
         histories: vec!["h".to_owned()],
-        lost: None,
         obituary: Some("killed by SIGKILL".to_owned()),
-        cpu_us: None,
-        finished: None,
-        errors: BTreeMap::new(),
-        scripts_reloaded: 0,
-        requests: None,
         ..AgentFacts::default()
     }];
     let (figures, _) = measured(&facts, &[operation(0, [0, 1, 5])]);
@@ -279,15 +255,9 @@ fn each_second_has_its_faults_its_violations_and_its_cpu() {
 fn unreported_costs_stay_unknown() {
     let mut facts = facts();
     let agent = AgentFacts {
-        agent: 0,
         histories: vec!["h".to_owned()],
-        lost: None,
-        obituary: None,
         cpu_us: Some(1_900_000),
-        finished: None,
         errors: [("lost".to_owned(), 2)].into(),
-        scripts_reloaded: 0,
-        requests: None,
         ..AgentFacts::default()
     };
     facts.agents = vec![agent.clone(), AgentFacts { agent: 1, cpu_us: None, ..agent }];
