@@ -1,6 +1,6 @@
 //! Parses the option block of a strategy, and reports errors with their path.
 
-use schemars::{JsonSchema, schema_for};
+use schemars::{JsonSchema, Schema, schema_for};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
@@ -37,6 +37,11 @@ pub fn filled<T: Serialize>(options: &T) -> Value {
 /// JSON Schema of an options struct.
 pub fn schema<T: JsonSchema>() -> Value {
     schema_for!(T).to_value()
+}
+
+/// Removes the default from the schema of an option that the planner sets if a scenario does not.
+pub(crate) fn without_default(option: &mut Schema) {
+    option.remove("default");
 }
 
 /// This entry has no options: any key is rejected.

@@ -41,7 +41,7 @@ pub struct BackOff {
     pub from: Period,
     /// Maximum delay.
     pub to: Period,
-    /// Multiplier applied after each attempt, at least 1. Default: 2.
+    /// Multiplier applied after each attempt, at least 1.
     #[serde(default = "BackOff::default_factor")]
     pub factor: f64,
 }

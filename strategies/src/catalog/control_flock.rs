@@ -63,7 +63,7 @@ any lease policy is accepted. The files are removed with the directory after the
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
 struct FlockOptions {
-    /// Delay between attempts. Default: `fixed: 1ms`.
+    /// Delay between attempts.
     retry: Retry,
 }
 

@@ -39,17 +39,17 @@ struct Options {
     /// Environment variables for the command. Pass a secret as `${NAME}`, whose value is not saved. Default: none.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     env: BTreeMap<String, String>,
-    /// What it offers besides exclusive locks: `lock` (nothing), `read-write` or `semaphore`. Default: `lock`.
+    /// What it offers besides exclusive locks: `lock` (nothing), `read-write` or `semaphore`.
     kind: Kind,
-    /// Whether acquisitions carry fencing tokens. Default: false.
+    /// Whether acquisitions carry fencing tokens.
     tokens: bool,
-    /// Whether it supports renewed leases. Default: false.
+    /// Whether it supports renewed leases.
     renews: bool,
-    /// Whether a release reports if it found the lock. Default: true.
+    /// Whether a release reports if it found the lock.
     verifies_release: bool,
-    /// The server objects of a lock named `KEY`, which are deleted after a trial. Default: `[KEY]`.
+    /// The server objects of a lock named `KEY`, which are deleted after a trial.
     objects: Vec<String>,
-    /// Passed to the driver, and saved with the results, so secrets go in `env`. Default: none.
+    /// Passed to the driver, and saved with the results, so secrets go in `env`.
     #[serde(rename = "options")]
     settings: serde_json::Map<String, Value>,
     /// JSON pointers to the strings in `options` that are sent as numbers, digit for digit. The planner fills it in.
@@ -57,8 +57,9 @@ struct Options {
     #[schemars(skip)]
     numbers: Vec<String>,
     /// Passed to the driver, for a session or a watchdog. Default: the scenario's lease.
+    #[schemars(transform = crate::options::without_default)]
     session_timeout: Period,
-    /// How long the command may take to listen. Default: 2m.
+    /// How long the command may take to listen.
     start_timeout: Period,
 }
 

@@ -34,7 +34,7 @@ default 50 to 250 ms until the acquire timeout. A renewed lease calls `Extend` e
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default, rename_all = "kebab-case")]
 struct Options {
-    /// The release to build against. Default: 4.18.1.
+    /// The release to build against.
     version: String,
 }
 

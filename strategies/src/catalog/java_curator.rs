@@ -33,11 +33,12 @@ Curator exposes no fencing token, and does not report whether a release found it
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default, rename_all = "kebab-case")]
 struct Options {
-    /// The release to build against. Default: 5.9.0.
+    /// The release to build against.
     version: String,
-    /// The recipe: `mutex`, `read-write` or `semaphore`. Default: `mutex`.
+    /// The recipe: `mutex`, `read-write` or `semaphore`.
     kind: Kind,
     /// The session timeout. Default: the scenario's lease.
+    #[schemars(transform = crate::options::without_default)]
     session_timeout: Period,
 }
 

@@ -38,9 +38,9 @@ of the scenario, and its topology must match `backend`. Load hosts receive the c
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default, rename_all = "kebab-case")]
 struct Options {
-    /// The release to build against. Default: 4.8.0.
+    /// The release to build against.
     version: String,
-    /// The lock: `lock`, `fair`, `fenced`, `read-write` or `semaphore`. Default: `lock`.
+    /// The lock: `lock`, `fair`, `fenced`, `read-write` or `semaphore`.
     kind: Kind,
     /// The path of your Redisson YAML file. Default: Redisson's defaults.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -50,6 +50,7 @@ struct Options {
     #[schemars(skip)]
     config_text: Option<String>,
     /// The length of a renewed lease. Default: the scenario's lease.
+    #[schemars(transform = crate::options::without_default)]
     watchdog_timeout: Period,
 }
 

@@ -82,9 +82,9 @@ const PAUSE: Duration = Duration::from_millis(100);
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default, rename_all = "kebab-case")]
 struct PostgresOptions {
-    /// Lock scope: `session` (held until released) or `transaction` (held until it ends). Default: `session`.
+    /// Lock scope: `session` (held until released) or `transaction` (held until it ends).
     level: Level,
-    /// Timeout for connecting, and for a reply beyond the acquire timeout, after which the outcome is unknown. Default: 10s.
+    /// Timeout for connecting, and for a reply beyond the acquire timeout, after which the outcome is unknown.
     response_timeout: Period,
 }
 

@@ -33,7 +33,7 @@ a thread. Waiters poll at redis-py's default of 100 ms, and leases are not renew
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default, rename_all = "kebab-case")]
 struct Options {
-    /// The release to build against. Default: 8.2.1.
+    /// The release to build against.
     version: String,
 }
 

@@ -84,17 +84,17 @@ enum Delete {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default, rename_all = "kebab-case")]
 struct LuaOptions {
-    /// Delay between attempts. Default: `fixed: 5ms`.
+    /// Delay between attempts.
     retry: Retry,
-    /// Connections per instance: `per-worker`, `{ shared: n }` or `{ pool: n }`. Default: `per-worker`.
+    /// Connections per instance: `per-worker`, `{ shared: n }` or `{ pool: n }`.
     connections: Connections,
-    /// Sets `TCP_NODELAY`. Default: true.
+    /// Sets `TCP_NODELAY`.
     nodelay: bool,
-    /// Response timeout, after which the outcome is unknown. Default: 2s.
+    /// Response timeout, after which the outcome is unknown.
     response_timeout: Period,
-    /// Connection timeout. Default: 2s.
+    /// Connection timeout.
     connect_timeout: Period,
-    /// Release method: `script`, `delex` or `delifeq`. Default: `script`.
+    /// Release method: `script`, `delex` or `delifeq`.
     delete: Delete,
 }
 

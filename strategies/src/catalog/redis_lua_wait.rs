@@ -58,19 +58,19 @@ unconfirmed.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default, rename_all = "kebab-case")]
 struct WaitOptions {
-    /// Delay between attempts. Default: `fixed: 5ms`.
+    /// Delay between attempts.
     retry: Retry,
-    /// Connections per instance: `per-worker`, `{ shared: n }` or `{ pool: n }`. Default: `per-worker`.
+    /// Connections per instance: `per-worker`, `{ shared: n }` or `{ pool: n }`.
     connections: Connections,
-    /// Sets `TCP_NODELAY`. Default: true.
+    /// Sets `TCP_NODELAY`.
     nodelay: bool,
-    /// Response timeout, after which the outcome is unknown. Default: 2s.
+    /// Response timeout, after which the outcome is unknown.
     response_timeout: Period,
-    /// Connection timeout. Default: 2s.
+    /// Connection timeout.
     connect_timeout: Period,
-    /// Number of replicas that must acknowledge the lock. Default: 1.
+    /// Number of replicas that must acknowledge the lock.
     replicas: u32,
-    /// Timeout for replica acknowledgements. Default: 1s.
+    /// Timeout for replica acknowledgements.
     replicas_timeout: Period,
 }
 

@@ -62,15 +62,15 @@ are sent only once. No fairness or fencing tokens.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default, rename_all = "kebab-case")]
 struct RegistryOptions {
-    /// Prefix of the channel name. Upstream also uses it for keys; here keys use the scenario's `prefix`. Default: `lockbench`.
+    /// Prefix of the channel name. Upstream also uses it for keys; here keys use the scenario's `prefix`.
     registry_key: String,
-    /// Command connections per instance: `per-worker`, `{ shared: n }` or `{ pool: n }`. Default: `per-worker`.
+    /// Command connections per instance: `per-worker`, `{ shared: n }` or `{ pool: n }`.
     connections: Connections,
-    /// Sets `TCP_NODELAY`. Default: true.
+    /// Sets `TCP_NODELAY`.
     nodelay: bool,
-    /// Response timeout, after which the outcome is unknown. Default: 2s.
+    /// Response timeout, after which the outcome is unknown.
     response_timeout: Period,
-    /// Connection timeout. Default: 2s.
+    /// Connection timeout.
     connect_timeout: Period,
 }
 

@@ -179,9 +179,9 @@ const EXPIRED: i64 = 2;
 #[derive(Debug, Clone, Copy, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default, rename_all = "kebab-case")]
 struct FairOptions {
-    /// Time that a waiter without an acquire timeout may stay at the head of the queue. Default: 5m.
+    /// Time that a waiter without an acquire timeout may stay at the head of the queue.
     fair_lock_wait_timeout: Period,
-    /// Reproduces an upstream defect: waiters behind a crashed head retry without delay. Default: false.
+    /// Reproduces an upstream defect: waiters behind a crashed head retry without delay.
     hot_spin: bool,
 }
 

@@ -63,7 +63,7 @@ All renewed leases of an instance have the same length, like upstream's `lockWat
   `test2`. This client touches no key outside the run: it switches at the first `CROSSSLOT` reply and repeats that renewal
   immediately.
 - There is one renewal timer. Upstream starts another each time an instance goes from no locks to one, and each timer renews
-  all locks: after 200 such cycles it renewed 200 times as often.
+  all locks, so renewals multiply (measured in [fidelity](fidelity.md#differences-from-upstream)).
 - In Redis Cluster, release notifications are broadcast to all nodes, as with `shardedSubscriptionMode: OFF`. Upstream
   detects and uses sharded pub/sub (Redis 7 or newer).
 

@@ -169,7 +169,7 @@ const WRITER: &str = ":write";
 #[derive(Debug, Clone, Copy, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default, rename_all = "kebab-case")]
 struct ReadWriteOptions {
-    /// Reproduces an upstream defect: a downgrade from write to read does not notify waiters. Default: false.
+    /// Reproduces an upstream defect: a downgrade from write to read does not notify waiters.
     silent_downgrade: bool,
 }
 

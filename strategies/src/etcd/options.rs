@@ -12,11 +12,12 @@ use crate::units::Period;
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default, rename_all = "kebab-case")]
 pub(crate) struct EtcdOptions {
-    /// Session lifetime after the last keep-alive, rounded up to whole seconds. Default: 60s.
+    /// Session lifetime after the last keep-alive, rounded up to whole seconds. Default: the scenario's lease.
+    #[schemars(transform = crate::options::without_default)]
     pub(crate) session_ttl: Period,
-    /// Session scope: one per `worker` or one per `instance`. Default: `worker`.
+    /// Session scope: one per `worker` or one per `instance`.
     pub(crate) session: Owner,
-    /// Connection and response timeout, after which the outcome is unknown. Default: 10s.
+    /// Connection and response timeout, after which the outcome is unknown.
     pub(crate) response_timeout: Period,
 }
 

@@ -50,15 +50,15 @@ pub(crate) const BASE: Entry = Entry {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default, rename_all = "kebab-case")]
 pub(crate) struct PollingOptions {
-    /// Delay between attempts. Default: `fixed: 5ms`.
+    /// Delay between attempts.
     pub(crate) retry: Retry,
-    /// Connections per instance: `per-worker`, `{ shared: n }` or `{ pool: n }`. Default: `per-worker`.
+    /// Connections per instance: `per-worker`, `{ shared: n }` or `{ pool: n }`.
     pub(crate) connections: Connections,
-    /// Sets `TCP_NODELAY`. Default: true.
+    /// Sets `TCP_NODELAY`.
     pub(crate) nodelay: bool,
-    /// Response timeout, after which the outcome is unknown. Default: 2s.
+    /// Response timeout, after which the outcome is unknown.
     pub(crate) response_timeout: Period,
-    /// Connection timeout. Default: 2s.
+    /// Connection timeout.
     pub(crate) connect_timeout: Period,
 }
 

@@ -12,17 +12,18 @@ use crate::units::Period;
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default, rename_all = "kebab-case")]
 pub(crate) struct SessionOptions {
-    /// Requested session timeout. The server clamps it: 4s to 40s with the standard 2s tick. Default: 60s.
+    /// Requested session timeout. The server clamps it: 4s to 40s with the standard 2s tick. Default: the scenario's lease.
+    #[schemars(transform = crate::options::without_default)]
     pub(crate) session_timeout: Period,
-    /// Connection and response timeout, after which the outcome is unknown. Default: 15s.
+    /// Connection and response timeout, after which the outcome is unknown.
     pub(crate) connection_timeout: Period,
-    /// Retries of a request after a connection loss. Default: 3.
+    /// Retries of a request after a connection loss.
     pub(crate) retries: u32,
-    /// Initial retry delay. Later delays are random, with an upper bound that doubles each time. Default: 1s.
+    /// Initial retry delay. Later delays are random, with an upper bound that doubles each time.
     pub(crate) retry_base: Period,
-    /// Connection state in which a holder treats its lock as lost: `suspended` or `lost`. Default: `suspended`.
+    /// Connection state in which a holder treats its lock as lost: `suspended` or `lost`.
     pub(crate) loss_policy: LossPolicy,
-    /// Time disconnected before the session counts as lost, as a percentage of the session timeout. Default: 100.
+    /// Time disconnected before the session counts as lost, as a percentage of the session timeout.
     pub(crate) expiration_percent: u32,
 }
 

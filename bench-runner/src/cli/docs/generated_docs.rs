@@ -1,7 +1,10 @@
 //! Pages under `docs/` that are generated from the code, so that they stay up to date.
 
+use strategies::strategy::Entry;
+
 use crate::cli::arguments::Kind;
-use crate::cli::docs::glossary::{Word, of};
+use crate::cli::docs::families::{FAMILIES, Family};
+use crate::cli::docs::glossary::{Word, of, of_strategy};
 use crate::cli::docs::option_lines::OptionLine;
 use crate::scenario::syntax::reference::{Form, keys};
 use crate::text::push;
@@ -13,9 +16,9 @@ pub type Page = (&'static str, String);
 pub fn pages() -> Vec<Page> {
     vec![
         ("docs/scenario.md", scenario()),
-        ("docs/strategies.md", catalogue(Kind::Strategies)),
-        ("docs/workloads.md", catalogue(Kind::Workloads)),
-        ("docs/faults.md", catalogue(Kind::Faults)),
+        ("docs/strategies.md", strategies()),
+        ("docs/workloads.md", catalogue("Workloads", Kind::Workloads)),
+        ("docs/faults.md", catalogue("Faults", Kind::Faults)),
     ]
 }
 
@@ -79,17 +82,41 @@ With the guard `none`, every kind of violation counts. With any other guard, ove
 wake-ups count only if the strategy claims to prevent them.
 ";
 
-fn catalogue(kind: Kind) -> String {
-    let (title, words) = match kind {
-        Kind::Strategies => ("Strategies", of(kind)),
-        Kind::Faults => ("Faults", of(kind)),
-        _ => ("Workloads", of(kind)),
-    };
+fn catalogue(title: &str, kind: Kind) -> String {
     let mut text = format!("# {title}\n\n{GENERATED_NOTICE}\n");
-    for word in &words {
-        text.push_str(&page(word));
+    text.extend(of(kind).iter().map(page));
+    text
+}
+
+fn strategies() -> String {
+    let mut text = format!(
+        "# Strategies\n\n{GENERATED_NOTICE}\n\n\
+         Related strategies have [shared options](#shared-options). \
+         `lockbench explain NAME` lists all options of one strategy.\n"
+    );
+    text.extend(strategies::catalog::all().map(strategy));
+    text.push_str("\n## Shared options\n");
+    for family in FAMILIES {
+        push(&mut text, format_args!("\n### {}\n{}", family.heading, options(&family.options())));
     }
     text
+}
+
+/// The section of one strategy. It links to its family's options and to its measured throughput.
+fn strategy(entry: &Entry) -> String {
+    let mut word = of_strategy(&Entry { calibration: None, ..entry.clone() });
+    word.facts.extend(entry.calibration.map(|it| {
+        format!(
+            "throughput compared with {}: see [performance](performance.md#libraries)",
+            it.original
+        )
+    }));
+    if let Some(family) = Family::of(entry.name) {
+        let (sentence, own) = family.split(word.options);
+        word.text = format!("{}\n\n{sentence}", word.text.trim());
+        word.options = own;
+    }
+    page(&word)
 }
 
 fn page(word: &Word) -> String {

@@ -279,7 +279,7 @@ fn of_fault(entry: &fault::Entry) -> Word {
     }
 }
 
-fn of_strategy(entry: &strategy::Entry) -> Word {
+pub(super) fn of_strategy(entry: &strategy::Entry) -> Word {
     let role = match entry.role {
         Role::Lock => "a lock under test",
         Role::NoLock => "the workload without a lock; needs the guard cas or atomic",
@@ -330,4 +330,35 @@ fn claims(entry: &strategy::Entry) -> String {
     let claimed: Vec<&str> =
         named.into_iter().filter(|(claimed, _)| *claimed).map(|(_, name)| name).collect();
     if claimed.is_empty() { "nothing".to_owned() } else { claimed.join(", ") }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn explain_lists_every_option_of_a_strategy() {
+        for entry in strategies::catalog::all() {
+            let (page, schema) = (of_strategy(entry).page(), (entry.schema)());
+            for name in schema["properties"].as_object().into_iter().flat_map(|it| it.keys()) {
+                assert!(page.contains(&format!("\n  {name} ")), "{}: {name}", entry.name);
+            }
+        }
+    }
+
+    #[test]
+    fn session_options_default_to_the_lease() {
+        let mut count = 0;
+        for entry in strategies::catalog::all() {
+            // `external` has no default command.
+            let built = (entry.build)(&Value::Null)
+                .or_else(|_| (entry.build)(&serde_json::json!({ "command": ["true"] })));
+            let Some(name) = built.unwrap().session_option() else { continue };
+            let option = of_strategy(entry).options.into_iter().find(|it| it.path == name);
+            assert_eq!(option.unwrap().default, "the scenario's lease", "{}", entry.name);
+            assert_eq!((entry.schema)()["properties"][name].get("default"), None, "{}", entry.name);
+            count += 1;
+        }
+        assert!(count >= 7, "{count}");
+    }
 }

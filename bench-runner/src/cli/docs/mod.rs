@@ -1,5 +1,6 @@
 //! Reference text generated from the catalogues.
 
+mod families;
 pub mod generated_docs;
 pub mod glossary;
 pub mod option_lines;

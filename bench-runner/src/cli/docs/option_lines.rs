@@ -32,19 +32,31 @@ fn collect(root: &Value, schema: &Value, path: &str, lines: &mut Vec<OptionLine>
         let text = |key: &str| {
             property.get(key).or_else(|| inner.get(key)).cloned().unwrap_or(Value::Null)
         };
-        lines.push(OptionLine {
-            path: path.clone(),
-            form: form(root, inner),
-            default: match text("default") {
-                Value::Null => String::new(),
-                Value::String(default) => default,
-                other => other.to_string(),
-            },
-            meaning: text("description").as_str().unwrap_or_default().replace('\n', " "),
-        });
+        let description = text("description").as_str().unwrap_or_default().replace('\n', " ");
+        // A default that is not a fixed value is stated in the last sentence of the description.
+        let (meaning, default) = match description.split_once(" Default: ") {
+            Some((meaning, default)) => {
+                (meaning.to_owned(), default.trim_end_matches('.').to_owned())
+            }
+            None => (description, yaml(&text("default"))),
+        };
+        lines.push(OptionLine { path: path.clone(), form: form(root, inner), default, meaning });
         if depth < 4 {
             collect(root, inner, &path, lines, depth + 1);
         }
+    }
+}
+
+/// `value` as a scenario would write it; empty for `null`.
+fn yaml(value: &Value) -> String {
+    match value {
+        Value::Null => String::new(),
+        Value::String(text) => text.clone(),
+        Value::Object(map) if !map.is_empty() => {
+            let pairs = map.iter().map(|(key, value)| format!("{key}: {}", yaml(value)));
+            format!("{{ {} }}", pairs.collect::<Vec<_>>().join(", "))
+        }
+        other => other.to_string(),
     }
 }
 

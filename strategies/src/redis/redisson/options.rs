@@ -18,27 +18,27 @@ use crate::units::Period;
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default, rename_all = "kebab-case")]
 pub(crate) struct RedissonOptions {
-    /// Command connections per instance: `per-worker`, `{ shared: n }` or `{ pool: n }`. Default: `per-worker`.
+    /// Command connections per instance: `per-worker`, `{ shared: n }` or `{ pool: n }`.
     pub(crate) connections: Connections,
-    /// Sets `TCP_NODELAY`. Default: true.
+    /// Sets `TCP_NODELAY`.
     pub(crate) nodelay: bool,
-    /// Response timeout, after which the outcome is unknown. Default: 3s.
+    /// Response timeout, after which the outcome is unknown.
     pub(crate) response_timeout: Period,
-    /// Connection timeout. Default: 10s.
+    /// Connection timeout.
     pub(crate) connect_timeout: Period,
-    /// Subscription timeout. Default: 7500ms.
+    /// Subscription timeout.
     pub(crate) subscription_timeout: Period,
-    /// Channels per upstream pub/sub connection. Default: 5.
+    /// Channels per upstream pub/sub connection.
     pub(crate) subscriptions_per_connection: NonZeroU32,
-    /// Maximum upstream pub/sub connections. Multiplied by the channels per connection, it limits how many locks a client can wait on. Default: 50.
+    /// Maximum upstream pub/sub connections. Multiplied by the channels per connection, it limits how many locks or semaphores a client can wait on.
     pub(crate) subscription_connection_pool_size: NonZeroU32,
-    /// Timeout for replicas to acknowledge a script, added to the response timeout. Applies only if the master has replicas. Default: 1s.
+    /// Timeout for replicas to acknowledge a script, added to the response timeout. Applies only if the master has replicas.
     pub(crate) slaves_sync_timeout: Period,
-    /// Retries after a retryable reply such as `TRYAGAIN`, an unanswered renewal, or a write that no replica confirmed. Also affects the latch TTL. Default: 4.
+    /// Retries after a retryable reply such as `TRYAGAIN`, an unanswered renewal, or a write that no replica confirmed. Also affects the latch TTL.
     pub(crate) retry_attempts: u32,
-    /// Delay before a retry, uniformly random between two bounds. Default: 1s to 2s.
+    /// Delay before a retry, uniformly random between two bounds.
     pub(crate) retry_delay: Jitter,
-    /// Maximum locks per renewal script. Default: 100.
+    /// Maximum locks per renewal script.
     pub(crate) watchdog_batch_size: u32,
 }
 

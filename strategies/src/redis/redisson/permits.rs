@@ -25,21 +25,21 @@ use crate::units::Period;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default, rename_all = "kebab-case")]
 pub(crate) struct SemaphoreOptions {
-    /// Command connections per instance: `per-worker`, `{ shared: n }` or `{ pool: n }`. Default: `per-worker`.
+    /// Command connections per instance: `per-worker`, `{ shared: n }` or `{ pool: n }`.
     connections: Connections,
-    /// Sets `TCP_NODELAY`. Default: true.
+    /// Sets `TCP_NODELAY`.
     nodelay: bool,
-    /// Response timeout, after which the outcome is unknown. Default: 3s.
+    /// Response timeout, after which the outcome is unknown.
     response_timeout: Period,
-    /// Connection timeout. Default: 10s.
+    /// Connection timeout.
     connect_timeout: Period,
-    /// Subscription timeout. Default: 7500ms.
+    /// Subscription timeout.
     subscription_timeout: Period,
-    /// Channels per upstream pub/sub connection. Default: 5.
+    /// Channels per upstream pub/sub connection.
     subscriptions_per_connection: NonZeroU32,
-    /// Maximum upstream pub/sub connections. Multiplied by the channels per connection, it limits how many semaphores a client can wait on. Default: 50.
+    /// Maximum upstream pub/sub connections. Multiplied by the channels per connection, it limits how many locks or semaphores a client can wait on.
     subscription_connection_pool_size: NonZeroU32,
-    /// Timeout for replicas to acknowledge a script, added to the response timeout. Applies only if the master has replicas. Default: 1s.
+    /// Timeout for replicas to acknowledge a script, added to the response timeout. Applies only if the master has replicas.
     slaves_sync_timeout: Period,
 }
 

@@ -15,21 +15,21 @@ use crate::units::Period;
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default, rename_all = "kebab-case")]
 pub(crate) struct RedlockOptions {
-    /// How requests are sent to the nodes: `parallel` or `sequential`. Default: `parallel`.
+    /// How requests are sent to the nodes: `parallel` or `sequential`.
     pub(crate) fan_out: FanOut,
-    /// Response timeout per node; keep it well below the lease. Default: 50ms.
+    /// Response timeout per node; keep it well below the lease.
     pub(crate) node_timeout: Period,
-    /// Clock drift allowance, subtracted from the lease. Default: 1% of the lease plus 2ms.
+    /// Clock drift allowance, subtracted from the lease.
     pub(crate) drift: Drift,
-    /// Maximum extensions per lease. Default: 3.
+    /// Maximum extensions per lease.
     pub(crate) extensions: u32,
-    /// Whether extending also restores the key on nodes that lost it. Default: false.
+    /// Whether extending also restores the key on nodes that lost it.
     pub(crate) set_nx_on_extend: bool,
-    /// Delay between attempts. Default: random, from 1ms to 10ms.
+    /// Delay between attempts.
     pub(crate) retry: Retry,
-    /// Sets `TCP_NODELAY`. Default: true.
+    /// Sets `TCP_NODELAY`.
     pub(crate) nodelay: bool,
-    /// Connection timeout when an instance starts. Default: 2s.
+    /// Connection timeout when an instance starts.
     pub(crate) connect_timeout: Period,
 }
 
@@ -53,9 +53,9 @@ impl Default for RedlockOptions {
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
 pub(crate) struct Drift {
-    /// Allowance as a fraction of the lease. Default: 0.01.
+    /// Allowance as a fraction of the lease.
     pub(crate) share: f64,
-    /// Constant added to the allowance. Default: 2ms.
+    /// Constant added to the allowance.
     pub(crate) plus: Period,
 }
 
