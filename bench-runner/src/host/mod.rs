@@ -27,7 +27,7 @@ use crate::os::terminal;
 use crate::run::environment::Environment;
 use crate::trial::progress::{Display, Loudness};
 
-/// What `host` takes.
+/// The command-line arguments of `lockbench host`.
 #[derive(Debug, clap::Args)]
 pub struct HostArgs {
     /// Its name in reports; by default the host name with a random suffix.
@@ -42,7 +42,9 @@ pub struct HostArgs {
     broker: BrokerArgs,
 }
 
-/// Serves controllers until a signal arrives. Agents, drivers and proxies end with this thread.
+/// Serves controllers until a signal arrives. Child processes (agents, client library drivers and
+/// proxies) are started from this thread, and stop when it ends: the kernel sends them a
+/// parent-death signal, or their standard input closes.
 pub(crate) fn run(args: &HostArgs, quiet: bool) -> Result<Exit> {
     let (_, hard) = getrlimit(Resource::RLIMIT_NOFILE)?;
     setrlimit(Resource::RLIMIT_NOFILE, hard, hard)?;
@@ -90,7 +92,8 @@ async fn serve(args: &HostArgs, quiet: bool) -> Result<Exit> {
         if !quiet {
             terminal::note(&format!("host {name} is ready in group {}\n", args.broker.group));
         }
-        // No controller would learn that this host may not listen or reply.
+        // Exit if NATS denies this host a subscription or a reply. Otherwise the host would look
+        // ready, but no controller could reach it.
         let claim = tokio::select! {
             error = denial => return Err(error),
             claim = claims.recv() => claim.context("the connection to NATS was closed")?,

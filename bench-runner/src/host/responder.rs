@@ -37,7 +37,7 @@ struct Controller {
     jobs: UnboundedSender<Job>,
     wish: watch::Sender<Wish>,
     relay: Relay,
-    /// The number and progress of the latest order.
+    /// The sequence number and the progress of the controller's latest command.
     order: (u64, Progress),
 }
 

@@ -27,7 +27,8 @@ pub(super) struct Session<'a> {
     pub(super) display: &'a mut Display,
     pub(super) signals: Signals,
     pub(super) relay: Relay,
-    /// The state for each set of servers used so far. That of the current trial is last.
+    /// The agents, proxies and files for each set of servers used so far. The entry for the current
+    /// trial is last.
     pub(super) sites: Vec<Site>,
 }
 

@@ -47,7 +47,8 @@ pub(super) struct Site {
     trial: PathBuf,
     /// The name of the host, and the number of this site on it.
     label: (String, usize),
-    /// The length at which each log was last sent.
+    /// The size of each log file when it was last sent to the controller. An unchanged log is not
+    /// sent again.
     sent: BTreeMap<PathBuf, u64>,
     histories: Vec<String>,
 }
