@@ -104,7 +104,7 @@ impl Channel {
     }
 }
 
-/// A host that this controller has claimed.
+/// A load host that this controller has claimed (reserved for its run).
 pub(crate) struct HostLink {
     pub(crate) identity: Identity,
     channel: Arc<Channel>,
@@ -189,7 +189,7 @@ impl HostLink {
         }
     }
 
-    /// Forgets all but the latest probes, and returns those.
+    /// Discards all but the latest `RECENT_PROBES` probes, and returns the ones that remain.
     pub(crate) fn recent_probes(&self) -> Vec<Probe> {
         self.channel.state.send_modify(|it| {
             drop(it.probes.drain(..it.probes.len().saturating_sub(RECENT_PROBES)));
@@ -209,8 +209,8 @@ impl HostLink {
             .collect()
     }
 
-    /// Sends `inbox` and returns the host's outbox; `None` if no reply arrives. Only the heartbeats
-    /// decide whether the host is lost.
+    /// Exchanges fault coordination state: sends `inbox` and returns the host's outbox; `None` if
+    /// no reply arrives. Only the heartbeats decide whether the host is lost.
     pub(super) async fn exchange(&self, inbox: Inbox) -> Option<Outbox> {
         self.channel.ask(&Request::Exchange(inbox)).await.ok().flatten()
     }

@@ -41,7 +41,7 @@ pub(crate) struct Fleet {
 }
 
 impl Fleet {
-    /// Finds and claims the hosts of `plan`.
+    /// Finds as many free hosts as `plan` needs, and reserves them for this controller.
     pub(crate) async fn claim(args: &BrokerArgs, plan: &Plan) -> Result<Self> {
         let broker = Broker::connect(args).await?;
         let need = plan.cells.iter().map(|cell| cell.history_bytes).max().unwrap_or(0);

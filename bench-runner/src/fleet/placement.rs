@@ -1,8 +1,8 @@
 //! Decides which process injects each fault of a distributed trial. The controller and every host
 //! compute the same placement from the trial's schedule and seed.
 //!
-//! A host injects, proves and heals its faults by itself, so the broker's latency does not lengthen
-//! a pause.
+//! A host injects its faults, confirms their effect and undoes them by itself, so the broker's
+//! latency does not lengthen a pause.
 
 use itertools::Itertools;
 use rand::SeedableRng;

@@ -59,7 +59,7 @@ pub(crate) fn loopback() -> Result<String> {
 pub(crate) enum Request {
     /// Reserves the host for this controller.
     Claim,
-    /// A heartbeat, answered at once with a [`Status`].
+    /// A heartbeat, answered at once with a [`Status`]. `stop` tells the host to stop its load.
     Probe {
         stop: bool,
     },
@@ -132,8 +132,8 @@ pub(crate) struct SiteOrder {
 #[derive(Clone, Serialize, Deserialize)]
 pub(crate) struct TrialOrder {
     pub(crate) site: SiteOrder,
-    /// The cell to run. Its `needs` and `faults` are lost in transit, so they are sent in the next
-    /// two fields.
+    /// The cell to run. Its `needs` and `faults` are not deserialised with it, so they are sent in
+    /// the next two fields.
     pub(crate) cell: Cell,
     pub(crate) needs: Vec<BackendKind>,
     pub(crate) faults: Vec<FaultOrder>,
@@ -195,7 +195,7 @@ pub(crate) enum Prepared {
     Stopped(String),
 }
 
-/// What a host observed, on its own clock.
+/// What a host observed during a trial. Times are readings of the host's own clock.
 #[derive(Serialize, Deserialize)]
 pub(crate) struct TrialReport {
     pub(crate) late_ns: u64,
