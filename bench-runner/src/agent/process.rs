@@ -102,7 +102,8 @@ impl AgentProcess {
     pub(crate) async fn tell<T: serde::Serialize>(&mut self, line: &T) -> Result<()> {
         let mut line = serde_json::to_vec(line)?;
         line.push(b'\n');
-        // A paused agent does not read, but the pipe buffers everything except a huge assignment.
+        // A paused agent does not read its input. The pipe buffers ordinary commands, but a huge
+        // assignment could block this write forever, so it has a timeout.
         timeout(EXIT_TIMEOUT, self.input.write_all(&line)).await??;
         Ok(())
     }

@@ -24,7 +24,7 @@ pub struct Assignment {
     pub format: u32,
     /// Id of the run.
     pub run: String,
-    /// Id of the cell.
+    /// Id of the cell: the combination of lock, workload, load and faults under test.
     pub cell: String,
     /// Which repetition, from 1.
     pub trial: u32,
@@ -37,11 +37,11 @@ pub struct Assignment {
     pub instances: Vec<u32>,
     /// Name of the strategy.
     pub strategy: String,
-    /// Its option block.
+    /// The options of the strategy.
     pub strategy_options: Value,
     /// Name of the workload.
     pub workload: String,
-    /// Its option block.
+    /// The options of the workload.
     pub workload_options: Value,
     /// The load model.
     pub load: Load,
@@ -59,10 +59,11 @@ pub struct Assignment {
     /// URLs of servers of other kinds under test, with credentials.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub services: BTreeMap<BackendKind, String>,
-    /// URL of the resource store, with credentials.
+    /// URL of the resource store (the Redis that holds the data protected by the locks), with
+    /// credentials.
     pub witness: Option<String>,
-    /// A private folder for locks on this host, empty at the start and shared by the agents of the
-    /// trial.
+    /// A private folder for file-based locks on this host, empty at the start and shared by the
+    /// agents of the trial.
     pub folder: PathBuf,
     /// Prefix of every lock key of this trial; key `k` is `<lock_prefix>:<k>`.
     pub lock_prefix: String,
@@ -89,8 +90,9 @@ impl Assignment {
     }
 
     /// The worker number of this agent's contender: the extra client that tries to acquire held
-    /// locks during faults. Real workers are numbered first, then one number per instance is
-    /// reserved for operations that no worker took, and then come the contenders.
+    /// locks during faults. Worker numbers are assigned in this order: the real workers, one
+    /// placeholder per instance (for recording operations that no worker started), and one
+    /// contender per agent.
     pub(crate) const fn contender(&self) -> u32 {
         self.clients.total() + self.clients.instances + self.agent
     }
@@ -126,14 +128,15 @@ pub(crate) struct FirstLine {
     pub(crate) contender: bool,
 }
 
-/// The keys that a contender asks for.
+/// The lock keys that a contender tries to acquire.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum Keys {
     /// The keys that workers of the same agent hold.
     Held,
-    /// The held keys and those that the workers wait for. The holder's own agent may be unable to
-    /// send requests, so another agent must try its keys.
+    /// The keys that workers of the same agent hold or are waiting for. A fault may have paused or
+    /// disconnected the agent of a lock's holder, so that its contender cannot try that lock.
+    /// Another agent knows the key only because its own workers are waiting for it.
     Awaited,
 }
 
@@ -141,8 +144,9 @@ pub(crate) enum Keys {
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum Cue {
-    /// The first client of any agent to reach the injection point `point` renames the file `token`,
-    /// and pauses its own process.
+    /// Sets a breakpoint at `point`, a named step of an operation, in every agent. A client that
+    /// reaches it tries to rename the marker file `token` (unrelated to fencing tokens). The rename
+    /// is atomic, so only the first client succeeds, and that client pauses its own process.
     Race { point: String, token: PathBuf },
     /// Makes the contender try to acquire these keys now.
     Contend(Keys),
@@ -212,13 +216,14 @@ pub struct Progress {
 /// The final report of an agent.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct Done {
-    /// Files written, relative to the directory.
+    /// The history files that the agent wrote, relative to the `directory` of its assignment.
     pub histories: Vec<String>,
     /// Operations recorded, by outcome.
     pub outcomes: BTreeMap<String, u64>,
     /// CPU time within the measured window, microseconds.
     pub cpu_us: u64,
-    /// The same for each second of the window; the last may be shorter.
+    /// CPU time in each second of the measured window, microseconds; the last interval may be
+    /// shorter.
     #[serde(default)]
     pub cpu_per_second_us: Option<Vec<u64>>,
     /// Errors of the lock and of the resource store, by class.

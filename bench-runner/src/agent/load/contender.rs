@@ -83,7 +83,8 @@ impl Contender {
             let pause = round.as_ref().and_then(|it| PAUSES_MS.get(it.attempts));
             tokio::select! {
                 biased;
-                // `slot` itself belongs to the pacer (the task that dispatches arrivals).
+                // In `closing`, index `slot` belongs to the pacer (the task that dispatches
+                // arrivals), so the contender uses the next one.
                 () = shift.closing.wait(self.slot + 1) => return,
                 Ok(()) = self.cues.rounds.changed() => {
                     let keys = *self.cues.rounds.borrow();

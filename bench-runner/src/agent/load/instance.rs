@@ -55,7 +55,7 @@ pub struct Wish {
 pub struct Ended {
     /// The name of its history file, relative to the trial directory.
     pub history: String,
-    /// Its totals.
+    /// Its totals of operations, errors and requests.
     pub tally: Tally,
     /// Why recording stopped early, if it did.
     pub recording_stopped: Option<String>,
@@ -171,7 +171,8 @@ impl Instance {
             let shift = Rc::new(Shift {
                 keys: workload.picker(assignment.clients.total(), assignment.seed),
                 workload,
-                // Each waiting task needs a slot: the workers, then the pacer (only in `closing`),
+                // Each task that waits for one of these signals needs its own slot: first the
+                // workers, then the pacer (the task that dispatches arrivals; only in `closing`),
                 // then the contender.
                 closing: Stop::new(workers + 2),
                 cancel: Stop::new(workers + 1),
@@ -269,7 +270,7 @@ impl WorkerPool<'_> {
             }
             // A pacer that fell behind is stopped with arrivals left. They still count as offered.
             let elapsed = Moment::now().0.saturating_sub(plan.start.0);
-            // The limit keeps an absurd rate from delaying the end of the agent.
+            // Count at most 20 million, so that an extreme rate cannot delay the agent's exit.
             let left = schedule.take(20_000_000).map(|arrival| arrival.due);
             left.take_while(|due| *due <= elapsed).for_each(count);
         }

@@ -13,9 +13,9 @@ pub struct Due {
     pub arrival: u64,
     /// Whether it is a first attempt, a retry or a duplicate submission.
     pub attempt: Attempt,
-    /// Its scheduled start, in nanoseconds of the run clock.
+    /// Its scheduled start, in nanoseconds of `CLOCK_MONOTONIC`.
     pub intended: u64,
-    /// When it was dispatched, in nanoseconds of the run clock.
+    /// When it was dispatched, in nanoseconds of `CLOCK_MONOTONIC`.
     pub released: u64,
 }
 

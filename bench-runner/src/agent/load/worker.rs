@@ -168,7 +168,7 @@ async fn run_once(worker: &mut Worker, shift: &Shift, due: Due, taken: u64) -> O
     worker.begun += 1;
     let cancel = Cancel { stop: &shift.cancel, slot: worker.slot };
     let outcome = perform(&*shift.workload, &op, &mut worker.session, cancel).await;
-    // Yield occasionally, in case the lock itself never does.
+    // Yield occasionally, so that other workers still run if the lock under test never yields.
     consume_budget().await;
     again(shift, &op, outcome)
 }

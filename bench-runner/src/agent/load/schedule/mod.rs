@@ -17,7 +17,7 @@ use profile::Profile;
 /// One scheduled operation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Arrival {
-    /// Its index among all arrivals of the cell, from 0. This determines its lock key.
+    /// Its index among the arrivals of all instances, from 0. This determines its lock key.
     pub number: u64,
     /// Its scheduled start, in nanoseconds after the start of the trial.
     pub due: u64,
@@ -45,8 +45,8 @@ pub struct Share {
     pub of: u32,
 }
 
-/// The arrivals of one instance, in order. Every instance generates the schedule of the whole cell
-/// and skips the arrivals of the others, so no coordination is needed.
+/// The arrivals of one instance, in order. Every instance generates the whole schedule and skips
+/// the arrivals of the others, so no coordination is needed.
 ///
 /// Arrivals are first generated at a rate of one per unit: at 0, 1, 2 and so on, or with
 /// exponential gaps. The profile then maps units to time, which keeps both distributions exact when

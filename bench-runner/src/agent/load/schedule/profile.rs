@@ -29,7 +29,7 @@ impl Profile {
     }
 
     /// Builds a profile from consecutive `legs` (periods with a constant or linearly changing
-    /// rate). Without any, no operation is ever scheduled.
+    /// rate). If `legs` is empty, no operation is ever scheduled.
     pub fn of(legs: &[Leg]) -> Self {
         let mut segments = Vec::with_capacity(legs.len() + 1);
         let (mut begin, mut passed, mut last) = (0.0, 0.0, 0.0);
