@@ -59,8 +59,8 @@ pub(super) fn assignments(
     (0..agents).map(one).collect()
 }
 
-/// Controls (trials with a known verdict) bypass the simulated network: they need a fixed setup
-/// that is certain to expose a missing lock.
+/// Controls (trials with a known verdict) bypass the simulated network: they need a fixed setup in
+/// which running without a lock is certain to cause violations.
 const fn reach(job: &TrialSpec, agent: u32) -> Reach {
     if job.control { Reach::Direct } else { Reach::ThroughLinks(agent as usize) }
 }

@@ -36,7 +36,8 @@ pub async fn ready(
 }
 
 /// Like `ready`, but also fails as soon as the clients exceed a connection limit of `guard`.
-/// Returns once the rate limits allow the load to start.
+/// `guard` monitors the load limits of external servers. Returns once the commands sent while
+/// connecting no longer count against their rate limits.
 pub(crate) async fn ready_within_ceilings(
     trial: &str,
     agents: &mut Agents,

@@ -63,7 +63,7 @@ pub(crate) fn is_uncleaned(folder: &Path) -> bool {
 }
 
 /// Returns the keys that the trial in `folder` may have used, based only on its saved files. If its
-/// facts cannot be read, falls back to all `planned` keys.
+/// metadata file (`TrialFacts`) cannot be read, falls back to all `planned` keys.
 pub(crate) async fn saved_keys(folder: &Path, planned: u32) -> Vec<u32> {
     let (path, marked) = (folder.join(TRIAL_FILE), folder.join(UNCLEANED).exists());
     match read_json::<TrialFacts>(&path) {

@@ -19,9 +19,11 @@ const WITH_SLEEP: ClockId = ClockId::CLOCK_MONOTONIC;
 /// If the wall clock and the monotonic clock diverge by more than this many nanoseconds between two
 /// readings, the wall clock was set.
 const STEP: i128 = 50_000_000;
-/// Shorter apparent suspensions are ignored, because the clocks are not read simultaneously.
+/// An apparent suspension of up to this many nanoseconds is ignored, because the clocks are not
+/// read simultaneously.
 const SLEEP: i128 = 50_000_000;
-/// Readings are 250 ms apart. A longer gap than this cannot be explained by a busy machine alone.
+/// Readings are 250 ms apart. A gap of more than this many nanoseconds cannot be explained by a
+/// busy machine alone, so it is reported as a controller stall.
 const STALL: i128 = 2_000_000_000;
 
 /// A reading that takes longer than this was interrupted, and is retried.

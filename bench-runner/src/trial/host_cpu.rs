@@ -5,7 +5,8 @@ use std::fs;
 use nix::sched::sched_getaffinity;
 use nix::unistd::Pid;
 
-/// With fewer clock ticks or quota periods between two readings, rounding dominates.
+/// The minimum number of clock ticks or quota periods between two readings. With fewer, rounding
+/// dominates, so no utilisation is computed from them.
 const SAMPLES_MIN: u64 = 10;
 
 /// Cumulative counters at one moment.

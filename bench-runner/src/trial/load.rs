@@ -29,7 +29,7 @@ pub(super) struct Load<'a> {
     pub(super) schedule: &'a Schedule,
     pub(super) folder: &'a Path,
     pub(super) visitor: Option<Visitor>,
-    /// The facts that are known beforehand.
+    /// The trial's metadata, as far as it is known before the load starts.
     pub(super) outline: TrialFacts,
 }
 

@@ -62,7 +62,7 @@ pub use crate::trial::stage::Stage;
 use crate::trial::stage::TrialContext;
 use crate::trial::timing::{nanos, timetable};
 
-/// How long to wait for a lock's leftovers to disappear. One with a TTL will expire anyway.
+/// How long to wait for the keys that a lock left behind to vanish. Those with a TTL expire anyway.
 const LEFTOVER_WAIT: Duration = Duration::from_secs(5);
 
 /// The same wait after an interrupt. A server may still be processing the disconnection of its
@@ -114,7 +114,7 @@ pub(crate) async fn run_spec(
         Some(keys) => keys,
         None => footprint::saved_keys(&names.folder, names.keys).await,
     };
-    // A lost host may go on writing until it notices, so the trial stays marked for `clean`.
+    // An unreachable load host may still be writing keys, so keep the trial marked for `clean`.
     let lost = taken.iter().flat_map(|it| &it.facts.host.remote).any(|it| it.lost.is_some());
     debug!(keys = keys.len(), "deleting the keys of the trial");
     let deleted = delete(context, job, &names, &keys).await;
@@ -126,7 +126,7 @@ pub(crate) async fn run_spec(
     taken
 }
 
-/// Deletes the locks and the resource of `keys`.
+/// Deletes the locks of `keys`, and the data that they protect.
 async fn delete(
     context: &mut TrialContext<'_>,
     job: &TrialSpec,
@@ -344,7 +344,7 @@ async fn facts(
     let told = context.signals.spare(context.testbed.facts(&job.cell.needs, snapshots)).await;
     let servers = told.unwrap_or_default();
     let agents: Vec<AgentFacts> = ends.iter().map(|end| end.facts.clone()).collect();
-    // A clock anomaly cannot affect a control, because none has a lease that could expire.
+    // Controls (locks with a known verdict) have no expiring lease, so clocks cannot affect them.
     let anomaly = watched.host.anomaly.clone().filter(|_| !job.control);
     let clock_step_back_ns = context.clock_step_back_ns.max(watched.host.clock_step_back_ns);
     if agents.iter().any(|agent| agent.session_timeout.is_some()) {

@@ -21,11 +21,11 @@ use crate::trial::progress::Display;
 /// plus a margin.
 const STOP_WITHIN: Duration = Duration::from_millis(1_300);
 
-/// How long an agent may take to exit if a fault held it until all other agents had exited.
+/// How long an agent may take to exit if a fault kept it paused until all other agents had exited.
 const CATCHES_UP_WITHIN: Duration = Duration::from_secs(3);
 
-/// How long a scheduled fault waits for the counters of a slow server. After that, the counters are
-/// unknown.
+/// How long a scheduled fault waits for the counters of a slow server. After that, the fault is
+/// injected and the counters are recorded as unknown.
 const MAX_FAULT_DELAY: Duration = Duration::from_secs(1);
 
 /// How often progress is shown.
@@ -64,9 +64,9 @@ pub struct Watched {
     pub interrupted: bool,
     /// The outcome of the faults.
     pub harm: Account,
-    /// Descriptions of host clock anomalies.
+    /// Warnings for the user about host clock anomalies and about the load limits of servers.
     pub troubles: Vec<String>,
-    /// The same anomalies as facts for the checkers.
+    /// The host's clock anomalies, stalls and CPU utilisation, as input for the checkers.
     pub host: HostFacts,
 }
 

@@ -1,5 +1,5 @@
-//! Counts the available permits after the load has settled, by acquiring all of them and releasing
-//! them again.
+//! Counts the available permits of a semaphore after the load has settled, by acquiring all of them
+//! and releasing them again.
 //!
 //! This uses only ordinary client requests, so it works for every lock with permits.
 

@@ -16,7 +16,7 @@ use crate::trial::status::Standing;
 /// The minimum interval between lines when there is no terminal.
 const BETWEEN_LINES: Duration = Duration::from_secs(5);
 
-/// Whether anything is shown.
+/// Whether progress is shown.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Loudness {
     /// Progress is shown.
@@ -35,7 +35,7 @@ pub struct Display {
     warned: Vec<String>,
 }
 
-/// A live view of the progress for external observers.
+/// A live view of the progress for other tasks, such as the metrics endpoint.
 #[derive(Debug, Clone)]
 pub struct Outlook {
     /// The progress of the run.
@@ -69,7 +69,7 @@ impl Display {
         }
     }
 
-    /// Returns a view for external observers.
+    /// Returns a live view of the progress.
     pub fn outlook(&self) -> Outlook {
         Outlook { standing: self.standing.subscribe(), so_far: self.so_far.subscribe() }
     }

@@ -14,12 +14,12 @@ const MANY: usize = 1_000;
 /// Without a warm-up, counters are read this long before the load starts.
 const BEFORE_START_NS: u64 = 30_000_000;
 
-/// Counters are read this long before an operation starts, at most. A reading must finish within
-/// it, even on a busy host.
+/// The longest time by which a reading of the counters precedes the next operation. A reading must
+/// finish within this time, even on a busy host.
 const LEAD_NS: u64 = 250_000_000;
 
 /// Returns `timetable` with the start and end of its window moved to nearby gaps between scheduled
-/// operations.
+/// operations. Use the result only to time the readings.
 pub(crate) fn at_idle_moments(timetable: Timetable, assignment: &Assignment) -> Timetable {
     let Timetable { start, mut window_start, mut window_end, .. } = timetable;
     if window_start == start {

@@ -33,9 +33,9 @@ pub struct Job<'a> {
     pub seed: u64,
 }
 
-/// The initial trials, without repeats: first the controls, then rounds that run every cell once.
-/// Each round has its own seeded random order, so that drift in machine performance affects all
-/// cells equally.
+/// The initial trials, without the re-runs that confirm a regression: first the controls, then
+/// rounds that run every cell once. Each round has its own seeded random order, so that drift in
+/// machine performance affects all cells equally.
 pub fn schedule(plan: &Plan) -> Vec<Job<'_>> {
     let mut jobs: Vec<Job<'_>> = Vec::new();
     for (number, control) in plan.controls.iter().enumerate() {

@@ -1,4 +1,4 @@
-//! The progress of a run, as shown on the terminal and to external observers.
+//! The progress of a run, as shown on the terminal and at the metrics endpoint.
 
 use std::io;
 use std::time::Duration;

@@ -110,8 +110,8 @@ fn converted(mut injection: Injection, clock: &ClockMap, host: &str) -> Injectio
     injection
 }
 
-/// Merges an injection on two hosts. It spans from the earlier start to the later end, and is
-/// proved only if both proved it.
+/// Merges two hosts' records of the same fault injection. It spans from the earlier start to the
+/// later end, and its effect counts as confirmed only if both hosts confirmed it.
 fn merge_injections(one: Injection, other: Injection) -> Injection {
     let partly = (one.missed.is_some() != other.missed.is_some())
         .then(|| "not every host injected it in time".to_owned());
@@ -119,8 +119,8 @@ fn merge_injections(one: Injection, other: Injection) -> Injection {
         planned: one.planned.min(other.planned),
         begun: one.begun.into_iter().chain(other.begun).min(),
         ended: one.ended.max(other.ended),
-        // Keep a proof from either host, so that the checkers still allow for the fault's effect on
-        // that host's clients.
+        // Keep either host's evidence that the fault took effect, so that the checkers still allow
+        // for the fault's effect on that host's clients.
         proof: one.proof.or(other.proof),
         unproved: one.unproved.or(other.unproved).or(partly),
         missed: one.missed.and(other.missed),

@@ -80,8 +80,8 @@ pub(super) async fn run(
         report
     }));
     let state = |_: &Agents| (running.get() == 0, shares.iter().map(|it| it.link.granted()).sum());
-    // The controller's guard is empty, because each host enforces its own share of the servers'
-    // command and connection limits.
+    // The controller monitors no load limits (its `Guard` is empty), because each host enforces its
+    // own share of the servers' command and connection limits.
     let own = (placement.nemesis(None, window), Guard::default());
     let watching = view.watch_until(&mut no_agents, timetable, own, state);
     let interrupt = async {
@@ -132,8 +132,9 @@ async fn prepare(
         it.nodes().into_iter().map(|(name, url)| (name, url.reveal().to_owned())).collect()
     });
     site.backends = nodes.collect();
-    // Put the resource store first: only the first server of a machine is calibrated, and a Redis
-    // PING gives the best measurement.
+    // Move the resource store (a Redis) to the front. A host measures the round trip only to the
+    // first server of each machine when it calibrates its proxies, and a Redis PING gives the best
+    // measurement.
     site.backends.rotate_right(1);
     ceilings::share_equally(
         site.backends.iter_mut().flatten().map(|it| &mut it.1),
@@ -171,7 +172,7 @@ async fn prepare(
     Ok(())
 }
 
-/// Chooses the start, and converts it to the clock of each host.
+/// Chooses the start time of the load, and converts it to the clock of each host.
 fn schedule_start(shares: &mut [Share<'_>]) -> Moment {
     let mut latency = 0;
     for Share { link, facts, .. } in shares.iter_mut() {
