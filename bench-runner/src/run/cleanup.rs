@@ -30,14 +30,16 @@ use crate::trial::footprint::{self, is_uncleaned};
 use crate::trial::names::TrialNames;
 use crate::trial::schedule::Job;
 
-/// The marker file of the preflight.
+/// The marker file of the preflight: the check, before any trial, that the servers accept the
+/// commands that the run needs.
 pub(super) const PREFLIGHT: &str = "uncleaned-preflight";
 /// The prefix of warm-up marker files.
 const WARMUP: &str = "uncleaned-warmup-";
 /// The lock keys used to warm up a driver.
 pub(super) const WARMUP_KEYS: [u32; 8] = [0, 1, 2, 3, 4, 5, 6, 7];
 
-/// The marker file and the lock prefix for the driver warm-up of the cell with this `tag`.
+/// The marker file and the lock key prefix for warming up the drivers (client library processes) of
+/// one cell. `tag` is the cell's short name in key prefixes.
 pub(super) fn warmup_names(directory: &RunDirectory, tag: &str) -> (PathBuf, String) {
     let prefix = format!("{}:{tag}:warmup", directory.journal().prefix);
     (directory.path().join(format!("{WARMUP}{tag}")), prefix)
@@ -88,7 +90,8 @@ pub async fn clean(directory: &RunDirectory, plan: &Plan) -> Result<Cleaned> {
     failed.and(clean_preflight(directory, plan).await).map(|()| cleaned)
 }
 
-/// The trials in the folder of a `cell` that may have left keys, including re-runs and probes.
+/// The trials in the folder of a `cell` that may have left keys, including re-runs and the trials
+/// of a capacity search.
 fn uncleaned_trials(cell: &Path) -> Vec<u32> {
     let folders = fs::read_dir(cell).into_iter().flatten().flatten();
     let folders = folders.filter(|it| is_uncleaned(&it.path()));
@@ -132,8 +135,9 @@ async fn clean_preflight(directory: &RunDirectory, plan: &Plan) -> Result<()> {
     if !marker.exists() {
         return Ok(());
     }
-    // On a Sentinel deployment or a Cluster, the key has a numeric suffix: the first that hashes to
-    // a slot of the master being checked. So delete a whole batch of candidates.
+    // On a Sentinel deployment or a Cluster, the preflight appends the lowest number that makes the
+    // key hash to a slot of the master being checked. That number is not saved, so delete a whole
+    // batch of candidate names.
     let suffixes = std::iter::once(String::new()).chain((0..BATCH - 1).map(|it| format!("-{it}")));
     let names: Vec<String> = suffixes.map(|it| format!("{prefix}:preflight{it}")).collect();
     let objects = LockObjects { prefix, keys: 1, of: &|_| names.clone(), kept: &|_| Vec::new() };

@@ -11,7 +11,7 @@ use crate::plan::{Keep, Plan};
 use crate::planning::matrix::cells::{MOST_PER_SECOND, history_bytes_at_full_speed};
 use crate::store::run_directory::DEFAULT_OUT;
 
-/// The number of bytes to reserve, which is more than `run.json` needs.
+/// The number of bytes to reserve, so that `run.json` can be written even if the disk fills up.
 const RESERVED: usize = 4 << 20;
 
 /// The default output directory if it exists, otherwise the current directory.
@@ -73,7 +73,7 @@ impl Drop for Reserve {
 }
 
 /// Compresses the histories of a checked trial on another thread. If that fails, as on a full disk,
-/// they stay readable.
+/// the uncompressed files stay readable.
 pub(crate) async fn compress(folder: &Path, facts: &TrialFacts) {
     for name in facts.agents.iter().flat_map(|agent| &agent.histories) {
         let path = folder.join(name);

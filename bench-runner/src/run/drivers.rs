@@ -115,7 +115,8 @@ pub(super) async fn clean_warmup(context: &mut TrialContext<'_>, job: &TrialSpec
 }
 
 /// Warms up the driver JVMs on remote hosts before their first trial. Repeats the load of `job`
-/// without its faults, because that load is known to stay within the servers' ceilings.
+/// without its faults, because that load is known to stay within the load limits (ceilings) of the
+/// external servers.
 pub(super) async fn warm_remote(
     context: &mut TrialContext<'_>,
     plan: &Plan,
@@ -176,8 +177,8 @@ fn warmup_endpoints(
     Some(Endpoints { redis: Some(witness.address.clone()), ..Endpoints::default() })
 }
 
-/// Runs one round of warm-up load through a driver, and returns whether its JIT compiler is still
-/// busy.
+/// Runs one round (a short period) of warm-up load through a driver, and returns whether its JIT
+/// compiler is still busy.
 async fn round(
     process: &DriverProcess,
     cell: &ResolvedCell,

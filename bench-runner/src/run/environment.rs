@@ -24,7 +24,7 @@ use crate::testbed::Testbed;
 
 pub use crate::run::warmup::Warmup;
 
-/// Rounds of the clock check between two cores.
+/// How many timestamps each thread receives in the check that the clocks of two cores agree.
 const ROUNDS: u32 = 2_000;
 
 /// The time limit of the clock check, which is slow on busy cores because its two threads mostly
@@ -50,8 +50,8 @@ pub struct Environment {
     pub boot_id: Option<String>,
     /// Soft and hard limit of open files.
     pub open_files: Option<(u64, u64)>,
-    /// The largest backward step of the monotonic clock between cores, in nanoseconds. Shorter
-    /// overlaps are inconclusive.
+    /// The largest backward step of the monotonic clock between cores, in nanoseconds. If two
+    /// clients appear to hold a lock together for less than this, the overlap may be a clock error.
     pub clock_step_back_ns: Option<u64>,
     /// Whether the load generator and a server share the cores of one machine.
     pub shared_cores: bool,
@@ -99,7 +99,7 @@ impl Environment {
         Ok(saved)
     }
 
-    /// Reads the machine, and adds what is known about the servers.
+    /// Inspects this machine, and adds what is known about the servers.
     pub fn observe(servers: BTreeMap<String, ServerInfo>) -> Self {
         let filesystem = filesystem::of(&std::env::temp_dir());
         let in_memory = filesystem.as_ref().and_then(|kind| filesystem::warning(kind, &servers));

@@ -46,7 +46,8 @@ pub struct Order<'a> {
     pub metrics: Option<SocketAddr>,
     /// Whether progress is shown.
     pub loudness: Loudness,
-    /// The binary `lockbench`, for supervisor and agents.
+    /// The `lockbench` executable, which is started again as the supervisor (the process that owns
+    /// the managed servers) and as the agents (the load processes).
     pub program: PathBuf,
 }
 

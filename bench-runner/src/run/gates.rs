@@ -28,8 +28,8 @@ pub struct Gates {
 }
 
 impl Gates {
-    /// Parses `rules` and loads their baselines. The rules of an unreadable baseline evaluate to no
-    /// data.
+    /// Parses `rules` and loads their baselines. If a baseline cannot be read, the rules that
+    /// compare with it have the outcome "no data".
     pub fn read<'a>(rules: impl IntoIterator<Item = &'a str>) -> anyhow::Result<Self> {
         let read = |rule: &str| Gate::parse(rule).with_context(|| format!("gate `{rule}`"));
         Ok(Self::of(rules.into_iter().map(read).collect::<anyhow::Result<_>>()?))
@@ -102,7 +102,8 @@ impl Gates {
         self.rules.iter().map(|gate| gate.evaluate(run, &self.baselines)).collect()
     }
 
-    /// Ids of the cells that must be measured again before a rule can fail.
+    /// The ids of the cells with a suspected regression, and of those they are compared with. They
+    /// must be measured again before a rule can fail.
     pub fn suspects(&self, run: &RunResult) -> BTreeSet<String> {
         self.rules.iter().flat_map(|gate| gate.suspects(run, &self.baselines)).collect()
     }

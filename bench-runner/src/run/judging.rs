@@ -32,13 +32,13 @@ use crate::store::run_directory::Journal;
 /// Up to this many trials, run.json is saved after each.
 const ALWAYS_SAVED: usize = 12;
 
-/// With more trials, the interval between checkpoints is the duration of the last one times this
-/// factor.
+/// With more trials, the interval between two saves of run.json (checkpoints) is the duration of
+/// the last save times this factor.
 const CHECKPOINT_SPACING: u32 = 100;
 
 /// The saved result of a trial that need not be repeated: it either completed or found a violation
-/// in `cell`, which a retry cannot undo. `cell` is `None` for a control, which is not part of the
-/// matrix.
+/// in `cell`, which a retry cannot undo. `cell` is `None` for a control (a lock with a known
+/// verdict), whose violations may be expected.
 pub fn finished(folder: &Path, cell: Option<&Cell>) -> Result<Option<CheckedTrial>> {
     if !folder.join(RESULT_FILE).exists() {
         return Ok(None);
@@ -87,7 +87,7 @@ pub async fn judge_aside(folder: &Path) -> Result<CheckedTrial> {
     tokio::task::spawn_blocking(move || judge(&folder)).await.context("the checker failed")?
 }
 
-/// Violations of the kinds that count for `cell`.
+/// The number of violations in `checked` whose kinds decide the verdict of `cell`.
 pub fn violations(checked: &CheckedTrial, cell: &Cell) -> u64 {
     let findings = checked.result.findings.iter();
     findings.filter(|found| cell.counted.contains(&found.kind)).map(|found| found.count).sum()
@@ -235,7 +235,7 @@ impl<'a> Ledger<'a> {
         self.gates.suspects(&self.run_result(!self.partial_reasons.is_empty()))
     }
 
-    /// Whether any cell of the matrix has a result.
+    /// Whether any cell other than a control has a result.
     pub fn measured(&self) -> bool {
         self.plan.cells.iter().any(|cell| self.cells.contains_key(cell.head.id.as_str()))
     }
@@ -344,7 +344,8 @@ pub fn exit(run: &RunResult) -> Exit {
     if !run.gates.iter().all(|gate| passes(gate.outcome)) {
         exit = exit.or(Exit::Gate);
     }
-    // A complete run can also be untrusted for other reasons.
+    // A complete run is also untrusted if a control has no definite verdict, or if its records are
+    // inconsistent.
     if run.controls.iter().any(ControlResult::wrong) || (!run.trusted && !run.partial) {
         exit = exit.or(Exit::Environment);
     }

@@ -26,8 +26,8 @@ enum Scope {
     Missing,
 }
 
-/// The result of `saved` as it was written, together with the trials since its last checkpoint,
-/// including one that was cut off. Writes nothing.
+/// The result of `saved` as it was written, together with the trials that ran after it was last
+/// saved, including one during which lockbench was killed. Writes nothing.
 pub fn completed(saved: &SavedRun) -> Result<RunResult> {
     let run = saved.result()?;
     if !run.partial {
@@ -101,7 +101,8 @@ struct Rejudging<'a> {
 }
 
 impl Rejudging<'_> {
-    /// The results of the cells in one list of the plan, in order, each with `planned` expected
+    /// The results of the cells in `list` (`cells` or `controls`) of `plan.json`, in order. `at` is
+    /// the JSON pointer to the cell within a list item, and `planned` the expected number of
     /// trials. A cell without trials has an empty result.
     fn cells(&mut self, list: &str, at: &str, planned: u64) -> Result<Vec<CellResult>> {
         let saved = self.saved;

@@ -27,7 +27,8 @@ pub(super) struct Servers {
     prefix: String,
     plan: Plan,
     pub(super) testbed: Testbed,
-    /// The server processes that were warmed.
+    /// The process ids of its servers at the time of the warm-up, by name. A different id later
+    /// shows that a server was restarted.
     pub(super) processes: BTreeMap<String, u32>,
 }
 

@@ -129,7 +129,9 @@ async fn rounds(
         let compiling = compile_seconds(testbed, kind)
             .zip(compiled)
             .map(|(now, before)| (now - before) / length.as_secs_f64());
-        // The total falls when a compiler thread exits, so a negative share does not count as idle.
+        // `compiling` is the share of a core that the JIT compiler used in this round. It is
+        // negative if a compiler thread exited, because that thread's CPU time is no longer summed.
+        // Such a round does not count as idle.
         idle = if compiling.is_some_and(|share| (0.0..COMPILER_IDLE).contains(&share)) {
             idle + 1
         } else {
@@ -153,8 +155,8 @@ async fn rounds(
     Ok(())
 }
 
-/// The strategy of `cell` with its default options. If `cell` uses a driver, a built-in strategy
-/// for the same backend instead.
+/// The strategy of `cell` with its default options. If `cell` uses a driver (a client library
+/// process), returns a built-in strategy for the same backend instead.
 fn builtin_strategy(cell: &Cell, kind: BackendKind) -> Result<Box<dyn Strategy>> {
     let find = |fits: &dyn Fn(&Entry) -> bool| STRATEGIES.iter().find(|entry| fits(entry));
     let entry = find(&|it| it.name == cell.strategy.name)
@@ -176,7 +178,8 @@ fn round_settings(kind: BackendKind, cell: &Cell) -> (Duration, Clients) {
     )
 }
 
-/// The mean compile time of the servers of `kind` so far.
+/// The CPU time that the JIT compiler has used so far, averaged over the servers of `kind`; `None`
+/// if none is a JVM.
 fn compile_seconds(testbed: &Testbed, kind: BackendKind) -> Option<f64> {
     let servers = testbed.pids().iter().filter(|(name, _)| name.starts_with(kind.name()));
     let times: Vec<Duration> = servers.filter_map(|(_, pid)| jit::compile_time(*pid)).collect();

@@ -1,4 +1,5 @@
-//! Runs the capacity search of `results::capacity`.
+//! Runs a capacity search, which finds the highest rate that a lock sustains. The search algorithm
+//! is in `results::capacity`.
 
 pub(crate) mod plan;
 pub(super) mod probes;

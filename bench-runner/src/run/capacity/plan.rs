@@ -1,4 +1,5 @@
-//! Converts the plan of a scenario into the plan of a capacity search.
+//! Converts the plan of a scenario into the plan of a capacity search, which finds the highest rate
+//! that each lock sustains.
 
 use std::collections::BTreeSet;
 
@@ -105,7 +106,7 @@ fn shape(plan: &Plan, mut cell: ResolvedCell, target: Option<f64>) -> Shape {
     let mut rates =
         std::iter::successors(Some(MOST_PER_SECOND), |rate| Some((rate * 0.99).floor()))
             .take_while(|rate| *rate >= 1.0);
-    // If no rate is allowed, the later check of the servers' ceilings rejects the plan and gives
+    // If no rate is allowed, the later check of the servers' load limits rejects the plan and gives
     // the reason.
     let max_rate = rates.find(|rate| allowed(at(*rate), clients.workers)).unwrap_or(1.0);
     let target_workers_max = target.and_then(|rate| {
@@ -113,8 +114,8 @@ fn shape(plan: &Plan, mut cell: ResolvedCell, target: Option<f64>) -> Shape {
     });
     let unlimited = allowed(CLOSED, clients.workers);
     let (keys, workers) = (cell.workload.keys(clients.total()), clients.total());
-    // Start at a third of the throughput that the keys would allow if each operation took its work
-    // plus one millisecond.
+    // Start at a third of the throughput that the keys would allow if each operation held its lock
+    // for the work time plus one millisecond.
     let guess = f64::from(keys.min(workers)) / (cell.workload.work().as_secs_f64() + 1e-3) / 3.0;
     let lease = match (cell.strategy.session_option(), cell.strategy.lapses(), cell.lock.renewed) {
         (Some(_), ..) | (_, true, true) => Some(Lease::Renewed),
