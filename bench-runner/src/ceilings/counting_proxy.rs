@@ -48,7 +48,8 @@ struct Shared {
     /// The local port of each node.
     ports: Mutex<BTreeMap<(String, u16), u16>>,
     permits: Semaphore,
-    /// The number of open client connections, including those that wait for a permit.
+    /// The number of open client connections, including those that wait because the connection
+    /// limit is reached.
     connections: AtomicU32,
 }
 

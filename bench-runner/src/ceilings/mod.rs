@@ -130,8 +130,8 @@ pub(crate) fn share(
     )
 }
 
-/// Divides the rate limits in `urls` equally among `hosts` load hosts, for use while they calibrate
-/// their proxies.
+/// Divides the rate limits in `urls` equally among `hosts` load hosts, for use while they measure
+/// the latency of their proxies before a trial.
 pub(crate) fn share_equally<'a>(
     urls: impl Iterator<Item = &'a mut String>,
     hosts: usize,
