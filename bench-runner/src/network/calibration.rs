@@ -1,4 +1,5 @@
-//! Finds the proxy delay that gives a link the round-trip time requested by the scenario.
+//! Finds the proxy delay that gives a link (a proxied route from clients to a server) the
+//! round-trip time requested by the scenario.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -27,7 +28,8 @@ const SAMPLING: Duration = Duration::from_millis(300);
 /// machine, not to the proxy and its timers.
 const MAX_OVERHEAD: Duration = Duration::from_micros(250);
 
-/// The link condition that produces the latency of one [`Network`], with its measurements.
+/// The proxy settings (`Condition`) that produce the latency of one [`Network`], with their
+/// measurements.
 #[derive(Debug, Clone)]
 pub(super) struct Calibrated {
     pub(super) condition: Condition,
@@ -46,7 +48,7 @@ pub struct LinkFacts {
     pub round_trip_us: f64,
 }
 
-/// Finds the condition of `link` for each of `networks`.
+/// Finds the proxy settings that give `link` the latency of each of `networks`.
 pub(super) async fn calibrate(
     supervisor: &mut SupervisorLink,
     link: &Through,

@@ -1,5 +1,6 @@
 //! The proxied links between clients and servers, used when a scenario adds latency or has network
-//! faults. They are calibrated before any measurement.
+//! faults. Before any trial, each link is calibrated: its delay is adjusted until its round trip
+//! takes the requested time.
 //!
 //! The controller connects to every server directly, because its traffic is not measured.
 
@@ -25,7 +26,8 @@ use crate::supervisor::client::SupervisorLink;
 pub use crate::network::calibration::LinkFacts;
 pub use crate::network::through::Through;
 
-/// A round trip with a larger relative error than this causes a warning.
+/// A warning is shown if a measured round trip differs from the requested one by more than this
+/// fraction.
 const TOLERANCE: f64 = 0.1;
 
 /// How servers are reached.

@@ -13,7 +13,8 @@ use crate::supervisor::protocol::LinkOrder;
 #[derive(Debug, Default)]
 pub struct PeerLinks {
     pub(crate) all: Vec<PeerLink>,
-    /// Their condition without a fault.
+    /// The simulated network behaviour of these links, such as their delay, while no fault is
+    /// active.
     pub(crate) usual: Condition,
 }
 

@@ -19,7 +19,7 @@ pub struct Through {
 }
 
 impl Through {
-    /// Its name in the supervisor.
+    /// The name that identifies the link to the supervisor, the process that runs the proxies.
     pub fn name(&self) -> &str {
         &self.name
     }
@@ -34,7 +34,8 @@ impl Through {
         &self.address
     }
 
-    /// Its condition without a fault.
+    /// The simulated network behaviour of the link, such as its delay and jitter, while no fault is
+    /// active.
     pub const fn usual(&self) -> &Condition {
         &self.usual
     }
