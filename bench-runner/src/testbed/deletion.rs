@@ -14,7 +14,8 @@ use crate::os::signals::Signals;
 const LIVENESS_TIMEOUT: Duration = Duration::from_secs(2);
 
 impl Testbed {
-    /// Deletes `objects` from the server of a lock with these `needs`.
+    /// Deletes `objects` from the lock's servers. `needs` lists the kinds of backend that the lock
+    /// uses.
     pub(crate) async fn delete_locks(
         &mut self,
         needs: &[BackendKind],

@@ -40,7 +40,7 @@ use crate::plan::Network;
 use crate::plan::server_name;
 use crate::supervisor::client::SupervisorLink;
 
-/// The key under which a snapshot of counters holds the CPU time of the active drivers.
+/// The key in a counter snapshot for the CPU time of the active drivers (client library processes).
 pub(crate) const DRIVERS: &str = "drivers";
 
 /// The servers of a run. [`Testbed::end`] stops them; if it is dropped instead, the supervisor
@@ -179,8 +179,8 @@ impl Testbed {
         self.server(BackendKind::Witness).expect("every plan has a witness")
     }
 
-    /// The endpoints that an agent's clients use for the resource store and for the servers of a
-    /// lock with these `needs`.
+    /// The endpoints that an agent's clients use for the resource store and for the lock's servers.
+    /// `needs` lists the kinds of backend that the lock uses.
     pub fn endpoints(&self, needs: &[BackendKind], reach: Reach) -> Endpoints {
         let links = match reach {
             Reach::Direct => None,
@@ -220,7 +220,7 @@ impl Testbed {
         (&self.links, &mut self.link)
     }
 
-    /// Facts about the client links. Empty if clients connect to the servers directly.
+    /// The requested and measured latency of the client links. Empty if clients connect directly.
     pub fn networks(&self) -> Vec<NetworkFacts> {
         self.links.facts()
     }
@@ -267,10 +267,10 @@ impl Testbed {
         Ok(())
     }
 
-    /// Verifies that the names of a trial are unused on the lock server.
+    /// Verifies that the key names of a trial (`objects`) are unused on the lock server.
     ///
-    /// `again`: an earlier attempt at the same trial used the same names, so they are safe to
-    /// delete.
+    /// If `again` is `Attempt::Another`, an unfinished attempt at the same trial used these names,
+    /// so they are deleted first.
     pub async fn claim(
         &mut self,
         needs: &[BackendKind],
@@ -304,8 +304,8 @@ impl Testbed {
         snapshot
     }
 
-    /// Server activity between two snapshots, by name. Covers the resource store and the servers
-    /// that a lock with these `needs` uses, or all servers if `needs` is empty.
+    /// Server activity between two snapshots, by name. Covers the resource store and the backends
+    /// whose kind is in `needs`, or all servers if there is no such backend.
     pub async fn facts(
         &mut self,
         needs: &[BackendKind],
@@ -363,7 +363,7 @@ impl Testbed {
         Ok(self.concrete(BackendKind::Redis)?.0)
     }
 
-    /// Creates an empty directory for locks on this host. It is removed with the testbed.
+    /// Creates a private directory, as for file-based locks. It is removed with the testbed.
     pub fn folder(&self, name: &str) -> Result<PathBuf, Failure> {
         let folder = self.link.folder().join(name);
         let made = DirBuilder::new().mode(0o700).recursive(true).create(&folder);
@@ -382,7 +382,7 @@ impl Testbed {
     }
 }
 
-/// Whether a trial's names were used before.
+/// Whether a trial's key names were used before.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Attempt {
     /// The names are new.
