@@ -1,4 +1,5 @@
-//! Finds values of an axis that duplicate an earlier one.
+//! Finds values of a scenario axis (its list of strategies, workloads, faults and so on) that
+//! duplicate an earlier one.
 
 use crate::planning::matrix::pairs::Pair;
 use crate::scenario::Scenario;

@@ -17,7 +17,8 @@ use crate::scenario::{DEFAULT_LEASE, DEFAULT_PATIENCE, Scenario};
 /// Builds the effective scenario of `plan`, ignoring its existing `effective` field.
 pub fn effective(scenario: &Scenario, plan: &Plan, pairs: &[Vec<Option<Pair>>]) -> Value {
     let mut effective = common_fields(scenario, plan, pairs);
-    // Written only when set, so that other runs still match those saved earlier.
+    // `repeat` is written only when set, so that `--resume` still matches plans that were saved
+    // without this key.
     if let (Some(block), Some(repeat)) = (effective.as_object_mut(), plan.repeat) {
         block.insert("repeat".to_owned(), repeat.into());
     }

@@ -29,8 +29,9 @@ use crate::scenario::faults::{FaultAt, Lasting, WantedFault, WantedSetting};
 use crate::scenario::syntax::diagnostic::{Place, ValidationError};
 use crate::scenario::syntax::values::{Length, show};
 
-/// The resolved faults for `pair`, each with its index in the `faults` axis. Adds an error to
-/// `found` for each fault that cannot be injected.
+/// Resolves each entry of the scenario's `faults` list for `pair`. Returns the entry's index with
+/// its faults, which are injected together. Adds an error to `found` for each fault that cannot be
+/// injected.
 pub fn of_pair(
     scenario: &Scenario,
     pair: &Pair,
@@ -254,7 +255,7 @@ fn validation_errors(
             format!(
                 "set measure to more than {}, or {}",
                 needed.replace(' ', ""),
-                // It would not fit even at the start of the window.
+                // Starting earlier cannot help a fault that is as long as the window.
                 if fault.lasts >= scenario.measure {
                     "shorten `for`"
                 } else {

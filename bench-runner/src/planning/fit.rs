@@ -8,8 +8,8 @@ use results::gate::rule::Field;
 use crate::scenario::Scenario;
 use crate::scenario::syntax::diagnostic::{Place, ValidationError};
 
-/// The one misfit that is never an error: it is a useful result that a lock never reaches the
-/// injection point of a fault.
+/// The one misfit that is never an error: it is a useful result that a lock never reaches a fault's
+/// injection point (the step of an operation that triggers the fault).
 pub(super) const NO_POINT: &str = "its clients never pass this fault point";
 
 // Misfits that have a specific remedy.
@@ -46,7 +46,8 @@ impl Value {
 pub struct Misfit {
     /// The reason, as shown to the user.
     pub reason: &'static str,
-    /// The axis that the mismatch is attributed to: its value must change if no other cell can use it.
+    /// The axis that the mismatch is attributed to: if no cell applies at all, only the values of
+    /// this axis are reported as errors.
     pub blamed: Field,
 }
 

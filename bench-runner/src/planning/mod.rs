@@ -47,7 +47,7 @@ use sense::scarce_connections;
 /// The estimated time of a trial outside its window: connecting, preparing, draining and checking.
 pub const OVERHEAD: Duration = Duration::from_millis(500);
 
-/// The default limit of the warm-up of a backend.
+/// The default time limit for warming up a backend.
 const SERVER_WARMUP: Duration = Duration::from_secs(90);
 
 impl Plan {
@@ -102,7 +102,8 @@ impl Plan {
             .fold(Duration::ZERO, Duration::saturating_add)
     }
 
-    /// The estimated extra time if every cell compared with a base looks like a regression and is measured again.
+    /// The estimated extra time if every cell that a gate (a pass/fail rule) compares with another
+    /// variant or an earlier run looks like a regression and is measured again.
     pub fn second_look(&self) -> Duration {
         let cells = u32::try_from(second_look::cells(self).len()).unwrap_or(u32::MAX);
         self.each_trial().saturating_mul(cells.saturating_mul(self.trials))
@@ -292,7 +293,8 @@ fn check_ceilings(scenario: &Scenario, errors: &mut Vec<ValidationError>) {
     }
 }
 
-/// Explains why wake-ups are not checked for `pair`, if the reason is too few connections.
+/// A warning that the lost-wake-up check is skipped for `pair` because its workers share too few
+/// connections; `None` if that is not the case.
 fn unchecked_wake_ups(pair: &Pair, clients: Clients) -> Option<String> {
     let pooled = scarce_connections(&*pair.strategy, clients)?;
     let claimed = pair.strategy_entry.claims.wake_up;

@@ -1,5 +1,6 @@
-//! Finds the cells that may be re-run to confirm a regression: those that a gate compares with a
-//! base, and their base cells. A metric fails such a gate only if it is worse in the re-run too.
+//! Finds the cells that may be re-run to confirm a regression: those that a gate (a pass/fail rule)
+//! compares with a base (another variant or an earlier run), and their base cells. A metric fails
+//! such a gate only if it is worse in the re-run too.
 
 use std::collections::HashSet;
 

@@ -1,4 +1,5 @@
-//! Restricts a plan to the cells that `--only` selects, and to the gates that can be evaluated on them.
+//! Restricts a plan to the cells that `--only` selects, and to the gates (pass/fail rules) that can
+//! be evaluated on them.
 
 use results::gate::Gate;
 use results::gate::versus::Base;

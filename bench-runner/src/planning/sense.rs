@@ -39,7 +39,8 @@ pub fn nonsense(
     if guard == Guard::Atomic {
         return misfit(Field::Guard, fit::NEEDS_NO_LOCK);
     }
-    // Only a client that renews can detect a lost lock, and a control's lease never expires.
+    // `LostSignal` needs a client that can detect a lost lock, which it does only while renewing. A
+    // control (a lock with a known verdict) never loses its lease.
     if caller == Caller::LostSignal && !(lock.renewed && entry.renews && entry.role == Role::Lock) {
         return misfit(Field::Caller, fit::NO_LOSS_SIGNAL);
     }

@@ -29,7 +29,9 @@ pub fn settle(scenario: &Scenario, plan: &mut Plan, errors: &mut Vec<ValidationE
     }
     let Some(place) = place else { return };
     if plan.repeat.is_some() {
-        // A confirming re-run of a cell must have as many trials as its first measurement.
+        // A confirming re-run of a cell must have as many trials as its first measurement. The
+        // re-run always has `trials` trials, but `repeat` gives cells with faults a different
+        // number.
         errors.push(
             ValidationError::at(place, "a `versus` gate cannot be combined with `repeat`")
                 .remedy("use `trials` instead of `repeat`"),

@@ -27,7 +27,8 @@ const OVERHEAD: Duration = Duration::from_micros(500);
 /// An upper bound on the operations per second that one host can generate.
 pub(crate) const MOST_PER_SECOND: f64 = 150_000.0;
 
-/// The settings of a cell other than its strategy and workload.
+/// A point in the matrix of scenario axes: the settings of a cell other than its strategy and
+/// workload.
 #[derive(Debug, Clone)]
 pub struct Point {
     /// Id of the cell.
@@ -48,7 +49,7 @@ pub struct Point {
     pub warmup: Duration,
     /// The measured window of a trial.
     pub measure: Duration,
-    /// The duration of the work.
+    /// How long an operation works while it holds the lock.
     pub work: Duration,
 }
 

@@ -1,5 +1,6 @@
-//! Builds the controls of each workload: cells with a known verdict, which verify the checkers. One
-//! lock must show violations, and two must pass.
+//! Builds the controls of each workload: cells with a known verdict, which verify the checkers.
+//! `control-none` does no locking and must show violations; the other two are correct locks and
+//! must pass.
 
 use std::time::Duration;
 

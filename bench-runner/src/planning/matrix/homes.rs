@@ -7,8 +7,8 @@ use crate::scenario::axes::Wanted;
 use crate::scenario::backends::homes::HOMES;
 use crate::scenario::syntax::diagnostic::ValidationError;
 
-/// The backends that the lock of `wanted` uses: those of its entry, or the one that `backend` selects. Fails if the
-/// lock cannot run on that one.
+/// The backends that the lock of `wanted` uses: those of its catalogue entry, or the one that
+/// `backend` selects. Fails if the lock cannot run on that one.
 pub fn needs(entry: &Entry, wanted: &Wanted) -> Result<Vec<BackendKind>, ValidationError> {
     let Some(home) = &wanted.home else { return Ok(entry.needs.to_vec()) };
     let in_cluster = home.value == BackendKind::RedisCluster;
@@ -45,8 +45,9 @@ pub fn needs(entry: &Entry, wanted: &Wanted) -> Result<Vec<BackendKind>, Validat
     })
 }
 
-/// Returns a validation error if `wanted` selects a Cluster and the keys of one lock hash to different slots. An atomic
-/// step can reach only one slot.
+/// Returns a validation error if `wanted` selects a Cluster and the keys of one lock hash to
+/// different slots. A script or transaction can access only one slot, so such a lock cannot work
+/// there.
 pub fn scattered(wanted: &Wanted, strategy: &dyn Strategy) -> Option<ValidationError> {
     let home = wanted.home.as_ref().filter(|home| home.value == BackendKind::RedisCluster)?;
     let objects = strategy.objects("LOCK");

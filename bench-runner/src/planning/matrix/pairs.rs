@@ -19,19 +19,19 @@ use crate::scenario::syntax::diagnostic::{Place, ValidationError};
 use crate::scenario::syntax::values::{Bounds, Length, show};
 use crate::scenario::{DEFAULT_LEASE, DEFAULT_PATIENCE, Scenario};
 
-/// A strategy under a workload.
+/// One strategy combined with one workload.
 pub struct Pair {
-    /// The strategy's entry.
+    /// The strategy's catalogue entry.
     pub strategy_entry: &'static strategy::Entry,
     /// The kinds of backend that its lock uses.
     pub needs: Vec<BackendKind>,
     /// The strategy, built.
     pub strategy: Box<dyn Strategy>,
-    /// Its option block, resolved.
+    /// The strategy's options, with relative durations such as `2x lease` resolved.
     pub strategy_options: Value,
     /// The workload, built.
     pub workload: Box<dyn Workload>,
-    /// Its option block, resolved.
+    /// The workload's options, with relative durations resolved.
     pub workload_options: Value,
     /// The lease and the acquire timeout.
     pub lock: Lock,
@@ -173,8 +173,9 @@ fn resolve(
     good.then_some(resolved)
 }
 
-/// Reports a fixed lease that is no longer than the work: as a validation error, or as the returned warning with
-/// `allow-short-lease`. Resource access adds to the work, so an equal lease is also too short.
+/// Reports a fixed lease that is no longer than the work: as a validation error, or as the returned
+/// warning with `allow-short-lease`. Accessing the protected resource adds to the hold time, so a
+/// lease equal to the work time is also too short.
 fn short_lease(
     entry: &strategy::Entry,
     asked: &Overrides,
