@@ -127,7 +127,7 @@ pub enum RedisBackend {
         /// Where it is; printed without credentials.
         #[serde(serialize_with = "without_credentials")]
         address: ServerAddress,
-        /// Whether faults may be injected into it.
+        /// Whether faults may destroy its data.
         disposable: bool,
         /// The load that its owner allowed; always present unless on loopback.
         ceiling: Option<Ceiling>,
@@ -148,7 +148,7 @@ pub enum ServiceBackend {
         /// Where it is; printed without credentials.
         #[serde(serialize_with = "without_credentials")]
         address: ServerAddress,
-        /// Whether faults may be injected into it.
+        /// Whether faults may destroy its data.
         disposable: bool,
         /// The load that its owner allowed; always present unless on loopback.
         ceiling: Option<Ceiling>,

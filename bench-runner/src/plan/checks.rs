@@ -33,7 +33,8 @@ pub(crate) fn checks(cell: &ResolvedCell) -> Vec<Check> {
     };
     let mut checks = vec![exclusion];
     if entry.claims.mutual_exclusion && workload.lapses() {
-        // In this workload clients neither release nor wait, so those checks do not apply.
+        // In this workload clients neither release nor wait. They let their leases expire, so the
+        // release and waiting checks do not apply.
         checks.extend([Check::GrantBornDead, Check::Leak]);
     } else if entry.claims.mutual_exclusion && permits {
         // Skip the release and wake-up checks: a release cannot be attributed to a specific permit,
@@ -53,7 +54,8 @@ pub(crate) fn checks(cell: &ResolvedCell) -> Vec<Check> {
     }
     if cell.faults.iter().any(|fault| fault.has(Property::SplitsCluster)) {
         checks.extend((!permits).then_some(Check::SplitGrant));
-        // A holder may release its own lock on one server after another server has granted it to a different client.
+        // A holder may release its own lock on one server after another server has granted it to a
+        // different client, so `NonOwnerRelease` would report false violations.
         checks.retain(|check| *check != Check::NonOwnerRelease);
     }
     if !permits {
@@ -101,9 +103,9 @@ fn ownership_checks(cell: &ResolvedCell, entry: &Entry, permits: bool) -> Vec<Ch
     checks
 }
 
-/// The checks for stale writes and fencing tokens. Stale writes are not checked under `cas`: a
-/// stale holder can then overwrite only a value that no other client has changed, which is
-/// harmless.
+/// The checks for stale writes and fencing tokens. Stale writes are not checked if the resource is
+/// protected by compare-and-swap (`cas`): a stale holder can then overwrite only a value that no
+/// other client has changed, which is harmless.
 fn guarded(cell: &ResolvedCell, entry: &Entry, workload: &dyn Workload) -> Vec<Check> {
     let by_holder = [Guard::None, Guard::Fence].map(Guard::name).contains(&cell.guard.as_str());
     let writes = entry.claims.mutual_exclusion && workload.register() && by_holder;
@@ -111,7 +113,8 @@ fn guarded(cell: &ResolvedCell, entry: &Entry, workload: &dyn Workload) -> Vec<C
     stale.into_iter().chain(entry.claims.tokens.then_some(Check::TokenNotMonotonic)).collect()
 }
 
-/// The longest a waiter may sleep while the lock is free, in nanoseconds; `None` if that is unbounded or other delays apply.
+/// The longest a waiter may sleep while the lock is free, in nanoseconds; `None` if that is
+/// unbounded or if waiters may also have to queue for a connection.
 fn wake_bound(cell: &ResolvedCell) -> Option<u64> {
     let strategy = &*cell.strategy;
     if scarce_connections(strategy, cell.clients).is_some() {

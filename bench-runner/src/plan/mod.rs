@@ -64,7 +64,7 @@ pub struct Plan {
     /// A light extra client that measures the lock server's latency during the load; `None` if
     /// disabled.
     pub neighbour: Option<Neighbour>,
-    /// The cells of the matrix, in the order of the axes. Includes inapplicable cells, each with its reason.
+    /// All cells, in the order of the axes. Includes inapplicable cells, each with its reason.
     pub cells: Vec<Cell>,
     /// Cells with a known verdict, which verify the checkers: one set per workload, or none if the
     /// scenario turned them off.
@@ -108,7 +108,8 @@ pub enum Keep {
     Violations,
 }
 
-/// One point of the matrix.
+/// One combination of strategy, workload, load, client behaviour, resource-side protection and
+/// faults.
 #[derive(Debug, Clone, Serialize, serde::Deserialize)]
 pub struct Cell {
     /// Its identity in results.
@@ -141,7 +142,7 @@ pub struct Cell {
     /// The cell's own servers, if its variant cannot use those of the plan.
     #[serde(skip_serializing_if = "Option::is_none", skip_deserializing)]
     pub backends: Option<Backends>,
-    /// The kinds that count as violations of this cell.
+    /// The kinds of violation that decide the verdict of this cell. Other kinds are only reported.
     pub counted: Vec<ViolationKind>,
     /// The estimated size of one trial's histories, in bytes.
     pub history_bytes: u64,
@@ -185,7 +186,8 @@ pub struct Fault {
     pub lasts: Duration,
     /// The interval between injections; `None` for a single injection.
     pub every: Option<Duration>,
-    /// The name of the injection point that it waits for; `None` if it is injected at the scheduled time.
+    /// The name of the injection point (a step of an operation) that a client must reach to trigger
+    /// it; `None` if it is injected at the scheduled time.
     pub point: Option<String>,
     /// Its other options, in the order of its catalogue entry.
     pub settings: Vec<(&'static str, Setting)>,
