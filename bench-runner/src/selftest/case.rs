@@ -23,7 +23,8 @@ pub enum Answer {
     Cleared,
     /// No counted violation, although the history may be incomplete, as when an agent is killed.
     Unharmed,
-    /// The trial is marked partial because a worker panicked, and the other workers continued.
+    /// The trial is marked partial (incomplete) because a worker panicked, and the other workers
+    /// continued.
     Partial,
     /// Mutual exclusion is `unknown`, because there was no contention or no fault was injected.
     Undecided,

@@ -131,7 +131,8 @@ fn on_a_quorum() -> Vec<LockCase> {
             answer,
         )
     };
-    // Two clients that start together may split the nodes between them. The winner's second
+    // Two clients that start together may split the nodes between them, so the first holder may
+    // have only three, and restarting two nodes could then break even a correct lock. Its second
     // acquisition is uncontended, because the other client retries rarely, so it gets all five
     // nodes. The fault is injected only after that.
     let restarted_nodes = |strategy, answer| LockCase {

@@ -1,6 +1,7 @@
-//! Injected harness defects ("lies"). Each corrupts a recorded trial as a broken harness would, and
-//! must be exposed by the checkers, the consistency checks or a known result. An undetected defect
-//! is a gap in lockbench itself.
+//! Simulated defects of lockbench's own recording ("lies"). Each corrupts a recorded trial as a
+//! broken harness would. The corruption must then show up as a violation, as inconsistent records,
+//! or as a difference from the trial's known result. An undetected defect is a gap in lockbench
+//! itself.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -152,8 +153,8 @@ static TOUCHING: Lie = Lie {
             }
             evidence
         };
-        // Holds that only touch must pass. Holds that overlap by just over the checker's resolution
-        // must not.
+        // A hold is the period in which a client has the lock. Holds that only touch must pass.
+        // Holds that overlap by just over the checker's resolution must not.
         let touching = stretched(&evidence, 0);
         let checked = touching.judge(&folder.with_extension("touching"))?;
         if !checked.is_ok_and(|checked| exclusion_is(&checked, Verdict::Valid)) {
