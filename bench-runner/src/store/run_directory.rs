@@ -114,8 +114,9 @@ impl RunDirectory {
         write_json(&self.path.join(name), value).map_err(Failure::from)
     }
 
-    /// Returns `plan` with the settings and counted violation kinds that were saved when this run
-    /// started, so that trials before and after a resume are checked the same way.
+    /// Returns `plan` with the settings, and the violation kinds that decide each verdict, that
+    /// were saved when this run started, so that trials before and after a resume are checked the
+    /// same way.
     pub(crate) fn with_saved_rules(&self, plan: &Plan) -> anyhow::Result<Plan> {
         let saved: Value = read_json(&self.path.join("plan.json"))?;
         let mut plan = plan.clone();
@@ -265,7 +266,9 @@ fn inputs(mut plan: Value) -> Value {
     plan
 }
 
-/// Converts the decimals in driver options to floats, to match releases that did not list them under `numbers`.
+/// Converts the decimals in the options of an `external` command from exact strings to floats, and
+/// removes `numbers`, the list of their positions. The plan then matches one that was saved without
+/// that list.
 fn round_decimals(value: &mut Value) {
     let listed = value.as_object_mut().filter(|map| map.contains_key("command"));
     if let Some(Value::Array(pointers)) = listed.and_then(|map| map.shift_remove("numbers")) {

@@ -41,7 +41,8 @@ pub struct SavedTrial {
 }
 
 impl SavedTrial {
-    /// Whether the trial has a result. It has none if lockbench was killed just after it started or ended.
+    /// Whether the trial has a result. It has none if lockbench was killed during the trial, or
+    /// before it had checked the trial.
     pub fn is_judged(&self) -> bool {
         self.folder.join(RESULT_FILE).exists()
     }

@@ -91,7 +91,7 @@ pub struct Scorecard<'a> {
 }
 
 impl<'a> Scorecard<'a> {
-    /// The result of this build.
+    /// Creates the scorecard of this build from the results of its cases.
     pub fn new(lines: &'a [Line]) -> Self {
         let build = build().unwrap_or_else(|_| env!("CARGO_PKG_VERSION").to_owned());
         Self { format: FORMAT, build, score: Score::of(lines), cases: lines }

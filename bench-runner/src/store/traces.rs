@@ -87,7 +87,8 @@ impl SavedRun {
     }
 }
 
-/// The command that reruns this trial; `None` for a control, which has no scenario of its own.
+/// The command that reruns this trial; `None` for a control (a built-in lock with a known verdict),
+/// which has no scenario of its own, and for a capacity search.
 fn replay(run: &SavedRun, cell: &str, trial: u32) -> Option<String> {
     // A trial of a capacity search cannot be rerun alone, because each step depends on earlier
     // ones.
