@@ -26,7 +26,8 @@ use crate::supervisor::client::SupervisorLink;
 pub struct Setup<'a> {
     /// The plan to run.
     pub plan: &'a Plan,
-    /// The binary `lockbench`, for the supervisor.
+    /// The `lockbench` executable, which is started again as the supervisor (the process that owns
+    /// the managed servers).
     pub program: &'a Path,
     /// The directory for server logs.
     pub logs: &'a Path,
@@ -84,7 +85,8 @@ pub(crate) trait Provider: Sync {
     fn access_rules(&self, plan: &Plan, address: Option<&ServerAddress>) -> Option<String>;
 }
 
-/// The provider for servers that share one address, such as an ensemble or a database.
+/// The provider for a backend that the scenario names with a single URL, such as an ensemble or a
+/// database.
 pub(crate) struct ServiceProvider {
     pub(crate) entry: &'static Entry,
     pub(crate) capabilities: &'static [Capability],

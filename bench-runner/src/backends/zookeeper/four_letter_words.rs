@@ -66,8 +66,8 @@ pub enum Srvr {
     Serves {
         /// The version, such as `3.8.0`.
         version: String,
-        /// `leader`, `follower` or `standalone`; `read-only` where it may serve readers without a
-        /// quorum.
+        /// `leader`, `follower` or `standalone`; or `read-only` if the server has lost its quorum
+        /// and is configured to keep serving reads.
         mode: String,
     },
     /// It is not serving requests.
