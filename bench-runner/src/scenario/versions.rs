@@ -9,7 +9,8 @@ use crate::scenario::syntax::diagnostic::{Place, ValidationError};
 use crate::scenario::syntax::values::{alike, scalar};
 use crate::scenario::syntax::yaml::{Node, Pair, Scalar, Shape};
 
-/// The keys that may differ between versions; all others apply to the whole run.
+/// The keys that a variant or a sweep may change. A variant may also change `backends`. All other
+/// keys apply to the whole run.
 const VARIABLE_KEYS: [&str; 10] = [
     "strategies",
     "workloads",
@@ -22,7 +23,7 @@ const VARIABLE_KEYS: [&str; 10] = [
     "network",
     "measure",
 ];
-/// Lists whose items are found by name.
+/// The scenario lists whose items a sweep path selects by name, as in `strategies.redis-lua.lease`.
 const NAMED: [&str; 3] = ["strategies", "workloads", "load"];
 /// The limit on the versions of one scenario.
 const MAX_VERSIONS: usize = 500;

@@ -353,7 +353,9 @@ mod tests;
 /// `value` as a YAML document.
 pub(crate) fn write(value: &serde_json::Value) -> anyhow::Result<String> {
     let yaml = serde_saphyr::to_string(value)?;
-    // A block scalar cannot escape a direction mark. JSON can, and it is YAML too.
+    // Control and invisible characters, such as Unicode bidirectional overrides, must be escaped so
+    // that they cannot disguise text on a terminal. A YAML block scalar has no escapes, so write
+    // such a document as JSON, which is also valid YAML.
     Ok(if escape::for_terminal(&yaml) == yaml {
         yaml
     } else {
