@@ -1,4 +1,7 @@
 //! The results of a capacity search, as `run.json` has them. Rates are per second.
+//!
+//! A cell is one combination of strategy, workload, load and fault. A probe is one trial of its
+//! search, at one arrival rate.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -15,25 +18,28 @@ pub struct Capacity {
     pub strategy: String,
     /// Its workload.
     pub workload: String,
-    /// The confirmed rate; 0 if no rate met the SLO.
+    /// The capacity: the highest rate that met the SLO in repeated probes (trials of the search); 0
+    /// if no rate met the SLO.
     pub rate: f64,
-    /// The lower end of the bracket, equal to `rate`.
+    /// Equal to `rate`. The true capacity lies between `low` and `high`.
     pub low: f64,
-    /// The lowest rate that was rejected; `null` if none was.
+    /// The lowest rate at which the search failed; `null` if it failed at none.
     pub high: Option<f64>,
-    /// Whether the test set-up, not the lock, was the limit.
+    /// Whether `rate` is only a lower bound, because the test set-up, not the lock, was the limit.
     pub at_least: bool,
     /// The bottleneck.
     pub limited_by: Bottleneck,
-    /// Its utilisation at `high`, as a share of 1.
+    /// The utilisation of the bottleneck at the rate `high`, as a share of 1.
     pub utilisation: Option<f64>,
     /// The suggested lease; `null` if the lock has none.
     pub lease: Option<LeaseAdvice>,
-    /// What the target rate needs, if one was given.
+    /// The configuration needed to reach the target rate; `null` if no target was given or no rate
+    /// met the SLO.
     pub target: Option<Sizing>,
-    /// The fit over a sweep of workers, in the entry of its last cell.
+    /// The Universal Scalability Law, fitted to the cells that differ only in their number of
+    /// workers. Only the last cell of such a group has it.
     pub scalability: Option<Scalability>,
-    /// Every probe, in order.
+    /// Every probe (trial of the search), in order.
     pub probes: Vec<ProbeResult>,
 }
 
@@ -52,30 +58,31 @@ pub enum Bottleneck {
     Workers,
     /// Too small a connection pool.
     Connections,
-    /// The store of the protected resource.
+    /// The server that stores the data that the lock protects.
     ResourceStore,
     /// The load generator.
     Generator,
     /// The CPUs that the generator shares with everything else on its host.
     HostCpu,
-    /// The declared ceiling of an external server.
+    /// The load limit that the scenario declares for an external server.
     Ceiling,
-    /// A violation at a higher rate.
+    /// A correctness violation, which occurred at a rate above the capacity.
     Violation,
     /// The SLO was missed although nothing measured was busy.
     Slo,
 }
 
-/// The purpose of a probe.
+/// The purpose of a probe (one trial of a capacity search).
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
 pub enum Stage {
-    /// Doubling and bisection.
+    /// Finds a candidate rate by doubling and then bisecting.
     Search,
-    /// A longer probe at the candidate rate.
+    /// A longer probe that confirms the candidate rate.
     Confirm,
-    /// A longer probe at the target rate, with more segments and workers.
+    /// A longer probe at the target rate, with more workers and, for a flash sale, the stock split
+    /// over more lock keys.
     Target,
     /// Closed-loop load, for the scalability fit.
     ClosedLoop,
@@ -83,16 +90,16 @@ pub enum Stage {
     ShorterHold,
 }
 
-/// The load of one probe.
+/// The load of one probe (one trial of a capacity search).
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct ProbeSpec {
     /// Its purpose.
     pub stage: Stage,
     /// The arrival rate; 0 for closed-loop load.
     pub rate: f64,
-    /// Lock keys.
+    /// The number of lock keys.
     pub keys: u32,
-    /// Workers of all instances.
+    /// The total number of workers in all application instances.
     pub workers: u32,
 }
 
@@ -100,22 +107,23 @@ pub struct ProbeSpec {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[non_exhaustive]
 pub struct ProbeResult {
-    /// Its number.
+    /// The trial number, from 1.
     pub trial: u32,
     /// Its load.
     #[serde(flatten)]
     pub spec: ProbeSpec,
-    /// Operations offered in its window.
+    /// Operations offered during its measurement window.
     pub offered: u64,
     /// Operations served, per second.
     pub served_per_second: f64,
     /// The share of offered operations served within the SLO.
     pub attainment: f64,
-    /// The SLO's percentile over all offered operations; `null` if it falls among those never served.
+    /// The response time at the SLO's percentile, over all offered operations; `null` if that
+    /// percentile falls among the operations that were never served.
     pub latency_us: Option<f64>,
     /// Whether latency kept rising.
     pub backlog_grew: bool,
-    /// Whether it had a counted violation.
+    /// Whether it had a violation of a kind that decides the cell's verdict.
     pub violated: bool,
     /// Whether it met the SLO with no growing backlog and no violation.
     pub passed: bool,
@@ -125,61 +133,72 @@ pub struct ProbeResult {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[non_exhaustive]
 pub struct LeaseAdvice {
-    /// The lease.
+    /// The suggested lease duration.
     pub lease_us: f64,
     /// The longest hold in the probes that passed.
     pub longest_hold_us: f64,
-    /// The pause allowed for.
+    /// The longest client pause that the lease is meant to survive.
     pub pause_us: f64,
 }
 
-/// What a target rate needs.
+/// The configuration that a workload needs to reach a target rate.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[non_exhaustive]
 pub struct Sizing {
-    /// The target.
+    /// The target rate, per second.
     pub rate: f64,
-    /// The lock keys predicted from the capacity, segments included; `null` if the hottest key cannot be split enough.
+    /// The number of lock keys needed, as predicted from the measured capacity. Each segment (see
+    /// `segments`) counts as a key. `null` if the load of the hottest key cannot be spread over
+    /// enough keys.
     pub predicted_keys: Option<u32>,
-    /// The lock keys of the last attempt to verify it, or else the prediction; `null` if the target is out of reach.
+    /// The number of lock keys in the last configuration that was run at the target rate, or the
+    /// predicted number if none was run. `null` if more keys cannot reach the target.
     pub keys: Option<u32>,
-    /// Workers of all instances.
+    /// The total number of workers in all application instances.
     pub workers: u32,
-    /// Whether probes confirmed it. Otherwise it is an extrapolation.
+    /// Whether trials confirmed that this configuration reaches the target. Otherwise it is an
+    /// extrapolation.
     pub verified: bool,
-    /// What prevented the verification.
+    /// The bottleneck that kept the configuration from being verified.
     pub limited_by: Option<Bottleneck>,
-    /// The configurations that were run at the target rate.
+    /// The number of configurations that were run at the target rate.
     #[serde(default)]
     pub attempts: u32,
-    /// The `segments` that `seckill` needs; `null` if it needs no more than it has.
+    /// The value needed for the option `segments` of the flash sale workload (`seckill`), which
+    /// splits the stock of an item into parts that each have their own lock key. `null` if no
+    /// further split is needed or possible.
     #[serde(default)]
     pub segments: Option<Segments>,
-    /// The share of buyers rejected as sold out, if small segments raised it and so made the verification easier.
+    /// The share of buyers rejected as sold out at the target rate. Set only if splitting the stock
+    /// raised that share, because small segments sell out sooner. A rejection takes less work than
+    /// a sale, so the target was then easier to reach.
     #[serde(default)]
     pub sold_out: Option<f64>,
-    /// The hold time that would reach a target that is out of reach.
+    /// The shorter hold time that would reach the target; set only if more keys cannot reach it.
     #[serde(default)]
     pub shorter_hold: Option<ShorterHold>,
 }
 
-/// Less work under a lock whose key cannot be split.
+/// A recommendation to do less work under the lock, for a workload whose load cannot be spread over
+/// more keys.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[non_exhaustive]
 pub struct ShorterHold {
     /// The option of the workload that sets the work.
     pub option: String,
-    /// Its value in the last attempt, or else the prediction.
+    /// The value of that option in the last trial at the target rate, or the predicted value if no
+    /// such trial ran.
     pub work_us: f64,
     /// The hold time with that work, resource accesses included.
     pub hold_us: f64,
-    /// The hold time with the work of the scenario.
+    /// The hold time with the amount of work that the scenario specifies.
     pub current_hold_us: f64,
-    /// Whether probes at the target rate confirmed it.
+    /// Whether trials confirmed that the shorter hold reaches the target rate.
     pub verified: bool,
 }
 
-/// The Universal Scalability Law, fitted to closed-loop throughput. Coefficients are the estimate and its 95% interval.
+/// The Universal Scalability Law, fitted to closed-loop throughput. Each coefficient is given as
+/// `[estimate, low, high]`, where `low` and `high` bound its 95% confidence interval.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum Scalability {
@@ -191,7 +210,7 @@ pub enum Scalability {
         sigma: [f64; 3],
         /// Coherency.
         kappa: [f64; 3],
-        /// The workers at which throughput peaks, if coherency is above zero.
+        /// The number of workers at which throughput peaks, if coherency is above zero.
         peak_workers: Option<f64>,
     },
     /// Why there is no fit.

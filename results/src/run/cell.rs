@@ -1,4 +1,5 @@
-//! The identity of a cell, one point of the test matrix.
+//! The identity of a cell, one combination of strategy, workload, load and fault in the test
+//! matrix.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -7,7 +8,7 @@ use serde_json::Value;
 /// Identity of a cell. Written by the plan and copied unchanged into every result.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct CellHead {
-    /// Readable, path-safe, unique within the run.
+    /// A readable id that is unique within the run and safe to use in a path.
     pub id: String,
     /// Name of the strategy.
     pub strategy: String,
@@ -15,9 +16,9 @@ pub struct CellHead {
     pub workload: String,
     /// Name of the load.
     pub load: String,
-    /// Client behaviour under the lock.
+    /// Name of the client's behaviour while it holds the lock, such as whether it checks its lease.
     pub caller: String,
-    /// Resource-side protection.
+    /// Name of the resource's own protection against stale holders, such as `fence`, or `none`.
     pub guard: String,
     /// The injected fault, or `none`.
     pub fault: String,
@@ -27,9 +28,10 @@ pub struct CellHead {
     /// Short form of the swept values, if any: `workers-16+lease-1s`. The full values are under `options`.
     #[serde(default)]
     pub swept: Option<String>,
-    /// Each axis value in full, defaults included.
+    /// The full settings of each dimension of the matrix (strategy, workload and so on), defaults
+    /// included.
     pub options: Value,
-    /// Whether this cell is applicable.
+    /// Whether this combination can be run.
     pub applicable: bool,
     /// Why it is not applicable.
     pub reason: Option<String>,
@@ -57,7 +59,9 @@ impl CellHead {
         self.label(5, &self.fault)
     }
 
-    /// An id is the labels of the axes joined by dots. Labels contain no dots.
+    /// An id is the labels of the cell's strategy, workload and other dimensions, joined by dots.
+    /// Returns the label at index `place`, or `name` if that label does not start with it. Labels
+    /// contain no dots.
     fn label<'h>(&'h self, place: usize, name: &'h str) -> &'h str {
         let label = self.id.split('.').nth(place);
         label.filter(|label| label.starts_with(name)).unwrap_or(name)

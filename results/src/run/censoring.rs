@@ -9,11 +9,12 @@ use crate::metrics::latency::{LatencyKind, LatencySet, Tag};
 use crate::run::CellResult;
 use crate::stats::percentiles::{Percentile, Percentiles};
 
-/// The prefix in `lower_bounds` for a metric that is a lower bound in at least one trial.
+/// The prefix in `CellResult::lower_bounds` for a metric that is a lower bound in at least one
+/// trial.
 pub(crate) const PER_TRIAL: &str = "per-trial.";
 
-/// The percentiles of `kind` over granted and unfinished operations. Those that are lower bounds
-/// are added to `bounds`.
+/// The percentiles of `kind` over successful and unfinished operations. The names of the
+/// percentiles that are only lower bounds are added to `bounds`.
 pub(crate) fn ranked(
     set: &LatencySet,
     kind: LatencyKind,

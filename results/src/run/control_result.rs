@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::history::verdict::Verdict;
 
-/// Result of a control.
+/// Result of a control: a strategy with a known verdict, run to validate the checkers.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct ControlResult {
     /// The workload it ran on.

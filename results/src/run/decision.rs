@@ -1,4 +1,4 @@
-//! The decision matrix in `run.json`.
+//! The decision matrix in `run.json`: a table that compares the strategies of a run.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -29,13 +29,14 @@ pub struct Candidate {
     /// The requests served per second in that cell.
     #[serde(default)]
     pub served: Option<f64>,
-    /// Its longest time in the recovery rows that all strategies ran; `null` if a key never recovered.
+    /// Its longest recovery time, over the `recovery` rows for which every strategy has a result;
+    /// `null` if a key never recovered.
     pub recovery: Option<Span>,
     /// Whether it meets all gates; `null` if none applies to it.
     pub requirements: Option<GateOutcome>,
-    /// The gates that it is not shown to meet.
+    /// The gates that it fails, or for which it has too little data.
     pub unmet: Vec<Unmet>,
-    /// The faults that gates cover for other strategies only.
+    /// The faults under which gates test other strategies, but not this one.
     pub untested: Vec<String>,
 }
 
@@ -73,13 +74,15 @@ pub struct Entry {
     pub cell: Option<String>,
     /// The result as human-readable text.
     pub text: String,
-    /// The metric; for safety, the injections with that result. `null` if there is only a lower bound.
+    /// The value of the metric; in a safety row, the number of fault injections with that safety
+    /// result. `null` if there is only a lower bound.
     pub value: Option<f64>,
     /// The safety result, in `consistency` and `failover` rows.
     pub safety: Option<Safety>,
-    /// The injections behind the result.
+    /// The number of fault injections that the result is based on.
     pub injections: Option<u64>,
-    /// If nothing was seen: the exact 95% upper bound of its rate per injection, or per opportunity without a fault.
+    /// If no violation was seen: the exact 95% upper confidence bound on violations per injection
+    /// or, without a fault, per opportunity for a violation.
     pub upper_bound: Option<f64>,
 }
 
@@ -96,9 +99,10 @@ pub enum Safety {
     Valid,
     /// The lock refused requests, and granted nothing twice.
     Unavailable,
-    /// Holds overlapped, and the guard prevented data anomalies.
+    /// Holds overlapped, but the resource's own protection (such as fencing) prevented data
+    /// anomalies.
     Guarded,
-    /// The run cannot tell.
+    /// The run is inconclusive.
     Unknown,
     /// A holder ran past its lease or session.
     Overrun,

@@ -13,13 +13,14 @@ use crate::stats::rate::Rate;
 pub struct FindingSummary {
     /// Number of violations.
     pub count: u64,
-    /// Of these, with both leases valid (overlaps only).
+    /// Overlapping holds during which both leases were valid; 0 for other kinds of violation.
     pub within_lease: u64,
-    /// Of these, after a lease had expired (overlaps only).
+    /// Overlapping holds that began after a lease had expired; 0 for other kinds of violation.
     pub past_lease: u64,
     /// Opportunities for a violation.
     pub exposures: u64,
-    /// Conclusive trials with a violation; `null` if no trial was conclusive, and in results of older versions.
+    /// How many of the conclusive trials had a violation; `null` if no trial was conclusive, and in
+    /// results of older versions.
     #[serde(default)]
     pub trials: Option<Rate>,
     /// Whether a trial could not be fully checked, which makes the count a lower bound.
@@ -49,6 +50,6 @@ pub struct FindingSummary {
 pub struct Place {
     /// Trial number, from 1.
     pub trial: u32,
-    /// Its number within the trial, from 1.
+    /// The number of the violation within the trial, from 1.
     pub violation: u32,
 }

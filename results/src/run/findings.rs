@@ -28,8 +28,9 @@ impl CellResult {
             .find_map(|kind| self.finding(kind))
     }
 
-    /// The overlapping holds of the cell by cause. Overlaps from trials without `impact` data are
-    /// classified only by whether both leases were still valid.
+    /// The overlapping holds of the cell by cause: the service granted the lock twice, a holder ran
+    /// past its lease, or unknown. Overlaps from trials without `impact` data are classified only
+    /// by whether both leases were still valid.
     pub(crate) fn causes(&self) -> Option<Impact> {
         let (all, mut impact) = (self.overlaps()?, self.impact.unwrap_or_default());
         impact.double_grants.count = impact.double_grants.count.max(all.within_lease);

@@ -1,4 +1,4 @@
-//! The results of a scenario's gates.
+//! The results of a scenario's gates (pass/fail rules).
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -44,7 +44,7 @@ pub struct GateDetail {
     pub measured: String,
     /// The threshold, as text.
     pub allowed: String,
-    /// The command that shows it.
+    /// A `lockbench` command for investigating this result.
     #[serde(default)]
     pub command: String,
 }

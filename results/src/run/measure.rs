@@ -8,7 +8,8 @@ use crate::run::metric::Metric;
 use crate::run::serving::{SERVED, SLO_ATTAINMENT};
 use crate::run::{CellResult, RunResult};
 
-/// A metric. It dereferences to a [`Metric`] with the same unit and reliability checks.
+/// A metric. The variants that `Metric` lacks dereference to a [`Metric`] with the same unit and
+/// reliability checks.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Measure {
     Released(Metric),

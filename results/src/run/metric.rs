@@ -14,7 +14,7 @@ pub enum Metric {
     Violations,
     /// Violations of one kind.
     Kind(ViolationKind),
-    /// Trials with a violation of this kind or, with `None`, of any counted kind.
+    /// Trials with a violation of this kind or, with `None`, of any kind that decides the verdict.
     BrokenTrials(Option<ViolationKind>),
     /// Data anomalies in the protected resource.
     Damage,
@@ -28,7 +28,7 @@ pub enum Metric {
     CostCommands,
     /// Share of operations that ended with an error or an unknown outcome, or whose release failed.
     ErrorShare,
-    /// The result of a capacity search. It is in the run, not in the cell.
+    /// The result of a capacity search. It is stored in `RunResult`, not in `CellResult`.
     Capacity,
     /// Overlaps in which the service granted the lock twice.
     DoubleGrants,
@@ -38,7 +38,8 @@ pub enum Metric {
     RoundTrips,
 }
 
-/// A latency that a gate can test. Latencies that are split by outcome use granted operations only.
+/// A latency that a gate can test. Latencies that are split by outcome use only the operations that
+/// acquired the lock and completed their work.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Latency {
     /// From the scheduled start to the reply to the release.
@@ -56,7 +57,7 @@ pub enum Latency {
     Queue,
     /// Handoff latency: from a release call to the acquisition by a waiting client.
     HandOver,
-    /// From an injection to the next acquisition of a key that was held.
+    /// From a fault injection to the next acquisition of a key that was held.
     Recovery,
     /// From a fault taking effect until the holder is notified that it has lost its lock.
     LossNotice,
@@ -329,7 +330,8 @@ impl Metric {
         })
     }
 
-    /// The opportunities for a violation behind its value in `cell`; `None` if nothing was checked.
+    /// The number of opportunities for a violation that the metric's value in `cell` is based on;
+    /// `None` if nothing was checked.
     pub fn exposures(self, cell: &CellResult) -> Option<u64> {
         match self {
             Self::Kind(_) | Self::BrokenTrials(Some(_)) | Self::Damage => {

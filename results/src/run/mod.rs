@@ -71,15 +71,15 @@ pub struct RunResult {
     pub format: u32,
     /// Id of the run.
     pub run: String,
-    /// Whether every control had its expected verdict.
+    /// Whether the controls (strategies with known verdicts) and the consistency checks passed.
     pub trusted: bool,
     /// Whether something planned was not measured.
     pub partial: bool,
     /// The host and servers used.
     pub environment: Value,
-    /// The scenario with every default.
+    /// The scenario, with all defaults filled in.
     pub scenario: Value,
-    /// One entry per point of the matrix.
+    /// One entry per cell: a combination of strategy, workload, load and fault.
     #[serde(serialize_with = "save_cells")]
     #[schemars(with = "Vec<SavedCell<'static>>")]
     pub cells: Vec<CellResult>,
@@ -153,7 +153,7 @@ pub struct CellResult {
     /// Identity of the cell.
     #[serde(flatten)]
     pub head: CellHead,
-    /// The worst verdict of the counted kinds; `null` if nothing was run.
+    /// The worst verdict among the kinds in `counted`; `null` if nothing was run.
     pub verdict: Option<Verdict>,
     /// Whether lack of contention is the only reason for the verdict `unknown`.
     #[serde(default)]
@@ -170,7 +170,7 @@ pub struct CellResult {
     pub stale_writes: Option<StaleWrites>,
     /// Number of trials behind the metrics.
     pub trials: u32,
-    /// Conclusive trials with a counted violation; `null` if no trial was conclusive.
+    /// How many conclusive trials violated a kind in `counted`; `null` if none was conclusive.
     #[serde(default)]
     pub broken_trials: Option<Rate>,
     /// Per-trial values of the metrics used to compare runs. Also `requests`, the number offered, and `utilisation.workers` and
@@ -199,9 +199,9 @@ pub struct CellResult {
     pub hold_us: Option<LatencyByOutcome>,
     /// Release sent to acknowledged.
     pub release_us: Option<LatencyByOutcome>,
-    /// Scheduled start to dispatch by the pacer; `null` for a closed-loop load.
+    /// Scheduled start to dispatch by the load generator; `null` for a closed-loop load.
     pub pacer_lag_us: Option<Percentiles>,
-    /// Dispatch by the pacer to pickup by a worker; `null` for a closed-loop load.
+    /// Dispatch by the load generator to pickup by a worker; `null` for a closed-loop load.
     pub queue_us: Option<Percentiles>,
     /// Handoff latency: release sent to acquisition by a client that was already waiting.
     pub hand_over_us: Option<Percentiles>,
@@ -219,7 +219,7 @@ pub struct CellResult {
     /// violations cannot be attributed.
     #[serde(default)]
     pub violated_injections: Option<u64>,
-    /// The first trial in steps that are fine enough for a chart.
+    /// A time series of the first trial, in steps that are fine enough for a chart.
     #[serde(default)]
     pub activity: Option<Activity>,
     /// Wake-up causes over whole trials; `null` if the lock does not report them, no client waited, or an agent died.
@@ -245,10 +245,10 @@ pub struct CellResult {
     /// Whether its locks had leases, fixed or renewed, rather than a session or a connection.
     #[serde(default)]
     pub leased: Option<bool>,
-    /// The driver, if the lock ran in one.
+    /// The driver (a process that runs a real client library), if the lock ran in one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub driver: Option<DriverFacts>,
-    /// All commands of the lock servers, per second that one client spent in acquire.
+    /// Commands that the lock servers executed, divided by the seconds that clients spent waiting.
     #[serde(default)]
     pub commands_per_waiting_second: Option<f64>,
     /// Time from a fault taking effect until the affected holder is notified of the lock loss.
@@ -279,7 +279,7 @@ pub struct CellResult {
     /// Other workload-specific results.
     #[serde(flatten)]
     pub business: Business,
-    /// Every second of every trial's window.
+    /// Per-second time series of each trial's measurement window.
     #[serde(default)]
     pub series: Vec<TrialSeries>,
     /// The slowest commands of each server.

@@ -14,8 +14,9 @@ pub(crate) const WORKER_UTILISATION: &str = "utilisation.workers";
 pub(crate) const SERVER_UTILISATION: &str = "utilisation.server";
 
 impl CellResult {
-    /// Requests answered per second, including business rejections and cache hits. `None` without a
-    /// complete trial, or if version 0.1.0 checked one.
+    /// Requests answered per second, including business rejections and cache hits. `None` if no
+    /// trial is complete, or if a trial was checked by version 0.1.0, which did not record this
+    /// rate.
     pub fn served(&self) -> Option<Spread> {
         let rates = self.trial_values(SERVED);
         Spread::of(rates).filter(|it| {
