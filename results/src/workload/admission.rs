@@ -17,7 +17,8 @@ pub struct Admission {
     pub admitted: u64,
     /// Rejected operations.
     pub refused: u64,
-    /// Of these, rejected while under the limit, which is not a violation; `null` if the resource store's clock was set back.
+    /// Operations that were rejected although the user was under the limit, which is not a
+    /// violation; `null` if the resource store's clock was set back.
     pub wrongly_refused: Option<u64>,
 }
 
@@ -36,7 +37,8 @@ impl Admission {
     }
 }
 
-/// `None` if the workload is not a rate limiter, or if the resource could not be read.
+/// The rate limiter results of one trial; `None` if the workload is not a rate limiter, or if the
+/// resource could not be read.
 pub(crate) fn admission(history: &History) -> Option<Admission> {
     let sets = history.aftermath.admissions.as_ref().filter(|sets| !sets.is_empty())?;
     let admitted = sets.iter().map(|set| set.admitted.len() as u64).sum();

@@ -48,7 +48,8 @@ impl Business {
         }
     }
 
-    /// Sums `parts` field by field.
+    /// Merges `parts`, one per trial. Counts are summed; each field's own `sum` defines how its
+    /// other values combine.
     pub(crate) fn sum<'a>(parts: impl Iterator<Item = &'a Self> + Clone) -> Self {
         Self {
             numbers: Numbers::sum(parts.clone().filter_map(|part| part.numbers)),

@@ -27,11 +27,13 @@ pub struct Cache {
     pub reader_wait_us: Option<Percentiles>,
     /// Rebuilds that began.
     pub rebuilds: u64,
-    /// Of these, while another rebuild of the same epoch was definitely in progress.
+    /// Rebuilds that began while another rebuild of the same expired value was definitely in
+    /// progress.
     pub concurrent_duplicates: u64,
-    /// Of these, after another one of the same epoch had been written.
+    /// Rebuilds that began after another rebuild of the same expired value had been written.
     pub serial_duplicates: u64,
-    /// Of these, after earlier rebuilds of the same epoch produced no value or never finished; not a violation.
+    /// Rebuilds that began after all earlier rebuilds of the same expired value had produced no
+    /// result or had no known end. They are not violations.
     pub excused_duplicates: u64,
     /// Values that were written over a newer one.
     pub stale_overwrites: u64,

@@ -1,4 +1,7 @@
 //! Scheduled job results: which ticks ran once, more than once, or not at all.
+//!
+//! A tick is one scheduled occurrence of a job. A client is *interrupted* if it died, was cancelled
+//! or got no reply.
 
 use std::collections::{BTreeMap, HashSet};
 
@@ -11,13 +14,13 @@ use crate::history::books::{Job, Run};
 /// Results of all scheduled jobs.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Runs {
-    /// Ticks for which a run took effect.
+    /// Ticks (scheduled occurrences of a job) for which a run took effect.
     pub ticks: u64,
     /// Ticks for which no run took effect, between the first and the last attempted tick.
     pub missed: u64,
     /// Runs that took effect beyond the first of their tick.
     pub doubled: u64,
-    /// Of these, begun before another of the same tick had ended.
+    /// The runs in `doubled` that began before another run of the same tick had ended.
     pub overlapping: u64,
     /// Ticks run by another client after the first was interrupted.
     pub retried: u64,
@@ -36,7 +39,8 @@ impl Runs {
     }
 }
 
-/// `None` if the workload has no scheduled jobs, or if the resource could not be read.
+/// The job results of one trial; `None` if the workload has no scheduled jobs, or if the resource
+/// could not be read.
 pub(crate) fn runs(history: &History) -> Option<Runs> {
     let jobs = history.aftermath.jobs.as_ref()?;
     Runs::sum(jobs.iter().map(|job| {
@@ -119,9 +123,12 @@ fn overlap(earlier: &Run, again: &Run) -> bool {
     earlier.ended.is_some_and(|ended| again.begun < ended)
 }
 
-/// Whether `run` read a last-completed-tick marker that an interrupted client had rolled back. Such
-/// a client's write can arrive arbitrarily late. `marks` are the runs in the order in which they
-/// wrote the marker.
+/// Whether `run` read a marker that an interrupted client had rolled back.
+///
+/// Each run writes its tick to a marker when it completes, and clients read the marker to decide
+/// whether a tick still has to run. The write of an interrupted client can arrive arbitrarily late
+/// and set the marker back to an older tick, so that a completed tick runs again. `marks` are the
+/// runs in the order in which they wrote the marker.
 fn read_rolled_back_marker(run: &Run, marks: &[&Run], history: &History) -> bool {
     let before = marks.partition_point(|mark| mark.ended.is_some_and(|ended| ended < run.begun));
     let read = before.checked_sub(1).and_then(|index| marks.get(index));

@@ -25,7 +25,7 @@ pub(crate) struct Pair<'a> {
 /// if there is one. Uses only client clocks: a lock was granted between its request and its reply.
 pub(crate) fn too_close<'a>(history: &'a History, set: &Admissions) -> Vec<Pair<'a>> {
     let window = set.rule.window_us.saturating_mul(1_000);
-    // The clocks of two CPUs can differ by this much.
+    // The clock readings of two CPU cores can differ by this much.
     let mut step = history.host.clock_step_back_ns;
     if history.clocks.is_distributed() {
         step = step.saturating_add(history.clocks.widest + drift(window));
@@ -61,8 +61,8 @@ pub(crate) fn contended_holds(history: &History, set: &Admissions) -> u64 {
     history.holds_of(set.key).iter().filter(|hold| hold.contended).count() as u64
 }
 
-/// Returns the number of denials, and how many of them were wrong: no acquisition of the key, not
-/// even one with an unknown outcome, could still have been unexpired.
+/// Returns the number of denied acquires, and how many of them were wrong. A denial is wrong if
+/// every acquisition of the key, including those with an unknown outcome, had certainly expired.
 pub(crate) fn denials(history: &History, window: Nanos) -> (u64, u64) {
     let (mut denied, mut wrongly) = (0, 0);
     for waits in history.waits.chunk_by(|a, b| a.key == b.key) {

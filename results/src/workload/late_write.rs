@@ -31,7 +31,8 @@ impl<T: PartialEq> ReadableValues<T> {
     }
 }
 
-/// The maximum number of lost stock decrements in `pool` that late writes can explain.
+/// The maximum number of lost stock decrements in `pool` (the stock of one item) that late writes
+/// can explain.
 ///
 /// A late write overwrites every decrement made since its client read the stock. One more is added
 /// for the late write itself, which a holder that read the stock earlier can overwrite.

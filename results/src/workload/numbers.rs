@@ -1,5 +1,5 @@
-//! Serial number results: duplicates, reordering and gaps, and which gaps interrupted clients
-//! explain.
+//! Serial number results: duplicates, reordering and gaps, and which gaps are due to interrupted
+//! clients (those that died, were cancelled or got no reply).
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 
@@ -18,11 +18,12 @@ pub struct Numbers {
     pub drawn: u64,
     /// Numbers used, including duplicates.
     pub issued: u64,
-    /// Allocations that missed the previous one, and numbers used out of allocation order.
+    /// Allocations that were based on a stale counter, and numbers used out of allocation order.
     pub out_of_order: u64,
     /// Numbers allocated but never used.
     pub gaps: u64,
-    /// Of these, allocated by a client that died, was cancelled or got no reply; no lock can prevent them.
+    /// The gaps whose number was allocated by a client that died, was cancelled or got no reply; no
+    /// lock can prevent them.
     pub torn: u64,
 }
 
@@ -39,7 +40,8 @@ impl Numbers {
     }
 }
 
-/// `None` if the workload has no serial numbers, or if the resource could not be read.
+/// The serial number results of one trial; `None` if the workload has no serial numbers, or if the
+/// resource could not be read.
 pub(crate) fn numbers(history: &History) -> Option<Numbers> {
     let serials = history.aftermath.serials.as_ref()?;
     Numbers::sum(serials.iter().map(|series| {
@@ -56,8 +58,8 @@ pub(crate) fn numbers(history: &History) -> Option<Numbers> {
 
 /// The analysis of one series of numbers.
 pub(crate) struct Review {
-    /// Allocations that missed the previous one, and numbers used out of allocation order. Excludes
-    /// interrupted operations.
+    /// Allocations that were based on a stale counter, and numbers used out of allocation order.
+    /// Excludes interrupted operations.
     pub(crate) out_of_order: Vec<Numbered>,
     /// Numbers that an uninterrupted operation allocated but that were never used; one entry per
     /// number.

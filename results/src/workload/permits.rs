@@ -40,7 +40,7 @@ impl Permits {
     }
 }
 
-/// `None` if the workload uses no permits.
+/// The semaphore results of one trial; `None` if the workload uses no permits.
 pub(crate) fn permits(history: &History) -> Option<Permits> {
     let pools = history.aftermath.permits.as_ref()?;
     let mut most = 0;
@@ -93,8 +93,8 @@ impl Ord for Ending<'_> {
 }
 
 /// Sweeps over the holds of one key in start order. Calls `see` with each hold and all holds that
-/// last more than `epsilon` past its start, including itself. Holds no longer than `epsilon` prove
-/// nothing and are skipped.
+/// last more than `epsilon` past its start, including itself. `epsilon` is the clock error, so
+/// holds no longer than that prove nothing and are skipped.
 ///
 /// Concurrency can only peak at the start of a hold, so no maximum is missed.
 pub(crate) fn sweep<'a>(
@@ -135,8 +135,8 @@ pub(crate) fn visit<'a>(holds: &'a [Hold], mut see: impl FnMut(&'a Hold, &Occupa
 }
 
 /// Counts the opportunities to over-issue a permit: acquisitions made while more operations wanted
-/// or held a permit than `limit`. `None` if there seem to be some, but none can be ordered across
-/// hosts.
+/// or held a permit than `limit`. `None` if the timestamps suggest such acquisitions, but the clock
+/// error between hosts is too large to confirm any.
 pub(crate) fn over_issue_opportunities(history: &History, limit: u32) -> Option<u64> {
     let (clocks, limit) = (&history.clocks, limit as usize);
     let (mut estimated, mut resolved) = (0, 0);

@@ -19,7 +19,7 @@ pub struct Reading {
     pub writes_per_second: f64,
     /// Reads during which the document changed.
     pub torn: u64,
-    /// Writes based on a stale revision that overwrote another.
+    /// Lost updates: writes that were based on a stale revision, and so overwrote a newer one.
     pub overwritten: u64,
     /// Reader wait time, from the acquire call to acquisition or timeout.
     pub reader_wait_us: Option<Percentiles>,
@@ -94,11 +94,13 @@ pub(crate) fn reading(history: &History, window: Window) -> Option<(Reading, Wai
 pub(crate) struct LostRevision {
     /// The revision based on a stale read.
     pub(crate) revision: Revision,
-    /// The overwritten revision; `None` if this was the first write and its base never existed.
+    /// The overwritten revision; `None` if `revision` is the first logged write, yet its writer
+    /// read something other than the initial revision 0.
     pub(crate) before: Option<Revision>,
 }
 
-/// The lost updates of `document`, excluding writes of interrupted operations.
+/// The lost updates of `document`, excluding writes of clients that died, were cancelled or got no
+/// reply.
 pub(crate) fn lost_revisions(document: &Document, history: &History) -> Vec<LostRevision> {
     let (mut current, mut before) = (ReadableValues::new(0), None);
     let mut lost = Vec::new();

@@ -9,11 +9,12 @@ use crate::history::books::{CacheEntry, Rebuild};
 /// How a rebuild relates to the earlier rebuilds of the same epoch.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Kind {
-    /// One of them was definitely still in progress.
+    /// An earlier rebuild was definitely still in progress.
     Concurrent,
-    /// One of them had already written its value.
+    /// An earlier rebuild had already written its value.
     Serial,
-    /// They ended without a value, or their outcome or end time is unknown. Not a violation.
+    /// The earlier rebuilds ended without a value, or their outcome or end time is unknown. Not a
+    /// violation.
     Excused,
 }
 
@@ -26,8 +27,9 @@ pub(crate) struct Duplicate<'a> {
 
 /// Returns every rebuild of `entry` after the first of its epoch, in order.
 ///
-/// The write of an interrupted client can arrive arbitrarily late, so it is never evidence of a
-/// violation. If it rolled the value back, the later epochs are legitimately rebuilt again.
+/// The write of an interrupted client (one that died, was cancelled or got no reply) can arrive
+/// arbitrarily late, so it is never evidence of a violation. If it rolled the value back, the later
+/// epochs are legitimately rebuilt again.
 pub(crate) fn duplicates<'a>(entry: &'a CacheEntry, history: &History) -> Vec<Duplicate<'a>> {
     let late = |rebuild: &Rebuild| history.interrupted(rebuild.op);
     let rollbacks = entry.rebuilds.iter().filter(|one| one.overwrote && late(one));

@@ -10,11 +10,13 @@ use crate::stats::percentiles::Percentiles;
 /// Reentrant acquire results, summed over the trials.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct Reentry {
-    /// Re-entered while the first lease was still valid.
+    /// Reentrant acquires that succeeded while the first lease was still valid.
     pub entered: u64,
-    /// Acquired only after the first lease expired: the client blocked on its own lock.
+    /// Reentrant acquires that succeeded only after the first lease expired: the client blocked on
+    /// its own lock.
     pub waited_out: u64,
-    /// Not acquired: timed out before the client's own lease expired, or another client acquired it first.
+    /// Reentrant acquires that failed: they timed out before the client's own lease expired, or
+    /// another client acquired the lock first.
     pub denied: u64,
     /// Latency of the reentrant acquire.
     pub wait_us: Option<Percentiles>,

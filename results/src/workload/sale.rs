@@ -18,7 +18,9 @@ const NANOS_PER_MICRO: f64 = 1e3;
 pub struct Sale {
     /// Distinct orders stored in the resource.
     pub sold: u64,
-    /// Stocks that were opened: requested items, or their segments, times rounds.
+    /// Sale rounds that were opened, summed over all lock keys. A round sells the stock of one
+    /// item, or of one segment (a part of the stock with its own lock key), and the next round
+    /// opens with full stock when it sells out.
     pub rounds: u64,
     /// Orders placed per second of the window; buyers that detected a lost lock placed none.
     pub orders_per_second: Option<f64>,

@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 pub struct StaleWrites {
     /// Stale writes accepted; equals the count of `stale-write-accepted`.
     pub accepted: u64,
-    /// Stale reads or writes rejected by fencing; `null` without the guard `fence`.
+    /// Stale reads or writes rejected by fencing; `null` unless the resource checks fencing tokens
+    /// (`guard: fence`).
     pub rejected: Option<u64>,
 }

@@ -1,4 +1,6 @@
 //! Account transfer results: lost updates, half-applied transfers and missing money.
+//!
+//! An operation is *interrupted* if its client died, was cancelled or got no reply.
 
 use std::collections::BTreeMap;
 
@@ -35,7 +37,8 @@ impl Transfers {
     }
 }
 
-/// `None` if the workload has no accounts, or if they could not be read.
+/// The transfer results of one trial; `None` if the workload has no accounts, or if they could not
+/// be read.
 pub(crate) fn transfers(history: &History) -> Option<Transfers> {
     let accounts = history.aftermath.accounts.as_ref().filter(|accounts| !accounts.is_empty())?;
     let review = Review::of(accounts, history);

@@ -16,7 +16,7 @@ pub struct Transitions {
     pub orders: u64,
     /// Transitions that were made.
     pub made: u64,
-    /// Of these, from a state that was no longer current.
+    /// Transitions that were made from a state that was no longer current.
     pub stale: u64,
 }
 
@@ -31,7 +31,8 @@ impl Transitions {
     }
 }
 
-/// `None` if the workload has no order states, or if the resource could not be read.
+/// The order state results of one trial; `None` if the workload has no order states, or if the
+/// resource could not be read.
 pub(crate) fn transitions(history: &History) -> Option<Transitions> {
     let files = history.aftermath.orders.as_ref()?;
     Transitions::sum(files.iter().map(|file| {
@@ -44,7 +45,8 @@ pub(crate) fn transitions(history: &History) -> Option<Transitions> {
 /// The analysis of the orders under one lock key.
 pub(crate) struct Review {
     orders: u64,
-    /// Transitions from a stale state. Excludes interrupted operations.
+    /// Transitions from a stale state. Excludes those of clients that died, were cancelled or got
+    /// no reply.
     pub(crate) stale: Vec<Stale>,
 }
 
