@@ -15,7 +15,7 @@ pub struct Availability {
     pub before: Phase,
     /// While a fault was active. Instantaneous faults add no time.
     pub during: Phase,
-    /// After the first fault, excluding later faults.
+    /// After the first fault, excluding the time in which a later fault was active.
     pub after: Phase,
 }
 

@@ -15,12 +15,12 @@ pub struct Spread {
     pub min: f64,
     /// Maximum.
     pub max: f64,
-    /// In the order of the trials.
+    /// The value of each trial, in trial order.
     pub per_trial: Vec<f64>,
 }
 
 impl Spread {
-    /// `None` without any value.
+    /// Computes the median and range of `per_trial`; `None` if it is empty.
     pub(crate) fn of(per_trial: Vec<f64>) -> Option<Self> {
         let min = per_trial.iter().copied().min_by(f64::total_cmp)?;
         let max = per_trial.iter().copied().max_by(f64::total_cmp)?;
@@ -28,14 +28,15 @@ impl Spread {
     }
 }
 
-/// Handoff counts for exclusive keys.
+/// How often an exclusive lock passed from one holder to the next, by who acquired it.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct HandOvers {
-    /// To an operation that was already waiting when the lock was released: the samples of `hand_over_us`.
+    /// Handoffs to an operation that was already waiting when the lock was released: the samples of
+    /// `hand_over_us`.
     pub to_waiter: u64,
-    /// To a new arrival, ahead of an existing waiter.
+    /// Handoffs to a new arrival, ahead of an existing waiter.
     pub barged: u64,
-    /// To a new arrival, with no waiters.
+    /// Handoffs to a new arrival while no client was waiting.
     pub idle: u64,
     /// Acquisitions before the previous holder's release, which are not handoffs.
     pub overlapped: u64,
@@ -48,14 +49,15 @@ pub struct NeighbourLatency {
     pub loaded: Option<Percentiles>,
     /// Before the load began.
     pub quiet: Option<Percentiles>,
-    /// Probes without an answer.
+    /// GET requests that got no answer.
     pub failed: u64,
 }
 
 /// Distribution of acquisitions among workers.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct Fairness {
-    /// Jain's index of acquisitions per worker, in the lowest trial: 1 is equal, 1/workers means one worker got them all.
+    /// Jain's fairness index of the acquisitions per worker, for the least fair trial: 1 means that
+    /// all workers got equally many, and 1/workers that one worker got them all.
     pub jain: Option<f64>,
     /// Acquisitions that overtook an earlier acquire call, over all trials.
     pub overtakes: Option<u64>,
@@ -66,20 +68,20 @@ pub struct Fairness {
 /// Whether something other than the lock was the bottleneck in any trial; `null` if unknown.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Saturation {
-    /// The agents could not keep up with the load.
+    /// The load generator could not keep up with the load.
     pub generator: Option<bool>,
-    /// The resource store used at least 90% of a core.
+    /// The server that stores the protected resource used at least 90% of a core.
     pub witness: Option<bool>,
 }
 
 /// Breakdown of wall time on the busiest key, as fractions of 1 (mean of the trials).
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct TimeSplit {
-    /// Held, including resource accesses.
+    /// The key was held. This includes the time of resource accesses.
     pub work: f64,
-    /// Free, with waiters.
+    /// The key was free while clients waited for it.
     pub hand_over: f64,
-    /// Free, without waiters.
+    /// The key was free and no client waited for it.
     pub idle: f64,
 }
 

@@ -10,7 +10,7 @@ pub struct Cost {
     pub commands_per_grant: Option<f64>,
     /// Bytes in and out of the lock's server.
     pub bytes_per_grant: Option<f64>,
-    /// CPU time of all agents.
+    /// CPU time of all agents (load processes).
     pub agent_cpu_us_per_grant: Option<f64>,
     /// CPU time of the lock's server.
     pub server_cpu_us_per_grant: Option<f64>,

@@ -8,11 +8,11 @@ use serde::{Deserialize, Serialize};
 /// The load of one host. Over several trials, counts are summed and the rest is the worst case.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct HostLoad {
-    /// Its workers.
+    /// The number of its workers.
     pub(crate) workers: u64,
-    /// The measured time in which it took part.
+    /// The length of the measurement windows in which it took part.
     pub(crate) seconds: f64,
-    /// Its share of an open-loop schedule.
+    /// The number of operations scheduled for it; `null` for closed-loop load.
     pub(crate) scheduled: Option<u64>,
     /// Operations that it offered.
     pub(crate) operations: u64,
@@ -22,12 +22,13 @@ pub struct HostLoad {
     pub(crate) cpu_percent: Option<u64>,
     /// Whether its CPUs or an agent were saturated, or it fell behind the schedule.
     pub(crate) saturated: bool,
-    /// Its estimated start minus the planned one, in microseconds.
+    /// How much later than planned it is estimated to have started, in microseconds.
     pub(crate) start_skew_us: Option<f64>,
     /// The offset of its monotonic clock from the controller's in the first trial, in microseconds;
     /// positive if it is ahead.
     pub(crate) clock_offset_us: Option<f64>,
-    /// The largest possible error of its converted times, in microseconds; `null` if it has no bound.
+    /// The largest possible error of its timestamps after conversion to the controller's clock, in
+    /// microseconds; `null` if it has no bound.
     pub(crate) clock_error_us: Option<f64>,
     /// Whether its results are missing for any trial.
     pub(crate) lost: bool,

@@ -3,8 +3,8 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// The effect of the confirmed injections. Counts are sums, and times are those of the worst
-/// injection.
+/// The impact of the fault injections that are confirmed to have taken effect. Counts are sums, and
+/// times are those of the worst injection.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[non_exhaustive]
 pub struct Impact {
@@ -12,24 +12,24 @@ pub struct Impact {
     pub double_grants: Overlaps,
     /// Overlaps in which a holder ran past its lease or session.
     pub overruns: Overlaps,
-    /// Overlaps for which the history cannot tell these causes apart.
+    /// Overlaps for which the history does not show which of those two causes applies.
     pub unattributed: Overlaps,
     /// Injections during which the lock refused all requests.
     pub refused: u64,
     /// The longest time with requests but no acquisition; on the majority side if there is a
     /// partition. `null` for client faults.
     pub outage: Option<Span>,
-    /// The side of an isolated leader.
+    /// What clients saw on the side of a network partition that has the isolated leader.
     pub minority: Option<Side>,
-    /// The other side.
+    /// What clients saw on the majority side of that partition.
     pub majority: Option<Side>,
 }
 
-/// Overlaps with one cause.
+/// The overlapping holds that have one particular cause.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[non_exhaustive]
 pub struct Overlaps {
-    /// Pairs of holds.
+    /// The number of overlapping pairs of holds.
     pub count: u64,
     /// Injections followed by at least one such overlap.
     pub injections: u64,
@@ -51,18 +51,18 @@ pub struct Span {
 pub struct Side {
     /// Acquires that were pending when the partition began, or were called during it.
     pub requests: u64,
-    /// Of these, the ones that succeeded before it healed.
+    /// The acquires in `requests` that succeeded before the partition healed.
     pub served: u64,
-    /// Of these, the ones that the servers definitely granted after the partition began.
+    /// The acquires in `served` that the servers definitely granted after the partition began.
     pub new_acquisitions: u64,
-    /// Injections with at least one new acquisition.
+    /// Injections that contributed at least one acquire to `new_acquisitions`.
     pub granting_injections: u64,
     /// The longest time with requests but no acquisition.
     pub outage: Option<Span>,
     /// From healing to the next acquisition.
     pub recovery: Option<Span>,
-    /// From the start of the partition until a client that held a lock then learned of its loss, by
-    /// a signal or from its release; `null` if none did.
+    /// From the start of the partition until a client that held a lock at that time learned that it
+    /// had lost it, from a notification or from the reply to its release; `null` if none did.
     pub loss_notice: Option<Span>,
 }
 

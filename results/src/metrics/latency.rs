@@ -44,9 +44,9 @@ pub enum LatencyKind {
     Again,
     /// From the scheduled start of a plain GET on the lock server to its reply, under load.
     Neighbour,
-    /// The same before the load began.
+    /// Like `Neighbour`, but before the load began.
     NeighbourQuiet,
-    /// From an injection to the next acquisition of a key that was held at that time.
+    /// From a fault injection to the next acquisition of a key that was held at that time.
     Recovery,
     /// From a fault taking effect until the holder is notified that it has lost its lock.
     LossNotice,

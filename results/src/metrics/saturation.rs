@@ -15,8 +15,9 @@ const NANOS_PER_MICRO: f64 = 1e3;
 
 /// The reasons why the load generator was saturated; empty if it was not.
 ///
-/// Each instance has one thread, so an agent is saturated at 90% of one core per instance. A
-/// machine with fewer cores than instances saturates earlier, which [`machine`] detects.
+/// An agent (load process) runs one thread per application instance, so it is saturated at 90% of
+/// one core per instance. A machine with fewer cores than instances saturates earlier, which
+/// [`machine`] detects.
 pub(crate) fn generator(
     facts: &TrialFacts,
     window: Window,
@@ -61,8 +62,8 @@ pub(crate) fn cores(cpu_us: u64, window_ns: u64) -> f64 {
     cpu_us as f64 * NANOS_PER_MICRO / window_ns.max(1) as f64
 }
 
-/// Why agents that used `cpu_us` within `window_ns` were saturated on a machine with `available`
-/// cores, if they were.
+/// A message if the agents, which together used `cpu_us` within `window_ns`, saturated a machine
+/// with `available` cores; `None` otherwise.
 pub(crate) fn machine(
     cpu_us: Option<u64>,
     window_ns: u64,

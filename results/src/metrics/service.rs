@@ -30,7 +30,7 @@ pub struct Service {
     pub(crate) backlog_grew: bool,
     /// The mean number of workers that were busy with an operation.
     pub(crate) busy_workers: f64,
-    /// The same as a share of all workers.
+    /// `busy_workers` as a share of all workers.
     #[serde(default)]
     pub(crate) worker_utilisation: Option<f64>,
     /// The CPU time or the fsync time of the busiest lock server, whichever is larger, as a share

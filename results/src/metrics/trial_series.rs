@@ -14,8 +14,8 @@ pub struct TrialSeries {
     pub denied: Vec<u64>,
     /// Operations that ended in any other way.
     pub other: Vec<u64>,
-    /// Counted violations that have a timestamp; an overlap is dated by the later acquisition. Excludes violations visible only in the
-    /// final state of the resource.
+    /// Violations that decide the cell's verdict and have a timestamp; an overlap is dated by the
+    /// later acquisition. Excludes violations visible only in the final state of the resource.
     #[serde(default)]
     pub violations: Vec<u64>,
     /// Faults active during any part of the second.
