@@ -45,8 +45,9 @@ impl Demand {
         }
     }
 
-    /// The segments that each item needs so that, at `factor` times the rate, no key gets more load
-    /// than the hottest does now. `None` if the workload has no stock, or too little to split.
+    /// The number of segments that each item needs so that, at `factor` times the rate, no key gets
+    /// more load than the hottest does now. `None` if the workload has no stock, or too little to
+    /// split. `skew` is the Zipf exponent of the items' popularity.
     pub(super) fn split(&self, skew: f64, factor: f64) -> Option<Vec<u32>> {
         let Stock { items, units, segments } = self.stock.as_ref()?;
         let now = |item| f64::from(segments.as_ref().map_or(1, |it| it.of(item)));

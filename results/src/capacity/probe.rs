@@ -19,7 +19,7 @@ pub const PROBE_FILE: &str = "probe.json";
 pub struct NextProbe {
     /// Its load.
     pub spec: ProbeSpec,
-    /// The option of the workload that it changes, and the new value.
+    /// The workload option that this probe overrides, and its new value.
     pub option: Option<(String, serde_json::Value)>,
 }
 
@@ -31,7 +31,7 @@ impl From<ProbeSpec> for NextProbe {
 
 pub(super) struct Probe {
     pub(super) result: ProbeResult,
-    /// What was busiest, and its utilisation.
+    /// The bottleneck, and its utilisation.
     pub(super) limit: (Bottleneck, Option<f64>),
     pub(super) busy_workers: f64,
     pub(super) longest_hold_us: f64,
@@ -45,8 +45,8 @@ pub(super) struct Probe {
     pub(super) key_busy: Option<f64>,
 }
 
-/// The probes of the cell in `folder`, up to the first that is missing or was cut short without a
-/// violation.
+/// Loads the probes of the cell in `folder`, in order. Stops before the first one that is missing,
+/// or that ended early without finding a violation.
 pub(super) fn load(
     folder: &Path,
     settings: &Settings,

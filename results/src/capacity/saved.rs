@@ -41,8 +41,8 @@ pub fn next_trial(
     Ok(conclude(&probes, settings, shape, head, true).err().map(|next| (trial, next)))
 }
 
-/// The result of the search, or as `Err` the probe that is needed next. Without `verify`, a target
-/// is only predicted.
+/// The result of the search, or as `Err` the probe that is needed next. Without `verify`, the
+/// configuration for a target rate is only predicted, not tested by probes.
 pub(super) fn conclude(
     probes: &[Probe],
     settings: &Settings,
@@ -101,8 +101,8 @@ pub fn attach(run: &mut RunResult, directory: &Path) -> Result<(), CheckError> {
         let Some(shape) = settings.cells.get(&cell.head.id) else { continue };
         let folder = directory.join("cells").join(&cell.head.id);
         let probes = probe::load(&folder, &settings, shape)?;
-        // An earlier version may have finished this search by verifying different advice. Do not
-        // reopen it.
+        // An earlier lockbench version may have finished this search after verifying a different
+        // configuration for the target rate. Keep it finished instead of asking for more probes.
         let finished = before.iter().any(|it| it.cell == cell.head.id);
         let found = conclude(&probes, &settings, shape, &cell.head, true)
             .or_else(|_| conclude(&probes, &settings, shape, &cell.head, !finished));

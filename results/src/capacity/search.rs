@@ -58,7 +58,8 @@ impl<'p> Replay<'p> {
         let floor = RATE_MIN.min(shape.start / 4.0);
         let (mut rate, mut low, mut high) = (shape.start, None, None);
         loop {
-            // One pass is enough here: a lucky one is caught by the confirmation.
+            // One passing probe is enough here, because the confirmation below catches a lucky
+            // pass.
             let probe = self.vote(spec(Stage::Search, rate), &mut 1)?;
             if probe.result.passed {
                 low = Some(rate);
@@ -72,7 +73,8 @@ impl<'p> Replay<'p> {
                 _ => break,
             };
         }
-        // A pass at a higher rate also counts for every lower one.
+        // Confirm the candidate with two passing probes, and lower the rate if that fails. A pass
+        // at a higher rate also counts for every lower one, so `needed` is not reset.
         let (mut needed, mut step) = (2, STEP_DOWN);
         while let Some(rate) = low {
             let probe = self.vote(spec(Stage::Confirm, rate), &mut needed)?;

@@ -37,15 +37,15 @@ pub struct Shape {
     /// The maximum number of workers at the target rate, given the load limits declared for
     /// external servers.
     pub target_workers_max: u32,
-    /// Lock keys.
+    /// The number of lock keys.
     pub keys: u32,
-    /// The Zipf exponent of the keys, 0 if uniform; `None` if each worker has its own.
+    /// The Zipf exponent of the keys, 0 if uniform; `None` if each worker has its own key.
     pub skew: Option<f64>,
-    /// Application instances.
+    /// The number of application instances.
     pub instances: u32,
-    /// Workers of all instances.
+    /// The total number of workers in all instances.
     pub workers: u32,
-    /// Pooled connections of all instances, if fewer than workers.
+    /// The total number of pooled connections in all instances, if there are fewer than workers.
     pub pool: Option<u64>,
     /// How its lease works, if it has one.
     pub lease: Option<Lease>,

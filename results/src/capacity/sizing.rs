@@ -13,13 +13,15 @@ use crate::run::capacity::Bottleneck::{self, Ceiling, Generator, HotKey, Slo, Wo
 use crate::run::capacity::{LeaseAdvice, ProbeSpec, ShorterHold, Sizing, Stage};
 use crate::workload::segments::Segments;
 
-/// The utilisation assumed to be safe for a key that was not the limit.
+/// The utilisation that the hottest key is assumed to sustain within the SLO, if the search found
+/// another bottleneck.
 const KEY_BUSY: f64 = 0.5;
 /// The most configurations to try. Each reduces the load of the hottest key by a further factor of
 /// `GROWTH`.
 const ATTEMPTS: u32 = 5;
 const GROWTH: f64 = 1.2;
-/// A rise in the share of rejected buyers that is worth a warning.
+/// Splitting the stock gets a warning if it raises the share of buyers rejected as sold out by more
+/// than this.
 const SOLD_OUT_RISE: f64 = 0.05;
 
 /// A target rate for one cell.
@@ -83,13 +85,15 @@ impl Target<'_> {
         self.rate / self.best.result.spec.rate
     }
 
-    /// By what factor the load of the hottest key must fall; at most 1 if it need not.
+    /// The factor by which the load of the hottest key must be divided to reach the target rate; at
+    /// most 1 if that key can take the load.
     fn relief(&self) -> f64 {
         let expected = self.best.key_busy.unwrap_or(0.0) * self.factor();
         match self.limit {
             _ if self.shape.skew.is_none() || self.factor() <= 1.0 => 1.0,
             HotKey => self.factor(),
-            // Waiters that poll can miss the SLO long before their key is busy.
+            // Waiters that poll can miss the SLO long before their key is saturated, so treat a
+            // moderately busy key as the bottleneck.
             Slo if expected >= KEY_BUSY => self.factor(),
             _ if expected >= SATURATED => (expected / KEY_BUSY).min(self.factor()),
             _ => 1.0,
@@ -111,8 +115,8 @@ impl Target<'_> {
         let split = skew.filter(|_| relief > 1.0).map(|skew| self.demand.split(skew, relief));
         let shorter_hold = matches!(split, Some(None)).then(|| self.shorter_hold(relief));
         let shortened = if shorter_hold.is_some() { relief } else { 1.0 };
-        // Little's law gives the mean. Twice that, plus a margin for bursts, keeps arrivals from
-        // waiting for a worker.
+        // Little's law gives the mean number of busy workers per instance. Twice that, plus a
+        // margin for bursts, keeps arrivals from waiting for a worker.
         let mean = self.best.busy_workers * self.factor() / shortened / f64::from(instances);
         let least = f64::from(self.shape.workers / instances);
         let workers = ceil_count((2.0 * mean + 4.0 * mean.sqrt()).max(least) * headroom)

@@ -1,6 +1,8 @@
 //! Fits the Universal Scalability Law, X = λN / (1 + σ(N − 1) + κN(N − 1)).
 //!
-//! N / X is linear in 1, N − 1 and N(N − 1), so this is a least-squares fit of relative errors.
+//! X is the throughput and N the number of workers. N / X is a linear combination of 1, N − 1 and
+//! N(N − 1), so linear least squares finds the coefficients. Each point is scaled by X / N, so that
+//! the fit minimises relative errors.
 
 use std::array::from_fn;
 
@@ -50,7 +52,9 @@ pub(super) fn fit(points: &[(f64, f64)]) -> Scalability {
         return Scalability::Refused(format!("a point is {:.0}% off the curve", worst * 100.0));
     }
     let variance = errors.map(|error| error * error).sum::<f64>() / freedom;
-    // The 95% interval of a ratio to the first fitted coefficient, by the delta method.
+    // `fitted` is [1/λ, σ/λ, κ/λ], so λ, σ and κ are 1, `fitted[1]` and `fitted[2]`, each divided
+    // by `fitted[0]`. This returns such a `value` with its 95% interval, by the delta method.
+    // `second` and `third` are the derivatives of the numerator by `fitted[1]` and `fitted[2]`.
     let interval = |value: f64, second, third| {
         let gradient = [-value, second, third].map(|it| it / fitted[0]);
         let half = student.inverse_cdf(0.975)
