@@ -10,8 +10,8 @@ use crate::history::books::{
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Aftermath {
-    /// The stock of each item in each round of a flash sale; `None` if the resource could not be
-    /// read.
+    /// The stock of each item in each round of a flash sale (each round starts with a fresh stock);
+    /// `None` if the resource could not be read.
     pub pools: Option<Vec<Pool>>,
     /// Lock objects that remained on the server; `None` if the server was not checked.
     pub leftovers: Option<Vec<Leftover>>,

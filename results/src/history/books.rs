@@ -97,7 +97,7 @@ pub struct Rebuild {
     pub began: u64,
     /// The sequence number at which it was written or abandoned; `None` if no end was logged.
     pub ended: Option<u64>,
-    /// Whether it was written.
+    /// Whether the rebuilt value was written.
     #[serde(default)]
     pub written: bool,
     /// Whether it overwrote a value newer than the one it was based on.
@@ -182,7 +182,7 @@ pub struct Job {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Run {
-    /// The tick that it ran for.
+    /// The tick (scheduled occurrence of the job) that it ran for.
     pub tick: u64,
     /// The operation that ran the job.
     pub op: OpId,

@@ -3,10 +3,10 @@
 /// Why a reader stopped returning events.
 #[derive(Debug)]
 pub(super) enum Ending {
-    /// It reached the end mark.
+    /// The reader reached the end mark, which the writer appends when it finishes.
     Complete,
     /// The writer stopped without an end mark. Everything before that point is intact.
     Unfinished(String),
-    /// It found corrupt data.
+    /// The reader found corrupt data.
     Damaged(String),
 }

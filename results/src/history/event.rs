@@ -114,7 +114,7 @@ pub enum EventKind {
     FaultBegin = 16,
     /// A fault was healed; written by the controller. `arg`: index of the fault.
     FaultEnd = 17,
-    /// An agent process was confirmed dead. `arg`: index of the agent.
+    /// An agent (load process) was confirmed dead. `arg`: index of the agent.
     Obituary = 18,
     /// The client waited for a pooled connection; `arg`: nanoseconds.
     PoolWait = 19,
@@ -299,12 +299,12 @@ pub struct Event {
     pub key: u32,
     /// What happened.
     pub kind: EventKind,
-    /// Whether it happened.
+    /// Whether the step happened, did not happen, or may have happened.
     pub outcome: StepOutcome,
     /// Bits of [`flags`].
     #[serde(default)]
     pub flags: u16,
-    /// Depends on the kind.
+    /// An argument whose meaning depends on `kind`; see `EventKind`.
     #[serde(default)]
     pub arg: u64,
     /// The resource store's sequence number, unless the kind defines another meaning; 0 if none.
@@ -331,7 +331,7 @@ impl Event {
 pub mod flags {
     /// A shared (reader's) hold.
     pub const SHARED: u16 = 1;
-    /// One of several permits.
+    /// A hold of one of a semaphore's permits.
     pub const PERMIT: u16 = 1 << 1;
     /// The client checks its lease (`deadline` or `lost-signal`), so it certainly held the lock
     /// only until its last successful check.

@@ -53,8 +53,8 @@ pub struct Hold {
     /// Time from the end of the hold to the release reply, rounded up; `u32::MAX` if it never
     /// returned, failed, or does not fit.
     answered: u32,
-    /// Sequence number of the first access to the resource under this lock; 0 if there is none or
-    /// it does not fit.
+    /// The sequence number that the resource gave to the first access under this lock; 0 if there
+    /// is none or it does not fit.
     pub entered: u32,
     /// Sequence number of the last acknowledged write; 0 if there is none or it does not fit.
     pub wrote: u32,

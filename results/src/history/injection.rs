@@ -38,13 +38,14 @@ pub struct Injection {
     pub proof: Option<String>,
     /// Why its effect could not be confirmed.
     pub unproved: Option<String>,
-    /// Why it certainly had no effect: no client reached its injection point, or it was never
-    /// started.
+    /// Why it certainly had no effect: no client reached the step of an operation at which it was
+    /// to be injected, or it was never started.
     pub missed: Option<String>,
     /// The interval in which clients could reach a server that had lost its replicas or its quorum.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub degraded: Option<(Nanos, Nanos)>,
-    /// The two sides, if the fault was a network partition of both servers and clients.
+    /// Which clients were on which side, if the fault was a network partition of both servers and
+    /// clients.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cut: Option<Cut>,
 }
@@ -104,7 +105,7 @@ impl Injection {
         if self.away { self.back.or(self.ended) } else { self.effective_at() }
     }
 
-    /// When a fault on some of the clients ended, if that was after `load_end`. Injections are
+    /// The end time of a confirmed client fault, if it ended after `load_end`. Injections are
     /// scheduled to end before the load does, but one that waits for a client to reach an injection
     /// point can start late.
     pub(crate) fn end_after(&self, load_end: Nanos) -> Option<Nanos> {
@@ -139,7 +140,8 @@ pub struct Injections {
     pub planned: u64,
     /// Injections with a confirmed effect.
     pub proved: u64,
-    /// Confirmed injections that tested the lock, because another client sent an acquire while it could have been granted: opportunities for a violation.
+    /// Confirmed injections that were opportunities for a violation: another client sent an acquire
+    /// at a time when the lock could have been granted to it.
     pub hit: u64,
     /// Total locks held by the affected clients at injection time.
     #[serde(default)]

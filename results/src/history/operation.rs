@@ -8,8 +8,9 @@ use crate::history::event::{Nanos, OpId, Outcome, Released, StepOutcome, flags};
 /// them, and has released when the last release returns. Its key, lease and token are those of its
 /// first lock.
 ///
-/// Operations are not stored: the assembler yields each one once, when it is complete or the
-/// history ends. The checkers keep the smaller [`Hold`](crate::history::hold::Hold).
+/// Operations are not stored: the code that assembles them from events yields each one once, when
+/// it is complete or the history ends. The checkers keep the smaller
+/// [`Hold`](crate::history::hold::Hold).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Operation {
     /// The operation's id.
@@ -51,9 +52,9 @@ pub struct Operation {
     pub gave_up: bool,
     /// Its attempt to re-enter the lock, if it made one.
     pub again: Option<Again>,
-    /// When the operation ended; 0 if its history stops before.
+    /// When the operation ended; 0 if the history stops before that.
     pub finished: Nanos,
-    /// How it ended; `Unknown` if its history stops before.
+    /// How it ended; `Unknown` if the history stops before its end.
     pub outcome: Outcome,
 }
 

@@ -11,8 +11,8 @@
 //!
 //! A record is five 64-bit words. The frame has the first word of every record, then the second,
 //! and so on, each as the zigzag difference to the same word of the previous record. The third word
-//! is rotated by 32 bits and stored as it is. For `arg` and `seq`, the previous record is the
-//! previous one of the same kind.
+//! (key, kind, outcome and flags) is not stored as a difference, but only rotated by 32 bits. For
+//! `arg` and `seq`, the previous record is the previous one of the same kind.
 
 use std::fs::File;
 use std::io;
@@ -43,7 +43,7 @@ fn checksum(before: u64, frame: &[u8]) -> u32 {
     crc32c::crc32c_append(crc32c::crc32c(&before.to_le_bytes()), frame)
 }
 
-/// Appends a chunk of `events`, which follow `before` others.
+/// Appends a chunk of `events`, which are preceded by `before` other events in the history.
 pub(super) fn append(events: &[Event], before: u64, out: &mut Vec<u8>) -> io::Result<()> {
     let records: Vec<Record> = events.iter().copied().map(words).collect();
     let mut numbers = Vec::new();

@@ -19,8 +19,8 @@ use crate::history::{
 
 /// Iterates over the events of one history file, binary or JSON lines, in recording order.
 ///
-/// Memory use is limited to one block or line, whatever the file contains. Iteration stops at the
-/// first corrupt data, and [`truncated`](Self::truncated) then describes it.
+/// Memory use is limited to one block, compressed chunk or line, whatever the file contains.
+/// Iteration stops at the first corrupt data, and [`truncated`](Self::truncated) then describes it.
 #[derive(Debug)]
 pub struct HistoryReader {
     path: PathBuf,
@@ -42,7 +42,7 @@ enum Source {
 #[derive(Debug)]
 struct Blocks {
     file: File,
-    /// File offset of the slot.
+    /// File offset of the slot, the fixed area that holds the block that the writer was filling.
     slot_start: u64,
     /// The current block. It is stored as words so that its records are aligned like [`Event`].
     words: Vec<u64>,

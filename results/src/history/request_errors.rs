@@ -18,7 +18,8 @@ pub struct RequestErrors(Vec<RequestError>);
 /// Requests of one kind that failed for one reason.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub(crate) struct RequestError {
-    /// `acquire`, `release`, `renewal`, `node`, `retried`, `cleanup`, `subscription`, `close` or `resource`.
+    /// The kind of request: `acquire`, `release`, `renewal`, `node`, `retried`, `cleanup`,
+    /// `subscription`, `close` or `resource`.
     pub(crate) request: String,
     /// The error message, without credentials.
     pub(crate) reason: String,

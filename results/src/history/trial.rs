@@ -36,7 +36,7 @@ pub struct TrialFacts {
     pub window_end: Nanos,
     /// The number of workers that generate load.
     pub workers: u32,
-    /// Distinct lock names.
+    /// The number of distinct lock keys.
     pub keys: u32,
     /// Whether the load is open-loop (`constant`), so that each operation has its own scheduled
     /// start.
@@ -47,17 +47,18 @@ pub struct TrialFacts {
     pub slo_response_ns: Option<Nanos>,
     /// The checks to run, with their parameters.
     pub checks: Vec<Check>,
-    /// The kinds that count towards this cell's verdict: all safety kinds that the resource-side
-    /// protection does not cover, and those that the strategy guarantees.
+    /// The violation kinds that count towards this cell's verdict: all safety kinds that the
+    /// resource-side protection does not cover, and those that the strategy guarantees.
     pub counted: Vec<ViolationKind>,
     /// One entry per agent.
     pub agents: Vec<AgentFacts>,
     /// Cost of the servers, by backend name, such as `redis`, or `witness` for the server that
     /// stores the protected resource.
     pub servers: BTreeMap<String, ServerFacts>,
-    /// When the server counters were sampled. A busy machine samples late, so `servers` then covers
-    /// a different interval than the window, and is divided by the acquisitions in this interval
-    /// only. `None` if unknown; the window is then assumed.
+    /// When the server counters were sampled. On a busy machine they are sampled late, and
+    /// `servers` then covers a different interval than the window. Costs per acquisition therefore
+    /// count only the acquisitions in this interval. `None` if unknown, in which case the interval
+    /// is assumed to be the window.
     #[serde(default)]
     pub servers_seen: Option<(Nanos, Nanos)>,
     /// Why the trial is incomplete, if it is: a lost agent, a full disk or an interrupt.
@@ -68,8 +69,8 @@ pub struct TrialFacts {
     /// Observations of the host during the trial.
     #[serde(default)]
     pub host: HostFacts,
-    /// The lease length, if the history does not record when leases end because they are renewed or
-    /// a driver holds them. `None` for session-based locks.
+    /// The lease length. Set only if the history does not record when leases end, which is the case
+    /// if they are renewed or a driver manages them. `None` for session-based locks.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub renewed_lease_ns: Option<Nanos>,
     /// The driver, if the lock ran in one.
@@ -173,7 +174,7 @@ pub struct AgentFacts {
     pub obituary: Option<String>,
     /// CPU time used within the window, in microseconds; `None` if unavailable.
     pub cpu_us: Option<u64>,
-    /// The same for each second of the window; the last may be shorter.
+    /// The CPU time for each second of the window; the last may be shorter.
     #[serde(default)]
     pub cpu_per_second_us: Option<Vec<u64>>,
     /// The operations that it reported as finished in the whole trial, to be compared with its
@@ -280,18 +281,18 @@ pub struct SlowCommand {
     pub command: String,
 }
 
-/// The driver of a cell.
+/// The driver of a cell: a process that runs a real client library for the load generator.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct DriverFacts {
     /// The library, as the driver names it.
     pub library: String,
     /// The version that was loaded.
     pub version: String,
-    /// The median time of a call that does nothing, in microseconds.
+    /// The median time of a no-op call to the driver, in microseconds.
     pub call_us: u64,
-    /// Whether its JVM was warm; `null` without a JVM.
+    /// Whether its JVM had finished warming up; `null` without a JVM.
     pub warm: Option<bool>,
-    /// The checks that it cannot support.
+    /// The violation kinds that cannot be checked with this driver.
     pub unchecked: Vec<ViolationKind>,
     /// How it crashed, hung or broke the protocol, and where its log is.
     pub failure: Option<String>,

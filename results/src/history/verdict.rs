@@ -16,7 +16,7 @@ use crate::text::lang::Lang;
 )]
 #[serde(rename_all = "kebab-case")]
 pub enum Verdict {
-    /// No violation in a complete history with enough exposures.
+    /// No violation in a complete history with enough opportunities for one.
     Valid,
     /// The history is inconclusive; the finding gives the reason.
     Unknown,
@@ -30,7 +30,7 @@ pub enum Verdict {
 )]
 #[serde(rename_all = "kebab-case")]
 pub enum ViolationKind {
-    /// A1: two definite holds of one key intersect.
+    /// A1: two clients certainly held one key at the same time.
     MutualExclusion,
     /// A2: a write was applied after that of a later holder.
     StaleWriteAccepted,
@@ -38,7 +38,7 @@ pub enum ViolationKind {
     TokenNotMonotonic,
     /// A4: a release removed another client's lock.
     NonOwnerRelease,
-    /// A5: a lost lease was used without notice.
+    /// A5: a holder used a lost lock and was never notified.
     LossUnnoticed,
     /// A6: lock state remained after its clients finished.
     Leak,
@@ -46,11 +46,11 @@ pub enum ViolationKind {
     Oversell,
     /// A8: an acknowledged update was lost.
     LostUpdate,
-    /// A9: rebuilt more than once.
+    /// A9: an expired cache value was rebuilt more than once.
     DuplicateRebuild,
-    /// A10: admitted more than the rule allows.
+    /// A10: a rate or concurrency limiter admitted more requests than its limit allows.
     OverAdmission,
-    /// A11: served out of order.
+    /// A11: a queued waiter was served after a later arrival.
     FifoInversion,
     /// A12: a writer overlapped with another holder.
     ReaderWriterOverlap,
@@ -66,7 +66,7 @@ pub enum ViolationKind {
     FalseRelease,
     /// A18: the lock was free, but no waiter was woken.
     LostWakeUp,
-    /// A19: owned on two servers at once.
+    /// A19: a lock was owned on two servers at once.
     SplitGrant,
     /// A20: the lease had expired before acquire returned.
     GrantBornDead,
@@ -75,12 +75,13 @@ pub enum ViolationKind {
 /// The class of guarantee that a violation breaks.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Promise {
-    /// Nothing bad happens. Always counted.
+    /// Nothing bad happens. Counts towards the verdict, unless the resource's own protection covers
+    /// the violation.
     Safety,
-    /// Something good eventually happens. Counted if the strategy guarantees it.
+    /// Something good eventually happens. Counts towards the verdict if the strategy guarantees it.
     Liveness,
-    /// The lock reports its state correctly and behaves as documented. Counted if the strategy
-    /// guarantees it.
+    /// The lock reports its state correctly and behaves as documented. Counts towards the verdict
+    /// if the strategy guarantees it.
     Hygiene,
 }
 
@@ -226,9 +227,10 @@ impl ViolationKind {
 pub enum Proof {
     /// The order of accesses at the resource store.
     Sequence,
-    /// Times of different hosts, further apart than their offset bounds. Assumes the drift limit.
+    /// Timestamps of different hosts that are further apart than the possible error of their clock
+    /// offsets. Assumes that the clocks drift apart by at most 1,000 ppm.
     ClockBounds,
-    /// Times of one host.
+    /// Timestamps of one host.
     SameClock,
     /// Replies or the final state of the lock server.
     Server,

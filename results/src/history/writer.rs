@@ -17,9 +17,10 @@ use crate::history::{
 
 /// Appends events to a history file.
 ///
-/// The open block is a shared memory mapping of the file's slot, so its events survive in the page
-/// cache if the process is killed. A full block is appended with one write. Mapping the whole file
-/// would instead cause a page fault every hundred events, during the measurement.
+/// The block that is being filled (the *open* block) is a shared memory mapping of a fixed area of
+/// the file (the *slot*), so its events survive in the page cache if the process is killed. A full
+/// block is appended with one write. Mapping the whole file would instead cause a page fault every
+/// hundred events, during the measurement.
 #[derive(Debug)]
 pub struct HistoryWriter {
     path: PathBuf,
