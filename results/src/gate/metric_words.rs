@@ -22,7 +22,7 @@ pub fn metric_words() -> Vec<MetricWord> {
     };
     let latencies = Latency::ALL.map(|latency| {
         let example = match latency {
-            // These have few samples, so only the maximum is always available.
+            // These latencies have few samples, so only the maximum is always available.
             Latency::Recovery | Latency::LossNotice => format!("{}.max <= 5s", latency.name()),
             _ => format!("{}.p99 < 80ms", latency.name()),
         };

@@ -81,7 +81,7 @@ impl Gate {
         rule.metric.unit() == Unit::Count && !rule.comparison.holds(0.0, rule.value)
     }
 
-    /// The base that it compares with, if any.
+    /// The variant or saved run that the rule compares with; `None` for an absolute threshold.
     pub fn base(&self) -> Option<&Base> {
         match &self.kind {
             GateKind::Limit(_) => None,
@@ -95,8 +95,8 @@ impl Gate {
         matches!(&self.kind, GateKind::Versus(Versus { subject: Subject::Figure { .. }, .. }))
     }
 
-    /// Whether it compares a request or command count with a base, which one uncontended trial can
-    /// decide.
+    /// Whether the rule compares requests or commands per acquisition with a base. One uncontended
+    /// trial is enough to decide such a rule.
     pub const fn compares_counts(&self) -> bool {
         let GateKind::Versus(versus) = &self.kind else { return false };
         matches!(&versus.subject, Subject::Figure { figure, .. } if figure.is_count())

@@ -141,7 +141,7 @@ impl Field {
 /// One `FIELD == VALUE`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Condition {
-    /// The axis to filter on.
+    /// The dimension of the test matrix to filter on.
     pub field: Field,
     /// The required value.
     pub value: String,
@@ -149,7 +149,7 @@ pub struct Condition {
 
 /// One term of a `where` clause.
 enum Term {
-    /// A filter on an axis.
+    /// A filter on a dimension of the test matrix.
     Of(Condition),
     /// A minimum number of opportunities for a violation.
     Exposures(u64),

@@ -12,8 +12,9 @@ const RESOLUTION: f64 = 2.0;
 /// The acquisitions that each worker needs in each trial to keep the error within `RESOLUTION`.
 const PER_WORKER: f64 = 100.0 / RESOLUTION;
 
-/// The outcome for `pair` with its reason. The error says why a single measurement is not
-/// conclusive.
+/// Decides whether the count `figure` of the candidate in `pair` exceeds that of its base by more
+/// than `allowance` percent, and returns the outcome with its reason. The error says why a single
+/// measurement is not conclusive.
 pub(super) fn decide(
     figure: &Figure,
     allowance: f64,

@@ -37,7 +37,7 @@ pub(super) struct Pair<'r> {
     pub(super) candidate: &'r CellResult,
 }
 
-/// Base and candidate of a rule.
+/// The cells on the two sides of a rule: the base (the reference) and the candidate (under test).
 #[derive(Debug)]
 pub(super) struct Sides<'r> {
     /// Cells that both sides have.
@@ -133,8 +133,8 @@ fn others<'r>(run: &'r RunResult, base: &str) -> Vec<&'r str> {
     names
 }
 
-/// Looks up the saved run `name`. Fails if it is unreadable, untrusted, incomplete, or the current
-/// run.
+/// Looks up the saved run `name`. Fails if it is unreadable, untrusted (its self-checks failed),
+/// incomplete, or the current run.
 fn baseline<'r>(
     name: &str,
     run: &RunResult,

@@ -11,7 +11,7 @@ use crate::text::nearest::nearest;
 /// What is compared with the base.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub enum Subject {
-    /// Violations of the counted kinds.
+    /// Violations of the kinds that decide a cell's verdict.
     Violations,
     /// A metric, with a tolerance.
     Figure {
