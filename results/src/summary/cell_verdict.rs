@@ -17,7 +17,8 @@ use crate::workload::stale_writes::StaleWrites;
 const EXAMPLES_MAX: usize = 3;
 /// The name of the resource-side protection that rejects stale holders by their fencing token.
 const FENCE: &str = "fence";
-/// No event in `n` independent trials bounds the rate below 3 / n, with 95% confidence.
+/// If an event never occurs in `n` independent opportunities, its probability is below 3 / n with
+/// 95% confidence.
 const RULE_OF_THREE: f64 = 3.0;
 
 /// Fills in the findings of `cell` for each kind, and derives its verdict from the counted kinds.
@@ -65,7 +66,7 @@ fn verdict(counted: &[ViolationKind], trial: &CheckedTrial) -> Verdict {
     counted.iter().filter_map(of).max().unwrap_or(Verdict::Unknown)
 }
 
-/// The violated trials among the conclusive ones.
+/// How many of the conclusive trials were violated; `None` if no trial was conclusive.
 fn violated_trials(verdicts: impl Iterator<Item = Verdict>) -> Option<Rate> {
     let decided: Vec<Verdict> = verdicts.filter(|verdict| *verdict != Verdict::Unknown).collect();
     let violated = decided.iter().filter(|verdict| **verdict == Verdict::Violated).count();

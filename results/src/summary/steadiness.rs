@@ -1,4 +1,5 @@
-//! Detects cells that were not in a steady state, within their windows or across their trials.
+//! Detects cells that were not in a steady state, within the measurement window of a trial or
+//! across trials.
 
 use crate::analysis::window::SECOND;
 use crate::check::trial_result::TrialMetrics;
@@ -49,15 +50,15 @@ pub(crate) fn remark(head: &CellHead, trials: &[&TrialMetrics]) -> Option<String
 /// A smaller change across trials is not reported.
 const DRIFT_MIN: f64 = 0.2;
 
-/// The threshold if a third of the trials is just one trial, which is noisier than a median of
-/// several.
+/// Replaces `DRIFT_MIN` if the first and the last third of the trials are one trial each, because a
+/// single trial is noisier than a median of several.
 const DRIFT_MIN_SINGLE: f64 = 1.0 / 3.0;
 
 /// With fewer acquisitions than this, differences between trials are noise.
 const ACQUISITIONS_MIN: u64 = 100;
 
-/// A remark if the served rate moved in one direction across the trials: the first and the last
-/// third do not overlap, and their medians are far apart.
+/// A remark if the served rate moved in one direction across the trials: the rates of the first and
+/// the last third of the trials do not overlap, and their medians are far apart.
 pub(crate) fn drift(head: &CellHead, trials: &[&TrialMetrics]) -> Option<String> {
     if head.fault != "none" || trials.iter().all(|trial| trial.grants < ACQUISITIONS_MIN) {
         return None;
