@@ -26,7 +26,8 @@ const VOLATILE: [&str; 3] = ["ready_ms", "role", "warnings"];
 /// Scenario keys that do not affect the measurements.
 const IGNORED: [&str; 6] = ["name", "gates", "keep", "prefix", "lockbench", "invocation"];
 
-/// The default lock settings. Each strategy also records the values that it inherited from them.
+/// The path prefix of the default lock settings. Each strategy also records the values that it
+/// inherited from them, so a difference in a default is reported only here, not for each strategy.
 const COMMON: &str = "scenario.lock.";
 const STRATEGIES: &str = "scenario.strategies.";
 
@@ -47,7 +48,7 @@ pub fn differences(base: &RunResult, candidate: &RunResult) -> Vec<String> {
         Some(Value::from_iter(machines))
     });
     differ("environment.hosts", one.as_ref(), other.as_ref(), &mut found);
-    // Not every run records these.
+    // Not every run records these parts, so compare them only if both runs do.
     for part in ["filesystem", "revision"] {
         if let [one @ Some(_), other @ Some(_)] =
             [base, candidate].map(|run| run.environment.get(part).filter(|it| !it.is_null()))

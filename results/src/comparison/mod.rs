@@ -41,9 +41,9 @@ pub struct Side {
 /// The change in the violations of a cell from base to candidate.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct SafetyChange {
-    /// Counted violations of the base.
+    /// The base's violations of the kinds that decide the verdict.
     pub base: Option<u64>,
-    /// Counted violations of the candidate.
+    /// The candidate's violations of the kinds that decide the verdict.
     pub candidate: Option<u64>,
     /// The conclusion.
     pub outcome: Outcome,
@@ -60,13 +60,15 @@ pub struct CellChange {
     pub candidate: String,
     /// Violations.
     pub violations: SafetyChange,
-    /// Metrics, in the order of [`gated`], and then those that only a threshold uses.
+    /// Metrics, in the order of [`gated`], and then those that are shown only because a gate sets a
+    /// threshold on them.
     pub figures: Vec<Change>,
 }
 
 impl CellChange {
-    /// The metrics that decide the outcome. `goodput` falls when a faster lock rejects more, so
-    /// `slo-attainment` replaces it.
+    /// The metrics that decide the outcome. `goodput` counts rejected requests (such as sold out)
+    /// as failures, so it can fall when the lock gets faster. `slo-attainment` therefore replaces
+    /// it if that was tested.
     fn decisive(&self) -> impl Iterator<Item = &Change> {
         let replaced = self.figures.iter().any(|it| it.figure == SLO_ATTAINMENT && it.p.is_some());
         self.figures.iter().filter(move |it| !replaced || it.figure != "goodput")
@@ -119,7 +121,8 @@ impl Comparison {
 }
 
 /// Compares the given variant of each run, or all its cells for `None`. Cells are paired by the
-/// names of their axes, and by order if several have the same names.
+/// names of their strategy, workload, load and other dimensions, and by order if several have the
+/// same names.
 pub fn compare(
     (base, base_variant): (&RunResult, Option<&str>),
     (candidate, candidate_variant): (&RunResult, Option<&str>),

@@ -131,8 +131,8 @@ pub(crate) fn head(comparison: &Comparison, lang: Lang) -> Vec<String> {
     lines
 }
 
-/// Describes the change in host speed, as measured by the controls, which are the same in every
-/// run.
+/// Describes the change in host speed, as measured by the controls: reference strategies that are
+/// the same in every run.
 fn machine(least: f64, greatest: f64, lang: Lang) -> String {
     let (least, greatest) = (percent(least), percent(greatest));
     tr!(

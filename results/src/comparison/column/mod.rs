@@ -122,9 +122,10 @@ pub struct Change {
     pub p: Option<f64>,
     /// The p-value, Holm-corrected for the number of cells.
     pub p_adjusted: Option<f64>,
-    /// The conclusion.
+    /// Whether the metric got better, got worse or stayed the same.
     pub outcome: Outcome,
-    /// The apparent outcome, if it was downgraded because the host may be the cause.
+    /// The outcome of the test, if `outcome` was downgraded because the sides are separate runs and
+    /// a change in the host may be the cause.
     pub looks: Option<Outcome>,
     /// Why there is no conclusion, if so.
     pub why: Option<String>,
@@ -266,14 +267,14 @@ fn conclude(column: &mut [Change], better: Better) {
     for (change, p) in tested.iter_mut().zip(holm::adjusted(&p_values)) {
         change.p_adjusted = Some(p);
         let [base, candidate] = change.trials;
-        // With so few trials that no difference could be significant, a negative result means
-        // nothing.
+        // With so few trials that no difference could be significant, finding none means nothing,
+        // so the outcome stays inconclusive.
         if mann_whitney::least_p_value(base, candidate) * p_values.len() as f64 >= LEVEL {
             change.why = Some(too_few(change.trials, p_values.len()));
             continue;
         }
         // The distributions can differ while the medians are equal. The change then has no
-        // direction.
+        // direction, and counts as `Same`.
         change.outcome = match change.candidate.partial_cmp(&change.base) {
             Some(Ordering::Greater) if p < LEVEL => better.of(Better::More),
             Some(Ordering::Less) if p < LEVEL => better.of(Better::Less),
