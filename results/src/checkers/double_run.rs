@@ -1,4 +1,5 @@
-//! Violation A15 (see `docs/correctness.md`): a job ran more than once for one tick.
+//! Violation A15 (see `docs/correctness.md`): a job ran more than once for one tick (one scheduled
+//! occurrence).
 
 use crate::analysis::checker::{Checker, History};
 use crate::analysis::evidence;
@@ -8,8 +9,8 @@ use crate::workload::jobs::Review;
 
 /// Counts the runs that took effect after the first one for the same job and tick.
 ///
-/// A run that was abandoned or interrupted before it took effect does not count, so another client
-/// may run that tick again. A run whose client died, was cancelled or got no reply is excused. The
+/// A run that never took effect does not count, so another client may run that tick again. Neither
+/// does a run whose client died, was cancelled or got no reply, even if it took effect. The
 /// opportunities for a violation are ticks that ran.
 pub(crate) struct DoubleRun;
 

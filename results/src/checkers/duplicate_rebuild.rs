@@ -12,10 +12,11 @@ use crate::workload::rebuilds::{Kind, duplicates};
 ///
 /// A duplicate is *concurrent* if it began while another rebuild was in progress, and *serial* if
 /// it began after another had been written. A rebuild is legitimate if all earlier ones ended
-/// without a value or have no known end, because their client gave up, died or was disconnected.
-/// Interrupted operations are excused.
+/// without a value or have no known end, because their client gave up, died or was disconnected. A
+/// rebuild by a client that died, was cancelled or got no reply is never evidence of a violation.
 ///
-/// The opportunities for a violation are rebuilds of epochs that more than one reader missed.
+/// The opportunities for a violation are rebuilds of epochs for which more than one reader had a
+/// cache miss.
 pub(crate) struct DuplicateRebuild;
 
 impl Checker for DuplicateRebuild {

@@ -60,7 +60,7 @@ impl Checker for FalseRelease {
         let success = |hold: &Hold| reported(hold, Released::Removed);
         if idle::find(history, self.0).iter().any(|it| it.proved && it.after.is_some_and(success)) {
             // This does not prove a false release, because an acquire that was reported as rejected
-            // but took the key would look the same.
+            // but took the key would look the same. So the verdict is `unknown`.
             return tally.undecided(history, "a key stayed locked after a successful release");
         }
         tally.conclude_if_tried(history, "no release returned")

@@ -34,8 +34,9 @@ impl Checker for GrantBornDead {
     }
 }
 
-/// Whether the release found the lock still held although the reply arrived after the client's
-/// lease end. This happens because the server starts the lease only when the request arrives.
+/// Whether the release found the lock still held although the acquire reply arrived after the lease
+/// end that the client computed. The server starts the lease only when the request arrives, so the
+/// lease was still valid there and this is not a violation.
 fn held_until_release(hold: &Hold) -> bool {
     hold.release == Released::Removed as u8 && hold.request_sent() <= hold.valid_until()
 }

@@ -8,9 +8,9 @@ use crate::history::event::{Event, Released};
 use crate::history::hold::Hold;
 use crate::history::verdict::{Finding, ViolationKind};
 
-/// Counts the lock objects that remain after the trial and never expire, except those that only
-/// waiters cancelled at the end of the trial can have left. The opportunities for a violation are
-/// acquisitions.
+/// Counts the lock objects that remain after the trial and never expire. An object that can only
+/// have been left by a waiter that was cancelled at the end of the trial is not counted, but makes
+/// the verdict `unknown`. The opportunities for a violation are acquisitions.
 pub(crate) struct Leak;
 
 impl Checker for Leak {

@@ -17,8 +17,8 @@ const SHOWN: usize = 2;
 /// the counter and the logged decrements, and the acknowledged decrements that are missing from the
 /// log.
 ///
-/// Differences that an interrupted operation could explain are excused. The opportunities for a
-/// violation are distinct decrements.
+/// A difference is not counted if the late write of a client that died, was cancelled or got no
+/// reply could explain it. The opportunities for a violation are distinct decrements.
 pub(crate) struct LostUpdate;
 
 impl Checker for LostUpdate {
@@ -42,7 +42,7 @@ impl Checker for LostUpdate {
     }
 }
 
-/// Checks the stock pools of one key.
+/// Checks the stock pools of one key. A pool is the stock of one round of the sale.
 fn check_pools(history: &History, pools: &[&Pool], tally: &mut Tally) {
     let mut taken: HashSet<OpId> = HashSet::new();
     let mut miscounted = 0;

@@ -13,12 +13,12 @@ use crate::history::verdict::{Finding, ViolationKind};
 /// it.
 ///
 /// A lock is certainly free from the end of all earlier holds until the next successful request is
-/// sent. A hold ends with its release reply or, without a reply, after its lease and one more lease
-/// length.
+/// sent. A hold ends with its release reply. Without a reply, it ends one lease length after the
+/// client last certainly held the lock, and no earlier than its lease.
 ///
-/// An acquire with an unknown outcome may hold the lock. If it ended after the acquisition before a
-/// gap, the gap is checked only until that acquire was called. Time in which a fault obstructed a
-/// waiter, or the whole host stalled, is excluded.
+/// An acquire with an unknown outcome may hold the lock. If such an acquire ended after the last
+/// acquisition that precedes a gap, the gap is checked only up to the time when that acquire was
+/// called. Time in which a fault obstructed a waiter, or the whole host stalled, is excluded.
 ///
 /// The opportunities for a violation are checked gaps that began with a client waiting. They
 /// include gaps that ended in an acquisition sooner than any lease could expire: an unanswered
@@ -35,7 +35,7 @@ struct Gap {
     waiter: OpId,
     from: Nanos,
     to: Nanos,
-    /// Whether it counts as an opportunity.
+    /// Whether it counts as an opportunity for a violation.
     exposed: bool,
 }
 
@@ -128,12 +128,12 @@ impl Gap {
 
 /// Acquires of one key with an unknown outcome. Query in descending time order.
 struct UnknownAcquires {
-    /// The end and call time of those that returned and that no query has reached yet, sorted by
-    /// end.
+    /// The return and call times of the acquires that returned before the time of the last query,
+    /// sorted by return time.
     by_end: Vec<(Nanos, Nanos)>,
-    /// The earliest call among those that queries have reached.
+    /// The earliest call among the acquires that returned at or after the time of the last query.
     earliest_call: Nanos,
-    /// The earliest call among those that never returned; `Nanos::MAX` if there is none.
+    /// The earliest call among the acquires that never returned; `Nanos::MAX` if there is none.
     unanswered: Nanos,
 }
 
@@ -192,7 +192,8 @@ impl<'a> HoldEnds<'a> {
         Self { holds, before: before.collect(), chunk: usize::MAX, times: Vec::new() }
     }
 
-    /// The time for the hold at `index`; `Nanos::MAX` if unknown.
+    /// The time by which the hold at `index` and all earlier ones had certainly ended; `Nanos::MAX`
+    /// if unknown.
     #[inline]
     fn at(&mut self, index: usize) -> Nanos {
         if index / Self::CHUNK != self.chunk {

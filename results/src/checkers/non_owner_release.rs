@@ -14,7 +14,7 @@ use crate::history::verdict::{Finding, ViolationKind};
 /// before A called release. The server then replaced A's lock with B's in between, so whatever A's
 /// release removed was not A's lock. All these times are taken by the clients, so network delay
 /// cannot cause a false violation. Clock skew cannot either, because the times must differ by at
-/// least the clock margin.
+/// least the maximum error between the two clients' clocks.
 ///
 /// The opportunities for a violation are contended exclusive holds whose release reported whether
 /// it removed anything.

@@ -19,9 +19,9 @@ use crate::workload::lapse::{Pair, contended_holds, too_close};
 /// A violation is an admission for which the earlier admissions left no capacity. If the lock
 /// itself is the limiter, it is an acquisition certainly less than a window away from another.
 ///
-/// The opportunities for a violation are decisions with at most one slot left, because no earlier
-/// one can exceed the limit. If the lock is the limiter, they are acquisitions that another client
-/// contended for within their window.
+/// The opportunities for a violation are decisions with at most one slot left, because a decision
+/// with more slots left cannot exceed the limit. If the lock is the limiter, they are acquisitions
+/// that another client contended for within their window.
 pub(crate) struct OverAdmission;
 
 impl Checker for OverAdmission {
@@ -53,7 +53,8 @@ impl Checker for OverAdmission {
 }
 
 fn check_counter(history: &History, set: &Admissions, tally: &mut Tally) {
-    // The write of an interrupted operation may have arrived after others had decided without it.
+    // Ignore the admissions of clients that died, were cancelled or got no reply. Their writes may
+    // have arrived only after other clients had made their decisions.
     let mut certain = set.clone();
     certain.admitted.retain(|one| !history.interrupted(one.op));
     replay(&certain, |decision, left| {

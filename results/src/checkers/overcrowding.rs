@@ -14,8 +14,8 @@ use crate::workload::permits::{over_issue_opportunities, visit};
 /// Counts the clients that entered a resource that was already at its limit.
 ///
 /// A visit lasts from the sequence number of its entry to that of its recorded end, so no clock is
-/// involved. Unfinished visits are ignored. Opportunities for a violation are counted as for
-/// `permit-over-issue`.
+/// involved. Unfinished visits are ignored. The opportunities for a violation are acquisitions made
+/// while demand exceeded the limit, as for `permit-over-issue`.
 pub(crate) struct Overcrowding {
     /// The maximum number of concurrent clients.
     pub(crate) limit: u32,

@@ -13,8 +13,8 @@ use crate::workload::late_write;
 const SHOWN: usize = 2;
 
 /// Compares the sales of each pool (the stock of one item in one round of a sale) with its initial
-/// stock. Each operation counts once. Stock that the late write of an interrupted operation
-/// restored is excused.
+/// stock. Each operation counts once. A client that died, was cancelled or got no reply can restore
+/// sold stock with a late write; selling that stock again is not a violation.
 ///
 /// The opportunities for a violation are the sales of pools that sold out, because no other pool
 /// can be oversold.

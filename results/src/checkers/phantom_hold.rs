@@ -9,7 +9,7 @@ use crate::history::trial::Handoff;
 use crate::history::verdict::{Finding, Proof, ViolationKind};
 
 /// Counts the periods in which a key was provably held although every client had released it. A key
-/// that is stuck for an unproved reason makes the verdict `unknown`. The opportunities for a
+/// that stayed unavailable without such proof makes the verdict `unknown`. The opportunities for a
 /// violation are acquisitions.
 pub(crate) struct PhantomHold(pub(crate) Handoff);
 

@@ -8,7 +8,8 @@ use crate::history::event::Nanos;
 use crate::history::verdict::{Finding, ViolationKind};
 
 /// Counts pairs of holds that two servers honoured at the same time. A holder that merely ran past
-/// its lease or session is not counted. The opportunities for a violation are injections.
+/// its lease or session is not counted. The opportunities for a violation are the fault injections
+/// that took effect.
 pub(crate) struct SplitGrant;
 
 impl Checker for SplitGrant {

@@ -16,6 +16,8 @@ use crate::history::verdict::{Finding, Proof, ViolationKind};
 /// read its reply can legitimately see an older token later.
 ///
 /// The opportunities for a violation are acquisitions with a token, except the first of each key.
+/// In a trial on several hosts, they are only the acquisitions that certainly followed another one
+/// of the same key.
 pub(crate) struct TokenNotMonotonic;
 
 impl Checker for TokenNotMonotonic {
