@@ -12,8 +12,8 @@ pub(crate) const fn drift(nanos: u64) -> u64 {
     nanos.div_ceil(1_000)
 }
 
-/// One reading of a host's clock. The offset was between `host - received` and `host - sent`,
-/// however asymmetric the path.
+/// One reading of a host's clock. The offset of that clock from the controller's was between
+/// `host - received` and `host - sent`, however asymmetric the path.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Probe {
     /// The controller's time before the request.
@@ -24,13 +24,13 @@ pub struct Probe {
     pub received: u64,
 }
 
-/// An order-preserving estimate of the controller's time for each time of a host.
+/// Converts a host's timestamps to estimates on the controller's clock, and preserves their order.
 #[derive(Debug, Clone)]
 pub struct ClockMap {
-    /// Host times with their offsets, ascending and never empty. Offsets in between are
-    /// interpolated.
+    /// The knots: host times with their estimated offsets, ascending and never empty. Offsets in
+    /// between are interpolated.
     knots: Vec<(u64, i64)>,
-    /// The largest error from the first knot to the last.
+    /// The largest error of a converted time between the first knot and the last.
     error: u64,
 }
 
@@ -51,8 +51,9 @@ impl Bound {
 }
 
 impl ClockMap {
-    /// Builds the map from `probes`, whose readings may each be off by `step` nanoseconds. Returns
-    /// `None` without probes, or if no clock within the drift limit explains them.
+    /// Builds the map from `probes`, readings of the host's clock that may each be off by `step`
+    /// nanoseconds. Returns `None` without probes, or if no clock within the drift limit explains
+    /// them.
     pub fn new(probes: &[Probe], step: u64) -> Option<Self> {
         let bound = |probe: &Probe| Bound {
             at: probe.host,

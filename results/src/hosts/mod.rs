@@ -23,7 +23,7 @@ pub struct RemoteHost {
     pub start: u64,
     /// How long after `start` the command reached its agents; 0 if it was in time.
     pub late_ns: u64,
-    /// How far its clock steps back between cores.
+    /// The largest backward step of its monotonic clock between CPU cores.
     pub clock_step_back_ns: u64,
     /// The readings of its clock that bound its offset from the controller's.
     pub probes: Vec<Probe>,
@@ -36,7 +36,7 @@ pub struct RemoteHost {
 }
 
 impl RemoteHost {
-    /// Converts its times to the controller's clock.
+    /// The map that converts its timestamps to the controller's clock.
     pub fn clock(&self) -> ClockMap {
         ClockMap::new(&self.probes, self.clock_step_back_ns)
             .unwrap_or_else(|| ClockMap::unbounded(self.offset_ns))
