@@ -15,8 +15,8 @@ use crate::history::event::{Nanos, OpId, flags};
 use crate::history::hold::Hold;
 use crate::hosts::UNBOUNDED;
 
-/// Visits the holds of a key in the order of their first access, each with the others that
-/// certainly held the key at that sequence number.
+/// Visits the holds of a key in the order of their first access, each with the other holds that
+/// were certainly active at the sequence number of that access.
 fn in_sequence<'a>(
     clocks: &Clocks,
     holds: &'a [Hold],
@@ -80,7 +80,8 @@ pub(crate) fn unreliable_clocks_reason(history: &History) -> Option<String> {
     })
 }
 
-/// Keeps holds marked as contended only if the clock of one host, or the offset bounds, prove it.
+/// Clears the `contended` mark of each hold unless its contention is proved, either by operations
+/// on the same host or by times that differ by more than the clock error bounds.
 pub(crate) fn confirm_contention(history: &mut History) {
     if history.clocks.widest == 0 || !history.is_contended() {
         return;
@@ -104,9 +105,10 @@ pub(crate) fn confirm_contention(history: &mut History) {
     history.clocks.hides_contention = !history.is_contended();
 }
 
-/// The operations on a key, sorted by latest possible start. Each entry has that start, and the two
-/// latest times until which any operations up to it certainly wanted the key. Two are kept because
-/// one may belong to the hold being tested.
+/// The operations on a key, sorted by the latest time at which each can have called acquire. Each
+/// entry has that time, and the two latest end times among the operations so far. An end time is
+/// the time until which an operation certainly wanted or held the key. Two are kept because one may
+/// belong to the hold being tested.
 struct Competitors(Vec<(Nanos, [(Nanos, OpId); 2])>);
 
 impl Competitors {

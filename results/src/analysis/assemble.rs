@@ -1,4 +1,5 @@
-//! Reconstructs the operations of a trial from its histories.
+//! Reconstructs the operations of a trial from its histories: the event files that the load
+//! processes (agents) recorded.
 
 mod part;
 
@@ -86,8 +87,8 @@ pub(crate) fn assemble_by_host(
 struct Assembly<'a> {
     each: Each<'a>,
     aftermath: Aftermath,
-    /// For each key of a flash sale, the index of the stock pool that collects its acknowledged
-    /// stock decrements.
+    /// For each key of a flash sale, the index of its first pool (the stock and orders of one sale
+    /// round). That pool collects the key's acknowledged stock decrements of all rounds.
     first_pool: HashMap<u32, usize>,
     holds: Sorter,
     waits: Vec<Wait>,
@@ -111,11 +112,11 @@ struct Assembly<'a> {
     encounters: Encounters,
     /// The host observations, corrected where the histories contradict them.
     host: HostFacts,
-    /// The clock of each load host.
+    /// For each load host, the conversion of its times to the controller's clock.
     maps: Vec<ClockMap>,
     /// The load host of the file that is being read.
     current: Option<usize>,
-    /// The first and last event of any load host.
+    /// The times of the first and the last event over all load hosts.
     span: (Nanos, Nanos),
     clocks: Clocks,
 }

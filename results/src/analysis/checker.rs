@@ -46,8 +46,8 @@ pub struct History {
     pub aftermath: Aftermath,
     /// Why the history is incomplete, if it is. No verdict can then be `valid`.
     pub truncated: Option<String>,
-    /// Whether the trial is partial, or a file is missing or truncated. Missing operations are then
-    /// expected, and do not indicate a bug in lockbench.
+    /// Whether the trial was not completed, or a history file is missing or truncated. Missing
+    /// operations are then expected, and do not indicate a bug in lockbench.
     pub cut: bool,
     /// Number of workers that could compete for a key.
     pub workers: u32,
@@ -92,8 +92,8 @@ impl History {
         self.host.clock_step_back_ns.saturating_add(self.clocks.margin(one, other))
     }
 
-    /// Whether `hold` was an opportunity for a violation: it was contended, and it can be ordered
-    /// against the holds of other hosts.
+    /// Whether `hold` could have revealed a violation: another client competed for its key, and it
+    /// can be ordered against the holds of other hosts.
     #[inline]
     pub(crate) fn is_opportunity(&self, hold: &Hold) -> bool {
         hold.contended && (self.clocks.widest == 0 || self.clocks.resolves(hold, 0))
@@ -118,7 +118,7 @@ impl History {
 /// Checks one kind of violation. Implementations are pure: they use no clock, no randomness and no
 /// input but the history.
 pub trait Checker {
-    /// The kind that it checks.
+    /// The kind of violation that this checker detects.
     fn kind(&self) -> ViolationKind;
 
     /// Checks `history`. If the history is truncated, a proved violation is still `violated`, and

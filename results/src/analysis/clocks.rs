@@ -11,10 +11,11 @@ use crate::history::hold::Hold;
 use crate::history::verdict::Proof;
 use crate::hosts::{RemoteHost, UNBOUNDED};
 
-/// The clock bounds and sequence numbers that order operations of different hosts.
+/// The clock error bounds and sequence numbers that order operations of different hosts. The
+/// resource store gives a sequence number to each access to the protected resource.
 #[derive(Debug, Clone, Default)]
 pub struct Clocks {
-    /// The host of each range of workers, by its first worker.
+    /// Maps the first worker number of each range of workers to the index of their host.
     hosts: BTreeMap<u32, usize>,
     /// The largest error of each host's times.
     pub(crate) errors: Vec<Nanos>,
@@ -28,7 +29,7 @@ pub struct Clocks {
 }
 
 impl Clocks {
-    /// Bounds the errors of `hosts` for events in `from..=to`.
+    /// Computes the largest clock error of each of `hosts` for events in `from..=to`.
     pub(crate) fn bound(&mut self, hosts: &[RemoteHost], (from, to): (Nanos, Nanos)) {
         let mut known_errors = Vec::new();
         for (index, host) in hosts.iter().enumerate() {
@@ -73,15 +74,15 @@ impl Clocks {
         (1..=last).contains(&hold.entered).then_some((hold.entered, last))
     }
 
-    /// Whether an overlap of `hold` with a hold on another host could be proved: it is longer than
-    /// the clock error, or it spans several sequence numbers.
+    /// Whether an overlap of `hold` with a hold on another host could be proved: `hold` is longer
+    /// than `epsilon` plus the largest margin, or it spans several sequence numbers.
     #[inline]
     pub(crate) fn resolves(&self, hold: &Hold, epsilon: Nanos) -> bool {
         hold.end() - hold.start > epsilon.saturating_add(self.widest)
             || self.sequence_range(hold).is_some_and(|(first, last)| first < last)
     }
 
-    /// The reason to report when the clock bounds leave no provable opportunity for a violation.
+    /// The reason to report when the clock errors are too large for any violation to be proved.
     pub(crate) fn unresolved(&self) -> String {
         if self.widest >= UNBOUNDED {
             return "the clocks of the hosts cannot be compared".to_owned();

@@ -1,4 +1,4 @@
-//! Determines which holds were contended.
+//! Determines which holds were contended, meaning that another operation wanted the same key.
 
 use crate::analysis::by_key::each_key;
 use crate::analysis::wait::{Wait, latest_ends, of_key};
@@ -34,8 +34,8 @@ pub(crate) fn mark(holds: &mut [Hold], waits: &[Wait]) {
     });
 }
 
-/// The earliest or latest time of competing operations, tracked separately for shared holds and for
-/// all others.
+/// A running minimum or maximum of the times of competing operations. There are two, because a
+/// shared hold competes only with operations that are not shared.
 struct Competitors {
     /// Over all operations.
     any: Nanos,
@@ -44,7 +44,7 @@ struct Competitors {
 }
 
 impl Competitors {
-    /// The time of the operations that compete with `hold`.
+    /// The minimum or maximum over the operations that compete with `hold`.
     const fn of(&self, hold: &Hold) -> Nanos {
         if hold.has(flags::SHARED) { self.exclusive } else { self.any }
     }
@@ -70,7 +70,7 @@ fn mark_by_later(holds: &mut [Hold]) {
 fn mark_by_earlier(holds: &mut [Hold]) {
     let mut seen = Competitors { any: 0, exclusive: 0 };
     for hold in holds {
-        // Write only on change: most of the millions of holds are already marked.
+        // Skip holds that are already marked. Most are, so this saves millions of memory writes.
         if !hold.contended && seen.of(hold) > hold.request_sent() + ROUNDING_MARGIN {
             hold.contended = true;
         }

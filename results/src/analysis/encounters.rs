@@ -36,12 +36,12 @@ impl Encounters {
         self.may_remain_from = Some(self.may_remain_from.map_or(from, |first| first.min(from)));
     }
 
-    /// Counts the encounters that no overlap in `holds` explains, and returns the first of them.
-    /// `holds` must be sorted by key, then by start. Times closer than `epsilon` count as
-    /// simultaneous.
+    /// Returns the number of encounters that no overlap in `holds` explains, and the operation of
+    /// the first; `None` if there are none. `holds` must be sorted by key, then by start. Times
+    /// closer than `epsilon` count as simultaneous.
     ///
-    /// A client enters after acquire returns and leaves before it calls release. A hold therefore
-    /// lasts until the release call here, even if its lease has expired.
+    /// A client enters the critical section after acquire returns and leaves before it calls
+    /// release. A hold therefore lasts until the release call here, even if its lease has expired.
     pub(crate) fn unexplained(&self, holds: &[Hold], epsilon: Nanos) -> Option<(u64, OpId)> {
         if self.met.is_empty() {
             return None;

@@ -1,5 +1,5 @@
-//! Helpers for the data checkers: evidence for a violation, and detection of lost acknowledged
-//! writes.
+//! Helpers for the checkers of the protected resource's data: evidence for a violation, and
+//! detection of lost acknowledged writes.
 
 use std::collections::HashSet;
 
@@ -17,7 +17,8 @@ pub(crate) fn of(history: &History, ops: &[OpId]) -> Vec<Event> {
     holds.take(SHOWN).flat_map(|hold| [granted(hold), ended(hold)]).collect()
 }
 
-/// Counts a violation for each acknowledged write under `key` whose operation is not in `logged`.
+/// Counts a violation for each acknowledged write under `key` whose operation is not in `logged`,
+/// the operations that the resource's own log contains.
 pub(crate) fn count_lost_writes(
     history: &History,
     key: u32,

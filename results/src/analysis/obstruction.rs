@@ -19,9 +19,9 @@ fn obstructs(injection: &Injection, op: OpId, from: Nanos, to: Nanos) -> bool {
 }
 
 /// The longest part of `from..to` in which no fault obstructed a client that waited for this key.
-/// An obstructed waiter may have been next in line. Also excluded are the duration of a failed
-/// acquire, which may have taken the key and rolled it back, and the time in which the server
-/// lacked its replicas or its quorum.
+/// Any such fault can explain why the key stayed free, because that waiter may have been next in
+/// line. Also excluded are the duration of a failed acquire, which may have taken the key and
+/// rolled it back, and the time in which the server lacked its replicas or its quorum.
 pub(crate) fn longest_unobstructed(
     injections: &[Injection],
     (from, to): (Nanos, Nanos),

@@ -32,21 +32,21 @@ pub(crate) struct OpenOperation {
     renewal_sent: Nanos,
     /// The end of the hold if the client lets its lease expire instead of releasing; 0 otherwise.
     expires_at: Nanos,
-    /// When its position in the queue was acknowledged; 0 if it has none.
+    /// When the server acknowledged the operation's position in the lock's queue; 0 if it has none.
     enqueued: Nanos,
     acknowledged: bool,
     section: Section,
     closed: bool,
-    /// The state of its next lock, if it uses several.
+    /// The state of the operation's next lock, if it uses several.
     other: Option<Box<OpenOperation>>,
 }
 
 /// What the resource store reported about the critical section.
 #[derive(Debug, Clone, Copy, Default)]
 struct Section {
-    /// Other clients were inside when it entered.
+    /// Other clients were inside when the operation entered.
     others: bool,
-    /// It may have entered, and no exit was confirmed.
+    /// The operation may have entered, and no exit was confirmed.
     inside: bool,
 }
 
@@ -110,22 +110,22 @@ impl OpenOperation {
         self.acknowledged
     }
 
-    /// Whether it found other clients in the critical section.
+    /// Whether the operation found other clients in the critical section.
     pub(crate) const fn met_others(&self) -> bool {
         self.section.others
     }
 
-    /// Whether it may never have left the critical section.
+    /// Whether the operation may never have left the critical section.
     pub(crate) const fn may_remain_inside(&self) -> bool {
         self.section.inside
     }
 
-    /// The last time at which it is known to have been waiting, if it did not acquire the lock.
+    /// The last time at which an operation that did not acquire the lock is known to have waited.
     pub(crate) fn waited_until(&self) -> Nanos {
         if self.operation.acquire_return == 0 { self.last } else { self.operation.acquire_return }
     }
 
-    /// One state for each lock that it uses. Most operations have only one.
+    /// One state for each lock that the operation uses. Most operations have only one.
     pub(crate) fn parts(&self) -> impl Iterator<Item = &Self> {
         std::iter::successors(Some(self), |part| part.other.as_deref())
     }
@@ -200,7 +200,7 @@ impl OpenOperation {
         }
     }
 
-    /// Records an event of a re-entry.
+    /// Records an event of a re-entry: a nested acquire of a lock that the operation already holds.
     #[cold]
     fn record_reentry(&mut self, event: &Event) {
         let again = self.operation.again.get_or_insert_default();
@@ -275,7 +275,7 @@ impl OpenOperation {
         &self.operation
     }
 
-    /// Its hold, for the checkers. Call it after `close`.
+    /// The hold on this lock; `None` if it was not acquired. Call this after `close`.
     pub(crate) fn hold(&self) -> Option<Hold> {
         let short = |seq: u64| u32::try_from(seq).unwrap_or(0);
         let mut hold = Hold::of(&self.operation)?;
@@ -283,7 +283,7 @@ impl OpenOperation {
         Some(hold)
     }
 
-    /// The sequence number of its last access within the definite hold, once it is closed.
+    /// The sequence number of the last access within the definite hold. Call this after `close`.
     pub(crate) fn last_sequence(&self) -> Option<u32> {
         let Operation { flags, definite_end, again, .. } = self.operation;
         let sequence = match flags & flags::CHECKING_CALLER {

@@ -18,14 +18,15 @@ use crate::history::verdict::{Finding, Proof, ViolationKind};
 ///
 /// For a mutex this decides linearizability. A definite hold is the shortest possible interval
 /// between acquisition and release, so if any choice of linearization points is valid, this one is.
-/// Shared holds do not exclude each other, and permits are checked elsewhere.
+/// Shared holds do not exclude each other, and semaphore permits are checked elsewhere.
 ///
 /// A client that checks its lease holds until its last successful check, extended to any later
 /// write: if the resource store applied that write after serving a later holder, the two overlap as
 /// well.
 ///
-/// The opportunities for a violation are definite holds longer than the clock tolerance that a
-/// conflicting operation contended for. `uncontended_reason` is reported if there were none.
+/// A definite hold counts as an opportunity for a violation if it is longer than the clock
+/// tolerance and a conflicting operation competed for its key. Without an opportunity the finding
+/// is `unknown`, and `uncontended_reason` is reported.
 pub(crate) fn check(kind: ViolationKind, history: &History, uncontended_reason: &str) -> Finding {
     let mut tally = Tally::new(kind);
     let exposures = each(history, &mut |Overlap { earlier, later, at, until, proof }| {
@@ -47,10 +48,12 @@ pub(crate) fn check(kind: ViolationKind, history: &History, uncontended_reason: 
     }
 }
 
-/// Whether the clock bounds are too wide to check the contended holds. If the trial has neither
-/// resource accesses nor faults, at least half of those holds must be opportunities for a violation
-/// (`exposures`), because the few that a busy machine lengthens say little about the rest.
-/// Otherwise one is enough.
+/// Whether the clock errors between hosts are too large to check the contended holds. `exposures`
+/// is the number of those holds for which an overlap could be proved.
+///
+/// If the trial has neither resource accesses nor faults, that must be at least half of them,
+/// because the few that a busy machine lengthens say little about the rest. Otherwise one is
+/// enough.
 fn is_unresolved(history: &History, exposures: u64) -> bool {
     if history.clocks.widest == 0 {
         return false;
@@ -76,7 +79,8 @@ pub(crate) struct Overlap<'a> {
     proof: Proof,
 }
 
-/// Visits every overlap, and returns the number of opportunities.
+/// Visits every overlap, and returns the number of opportunities for one: contended holds for which
+/// an overlap could be proved.
 pub(crate) fn each(history: &History, visit: &mut impl FnMut(Overlap<'_>)) -> u64 {
     let mut exposures = 0;
     let epsilon = epsilon(history);
@@ -84,7 +88,8 @@ pub(crate) fn each(history: &History, visit: &mut impl FnMut(Overlap<'_>)) -> u6
         if holds.iter().all(|hold| hold.has(flags::SHARED | flags::PERMIT)) {
             continue;
         }
-        // Sequence numbers come first, because they assume nothing about clock drift.
+        // Look for overlaps by the resource store's sequence numbers first, because they assume
+        // nothing about clock drift.
         let mut proved = HashSet::new();
         across::concurrent(history, holds, |hold, others| {
             for other in others
@@ -119,8 +124,8 @@ pub(crate) fn each(history: &History, visit: &mut impl FnMut(Overlap<'_>)) -> u6
     exposures
 }
 
-/// Explains a lack of opportunities despite contention: a checking client's hold is definite only
-/// until its last lease check, and these clients made none after acquiring.
+/// Explains why no hold could be checked despite contention. If a client checks its lease, its hold
+/// is definite only until the last check, and these clients made no check after acquiring.
 fn unchecked_lease_reason(history: &History) -> Option<&'static str> {
     let checks_lease = |hold: &Hold| hold.contended && hold.has(flags::CHECKING_CALLER);
     history.holds.iter().any(checks_lease).then_some(

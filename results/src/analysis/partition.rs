@@ -15,7 +15,7 @@ use crate::history::injection::{Cut, Injection};
 pub(crate) struct Partition<'a> {
     pub(crate) cut: &'a Cut,
     pub(crate) from: Nanos,
-    /// When the majority side had a leader.
+    /// The time from which the majority side had a leader; `from` if no other server took over.
     elected: Nanos,
 }
 
@@ -25,8 +25,8 @@ impl<'a> Partition<'a> {
         Some(Self { cut: injection.cut.as_ref()?, from, elected: injection.back.unwrap_or(from) })
     }
 
-    /// Whether `hold` was granted during the cut. A client that was already queued may read, just
-    /// after the cut, a handoff that was committed before it; that is no new acquisition.
+    /// Whether `hold` was granted during the cut. A client that was already queued may learn just
+    /// after the cut of a grant that was committed before it. Such a hold does not count.
     pub(crate) fn is_new(self, hold: &Hold) -> bool {
         hold.start < self.cut.healed
             && (hold.wait_start() >= self.from || hold.request_sent() >= self.elected)
@@ -91,7 +91,7 @@ fn impaired(injection: &Injection) -> Option<(Nanos, Nanos)> {
     injection.degraded.or(lasted.map(|(from, to)| (injection.back.unwrap_or(from), to)))
 }
 
-/// Whether the lock rejected all requests during `injection`.
+/// Whether the lock rejected all requests while the fault of `injection` was active.
 pub(crate) fn refused(injection: &Injection, history: &History) -> bool {
     let Some((from, to)) = impaired(injection) else {
         return Partition::of(injection).is_some_and(|it| it.is_refused(history));
@@ -107,13 +107,14 @@ pub(crate) fn refused(injection: &Injection, history: &History) -> bool {
         })
 }
 
-/// Whether a key was released and then requested well before `to`, but not granted. Every strategy
-/// tries a free key at once, so the server withheld it.
+/// Whether a key was released and then requested well before `to`, but not granted. Every lock
+/// client tries a free key at once, so such a delay means that the server withheld the key.
 fn withheld(holds: &[Hold], waits: &[Wait], from: Nanos, to: Nanos) -> bool {
     const SLACK: Nanos = 250_000_000;
     let (before, after) = holds.split_at(holds.partition_point(|hold| hold.start < to));
     let Some(last) = before.last() else { return false };
-    // The fault may have caught the release in transit.
+    // A release that was answered only after the fault began may have been held up by it, so it
+    // counts even if its reply does not confirm the removal.
     let pending = last.release_return().is_some_and(|at| at >= from);
     let freed = |at: &Nanos| {
         *at >= from
@@ -162,7 +163,8 @@ pub(crate) fn is_split(history: &History, earlier: &Hold, later: &Hold) -> bool 
                     && (from..cut.healed).contains(&later.start)
                     && both_own(cut.healed)
             }
-            // There are two masters, but it is not known which client used which.
+            // In a split brain there are two masters, but it is not known which client used which,
+            // so any two clients may have been on different sides.
             None => {
                 injection.has(Property::SplitsCluster)
                     && !injection.has(Property::SplitsClients)

@@ -11,9 +11,9 @@ use crate::history::hold::Hold;
 /// this many.
 const WINDOW: usize = 1024;
 
-/// The minimum average number of holds per key for grouping by key first. With fewer, peak memory
-/// would grow, because each key would touch a page of the destination long before as much of the
-/// source is freed.
+/// Holds are grouped by key, by moving them to a second array, only if there are at least this many
+/// per key on average. With fewer, peak memory would grow, because each key would touch a page of
+/// the new array long before as much of the old one is freed.
 const HOLDS_PER_KEY: usize = 1024;
 
 /// Memory is allocated and freed in batches of this many holds.

@@ -15,7 +15,7 @@ pub(crate) fn any_pause(injections: &[Injection]) -> bool {
 }
 
 /// Marks a pause as unconfirmed if a supposedly paused worker recorded one of `events` during it.
-/// The pause then affected an unknown target, so every worker is treated as possibly paused.
+/// The pause may then have hit a different process, so every worker is treated as possibly paused.
 pub(crate) fn verify_pauses(events: &[Event], injections: &mut [Injection]) {
     let times = || events.iter().map(|event| event.at);
     let (Some(first), Some(last)) = (times().min(), times().max()) else { return };
@@ -47,8 +47,8 @@ pub(crate) fn trim_stalls(events: &[Event], standstills: &mut [(Nanos, Nanos)]) 
 
 /// Whether the process of `workers` recorded its `last` event after it was seen to be dead.
 ///
-/// The last fault that affected it is taken to be the kill. Returns `false` if any fault on it is
-/// unconfirmed.
+/// The last fault that affected the process is taken to be the kill. Returns `false` if the effect
+/// of any fault on the process is unconfirmed.
 pub(crate) fn recorded_after_death(injections: &[Injection], workers: &[u32], last: Nanos) -> bool {
     let hit = |injection: &&Injection| {
         injection.workers.is_some() && workers.iter().any(|worker| injection.concerns(*worker))

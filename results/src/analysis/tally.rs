@@ -1,5 +1,7 @@
-//! Counts violations and the opportunities for them, and derives the verdict. Without an
-//! opportunity, the absence of violations proves nothing, so the verdict is `unknown`.
+//! Counts violations and the opportunities for them, and derives the verdict. An opportunity
+//! (`exposures` in a finding) is a situation in which a broken lock could have shown the violation,
+//! such as a contended hold. Without an opportunity, the absence of violations proves nothing, so
+//! the verdict is `unknown`.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -19,8 +21,8 @@ pub(crate) fn epsilon(history: &History) -> Nanos {
     history.host.clock_step_back_ns.max(EPSILON)
 }
 
-/// The suffix of the reason of a finding that is `unknown` for lack of contention. It is matched
-/// only while a trial is checked, never in saved results, so its wording can change.
+/// Appended to the reason of a finding that is `unknown` for lack of contention. Code searches for
+/// this text only while a trial is checked, never in saved results, so its wording can change.
 pub(crate) const UNCONTENDED: &str = " (too little contention)";
 
 /// A finding under construction, and the proof to attach to its next violation.
@@ -78,8 +80,8 @@ impl Tally {
         self.0.exposures = self.0.exposures.saturating_sub(1);
     }
 
-    /// Counts `count` violations with one cause. `describe` is called only while the evidence limit
-    /// is not reached.
+    /// Counts `count` violations with one cause. `describe` is called only until the finding has
+    /// `EVIDENCE_LIMIT` descriptions.
     pub(crate) fn violation(
         &mut self,
         count: u64,
@@ -154,8 +156,9 @@ impl Tally {
         self.decided(history, Verdict::Valid, None)
     }
 
-    /// Like `conclude`, for a kind whose precondition may never arise. A complete history without
-    /// an opportunity gives an `untried` finding, which does not affect the trial's verdict.
+    /// Like `conclude`, for a kind of violation that needs a situation which a trial may never
+    /// produce. A complete history without an opportunity gives an `untried` finding, which does
+    /// not affect the trial's verdict.
     pub(crate) fn conclude_if_tried(self, history: &History, vacuous: &str) -> Finding {
         let untried = self.0.exposures == 0 && self.0.count == 0 && history.truncated.is_none();
         if untried {
@@ -211,8 +214,8 @@ pub(crate) fn granted(hold: &Hold) -> Event {
     event(hold, hold.start, EventKind::AcquireReturn).with(hold.request_sent(), valid_until)
 }
 
-/// The event until which `hold` certainly held the lock: the release call, the last successful
-/// check, or the last recorded event.
+/// The event that marks the last moment at which `hold` certainly held the lock: the release call,
+/// the last successful lease check, or the last recorded event.
 pub(crate) fn ended(hold: &Hold) -> Event {
     let kind = match hold.release_call() {
         _ if hold.has(flags::CHECKING_CALLER) => EventKind::Check,

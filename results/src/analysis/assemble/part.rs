@@ -44,7 +44,7 @@ pub(super) struct HistoryFile<'a> {
     pub(super) workers: Workers,
     /// Time of the last event that was read.
     pub(super) at: Nanos,
-    /// Operations that were finished.
+    /// The number of finished operations read so far.
     pub(super) finished: u64,
     pub(super) ended: bool,
 }

@@ -36,7 +36,7 @@ struct Key<'a> {
 }
 
 impl<'a> Key<'a> {
-    /// The latest time at which `hold` can have left the server.
+    /// The time by which the server has certainly removed `hold`, through release or expiry.
     fn freed(&self, hold: &Hold) -> Nanos {
         if reported(hold, Released::Removed) && !hold.has(flags::STILL_HELD) {
             return hold.last_seen();
@@ -70,7 +70,8 @@ impl<'a> Key<'a> {
     }
 
     /// The period from the first to the last acquire that was called and rejected within
-    /// `from..until`; `None` unless there are several and it is longer than `SLACK`.
+    /// `from..until`. `None` unless there are at least two such acquires and the period is longer
+    /// than `SLACK` plus the clock error between hosts.
     fn rejected(&self, from: Nanos, until: Nanos) -> Option<(Nanos, Nanos)> {
         let later = self.waits[self.waits.partition_point(|wait| wait.from < from)..].iter();
         let mut rejected = later
@@ -96,8 +97,8 @@ impl<'a> Key<'a> {
         Some(self.lockout(index, from, to, true))
     }
 
-    /// Finds an unproved lockout after the last hold: clients kept waiting for longer than an
-    /// abandoned hold can block the key.
+    /// Finds a suspected lockout after the last hold: clients kept waiting for longer than an
+    /// abandoned hold takes to expire. This does not prove that a hold remained on the server.
     fn stall(&self, free_from: Nanos) -> Option<Lockout<'a>> {
         let free_from = free_from.max(self.settled(Nanos::MAX));
         let waits = self.waits.iter().filter(|wait| wait.to > free_from);

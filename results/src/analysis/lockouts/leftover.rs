@@ -7,8 +7,9 @@ use super::lockout::Lockout;
 use crate::history::event::flags;
 use crate::history::hold::Hold;
 
-/// Whether `hold` re-entered a leftover hold. A hold whose release failed has no reply that shows
-/// this, so it counts if the same worker's previous hold may have been left on the server too.
+/// Whether `hold` re-entered a leftover hold. Normally the release reply shows this, by reporting
+/// the lock as still held. If the release failed, `hold` counts as a re-entry when the `previous`
+/// hold belongs to the same worker and may also have been left on the server.
 fn reenters(previous: Option<&Hold>, hold: &Hold) -> bool {
     hold.has(flags::STILL_HELD)
         || hold.has(flags::RELEASE_FAILED)
@@ -19,7 +20,8 @@ fn reenters(previous: Option<&Hold>, hold: &Hold) -> bool {
             })
 }
 
-/// The next run of re-entries by one worker among the `holds` of a key, from index `from` on.
+/// The indices of the next run of consecutive re-entries by one worker among the `holds` of a key,
+/// from index `from` on.
 pub(crate) fn next_run(holds: &[Hold], from: usize) -> Option<Range<usize>> {
     let reentry = |index: &usize| reenters(holds[..*index].last(), &holds[*index]);
     let start = (from..holds.len()).find(reentry)?;

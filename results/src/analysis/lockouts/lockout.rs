@@ -9,7 +9,7 @@ use crate::history::event::{Event, Nanos, OpId, flags};
 use crate::history::hold::Hold;
 use crate::text::quantity::quantity;
 
-/// Delays up to this long are attributed to a busy machine.
+/// Delays up to this long are attributed to a busy machine, and do not count as a lockout.
 pub(crate) const SLACK: Nanos = 250_000_000;
 
 /// A period in which a key was not available.
@@ -19,7 +19,7 @@ pub(crate) struct Lockout<'a> {
     pub(crate) to: Nanos,
     /// The hold after which the key should have been free.
     pub(crate) after: Option<&'a Hold>,
-    /// The only worker that still acquired the key.
+    /// The only worker that could still acquire the key in this period, if there was one.
     pub(crate) owner: Option<u32>,
     /// Whether the only possible explanation is a hold that remained on the server.
     pub(crate) proved: bool,
@@ -36,7 +36,7 @@ impl Lockout<'_> {
         })
     }
 
-    /// A description and its evidence.
+    /// Describes the lockout, and returns the events that show it.
     pub(crate) fn describe(&self, history: &History) -> (String, Vec<Event>) {
         let holds = history.holds_of(self.key).iter();
         let delayed = holds.filter(|hold| hold.wait_start() < self.to && hold.start > self.to);
