@@ -1,5 +1,6 @@
-//! Explains why no injection of a trial was an opportunity for a violation, and what to change in
-//! the scenario.
+//! Explains why no fault injection of a trial tested the lock, and what to change in the scenario.
+//! An injection tests the lock if another client sends an acquire while the fault could have freed
+//! it.
 
 use itertools::Itertools as _;
 
@@ -11,8 +12,8 @@ const LONGER_CUT: &str = "lengthen `for`, or use more clients per key";
 const LONGER_LOAD: &str = "increase `measure`, or use more clients per key";
 const LONGER_WORK: &str = "make the work last longer, or use more clients per key";
 
-/// The suggested scenario changes that an `unknown` verdict can give for `fault`. Includes only
-/// those that name an option.
+/// The scenario changes that may be suggested when a trial with `fault` has the verdict `unknown`.
+/// Includes only the suggestions that name a scenario option.
 pub fn remedies(fault: &str) -> Vec<&'static str> {
     let cut = Property::SplitsClients.holds_for(fault).then_some(LONGER_CUT);
     [LONGER_LOAD, timing_advice(fault)].into_iter().chain(cut).collect()
@@ -32,8 +33,8 @@ fn timing_advice(fault: &str) -> &'static str {
     }
 }
 
-/// The reason for `unknown` if none of `injections` was an opportunity. `locks` is the number of
-/// held locks that they affected. No operation started after `load_end`.
+/// The reason for the verdict `unknown` if none of `injections` tested the lock. `locks` is the
+/// number of held locks that they affected. No operation started after `load_end`.
 pub(super) fn untested(injections: &[Injection], locks: u64, load_end: Nanos) -> String {
     if injections.iter().any(|it| it.cut.is_some()) {
         return format!("the two sides did not compete for a key during the cut; {LONGER_CUT}");

@@ -39,8 +39,8 @@ pub use self::check_trial as judge;
 pub const TRIAL_FILE: &str = "trial.json";
 /// The final state of the protected resource and the lock service, after quiescence.
 pub const AFTERMATH_FILE: &str = "aftermath.json";
-/// The latencies of the neighbour probe, an unrelated client of the lock server; present only if
-/// the scenario enables it.
+/// The latencies seen by an unrelated client of the lock server (the neighbour probe); present only
+/// if the scenario enables it.
 pub const NEIGHBOUR_FILE: &str = "neighbour.json";
 /// The result of a trial.
 pub const RESULT_FILE: &str = "result.json";
@@ -156,8 +156,8 @@ pub fn check_trial(directory: &Path) -> Result<CheckedTrial, CheckError> {
         history = History { truncated: Some(failure), cut: true, ..History::default() };
     }
     let mut findings = hosts::findings(&facts, &mut history);
-    // Kinds that count towards the verdict come first, so that their violations get the lowest
-    // numbers.
+    // Kinds that count towards the verdict come first, because violations are numbered in this
+    // order in reports and for `lockbench history`.
     findings.sort_by_key(|finding| !facts.counted.contains(&finding.kind));
     let imbalance = imbalance(&facts, &history, figures.finished() + contenders)
         .or_else(|| false_grants(contradictions))
@@ -247,8 +247,8 @@ fn only_uncontended(facts: &TrialFacts, findings: &[Finding]) -> bool {
         && open.all(|it| it.reason.as_ref().is_some_and(|reason| reason.ends_with(UNCONTENDED)))
 }
 
-/// Caps the opportunities for a data anomaly at the number of `contended` holds, because an
-/// uncontended write cannot cause one.
+/// For a finding about the protected data, such as lost updates, caps the number of opportunities
+/// for a violation at the number of `contended` holds. An uncontended write cannot corrupt data.
 fn cap_opportunities(finding: &mut Finding, contended: u64) {
     if finding.kind.is_damage() {
         finding.exposures = finding.exposures.min(contended.max(finding.count));

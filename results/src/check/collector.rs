@@ -60,7 +60,7 @@ pub struct MetricsCollector<'a> {
     outside_window: u64,
     /// Acquisitions within the window, excluding requests that the workload then rejected.
     grants: u64,
-    /// Those of `grants` whose work was completed.
+    /// The acquisitions in `grants` whose work under the lock was completed.
     completed: u64,
     /// All acquisitions within the window.
     locks: u64,
@@ -176,7 +176,7 @@ impl<'a> MetricsCollector<'a> {
             (true, false) => Tag::unfinished(kind),
             (false, _) => Tag::new(kind, outcome),
         };
-        // Operations that never reached a worker are recorded with an out-of-range worker number.
+        // An out-of-range worker number marks an operation that never reached a worker.
         let taken = operation.op.worker() < self.facts.workers;
         let released = operation.flags & flags::RELEASE_FAILED == 0;
         if self.facts.open_load {
@@ -322,8 +322,8 @@ impl<'a> MetricsCollector<'a> {
         Some(if unopposed { 1.0 } else { jain })
     }
 
-    /// Returns the handoff counts over all keys, and the statistics of the key with the most
-    /// acquisitions. Those of other keys are dropped, because there may be a million keys.
+    /// Returns the counts of lock handoffs over all keys, and the statistics of the key with the
+    /// most acquisitions. Other keys' statistics are dropped, because there may be a million.
     fn handoffs(&mut self, history: &History) -> (HandOvers, Option<KeyHandoffs>) {
         let mut sum = HandOvers::default();
         let mut busiest: Option<KeyHandoffs> = None;

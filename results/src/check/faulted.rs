@@ -1,5 +1,7 @@
-//! Adjusts the findings of a trial with faults. In such a trial, the opportunities for a violation
-//! are fault injections instead of acquisitions.
+//! Adjusts the findings of a trial with faults. A `valid` verdict needs opportunities for a
+//! violation. Without faults these are contended acquisitions. With faults they are the injections
+//! that tested the lock, because another client sent an acquire while it could have been granted
+//! twice.
 
 use std::collections::HashSet;
 

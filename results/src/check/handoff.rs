@@ -1,4 +1,5 @@
-//! Handoffs of an exclusive lock between holders, and the time breakdown of its key.
+//! Measures how an exclusive lock passes from one holder to the next (a handoff), and how much of
+//! the time its key is held, being handed off, or idle.
 
 use crate::analysis::checker::Wait;
 use crate::analysis::wait::latest_ends;
@@ -11,9 +12,10 @@ use crate::run::{HandOvers, TimeSplit};
 /// Handoff statistics of one key.
 #[derive(Debug, Default)]
 pub(crate) struct KeyHandoffs {
-    /// Acquisitions within the window.
+    /// Acquisitions within the measurement window.
     pub(crate) grants: u64,
-    /// Handoffs by type.
+    /// The number of handoffs by type: to a waiter, to a new arrival that overtook the waiters
+    /// (barging), with no client waiting, or overlapping the previous hold.
     pub(crate) counts: HandOvers,
     /// Time from the release call to the next acquisition, if the next holder was already waiting.
     pub(crate) latencies: Option<Latencies>,

@@ -1,4 +1,5 @@
-//! The metrics of each load host, and what can be checked when one is lost.
+//! The metrics of each load host (a machine that generates load in a distributed run), and what can
+//! still be checked when one is lost.
 
 use std::collections::BTreeMap;
 

@@ -11,11 +11,11 @@ use crate::stats::percentiles::{Percentile, Percentiles};
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct NeighbourFacts {
-    /// Before the load began, nanoseconds.
+    /// Latencies before the load began, in nanoseconds.
     pub quiet_ns: Vec<Nanos>,
-    /// Under load, within the window, nanoseconds.
+    /// Latencies under load, within the measurement window, in nanoseconds.
     pub loaded_ns: Vec<Nanos>,
-    /// Probes without a reply, both before and under load.
+    /// The number of GETs that got no reply, both before and under load.
     pub failed: u64,
 }
 

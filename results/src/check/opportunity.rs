@@ -17,7 +17,7 @@ use crate::history::injection::property::Property;
 /// least this long before the release; otherwise it may have reached the server after the release.
 const IN_TRANSIT: Nanos = 1_000_000;
 
-/// How a fault can lead to a violation.
+/// How a fault can lead to a violation. Each variant describes what the fault does.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Effect {
     /// It can silently drop the locks that are held at that moment. Only a reply from the service
@@ -59,7 +59,7 @@ struct Acquire {
     shared: bool,
 }
 
-/// The acquires of a history, by key and by call time.
+/// The acquires of a history, sorted by key, then by call time.
 struct Acquires<'a> {
     history: &'a History,
     all: Vec<Acquire>,
@@ -119,8 +119,8 @@ impl<'a> Acquires<'a> {
         Self { history, all, lease }
     }
 
-    /// Whether these acquires tested `injection`, which took effect at `at` and was repeated at
-    /// `next`.
+    /// Whether these acquires tested `injection`, which took effect at `at`. The same fault was
+    /// next injected at `next`.
     fn test(&self, injection: &Injection, at: Nanos, next: Nanos) -> bool {
         let (effect, ended) = (Effect::of(injection), injection.ended.unwrap_or(at));
         if effect == Effect::LostNotifications {
@@ -174,8 +174,8 @@ impl<'a> Acquires<'a> {
             };
             eligible && op != hold.op && !(shared && hold.has(flags::SHARED))
         };
-        // If a rival acquired the key during the hold, the lock was tested, no matter when that
-        // rival called acquire.
+        // If a competing client acquired the key during the hold, the lock was tested, no matter
+        // when that client called acquire.
         let later = holds[holds.partition_point(|other| other.start <= at_risk_from)..].iter();
         let mut meanwhile = later.take_while(|other| other.start < until);
         if meanwhile.any(|other| rival(other.op, other.has(flags::SHARED))) {

@@ -1,4 +1,4 @@
-//! Which injections affected a held lock, and how soon its key was acquired again.
+//! Which fault injections affected a held lock, and how soon its key was acquired again.
 
 use std::collections::BTreeSet;
 
@@ -15,7 +15,7 @@ use crate::history::injection::{Injection, Injections};
 /// no recovery time.
 ///
 /// Each application instance has `per_instance` workers. No operation starts after `load_end`. The
-/// number of opportunities for a violation, `hit`, is left for the caller to fill in.
+/// count `hit`, the injections that tested the lock, is left for the caller to fill in.
 pub(crate) fn measure_recovery(
     injections: &[Injection],
     history: &History,
@@ -66,9 +66,9 @@ fn next_fault(injections: &[Injection], at: Nanos) -> Nanos {
         .unwrap_or(Nanos::MAX)
 }
 
-/// The first acquisition, from index `next` on, that shows the key to be available again. It does
-/// not count if a worker re-enters a hold that it left on the server, or if that hold expired only
-/// because the load ended.
+/// The first acquisition, from index `next` on, that shows the key to be available again. A
+/// worker's re-entries into a hold that it left on the server are skipped. `None` if the key was
+/// not acquired again, or if such a hold expired only because the load ended.
 fn recovered(holds: &[Hold], mut next: usize, next_fault: Nanos, load_end: Nanos) -> Option<&Hold> {
     while let Some(run) = leftover::next_run(holds, next)
         && (run.start == next || holds[run.start].start < next_fault)

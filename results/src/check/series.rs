@@ -14,7 +14,8 @@ pub(crate) struct Series {
     counts: TrialSeries,
     step: Nanos,
     activity: Activity,
-    /// Whether the lock itself is the rate limiter.
+    /// Whether the workload uses the lock itself as a rate limiter. A denied acquire is then a
+    /// normal answer, and counts as a served request.
     pub(super) lapse: bool,
 }
 

@@ -35,7 +35,7 @@ pub struct TrialResult {
     pub format: u32,
     /// Id of the run.
     pub run: String,
-    /// Id of the cell.
+    /// Id of the cell: the combination of strategy, workload, load and fault that this trial ran.
     pub cell: String,
     /// Trial number, from 1.
     pub trial: u32,
@@ -50,7 +50,8 @@ pub struct TrialResult {
 }
 
 impl TrialResult {
-    /// Whether it lacks metrics that checking its histories again would add.
+    /// Whether an earlier version wrote this result, so that checking the trial again would add
+    /// metrics.
     pub fn is_outdated(&self) -> bool {
         self.figures.served_per_second().is_none()
     }
@@ -80,7 +81,7 @@ pub struct TrialMetrics {
     pub grants: u64,
     /// `grants` per second.
     pub throughput: f64,
-    /// Operations offered in the window.
+    /// Operations that the load generator scheduled within the window.
     pub offered: u64,
     /// Operations that succeeded and completed their work within the SLO; `None` without an SLO.
     pub good: Option<u64>,
@@ -96,10 +97,10 @@ pub struct TrialMetrics {
     /// The load hosts of a distributed run, by name.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub hosts: BTreeMap<String, HostLoad>,
-    /// Percentiles of each latency, by tag. Merging trials uses the histograms, but takes `max` and
-    /// `clipped` from here.
+    /// Percentiles of each latency, by a tag such as `response.granted`. When trials are merged,
+    /// percentiles are recomputed from the histograms, but `max` and `clipped` are taken from here.
     pub latencies: BTreeMap<String, Percentiles>,
-    /// Handoffs by type.
+    /// How often a lock passed from one holder to the next, by type of handoff.
     pub hand_overs: HandOvers,
     /// Jain's fairness index of the acquisitions per worker.
     pub jain: Option<f64>,
@@ -107,7 +108,7 @@ pub struct TrialMetrics {
     pub overtakes: u64,
     /// The longest wait, nanoseconds.
     pub longest_wait_ns: Option<u64>,
-    /// Breakdown of wall time on the busiest key.
+    /// The shares of the window in which the busiest key was held, being handed off, and idle.
     pub time_split: Option<TimeSplit>,
     /// The throughput limit of the busiest key and its achieved throughput, in acquisitions per
     /// second.
@@ -116,8 +117,8 @@ pub struct TrialMetrics {
     /// `None` in results of earlier versions; use `grants` there.
     #[serde(default)]
     pub locks: Option<u64>,
-    /// Like `locks`, but between the two samples of the server counters. Server costs are divided
-    /// by this.
+    /// All acquisitions between the two times at which the server's counters were sampled. Server
+    /// costs are divided by this to give the cost per acquisition.
     #[serde(default)]
     pub locks_seen: Option<u64>,
     /// Commands that the lock's server executed.
@@ -135,7 +136,7 @@ pub struct TrialMetrics {
     /// Watch notifications sent to clients.
     #[serde(default)]
     pub watches: Option<u64>,
-    /// CPU time of all agents, microseconds.
+    /// CPU time of all load processes (agents), microseconds.
     pub agent_cpu_us: Option<u64>,
     /// The reasons why the load generator was saturated; empty if it was not.
     pub generator_saturated: Vec<String>,
@@ -153,7 +154,7 @@ pub struct TrialMetrics {
     /// `None` if the probe did not run.
     #[serde(default)]
     pub neighbour_failed: Option<u64>,
-    /// Injection counts; `None` if no injection was scheduled.
+    /// Counts of the fault injections; `None` if no injection was scheduled.
     #[serde(default)]
     pub injections: Option<Injections>,
     /// Acquisitions before, during and after faults; `None` if no fault took effect.
@@ -166,7 +167,7 @@ pub struct TrialMetrics {
     /// in nanoseconds.
     #[serde(default)]
     pub waiting_ns: Option<u64>,
-    /// Whether its locks had leases, fixed or renewed.
+    /// Whether the trial's locks had leases, fixed or renewed.
     #[serde(default)]
     pub leased: Option<bool>,
     /// The driver (the process of a real client library), if the lock ran in one.
@@ -178,7 +179,7 @@ pub struct TrialMetrics {
     /// Requests that the servers counted.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub server_requests: Option<u64>,
-    /// The results of the other workloads.
+    /// The results of the workloads that have no field of their own here.
     #[serde(flatten)]
     pub business: Business,
     /// Operations rejected by fencing, over the whole trial.
@@ -203,8 +204,8 @@ pub struct TrialMetrics {
     /// whole trial; `None` if an agent did not report.
     #[serde(default)]
     pub requests: Option<(u64, u64)>,
-    /// Confirmed injections that were followed by a violation that counts towards the verdict;
-    /// `None` if violations cannot be attributed.
+    /// The number of confirmed fault injections that were followed by a violation that counts
+    /// towards the verdict; `None` if violations cannot be attributed to individual injections.
     #[serde(default)]
     pub violated_injections: Option<u64>,
     /// Served requests and faults over the window, in short steps for a chart.

@@ -1,4 +1,5 @@
-//! Distinguishes a lock that was granted twice from a holder that ran past its lease or session.
+//! Finds the cause of each overlap of two holds: either the service granted the lock twice (a
+//! double grant), or a holder kept working past its lease or session (an overrun).
 
 use std::collections::{BTreeSet, HashMap};
 
@@ -51,7 +52,8 @@ pub(super) fn count(
         add(Cause::Unknown, it.count - it.within_lease - it.past_lease, None);
     }
     // A client that checks its lease stops before the server expires the lock, so the holds of a
-    // double grant may not overlap. Use the count of the split-grant checker if it is higher.
+    // double grant may not overlap. The `SplitGrant` finding counts pairs of holds that two servers
+    // honoured at once, so use its count if that is higher.
     if let Some(split) = findings.iter().find(|it| it.kind == ViolationKind::SplitGrant) {
         split.instants.iter().for_each(|at| add(Cause::DoubleGrant, 0, Some(*at)));
         let (sum, _) = &mut found[Cause::DoubleGrant as usize];
@@ -116,15 +118,15 @@ fn could_not_renew(facts: &TrialFacts, hold: &Hold, learned: Option<&Nanos>, at:
             return false;
         };
         let affected = match &injection.cut {
-            // Only session-based locks are affected, because an isolated Redis master goes on
-            // renewing leases.
+            // A partition stops renewals only for session-based locks, because an isolated Redis
+            // master goes on renewing leases.
             Some(cut) => cut.isolates(hold.op) && session.is_some(),
             None => injection.workers.is_some() && injection.concerns(hold.op.worker()),
         };
         let long =
             session.or(facts.renewed_lease_ns).is_some_and(|lease| to.min(at) - from >= lease / 3);
-        // No client can renew during an election, so one on the majority side may abandon its
-        // session too.
+        // No client can renew during a leader election, so a client on the majority side may
+        // abandon its session too.
         let gave_up = session.is_some()
             && injection.has(Property::ForcesElection)
             && learned.is_some_and(|it| (from..at).contains(it));

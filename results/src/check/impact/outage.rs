@@ -13,7 +13,7 @@ struct Acquire {
     returned: Nanos,
     granted: bool,
     /// When this acquire began to wait for a key that was not in use; `Nanos::MAX` if it never did.
-    /// After sorting, this becomes the minimum over this acquire and all that returned later.
+    /// `Acquires::of` then lowers it to the minimum over this acquire and all that returned later.
     waiting_since: Nanos,
 }
 
@@ -28,7 +28,7 @@ impl Acquires {
                 .filter(|wait| include(wait.op) && wait.flags & flags::CONTENDER == 0)
                 .map(|wait| (wait.from, wait.to, false));
             all.extend(granted.chain(others).map(|(called, returned, granted)| {
-                // Waiting for one of these clients to finish its work is not an outage.
+                // Time spent waiting for an included client to release the key is not an outage.
                 let holder = holds[..holds.partition_point(|hold| hold.start < returned)].last();
                 let waiting_since = match holder.and_then(|hold| hold.release_call()) {
                     Some(released) if released <= returned => called.max(released),
@@ -60,8 +60,8 @@ impl Acquires {
         })
     }
 
-    /// The gaps between acquisitions after `from`. Each item has the start of a gap, and its length
-    /// counted from when a client first waited for an unused key.
+    /// The gaps between acquisitions after `from`. Each item has the start of a gap and its length.
+    /// The length excludes any time before a client first waited for a key that was not in use.
     pub(super) fn gaps(&self, mut from: Nanos) -> impl Iterator<Item = (Nanos, Span)> {
         self.after(from).split_inclusive(|it| it.granted).filter_map(move |gap| {
             let last = gap.last().filter(|_| gap[0].waiting_since != Nanos::MAX)?;
