@@ -7,8 +7,8 @@ use crate::report::value::Value;
 use crate::run::CellResult;
 use crate::stats::percentiles::Percentile;
 
-/// The number of violations of `kind`. There is no data if `business`, the results of the workload
-/// that the column belongs to, is `None`.
+/// The number of violations of `kind`. `business` holds the results of the workload that the column
+/// belongs to; if it is `None`, the cell ran another workload and has no data.
 fn anomalies<T>(cell: &CellResult, business: Option<T>, kind: ViolationKind) -> Value {
     Value::count(business.and_then(|_| Some(cell.finding(kind)?.count)))
 }

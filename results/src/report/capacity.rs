@@ -1,4 +1,5 @@
-//! The results of a capacity search, as sentences.
+//! Describes the results of a capacity search, which looks for the highest request rate that meets
+//! the SLO.
 
 mod sizing;
 

@@ -67,7 +67,8 @@ pub(crate) fn response(cell: &CellResult, at: Percentile) -> Value {
     Value::ranked(cell, LatencyKind::Response, cell.response_us.and_then(|it| it.granted), at)
 }
 
-/// The 95% upper bound of the violation rate if none was observed in n opportunities: 3 / n.
+/// The 95% upper bound of the violation rate, by the rule of three: 3 / n if none was observed in n
+/// opportunities for one.
 fn upper_bound(cell: &CellResult) -> Value {
     let clean = cell.exposures().filter(|count| *count > 0 && cell.verdict == Some(Verdict::Valid));
     Value::share(clean.map(|count| (3.0 / count as f64).min(1.0)))
@@ -80,7 +81,7 @@ fn handoff(cell: &CellResult) -> Value {
     Value::percentile(cell.hand_over_us.filter(|_| serial), Percentile::P50)
 }
 
-/// `time`, unless a key never recovered.
+/// Returns `time`, or `Value::Never` if some key was never acquired again after a fault.
 fn unless_stuck(cell: &CellResult, time: Value) -> Value {
     if cell.injections.is_some_and(|it| it.stuck > 0) { Value::Never } else { time }
 }
@@ -90,8 +91,8 @@ fn outage(cell: &CellResult) -> Value {
     span.map_or(Value::NoData, |_| unless_stuck(cell, Value::span(span)))
 }
 
-/// Falls back to `goodput` for runs that did not save SLO attainment, because the two are equal if
-/// no request was rejected.
+/// The share of requests served within the SLO. For a run that did not save it, uses `goodput` if
+/// the workload rejected no request, because the two are then equal.
 fn slo_attainment(cell: &CellResult) -> Value {
     Value::share(cell.slo_attainment().or(cell.goodput.filter(|_| cell.rejected() == 0)))
 }

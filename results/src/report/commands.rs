@@ -10,8 +10,8 @@ use crate::text::escape::shell;
 /// The key of the saved scenario that records how the run was started. It does not affect what is
 /// measured.
 ///
-/// Its entries are `scenario` (the original file, if the saved copy lacks its secrets), `trial`,
-/// `allow-exec`, and the command-line `flags` for the NATS broker.
+/// Its entries are `scenario` (the path of the original file, if secrets were removed from the
+/// saved copy), `trial`, `allow-exec`, and the command-line `flags` for the NATS broker.
 pub const INVOCATION: &str = "invocation";
 
 /// The command that runs `cell` again, or only one `trial` of it.

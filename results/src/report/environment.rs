@@ -1,5 +1,5 @@
-//! The environment section of a report: hosts, servers, and the results of the selftest and the
-//! controls.
+//! The environment section of a report: hosts, servers, and the results of the controls and of
+//! lockbench's selftest.
 //!
 //! A control is a strategy with a known verdict that is run to validate the checkers.
 
@@ -127,7 +127,7 @@ fn selftest(score: &Value, lang: Lang) -> String {
     }
 }
 
-/// The controls that gave the expected verdict, one line for all their workloads.
+/// One line for each control that gave the expected verdict, listing the workloads on which it did.
 fn controls(run: &RunResult, lang: Lang) -> Vec<String> {
     let right = || run.controls.iter().filter(|control| control.right());
     let line = |ControlResult { control, expected, .. }: &ControlResult| {

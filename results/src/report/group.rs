@@ -1,4 +1,5 @@
-//! Cells that differ only in their strategy, and so can be compared.
+//! Groups of cells that differ only in their strategy, and so can be compared. A cell is one
+//! combination of strategy, workload, load and fault.
 
 use itertools::Itertools;
 
@@ -107,7 +108,8 @@ pub(crate) fn verdict(cell: &CellResult, lang: Lang) -> String {
     }
 }
 
-/// The verdict of a lock that stayed safe by refusing requests.
+/// The verdict text for a lock that stayed safe during a fault by refusing all requests; `None` for
+/// any other lock.
 pub(super) fn unavailable(cell: &CellResult, lang: Lang) -> Option<String> {
     let safe = cell.verdict == Some(Verdict::Valid) && cell.overlaps()?.count == 0;
     let outage = cell.impact.filter(|it| safe && it.refused > 0)?.outage?;

@@ -7,7 +7,8 @@ use crate::run::wording::duration;
 use crate::run::{CellResult, RunResult};
 use crate::text::lang::{Lang, tr};
 
-/// A sentence with the number of hosts, and their largest start skew and clock error.
+/// A sentence with the number of hosts, and their largest clock error and start skew (the deviation
+/// from the common start time).
 pub(super) fn summary(run: &RunResult, lang: Lang) -> Option<String> {
     let count = run.scenario["hosts"].as_u64()?;
     let hosts = merge(run.cells.iter().map(|cell| &cell.hosts));

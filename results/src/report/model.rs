@@ -24,7 +24,7 @@ use crate::text::escape::shell;
 use crate::text::lang::{Lang, tr};
 use crate::trace::{Trace, swim_lanes};
 
-/// The maximum number of non-passing cells listed for one gate.
+/// The maximum number of non-passing cells listed for one gate (a pass/fail rule of the scenario).
 const GATE_CELLS_MAX: usize = 10;
 
 /// How a report is presented.
@@ -73,7 +73,7 @@ pub(crate) struct Note {
     pub(crate) command: Option<String>,
 }
 
-/// One example of a kind of violation.
+/// The timeline diagram of one violation, shown as an example of its kind.
 pub(crate) struct Timeline {
     pub(crate) kind: ViolationKind,
     pub(crate) cell: String,

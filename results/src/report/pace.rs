@@ -13,11 +13,13 @@ pub(super) enum Pace {
     Schedule,
     /// Closed-loop workers that spend most of their time in think time.
     ThinkTime,
-    /// This share of the requests was rejected before the lock.
+    /// The workload rejected this share of the requests without acquiring the lock, for example
+    /// because an item was sold out.
     PreCheck(f64),
     /// This share of the requests was served from a cache.
     CacheHits(f64),
-    /// The key, the permits or the workers are occupied by holds nearly all the time.
+    /// The time spent under the lock: the key, all semaphore permits or all workers are occupied by
+    /// holds nearly all the time.
     HoldTime,
 }
 
@@ -38,8 +40,8 @@ impl Pace {
         held.into_iter().flatten().any(|share| share >= SATURATED).then_some(Self::HoldTime)
     }
 
-    /// Whether a slower lock would serve about as many requests, so that only latency compares
-    /// locks.
+    /// Whether a slower lock would serve about as many requests, so that locks can be compared only
+    /// by latency.
     pub(super) const fn masks_lock_speed(self) -> bool {
         matches!(self, Self::Schedule | Self::ThinkTime | Self::PreCheck(_))
     }
@@ -59,7 +61,8 @@ impl Pace {
     }
 }
 
-/// The offered and the served rate of an open-loop cell that fell behind.
+/// The offered and the served requests per second of an open-loop cell; `None` unless it failed to
+/// serve more than 5% of its load.
 pub(super) fn shortfall(cell: &CellResult) -> Option<(f64, f64)> {
     /// Up to this many requests may be in flight at the start or end of the measurement window, so
     /// missing that few is not a shortfall.
@@ -81,13 +84,14 @@ pub(super) fn workers(cell: &CellResult) -> Option<f64> {
     Some(clients["instances"].as_f64()? * clients["workers"].as_f64()?)
 }
 
-/// The share of all permits that is in use.
+/// The share of all semaphore permits that is in use.
 pub(super) fn permit_utilisation(cell: &CellResult) -> Option<f64> {
     let resources = cell.head.options["workload"]["resources"].as_f64()?;
     Some(holders(cell)? / (resources * cell.business.permits?.limit as f64))
 }
 
-/// The mean number of clients that hold a lock, by Little's law.
+/// Estimates the mean number of clients that hold a lock, by Little's law: the throughput times the
+/// median hold time.
 fn holders(cell: &CellResult) -> Option<f64> {
     Some(cell.throughput.as_ref()?.median * cell.hold_us?.granted?.p50? / 1e6)
 }

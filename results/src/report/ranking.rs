@@ -77,7 +77,7 @@ pub(super) fn eligible(cell: &CellResult) -> bool {
         && !cell.head.strategy.starts_with("control-")
 }
 
-/// Ranks the eligible `cells`; `None` if they cannot be compared.
+/// Ranks those of `cells` that are `eligible`; `None` if they cannot be compared.
 pub(super) fn rank<'r>(cells: &[&'r CellResult]) -> Option<Ranking<'r>> {
     let cells = cells.iter().copied().filter(|cell| eligible(cell)).collect_vec();
     let basis = Basis::of(&cells);
@@ -112,9 +112,9 @@ pub(super) fn rank<'r>(cells: &[&'r CellResult]) -> Option<Ranking<'r>> {
     })
 }
 
-/// Whether `cell` has the best value of `column` among the `cells` without violations, and the
-/// worst is clearly behind. For a duration, lower is better. Values that are displayed identically
-/// all count as best.
+/// Whether `cell` has the best value of `column` among the `cells` without violations, and that
+/// value is clearly better than the worst. For a duration, lower is better. Values that are
+/// displayed identically all count as best.
 pub(super) fn is_best(cells: &[&CellResult], column: &Column, cell: &CellResult) -> bool {
     let score = |cell: &CellResult| {
         let clean = cell.verdict == Some(Verdict::Valid) || cell.uncontended;

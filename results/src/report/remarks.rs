@@ -42,7 +42,7 @@ fn wake_ups(cell: &CellResult, lang: Lang) -> Option<String> {
     ))
 }
 
-/// The injection counts, if any was scheduled.
+/// A line with the counts of fault injections, if any was scheduled.
 fn faults(cell: &CellResult, lang: Lang) -> Option<String> {
     let Injections { planned, proved, hit, locks, sessions, stuck, .. } = cell.injections?;
     let several = (locks > hit).then(|| {
@@ -87,7 +87,8 @@ fn violated_trials(cell: &CellResult, lang: Lang) -> Option<String> {
     ))
 }
 
-/// A phase in which fewer acquisitions than this are expected is too short to give a rate.
+/// A phase (before, during or after the faults) in which fewer acquisitions than this are expected
+/// is too short to give a rate.
 const ACQUISITIONS_EXPECTED_MIN: f64 = 5.0;
 
 /// The acquisition rate before, during and after the faults, with the total length of each phase.
@@ -129,8 +130,8 @@ fn loss_notice(cell: &CellResult, lang: Lang) -> Option<String> {
     ))
 }
 
-/// After fencing tokens restart from a lower value, the resource rejects valid holders too, until
-/// the tokens catch up.
+/// Remarks that the fencing rejections include valid holders, if the tokens restarted from a lower
+/// value. The resource then rejects every holder until the tokens catch up.
 fn fencing_after_token_reset(cell: &CellResult, lang: Lang) -> Option<String> {
     let refused = cell.stale_writes?.rejected.filter(|refused| *refused > 0)?;
     let fell = cell.finding(ViolationKind::TokenNotMonotonic)?.count > 0;

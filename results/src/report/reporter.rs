@@ -11,7 +11,8 @@ pub trait Reporter {
     /// Writes `run` to `out`.
     fn render(&self, run: &RunResult, out: &mut dyn io::Write) -> io::Result<()>;
 
-    /// Writes `report` to `out`. Machine-readable formats ignore the view and write only the run.
+    /// Writes `report` to `out`. Machine-readable formats ignore the language and level of detail,
+    /// and write only the run.
     fn render_report(&self, report: &Report<'_>, out: &mut dyn io::Write) -> io::Result<()> {
         self.render(report.run, out)
     }

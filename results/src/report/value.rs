@@ -73,8 +73,8 @@ impl Value {
             Self::Micros(micros) if cell.is_lower_bound(kind.name(), at) => {
                 Self::AtLeastMicros(micros)
             }
-            // Only the response time can be censored. Other latencies may be missing because the
-            // workload does not have them.
+            // Only a missing response time is reported as `Censored` (unfinished within the trial).
+            // Other latencies may be missing because the workload does not have them.
             Self::NoData if kind == LatencyKind::Response && cell.cuts(at) => Self::Censored,
             value => value,
         }

@@ -13,7 +13,7 @@ use crate::text::escape::shell;
 use crate::text::lang::{Lang, tr};
 use crate::text::quantity::quantity;
 
-/// Alerts that concern the whole run: it is untrusted or incomplete.
+/// Alerts that concern the whole run: it failed its self-checks, or is incomplete.
 pub(super) fn alerts(run: &RunResult, lang: Lang) -> Vec<String> {
     let untrusted = run.distrust().map(|why| {
         tr!(
@@ -67,7 +67,8 @@ pub(super) fn many_failed(cell: &CellResult) -> bool {
     })
 }
 
-/// The warnings of a run: first why verdicts are unknown, last the errors of single cells.
+/// The warnings of a run. The reasons for `unknown` verdicts come first, and the request errors of
+/// individual cells last.
 pub(super) fn warnings(run: &RunResult, groups: &[Group<'_>], lang: Lang) -> Vec<String> {
     let cells =
         || groups.iter().flat_map(|group| group.cells.iter().map(move |cell| (group, *cell)));
@@ -104,7 +105,7 @@ pub(super) fn warnings(run: &RunResult, groups: &[Group<'_>], lang: Lang) -> Vec
             "{names}：使用 Rust 客户端，速度与原版客户端库不同"
         ));
     }
-    // Under a fault, failed requests are expected.
+    // Skip cells with faults, where failed requests are expected.
     for (group, cell) in cells().filter(|(_, cell)| cell.injections.is_none()) {
         let name = group.name(cell);
         all.extend(cell.request_errors.lines().iter().map(|line| format!("{name}: {line}")));
@@ -134,8 +135,8 @@ fn unknown<'a>(
     reasons.iter().map(|it| it.0).unique().map(line).collect()
 }
 
-/// Warns about gates on `throughput` or `goodput` in cells with many rejections or cache hits,
-/// where these metrics do not reflect the speed of the lock.
+/// Warns about gates (pass/fail rules) on `throughput` or `goodput` in cells with many rejections
+/// or cache hits, where these metrics do not reflect the speed of the lock.
 fn misleading_gates(run: &RunResult, lang: Lang) -> Vec<String> {
     let distorted = |cell: &CellResult| {
         cell.outcomes.is_some_and(|it| cell.rejected() > it.granted) || cell.cache.is_some()

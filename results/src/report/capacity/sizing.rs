@@ -6,8 +6,9 @@ use crate::run::wording::{duration, number, percentage};
 use crate::text::lang::{Lang, tr};
 use crate::workload::segments::Segments;
 
-/// The longest `segments` setting that is printed. A longer one would be truncated, so the report
-/// refers to `run.json` instead.
+/// The longest `segments` setting that is printed, in bytes. That setting splits the stock of a
+/// flash sale item over several locks. A longer setting would be truncated, so the report refers to
+/// `run.json` instead.
 const SETTING_MAX: usize = 200;
 
 pub(super) fn advice(sizing: &Sizing, shape: &Shape, lang: Lang) -> Vec<String> {

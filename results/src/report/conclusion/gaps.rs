@@ -45,7 +45,7 @@ pub(super) fn missed_injections(groups: &[Group<'_>], lang: Lang) -> Option<Stri
     ))
 }
 
-/// Whether some trial sold its whole stock before its measured window.
+/// Whether some trial of a flash sale sold its whole stock during the warm-up.
 pub(super) fn sale_ended_early(cell: &CellResult) -> bool {
     cell.sale.is_some_and(|sale| sale.sold > 0 && sale.refused_before_lock > Some(0))
         && cell.head.options["workload"]["rounds"] != "unlimited"

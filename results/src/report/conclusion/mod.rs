@@ -15,8 +15,7 @@ use crate::run::{CellResult, RunResult};
 use crate::text::lang::{Lang, tr};
 use crate::text::quantity::quantity;
 
-/// With more faults or comparisons than this, they are summarised together instead of getting a
-/// sentence each.
+/// Up to this many faults or speed comparisons get a sentence each. More are summarised together.
 const SENTENCES_MAX: usize = 3;
 
 pub(super) fn conclusion(run: &RunResult, groups: &[Group<'_>], lang: Lang) -> Vec<String> {

@@ -59,7 +59,8 @@ impl Decision {
         meeting.chunk_by(|a, b| a.0 == b.0).map(sentence).collect()
     }
 
-    /// The conditions under which the strategy at `index` had violations or an unknown verdict.
+    /// The test conditions, such as faults, under which the strategy at `index` had violations or
+    /// an unknown verdict.
     fn reservations(&self, index: usize, lang: Lang) -> String {
         let under = |wanted: fn(Safety) -> bool| {
             let rows = self.rows.iter().filter(|row| {

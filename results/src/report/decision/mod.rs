@@ -1,4 +1,5 @@
-//! The decision matrix: the strategies of a run side by side, and which of them meet its gates.
+//! The decision matrix: the strategies of a run side by side, and which of them meet its gates (the
+//! pass/fail rules of the scenario).
 
 mod answer;
 mod requirements;
@@ -40,7 +41,8 @@ impl Row {
     }
 }
 
-/// Builds the matrix; `None` unless the run is trusted, and has several strategies and a fault.
+/// Builds the matrix; `None` if the run failed its self-checks, has only one strategy, or has no
+/// fault.
 fn decide(run: &RunResult, groups: &[Group<'_>], lang: Lang) -> Option<Decision> {
     let names = run.cells.iter().map(|cell| cell.head.strategy_label()).unique().collect_vec();
     if !run.trusted || names.len() < 2 || run.cells.iter().all(|cell| cell.head.fault == "none") {
@@ -74,7 +76,8 @@ fn variant<'r>(group: &Group<'r>) -> Option<&'r str> {
     group.cells.iter().map(|cell| cell.head.variant.as_deref()).all_equal_value().ok()?
 }
 
-/// The variant or the fault of `group`, and whatever else distinguishes it from the other `groups`.
+/// The label of `group` in the matrix: its scenario variant or else its fault, followed by whatever
+/// else distinguishes it from the other `groups`.
 fn condition(group: &Group<'_>, groups: &[Group<'_>], lang: Lang) -> String {
     let name = variant(group).unwrap_or(match group.cells[0].head.fault_label() {
         "none" => lang.pick("no fault", "无故障"),

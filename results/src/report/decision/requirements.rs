@@ -1,4 +1,5 @@
-//! The gates of a run, read as requirements on each strategy.
+//! Evaluates the gates of a run (the pass/fail rules of its scenario) as requirements on each
+//! strategy.
 
 use itertools::Itertools as _;
 

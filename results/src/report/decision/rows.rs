@@ -59,7 +59,7 @@ impl Table<'_> {
         });
     }
 
-    /// A row for each of `columns` in which any strategy has a value.
+    /// Adds a row for each of `columns` in which any strategy has a value.
     fn metrics(&mut self, topic: &str, columns: &[Column], condition: &Condition<'_>) {
         for column in columns.iter().filter(|column| condition.1.has(column)) {
             // Strip the `minority:` or `majority:` prefix, because the topic already names the
@@ -128,13 +128,14 @@ pub(super) fn all(conditions: &[Condition<'_>], strategies: &[&str], lang: Lang)
     table.rows
 }
 
-/// The column that measures recovery: the outage for a server fault, or for a client fault the time
-/// until the client's keys are acquired again.
+/// The column that measures recovery. For a server fault it is the longest outage; for a client
+/// fault, the time until the client's keys are acquired again.
 fn recovery(group: &Group<'_>) -> Column {
     if group.has(&OUTAGE) { OUTAGE } else { RECOVERY }
 }
 
-/// The longest recovery of `strategy` under the conditions that all `strategies` ran.
+/// The longest recovery time of `strategy`, over the conditions under which all `strategies` ran.
+/// `None` if there is no such time, or if a key never recovered.
 #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "the cast saturates")]
 pub(super) fn worst_recovery(
     conditions: &[Condition<'_>],
@@ -158,8 +159,8 @@ pub(super) fn worst_recovery(
     spans.reduce(Span::worst).filter(|span| span.us > 0)
 }
 
-/// How long the lock is held for: the session timeout that the servers granted, or else the lease
-/// that the client requested.
+/// The entry that says when an unreleased lock expires: the session timeout that the servers
+/// granted, or else the lease that the client requested.
 fn ownership(cell: &CellResult, lang: Lang) -> Entry {
     let lease = &cell.head.options["lock"]["lease"];
     let session = cell.session_timeout.map(|it| wording::duration(it.granted_us as f64));

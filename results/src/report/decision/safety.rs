@@ -33,7 +33,8 @@ fn injections(cell: &CellResult) -> Option<(u64, u64)> {
     cell.injections.map(|it| (it.proved.min(limit), it.hit.min(limit)))
 }
 
-/// An entry for violations that were observed.
+/// An entry for observed violations: how many of the injections led to one, or else how many
+/// violations there were.
 fn observed(
     cell: &CellResult,
     Overlaps { count, injections: seen }: Overlaps,
@@ -51,7 +52,8 @@ fn observed(
     }
 }
 
-/// An entry for no observed violation, with the upper bound of its rate.
+/// An entry for a cell in which no violation was observed, with the upper confidence bound of the
+/// violation rate.
 fn not_observed(cell: &CellResult, lang: Lang) -> Entry {
     let injections = injections(cell).map(|it| it.1);
     let of = injections.or_else(|| cell.exposures()).unwrap_or(0);

@@ -35,7 +35,7 @@ pub(super) struct Chart {
     faults: Vec<(f64, f64)>,
     /// The SLO in microseconds. If it is set, x is the arrival rate.
     slo: Option<f64>,
-    /// The capacity of each line, by name.
+    /// For each line, its name and the highest arrival rate that met the SLO.
     knees: Vec<(String, f64)>,
 }
 
@@ -52,7 +52,7 @@ impl Chart {
         escape::json(&serde_json::to_string(self).unwrap_or_default())
     }
 
-    /// `None` if there is nothing to draw.
+    /// Removes the points and lines that cannot be drawn; `None` if no line remains.
     fn drawable(mut self) -> Option<Self> {
         for line in &mut self.lines {
             line.points.retain(|(x, y)| (x + y).is_finite() && (*y > 0.0 || !self.latency));
@@ -102,7 +102,7 @@ pub(super) fn of_group(report: &Report<'_>, group: &Group<'_>) -> Vec<Chart> {
             bounds: Vec::new(),
         });
     }
-    // Overlapping windows become one.
+    // Merge overlapping fault windows.
     let faults = time.faults.iter().copied().sorted_by(|a, b| a.0.total_cmp(&b.0));
     time.faults = union(faults).collect();
     let what = if fine { lang.pick("Served", "处理") } else { lang.pick("Successful", "成功") };
@@ -150,8 +150,8 @@ fn seconds(
     Some(points.collect())
 }
 
-/// Charts of requests served and p99 against the first swept parameter, with a line for each
-/// strategy and each value of the other swept parameters.
+/// Charts of requests served and p99 against the first parameter that the scenario sweeps (runs at
+/// several values), with a line for each strategy and each value of the other swept parameters.
 pub(super) fn sweeps(report: &Report<'_>) -> Vec<Chart> {
     let cells = report
         .groups

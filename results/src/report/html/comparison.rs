@@ -1,4 +1,4 @@
-//! The page of a comparison.
+//! The HTML page that compares two sets of results.
 
 use std::io;
 
@@ -8,7 +8,8 @@ use crate::comparison::{CellChange, Comparison, Outcome, table};
 use crate::report::html::page;
 use crate::text::lang::Lang;
 
-/// The interval bars span changes from minus to plus this share.
+/// The largest relative change that the bar of a confidence interval can show, in either direction:
+/// 0.5 means −50% to +50%.
 const RANGE: f64 = 0.5;
 
 #[derive(Template)]

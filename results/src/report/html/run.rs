@@ -24,7 +24,8 @@ use crate::trace::swim_lanes::style;
 
 /// With more groups than this, their sections start collapsed.
 const GROUPS_OPEN: usize = 5;
-/// With more strategies than this, the matrix has them as rows, unless there are even more groups.
+/// Strategies are the columns of the overview table, unless there are more of them than both this
+/// number and the number of groups. Then they are its rows.
 const STRATEGIES_ACROSS: usize = 6;
 
 #[derive(Template)]
@@ -81,7 +82,7 @@ impl<'a> Page<'a> {
         self.report.run.trusted && is_best(&self.report.groups[*index].cells, column, cell)
     }
 
-    /// The business result of `cell`, such as "sold 100, oversold 0".
+    /// The workload's own result in `cell`, such as "sold 100, oversold 0".
     fn outcome(&self, cell: &CellResult) -> String {
         let known = outcome_columns().filter(|it| it.value(cell) != Value::NoData);
         known

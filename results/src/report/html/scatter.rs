@@ -7,7 +7,8 @@ use crate::run::decision::{Candidate, Decision};
 use crate::run::wording;
 use crate::text::lang::Lang;
 
-/// Positions are percentages of the plot, from its lower left corner.
+/// The points and axis ticks of the plot. Positions are percentages of the plot, from its lower
+/// left corner.
 pub(super) struct Scatter<'a> {
     pub(super) marks: Vec<Mark<'a>>,
     pub(super) x_ticks: Vec<(f64, String)>,
@@ -22,7 +23,7 @@ pub(super) struct Mark<'a> {
 }
 
 impl<'a> Scatter<'a> {
-    /// `None` if no strategy has both values.
+    /// Lays out the plot; `None` if no strategy has both a served rate and a recovery time.
     pub(super) fn of(decision: &'a Decision) -> Option<Self> {
         let points = decision
             .strategies

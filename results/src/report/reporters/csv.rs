@@ -177,7 +177,8 @@ impl RowOf<'_> {
     }
 }
 
-/// The names of the latency fields that are lower bounds.
+/// The names of the latency fields that are only lower bounds, because operations were unfinished
+/// when their trial ended.
 fn lower_bounds(cell: &CellResult) -> String {
     let mut names = Vec::new();
     for latency in Latency::ALL {

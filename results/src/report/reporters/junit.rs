@@ -1,7 +1,7 @@
 //! `junit`: gates and controls as test cases, for the test view of a CI server.
 //!
 //! A cell that fails a gate is a failure. An inconclusive one is an error, never a pass. A gate
-//! that a filter excluded is skipped.
+//! that the `--only` filter excluded is skipped.
 //!
 //! Gates are the pass/fail rules of the scenario. A control is a strategy with a known verdict that
 //! is run to validate the checkers.

@@ -152,8 +152,8 @@ impl Reporter for OpenMetrics {
     }
 }
 
-/// Writes the exact percentiles or, with `bounds`, those that are lower bounds, under separate
-/// metric names.
+/// Writes the exact percentiles or, with `bounds`, those that are only lower bounds because
+/// operations were unfinished. The two kinds have different metric names.
 fn latencies(
     cells: &[(&CellResult, String)],
     bounds: bool,

@@ -23,7 +23,8 @@ pub(super) const ENTRY: Entry = Entry {
 };
 
 const WIDTH: usize = 100;
-/// The summary shows this many warnings, and this many cells of a failed gate.
+/// Without `--details`, at most `WARNINGS_MAX` warnings are shown, and `GATE_CELLS_MAX` cells for
+/// each failed gate (a pass/fail rule of the scenario).
 const WARNINGS_MAX: usize = 8;
 const GATE_CELLS_MAX: usize = 3;
 /// The maximum number of strategies in one table of the details.
