@@ -84,7 +84,8 @@ impl Breach {
     }
 }
 
-/// Locates two concurrent holds of one lock, or else a write made after another client had entered.
+/// Locates the overlap of two holds of one lock. If their times do not overlap, locates the earlier
+/// holder's late write, made after the other had entered the critical section.
 fn overlap(evidence: &[Event], lanes: &[Lane]) -> Option<Breach> {
     let mut grants = evidence.iter().filter(|event| event.kind == EventKind::AcquireReturn);
     let (earlier, later) = (grants.next()?, grants.next()?);
@@ -119,9 +120,12 @@ fn damage(kind: ViolationKind, lanes: &[Lane]) -> Option<Breach> {
     Some(Breach { from: at, to: at, lane, words })
 }
 
-/// The end of a wait: the waiter's own acquisition, or else the last other one in the evidence, or
-/// else the reply to the waiter. With `sent`, uses the time at which the winning request was sent,
-/// because the lock is known to be free only until then.
+/// When the wait that began with the acquire call `waiter` ended. In order of preference, that is
+/// the waiter's own acquisition, the last acquisition by another client in the evidence, or the
+/// reply to the waiter.
+///
+/// With `sent`, an acquisition is dated by when its request was sent, because the lock is known to
+/// be free only until then.
 fn wait_end(waiter: &Event, evidence: &[Event], lanes: &[Lane], sent: bool) -> Option<Nanos> {
     let is_answer = |event: &&Event| {
         event.kind == EventKind::AcquireReturn && event.key == waiter.key && event.at >= waiter.at

@@ -6,7 +6,7 @@ use crate::history::event::Nanos;
 use crate::history::injection::Injection;
 use crate::trace::lane::Lane;
 
-/// A confirmed injection, as shown in a trace.
+/// A fault injection whose effect was confirmed, as shown in a trace.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct FaultWindow {
     /// Name of the fault.
@@ -32,7 +32,8 @@ impl FaultWindow {
     }
 
     /// The last of `injections` that began by `at`, preferring one that affected a server or one of
-    /// `lanes`. Its effect may outlast it: a lost key, a shifted clock, an extra permit.
+    /// `lanes`. Even a fault that has ended can explain a violation, because its effect may remain:
+    /// a lost key, a shifted clock, an extra permit.
     pub(crate) fn last(injections: &[Injection], lanes: &[Lane], at: Nanos) -> Option<Self> {
         let windows = injections.iter().filter_map(|it| Self::one(it, lanes));
         windows.filter(|it| it.from <= at).max_by_key(|it| (it.concerns_a_lane(), it.from))

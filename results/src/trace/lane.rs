@@ -9,7 +9,7 @@ use crate::history::hold::Hold;
 pub struct Lane {
     /// The id of the operation.
     pub op: OpId,
-    /// The agent that ran it, from 0.
+    /// The load process (agent) that ran it, numbered from 0.
     pub agent: u32,
     /// Its application instance, numbered from 0 across all agents.
     pub instance: u32,
@@ -82,8 +82,8 @@ fn is_confirmed_write(event: &Event) -> bool {
     event.kind == EventKind::Write && event.outcome == StepOutcome::Ok
 }
 
-/// The interval from an operation's first access to the resource to one of its writes, in resource
-/// sequence numbers.
+/// The interval from an operation's first access to the resource to one of its writes, in the
+/// sequence numbers that the resource store gives to each access.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct ReadToWrite {
     op: OpId,
@@ -120,7 +120,7 @@ impl ReadToWrite {
     }
 }
 
-/// The indices of the named lanes that wrote, latest write first.
+/// The indices of the lanes that wrote and that the evidence names, latest write first.
 pub(crate) fn writers(lanes: &[Lane]) -> Vec<usize> {
     let named = (0..lanes.len()).filter(|index| lanes[*index].named);
     let mut writers: Vec<_> =
@@ -129,8 +129,8 @@ pub(crate) fn writers(lanes: &[Lane]) -> Vec<usize> {
     writers.into_iter().rev().map(|(_, index)| index).collect()
 }
 
-/// The named lane that caused a data anomaly: the last to write based on a stale read, or else the
-/// last to write.
+/// The index of the lane that caused a data anomaly, such as a lost update. Among the lanes that
+/// the evidence names, it is the last to write based on a stale read, or else the last to write.
 pub(crate) fn offending_writer(lanes: &[Lane]) -> Option<usize> {
     let writers = writers(lanes);
     let collided = writers.iter().find(|index| collision(lanes, **index).is_some());

@@ -43,9 +43,9 @@ pub struct Subject<'a> {
     pub trial: u32,
     /// Start of the measurement window.
     pub window_start: Nanos,
-    /// Its number within the trial, from 1.
+    /// The number of the violation within the trial, from 1.
     pub number: u32,
-    /// Whether violations of its kind decide the verdict of the cell.
+    /// Whether violations of this kind decide the verdict of the cell.
     pub counted: bool,
     /// The violation.
     pub violation: &'a Violation,
@@ -61,8 +61,8 @@ pub struct Trace<'a> {
     pub subject: Subject<'a>,
     /// The operations involved, in acquisition order.
     pub lanes: Vec<Lane>,
-    /// The faults that affected any lane since the first request, or else the last fault before the
-    /// violation.
+    /// The faults that affected any lane since the first acquire call. If none began by the time of
+    /// the violation, the last earlier fault is added.
     pub faults: Vec<FaultWindow>,
     /// The timeline entries, in time order.
     pub moments: Vec<Moment>,
@@ -99,8 +99,8 @@ impl<'a> Trace<'a> {
         Ok(trace)
     }
 
-    /// `limit` is the resource's concurrency limit, if the violation is that too many clients
-    /// entered.
+    /// Builds the trace. `limit` is the resource's concurrency limit if the violation is that too
+    /// many clients entered it, and `None` otherwise.
     fn with(
         subject: Subject<'a>,
         lanes: Vec<Lane>,

@@ -1,5 +1,5 @@
-//! Loads the operations involved in a violation from the histories: those that it names, and those
-//! that conflicted with them.
+//! Loads the operations involved in a violation from the histories: those that its evidence names,
+//! and those that conflicted with them.
 //!
 //! Each operation becomes one lane of the trace.
 
@@ -23,9 +23,10 @@ type Each<'a> = dyn FnMut((u32, u32), &[Event]) + 'a;
 /// Loads the operations involved in `violation`, in acquisition order. Fails if the histories in
 /// `directory` cannot be read.
 ///
-/// If there were too many holders, all of them are included. If the named operations do not explain
-/// a data anomaly, this adds the operation that wrote between the read and the write of a named
-/// one, and so made that read stale. The named operation that wrote last is tried first.
+/// If there were too many holders, all of them are included. If the named operations alone do not
+/// explain a data anomaly, such as a lost update, this adds the operation that wrote between the
+/// read and the write of a named one, and so made that read stale. The named operation that wrote
+/// last is tried first.
 pub fn lanes(
     directory: &Path,
     facts: &TrialFacts,
@@ -34,7 +35,8 @@ pub fn lanes(
     Ok(involved(directory, facts, violation)?.0)
 }
 
-/// The limit of concurrent clients, if `violation` is about that and not about a rate.
+/// The resource's limit of concurrent clients, if `violation` exceeded that limit. `None` for any
+/// other violation, including an exceeded rate limit, which has the same kind.
 pub(super) fn resource_limit(facts: &TrialFacts, violation: &Violation) -> Option<u32> {
     facts.checks.iter().find_map(|check| match check {
         Check::Overcrowding { limit } if violation.kind == ViolationKind::OverAdmission => {
@@ -85,8 +87,9 @@ pub(super) fn involved(
     Ok((lanes, omitted))
 }
 
-/// The operations besides the `named` ones that held the key when `last` acquired it, or that were
-/// inside when it entered.
+/// The operations besides the `named` ones that held the key when `last` acquired it. With
+/// `by_sequence`, those that were in the critical section when `last` entered it, according to the
+/// resource store's sequence numbers.
 fn holders(
     directory: &Path,
     facts: &TrialFacts,

@@ -1,4 +1,5 @@
-//! A trace as text, for a terminal: at most 25 lines, and a few more for each further holder.
+//! A trace as text, for a terminal: at most 25 lines for two operations, and a few more for each
+//! further one.
 
 use itertools::Itertools;
 

@@ -4,7 +4,7 @@ use super::frame::{LEFT, RIGHT, ROWS, width_of};
 
 /// The minimum gap between two labels in a row.
 const GAP: f64 = 8.0;
-/// The gap between a label and a leader line.
+/// The gap between a label and a leader line, the vertical line from a label to its marker.
 const BESIDE: f64 = 4.0;
 
 /// A label to be placed above `x`.
