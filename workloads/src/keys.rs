@@ -8,7 +8,8 @@ use rand_distr::{Distribution, Zipf};
 use rand_xoshiro::SplitMix64;
 use results::history::event::OpId;
 
-/// Makes the choice of a segment independent of the choice of its item.
+/// A seed salt for items that are split over several keys (segments). It makes the choice of the
+/// segment independent of the choice of the item.
 const SEGMENT_SALT: u64 = 0x0073_6567_6d65_6e74;
 
 /// How arrivals choose their lock key.
@@ -20,7 +21,7 @@ pub enum Pick {
     Uniform,
     /// Key `k` (from 1) has a share proportional to `k` to the power of minus `exponent`.
     Zipf {
-        /// Above 0. The classic Zipf distribution has 1.
+        /// The skew, greater than 0. The classic Zipf distribution has the exponent 1.
         exponent: f64,
     },
 }

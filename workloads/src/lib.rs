@@ -2,8 +2,8 @@
 //!
 //! A [`Workload`](workload::Workload) defines one operation: acquire the lock, access the protected
 //! resource, release the lock. It does so through a [`Session`](session::Session), the only place
-//! where lock calls become history events. No workload records anything itself, and this crate
-//! names no strategy.
+//! where lock calls become history events. No workload records anything itself, and this crate does
+//! not depend on any particular lock implementation.
 //!
 //! ```
 //! let entry = workloads::catalog::find("seckill").expect("it is in the catalogue");

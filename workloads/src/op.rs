@@ -18,7 +18,7 @@ pub enum Attempt {
 /// An operation that a worker has taken.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Op {
-    /// The worker and its sequence number.
+    /// Identifies the worker, and the number of this operation among that worker's.
     pub id: OpId,
     /// Number of the arrival, which all its attempts share.
     pub arrival: u64,

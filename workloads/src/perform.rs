@@ -76,15 +76,15 @@ async fn run(
     .await
 }
 
-/// A guard that records the end of an operation when dropped.
+/// Records the end of an operation when dropped.
 struct FinishGuard<'a> {
     op: &'a Op,
     recorder: Rc<Recorder>,
     /// The [`flags`] that the session sets on every event.
     flags: u16,
     outcome: Outcome,
-    /// When the operation completed: the time of its last event, or the current time if it has
-    /// awaited since. `None` if it did not complete.
+    /// When the operation completed: the time of its last event or, if it awaited after that event,
+    /// the time at which it returned. `None` if it did not complete.
     at: Option<Moment>,
 }
 

@@ -18,7 +18,7 @@ use crate::timer::Timer;
 pub struct Terms {
     /// What a client checks before each write.
     pub caller: Caller,
-    /// The resource-side protection.
+    /// How the protected resource defends itself if the lock fails, for example by fencing.
     pub guard: Guard,
     /// The acquire timeout.
     pub patience: Duration,

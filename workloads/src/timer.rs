@@ -37,8 +37,8 @@ impl Alarm {
     pub fn new() -> io::Result<Self> {
         let flags = TimerFlags::TFD_NONBLOCK | TimerFlags::TFD_CLOEXEC;
         let timer = TimerFd::new(ClockId::CLOCK_MONOTONIC, flags)?;
-        // The replacement, `AsyncFd::register`, is unsafe. `Descriptor` owns its file descriptor
-        // for its whole lifetime.
+        // `AsyncFd::new` is deprecated, but its replacement, `AsyncFd::register`, is unsafe. The
+        // call is sound because `Descriptor` owns its file descriptor for its whole lifetime.
         #[allow(deprecated, reason = "the successor is an unsafe function")]
         let timer = AsyncFd::new(Descriptor(timer))?;
         Ok(Self { timer })
@@ -154,7 +154,8 @@ impl Sleepers {
             self.due.pop();
             match self.slots[slot].take() {
                 Some(waker) => waker.wake(),
-                // Its sleeper was dropped; only now may the slot be used again.
+                // The sleeper was dropped. Its slot can be reused now that no heap entry refers to
+                // it.
                 None => self.free.push(slot),
             }
         }

@@ -133,9 +133,10 @@ pub trait Workload {
         None
     }
 
-    /// The commands that it sends to the resource store, including from its steps, in addition to
-    /// [`crate::register::COMMANDS`] and [`crate::register::BOOK_COMMANDS`]. List exactly those
-    /// used, in upper case: they define the minimum permissions.
+    /// The commands that it sends to the resource store, including from its Lua scripts, in
+    /// addition to [`crate::register::COMMANDS`] and [`crate::register::BOOK_COMMANDS`]. List
+    /// exactly those used, in upper case: they define the minimum Redis ACL permissions that the
+    /// workload needs.
     fn commands(&self) -> &'static [&'static str];
 
     /// The workload's own invariants. They are checked in addition to the general checks for its

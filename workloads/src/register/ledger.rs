@@ -25,8 +25,8 @@ pub(crate) async fn load(setup: &RegisterSetup, steps: &[&Step]) -> Result<(), R
     connect_and_load(setup, steps).await.map(drop)
 }
 
-/// Loads `steps` and sets the key `open`, without which they may not initialize keys. If Redis
-/// loses its data, it also loses `open`, so the steps fail instead of starting again from the
+/// Loads `steps` and sets the key `open`. Steps initialize a missing key only if `open` exists. If
+/// Redis loses its data, it also loses `open`, so the steps fail instead of starting again from the
 /// initial values.
 pub(crate) async fn open(setup: &RegisterSetup, steps: &[&Step]) -> Result<(), RegisterError> {
     let register = connect_and_load(setup, steps).await?;

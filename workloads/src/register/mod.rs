@@ -42,8 +42,8 @@ pub struct RegisterSetup {
     pub prefix: String,
 }
 
-/// A failure to run a step on the resource. A rejection by the resource-side protection is a reply,
-/// not an error.
+/// A failure to run a step on the resource. A rejection by fencing or compare-and-set is a normal
+/// reply, not an error.
 #[derive(Debug, Clone, thiserror::Error)]
 #[error("the resource store (witness) failed: {0}")]
 pub struct RegisterError(LockError);
@@ -105,7 +105,7 @@ impl Step {
 pub struct Fence {
     /// The key of the lock.
     pub key: u32,
-    /// The token of the lease.
+    /// The fencing token that the lock issued with the lease.
     pub token: u64,
 }
 
@@ -131,7 +131,8 @@ local function answer(applied, left, others, value, round)
 end
 ";
 
-/// The token is the last argument. It is compared as a number, which is exact up to 2^53.
+/// The script fragment that rejects a stale fencing token. The token is the last argument. It is
+/// compared as a number, which is exact up to 2^53.
 const FENCE: &str = r"
 if KEYS[2] then
   local token = ARGV[#ARGV]
@@ -148,7 +149,7 @@ end
 pub struct Answer {
     /// The sequence number of the step on this resource.
     pub seq: u64,
-    /// Whether the step took effect; false for a write that the resource-side protection rejected.
+    /// Whether the step took effect; false if, for example, compare-and-set rejected its write.
     pub applied: bool,
     /// Whether the step left the critical section.
     pub left: bool,

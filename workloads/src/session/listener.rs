@@ -23,8 +23,8 @@ pub struct Listener {
 }
 
 impl Listener {
-    /// Creates a probe that records into `recorder`, and checks the breakpoint `trap` at each fault
-    /// injection point.
+    /// Creates a probe that records into `recorder`, and lets `trap` pause or kill the process when
+    /// the lock reaches a fault injection point.
     pub fn new(recorder: Rc<Recorder>, trap: Arc<Trap>) -> Self {
         Self { recorder, trap }
     }
@@ -39,7 +39,7 @@ impl Listener {
 impl Probe for Listener {
     fn point(&self, point: Point) -> Halt<'_> {
         self.trap.pass(point);
-        // The process may have been paused at the point, so the cached time is stale.
+        // The process may have been paused at the point, so discard the recorder's cached time.
         self.recorder.set_latest(None);
         Halt::NONE
     }

@@ -127,7 +127,7 @@ impl Session {
         Rc::clone(&self.around.recorder)
     }
 
-    /// The resource-side protection.
+    /// How the protected resource defends itself if the lock fails, for example by fencing.
     pub fn guard(&self) -> Guard {
         self.around.terms.guard
     }
@@ -232,8 +232,8 @@ impl Session {
         }
     }
 
-    /// Checks the lease according to the client behaviour; a naive client checks nothing. Call it
-    /// before each write.
+    /// Checks the lease as the client's `Caller` setting requires; `Caller::Naive` checks nothing.
+    /// Call it before each write.
     pub fn check(&self, held: &Held) -> Standing {
         let taken = self.taken.iter().find(|taken| taken.key == held.key);
         let Some(Taken { lease, .. }) = taken else { return Standing::Gone };
@@ -251,8 +251,8 @@ impl Session {
         Standing::Good
     }
 
-    /// Records when the client library reported the lease lost, if it has. A `deadline` client
-    /// ignores that signal.
+    /// Records when the client library reported the lease lost, if it has. A `Caller::Deadline`
+    /// client checks only the expiry time, so nothing is recorded for it.
     fn record_loss(&self, held: &Held, lease: &Lease) {
         if let Some(at) = lease.lost_at()
             && self.around.terms.caller != Caller::Deadline

@@ -77,7 +77,7 @@ pub struct Tally {
     pub errors: BTreeMap<&'static str, u64>,
     /// Failed requests with their reasons, including background and per-node requests.
     pub request_errors: RequestErrors,
-    /// How often a script of the lock or the resource store had to be reloaded.
+    /// How often a Lua script of the lock or the resource store had to be reloaded.
     pub scripts_reloaded: u64,
     /// The number of requests that the lock sent to Redis or PostgreSQL.
     pub requests: u64,

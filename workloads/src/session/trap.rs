@@ -27,8 +27,9 @@ pub struct Trap {
     set: AtomicU8,
     /// The breakpoint does not fire after this time, because nothing would resume the process.
     end: AtomicU64,
-    /// Set if several processes have the same breakpoint and only one may fire: a token file and
-    /// this process's new name for it. The process that renames the file first wins.
+    /// Set if several processes have the same breakpoint and only one may fire: the path of a
+    /// shared file, and the path that this process renames it to. Only the first rename can
+    /// succeed, which selects one process.
     token: Mutex<Option<(PathBuf, PathBuf)>>,
 }
 
@@ -69,7 +70,8 @@ impl Trap {
         self.token.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Claims the race token, if there is one. Returns `false` if another process was first.
+    /// Tries to rename the shared file, if there is one. Returns `false` if another process was
+    /// first.
     fn claim(&self) -> bool {
         self.token().as_ref().is_none_or(|(token, claim)| std::fs::rename(token, claim).is_ok())
     }

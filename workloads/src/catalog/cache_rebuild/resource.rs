@@ -6,9 +6,9 @@
 //! Keys, all under the trial's prefix: `seq` (sequence number of the last step run), and per cached
 //! value `value` (hash: `epoch`, and `until`, the expiry time in microseconds on the resource
 //! store's clock), `missed` (hash: misses by epoch), `began` (a line per rebuild: operation, epoch,
-//! step), `ended` (hash: a line per operation: step, whether it was written, whether it overwrote a
-//! newer value), `present` (operations in the critical section), `fence` (the highest fencing token
-//! seen).
+//! sequence number), `ended` (hash: a line per operation: sequence number, whether it wrote a
+//! value, whether it overwrote a newer one), `present` (operations in the critical section),
+//! `fence` (the highest fencing token seen).
 
 use std::collections::HashMap;
 use std::sync::LazyLock;
@@ -29,8 +29,8 @@ pub(super) struct Steps {
     /// Takes a key. Returns its epoch, with `applied` set if the value is fresh. Records a miss
     /// otherwise.
     pub(super) precheck: Step,
-    /// Takes a key and the missed epoch. Enters the critical section and begins a rebuild, or
-    /// leaves if a newer value exists.
+    /// Takes a key and the epoch that was found at the cache miss. Enters the critical section and
+    /// begins a rebuild, or leaves if a newer value exists.
     pub(super) read: Step,
     /// Takes a key, an epoch and a TTL. Writes the next version unconditionally and leaves the
     /// critical section.
@@ -106,7 +106,7 @@ return answer(true, true, 0, epoch, epoch)
 /// The replies for one value: started rebuilds, their results, and misses by epoch.
 type Replies = (Vec<String>, HashMap<u64, String>, HashMap<u64, u64>);
 
-/// Reads the rebuilds of each value, omitting values that were never requested.
+/// Reads the rebuilds of each value, omitting values for which no rebuild began.
 pub(super) async fn entries(
     setup: &RegisterSetup,
     keys: &[u32],

@@ -38,8 +38,8 @@ impl Action {
         }
     }
 
-    /// The states in which this action is allowed. The scripts always take two, so a single state
-    /// is listed twice.
+    /// The states in which this action is allowed. The resource's Lua scripts always take two
+    /// states, so a single state is listed twice.
     pub(super) const fn from(self) -> [i64; 2] {
         match self {
             Self::Pay => [CREATED, CREATED],

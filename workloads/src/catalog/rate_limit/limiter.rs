@@ -4,8 +4,8 @@
 //! Keys, all under the trial's prefix: `seq` (sequence number of the last step run), `last` (the
 //! last timestamp), `setback` (exists if the clock ever went backwards), and per user `log`
 //! (admitted operations by timestamp), `state` (hash: `window` and `n` of a fixed window, or
-//! `level` and `since` of a bucket), `refused` (timestamps), `present` (operations in the critical
-//! section), `fence` (the highest fencing token seen).
+//! `level` and `since` of a token bucket), `refused` (timestamps of rejected requests), `present`
+//! (operations in the critical section), `fence` (the highest fencing token seen).
 
 use std::sync::LazyLock;
 
@@ -88,8 +88,8 @@ redis.call('SET', P .. ':last', whole(stamp))
 /// Each algorithm defines the Lua functions `load` (the state at a timestamp), `room` (whether that
 /// state admits a request) and `store` (updates it after an admission).
 ///
-/// Here `load` is the number of admissions in the timestamp's window. A window counts as full once
-/// a later one has started.
+/// In the fixed window algorithm, `load` is the number of admissions in the timestamp's window. A
+/// window counts as full once a later one has started.
 const FIXED_WINDOW: &str = r"
 local function load(at)
   local kept = redis.call('HMGET', state, 'window', 'n')
@@ -103,8 +103,8 @@ local function store(seen, at)
 end
 ";
 
-/// `load` is the number of admissions since one window before the timestamp. `store` is empty
-/// because `let_in` already writes the log.
+/// In the sliding log algorithm, `load` is the number of admissions since one window before the
+/// timestamp. `store` is empty because `let_in` already writes the log.
 const SLIDING_LOG: &str = r"
 local function load(at)
   return redis.call('ZCOUNT', key('log'), '(' .. whole(at - window), '+inf')
@@ -113,7 +113,8 @@ local function room(seen) return seen < limit end
 local function store() end
 ";
 
-/// `load` is the number of tokens multiplied by the window length, which keeps it an integer.
+/// In the token bucket algorithm, `load` is the number of tokens multiplied by the window length,
+/// which keeps it an integer.
 const TOKEN_BUCKET: &str = r"
 local function load(at)
   local kept = redis.call('HMGET', state, 'level', 'since')
@@ -170,7 +171,8 @@ leave()
 return answer(true, true, 0, 0, 0)
 ";
 
-/// Loads the steps into Redis. An unused limiter has no keys.
+/// Loads the steps into Redis. No keys need to be created, because missing keys mean an unused
+/// quota.
 pub(super) async fn open(setup: &RegisterSetup, options: &Options) -> Result<(), RegisterError> {
     ledger::load(setup, &steps(options.algorithm).all()).await
 }

@@ -117,7 +117,8 @@ impl Workload for RateLimit {
     }
 
     fn work(&self) -> Duration {
-        // In `mode: lapse` the configured lease is ignored, so no work is validated against it.
+        // Planning rejects a fixed lease that is no longer than this work time. `mode: lapse`
+        // ignores the configured lease, so it reports no work to skip that check.
         if self.lapses() { Duration::ZERO } else { self.options.work.0 }
     }
 

@@ -12,7 +12,7 @@ const KEYS_MAX: u32 = 1_000_000;
 
 #[derive(Debug)]
 pub(super) struct Layout {
-    /// The first key of each item, followed by the number of keys.
+    /// The first key of each item, followed by the total number of keys.
     pub(super) first_keys: Arc<[u32]>,
     stock: u32,
 }
@@ -60,8 +60,8 @@ impl Layout {
         (item, key - items[item], self.first_keys[item + 1] - items[item])
     }
 
-    /// The initial stock of the segment `key`, restored for each round of the sale. The segments of
-    /// an item add up to the item's stock.
+    /// The initial stock of the segment `key`, restored whenever it sells out and a new round of
+    /// the sale opens. The segments of an item add up to the item's stock.
     pub(super) fn stock(&self, key: u32) -> u32 {
         let (_, segment, count) = self.locate(key);
         self.stock / count + u32::from(segment < self.stock % count)

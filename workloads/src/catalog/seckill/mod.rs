@@ -99,8 +99,9 @@ struct Seckill {
     layout: Layout,
 }
 
-/// The buyer's order number. It equals the arrival number, which retries and duplicate submissions
-/// share and which is below 2^63.
+/// The buyer's order number. It equals the number of the request that the load generated
+/// (`arrival`), so retries and duplicate submissions share it. That number is below 2^63, so it
+/// fits an `i64`.
 fn order_of(op: &Op) -> i64 {
     i64::try_from(op.arrival).unwrap_or(i64::MAX)
 }

@@ -10,7 +10,8 @@
 //! `pool:<item>:<round>` (hash: `first` and `out`, the times of the first stock check and of
 //! selling out in microseconds on the resource store's clock; `turned`, set once a buyer is
 //! rejected), `present:<item>` (operations in the critical section), `fence:<item>` (the highest
-//! fencing token seen). Here an item is a lock key, so each segment counts as one.
+//! fencing token seen). Here `item` means a lock key: if an item's stock is split over several
+//! locks (segments), each segment is treated as an item.
 
 use std::collections::HashMap;
 use std::sync::LazyLock;

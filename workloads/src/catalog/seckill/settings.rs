@@ -17,12 +17,13 @@ pub(super) struct Options {
     /// Units per item and round.
     #[schemars(range(min = 1))]
     pub(super) stock: u32,
-    /// Splits an item's stock over this many locks: a number for every item, or a list for the first items. Default: 1.
+    /// Number of locks that an item's stock is split over: one number for all items, or a list with
+    /// a number for each of the first items. Default: 1.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) segments: Option<Segments>,
     /// Work time under the lock.
     pub(super) work: Period,
-    /// Number of sale rounds before an item stays sold out.
+    /// Number of sale rounds before an item stays sold out. Each round starts with full stock.
     pub(super) rounds: Rounds,
     /// Item distribution.
     pub(super) pick: Choice,

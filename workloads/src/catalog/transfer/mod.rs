@@ -156,8 +156,8 @@ impl Workload for Transfer {
             _ => self.put(&locked, session).await,
         };
         if moved.is_err() && session.guard() == Guard::Fence {
-            // After a rejection at one bank, the operation may still be in the other bank's
-            // critical section.
+            // After one bank rejects a stale fencing token, the operation may still be in the other
+            // bank's critical section, so leave both.
             locked.leave(session).await;
         }
         session.release(second).await;
