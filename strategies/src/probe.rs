@@ -138,7 +138,7 @@ pub trait Probe {
     fn woken(&self, _by: WakeUp) {}
 
     /// A renewal was answered. The argument is `false` if the lock was no longer held.
-    fn renewed(&self, _ours: bool) {}
+    fn renewed(&self, _still_held: bool) {}
 
     /// A script was reloaded because it was missing from the server's cache.
     fn script_reloaded(&self) {}

@@ -75,11 +75,11 @@ pub fn read_overrides(pairs: &[Pair], errors: &mut Vec<ValidationError>) -> Over
 }
 
 fn take(fields: &mut Fields<'_>, errors: &mut Vec<ValidationError>) -> Overrides {
-    let [lease_key, patience_key, allow_key] = Overrides::KEYS;
+    let [lease_key, timeout_key, allow_key] = Overrides::KEYS;
     let lease = fields
         .take(lease_key)
         .and_then(|node| lease(node, errors).map(|value| Placed { value, place: node.place }));
-    let (alias, patience) = (fields.take_pair(ACQUIRE_TIMEOUT), fields.take_pair(patience_key));
+    let (alias, patience) = (fields.take_pair(ACQUIRE_TIMEOUT), fields.take_pair(timeout_key));
     if let Some(both) = alias.and(patience) {
         errors.push(
             ValidationError::at(

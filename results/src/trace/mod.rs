@@ -122,7 +122,7 @@ impl<'a> Trace<'a> {
         if let Some(unmarked) =
             breach.filter(|breach| moments.iter().all(|moment| !breach.is(moment.at, moment.lane)))
         {
-            moments.push(Moment::of_breach(&unmarked, subject.violation));
+            moments.push(Moment::of_violation(&unmarked, subject.violation));
             moments.sort_by_key(|moment| (moment.at, moment.lane));
         }
         let mut why = match limit {

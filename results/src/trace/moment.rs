@@ -53,7 +53,7 @@ pub struct Moment {
 
 impl Moment {
     /// An entry for the violation itself, used if no event was recorded at that time.
-    pub(crate) fn of_breach(breach: &Breach, violation: &Violation) -> Self {
+    pub(crate) fn of_violation(breach: &Breach, violation: &Violation) -> Self {
         Self {
             at: breach.from,
             lane: breach.lane,

@@ -17,7 +17,7 @@ pub type Environment<'e> = &'e dyn Fn(&str) -> Option<String>;
 /// What the owner of an external server permits.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct Terms {
-    /// Whether faults may be injected into it.
+    /// Whether faults may destroy its data.
     pub disposable: bool,
     /// The load that its owner allows.
     pub ceiling: Option<Ceiling>,
