@@ -336,7 +336,7 @@ pub mod flags {
     /// The client checks its lease (`deadline` or `lost-signal`), so it certainly held the lock
     /// only until its last successful check.
     pub const CHECKING_CALLER: u16 = 1 << 2;
-    /// The lock was acquired after waiting, not on the first attempt.
+    /// Reserved: lockbench neither sets nor reads it.
     pub const WAITED: u16 = 1 << 3;
     /// On `Start`: the client retries a request that did not succeed.
     pub const RETRY: u16 = 1 << 4;

@@ -47,8 +47,8 @@ Each operation reads one cached value. The arrival determines the value, whose n
 6. **Write** the value as version epoch + 1, valid for `expire-after`, in one round trip.
 7. **Release** the lock: **granted**.
 
-Reads served without the lock count towards SLO attainment (`goodput`) and response time, but not towards acquisitions per
-second.
+Reads served without the lock count towards `served`, `slo-attainment`, `goodput` and response time, but not towards
+acquisitions per second.
 
 By design, the unguarded resource accepts any value, even an older one (a *stale overwrite*). With the guard `cas`, it
 accepts a value only if the version is unchanged; a rejected client is served the newer value. With `fence`, the re-read and

@@ -32,7 +32,7 @@ fn scenario() -> String {
          A scenario is one YAML file. Only `name`, `strategies` and `workloads` are required.\n\
          `lockbench init` creates a commented example, `lockbench plan FILE` previews the run, and `lockbench schema` prints a JSON Schema for editors.\n\n\
          Values need a unit: `250ms`, `1m 30s`, `800/s`. A duration marked *multiple* may also be `1.5x lease` or `2x work`.\n\
-         Values are never coerced: `yes`, `010` and `1e3` are rejected with a suggested fix. All validation errors are reported together, with file, line and column, before the run starts.\n\n\
+         Names, numbers and units have [other accepted spellings](commands.md#accepted-spellings). Ambiguous values such as `yes` and `010` are rejected with a suggested fix. All validation errors are reported together, with file, line and column, before the run starts.\n\n\
          | key | type | default | meaning |\n\
          |---|---|---|---|\n"
     );
