@@ -5,11 +5,12 @@
 //! Timestamps are seconds of the monotonic clock, the only clock that histories record, so the
 //! start time and base time are 0.
 
-use std::io;
+use std::io::{self, Read};
 use std::time::{Duration, SystemTime};
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
+use flate2::read::ZlibDecoder;
 use hdrhistogram::Histogram;
 use hdrhistogram::serialization::interval_log::{
     IntervalLogIterator, IntervalLogWriterBuilder, LogEntry, Tag as LogTag,
@@ -21,9 +22,13 @@ use crate::metrics::latency::{LONGEST, LatencySet, Tag};
 
 /// The largest log that is read, in bytes.
 pub const SIZE_MAX: u64 = 64 << 20;
-/// The largest encoded histogram that is read, in bytes of base64. Those that lockbench writes have
-/// at most 30,000 buckets of 9 bytes.
+/// The largest encoded histogram that is read, in bytes of base64 and after decompression. Those
+/// that lockbench writes have at most 30,000 buckets of 9 bytes.
 const ENCODED_MAX: usize = 1 << 20;
+/// The first bytes of a histogram in the V2 format, and in its compressed form. In both, the next
+/// four bytes are the length of the data.
+const PLAIN_COOKIE: [u8; 4] = [0x1c, 0x84, 0x93, 0x13];
+const COMPRESSED_COOKIE: [u8; 4] = [0x1c, 0x84, 0x93, 0x14];
 /// Nanoseconds per millisecond, the unit of the human-readable `Interval_Max` column.
 const MAX_DIVISOR: f64 = 1e6;
 
@@ -107,9 +112,23 @@ fn decode(deserializer: &mut Deserializer, encoded: &str) -> Option<Histogram<u6
     if encoded.len() > ENCODED_MAX {
         return None;
     }
-    let bytes = STANDARD.decode(encoded).ok()?;
+    let bytes = decompress(STANDARD.decode(encoded).ok()?)?;
     let histogram: Histogram<u64> = deserializer.deserialize(&mut bytes.as_slice()).ok()?;
     (histogram.max() <= histogram.highest_equivalent(LONGEST)).then_some(histogram)
+}
+
+/// Returns a histogram in the plain V2 format, or `None` if its checksum or length is wrong.
+///
+/// `Deserializer` can decompress too, but it ignores the checksum and allocates whatever length a
+/// damaged header declares, up to 4 GiB.
+fn decompress(mut bytes: Vec<u8>) -> Option<Vec<u8>> {
+    if let Some(rest) = bytes.strip_prefix(&COMPRESSED_COOKIE) {
+        let mut plain = Vec::new();
+        ZlibDecoder::new(rest.get(4..)?).take(ENCODED_MAX as u64).read_to_end(&mut plain).ok()?;
+        bytes = plain;
+    }
+    let declared = u32::from_be_bytes(*bytes.strip_prefix(&PLAIN_COOKIE)?.first_chunk()?);
+    (declared as usize <= bytes.len()).then_some(bytes)
 }
 
 #[cfg(test)]

@@ -38,6 +38,31 @@ fn malformed_log_is_rejected() {
     assert!(read(b"").unwrap().is_empty());
 }
 
+/// A compressed histogram of a few samples, as the log has it after base64 decoding.
+fn compressed() -> Vec<u8> {
+    let mut latencies = LatencySet::default();
+    (1..40).for_each(|sample| latencies.record(RESPONSE, sample * sample * 100_000));
+    let log = String::from_utf8(logged(&latencies)).unwrap();
+    STANDARD.decode(log.trim_end().rsplit(',').next().unwrap()).unwrap()
+}
+
+/// Reads a log whose only line has `histogram`.
+fn read_one(histogram: &[u8]) -> Result<Vec<(Tag, Histogram<u64>)>, HdrLogError> {
+    read(format!("Tag=queue,1.0,2.0,3.0,{}\n", STANDARD.encode(histogram)).as_bytes())
+}
+
+fn damaged(mut bytes: Vec<u8>, (at, mask): (prop::sample::Index, u8)) -> Vec<u8> {
+    *at.get_mut(&mut bytes) ^= mask;
+    bytes
+}
+
+#[test]
+fn length_beyond_the_data_is_rejected_before_it_is_allocated() {
+    let mut plain = decompress(compressed()).unwrap();
+    plain[4..8].fill(0xff);
+    assert_eq!(decompress(plain), None);
+}
+
 proptest! {
     #[test]
     fn merged_logs_have_the_percentiles_of_one_histogram(
@@ -65,5 +90,19 @@ proptest! {
     #[test]
     fn arbitrary_bytes_do_not_panic(log in prop::collection::vec(any::<u8>(), 0..300)) {
         drop(read(&log));
+    }
+
+    #[test]
+    fn damaged_histogram_is_rejected_or_unchanged(damage: (prop::sample::Index, u8)) {
+        match read_one(&damaged(compressed(), damage)) {
+            Ok(found) => prop_assert_eq!(found, read_one(&compressed()).unwrap()),
+            Err(error) => prop_assert!(error.to_string().contains("cannot be decoded"), "{error}"),
+        }
+    }
+
+    /// The plain format has no checksum, so this damage reaches the decoder of the counts.
+    #[test]
+    fn damaged_plain_histogram_does_not_panic(damage: (prop::sample::Index, u8)) {
+        drop(read_one(&damaged(decompress(compressed()).unwrap(), damage)));
     }
 }
