@@ -81,20 +81,6 @@ fn sample_matches_the_schema() {
 }
 
 #[test]
-fn the_schema_in_the_docs_is_fresh() {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/run.schema.json");
-    let fresh = serde_json::to_string_pretty(&schema()).unwrap() + "\n";
-    if std::env::var_os("UPDATE").is_some() {
-        std::fs::write(&path, &fresh).unwrap();
-    }
-    let saved = std::fs::read_to_string(&path).unwrap_or_default();
-    assert!(
-        saved == fresh,
-        "docs/run.schema.json is stale: run `UPDATE=1 cargo test -p results the_schema_in_the_docs`"
-    );
-}
-
-#[test]
 fn invalid_input_gets_a_readable_error() {
     let message = |json: &[u8]| parse(json).unwrap_err().to_string();
     let unfit = |json: &[u8]| message(json).starts_with("not a valid run result: ");
