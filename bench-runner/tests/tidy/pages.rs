@@ -1,5 +1,6 @@
-//! The documents: links resolve, the two READMEs agree, and every claim and violation kind has its row.
+//! The documents: links and anchors resolve, the two READMEs agree, and every claim and violation kind has its row.
 
+use std::fs;
 use std::path::Path;
 
 use bench_runner::exit::Exit;
@@ -8,7 +9,7 @@ use results::history::verdict::ViolationKind;
 use super::tree::{expect_none, files, read, root};
 
 /// The claims that `docs/claims.md` must answer, as an id prefix and the number of claims with it.
-const CLAIMS: [(char, u32); 5] = [('A', 7), ('R', 11), ('S', 6), ('Z', 6), ('U', 11)];
+const CLAIMS: [(char, u32); 5] = [('N', 7), ('R', 11), ('S', 6), ('Z', 6), ('U', 11)];
 
 /// The headings of a page and the commands in its code blocks.
 #[derive(Debug, Default, PartialEq)]
@@ -49,7 +50,7 @@ fn outline(page: &str) -> Outline {
     outline
 }
 
-/// The targets of the inline links of `page` that lie in the tree, without anchors.
+/// The targets of the inline links of `page` that lie in the tree.
 fn local_links(page: &str) -> Vec<String> {
     let mut links = Vec::new();
     for (line, in_block) in lines(page) {
@@ -58,13 +59,42 @@ fn local_links(page: &str) -> Vec<String> {
         }
         for (at, _) in line.match_indices("](") {
             let target = line[at + 2..].split([')', ' ']).next().unwrap_or_default();
-            let target = target.split('#').next().unwrap_or_default();
             if !target.is_empty() && !target.contains("://") && !target.starts_with("mailto:") {
                 links.push(target.to_owned());
             }
         }
     }
     links
+}
+
+/// The anchors that GitHub gives the headings of `page`. A repeated one gets `-1`, `-2` and so on.
+fn anchors(page: &str) -> Vec<String> {
+    let mut anchors = Vec::new();
+    for (line, _) in lines(page).filter(|(line, in_block)| !in_block && line.starts_with('#')) {
+        let title = line.trim_start_matches('#').trim().to_lowercase().replace(' ', "-");
+        let plain = title.replace(|c: char| !c.is_alphanumeric() && !"-_".contains(c), "");
+        let (mut anchor, mut repeats) = (plain.clone(), 0);
+        while anchors.contains(&anchor) {
+            repeats += 1;
+            anchor = format!("{plain}-{repeats}");
+        }
+        anchors.push(anchor);
+    }
+    anchors
+}
+
+/// What is wrong with `link` in the page at `page`, if anything.
+fn broken(page: &Path, link: &str) -> Option<&'static str> {
+    let (path, anchor) = link.split_once('#').unwrap_or((link, ""));
+    let target = if path.is_empty() { page.to_owned() } else { page.with_file_name(path) };
+    if !target.exists() {
+        return Some("no such file: correct the path");
+    }
+    let has_anchor = || {
+        let text = fs::read_to_string(&target).unwrap_or_default();
+        anchors(&text).iter().any(|it| it == anchor)
+    };
+    (!anchor.is_empty() && !has_anchor()).then_some("no such heading: correct the anchor")
 }
 
 /// The first cells of the table rows of `page`.
@@ -77,10 +107,10 @@ fn row_names(page: &str) -> Vec<&str> {
 fn local_links_resolve() {
     let mut all = Vec::new();
     for page in files().iter().filter(|file| file.has_extension(&["md"])) {
-        let folder = root().join(Path::new(&page.path).parent().unwrap_or(Path::new("")));
-        all.extend(local_links(&page.text).iter().filter(|l| !folder.join(l).exists()).map(
-            |link| format!("{}: the link to `{link}` leads nowhere: mend the path", page.path),
-        ));
+        for link in local_links(&page.text) {
+            let problem = broken(&root().join(&page.path), &link);
+            all.extend(problem.map(|problem| format!("{}: `{link}`: {problem}", page.path)));
+        }
     }
     expect_none(&all);
 }
@@ -181,7 +211,20 @@ fn outlines_ignore_comments_and_prose() {
 fn links_are_found_outside_code_only() {
     let page = "[a](docs/a.md#part) and [b](https://example.org), ![c](c.svg \"title\")\n```\n\
         [d](d.md)\n```\n[e](#here)\n";
-    assert_eq!(local_links(page), ["docs/a.md", "c.svg"]);
+    assert_eq!(local_links(page), ["docs/a.md#part", "c.svg", "#here"]);
+}
+
+#[test]
+fn anchors_follow_the_rules_of_github() {
+    let page = "# A `b-c`: d_e\n```\n# code\n```\n## 安装\n## Limits\n### Limits\n";
+    assert_eq!(anchors(page), ["a-b-c-d_e", "安装", "limits", "limits-1"]);
+}
+
+#[test]
+fn missing_files_and_headings_are_broken_links() {
+    let is_broken = |link| broken(&root().join("README.md"), link).is_some();
+    assert_eq!(["#lockbench", "docs", "docs/ci.md#trends"].map(is_broken), [false; 3]);
+    assert_eq!(["#missing", "missing.md", "docs/ci.md#missing"].map(is_broken), [true; 3]);
 }
 
 #[test]

@@ -1,22 +1,67 @@
-//! Cargo does not discover test files here, so an undeclared file would never run.
+//! Cargo compiles only declared modules, so the tests of an undeclared file would never run.
 
-use super::tree::{expect_none, read, root};
+use std::collections::HashSet;
+use std::path::{Path, PathBuf};
 
-#[test]
-fn every_test_file_is_declared() {
-    let mut missing = Vec::new();
-    for package in ["bench-runner", "results", "strategies", "workloads"] {
-        let main = format!("{package}/tests/main.rs");
-        let declared = read(&main);
-        for entry in root().join(package).join("tests").read_dir().unwrap() {
-            let path = entry.unwrap().path();
-            let name = path.file_stem().unwrap().to_str().unwrap();
-            let is_module =
-                path.extension().is_some_and(|it| it == "rs") || path.join("mod.rs").exists();
-            if is_module && name != "main" && !declared.contains(&format!("mod {name};")) {
-                missing.push(format!("{main}: add `mod {name};`"));
-            }
+use super::tree::{CRATES, File, expect_none, files};
+
+/// The paths at which the modules that `file` declares may be.
+fn declared_by(file: &File) -> Vec<PathBuf> {
+    let path = Path::new(&file.path);
+    let folder = path.parent().unwrap();
+    let owns_folder = ["mod.rs", "lib.rs", "main.rs"].iter().any(|name| path.ends_with(name));
+    let children = if owns_folder { folder.to_owned() } else { path.with_extension("") };
+    let mut found = Vec::new();
+    for line in file.text.lines().map(str::trim).filter(|line| !line.starts_with("//")) {
+        if let Some(explicit) = line.strip_prefix("#[path = \"") {
+            let base = folder.ancestors().nth(explicit.matches("../").count()).unwrap();
+            found.push(base.join(explicit.trim_start_matches("../").trim_end_matches("\"]")));
+        } else if let [.., "mod", name] = line.split(' ').collect::<Vec<_>>()[..]
+            && let Some(name) = name.strip_suffix(';')
+        {
+            found.extend(
+                [format!("{name}.rs"), format!("{name}/mod.rs")].map(|it| children.join(it)),
+            );
         }
     }
-    expect_none(&missing);
+    found
+}
+
+/// The files among `files` that are neither the root of a crate nor declared by another.
+fn undeclared(files: &[File]) -> Vec<&str> {
+    let declared: HashSet<PathBuf> = files.iter().flat_map(declared_by).collect();
+    let is_root = |path: &str| {
+        matches!(
+            path.split('/').collect::<Vec<_>>()[1..],
+            ["build.rs"] | ["benches" | "examples", _] | ["src", "lib.rs"] | [_, "main.rs"]
+        )
+    };
+    let paths = files.iter().map(|file| file.path.as_str());
+    paths.filter(|path| !is_root(path) && !declared.contains(Path::new(path))).collect()
+}
+
+#[test]
+fn every_file_is_declared() {
+    let mut files = files();
+    let in_crate = |path: &str| CRATES.iter().any(|it| Path::new(path).starts_with(it));
+    files.retain(|file| file.has_extension(&["rs"]) && in_crate(&file.path));
+    let remedy = |path| format!("{path}: declare it with `mod` in its parent, or delete it");
+    expect_none(&undeclared(&files).into_iter().map(remedy).collect::<Vec<_>>());
+}
+
+#[test]
+fn undeclared_files_are_found_at_any_depth() {
+    let files = [
+        ("a/tests/main.rs", "mod runs;\n#[path = \"support/cable.rs\"]\nmod cable;"),
+        ("a/tests/support/cable.rs", ""),
+        ("a/benches/speed.rs", "#[path = \"../tests/support/load.rs\"]\nmod load;"),
+        ("a/tests/support/load.rs", ""),
+        ("a/tests/runs/mod.rs", "pub(crate) mod declared;\n// mod commented;"),
+        ("a/tests/runs/declared.rs", "mod child;"),
+        ("a/tests/runs/declared/child.rs", ""),
+        ("a/tests/runs/commented.rs", ""),
+        ("a/tests/runs/cable.rs", ""),
+    ];
+    let files = files.map(|(path, text)| File { path: path.to_owned(), text: text.to_owned() });
+    assert_eq!(undeclared(&files), ["a/tests/runs/commented.rs", "a/tests/runs/cable.rs"]);
 }

@@ -6,8 +6,8 @@ use std::path::{Path, PathBuf};
 /// The crates of the product, dependencies first.
 pub(crate) const CRATES: [&str; 4] = ["results", "strategies", "workloads", "bench-runner"];
 
-/// Folders that hold no sources of this project.
-const FOREIGN: [&str; 5] = ["target", ".git", "runs", "node_modules", "vendor"];
+/// Folders that hold no sources of this project, at any depth.
+const FOREIGN: [&str; 4] = ["target", ".git", "node_modules", "vendor"];
 
 /// A text file of the workspace.
 pub(crate) struct File {
@@ -74,7 +74,8 @@ fn collect(root: &Path, folder: &Path, found: &mut Vec<File>) {
     for entry in entries {
         let path = entry.expect("a folder of the workspace can be listed").path();
         let name = path.file_name().and_then(|name| name.to_str()).unwrap_or_default();
-        if path.is_symlink() || FOREIGN.contains(&name) {
+        // Only the `runs` at the root holds saved runs; `tests/runs` holds tests.
+        if path.is_symlink() || FOREIGN.contains(&name) || path == root.join("runs") {
             continue;
         }
         if path.is_dir() {
@@ -125,6 +126,11 @@ pub(crate) fn lines_with_word(text: &str, word: &str) -> Vec<usize> {
         })
     };
     (1..).zip(text.lines()).filter(|(_, line)| holds(line)).map(|(number, _)| number).collect()
+}
+
+#[test]
+fn end_to_end_tests_are_among_the_files() {
+    assert!(files().iter().any(|file| file.path == "bench-runner/tests/runs/mod.rs"));
 }
 
 #[test]
