@@ -15,7 +15,7 @@ use results::history::event::{
 };
 use results::history::hold::Hold;
 use results::history::operation::Operation;
-use results::history::trial::{Check, TrialFacts};
+use results::history::trial::{Check, Handoff, TrialFacts};
 use results::history::verdict::{Finding, Verdict};
 use results::history::writer::HistoryWriter;
 
@@ -122,6 +122,48 @@ fn checks() -> [Check; 5] {
         Check::LostWakeUp { bound_ns: 6 * MICRO },
         Check::Starvation,
     ]
+}
+
+fn every_check() -> Vec<Check> {
+    let handoff =
+        Handoff { expiry_ns: MICRO, rejects_only_if_held: true, fifo_timeout_ns: Some(MICRO) };
+    let others = [
+        Check::ReaderWriterOverlap,
+        Check::PermitOverIssue { limit: 1 },
+        Check::StaleWriteAccepted,
+        Check::TokenNotMonotonic,
+        Check::Leak,
+        Check::Oversell,
+        Check::LostUpdate,
+        Check::SerialNumber,
+        Check::DoubleRun,
+        Check::StaleTransition,
+        Check::Balance,
+        Check::Revisions,
+        Check::OverAdmission,
+        Check::Overcrowding { limit: 1 },
+        Check::DuplicateRebuild,
+        Check::PhantomHold(handoff),
+        Check::FalseRelease(handoff),
+        Check::FifoInversion,
+        Check::LossUnnoticed,
+        Check::SplitGrant,
+    ];
+    checks().into_iter().chain(others).collect()
+}
+
+/// An event of any kind and with any flags. Times and operations often collide.
+fn any_event() -> impl Strategy<Value = Event> {
+    let kinds: Vec<EventKind> = (0..=u8::MAX).filter_map(EventKind::from_code).collect();
+    let at = prop_oneof![5 => (0..5_u64).prop_map(|at| at * MICRO), 1 => Just(u64::MAX)];
+    let flags = prop_oneof![Just(0), (0..u16::BITS).prop_map(|bit| 1_u16 << bit), any::<u16>()];
+    let number = || prop_oneof![0..6_u64, 0..4_000_u64, any::<u64>()];
+    let fields = (at, 0..4_u32, prop::sample::select(kinds), 0..3_u8, flags, number(), number());
+    fields.prop_map(|(at, op, kind, outcome, flags, arg, seq)| {
+        let (op, outcome) =
+            (OpId::new(op % 2, op.into()), StepOutcome::from_code(outcome).unwrap());
+        Event { at, op, key: 0, kind, outcome, flags, arg, seq }
+    })
 }
 
 fn findings(events: &[Event], parts: u32) -> Vec<Finding> {
@@ -253,23 +295,8 @@ proptest! {
     }
 
     #[test]
-    fn arbitrary_events_never_panic(
-        raw in prop::collection::vec(
-            (0..6_u64, 0..4_u64, 1..=20_u8, 0..3_u8, any::<u64>(), any::<u64>(), 0..16_u16),
-            0..60,
-        )
-    ) {
-        let events: Vec<Event> = raw.into_iter().map(|(at, op, kind, outcome, arg, seq, flags)| Event {
-            at: if at == 5 { u64::MAX } else { at * MICRO },
-            op: OpId::new(u32::try_from(op % 2).unwrap(), op),
-            key: 0,
-            kind: EventKind::from_code(kind).unwrap(),
-            outcome: StepOutcome::from_code(outcome).unwrap(),
-            flags,
-            arg: if arg % 3 == 0 { arg % 4_000 } else { arg },
-            seq: if seq % 3 == 0 { seq % 4_000 } else { seq },
-        }).collect();
-        findings(&events, 1);
+    fn arbitrary_events_never_panic(events in prop::collection::vec(any_event(), 0..60)) {
+        all_findings(&every_check(), &history(&events, 1));
     }
 }
 

@@ -82,6 +82,7 @@ fn rejected_holder_writes_nothing() {
         assert!(matches!(event.kind, EventKind::Enter | EventKind::Write), "{event:?}");
         ended.insert(event.op, event.seq);
     }
+    assert!(!ended.is_empty(), "no holder was rejected");
     let wrote = |event: &&Event| event.kind == EventKind::Write && event.outcome == StepOutcome::Ok;
     for write in outcomes.events.iter().filter(wrote) {
         assert!(!ended.contains_key(&write.op), "{write:?}");

@@ -36,7 +36,8 @@ fn under_a_lock_readers_see_one_revision() {
         let readers = |event: &&Event| {
             event.kind == EventKind::AcquireCall && event.flags & flags::READER != 0
         };
-        let mut readers = outcomes.events.iter().filter(readers);
+        let mut readers = outcomes.events.iter().filter(readers).peekable();
+        assert!(readers.peek().is_some(), "{strategy}: no reader");
         assert!(readers.all(|event| (event.flags & flags::SHARED != 0) == shares), "{strategy}");
     }
 }

@@ -65,6 +65,7 @@ fn under_a_lock_every_unit_is_sold_once() {
         assert!(pools.len() > 4, "{strategy} sold {} rounds", pools.len());
         assert!(outcomes.of(Outcome::Refused) > 0, "{strategy} turned nobody away");
         let out = pools.iter().filter(|pool| pool.exhausted).collect::<Vec<_>>();
+        assert!(!out.is_empty(), "{strategy}: no round sold out");
         assert!(out.iter().all(|pool| pool.remaining == 0 && pool.sold_out_after.is_some()));
     }
 }

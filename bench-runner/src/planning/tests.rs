@@ -904,6 +904,7 @@ fn every_fault_plans_with_its_defaults() {
 fn one_network_fault_proxies_every_cell() {
     let text = format!("{MINIMAL}variants: {{ now: {{}}, cut: {{ faults: [partition] }} }}\n");
     let behind = plan(&text).expect("it is a scenario");
+    assert_eq!(behind.cells.len(), 2);
     for cell in &behind.cells {
         assert!(cell.network.is_some_and(|network| network.apart && network.rtt.is_zero()));
         assert_eq!(cell.head.options["network"]["links"], "one per agent", "{}", cell.head.id);

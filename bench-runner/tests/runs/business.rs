@@ -4,6 +4,7 @@
 use serde_json::Value;
 
 use crate::support::Bench;
+use crate::support::lists::{exactly, non_empty};
 
 const SCENARIO: &str = "name: limits and caches
 strategies: [redis-lua]
@@ -31,10 +32,10 @@ fn limiters_and_caches_are_checked_and_their_metrics_shown() {
     let ended = bench.run(&[]).ends();
     assert_eq!(ended.code, Some(0), "{ended:?}");
     let run = bench.run_json();
-    for cell in run["cells"].as_array().unwrap() {
+    for cell in exactly(4, run["cells"].as_array().unwrap()) {
         assert_eq!(cell["verdict"], "valid", "{cell:#}");
     }
-    for control in run["controls"].as_array().unwrap() {
+    for control in non_empty(run["controls"].as_array().unwrap()) {
         assert_eq!(control["verdict"], control["expected"], "{control:#}");
     }
     let bucket = cell(&run, "token-bucket");
@@ -52,7 +53,7 @@ fn limiters_and_caches_are_checked_and_their_metrics_shown() {
     for words in ["wrongly rejected", "over limit", "hit ratio", "a neighbour's GET took"] {
         assert!(report.stdout.contains(words), "{words}: {}", report.stdout);
     }
-    for cell in run["cells"].as_array().unwrap() {
+    for cell in exactly(4, run["cells"].as_array().unwrap()) {
         let neighbour = &cell["neighbour_us"];
         assert_eq!(neighbour["failed"], 0, "{neighbour:#}");
         for (side, least) in [("loaded", 150), ("quiet", 75)] {

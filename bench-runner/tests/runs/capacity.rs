@@ -4,6 +4,7 @@ use nix::sys::signal::Signal;
 use test_servers::{PATIENCE, RedisServer, within};
 
 use crate::support::browser::browse;
+use crate::support::lists::non_empty;
 use crate::support::single::scenario;
 use crate::support::{Bench, Running};
 
@@ -84,13 +85,8 @@ fn a_killed_search_is_cleaned_and_resumed_and_stops_at_the_ceiling() {
         ["ceiling", "no-data"]
     );
     // An acquisition takes four commands.
-    assert!(
-        run["capacity"][0]["probes"]
-            .as_array()
-            .unwrap()
-            .iter()
-            .all(|it| it["rate"].as_f64().unwrap() <= 50.0)
-    );
+    let probes = non_empty(run["capacity"][0]["probes"].as_array().unwrap());
+    assert!(probes.iter().all(|it| it["rate"].as_f64().unwrap() <= 50.0));
 }
 
 #[test]

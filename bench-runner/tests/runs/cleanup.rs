@@ -45,7 +45,7 @@ fn redis_clean_up_touches_only_used_keys() {
     let strategies =
         "strategies: [redis-lua-fenced, redlock, redisson-fenced-lock: { backend: redis-cluster }]";
     let (bench, _) = run(0, &[strategies, MILLION, FIFTY, UNGATED, LONG_TIMEOUTS, &backends]);
-    for cell in bench.run_json()["cells"].as_array().unwrap() {
+    for cell in bench.cells(3) {
         assert!(cell["outcomes"]["granted"].as_u64() > Some(0), "{cell}");
     }
     for server in servers.iter().chain([&cluster.first]) {

@@ -7,6 +7,7 @@ use crate::support::faulted::{
     assert_harmless, count, final_acquisitions, injections, measured, overlaps_within_lease,
     proved, scenario,
 };
+use crate::support::lists::exactly;
 
 /// The locks that can run on a Cluster.
 const LOCKS: [&str; 13] = [
@@ -62,7 +63,7 @@ fn every_single_slot_lock_works_on_a_cluster() {
         format!("{text}backends: {{ redis-cluster: {{ managed: {{ promotion: operator }} }} }}\n");
     let (bench, _) = measured(&text);
     let run = bench.run_json();
-    for cell in run["cells"].as_array().unwrap() {
+    for cell in exactly(LOCKS.len(), run["cells"].as_array().unwrap()) {
         assert!(cell["outcomes"]["granted"].as_u64() > Some(0), "{cell}");
         assert_eq!(cell["outcomes"]["error"], 0, "{cell}");
         assert_harmless(cell);

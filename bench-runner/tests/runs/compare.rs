@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use serde_json::{Value, json};
 
 use crate::support::Bench;
+use crate::support::lists::exactly;
 
 const SCENARIO: &str = "name: compare
 strategies: [redis-lua]
@@ -57,7 +58,7 @@ fn regressions_are_detected_and_incomparable_runs_are_rejected() {
 
     let same = compare(&[&at(&run), &at(&run), "--format", "json"]);
     let comparison: Value = serde_json::from_str(&same.stdout).unwrap();
-    for cell in comparison["cells"].as_array().unwrap() {
+    for cell in exactly(2, comparison["cells"].as_array().unwrap()) {
         for figure in ["throughput", "response.p50", "cost.commands"] {
             let figures = cell["figures"].as_array().unwrap();
             let found = figures.iter().find(|change| change["figure"] == figure).unwrap();

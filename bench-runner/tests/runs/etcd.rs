@@ -8,6 +8,7 @@ use serde_json::Value;
 use test_servers::{EtcdCluster, RedisServer, free_port};
 
 use crate::support::faulted::{assert_harmless, measured, proved};
+use crate::support::lists::non_empty;
 use crate::support::{Bench, Ended, files, service_scenario};
 
 fn scenario(more: &str) -> String {
@@ -45,7 +46,7 @@ fn managed_cluster_is_started_measured_and_stopped() {
     }
     let session = &cell["options"]["strategy"]["session-ttl"];
     assert_eq!(session, "4s", "the lease is the length of the session");
-    for (name, pid) in run["environment"]["processes"].as_object().unwrap() {
+    for (name, pid) in non_empty(run["environment"]["processes"].as_object().unwrap()) {
         let gone = !std::path::Path::new(&format!("/proc/{pid}")).exists();
         assert!(gone, "{name} still runs as {pid}");
     }

@@ -3,9 +3,11 @@
 use std::fs;
 use std::time::Duration;
 
+use itertools::Itertools;
 use test_servers::{PATIENCE, RedisServer, within};
 
 use crate::support::Bench;
+use crate::support::lists::{exactly, non_empty};
 
 /// A scenario on two external servers.
 fn scenario(redis: &str, witness: &str, strategies: &str, measure: &str) -> String {
@@ -55,7 +57,7 @@ fn printed_acl_is_sufficient_and_minimal() {
     let ended = bench.run(&[]).ends();
     assert_eq!(ended.code, Some(0), "{ended:?}");
     let run = bench.run_json();
-    for cell in run["cells"].as_array().unwrap() {
+    for cell in exactly(10, run["cells"].as_array().unwrap()) {
         let outcomes = &cell["outcomes"];
         assert!(outcomes["granted"].as_u64() > Some(0), "{cell}");
         assert_eq!(outcomes["error"], 0, "{}", cell["id"]);
@@ -98,12 +100,12 @@ fn assert_acl_suffices(family: &str) {
     let bench = Bench::new(&scenario(&as_bench(&redis), &as_bench(&witness), family, "1s"));
     let printed = bench.command(&["plan", "scenario.yaml", "--acl"]).ends();
     assert_eq!(printed.code, Some(0), "{printed:?}");
-    for (line, server) in printed.stdout.lines().zip([&redis, &witness]) {
+    for (line, server) in printed.stdout.lines().zip_eq([&redis, &witness]) {
         grant(line, server);
     }
     let ended = bench.run(&[]).ends();
     assert_eq!(ended.code, Some(0), "{ended:?}");
-    for cell in bench.run_json()["cells"].as_array().unwrap() {
+    for cell in non_empty(bench.run_json()["cells"].as_array().unwrap()) {
         let outcomes = &cell["outcomes"];
         assert!(outcomes["granted"].as_u64() > Some(0), "{cell}");
         assert_eq!(outcomes["error"], 0, "{cell}");
@@ -177,12 +179,12 @@ fn acl_suffices_and_is_minimal_for_every_workload() {
         let bench = Bench::new(&guarded(&lock, &resource, entry.name));
         let printed = bench.command(&["plan", "scenario.yaml", "--acl"]).ends();
         assert_eq!(printed.code, Some(0), "{printed:?}");
-        for (line, server) in printed.stdout.lines().zip([&redis, &witness]) {
+        for (line, server) in printed.stdout.lines().zip_eq([&redis, &witness]) {
             grant(line, server);
         }
         let ended = bench.run(&[]).ends();
         assert_eq!(ended.code, Some(0), "{}: {ended:?}", entry.name);
-        for cell in bench.run_json()["cells"].as_array().unwrap() {
+        for cell in non_empty(bench.run_json()["cells"].as_array().unwrap()) {
             let errors = cell["errors"].as_object().unwrap();
             assert!(errors.is_empty(), "{}: {errors:?}", cell["id"]);
         }
@@ -238,7 +240,7 @@ fn concurrent_runs_are_isolated_and_both_warn_about_sharing() {
         let run = bench.run_json();
         let warnings = run["warnings"].to_string();
         assert!(warnings.contains("redis: other clients were connected"), "{warnings}");
-        for cell in run["cells"].as_array().unwrap() {
+        for cell in exactly(2, run["cells"].as_array().unwrap()) {
             assert_eq!(cell["verdict"], "valid", "{cell}");
             assert!(cell["cost"]["commands_per_grant"].is_null(), "{cell}");
         }

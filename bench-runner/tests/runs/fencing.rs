@@ -4,6 +4,7 @@ use serde_json::Value;
 use test_servers::{RedisServer, eventually};
 
 use crate::support::Bench;
+use crate::support::lists::exactly;
 
 /// Leases that expire while their holders work.
 const OUTLIVED: &str = "name: outlived
@@ -63,7 +64,7 @@ fn fencing_rejects_stale_writes_that_an_unguarded_resource_accepts() {
     let without = cell(&run, "redis-lua", "naive", "fence");
     assert_eq!(without["applicable"], false);
     assert_eq!(without["reason"], "this lock has no fencing tokens");
-    for gate in run["gates"].as_array().unwrap() {
+    for gate in exactly(3, run["gates"].as_array().unwrap()) {
         assert_eq!(gate["outcome"], "pass", "{gate:#}");
     }
     let path = bench.latest();

@@ -13,6 +13,7 @@ use strategies::catalog::STRATEGIES;
 use strategies::strategy::BackendKind;
 use test_servers::{PATIENCE, eventually, within};
 
+use crate::support::lists::non_empty;
 use crate::support::{Bench, Running, alive, files, folders, json, lockbench, promised, soon};
 
 /// Has no gates, because a stall of a busy machine can look like a lost wake-up.
@@ -109,7 +110,7 @@ fn run_measures_checks_saves_and_leaves_nothing_behind() {
     assert_eq!(run["controls"][0]["verdict"], "violated");
     assert_eq!(run["environment"]["servers"]["redis"]["managed"], true);
     assert!(run["cells"][0]["cost"]["server_cpu_us_per_grant"].is_number());
-    for (name, pid) in run["environment"]["processes"].as_object().unwrap() {
+    for (name, pid) in non_empty(run["environment"]["processes"].as_object().unwrap()) {
         let pid = pid.as_u64().unwrap().try_into().unwrap();
         assert!(!alive(pid), "{name} is alive");
     }
@@ -468,7 +469,7 @@ fn every_single_redis_lock_runs() {
     let bench = Bench::new(&all);
     let ended = bench.run(&[]).ends();
     assert_eq!(ended.code, Some(0), "{}", ended.stderr);
-    for cell in bench.run_json()["cells"].as_array().unwrap() {
+    for cell in bench.cells(names.len()) {
         let granted = cell["outcomes"]["granted"].as_u64();
         assert!(!cell["applicable"].as_bool().unwrap() || granted > Some(0), "{cell}");
     }

@@ -28,10 +28,6 @@ pub(super) const ONE_RELEASE: [&str; 5] = [
     "gates: []",
 ];
 
-fn cells(bench: &Bench) -> Vec<Value> {
-    bench.run_json()["cells"].as_array().unwrap().clone()
-}
-
 /// Rechecks a run that was saved without contenders, and returns its cell before and after.
 fn rechecked(run: &str) -> [Value; 2] {
     let bench = Bench::new("");
@@ -68,7 +64,7 @@ fn a_contender_finds_the_evicted_lock_that_waiters_sleep_through() {
     // A Spring registry rejects a second client of one instance without a request.
     let strategies = ["strategies: [redisson-lock, redis-pubsub-lock]"];
     let (bench, _) = single::run(1, &[&lines[..], &strategies].concat());
-    for cell in cells(&bench) {
+    for cell in bench.cells(4) {
         let history =
             bench.command(&["history", "runs/latest", cell["id"].as_str().unwrap()]).ends();
         let events =
@@ -98,7 +94,7 @@ fn a_lock_that_rejects_every_request_during_a_partition_passes_its_gates() {
             "gates: [mutual-exclusion == 0, double-grants == 0]",
         ],
     );
-    for cell in cells(&bench) {
+    for cell in bench.cells(2) {
         assert_eq!((proved(&cell), &cell["impact"]["refused"]), ((1, 1), &json!(1)), "{cell}");
     }
 }
@@ -118,7 +114,7 @@ fn network_faults_can_start_at_an_injection_point() {
             "gates: []",
         ],
     );
-    for cell in cells(&bench) {
+    for cell in bench.cells(3) {
         let injection = &injections(&bench, &cell)[0];
         assert_eq!((proved(&cell), overlaps_within_lease(&cell)), ((1, 1), 0), "{injection}");
         assert_eq!(cell["injections"]["locks"], 1, "it hit the holder: {injection}");
@@ -132,7 +128,7 @@ fn point_fault_hits_the_first_client_to_arrive_in_any_agent() {
   - pause-client: { point: before-release, at: 0ms, for: 50ms }
   - kill-client: { point: before-release, at: 0ms }"];
     let (bench, _) = single::run(0, &[&ONE_RELEASE[..], &faults].concat());
-    for cell in cells(&bench) {
+    for cell in bench.cells(2) {
         let counts = ["planned", "proved", "locks"].map(|name| cell["injections"][name].as_u64());
         assert_eq!(counts, [Some(1); 3], "{:?}", injections(&bench, &cell));
     }

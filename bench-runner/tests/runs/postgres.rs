@@ -4,10 +4,10 @@ use std::io::{Read, Write};
 use std::net::TcpListener;
 
 use nix::sys::signal::Signal;
-use serde_json::Value;
 use test_servers::{PostgresServer, RedisServer, eventually, free_port};
 
 use crate::support::faulted::{measured, overlapped};
+use crate::support::lists::non_empty;
 use crate::support::{Bench, Ended, alive, descendants, files, service_scenario};
 
 /// Session-level and transaction-level advisory locks.
@@ -23,10 +23,6 @@ fn run(more: &str) -> (Bench, Ended) {
     (bench, ended)
 }
 
-fn cells(bench: &Bench) -> Vec<Value> {
-    bench.run_json()["cells"].as_array().unwrap().clone()
-}
-
 #[test]
 fn managed_server_is_started_unprivileged_measured_and_stopped() {
     let (bench, ended) = run("");
@@ -40,7 +36,7 @@ fn managed_server_is_started_unprivileged_measured_and_stopped() {
     for server in [server, witness] {
         assert!(server["ready_ms"].is_u64(), "{server}");
     }
-    for cell in cells(&bench) {
+    for cell in bench.cells(2) {
         assert_eq!(cell["violations"]["mutual-exclusion"]["verdict"], "valid", "{cell:#}");
         assert_eq!(cell["violations"]["leak"]["verdict"], "valid", "{cell:#}");
         // One statement to acquire and one to release, plus two for a transaction-level lock. The last release may fall
@@ -50,9 +46,9 @@ fn managed_server_is_started_unprivileged_measured_and_stopped() {
         assert!(cell["cost"]["server_cpu_us_per_grant"].as_f64() > Some(0.0), "{}", cell["cost"]);
     }
     // Advisory locks write nothing, and the server is not configured to time its syncs.
-    let cost = &cells(&bench)[0]["cost"];
+    let cost = &bench.cells(2)[0]["cost"];
     assert!(cost["syncs_per_grant"].is_number() && cost["sync_us_per_grant"].is_null(), "{cost}");
-    for (name, pid) in run["environment"]["processes"].as_object().unwrap() {
+    for (name, pid) in non_empty(run["environment"]["processes"].as_object().unwrap()) {
         let gone = !std::path::Path::new(&format!("/proc/{pid}")).exists();
         assert!(gone, "{name} still runs as {pid}");
     }
@@ -98,7 +94,7 @@ fn external_server_is_used_and_keeps_other_tables() {
     server.ask("postgres", "CREATE TABLE precious (id int)");
     let (bench, ended) = run(&format!("backends: {{ postgres: \"{}\" }}", server.url("postgres")));
     assert_eq!(ended.code, Some(0), "{ended:?}");
-    for cell in cells(&bench) {
+    for cell in bench.cells(2) {
         assert_eq!(cell["violations"]["mutual-exclusion"]["verdict"], "valid");
         assert!(cell["cost"]["commands_per_grant"].is_null(), "others use it too");
     }

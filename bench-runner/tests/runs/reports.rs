@@ -100,8 +100,7 @@ fn round_trips_count_only_lock_requests() {
             "gates: []",
         ],
     );
-    let result = bench.run_json();
-    for (cell, expected) in result["cells"].as_array().unwrap().iter().zip([2.0, 3.0, 10.0, 2.0]) {
+    for (cell, expected) in bench.cells(4).iter().zip([2.0, 3.0, 10.0, 2.0]) {
         let measured = cell["round_trips_per_grant"].as_f64().unwrap();
         assert!((measured - expected).abs() < 0.3, "{}: {measured}", cell["id"]);
     }

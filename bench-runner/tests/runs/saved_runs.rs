@@ -5,6 +5,7 @@ use std::process::Command;
 
 use serde_json::{Value, json};
 
+use crate::support::lists::non_empty;
 use crate::support::{Bench, json};
 
 const PAUSED: &str = "redis-lua.seckill.closed.naive.none.pause-client";
@@ -104,7 +105,7 @@ fn resume_ignores_saved_messages() {
     output(&bench, &["run", "scenario.yaml", "--resume", "interrupted"], 0);
     let run = json(&bench.folder.path().join("interrupted/run.json"));
     assert_eq!(run["partial"], false);
-    assert!(run["cells"].as_array().unwrap().iter().all(|cell| cell["trials"] == 2));
+    assert!(non_empty(run["cells"].as_array().unwrap()).iter().all(|cell| cell["trials"] == 2));
     output(&bench, &["gate", "interrupted"], 0);
     output(&bench, &["judge", "interrupted"], 0);
 }

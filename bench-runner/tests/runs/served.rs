@@ -5,6 +5,7 @@ use test_servers::{RedisServer, eventually};
 
 use crate::support::Bench;
 use crate::support::browser::browse;
+use crate::support::lists::exactly;
 use crate::support::single::{assert_reported, run, scenario};
 
 fn number(cell: &Value, pointer: &str) -> f64 {
@@ -30,7 +31,7 @@ fn rejections_and_cache_hits_count_as_served() {
         ],
     );
     let result = bench.run_json();
-    for cell in result["cells"].as_array().unwrap() {
+    for cell in exactly(3, result["cells"].as_array().unwrap()) {
         assert!(
             number(cell, "/served/median") > 2.0 * number(cell, "/throughput/median"),
             "{cell}"

@@ -70,6 +70,7 @@ mod slow {
     use test_servers::PATIENCE;
 
     use super::{Bench, json, scenario};
+    use crate::support::lists::non_empty;
 
     fn size(bench: &Bench, flags: &[&str]) -> (Value, String) {
         let command = [&["capacity", "scenario.yaml", "--details"], flags].concat();
@@ -115,7 +116,7 @@ slo: { response: 200ms }",
         let (target, hold) = (&found["target"], &found["target"]["shorter_hold"]);
         assert!(target["keys"].is_null() && target["verified"] == false, "{target}");
         assert!(hold["verified"] == true && hold["work_us"].as_f64() < Some(55e3), "{target}");
-        assert!(found["probes"].as_array().unwrap().iter().all(|it| it["keys"] == 1));
+        assert!(non_empty(found["probes"].as_array().unwrap()).iter().all(|it| it["keys"] == 1));
         assert!(report.contains("out of reach") && report.contains("set `work: "), "{report}");
         let chinese = bench.command(&["report", "runs/latest", "--lang", "zh"]).ends().stdout;
         assert!(chinese.contains("热点键不能再拆分"), "{chinese}");

@@ -7,6 +7,7 @@ use std::process::Command;
 use tempfile::TempDir;
 use test_servers::{RedisServer, ZooKeeperEnsemble, free_port};
 
+use crate::support::lists::exactly;
 use crate::support::{Bench, Ended, lockbench};
 
 const NEW_KEY: [&str; 5] = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes"];
@@ -88,7 +89,7 @@ fn servers_behind_tls_are_measured_like_any_other() {
     let (bench, ended) = run(here, &scenario(&backends));
     assert_eq!(ended.code, Some(0), "{ended:?}");
     let result = bench.run_json();
-    for cell in result["cells"].as_array().unwrap() {
+    for cell in exactly(2, result["cells"].as_array().unwrap()) {
         assert_eq!(cell["verdict"], "valid", "{cell}");
         assert!(cell["outcomes"]["granted"].as_u64() > Some(0), "{cell}");
         assert!(cell["errors"].as_object().unwrap().is_empty(), "{cell}");
@@ -154,7 +155,7 @@ fn persistence_mode_is_applied_and_recorded() {
         let run = bench.run_json();
         assert_eq!(run["environment"]["servers"]["redis"]["persistence"], kept, "{run}");
         assert_eq!(run["scenario"]["backends"]["redis"]["managed"]["persistence"], asked, "{run}");
-        for cell in run["cells"].as_array().unwrap() {
+        for cell in exactly(2, run["cells"].as_array().unwrap()) {
             assert_eq!(cell["verdict"], "valid", "{cell}");
         }
     }

@@ -7,6 +7,7 @@ use std::time::Duration;
 use serde_json::Value;
 use test_servers::{RedisServer, ZooKeeperEnsemble, free_port};
 
+use crate::support::lists::non_empty;
 use crate::support::{Bench, Ended, files, json, promised, service_scenario};
 
 fn scenario(more: &str) -> String {
@@ -51,7 +52,7 @@ fn managed_ensemble_is_started_measured_and_stopped() {
     assert!(cell["cost"]["sync_us_per_grant"].is_number(), "{}", cell["cost"]);
     let session = &cell["options"]["strategy"]["session-timeout"];
     assert_eq!(session, "4s", "the lease is the timeout of the session");
-    for (name, pid) in run["environment"]["processes"].as_object().unwrap() {
+    for (name, pid) in non_empty(run["environment"]["processes"].as_object().unwrap()) {
         let gone = !std::path::Path::new(&format!("/proc/{pid}")).exists();
         assert!(gone, "{name} still runs as {pid}");
     }

@@ -4,6 +4,7 @@
 
 pub(crate) mod browser;
 pub(crate) mod faulted;
+pub(crate) mod lists;
 pub(crate) mod metrics;
 pub(crate) mod single;
 pub(crate) mod traffic;
@@ -102,6 +103,12 @@ impl Bench {
     /// run.json of the latest run.
     pub(crate) fn run_json(&self) -> Value {
         json(&self.latest().join("run.json"))
+    }
+
+    /// The cells of the latest run. Asserts that there are `count` of them.
+    #[track_caller]
+    pub(crate) fn cells(&self, count: usize) -> Vec<Value> {
+        lists::exactly(count, self.run_json()["cells"].as_array().unwrap().clone())
     }
 }
 

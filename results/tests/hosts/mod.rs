@@ -2,6 +2,7 @@
 
 mod simulation;
 
+use itertools::Itertools;
 use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
 use results::history::event::{EventKind, flags};
@@ -27,7 +28,7 @@ fn seeded(cases: u32) -> ProptestConfig {
 fn assert_adds_nothing(name: &str, trial: &Trial, clocks: &[Clock]) {
     let (truth, found) = (trial.on_one_clock().result, trial.on(clocks).result);
     assert_eq!(found.imbalance, truth.imbalance, "{name}");
-    for (truth, found) in truth.findings.iter().zip(&found.findings) {
+    for (truth, found) in truth.findings.iter().zip_eq(&found.findings) {
         assert!(found.count <= truth.count, "count of {name}: {found:?} against {truth:?}");
         // Permits get a weaker bound: ordering by sequence numbers may blame a different holder for
         // the excess, and the demand for permits is only estimated.
@@ -192,7 +193,8 @@ fn a_lost_host_adds_no_violation() {
     for (name, trial) in goldens().chain([("idle".to_owned(), idle)]) {
         let found =
             trial.edited(&apart(0), |facts| facts.host.remote[1].lost = Some("lost".into()));
-        for (truth, found) in trial.on_one_clock().result.findings.iter().zip(found.result.findings)
+        for (truth, found) in
+            trial.on_one_clock().result.findings.iter().zip_eq(found.result.findings)
         {
             assert!(
                 found.count <= truth.count && found.verdict != Verdict::Valid,

@@ -11,6 +11,7 @@ mod topologies;
 
 use serde_json::Value;
 
+use crate::support::lists::non_empty;
 use crate::support::single::scenario;
 use crate::support::{Bench, Ended, files, lockbench};
 
@@ -38,7 +39,7 @@ fn exits(bench: &Bench, code: i32, command: &str) -> String {
 fn works(bench: &Bench) -> Value {
     exits(bench, 0, "run scenario.yaml");
     let run = bench.run_json();
-    for cell in run["cells"].as_array().unwrap() {
+    for cell in non_empty(run["cells"].as_array().unwrap()) {
         assert!(
             cell["verdict"] == "valid" && cell["errors"].as_object().unwrap().is_empty(),
             "{} {}",

@@ -9,6 +9,7 @@ use test_servers::{ClusteredRedis, Daemon, RedisServer, ReplicatedRedis, ZooKeep
 
 use super::{cached, exits};
 use crate::runs::transport::certificates;
+use crate::support::lists::non_empty;
 use crate::support::single::scenario;
 use crate::support::traffic::{Traffic, redis_traffic};
 use crate::support::{Bench, lockbench, promised};
@@ -123,7 +124,7 @@ fn works_through_the_proxy(strategy: &str, backend: &str, roots: Option<&Path>) 
     assert!(ended.code == Some(0) && ended.stderr.contains("local proxy"), "{ended:?}");
     let run = bench.run_json();
     assert!(!run["warnings"].to_string().contains("cannot be counted"), "{}", run["warnings"]);
-    for cell in run["cells"].as_array().unwrap() {
+    for cell in non_empty(run["cells"].as_array().unwrap()) {
         let errors = &cell["request_errors"];
         assert!(cell["verdict"] == "valid" && cell["errors"] == serde_json::json!({}), "{errors}");
     }

@@ -6,6 +6,7 @@ use nix::sys::signal::Signal;
 use test_servers::within;
 
 use super::{cells, exits};
+use crate::support::lists::{exactly, non_empty};
 use crate::support::single::{assert_reported, scenario};
 use crate::support::{Bench, alive, promised, soon};
 
@@ -37,7 +38,7 @@ fn failed_driver_gives_an_unknown_verdict_and_shows_its_log() {
         );
         let cell = &cells(&bench, 4)[0];
         assert_eq!(cell["verdict"], "unknown", "{cell}");
-        for gate in bench.run_json()["gates"].as_array().unwrap() {
+        for gate in exactly(2, bench.run_json()["gates"].as_array().unwrap()) {
             assert_eq!(gate["outcome"], "no-data", "{gate}");
         }
         let (failure, log) =
@@ -82,7 +83,7 @@ fn a_paused_driver_behind_a_wrapper_ends_with_a_killed_run() {
             .iter()
             .any(|(pid, words)| words.contains(&"faulty.py".to_owned()) && stopped(pid))
     });
-    let processes = running.children();
+    let processes = non_empty(running.children());
     running.signal(Signal::SIGKILL);
     within(soon(), "every process ends", || processes.iter().all(|(pid, _)| !alive(*pid)));
 }

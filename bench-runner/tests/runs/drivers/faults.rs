@@ -3,6 +3,7 @@
 use super::{cached, cells};
 use crate::runs::opportunities::EVICTION;
 use crate::support::faulted::{count, proved};
+use crate::support::lists::exactly;
 use crate::support::single;
 
 #[test]
@@ -11,7 +12,7 @@ fn redisson_is_granted_twice_after_an_eviction_or_a_clock_jump() {
         "faults: [evict: { at: 300ms, every: 570ms }, clock-jump: { at: 300ms, every: 570ms }]";
     let lines = EVICTION.map(|line| if line.starts_with("faults") { faults } else { line });
     let bench = cached(&single::scenario(&[&lines[..], &["strategies: [java-redisson]"]].concat()));
-    for cell in cells(&bench, 1) {
+    for cell in exactly(2, cells(&bench, 1)) {
         assert!(count(&cell, "mutual-exclusion") > 0 && proved(&cell).1 > 0, "{cell}");
     }
 }

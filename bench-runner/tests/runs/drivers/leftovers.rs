@@ -9,6 +9,7 @@ use nix::sys::signal::Signal;
 use test_servers::{RedisServer, eventually, within};
 
 use super::{cached, exits};
+use crate::support::lists::non_empty;
 use crate::support::single::scenario;
 use crate::support::{Bench, Running, alive, files, lockbench};
 
@@ -95,7 +96,7 @@ fn run_with_a_read_only_home(strategies: &str) {
     command.arg(env!("CARGO_BIN_EXE_lockbench")).env("HOME", &home).env("TMPDIR", &temporary);
     let ended = bench.start(&mut command, &[]).ends_within(BUILD);
     assert_eq!(ended.code, Some(0), "{ended:?}");
-    for cell in bench.run_json()["cells"].as_array().unwrap() {
+    for cell in non_empty(bench.run_json()["cells"].as_array().unwrap()) {
         assert!(cell["outcomes"]["granted"].as_u64() > Some(0), "{cell}");
     }
     assert!(files(&home).is_empty() && temporary.join("lockbench-cache-54321/drivers").is_dir());

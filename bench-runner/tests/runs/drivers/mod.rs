@@ -17,6 +17,7 @@ use std::time::Duration;
 
 use serde_json::Value;
 
+use crate::support::lists::non_empty;
 use crate::support::{Bench, Ended, single};
 
 /// A bench that shares built drivers with the other tests.
@@ -39,16 +40,11 @@ fn exits(bench: &Bench, code: i32, command: &str) -> Ended {
     ended
 }
 
-/// Runs the scenario, and returns its applicable cells.
+/// Runs the scenario, and returns its applicable cells, of which there must be some.
 fn cells(bench: &Bench, code: i32) -> Vec<Value> {
     exits(bench, code, "run scenario.yaml --allow-exec");
-    bench.run_json()["cells"]
-        .as_array()
-        .unwrap()
-        .iter()
-        .filter(|cell| cell["applicable"] == true)
-        .cloned()
-        .collect()
+    let all = bench.run_json()["cells"].as_array().unwrap().clone();
+    non_empty(all.into_iter().filter(|cell| cell["applicable"] == true))
 }
 
 fn write(bench: &Bench, lines: &[&str]) {

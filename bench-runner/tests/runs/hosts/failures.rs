@@ -6,6 +6,7 @@ use nix::sys::signal::Signal;
 use test_servers::eventually;
 
 use super::rig::{Rig, exits};
+use crate::support::lists::non_empty;
 use crate::support::{Running, alive};
 
 const BROKER: &str = "--jetstream --user bench --pass hush-nats";
@@ -36,7 +37,7 @@ fn assert_resumes(rig: &Rig) {
 fn a_killed_host_can_be_replaced() {
     let mut rig = Rig::loopback(3);
     let running = under_load(&rig);
-    let processes = rig.hosts[1].running.children();
+    let processes = non_empty(rig.hosts[1].running.children());
     rig.hosts[1].signal_host(Signal::SIGKILL);
     exits(running, 4, "host h1 was lost");
     assert!(processes.iter().all(|(pid, _)| !alive(*pid)));

@@ -2,8 +2,11 @@
 
 use std::fs;
 
+use itertools::Itertools;
+
 use super::rig::{Rig, exits};
 use crate::support::faulted::{count, injections, overlapped, overlaps_within_lease, proved};
+use crate::support::lists::exactly;
 
 const PAUSE: &str = "faults: [pause-client: { at: 100ms, for: 1500ms, point: before-write }]";
 const SHORT_LEASE: &str = "lock: { lease: 500ms, acquire-timeout: 3s }";
@@ -20,7 +23,7 @@ fn a_paused_holder_is_detected_and_fencing_protects_the_resource() {
         "measure: 3s",
         "gates: []",
     ]);
-    for (cell, damaged) in cells.iter().zip([true, false]) {
+    for (cell, damaged) in cells.iter().zip_eq([true, false]) {
         assert!(overlapped(cell) && overlaps_within_lease(cell) == 0, "{}", cell["violations"]);
         assert_eq!(count(cell, "stale-write-accepted") > 0, damaged);
         assert_eq!(cell["impact"]["overruns"]["count"], count(cell, "mutual-exclusion"));
@@ -42,12 +45,8 @@ fn client_and_network_faults_are_injected_once_and_confirmed() {
   - partition: { at: 200ms, for: 500ms }
   - delay: { at: 200ms, for: 500ms, by: 20ms, agents: all }
   - flush-scripts: { at: 200ms }";
-    for cell in rig.cells(&[
-        faults,
-        "measure: 2s",
-        "lock: { lease: 2s, acquire-timeout: 500ms }",
-        "gates: []",
-    ]) {
+    let lines = [faults, "measure: 2s", "lock: { lease: 2s, acquire-timeout: 500ms }", "gates: []"];
+    for cell in exactly(6, rig.cells(&lines)) {
         let (all, due) =
             (injections(&rig.bench, &cell), if cell["fault"] == "kill-client" { 2 } else { 1 });
         assert_eq!((all.len() as u64, proved(&cell).0), (due, due), "{all:?}");

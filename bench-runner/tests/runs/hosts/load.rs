@@ -2,6 +2,7 @@
 
 use std::collections::HashMap;
 
+use itertools::Itertools;
 use results::check::checked_trial;
 use results::history::event::{EventKind, Outcome};
 use results::history::reader::HistoryReader;
@@ -11,6 +12,7 @@ use serde_json::Value;
 use test_servers::{EtcdCluster, PostgresServer, RedisServer, ZooKeeperEnsemble};
 
 use super::rig::{Rig, exits};
+use crate::support::lists::exactly;
 use crate::support::{files, json, single};
 
 fn number(value: &Value) -> f64 {
@@ -124,7 +126,7 @@ fn a_missing_lock_is_detected_by_either_method() {
         "clients: { instances: 3, workers: 1 }",
         "gates: []",
     ]);
-    for (cell, proof) in cells.iter().zip(["sequence", "clock-bounds"]) {
+    for (cell, proof) in cells.iter().zip_eq(["sequence", "clock-bounds"]) {
         let found = &cell["violations"]["mutual-exclusion"];
         assert!(
             number(&found["proofs"][proof]) > 0.0 && found["proofs"]["same-clock"].is_null(),
@@ -152,7 +154,7 @@ fn a_million_acquisitions_of_correct_locks_show_no_violation() {
             "measure: 10s",
             "gates: []",
         ];
-        for cell in rig.cells(&lines) {
+        for cell in exactly(4, rig.cells(&lines)) {
             let counted = cell["counted"].as_array().unwrap().iter();
             counted.for_each(|kind| {
                 assert_eq!(
@@ -185,7 +187,7 @@ fn every_workload_passes_its_controls_across_two_hosts() {
         "gates: []",
     ]);
     assert_eq!(rig.bench.run_json()["controls"].as_array().unwrap().len(), 4 * names.len());
-    assert!(cells.iter().all(|cell| cell["verdict"] != "violated"));
+    assert!(exactly(2 * names.len(), cells).iter().all(|cell| cell["verdict"] != "violated"));
 }
 
 #[test]

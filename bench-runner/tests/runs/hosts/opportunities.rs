@@ -4,6 +4,7 @@
 use super::rig::Rig;
 use crate::runs::opportunities::ONE_RELEASE;
 use crate::support::faulted::{injections, overlaps_within_lease, proved};
+use crate::support::lists::exactly;
 
 #[test]
 fn point_fault_hits_the_first_client_to_arrive_on_any_host() {
@@ -11,7 +12,7 @@ fn point_fault_hits_the_first_client_to_arrive_on_any_host() {
     let faults = ["faults:
   - kill-client: { point: before-release, at: 0ms }
   - partition: { point: before-release, at: 0ms, for: 100ms, agents: all }"];
-    for cell in rig.cells(&[&ONE_RELEASE[..], &faults].concat()) {
+    for cell in exactly(2, rig.cells(&[&ONE_RELEASE[..], &faults].concat())) {
         let all = injections(&rig.bench, &cell);
         assert_eq!((all.len(), proved(&cell).0), (1, 1), "{all:?}");
     }

@@ -76,7 +76,7 @@ fn peer_latency_delays_every_replicated_write() {
         &(scenario("zookeeper-mutex, etcd-mutex, redis-lua-wait").replace("2500ms", "4s")
             + "network: { peer-rtt: 40ms }"),
     );
-    for cell in bench.run_json()["cells"].as_array().unwrap() {
+    for cell in &bench.cells(3) {
         assert!(wait_ms(cell, "p50") >= 40.0, "{}", cell["id"]);
     }
 }
@@ -92,7 +92,7 @@ fn sessions_expire_behind_a_proxy_that_agents_share() {
     let (bench, _) = measured(
         &(text + "network: { rtt: 1ms }\nbackends: { zookeeper: { managed: { nodes: 1 } } }"),
     );
-    for cell in bench.run_json()["cells"].as_array().unwrap() {
+    for cell in &bench.cells(3) {
         let injection = &injections(&bench, cell)[0];
         // The fault expires both sessions of one agent (its instance's and its extra contending
         // client's), and none of the other agent's.
