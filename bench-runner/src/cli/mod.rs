@@ -50,8 +50,9 @@ pub fn run(arguments: impl IntoIterator<Item = OsString>) -> Exit {
     }
 }
 
-/// Starts the debug log, except in agents and the supervisor: they inherit `LOCKBENCH_LOG`, but run
-/// the measured operations and the proxies. The process that starts them logs what they do.
+/// Starts the debug log, except in agents (load processes) and the supervisor. These inherit
+/// `LOCKBENCH_LOG`, but they run the measured operations and the proxies, so logging there would
+/// distort the measurements. Their parent process logs what they do instead.
 fn start_log(command: &Command, matches: &ArgMatches) -> Result<(), Misuse> {
     if !matches!(command, Command::Agent | Command::Supervisor) {
         log::start(matches.get_count("verbose"))?;

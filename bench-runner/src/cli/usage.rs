@@ -15,8 +15,9 @@ use crate::scenario::syntax::characters::root_causes;
 use crate::scenario::syntax::diagnostic::Source;
 use crate::store::saved_run::SavedRun;
 
-/// Plans the scenario at `path`, without checking driver prerequisites. Prints validation errors to
-/// standard error, and returns [`Misuse`] if the file is unreadable or invalid.
+/// Plans the scenario at `path`, without checking the prerequisites of its drivers (external
+/// processes that run a lock). Prints validation errors to standard error, and returns [`Misuse`]
+/// if the file is unreadable or invalid.
 pub fn plan_of(path: &Path) -> anyhow::Result<Plan> {
     planned(&open(path, &variable)?)
 }

@@ -1,4 +1,5 @@
-//! Lists, traces and draws the violations of a saved run.
+//! Lists, traces and draws the violations of a saved run. A *cell* is one benchmarked combination
+//! of strategy, workload and other settings; a *trial* is one repetition of it.
 
 use std::path::Path;
 

@@ -17,7 +17,8 @@ use crate::store::saved_run::SavedRun;
 
 /// The default of `--probe`: how long each tested rate is measured.
 const PROBE_US: f64 = 1.5e6;
-/// The default of `--pause`: the client pause that the suggested lease allows for.
+/// The default of `--pause`: the length of client pause that the lease suggested in the report must
+/// survive.
 const PAUSE_US: f64 = 1e6;
 
 pub(crate) fn run(

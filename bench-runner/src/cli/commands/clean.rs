@@ -73,7 +73,7 @@ fn narrow_to_run(
     if let Some(settings) = Settings::of(&saved.plan()["effective"]) {
         convert(&mut plan, settings)?;
     }
-    // The run may have selected a subset of the cells.
+    // The run may have selected a subset of the scenario with `--only`.
     if let Some(pattern) = saved.asked_for() {
         select(&mut plan, pattern).map_err(Misuse)?;
     }

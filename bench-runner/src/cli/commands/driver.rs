@@ -1,4 +1,5 @@
-//! `lockbench driver new` and `lockbench driver check`.
+//! `lockbench driver new` and `lockbench driver check`: create and test a driver, an external
+//! program that runs a user's own lock for lockbench.
 
 use std::path::Path;
 

@@ -44,8 +44,8 @@ pub(crate) fn run_with(args: &PlanArgs, hosts: Option<u32>) -> anyhow::Result<Ex
         return plan.parts().iter().try_fold(Exit::Pass, |_, (_, part)| acl(part));
     }
     respect_ceilings(&plan, &source)?;
-    // These warnings are added here, not during planning: reports generate them in their own
-    // language, so a saved plan must not contain them.
+    // Warnings about weak pass/fail rules are added here, not during planning: reports generate
+    // them in their own language, so a saved plan must not contain them.
     let weak = plan.gates.iter().filter_map(|rule| weakness(rule, &plan.effective, Lang::En));
     plan.warnings.extend(weak);
     plan.warnings.extend(ceilings::warnings(&plan));

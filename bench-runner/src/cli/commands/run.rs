@@ -147,7 +147,7 @@ fn execute_blocking(
     done
 }
 
-/// The cell filter of this command, or else that of the run being resumed.
+/// The `--only` pattern of this command, or else that of the run being resumed.
 pub(super) fn asked_for(args: &RunArgs) -> Option<String> {
     let begun = || {
         // An invalid run directory is reported later, when the run is resumed.

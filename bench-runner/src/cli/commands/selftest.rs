@@ -37,8 +37,8 @@ use crate::trial::progress::{Display, Loudness};
 use crate::trial::schedule::Job;
 use crate::trial::{self, Stage};
 
-/// Runs every case (broken locks, correct locks and injected harness defects), and prints the
-/// score.
+/// Runs every case (broken locks, correct locks and defects injected into lockbench's own
+/// measurements), and prints how many got the expected verdict.
 pub fn run(args: &SelftestArgs, quiet: bool) -> anyhow::Result<Exit> {
     let runtime = Builder::new_current_thread().enable_all().build()?;
     let loudness = if quiet { Loudness::Quiet } else { Loudness::Normal };
@@ -216,8 +216,8 @@ fn length(case: &LockCase) -> Duration {
     case.shape.measure + OVERHEAD
 }
 
-/// The cases that are run only to record histories, into which the harness defects are then
-/// injected.
+/// The cases that are run only to record histories, which `inject_defects` then corrupts to test
+/// that the corruption is detected.
 fn baselines() -> Vec<(About, LockCase)> {
     let case = |name: &str, strategy, workload, shape| LockCase {
         name: name.to_owned(),
@@ -261,7 +261,7 @@ fn inject_defects(
     Ok(lines)
 }
 
-/// A plan with all cells of the selftest, used to start the servers that they need.
+/// A plan with all cases of the selftest (`cells`), used to start the servers that they need.
 fn plan(seed: u64, cells: Vec<Cell>) -> Plan {
     let managed = RedisBackend::Managed { persistence: Persistence::None };
     Plan {

@@ -12,7 +12,7 @@ use crate::exit::Exit;
 use crate::os::terminal::print;
 use crate::store::saved_run::SavedRun;
 
-/// Prints the trend. It is not a gate: the exit code does not depend on what it shows.
+/// Prints the trend. The exit code does not depend on what it shows.
 pub fn run(args: &TrendArgs) -> anyhow::Result<Exit> {
     // Validate the name before reading the runs, of which there may be hundreds.
     if !is_metric(&args.metric) {

@@ -37,8 +37,8 @@ impl Family {
         options(&(model.schema)())
     }
 
-    /// Describes a member's options `all` as a sentence that refers to the shared table, and the
-    /// options that the table lacks or states differently.
+    /// Splits `all`, the options of one member. Returns a sentence that refers to the shared table,
+    /// and the options that the table lacks or states differently.
     pub(super) fn split(&self, mut all: Vec<OptionLine>) -> (String, Vec<OptionLine>) {
         let shared = self.options();
         let missing = shared

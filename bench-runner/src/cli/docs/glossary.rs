@@ -38,8 +38,8 @@ pub struct Word {
 }
 
 impl Word {
-    /// Whether `name` refers to this entry. A column also matches with hyphens for spaces, or by
-    /// one part of a heading with `/`.
+    /// Whether `name` refers to this entry. A column of the results table also matches with hyphens
+    /// in place of spaces, or by one part of a heading that contains `/`.
     fn matches_name(&self, name: &str) -> bool {
         let loose = |text: &str| text.to_lowercase().replace('-', " ");
         let part = |part: &str| part.len() > 1 && loose(part) == loose(name);
@@ -154,7 +154,7 @@ pub fn of(kind: Kind) -> Vec<Word> {
     }
 }
 
-/// The type of a fault's duration options.
+/// The text that describes the type of a fault's duration options.
 const MULTIPLE: &str = "duration, or multiple of the lease or of the work";
 
 const LOADS: [(&str, &str); 5] = [

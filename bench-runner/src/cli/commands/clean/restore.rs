@@ -15,8 +15,8 @@ use crate::scenario::Scenario;
 use crate::scenario::backends::WantedBackends;
 
 /// Rebuilds the plan from the `saved` JSON, with only its external servers. Saved addresses have no
-/// credentials, so these are taken from the `backends` block of the `damaged` scenario text, as far
-/// as that block parses.
+/// credentials, so the credentials are taken from the `backends` block of the `damaged` scenario
+/// text, as far as that block parses.
 pub(super) fn plan(saved: &Value, damaged: &str) -> Result<Plan> {
     let known = addresses(damaged);
     let list = |name: &str| saved[name].as_array().into_iter().flatten();

@@ -28,7 +28,8 @@ pub(super) struct Manifests<'a> {
     pub(super) variables: BTreeSet<String>,
     /// The paths of the scenario's TLS files, and of driver configurations with secrets.
     pub(super) files: Vec<String>,
-    /// The paths and texts of the other driver configurations.
+    /// The paths and texts of the driver configurations without secrets. A driver is an external
+    /// process that runs a lock.
     pub(super) configs: Vec<(String, String)>,
 }
 
@@ -144,7 +145,7 @@ impl Manifests<'_> {
         ))
     }
 
-    /// A Job that never restarts a pod: a lost host must show in the result.
+    /// A Job that never restarts a pod: the loss of a load host must show in the result.
     fn job(&self, mut pod: Value) -> Value {
         let search = if self.args.capacity { 1800 * self.plan.cells.len() as u64 } else { 0 };
         let planned = self.plan.duration().saturating_add(self.plan.second_look()).as_secs();

@@ -1,4 +1,4 @@
-//! `lockbench kubernetes`: validates a scenario as the controller pod will, and prints the
+//! `lockbench kubernetes`: validates a scenario as the pod that runs it will, and prints the
 //! manifests.
 
 mod manifests;
