@@ -23,7 +23,7 @@ pub struct Overrides {
     pub lease: Option<Placed<Lease>>,
     /// The acquire timeout.
     pub patience: Option<Placed<Length>>,
-    /// Whether work may outlive the lease.
+    /// Whether a fixed lease may be shorter than the work done under the lock.
     pub allow_short_lease: Option<bool>,
 }
 

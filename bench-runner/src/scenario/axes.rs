@@ -20,7 +20,8 @@ pub struct Wanted {
     pub name: &'static str,
     /// The position of the name.
     pub place: Place,
-    /// Its option block without the lock's keys; `None` if it has no block.
+    /// Its option block without the lock settings (such as `lease`) and without a strategy's
+    /// `backend`; `None` if it has no block.
     pub options: Option<Node>,
     /// The lock settings that it overrides.
     pub overrides: Overrides,

@@ -66,7 +66,7 @@ pub(crate) fn find(name: &str) -> Result<&'static str, Misuse> {
     Err(Misuse(format!("--from: unknown scenario `{name}`{hint}; see `lockbench list scenarios`")))
 }
 
-/// The first sentence of the opening comment.
+/// The first sentence of the comment at the top of the scenario `text`.
 pub(crate) fn summary(text: &str) -> &str {
     let line = text.lines().next().unwrap_or_default().trim_start_matches("# ");
     let end = ["? ", ". ", ": "].into_iter().filter_map(|stop| line.find(stop)).min();

@@ -1,4 +1,4 @@
-//! Reads the `faults` axis.
+//! Reads the `faults` axis of a scenario: a list whose items are each benchmarked separately.
 
 use std::time::Duration;
 
@@ -47,7 +47,8 @@ pub struct WantedFault {
     pub lasts: Option<Lasting>,
     /// The interval between injections, if it repeats.
     pub every: Option<Length>,
-    /// The injection point that it waits for a client to reach.
+    /// The injection point: the named step of an operation that a client must reach before the
+    /// fault is injected.
     pub point: Option<Point>,
     /// The values of its other options, in the order of its catalogue entry.
     pub settings: Vec<(&'static str, WantedSetting)>,

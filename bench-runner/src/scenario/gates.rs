@@ -1,4 +1,5 @@
-//! Reads `gates`: threshold rules, one per line, and blocks that compare a run with a base.
+//! Reads `gates`, the pass/fail rules of a run: thresholds, one per line, and blocks that compare
+//! the results with a base (another variant or a saved run).
 
 use results::comparison::gated;
 

@@ -1,4 +1,4 @@
-//! Reads the `load` axis.
+//! Reads the `load` axis of a scenario: the list of arrival patterns to benchmark.
 
 use std::time::Duration;
 

@@ -87,7 +87,7 @@ pub struct Scenario {
     pub server_warmup: Option<Duration>,
     /// The measured window; 5 s if left out.
     pub measure: Duration,
-    /// Repetitions of each cell; if left out, 3, or as many as its gates need.
+    /// Repetitions of each cell (combination of axis values); by default 3, or what the gates need.
     pub trials: Option<u32>,
     /// Repetitions of each cell with a fault; `trials` by default.
     pub repeat: Option<u32>,
@@ -101,7 +101,7 @@ pub struct Scenario {
     pub neighbour: Option<Neighbour>,
     /// Prefix of every key; `lockbench` if left out.
     pub prefix: String,
-    /// Which histories to keep; all by default.
+    /// Which histories (recorded lock operations) to keep; all by default.
     pub keep: Keep,
     /// The servers to use; managed by default.
     pub backends: WantedBackends,
@@ -131,7 +131,7 @@ pub const DEFAULT_LEASE: Lease =
 pub const DEFAULT_PATIENCE: Length = Length::Fixed(Duration::from_millis(500));
 /// The default number of trials, unless a gate needs more.
 pub const DEFAULT_TRIALS: u32 = 3;
-/// The default gate.
+/// The pass/fail rule that applies if a scenario has no `gates`.
 pub const DEFAULT_GATE: &str = results::gate::DEFAULT_GATE;
 
 impl Scenario {

@@ -12,7 +12,7 @@ use crate::scenario::syntax::yaml::{Node, Scalar, Shape};
 /// The base durations for relative values such as `2x lease`; `None` where unknown.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct Yardsticks {
-    /// The lease of the cell.
+    /// The lease of the lock under test.
     pub lease: Option<Duration>,
     /// The time that the workload spends under the lock.
     pub work: Option<Duration>,

@@ -115,8 +115,8 @@ fn fault_block(entry: &Entry) -> Value {
     json!({ "type": "object", "properties": properties, "additionalProperties": false })
 }
 
-/// Prepares the option schema of an entry for embedding: moves its definitions to `definitions` and rewrites its
-/// references.
+/// Prepares the option schema of the strategy, workload, load or fault `name` for embedding in the
+/// scenario schema: moves its definitions to `definitions` and rewrites its references.
 fn embed(
     name: &str,
     mut block: Value,

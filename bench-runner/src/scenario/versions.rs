@@ -40,7 +40,7 @@ pub struct Swept {
 
 impl Swept {
     /// The list and the item that this value applies to, such as `strategies` and `redis-lua`;
-    /// `None` if it applies to all cells.
+    /// `None` if it is not specific to one strategy, workload or load.
     pub fn entry(&self) -> Option<(&str, &str)> {
         let (list, rest) = self.path.split_once('.')?;
         let name = rest.split('.').next()?;
@@ -48,7 +48,7 @@ impl Swept {
     }
 }
 
-/// The tree of one version.
+/// The YAML tree of one version.
 #[derive(Debug, Clone)]
 pub struct Tree {
     /// Name of its variant.
@@ -59,14 +59,14 @@ pub struct Tree {
     pub root: Node,
 }
 
-/// One value of a dimension.
+/// One of the values listed for a swept path.
 #[derive(Clone)]
 struct Choice {
     text: String,
     node: Node,
 }
 
-/// A path and the values that it takes.
+/// A swept path and the values that it takes.
 struct Dimension {
     path: String,
     place: Place,
@@ -234,7 +234,8 @@ fn dimension(pair: &Pair, errors: &mut Vec<ValidationError>) -> Option<Dimension
         errors.push(ValidationError::at(pair.value.place, "there is no value to sweep over"));
     }
     let mut choices: Vec<Choice> = Vec::new();
-    // Compare driver options and versions as text, because 3.2 and 3.20 may be different versions.
+    // Compare the values under `options` (of an external lock) and `version` as text, because 3.2
+    // and 3.20 may be different versions.
     let verbatim = pair.key.split('.').any(|step| matches!(step, "options" | "version"));
     for item in items {
         let Some(Scalar { text, .. }) = scalar("a swept value", "a single value", item, errors)

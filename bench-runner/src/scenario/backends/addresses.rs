@@ -1,5 +1,5 @@
-//! Settings that all backends share: managed or external, and the limits of an external server.
-//! `${ENV}` is expanded here and nowhere else.
+//! Settings that all backends share: managed (started by lockbench) or external, and the limits of
+//! an external server. This module also expands `${NAME}` environment variables.
 //!
 //! A *ceiling* is the most load that the owner of an external server allows.
 
@@ -24,7 +24,7 @@ pub struct Terms {
 }
 
 impl Terms {
-    /// The default: no faults and no ceiling, which is valid only on loopback.
+    /// The default: the data is not disposable and there is no ceiling. Valid only on loopback.
     pub const UNSAID: Self = Self { disposable: false, ceiling: None };
 
     /// Returns a validation error if a server that is not on loopback has no ceiling.

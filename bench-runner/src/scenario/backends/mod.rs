@@ -1,4 +1,5 @@
-//! The `backends` block: managed servers and the addresses of external ones.
+//! The `backends` block: managed servers, which lockbench starts itself, and the addresses of
+//! external ones.
 
 pub mod addresses;
 pub mod cluster;
@@ -36,7 +37,7 @@ pub struct WantedBackends {
     pub redis_cluster: Option<Placed<ClusterBackend>>,
     /// The independent servers of `redis-quorum`; empty if the scenario does not name it.
     pub redis_quorum: Vec<Placed<RedisBackend>>,
-    /// Servers of other kinds under test, and external Sentinel deployments and Clusters.
+    /// Servers under test other than Redis, and external Sentinel deployments and Clusters.
     pub services: BTreeMap<BackendKind, Placed<ServiceBackend>>,
     /// The resource store: the Redis that holds the protected resource.
     pub witness: Option<Placed<RedisBackend>>,
@@ -130,7 +131,8 @@ fn services(
 }
 
 impl WantedBackends {
-    /// The resource store and the backends of the kinds in `needs`. Those that the scenario does not name are managed.
+    /// Returns the resource store and each backend for whose kind `needs` returns true. A backend
+    /// that the scenario does not name defaults to managed servers.
     pub(crate) fn resolve(&self, needs: impl Fn(BackendKind) -> bool) -> Backends {
         fn or<T: Clone>(given: Option<&Placed<T>>, default: T) -> T {
             given.map_or(default, |given| given.value.clone())

@@ -28,7 +28,8 @@ pub fn backend(node: &Node, errors: &mut Vec<ValidationError>) -> Option<Replica
     Some(ReplicatedBackend::Managed { replicas, sentinels: sentinels?, persistence: persistence? })
 }
 
-/// Opens the options under `managed`; the bare word `managed` has none.
+/// Returns the options under the `managed` key of `node`, which are empty if `node` is just the
+/// word `managed`.
 pub fn managed<'n>(
     node: &'n Node,
     backend: &'static str,

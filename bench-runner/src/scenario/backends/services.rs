@@ -19,7 +19,8 @@ const fn managed(entry: &Entry) -> ServiceBackend {
     ServiceBackend::Managed { nodes: entry.size }
 }
 
-/// The backend that the scenario configures for a service in `names`, or else the managed default.
+/// The backend for the service `entry`: the one that the scenario configures in `names`, or else
+/// the managed default.
 pub fn wanted_or_managed(
     names: &BTreeMap<BackendKind, Placed<ServiceBackend>>,
     entry: &Entry,

@@ -7,7 +7,8 @@ use strategies::net::tls;
 use crate::backends::login::ALTERNATIVE;
 use crate::backends::provider::Provider;
 
-/// `text` as a URL of the product of `provider`. Errors never quote credentials.
+/// Parses `text` as the address of a server of `provider`, and returns it in canonical URL form.
+/// Errors never quote credentials.
 pub(super) fn parse(provider: &dyn Provider, text: &str) -> Result<ServerAddress, String> {
     let text = text.trim();
     let is_scheme =

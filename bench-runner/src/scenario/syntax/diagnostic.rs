@@ -19,7 +19,7 @@ pub struct Source {
 
 /// Longest piece of a source line that is shown, in characters.
 const WIDTH: usize = 120;
-/// The maximum number of errors shown. More than this suggests the wrong file.
+/// The maximum number of errors shown. A file with more errors is probably not a scenario.
 const MAX_SHOWN: usize = 50;
 
 impl Source {
@@ -51,8 +51,9 @@ impl Source {
         text
     }
 
-    /// Redacts an error, which may quote an address from an unexpected position. Remedies keep their example addresses,
-    /// which are not secret.
+    /// Masks the secrets in `error`. Its message is also searched by pattern, because it may quote
+    /// an address that was written under the wrong key. Its remedy is not, so that example
+    /// addresses stay readable.
     fn without_secrets(
         &self,
         error: &ValidationError,

@@ -74,8 +74,8 @@ impl<'n> Fields<'n> {
         node
     }
 
-    /// Records the error that none of `keys` is present. It is dropped if one of them is only misspelt, which is
-    /// reported separately.
+    /// Records the error that none of `keys` is present. The error is dropped if the block has a
+    /// misspelling of one of them, because that is reported as an unknown key.
     pub fn miss(&mut self, keys: &[&'static str], error: ValidationError) {
         self.missing.push((keys.to_vec(), error));
     }

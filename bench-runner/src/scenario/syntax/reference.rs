@@ -49,11 +49,11 @@ pub enum Form {
     Replicated,
     /// A Redis Cluster.
     Cluster,
-    /// Managed, or a list of addresses.
+    /// Independent Redis servers: `managed`, or a list of addresses.
     Quorum,
-    /// Managed, or the address of all its servers.
+    /// A backend other than Redis: `managed`, or one address that covers all its servers.
     Service(BackendKind),
-    /// A list of rules.
+    /// A list of pass/fail rules (gates).
     Rules,
     /// A block of keys.
     Block,
@@ -82,7 +82,7 @@ pub fn keys() -> impl Iterator<Item = Key> {
 /// The key of the resource store, the Redis that holds the protected resource.
 const WITNESS: &str = "backends.witness";
 
-/// Every key but those of services.
+/// Every key except those of backends other than Redis, which `keys` adds.
 static KEYS: &[Key] = &[
     key("name", Form::Text, "", "scenario name; its slug is part of the run directory's name"),
     key(

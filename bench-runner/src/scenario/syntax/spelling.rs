@@ -49,8 +49,8 @@ pub(crate) fn rate(text: &str) -> Option<String> {
     };
     let bare = strip(count, &["requests", "reqs", "req", "ops", "op", "次"]).unwrap_or(count);
     let digits = number(bare).unwrap_or_else(|| bare.to_owned());
-    // Keep a spelling that is already valid. The values of a `sweep` appear in cell ids, so
-    // rewriting one would change an id that saved runs use.
+    // Keep a spelling that is already valid. The values of a `sweep` appear in the ids of results,
+    // so rewriting one would change an id that saved runs use.
     let valid = digits == count && (unit == short || unit == "min") && text.contains('/');
     (!valid && digits.parse::<f64>().is_ok()).then(|| format!("{digits}/{short}"))
 }

@@ -9,7 +9,8 @@ pub use strategies::net::address::is_loopback;
 use crate::scenario::syntax::diagnostic::{Place, ValidationError};
 use crate::scenario::syntax::yaml::{Node, Scalar, Shape};
 
-/// An absolute duration, or a relative one such as `2x lease`, which is resolved for each cell.
+/// An absolute duration, or a relative one such as `2x lease`, which is resolved once the lease and
+/// the work duration are known.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub enum Length {
     /// An absolute duration.
@@ -332,7 +333,7 @@ pub fn choice<T: Copy>(
     None
 }
 
-/// A duration as it goes into stored scenarios.
+/// A duration that serializes in readable form, such as `1m 30s`, for saved scenarios.
 #[derive(Debug, Clone, Copy)]
 pub struct Shown(pub Duration);
 

@@ -1,5 +1,6 @@
-//! Finds and masks the secrets in a scenario or in a driver's configuration file. They are found by
-//! YAML structure if the file parses, and otherwise by pattern.
+//! Finds and masks the secrets in a scenario or in the configuration file of a driver (an external
+//! process that runs a lock). They are found by YAML structure if the file parses, and otherwise by
+//! pattern.
 
 mod parts;
 pub(super) mod patterns;

@@ -147,8 +147,8 @@ fn assigned(text: &str, colon: bool) -> Vec<Range<usize>> {
             continue;
         }
         let rest = behind.trim_start_matches(['"', '\'', ' ']);
-        // Otherwise a colon is an assignment only if the name follows a space or a quote. Elsewhere
-        // it separates a host from its port, or the parts of a key.
+        // Unless `colon` is set, a colon is an assignment only if the name follows a space or a
+        // quote. Elsewhere it separates a host from its port, or the parts of a key.
         let colon = colon || before.ends_with([' ', '"', '\'']);
         let flag = name.starts_with('-') && behind.starts_with(' ') && !rest.starts_with('-');
         let value = rest.strip_prefix('=').or(rest.strip_prefix([':', '：']).filter(|_| colon));

@@ -108,7 +108,7 @@ fn value_of(text: &str, at: usize) -> Option<Range<usize>> {
     {
         return None;
     }
-    // A literal may continue on lines that are indented further.
+    // The value of a `password` key may continue on lines that are indented further.
     let indent = |line: &str| line.len() - line.trim_start_matches([' ', '-']).len();
     let own = indent(text[..at].rsplit('\n').next().unwrap_or_default());
     let mut lines = value.split_inclusive('\n');
@@ -139,7 +139,8 @@ fn value_end(text: &str, at: usize) -> usize {
     at + rest[..length].trim_end_matches([' ', '}', ',']).len()
 }
 
-/// Adds to `found` every other occurrence of its passwords, such as in a comment.
+/// Adds to `found` every other occurrence in `text` of the passwords already found, such as in a
+/// comment.
 fn add_other_occurrences(text: &str, found: &mut Vec<Range<usize>>) {
     let words = found.iter().map(|place| &text[place.clone()]);
     let words: Vec<&str> = words

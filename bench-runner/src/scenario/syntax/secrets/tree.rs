@@ -23,7 +23,7 @@ enum Zone {
     Backend,
     /// The block of an `external` strategy.
     Driver,
-    /// Text that names the run or its cells.
+    /// Text that appears in results: `name`, `prefix` and `gates`.
     Public,
     Other,
 }
@@ -46,7 +46,7 @@ impl Secret {
         replaced(self.value(), &self.parts, |_| "***".to_owned())
     }
 
-    /// Its masked value as YAML, to replace `written`.
+    /// The masked value as YAML, to replace `written`, the scalar's source text.
     pub(super) fn rewritten(&self, written: &str) -> String {
         let masked = self.masked();
         if self.scalar.plain && written == self.value() && !masked.starts_with('*') {
@@ -96,7 +96,8 @@ impl Findings {
         all.flat_map(|word| [word].into_iter().chain(word.split_once(':').map(|it| it.1)))
     }
 
-    /// The secrets in the comments of `text`: lines that were commented out, and copies of its passwords.
+    /// The secrets in the comments of `text`: credentials in lines that were commented out, and
+    /// copies of the secrets found in its values.
     pub(super) fn in_comments(&self, text: &str) -> Vec<Range<usize>> {
         let (mut found, mut from) = (Vec::new(), 0);
         for next in self.scalars.iter().chain([&Place { start: text.len(), end: text.len() }]) {
