@@ -20,7 +20,7 @@ pub struct Breakpoint {
     victim: Option<(usize, Process)>,
     /// Whether the agent is paused even without a point.
     always_stops: bool,
-    /// Whether the breakpoint is set in all agents, and the first to reach it is the target.
+    /// Whether the breakpoint is set in all agents. The first agent to reach it becomes the target.
     racing: bool,
     hit: Option<Hit>,
 }

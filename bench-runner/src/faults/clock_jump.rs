@@ -1,4 +1,4 @@
-//! `clock-jump`: steps the wall clock of a server or an agent.
+//! `clock-jump`: steps the wall clock of a server or an agent (a load process).
 
 use std::time::Duration;
 
@@ -74,7 +74,8 @@ struct ClockJump {
     by: Duration,
     way: Way,
     victim: Option<Victim>,
-    /// The time just before a server's clock jumped. Later holders are not affected.
+    /// The time just before a server's clock jumped. Locks acquired after the jump are not
+    /// affected.
     began: Option<Moment>,
 }
 
@@ -98,7 +99,8 @@ impl ClockJump {
         }
     }
 
-    /// Checks that the offset changed by the requested amount, and returns the proof.
+    /// Checks that the wall clock's offset from the monotonic clock changed by the requested
+    /// amount, and returns a description of the jump as proof.
     fn step(&self, before: i64, after: i64) -> Result<Option<String>> {
         let step = after.saturating_sub(before) as f64 / 1e9;
         let wanted = match self.way {
@@ -176,7 +178,7 @@ impl Fault for ClockJump {
         }
     }
 
-    /// Leaves the offset in place. The next trial starts with the correct time.
+    /// Does not set the clock back. The next trial starts with the correct time.
     async fn heal(&mut self, _: &mut Scene<'_>) -> Result<()> {
         self.victim = None;
         Ok(())

@@ -1,4 +1,7 @@
 //! The fault interface. A fault is injected into clients or servers, proved effective, and healed.
+//!
+//! An *agent* is a process that generates load. A *managed* server is one that lockbench starts
+//! itself; a *disposable* one is an external server whose data may be destroyed.
 
 use std::time::Duration;
 
@@ -20,13 +23,13 @@ use crate::testbed::Testbed;
 /// The value of `for` that makes a fault last until the measured window ends.
 pub const REST: &str = "rest";
 
-/// The default value of an option that the planner works out from the rest of the scenario.
+/// The default value of an option that is derived from the rest of the scenario.
 pub(crate) const AUTO: &str = "auto";
 
 /// What a fault is injected into.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Target {
-    /// One random agent: a process, with all its instances and workers.
+    /// One random agent: the whole process, with all the clients in it.
     Client,
     /// The process of the server under test, which must be managed.
     Process,
@@ -96,7 +99,7 @@ pub struct Entry {
     pub points: bool,
     /// The options specific to this fault.
     pub options: &'static [FaultOption],
-    /// The commands that the controller sends to the server under test for this fault.
+    /// The commands that lockbench itself sends to the server under test to inject this fault.
     pub commands: &'static [&'static str],
     /// Builds the fault from its planned settings.
     pub build: fn(&plan::Fault) -> Box<dyn Fault>,
@@ -141,7 +144,8 @@ pub struct Scene<'a> {
 pub struct Hit {
     /// A description, such as `agent 1`.
     pub target: String,
-    /// The first and last worker of each affected instance; `None` if the target is a server.
+    /// The first and last worker number of each affected application instance; `None` if the target
+    /// is a server.
     pub workers: Option<Vec<(u32, u32)>>,
 }
 
@@ -171,7 +175,7 @@ impl Hit {
 }
 
 impl Scene<'_> {
-    /// Chooses the target servers for one injection of `fault`, and returns them in order.
+    /// Chooses the target servers for one injection of `fault`, and returns their names.
     pub fn choose_servers(&mut self, fault: &plan::Fault) -> Vec<String> {
         let all = fault.servers.iter();
         match fault.word(WHICH.name) {
@@ -264,8 +268,9 @@ pub trait Fault {
         Duration::from_secs(2)
     }
 
-    /// Whether the targets are unavailable while the fault lasts. If so, a holder that finishes
-    /// during the fault cannot overlap with another.
+    /// Whether the targets are unavailable while the fault lasts. If so, no other client can
+    /// acquire a lock meanwhile, so a holder that finishes during the fault cannot overlap with
+    /// another holder.
     fn takes_away(&self) -> bool {
         false
     }
@@ -275,7 +280,7 @@ pub trait Fault {
         None
     }
 
-    /// When the effect began, if that was before the proof.
+    /// When the effect began, if that was earlier than the call to `proof` that confirmed it.
     fn began(&self) -> Option<Moment> {
         None
     }

@@ -1,4 +1,5 @@
-//! Runs one fault of a trial: injects it on schedule, proves its effect, and heals it.
+//! Runs one fault of a trial: injects it on schedule, polls for evidence that it took effect (the
+//! *proof*), and heals it.
 
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -40,7 +41,8 @@ pub struct Injector {
     due: VecDeque<Moment>,
     /// The end of the measured window. No injection starts after it.
     end: Moment,
-    /// No injection starts before this time, because another host is running the previous one.
+    /// No injection starts before this time, because another load host is performing the previous
+    /// injection.
     busy_until: Moment,
     active: Option<Active>,
     account: Account,
@@ -62,8 +64,8 @@ struct Active {
     /// Whether the injection is still waiting for a client to reach its injection point (the named
     /// step of an operation that triggers it).
     awaiting_point: bool,
-    /// When to start the last round before healing. In a round, an extra client in each agent tries
-    /// to acquire the locks in use.
+    /// When to start the last round before healing. In a round, an extra client in each agent (load
+    /// process) tries to acquire the locks in use, to expose any that the fault freed.
     last_round: Option<Moment>,
 }
 
@@ -84,7 +86,7 @@ impl Injector {
         Self::due_at(due, plan, (begin, end), seed)
     }
 
-    /// Like [`Injector::new`], with the start time of each injection.
+    /// Like [`Injector::new`], but takes the start time of each injection from `due`.
     pub(super) fn due_at(
         due: Vec<Moment>,
         plan: &plan::Fault,
@@ -235,8 +237,8 @@ impl Injector {
         if let Some(Hit { target, workers }) = self.fault.hit().filter(|_| !*awaiting_point) {
             (injection.target, injection.workers) = (target, workers);
             if reached && matches!(proof, Ok(None)) {
-                // Start a round now, because the proof may not come until the holder releases the
-                // lock.
+                // Have the extra clients try the locks now (see `last_round`), because the proof
+                // may not come until the holder releases the lock.
                 rounds::ask(injection, Keys::Awaited, agents).await;
             }
         }
@@ -301,7 +303,7 @@ impl Injector {
             }
             self.fault.annotate(injection);
         }
-        // Events during healing count as after the fault.
+        // Take the end time before healing, so that events during healing count as after the fault.
         let undone = Moment::now();
         match self.fault.heal(&mut scene).await {
             Ok(()) => self.poll_recovery(undone, agents, testbed).await,

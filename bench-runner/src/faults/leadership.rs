@@ -11,7 +11,7 @@ use tokio::time::timeout;
 use crate::faults::fault::Scene;
 use crate::plan;
 
-/// A commit that takes longer is retried on a later poll.
+/// The timeout for a test write. A write that takes longer is retried on a later poll.
 const COMMIT_TIMEOUT: Duration = Duration::from_secs(1);
 
 pub(super) fn is_leaderless(fault: &plan::Fault) -> bool {
@@ -22,7 +22,8 @@ fn has_master(fault: &plan::Fault) -> bool {
     fault.is_on(BackendKind::RedisReplicated)
 }
 
-/// The servers to target; `None` during an election or a failover.
+/// The name of the leader or master, or the names of a minority if the servers are independent.
+/// `None` during an election or a failover.
 pub(super) async fn leaders(scene: &mut Scene<'_>) -> Result<Option<Vec<String>>> {
     let fault = scene.plan;
     if is_leaderless(fault) {

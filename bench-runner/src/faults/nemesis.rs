@@ -43,8 +43,8 @@ impl Nemesis {
         Self { rivals: rivals.collect(), injectors }
     }
 
-    /// Whether injector `index` must not start its next injection yet, because a fault with the same
-    /// target has not recovered from its injection, or is due earlier.
+    /// Whether injector `index` must not start its next injection yet, because a fault with the
+    /// same target is still active or recovering, or is due earlier.
     fn must_wait(&self, index: usize) -> bool {
         let own = &self.injectors[index];
         let goes_first = |other: &usize| {

@@ -1,6 +1,7 @@
-//! Decides when the contenders run. A *contender* is an extra client in each agent that tries to
-//! acquire the locks in use; a series of its attempts is a *round*. A round starts whenever an
-//! injection may have freed a lock whose holder is still working.
+//! Decides when the contenders run. A *contender* is an extra client in each agent (load process)
+//! that tries to acquire the locks in use; a series of its attempts is a *round*. A round starts
+//! whenever an injection may have freed a lock whose holder is still working: if a contender
+//! acquires that lock, the history shows the violation.
 
 use std::time::Duration;
 
@@ -25,8 +26,8 @@ pub(super) fn last(injection: &Injection, lasts: Duration) -> Option<Duration> {
 /// Starts a round while `injection` is in effect.
 pub(super) async fn during(injection: &Injection, agents: &mut Agents) {
     if !injection.away || injection.has(Property::CutsLinks) {
-        // A server that lost data may have freed an awaited key. Leave that key to its waiters, and
-        // try only the held ones.
+        // A fault in the server process may lose data, and so free a key that workers are waiting
+        // for. Leave such keys to their waiters, and try only the keys that workers hold.
         let of_process = find(&injection.fault).is_some_and(|it| it.target == Target::Process);
         round(injection, if of_process { Keys::Held } else { Keys::Awaited }, agents).await;
     } else if injection.back.is_some() {
@@ -34,7 +35,8 @@ pub(super) async fn during(injection: &Injection, agents: &mut Agents) {
     }
 }
 
-/// Starts a round after `injection`, whose duration was `lasted`.
+/// Starts a round after `injection` is healed, if it targeted servers or if its duration, `lasted`,
+/// was zero.
 pub(super) async fn after(injection: &Injection, lasted: Duration, agents: &mut Agents) {
     if injection.workers.is_none() {
         round(injection, Keys::Held, agents).await;

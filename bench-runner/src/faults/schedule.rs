@@ -1,6 +1,7 @@
 //! The schedule of a trial: when each of its faults is injected.
 //!
-//! The controller computes it once for each trial, saves it, and sends it to the load hosts.
+//! The controller (the main lockbench process) computes it once for each trial, saves it, and sends
+//! it to the machines that generate load.
 
 use std::time::Duration;
 
@@ -25,7 +26,7 @@ pub(crate) struct Schedule(Vec<Scheduled>);
 pub(crate) struct Scheduled {
     /// Nanoseconds from the start of the measured window.
     at_ns: u64,
-    /// The index of its fault among the faults of the cell.
+    /// The index of its fault among the faults of the trial.
     pub(crate) fault: usize,
 }
 
@@ -124,7 +125,8 @@ fn targets(fault: &Fault) -> impl Iterator<Item = &'static str> {
         Target::Link => LOCK_LINK,
     });
     let links = fault.has(Property::SplitsClients).then_some(LOCK_LINK);
-    // A fault that waits at an injection point also pauses the agent that reaches it.
+    // A fault that waits at an injection point also pauses the agent (load process) that reaches
+    // it.
     let paused = fault.point.as_ref().map(|_| AGENT);
     [own, links, paused].into_iter().flatten()
 }

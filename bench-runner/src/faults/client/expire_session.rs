@@ -1,4 +1,5 @@
-//! `expire-session`: the servers expire the sessions of a running, connected agent.
+//! `expire-session`: the servers expire the sessions of a running, connected agent (a load
+//! process).
 
 use anyhow::{Result, ensure};
 use async_trait::async_trait;

@@ -1,4 +1,4 @@
-//! `kill-client`: kills one agent with SIGKILL.
+//! `kill-client`: kills one agent (a load process) with SIGKILL.
 
 use anyhow::{Result, ensure};
 use async_trait::async_trait;

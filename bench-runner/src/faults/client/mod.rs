@@ -1,4 +1,4 @@
-//! Faults of agent processes and their sessions.
+//! Faults of agents (the processes that generate load) and of their server sessions.
 
 pub(crate) mod expire_session;
 pub(crate) mod kill_client;

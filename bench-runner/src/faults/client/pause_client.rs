@@ -1,4 +1,4 @@
-//! `pause-client`: pauses one agent, like a stop-the-world garbage collection.
+//! `pause-client`: pauses one agent (a load process), like a stop-the-world garbage collection.
 
 use anyhow::{Result, ensure};
 use async_trait::async_trait;

@@ -1,4 +1,4 @@
-//! `slow-client`: starves one agent of CPU by pausing it repeatedly.
+//! `slow-client`: starves one agent (a load process) of CPU by pausing it repeatedly.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -54,7 +54,7 @@ at least a quarter of the intended time.
 shorter than the lease, but a holder that computes for most of its lease will overrun it.
 ";
 
-/// The number of confirmed pauses that prove the fault.
+/// The fault counts as effective once the OS has confirmed this many pauses.
 const PAUSES_FOR_PROOF: u64 = 3;
 
 struct SlowClient {

@@ -1,4 +1,5 @@
-//! The proxied links that must be blocked to partition servers and agents into two sides.
+//! The proxied links that must be blocked to partition servers and agents (load processes) into two
+//! sides.
 
 use std::collections::BTreeSet;
 
@@ -12,8 +13,8 @@ use crate::os::process::Process;
 use crate::proxy::condition::{Condition, Door};
 
 pub(super) struct CutLinks {
-    /// The name of each server-to-server link, with its normal condition. `clients` has the same
-    /// for the links of agents.
+    /// The name of each server-to-server link, with its proxy settings outside a fault. `clients`
+    /// has the same for the links of agents.
     peers: Vec<(String, Condition)>,
     clients: Vec<(String, Condition)>,
 }
@@ -85,8 +86,8 @@ impl CutLinks {
     }
 }
 
-/// Fails if an agent or a server is connected to a server under test other than through its own
-/// link.
+/// Fails if an agent or a server is connected to a server under test without going through the
+/// proxy assigned to it.
 pub(super) fn check_no_bypass(scene: &mut Scene<'_>) -> Result<()> {
     let peers = &scene.testbed.links().0.peers.all;
     let between_servers: BTreeSet<u16> = peers.iter().map(|link| link.upstream).collect();

@@ -1,4 +1,5 @@
-//! A PING that the controller sends through a link to observe the effect of a network fault.
+//! A PING that the controller (the main lockbench process) sends through a proxy to observe the
+//! effect of a network fault.
 
 use std::time::Duration;
 

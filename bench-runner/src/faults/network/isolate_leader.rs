@@ -62,7 +62,8 @@ holder on the minority side can still run past its session, which only fencing m
 grant the lock (`split-grant`), unless the client waits for replicas.
 ";
 
-/// What `for: auto` adds to the lease: detection, an election and reconnection.
+/// With `for: auto`, the fault lasts one lease plus this margin, which covers failure detection, an
+/// election and reconnection.
 pub(crate) const MARGIN: Duration = Duration::from_secs(5);
 
 /// The time between polls. It is fairly long because each poll opens connections to the servers.
@@ -72,7 +73,7 @@ struct IsolateLeader {
     breakpoint: Breakpoint,
     /// Whether the servers were ready and the breakpoint is armed.
     armed: bool,
-    /// The agents of the minority side.
+    /// The agents (load processes) that are isolated together with the leader.
     agents: Vec<usize>,
     isolation: Option<Isolation>,
     next_poll: Moment,
@@ -85,7 +86,8 @@ struct Isolation {
     began: Moment,
     /// When to reset the client connections; `None` once that is done.
     reset: Option<Moment>,
-    /// The bytes that the links had forwarded once all were blocked.
+    /// The bytes that the proxies had forwarded once all were blocked. Any later increase means
+    /// that data crossed the partition.
     forwarded: Option<u64>,
     successor: Option<Successor>,
 }
@@ -143,7 +145,9 @@ impl IsolateLeader {
 }
 
 impl Isolation {
-    /// Performs the steps that are due, and returns whether the isolation is complete.
+    /// Performs the steps that are due. Returns `true` once all links are blocked, any planned
+    /// connection reset is done, and (if the backend has a leader) a new leader has committed a
+    /// write.
     async fn advance(&mut self, scene: &mut Scene<'_>) -> Result<bool> {
         if self.forwarded.is_none() {
             let (0, bytes) = self.links.state(scene).await? else { return Ok(false) };

@@ -1,5 +1,5 @@
-//! Shared steps of network faults: choosing the links (the proxies between an agent and a server),
-//! testing each with a PING, and restoring them.
+//! Shared steps of network faults: choosing the links (the proxies between a load process, or
+//! *agent*, and a server), testing each with a PING, and restoring them.
 //!
 //! A fault with a `point` starts when the first client reaches that injection point, a named step
 //! of an operation.
@@ -31,7 +31,8 @@ pub const LINK: FaultOption = FaultOption {
               resource store (resource or register)",
 };
 
-/// The value of [`LINK`] that selects the link to the resource store.
+/// The value of [`LINK`] that selects the link to the resource store, the Redis that holds the data
+/// that the lock protects.
 pub const REGISTER: &str = "register";
 
 /// Another name for [`REGISTER`]. Plans and results do not use it.
@@ -58,7 +59,7 @@ pub(crate) const SERVERS: FaultOption = FaultOption {
 /// The value of [`AGENTS`] that selects a single agent.
 pub const ONE: &str = "one";
 
-/// A running server accepts a connection from the controller within this time.
+/// The timeout for a direct connection to a server. A server that exceeds it counts as down.
 const SERVER_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// The links that a network fault affects.
@@ -158,8 +159,8 @@ impl LinkFault {
         !self.links.is_empty() && !self.broken && !self.breakpoint.is_racing()
     }
 
-    /// Returns the target once a client has reached the point. Forgets the links of unaffected
-    /// agents.
+    /// Arms the breakpoint, and returns the target once a client has reached the injection point.
+    /// If the fault affects only one agent, drops the links of the others from `links`.
     async fn aim(&mut self, scene: &mut Scene<'_>) -> Result<Option<Hit>> {
         if !self.breakpoint.is_racing() {
             self.breakpoint.arm(scene).await?;
@@ -177,8 +178,8 @@ impl LinkFault {
         !self.one && self.fault.hits_most() && self.fault.word(LINK.name) != Some(REGISTER)
     }
 
-    /// Applies `change` to the normal condition of each link and sends a PING through it, once all
-    /// links have responded and a client has reached the point.
+    /// Applies `change` to the normal proxy settings (`Condition`) of each link and sends a PING
+    /// through it, once all links have responded and a client has reached the point.
     ///
     /// Meant to be polled: returns `true` only if an earlier call applied the change. Fails if a
     /// link was down before the fault.
@@ -228,8 +229,8 @@ impl LinkFault {
         Ok(seen)
     }
 
-    /// Restores the normal condition of the links and verifies that they work. Fails if a link does
-    /// not respond although its server does.
+    /// Restores the normal proxy settings of the links and verifies that they work. Fails if a link
+    /// does not respond although its server does.
     pub async fn restore(&mut self, scene: &mut Scene<'_>) -> Result<()> {
         self.breakpoint.lift(scene).await;
         let broken = std::mem::take(&mut self.broken);

@@ -67,17 +67,19 @@ is unavailable while replication is cut, and is never lost. With `healthy`, the 
 A holder that finishes before the promotion cannot overlap with another: make the work outlast the failover, or the verdict is `unknown`.
 ";
 
-/// This long without a write suggests that a client is working under a lock while others wait.
+/// If the master sees no write for this long, a client is probably working under a lock while
+/// others wait. That is the moment to kill the master.
 const QUIET_PERIOD: Duration = Duration::from_millis(15);
 
-/// The timeout for such a quiet period to occur.
+/// How long to wait for a `QUIET_PERIOD` before killing the master anyway.
 const QUIET_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The timeout for a replica to be promoted.
 const PROMOTED_WITHIN: Duration = Duration::from_secs(15);
 
 pub(crate) struct Failover {
-    /// Set only if the fault has a `point`.
+    /// Set only if the fault waits for a client to reach an injection point (`point` in the
+    /// scenario).
     breakpoint: Option<Breakpoint>,
     /// When replication was cut.
     degraded: Option<Moment>,
@@ -160,7 +162,8 @@ impl Failover {
         Ok(())
     }
 
-    /// Whether to kill the master now, because it has just granted a lock.
+    /// Whether to kill the master now: a client has reached the injection point or, without a
+    /// point, the master appears to have just granted a lock or `QUIET_TIMEOUT` has passed.
     async fn is_due(&mut self, scene: &mut Scene<'_>) -> Result<bool> {
         let Stage::Waiting { since, offset, wrote } = &mut self.stage else { return Ok(false) };
         if let Some(breakpoint) = &mut self.breakpoint {

@@ -67,7 +67,8 @@ impl Fault for MigrateSlot {
     }
 
     async fn proof(&mut self, scene: &mut Scene<'_>) -> Result<Option<String>> {
-        // If the previous attempt missed the lock, finish that migration first.
+        // If the lock was released before the previous attempt could move it, that migration is
+        // still open. Finish it first.
         self.finish(scene).await?;
         let (cluster, _) = scene.testbed.cluster()?;
         let Some((from, key)) = cluster.some_key().await? else { return Ok(None) };
