@@ -1,4 +1,5 @@
 //! The common interface for inspecting and cleaning up the servers that store a trial's locks.
+//! Managed servers are those that lockbench starts itself; external ones are provided by the user.
 
 use std::any::Any;
 use std::collections::{BTreeMap, BTreeSet};
@@ -24,7 +25,7 @@ use crate::plan::Plan;
 /// A snapshot of a managed server's counters.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Counters {
-    /// The server process. A restart resets the counters.
+    /// The server's process id. A new id reveals a restart, which resets the counters.
     pub process: u32,
     /// Commands executed.
     pub commands: u64,
@@ -86,7 +87,8 @@ impl ReadOverhead {
 /// Counters by server name; `None` for an external server, whose counters include other clients.
 pub type Snapshot = BTreeMap<String, Option<Counters>>;
 
-/// The managed or external servers of one backend, all of which passed the preflight.
+/// The managed or external servers of one backend, all of which passed the preflight (the checks
+/// before any load starts).
 ///
 /// Every method times out if the servers do not respond.
 #[async_trait(?Send)]
@@ -101,7 +103,8 @@ pub trait Backend: Debug {
     /// if clients use proxies.
     fn enter(&self, endpoints: &mut Endpoints, links: Option<AgentLinks<'_>>);
 
-    /// Warnings about other clients of external servers. Called while no agent is running.
+    /// Warnings about other clients of external servers. Called while no load process is running,
+    /// so that lockbench's own clients are not counted.
     async fn company(&mut self) -> Vec<String>;
 
     /// Checks that external servers admit the connections of `plan`.
@@ -114,13 +117,14 @@ pub trait Backend: Debug {
         Vec::new()
     }
 
-    /// Empties managed servers. Leaves external servers untouched.
+    /// Empties managed servers for the next trial. Leaves external servers untouched.
     async fn refresh(&mut self) -> Result<()>;
 
-    /// Counts the `objects` that exist. Managed servers hold only this trial's data.
+    /// Counts the `objects` that exist. A managed server holds only this trial's data, so it may be
+    /// searched by prefix instead of by name.
     async fn count(&mut self, objects: LockObjects<'_>) -> Result<u64>;
 
-    /// Deletes exactly `objects`; on managed servers, only those that exist.
+    /// Deletes `objects` and nothing else, and returns the number deleted.
     async fn delete(&mut self, objects: LockObjects<'_>) -> Result<u64>;
 
     /// Waits up to `patience` for lock objects to expire, and returns those that remain, except
@@ -159,7 +163,7 @@ pub trait Backend: Debug {
         Vec::new()
     }
 
-    /// Its concrete type, for faults that are specific to one topology.
+    /// The backend as `Any`, so that a fault specific to one topology can downcast it.
     fn as_any(&self) -> Option<&dyn Any> {
         None
     }

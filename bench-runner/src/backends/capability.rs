@@ -1,4 +1,5 @@
-//! What lockbench can do with a backend. Providers declare capabilities, and faults need them.
+//! What lockbench can do with a backend. Each backend declares its capabilities, and each fault
+//! lists those that it requires.
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Capability {
@@ -14,8 +15,8 @@ pub(crate) enum Capability {
     PeerProxy,
     /// Clients count the votes of independent servers.
     Voting,
-    /// The backend has a leader or a master, or a minority of its nodes can be targeted in place of
-    /// one.
+    /// The backend has a leader or a master, or it has neither and faults that target the leader
+    /// hit a minority of its nodes instead.
     Leader,
     /// One Redis server holds all keys, scripts and subscriptions.
     Standalone,
@@ -32,7 +33,7 @@ pub(crate) enum Capability {
     Replication,
     /// Replication can run through a proxy.
     ReplicationProxy,
-    /// Sentinels can monitor it.
+    /// Redis Sentinel can monitor the backend.
     Sentinels,
     /// Keys are sharded by slot.
     Slots,
@@ -41,8 +42,9 @@ pub(crate) enum Capability {
     /// Managed servers sync every change of a lock to disk. For Redis this depends on `persistence`
     /// instead, and the advisory locks of PostgreSQL are only in memory.
     Durable,
-    /// In a plan, a fault that does not choose among the servers has a placeholder instead of their
-    /// names, which `--resume` expects. A new backend does not declare this.
+    /// A saved plan gives a placeholder instead of server names as the target of a fault that does
+    /// not choose among this backend's servers. This exists only because `--resume` expects that
+    /// form, so do not declare it for a new backend.
     PlaceholderName,
 }
 

@@ -64,7 +64,7 @@ pub(crate) fn services() -> impl Iterator<Item = &'static Entry> {
     PROVIDERS.iter().filter_map(|provider| provider.service())
 }
 
-/// The catalogue entry for `kind`.
+/// The catalogue entry for `kind`; `None` for Redis, and for a backend that this build lacks.
 pub fn find(kind: BackendKind) -> Option<&'static Entry> {
     provider(kind)?.service()
 }

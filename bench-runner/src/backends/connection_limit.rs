@@ -6,7 +6,8 @@ use crate::backends::refusal::Refusal;
 use crate::plan::Plan;
 use crate::plan::resolved::ResolvedCell;
 
-/// The largest `count` among the cells that take locks on this kind of server.
+/// The largest `count` among the cells of `plan` (its combinations of strategy, workload and fault)
+/// that take locks on this kind of server.
 pub(super) fn largest(plan: &Plan, kind: BackendKind, count: impl Fn(&ResolvedCell) -> u64) -> u64 {
     plan.resolved().filter(|it| it.needs.contains(&kind)).map(|it| count(&it)).max().unwrap_or(0)
 }
@@ -15,7 +16,7 @@ pub(super) fn largest(plan: &Plan, kind: BackendKind, count: impl Fn(&ResolvedCe
 pub(super) struct Limit<'a> {
     pub(super) setting: &'a str,
     pub(super) value: u64,
-    /// Open connections, including that of the controller.
+    /// Open connections, including the one on which lockbench asked for the limit.
     pub(super) used: u64,
 }
 

@@ -17,7 +17,7 @@ pub struct LockObjects<'a> {
     pub keys: u32,
     /// The objects that a lock with the given key may leave on the server.
     pub of: &'a dyn Fn(&str) -> Vec<String>,
-    /// The subset that persists by design.
+    /// Those of these objects that are meant to outlive the lock, and so are not leaks.
     pub kept: &'a dyn Fn(&str) -> Vec<String>,
 }
 
@@ -26,7 +26,7 @@ impl LockObjects<'_> {
         (0..self.keys).flat_map(|key| (self.of)(&format!("{}:{key}", self.prefix)))
     }
 
-    /// The names that persist by design.
+    /// The names of all objects that are meant to outlive their locks.
     pub fn kept(&self) -> HashSet<String> {
         (0..self.keys).flat_map(|key| (self.kept)(&format!("{}:{key}", self.prefix))).collect()
     }
@@ -40,7 +40,8 @@ impl LockObjects<'_> {
         })
     }
 
-    /// Key ranges that cover all these names and no others. A driver may prepend its own prefix.
+    /// The key prefixes that cover all these names and no others. There may be several, because a
+    /// client library may put its own prefix before the trial's.
     #[cfg(feature = "etcd")]
     pub(crate) fn ranges(&self) -> std::collections::BTreeSet<String> {
         let own = format!("{}:", self.prefix);

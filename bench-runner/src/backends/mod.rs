@@ -1,4 +1,5 @@
-//! The servers under test, one folder for each product.
+//! The servers under test, one folder for each product. A managed server is one that lockbench
+//! starts itself; an external server is one that the user provides.
 
 pub mod backend;
 pub(crate) mod capability;

@@ -1,4 +1,5 @@
-//! Process control for managed servers of any backend: kill and restart in place.
+//! Process control for the servers that lockbench starts itself (managed servers), so that a fault
+//! can kill one and restart it in place.
 
 use std::fmt::Debug;
 use std::time::Duration;

@@ -21,7 +21,7 @@ use crate::plan::Plan;
 use crate::plan::backend_spec::BackendSpec;
 use crate::supervisor::client::SupervisorLink;
 
-/// The parameters for starting a testbed.
+/// The parameters for starting or connecting to all servers of a run.
 #[derive(Debug, Clone, Copy)]
 pub struct Setup<'a> {
     /// The plan to run.
@@ -55,7 +55,7 @@ pub(crate) trait Provider: Sync {
 
     fn capabilities(&self) -> &'static [Capability];
 
-    /// The protocol of the addresses that a scenario gives for it.
+    /// The protocol of the addresses that a scenario gives for this backend.
     fn protocol(&self) -> &'static Protocol;
 
     fn url_rules(&self) -> &'static dyn UrlRules;
@@ -69,7 +69,7 @@ pub(crate) trait Provider: Sync {
         None
     }
 
-    /// Starts managed servers or connects to external ones, and runs the preflight.
+    /// Starts managed servers or connects to external ones, and checks that the run can use them.
     async fn open(
         &self,
         spec: &BackendSpec,

@@ -5,17 +5,17 @@ use std::collections::HashMap;
 use serde::Serialize;
 use strategies::clock::Moment;
 
-/// Server information for the environment record and the preconditions. Fields that are not
-/// reported are `None`.
+/// What is known about a server. It is saved with the run's environment, and used to warn about
+/// risky settings. Fields that are not reported are `None`.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
 pub struct ServerInfo {
-    /// `redis` or `valkey`.
+    /// The product, such as `redis`, `valkey` or `etcd`.
     pub product: Option<String>,
     /// Its version.
     pub version: Option<String>,
     /// `standalone`, `cluster` or `sentinel`.
     pub mode: Option<String>,
-    /// `master` or `slave`.
+    /// Its role in the product's own terms, such as `master`, `slave`, `leader` or `primary`.
     pub role: Option<String>,
     /// `none`, `aof`, `rdb` or `aof+rdb`, as far as can be determined.
     pub persistence: Option<String>,
@@ -29,7 +29,7 @@ pub struct ServerInfo {
     /// The settings of a managed server that affect measurements.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub settings: Vec<String>,
-    /// Whether the server is managed.
+    /// Whether lockbench started the server itself.
     pub managed: bool,
     /// The startup time of a managed server in milliseconds; for a group of servers, the time until
     /// all were ready.

@@ -42,8 +42,9 @@ pub struct Entry {
     pub example: &'static str,
     /// Finds the server binary.
     pub program: fn() -> Result<PathBuf, Failure>,
-    /// The commands with which an operator grants the user `lockbench` only what a run needs on
-    /// names with this prefix. Lines that start with `#` describe follow-up steps.
+    /// The commands with which an operator grants the user `lockbench` only what a run needs on the
+    /// server at the given address. The string argument is the prefix of the run's keys. Lines that
+    /// start with `#` describe follow-up steps.
     pub rights: fn(&ServerAddress, &str) -> String,
     /// Starts or connects to the servers.
     pub service: &'static dyn Service,
@@ -65,8 +66,8 @@ pub trait Service: Debug + Sync {
         self.start(order).await
     }
 
-    /// Runs the preflight on external servers. May create an object named `probe`, and removes it
-    /// afterwards.
+    /// Connects to external (user-provided) servers and checks that a run can use them. May create
+    /// a test object named `probe`, and removes it afterwards.
     async fn look_at(
         &self,
         address: &ServerAddress,
@@ -129,7 +130,8 @@ pub(crate) async fn start<S: OwnServer, B: Backend + 'static>(
     Ok(Started { pids: names.zip(pids).collect(), backend: Box::new(backend) })
 }
 
-/// Records that a server is managed, with its `settings` and an optional extra one.
+/// Records in `info` that lockbench started the server, with its `settings` and its startup time.
+/// `tuning` is one more setting to record, if any.
 pub(crate) fn mark_managed(
     info: &mut ServerInfo,
     mut settings: Vec<String>,
@@ -165,14 +167,15 @@ pub(crate) fn unchecked(kind: BackendKind, failures: &[Failure]) -> Vec<String> 
     [fsync].into_iter().chain(failures.iter().map(|it| format!("could not check {it}"))).collect()
 }
 
-/// The result of [`Backend::company`] for a service that cannot list its clients.
+/// Implements [`Backend::company`] for a service that cannot list its clients: returns a warning
+/// that other clients may have gone unnoticed, unless the service is `managed`.
 pub(crate) fn unknown_company(kind: BackendKind, managed: bool) -> Vec<String> {
     let warning = format!("{}: could not check for other clients during the run", kind.name());
     (!managed).then_some(warning).into_iter().collect()
 }
 
-/// Polls `remaining` until none of its objects will expire, or for at most `patience`, and returns
-/// its last result.
+/// Polls `remaining` until it returns no object that has a TTL, or for at most `patience`, and
+/// returns its last result.
 pub(crate) async fn wait_for_expiry(
     patience: Duration,
     mut remaining: impl AsyncFnMut() -> anyhow::Result<Vec<Leftover>>,

@@ -38,7 +38,8 @@ pub const PATIENCE: Duration = Duration::from_secs(5);
 pub struct EtcdMember {
     /// The member name, such as `etcd-1`.
     pub name: String,
-    /// Its zero-based index in the cluster address, which may also list dead members.
+    /// Its zero-based index among the hosts of the cluster address. Unreachable members count too,
+    /// so this may differ from its index among the members that responded.
     pub place: usize,
     /// Host and port for clients.
     pub address: String,
@@ -117,7 +118,7 @@ impl EtcdCluster {
         answer.with_context(|| format!("{} failed", self.place()))
     }
 
-    /// The trial's lock keys. Its prefix is unique, so no other keys match.
+    /// The trial's lock keys. Each trial has a unique prefix, so no other keys match.
     async fn keys(&mut self, objects: LockObjects<'_>) -> Result<Vec<KeyValue>> {
         let (options, mut keys) = (GetOptions::new().with_prefix().with_keys_only(), Vec::new());
         for range in objects.ranges() {
@@ -295,7 +296,7 @@ impl Backend for EtcdCluster {
         Ok(Client::connect(members(node), None).await?.get(marker, Some(local)).await?.count() > 0)
     }
 
-    /// A member without a leader is not serving.
+    /// Returns `None` for a member that knows no leader, because it cannot serve requests.
     async fn role(&self, name: &str) -> Option<String> {
         let member = self.members.iter().find(|member| member.name == name)?;
         role(&status(&self.address, member.place).await.ok()?)

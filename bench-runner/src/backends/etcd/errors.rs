@@ -1,4 +1,4 @@
-//! The failures of the controller's requests to etcd, with their causes and remedies.
+//! The failures of lockbench's own administrative requests to etcd, with their causes and remedies.
 
 use etcd_client::Error;
 use strategies::etcd::errors::{io_cause, is_auth_failure, words};

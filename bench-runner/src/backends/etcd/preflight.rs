@@ -39,7 +39,7 @@ pub async fn check_ours(
     Ok(EtcdCluster::new(address, checked, client))
 }
 
-/// Checks the external cluster at `address`, including permission to write `probe`.
+/// Checks the external cluster at `address`, including permission to write the key `probe`.
 pub async fn check(address: ServerAddress, probe: &str) -> Result<EtcdCluster, Failure> {
     let (mut found, refusals) =
         check_each(&address, async |place, _| check_member(&address, place).await).await?;
@@ -80,7 +80,8 @@ async fn check_member(address: &ServerAddress, place: usize) -> Result<EtcdMembe
     }
     let status = match status(address, place).await {
         Ok(status) => Some(status),
-        // Some versions answer only root. Wrong credentials are reported by the write that follows.
+        // Some etcd versions report their status only to the root user, so a denial is not an
+        // error. If the credentials are wrong, the later write check reports that.
         Err(error) if is_denied(&error) => None,
         Err(error) => {
             let tls = diagnosis::probe(&address.at(address.scheme(), &host)).await;

@@ -25,7 +25,7 @@ pub(super) const QUERY: &str = "WITH me AS (SELECT * FROM pg_roles WHERE rolname
 pub(super) fn check(limits: &[Row], plan: &Plan) -> Result<Vec<String>, Refusal> {
     let most = largest(plan, BackendKind::Postgres, ResolvedCell::connections);
     // A pooler may share the connections of transaction-level locks, but not those of session-level
-    // ones.
+    // ones. So only session-level locks are certain to need one connection per worker.
     let least = largest(plan, BackendKind::Postgres, |cell| {
         if cell.strategy.options()["level"] == "session" { cell.clients.total().into() } else { 0 }
     });

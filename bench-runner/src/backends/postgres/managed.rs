@@ -27,7 +27,7 @@ const SETTINGS: [&str; 2] = ["fsync=on", "synchronous_commit=on"];
 /// The extension that counts statements without delay; the built-in counters lag by up to a second.
 const STATISTICS_EXTENSION: &str = "pg_stat_statements";
 
-/// Connections reserved for the superuser and the controller.
+/// Connections reserved for the superuser and for lockbench's own administrative queries.
 const RESERVED_CONNECTIONS: u64 = 10;
 
 /// A managed PostgreSQL server.

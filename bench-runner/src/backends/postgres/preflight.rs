@@ -17,7 +17,7 @@ use crate::os::process::Family;
 const SERVER_INFO_QUERY: &str = "SELECT pg_is_in_recovery(), current_setting('server_version'),
     current_setting('fsync'), current_setting('synchronous_commit')";
 
-/// Acquires and releases a probe lock.
+/// Acquires and releases the test lock named `$1`.
 const TEST_LOCK_QUERY: &str =
     "SELECT pg_try_advisory_lock(hashtext($1), 0), pg_advisory_unlock(hashtext($1), 0)";
 

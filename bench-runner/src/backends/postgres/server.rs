@@ -106,7 +106,7 @@ pub struct PostgresServer {
     pub info: ServerInfo,
     /// Whether statement counting is available.
     pub counts: bool,
-    /// The controller's connection.
+    /// The connection for inspection and cleanup.
     pub connection: PostgresConnection,
 }
 

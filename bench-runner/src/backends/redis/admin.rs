@@ -22,8 +22,8 @@ impl RedisServer {
         self.ask(&["SCRIPT", "FLUSH"]).await
     }
 
-    /// Kills every `nth` client connection, except the controller's and the sentinels'. Returns the
-    /// number killed.
+    /// Kills every `nth` client connection, except this one and the sentinels'. Returns the number
+    /// killed.
     pub async fn break_connections(&mut self, nth: usize) -> Result<usize> {
         let me: u64 = self.ask(&["CLIENT", "ID"]).await?;
         let clients: String = self.ask(&["CLIENT", "LIST", "TYPE", "normal"]).await?;

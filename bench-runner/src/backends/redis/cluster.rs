@@ -38,7 +38,7 @@ impl RedisCluster {
     pub async fn form(mut nodes: Vec<Replica>, promotion: Promotion) -> Result<Self> {
         introduce(&mut nodes).await?;
         let mut replicas = nodes.split_off(nodes.len() / 2);
-        // Assign all replicas first, because each initial sync takes time.
+        // Assign all replicas before waiting for any, so that their slow initial syncs overlap.
         for (master, replica) in nodes.iter_mut().zip(&mut replicas) {
             master.hurry().await?;
             assign(replica, master.port()?).await?;
@@ -116,7 +116,8 @@ async fn introduce(nodes: &mut [Replica]) -> Result<()> {
     let masters = nodes.len() / 2;
     let ports = nodes.iter().map(Replica::port).collect::<Result<Vec<u16>>>()?;
     for (index, node) in nodes.iter_mut().enumerate() {
-        // Distinct epochs spare the nodes from resolving epoch collisions first.
+        // Give each node a distinct config epoch, so that the Cluster need not resolve collisions
+        // before it converges.
         let epoch = (index + 1).to_string();
         node.server.ask::<()>(&["CLUSTER", "SET-CONFIG-EPOCH", &epoch]).await?;
         if index < masters {

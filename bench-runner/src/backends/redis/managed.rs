@@ -32,7 +32,8 @@ const ATTEMPTS: u32 = 5;
 /// A server to start.
 #[derive(Debug, Clone, Copy)]
 pub struct Order<'a> {
-    /// Its name in the scenario: `redis` or `witness`.
+    /// Its name, such as `redis`, a numbered node such as `redis-quorum-1`, or `witness` (the
+    /// server that stores the data that the locks protect).
     pub name: &'a str,
     /// Its persistence mode.
     pub persistence: Persistence,
@@ -42,7 +43,8 @@ pub struct Order<'a> {
     pub log: &'a Path,
     /// Its wall clock, if not that of the host.
     pub clock: Option<&'a WallClock>,
-    /// The promotion mode, if it is a Cluster node.
+    /// For a Cluster node, whether replicas are promoted automatically or by an operator; `None`
+    /// for any other server.
     pub cluster: Option<Promotion>,
 }
 
@@ -234,7 +236,8 @@ fn node_settings(promotion: Promotion) -> [(&'static str, &'static str); 5] {
     ]
 }
 
-/// Returns `false` if the server exited because another process took its port.
+/// Waits until the server answers. Returns `false` if it exits first, as it does if another process
+/// took its port.
 async fn wait_until_ready(
     link: &mut SupervisorLink,
     pid: u32,

@@ -25,7 +25,8 @@ impl Memory {
         Self { limit: "1".to_owned(), policy: "noeviction".to_owned() }
     }
 
-    /// The commands that apply these settings, ordered to avoid unintended evictions.
+    /// The commands that apply these settings. The policy comes first, so that a lower limit does
+    /// not evict keys under the old policy.
     fn settings(&self) -> [[&str; 4]; 2] {
         [
             ["CONFIG", "SET", "maxmemory-policy", &self.policy],
@@ -57,7 +58,8 @@ impl RedisServer {
         let evicted = async |server: &mut Self| server.stat("stats", "evicted_keys").await;
         let (original, before) = (self.memory().await?, evicted(self).await?);
         let restricted = Memory { policy: policy.to_owned(), ..Memory::none() };
-        // Send one batch, because a client command in between would be rejected.
+        // Send one batch, because a lock client's write that ran while the limit is lowered would
+        // fail with OOM.
         let mut batch: Vec<&[&str]> = Vec::new();
         let (restricted, original) = (restricted.settings(), original.settings());
         batch.extend(restricted.iter().map(<[&str; 4]>::as_slice));

@@ -1,4 +1,5 @@
-//! The minimal permissions a run needs, used by the preflight and by `lockbench plan --acl`.
+//! The minimal permissions a run needs, used by the preflight (the checks before any load starts)
+//! and by `lockbench plan --acl`.
 
 mod libraries;
 
@@ -11,7 +12,7 @@ use strategies::strategy::{BackendKind, ServerAddress, Strategy};
 
 use crate::plan::{Cell, Plan};
 
-/// Commands the controller sends to every server, for liveness checks and cleanup.
+/// Commands that lockbench itself sends to every server, for liveness checks and cleanup.
 const CONTROLLER: &[&str] = &["PING", "DEL"];
 
 /// Additional commands for lock servers, to check for name collisions and leftover locks.
@@ -29,7 +30,8 @@ pub struct Permissions {
     keys: Vec<String>,
     /// Patterns of every channel.
     channels: Vec<String>,
-    /// Commands that a library sends only in some setups, which the preflight does not require.
+    /// Commands that a client library sends only in some setups. The ACL grants them, but the
+    /// preflight does not require them.
     unchecked: Vec<&'static str>,
     /// Rules that older servers reject, as pairs of the first Redis version that accepts them and
     /// the rules.
@@ -38,7 +40,8 @@ pub struct Permissions {
     sentinel: Vec<&'static str>,
     /// Whether a library sends `CLIENT SETINFO` on every connection.
     sends_setinfo: bool,
-    /// Whether the user's own driver sends commands that are not known here.
+    /// Whether a lock runs in a user-supplied driver program, whose commands are unknown, so that
+    /// these permissions may not be enough.
     incomplete: bool,
 }
 
@@ -57,8 +60,8 @@ impl Permissions {
             Self::new(plan, lock_commands(plan, kind).chain(faults).chain(routing.iter().copied()));
         let all = format!("{}:*", pattern(&plan.prefix));
         for lock in locks_on(plan, kind) {
-            // The prefix pattern covers names under the prefix; a lock's other names derive from
-            // its key.
+            // The pattern `all` already covers names under the run's prefix. Add patterns for the
+            // names outside it that the lock derives from its key.
             let names = lock.objects(&all).into_iter().chain(lock.passing(&all));
             permissions.keys.extend(names.filter(|name| !name.starts_with(&all)));
             // Redisson also passes a channel in a script's key list, so the server checks it as a
@@ -77,7 +80,7 @@ impl Permissions {
         permissions
     }
 
-    /// The permissions `plan` needs on the resource store.
+    /// The permissions `plan` needs on the server that stores the data that the locks protect.
     pub fn on_witness(plan: &Plan) -> Self {
         let resource_commands = plan.resolved().flat_map(|cell| cell.register_commands());
         Self::new(plan, lock_commands(plan, BackendKind::Witness).chain(resource_commands))
@@ -125,7 +128,8 @@ impl Permissions {
         lines.join("\n")
     }
 
-    /// The rules for Sentinels. They are comments, so that the output can be piped to a master.
+    /// The ACL rules for Sentinels. They are printed as `#` comments, so that the output can be
+    /// piped to a master.
     pub(super) fn sentinel_rules(&self, user: &str) -> String {
         let own = ["PING", "SENTINEL|GET-MASTER-ADDR-BY-NAME"];
         let rules = format!(
@@ -145,8 +149,8 @@ fn allow<'a>(commands: impl Iterator<Item = &'a &'static str>) -> String {
     commands.unique().map(|command| format!("+{}", command.to_lowercase())).join(" ")
 }
 
-/// The commands that the locks of `plan` send to this kind of server, and those with which the
-/// controller inspects these locks.
+/// The commands that the locks of `plan` send to this kind of server, and those with which
+/// lockbench inspects these locks.
 fn lock_commands(plan: &Plan, on: BackendKind) -> impl Iterator<Item = &'static str> {
     let cells = plan.resolved().filter(move |cell| cell.needs.contains(&on));
     cells.flat_map(|cell| [cell.lock_commands(), LOCK_INSPECTION].concat())

@@ -19,7 +19,7 @@ use crate::network::redis_connection::{PATIENCE, ask};
 /// The first Redis version with `SET key value NX PX milliseconds`, which the locks require.
 const OLDEST: (u64, u64, u64) = (2, 6, 12);
 
-/// Deletes the probe key.
+/// The command that deletes the temporary key on which commands are tried.
 const REMOVE: &str = "DEL";
 
 /// The order in which commands are tried. `GET` comes first, because it reveals a replica that has
@@ -35,11 +35,11 @@ fn probe_order(command: &str) -> u8 {
 /// A server and the run's requirements for it.
 #[derive(Debug, Clone, Copy)]
 pub struct Candidate<'a> {
-    /// Its name in the scenario: `redis` or `witness`.
+    /// Its name in messages, such as `redis` or `redis-quorum-1`.
     pub name: &'a str,
     /// Its address.
     pub address: &'a ServerAddress,
-    /// A unique key, deleted after the check.
+    /// A unique key on which commands are tried. It is deleted after the check.
     pub probe_key: &'a str,
     /// Commands that the run needs there, in upper case.
     pub commands: &'a [&'static str],
@@ -255,7 +255,7 @@ impl Candidate<'_> {
         Ok(())
     }
 
-    /// Tries every command once on the probe key and reports all that are unavailable.
+    /// Tries every command once on `probe_key` and reports all that are unavailable.
     async fn try_commands(&self, connection: &mut MultiplexedConnection) -> Result<(), Failure> {
         let (mut missing, mut unknown) = (Vec::new(), Vec::new());
         let mut keys = false;

@@ -14,8 +14,8 @@ use crate::plan::Plan;
 /// so this tests access to a key without running anything.
 const NO_SCRIPT: &str = "0000000000000000000000000000000000000000";
 
-/// Tries the names that the locks of `plan` derive from `key`. A check that cannot be made becomes
-/// a warning.
+/// Tests access to the keys and channels that the locks of `plan` derive from `key`. A check that
+/// cannot be made becomes a warning.
 pub(crate) async fn check(server: &mut RedisServer, plan: &Plan, key: &str) -> Result<(), Failure> {
     let (mut keys, mut channels) = (BTreeSet::new(), BTreeSet::new());
     for lock in locks_on(plan, server.kind) {

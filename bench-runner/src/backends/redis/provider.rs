@@ -1,4 +1,5 @@
-//! The providers for the Redis topologies and the resource store.
+//! The providers for the Redis topologies and for `Witness`, the Redis server that stores the data
+//! that the locks protect.
 
 mod ping;
 mod url;

@@ -43,7 +43,7 @@ impl Replica {
         self.process.announced.map_or_else(|| address::port(&self.server.address), Ok)
     }
 
-    /// Makes its peers reach it at `port`.
+    /// Makes it advertise `port` as its own, so that its peers connect to the proxy there.
     pub(super) async fn announce(&mut self, port: u16) -> Result<()> {
         self.process.announced = Some(port);
         self.server.ask(&["CONFIG", "SET", "replica-announce-port", &port.to_string()]).await

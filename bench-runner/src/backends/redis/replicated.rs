@@ -17,7 +17,8 @@ use crate::backends::redis::server::RedisServer;
 use crate::os::process::Process;
 use crate::supervisor::client::SupervisorLink;
 
-/// The time allowed for convergence after a failover. Sentinels poll replicas every ten seconds.
+/// The time allowed for convergence after a failover. It is long because sentinels poll replicas
+/// only every ten seconds.
 pub const SETTLED_WITHIN: Duration = Duration::from_secs(30);
 
 /// The polling interval during that wait.
@@ -26,7 +27,7 @@ pub const LOOK_AGAIN: Duration = Duration::from_millis(20);
 /// What promotes a replica when the master fails.
 #[derive(Debug)]
 pub enum Successors {
-    /// The controller, acting as an operator.
+    /// Lockbench itself, acting as an operator.
     ByOperator,
     /// Sentinels, which also announce the new master to clients.
     BySentinels(Vec<Sentinel>),
@@ -58,7 +59,7 @@ impl RedisReplicated {
             replica.follow(Some(port)).await?;
         }
         group.settle().await?;
-        // The server information was collected before replication was set up.
+        // Update the server information, which was collected before replication was set up.
         let followers = group.members.len() - 1;
         group.master().server.info.replicas = Some(followers as u64);
         for replica in group.replicas() {
@@ -185,7 +186,8 @@ impl RedisReplicated {
     /// Describes what still keeps [`RedisReplicated::settle`] waiting, if anything, and corrects
     /// what a command can correct.
     pub async fn unsettled(&mut self) -> Result<Option<String>> {
-        // A master that was merely slow may have been replaced.
+        // Automatic failover may have replaced a master that was merely slow, so check whether a
+        // replica was promoted.
         if self.heals_itself()
             && (self.former.is_none() || self.master().replication().await?.follows.is_some())
         {

@@ -27,9 +27,9 @@ pub const MASTER: &str = "lockbench";
 /// fail over healthy masters on a busy host.
 pub const DOWN_AFTER: Duration = Duration::from_millis(500);
 
-/// A longer `DOWN_AFTER`. After a failover, a sentinel may take a second to connect to the new
-/// master. With a shorter timeout it would mark the new master down too, and fail over again if
-/// another replica is available.
+/// Replaces `DOWN_AFTER` if there are several replicas, or proxies between the servers. After a
+/// failover, a sentinel may take a second to connect to the new master. With a shorter timeout it
+/// would mark the new master down too, and fail over again if another replica is available.
 pub(super) const STABLE_DOWN_AFTER: Duration = Duration::from_millis(1300);
 
 /// How long a sentinel waits before reconfiguring a replica that follows the wrong master. It
@@ -138,7 +138,8 @@ fn write_settings(
     })
 }
 
-/// Returns `false` if the sentinel exited because another process took its port.
+/// Waits until the sentinel answers. Returns `false` if it exits first, as it does if another
+/// process took its port.
 async fn wait_until_ready(
     link: &mut SupervisorLink,
     pid: u32,

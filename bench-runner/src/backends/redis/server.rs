@@ -45,7 +45,7 @@ const PIPELINE: usize = 64;
 pub struct RedisServer {
     /// The backend it belongs to.
     pub kind: BackendKind,
-    /// `redis`, `redis-quorum-1`, `witness`.
+    /// Its name, such as `redis` or `redis-quorum-1`.
     pub name: String,
     /// Its address.
     pub address: ServerAddress,
@@ -136,7 +136,7 @@ impl RedisServer {
         }
     }
 
-    /// The number of other clients, if reported. Called while no agent is running.
+    /// The number of other clients, if reported. Called while no load process is running.
     async fn other_clients(&mut self) -> Option<usize> {
         let me: u64 = self.ask(&["CLIENT", "ID"]).await.ok()?;
         let mut seen = 0;
@@ -227,8 +227,8 @@ impl RedisServer {
         Ok(names)
     }
 
-    /// Returns the `names` that exist, with their TTLs. Drops the rest from the list, because
-    /// nothing recreates them.
+    /// Returns the `names` that exist, with their TTLs. Removes the others from `names`: nothing
+    /// recreates them, so the next poll can skip them.
     async fn existing(&mut self, prefix: &str, names: &mut Vec<String>) -> Result<Vec<Leftover>> {
         let (mut found, mut left) = (Vec::new(), Vec::new());
         let key_prefix = format!("{prefix}:");

@@ -1,4 +1,5 @@
-//! Opens one Redis server: starts it if it is managed, and runs the preflight.
+//! Opens one Redis server: starts it if it is managed, and runs the preflight (the checks that the
+//! run can use it).
 
 use strategies::clock::Moment;
 use strategies::strategy::BackendKind;
@@ -54,7 +55,7 @@ impl Needs {
         }
     }
 
-    /// The requirements for the resource store.
+    /// The requirements for the server that stores the data that the locks protect.
     pub fn of_witness(plan: &Plan) -> Self {
         let commands = Permissions::on_witness(plan).commands;
         let (kind, name) = (BackendKind::Witness, "witness".to_owned());

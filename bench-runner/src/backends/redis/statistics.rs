@@ -32,8 +32,8 @@ pub(crate) fn slow_command(entry: Vec<Value>) -> Option<SlowCommand> {
     Some(SlowCommand { micros, command })
 }
 
-/// Whether a line of CLIENT LIST describes a client other than the controller, a replica or a
-/// sentinel.
+/// Whether a line of CLIENT LIST describes a client other than the connection with the id `me`, a
+/// replica or a sentinel.
 pub(super) fn is_other(client: &str, me: u64) -> bool {
     let field = |name: &str| client.split(' ').find_map(|field| field.strip_prefix(name));
     let replica = field("flags=").is_some_and(|flags| flags.contains(['S', 'M']));

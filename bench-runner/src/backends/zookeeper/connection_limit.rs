@@ -20,8 +20,8 @@ pub(super) async fn check<'a>(
     plan: &Plan,
 ) -> Result<(), Refusal> {
     // Skip the check for remote load hosts, because the limit is per client host, and for TLS,
-    // whose port may limit pending handshakes instead. In both cases, the agents report the problem
-    // when they connect.
+    // whose port may limit pending handshakes instead. In both cases, the load processes report the
+    // problem when they connect.
     if address.is_encrypted() || plan.effective["hosts"].is_number() {
         return Ok(());
     }
@@ -52,8 +52,8 @@ async fn admitted_by(server: &str, wanted: u64) -> Option<u64> {
     let mut all = Vec::new();
     for number in 1..=wanted {
         if number == wanted || number % 10 == 0 {
-            // Another thread of the server counts connections, so a burst can pass the limit. Let
-            // it catch up.
+            // The server counts connections on a separate thread, so a burst can exceed the limit.
+            // A round trip gives that thread time to catch up.
             let _ = ask(server, "srvr").await;
         }
         all.push(TcpStream::connect(server).await.ok()?.into_std().ok()?);

@@ -27,7 +27,7 @@ const SHORTEST_SESSION: Duration = Duration::from_millis(400);
 /// The maximum session timeout.
 const LONGEST_SESSION: Duration = Duration::from_mins(1);
 
-/// Detects a partition after one second instead of five.
+/// Makes the servers detect a partition after one second (10 ticks) instead of five.
 const SYNC_LIMIT: &str = "syncLimit=10";
 
 /// A server of an ensemble.

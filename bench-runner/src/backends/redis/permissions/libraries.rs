@@ -23,7 +23,8 @@ impl Permissions {
     }
 
     fn add_redisson(&mut self, version: &str, kind: BackendKind, all: &str) {
-        // Newer releases cache scripts, unless their configuration turns that off.
+        // Releases up to 3.37 always send `EVAL`. Newer ones cache scripts and need it only if
+        // their configuration turns caching off, so there it is granted but not required.
         let mut numbers = version.split('.').map(|it| it.parse::<u32>().ok());
         let uncached = (numbers.next().flatten(), numbers.next().flatten()) <= (Some(3), Some(37));
         self.commands.extend(uncached.then_some("EVAL"));

@@ -34,8 +34,8 @@ pub(super) fn sample<'a>(command: &'static str, key: &'a str) -> Vec<&'a str> {
     match command {
         "CLUSTER|SLOTS" | "CLUSTER|NODES" => command.split('|').collect(),
         "WAIT" => vec![command, "0", "1"],
-        // Without a channel, pub/sub commands only show that they exist. Channels are checked by
-        // their real names later.
+        // Pub/sub commands are sent without a channel, which tests only the command itself. Access
+        // to channels is checked later, with their real names.
         "ROLE" | "ASKING" | "INFO" | "PING" | "TIME" | "DBSIZE" | "COMMAND" | "SUBSCRIBE"
         | "PSUBSCRIBE" | "PUBLISH" => {
             vec![command]

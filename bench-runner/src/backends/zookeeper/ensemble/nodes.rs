@@ -12,7 +12,8 @@ use super::ZooKeeperEnsemble;
 use crate::backends::backend::Backend as _;
 use crate::backends::lock_objects::{BATCH, LockObjects};
 
-/// The longest known session timeout, in milliseconds. An ephemeral node is gone by then.
+/// The longest session timeout that is assumed, in milliseconds. It is reported as the TTL of an
+/// ephemeral node, which ends with its session.
 const LONGEST_SESSION_MS: u64 = 60_000;
 
 /// Above this many locks, listing the root is cheaper than asking for each of them.
@@ -103,8 +104,8 @@ impl ZooKeeperEnsemble {
         Ok((parents, below))
     }
 
-    /// The paths of locks that may exist. A managed ensemble has nothing but this trial's nodes
-    /// under their prefix.
+    /// The paths of locks that may exist. On a managed ensemble, these are simply the top-level
+    /// nodes with the trial's prefix, because nothing else uses it.
     pub(super) async fn paths(&mut self, objects: LockObjects<'_>) -> Result<Vec<String>> {
         if self.is_managed() {
             let names = self.top_level().await?.into_iter();
