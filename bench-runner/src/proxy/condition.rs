@@ -40,10 +40,10 @@ pub enum Flow {
     BlackHole,
     /// They are dropped, and the connection is reset.
     ///
-    /// With a word, only commands that contain it (ignoring case) are affected. Towards the server,
-    /// the command is dropped. Towards clients, its reply is dropped: the server has executed the
-    /// command, but the client never finds out. This assumes that a command arrives in one read and
-    /// is not pipelined, as is true of lock commands.
+    /// If a word is given, only commands that contain it (ignoring case) are affected. Towards the
+    /// server, the command is dropped. Towards clients, its reply is dropped: the server has
+    /// executed the command, but the client never finds out. This assumes that a command arrives in
+    /// one read and is not pipelined, as is true of lock commands.
     Drop(Option<String>),
     /// Pub/Sub messages are dropped, and their connection is reset. Everything else is forwarded.
     /// Only meaningful towards clients.

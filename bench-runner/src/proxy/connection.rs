@@ -1,4 +1,5 @@
-//! Proxies one client connection to the server.
+//! Proxies one client connection to the server, under the proxy's current `Condition` (its injected
+//! delays and faults).
 
 use std::cell::Cell;
 use std::io;
@@ -102,8 +103,8 @@ async fn reset_requested(mut conditions: watch::Receiver<Condition>) {
     let _ = conditions.wait_for(|now| now.door == Door::Reset).await;
 }
 
-/// Resets both ends. If one end failed by itself, the reset waits until the direction to the other
-/// end is unblocked.
+/// Resets both ends. If one end failed by itself, the reset waits until traffic towards the other
+/// end is no longer held back, because a reset cannot cross a partition.
 async fn reset_both_ends(
     link: &Link,
     pipe: &Pipe,

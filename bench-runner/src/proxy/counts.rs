@@ -1,4 +1,4 @@
-//! The traffic counts of a link, which prove that a fault had an effect.
+//! The traffic counts of a link (one proxy), which prove that a fault had an effect.
 
 use serde::{Deserialize, Serialize};
 

@@ -124,7 +124,8 @@ impl ReservedAddress {
         }
     }
 
-    /// Opens or closes the listener. A failure to reopen shows as `listening: false` in the counts.
+    /// Opens or closes the listener. A failure to reopen shows as `listening: false` in the proxy's
+    /// `Counts`.
     fn update_listener(&self, listener: &mut Option<Listener>, refuses: bool) {
         if refuses {
             *listener = None;

@@ -1,4 +1,4 @@
-//! The counters of a link, written by its thread and read by others.
+//! The counters of one proxy, written by the proxy's thread and read by other threads.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -21,11 +21,12 @@ impl Meter {
     }
 }
 
-/// All counters of a link.
+/// All counters of a proxy.
 #[derive(Debug, Default)]
 pub(crate) struct Meters {
     pub(crate) listening: AtomicBool,
-    /// Set by `Proxy::refuse`: new connections are refused, whatever the link's condition.
+    /// Set by `Proxy::refuse`: new connections are refused, even if the proxy's `Condition` (its
+    /// injected network behaviour) would accept them.
     pub(crate) refusing: AtomicBool,
     pub(crate) accepted: Meter,
     pub(crate) reset: Meter,

@@ -40,7 +40,7 @@ pub struct Order {
     pub server: String,
     /// Seed of the jitter.
     pub seed: u64,
-    /// The initial condition.
+    /// The delays and faults that apply from the start.
     pub condition: Condition,
 }
 
@@ -80,7 +80,7 @@ impl Proxy {
         self.port
     }
 
-    /// Changes the condition, for both existing and new connections.
+    /// Changes the injected delays and faults, for both existing and new connections.
     pub fn set(&self, condition: Condition) {
         if let Some(sender) = &self.condition {
             sender.send_replace(condition);

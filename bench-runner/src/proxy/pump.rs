@@ -57,7 +57,7 @@ pub(crate) struct Pump<'a> {
 }
 
 impl<'a> Pump<'a> {
-    /// Creates the pump for one `direction` of `pipe`. `conditions` delivers the link's current
+    /// Creates the pump for one `direction` of `pipe`. `conditions` delivers the proxy's current
     /// settings: whether to delay, hold or drop data.
     pub(crate) fn new(
         link: &'a Link,
@@ -141,7 +141,7 @@ impl<'a> Pump<'a> {
         Ok(())
     }
 
-    /// Counts the received bytes, and applies the link's drop rules. Fails if the bytes are
+    /// Counts the received bytes, and applies the proxy's drop rules. Fails if the bytes are
     /// dropped, which ends the connection.
     fn count_and_filter(&self, piece: &[u8]) -> Result<(), Broken> {
         let meters = self.meters();

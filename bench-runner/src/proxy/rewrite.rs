@@ -34,7 +34,7 @@ pub(super) struct Rewriter<'a> {
 }
 
 impl<'a> Rewriter<'a> {
-    /// `None` if `rule` concerns the other direction.
+    /// Creates a rewriter for `direction`; `None` if `rule` applies only to the other direction.
     pub(super) fn new(rule: &'a Rewrite, direction: Direction) -> Option<Self> {
         let applies = matches!(rule, Rewrite::Greeting(..)) == (direction == Direction::ToServer);
         applies.then_some(Self { rule, buffer: Vec::new(), sent: 0 })
