@@ -21,9 +21,10 @@ use crate::os::cache;
 use crate::os::group_guard::GroupGuard;
 
 const BUILD_TIMEOUT: Duration = Duration::from_mins(15);
-/// Marks a finished build.
+/// The file that marks a finished build.
 const BUILT: &str = "built";
-/// The `TMPDIR` of the tools. What a killed build leaves there is removed by the next.
+/// The subdirectory that the build tools get as `TMPDIR`, so that the next build removes whatever a
+/// killed build left there.
 const TEMPORARY: &str = "tmp";
 
 /// Returns the command that starts `program`, building the driver first if necessary. A build calls
@@ -158,7 +159,7 @@ fn built(library: Library, directory: &Path) -> Option<Vec<String>> {
     directory.join(BUILT).exists().then(|| launch_command(library, directory)).flatten()
 }
 
-/// Whether a build tool cannot write to its usual `place` in `home`.
+/// Whether a build tool cannot write to its default cache, the path `place` under `home`.
 fn is_read_only(home: Option<PathBuf>, place: &str) -> bool {
     home.is_none_or(|it| !cache::is_writable(&it.join(place)))
 }

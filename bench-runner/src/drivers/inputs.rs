@@ -1,5 +1,6 @@
-//! The environment variables and configuration files that drivers get from the controller. A plan
-//! holds only references to them, not their values.
+//! The environment variables and configuration files that drivers (the processes that run real
+//! client libraries) get from the controller (the main lockbench process). A saved plan holds only
+//! references to them, not their values.
 
 use std::collections::BTreeMap;
 
@@ -11,7 +12,8 @@ pub(crate) struct DriverInputs {
     /// Maps each value in a driver's `env` option, as written in the scenario, to that value with
     /// its variables expanded.
     pub(crate) values: BTreeMap<String, String>,
-    /// The text of each `config`, by its path on the controller.
+    /// The contents of each file named by a driver's `config` option, by its path on the
+    /// controller's host.
     pub(crate) configs: BTreeMap<String, String>,
     /// The secrets that occur in `values` and `configs`.
     pub(crate) secrets: Vec<String>,

@@ -1,4 +1,4 @@
-//! Builds, starts and checks the processes in which real client libraries run.
+//! Builds, starts and checks drivers: the processes in which real client libraries run.
 
 pub(crate) mod build;
 pub(crate) mod conformance;

@@ -39,8 +39,9 @@ impl std::fmt::Debug for Drivers {
     }
 }
 
-/// Whether a fault of `cell` kills drivers. Such drivers are not warmed up, because warming a new
-/// JVM for each trial would take longer than the trial.
+/// Whether a fault of `cell` (one combination of strategy, workload and fault) kills drivers. Such
+/// drivers are not warmed up, because warming a new JVM for each trial would take longer than the
+/// trial.
 pub(crate) fn kills_drivers(cell: &ResolvedCell) -> bool {
     cell.faults.iter().any(|fault| fault.has(Property::KillsClient))
 }
@@ -73,7 +74,7 @@ impl Drivers {
         }
     }
 
-    /// Makes a driver active for each agent of `cell`, if it needs any.
+    /// Reuses or starts one driver for each agent of `cell`, if its strategy runs in a driver.
     pub(crate) async fn check_out(&mut self, cell: &ResolvedCell) -> Result<()> {
         self.active.clear();
         let Some(driver) = cell.strategy.driver() else { return Ok(()) };

@@ -1,4 +1,4 @@
-//! One running driver, in a process group of its own.
+//! One running driver (a process that runs a real client library), in a process group of its own.
 
 use std::fs::File;
 use std::io::{self, BufRead as _, BufReader, PipeReader, Read as _, Write as _};
@@ -46,7 +46,8 @@ pub(crate) struct DriverProcess {
     directory: File,
     _secrets: File,
     pub(crate) log: PathBuf,
-    /// The process that listens; a wrapper script may be its parent.
+    /// The id of the process that listens on the driver's socket; a wrapper script may be its
+    /// parent.
     pub(crate) pid: u32,
     pub(crate) facts: DriverFacts,
 }
@@ -183,8 +184,8 @@ fn short_path(file: &File) -> PathBuf {
     format!("/proc/{}/fd/{}", std::process::id(), file.as_raw_fd()).into()
 }
 
-/// Makes `secrets` available to the agents, which mask them in the driver's replies. They are
-/// written to an in-memory file; `directory` gets only a symlink to it.
+/// Makes `secrets` available to the load processes, which mask them in the driver's replies. They
+/// are written to an in-memory file; `directory` gets only a symlink to it.
 fn list_secrets(secrets: &[String], directory: &Path) -> Result<File> {
     let file = File::from(memfd_create(SECRETS, MFdFlags::MFD_CLOEXEC)?);
     serde_json::to_writer(&file, secrets)?;

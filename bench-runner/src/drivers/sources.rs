@@ -1,4 +1,5 @@
-//! The files of `drivers/`, embedded in the binary.
+//! The source files of the drivers (the programs that run real client libraries), embedded in the
+//! binary from the repository's `drivers/` directory.
 
 use std::fs::{self, OpenOptions};
 use std::io::Write as _;
