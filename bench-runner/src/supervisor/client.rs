@@ -1,4 +1,5 @@
-//! The controller's client for its supervisor process.
+//! The client through which the main lockbench process controls the supervisor, the process that
+//! owns the servers and TCP proxies (links) that a run starts.
 
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
@@ -92,7 +93,7 @@ impl SupervisorLink {
         self.done(&Request::Stop(pid)).await
     }
 
-    /// Opens a link and returns its port on 127.0.0.1.
+    /// Opens a link (a TCP proxy to a server) and returns its port on 127.0.0.1.
     pub async fn open_link(&mut self, order: LinkOrder) -> Result<u16> {
         self.open_adapted(order, Adapter::default()).await
     }
@@ -108,7 +109,7 @@ impl SupervisorLink {
         }
     }
 
-    /// Changes the condition of a link.
+    /// Changes the delays and faults that a link injects.
     pub async fn set_link(&mut self, name: &str, condition: Condition) -> Result<()> {
         trace!(%name, ?condition, "setting a proxy");
         self.done(&Request::Set(LinkSetting { name: name.to_owned(), condition })).await

@@ -1,5 +1,5 @@
-//! The process that owns managed servers and proxies, tracks paused processes, and cleans up
-//! however the controller exits.
+//! The supervisor: the process that owns the servers and proxies that a run starts, and tracks
+//! paused processes. It cleans up no matter how the controller (the main lockbench process) exits.
 //!
 //! It runs in its own session, so that Ctrl-C does not reach it, and ignores termination signals.
 //! It exits on request or when its standard input closes. If it is killed, the kernel kills its
@@ -39,7 +39,7 @@ const PLAIN: Manners = Manners { account: None, farewell: Farewell::None };
 
 /// The hidden command `lockbench supervisor`: serves standard input until it ends.
 pub fn run() -> Exit {
-    // Fails only for a process group leader, as when started by hand from a shell.
+    // `setsid` fails only for a process group leader, as when started by hand from a shell.
     let _ = setsid();
     let begun = ignore_termination_signals().and_then(|()| private_folder());
     let served = match begun {
@@ -110,7 +110,7 @@ struct Supervisor {
     /// The servers that get SIGQUIT before they are killed.
     graceful: Vec<u32>,
     links: BTreeMap<String, Proxy>,
-    /// The processes that a fault has paused: managed servers or agents.
+    /// The processes that a fault has paused: servers or load processes.
     stopped: BTreeSet<u32>,
 }
 
@@ -267,7 +267,8 @@ impl Supervisor {
     fn quit_gracefully(&mut self) {
         let lives = |server: &mut Child| matches!(server.try_wait(), Ok(None));
         let mut told = std::mem::take(&mut self.graceful);
-        // The id of a reaped process may belong to another process by now.
+        // Skip servers that have exited: the id of a reaped process may belong to another process
+        // by now.
         told.retain(|pid| self.servers.get_mut(pid).is_some_and(lives));
         for pid in &told {
             send_signal(*pid, Signal::SIGQUIT);

@@ -1,5 +1,5 @@
-//! The messages between the controller and its supervisor: JSON lines, with one reply to each
-//! request.
+//! The messages between the main lockbench process and the supervisor, the process that owns the
+//! servers and proxies that a run starts: JSON lines, with one reply to each request.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -30,7 +30,7 @@ pub enum Request {
     Refuse(String, bool),
     /// List the connections of this link.
     SourcePorts(String),
-    /// Change the condition of a link.
+    /// Change the condition of a link: the delays and faults that it injects.
     Set(LinkSetting),
     /// Report the traffic counts of this link.
     Counts(String),
