@@ -24,7 +24,7 @@ const VARIABLE: &str = "LOCKBENCH_LOG";
 /// libraries log credentials and individual requests.
 const CRATE: &str = concat!(env!("CARGO_CRATE_NAME"), "::");
 
-/// The folders that log. Users select them as targets.
+/// The top-level modules that log. `LOCKBENCH_LOG` can set a level for each, as in `faults=debug`.
 const TARGETS: [&str; 13] = [
     "agent",
     "backends",
@@ -65,7 +65,8 @@ pub(crate) fn start(verbosity: u8) -> Result<(), Misuse> {
 }
 
 /// Combines the `-v` flags with the value of `LOCKBENCH_LOG`. The level of a named target takes
-/// precedence; the other targets get the more verbose of the two general levels.
+/// precedence; the other targets get the level of the `-v` flags or the general level in
+/// `LOCKBENCH_LOG`, whichever is more verbose.
 fn filter(verbosity: u8, setting: &str) -> Result<Targets, Misuse> {
     let mut general = match verbosity {
         0 => LevelFilter::OFF,

@@ -40,8 +40,9 @@ impl Process {
         all.filter(|stat| stat.pgrp == group && stat.state != 'Z').map(|stat| stat.pid).collect()
     }
 
-    /// Whether the process and its whole group are stopped. A process that stops itself at a fault
-    /// injection point stops only itself, so this also stops the rest of its group.
+    /// If the process is paused, pauses the rest of its group too, and returns whether all are now
+    /// paused. This is needed because a process that pauses itself for a fault does not pause its
+    /// group.
     pub(crate) fn complete_stop(self) -> bool {
         self.with_group(None).stands_still()
             && (self.group.is_none() || self.signal(Signal::SIGSTOP).is_ok())
@@ -68,7 +69,8 @@ impl Process {
     }
 }
 
-/// CPU time of all threads of the process with this id since it was started, in microseconds; `None` if there is none.
+/// The total CPU time of all threads of the process `pid`, in microseconds; `None` if there is no
+/// such process.
 pub fn cpu_us(pid: u32) -> Option<u64> {
     // The CPU clock has nanosecond resolution, while `/proc/PID/stat` has steps of 10 ms.
     let clock = clock_getcpuclockid(Pid::from_raw(i32::try_from(pid).ok()?)).ok()?;

@@ -1,4 +1,5 @@
-//! Handles Ctrl-C, SIGTERM and SIGHUP: the first signal stops and saves the run, the second aborts it.
+//! Handles Ctrl-C, SIGTERM and SIGHUP: the first signal stops and saves the run, the second aborts
+//! it.
 
 use std::time::Duration;
 
@@ -79,8 +80,8 @@ impl Signals {
         }
     }
 
-    /// Returns the result of `work`, or `None` if it is still running shortly after a stop request. This keeps an unresponsive
-    /// server from delaying shutdown.
+    /// Returns the result of `work`, or `None` if it is still running shortly after a stop request.
+    /// This keeps an unresponsive server from delaying shutdown.
     pub async fn spare<T>(&self, work: impl Future<Output = T>) -> Option<T> {
         self.spare_for(SHUTDOWN_GRACE, work).await
     }
