@@ -82,8 +82,8 @@ impl Testbed {
         found.with_context(|| format!("the run has no server {name}"))
     }
 
-    /// Makes the client links to the server `name` refuse connections while it is down, as its own
-    /// port does.
+    /// Makes the proxies between clients and the server `name` refuse connections if `down`, and
+    /// accept them again otherwise. This mimics the closed port of a stopped server.
     pub(crate) async fn set_down(&mut self, name: &str, down: bool) -> anyhow::Result<()> {
         for link in self.links.to(name) {
             self.link.refuse(link.name(), down).await?;
