@@ -16,8 +16,8 @@ const ACQUIRE_TIMEOUT: Duration = Duration::from_millis(200);
 const LEASE: LeasePolicy = LeasePolicy::Fixed(Duration::from_secs(10));
 
 /// Acquires and releases locks of `strategy` for `length`, over new connections, and returns the
-/// number of acquisitions. Keys are numbered after `prefix`. Half of the workers contend for shared
-/// keys. Must run in a `LocalSet`.
+/// number of acquisitions. Keys are named `<prefix>:<number>`. Half of the workers contend for
+/// shared keys. Must run in a `LocalSet`.
 pub(crate) async fn round(
     strategy: &dyn Strategy,
     prefix: &str,
