@@ -5,7 +5,9 @@ use std::collections::BTreeMap;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// The load of one host. Over several trials, counts are summed and the rest is the worst case.
+/// The load of one host. Over several trials, `seconds`, `scheduled`, `operations` and
+/// `acquisitions` are summed, `clock_offset_us` is the first trial's, and the rest is the worst
+/// case or the maximum.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct HostLoad {
     /// The number of its workers.
@@ -20,7 +22,8 @@ pub struct HostLoad {
     pub(crate) acquisitions: u64,
     /// Its CPU utilisation.
     pub(crate) cpu_percent: Option<u64>,
-    /// Whether its CPUs or an agent were saturated, or it fell behind the schedule.
+    /// Whether the host's CPUs or one of its load-generating processes were saturated, or the host
+    /// fell behind the schedule of operations.
     pub(crate) saturated: bool,
     /// How much later than planned it is estimated to have started, in microseconds.
     pub(crate) start_skew_us: Option<f64>,

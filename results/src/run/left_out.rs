@@ -5,7 +5,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::text::quantity::quantity;
 
-/// Cells and gates skipped by a filter; these do not count as missing data.
+/// The cells (combinations of strategy, workload and fault) and gates (pass/fail rules) that a
+/// filter skipped. They do not count as missing data.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct LeftOut {
     /// The pattern that cell ids had to match.

@@ -18,7 +18,8 @@ pub enum Metric {
     BrokenTrials(Option<ViolationKind>),
     /// Data anomalies in the protected resource.
     Damage,
-    /// Requests per second that acquired the lock and were not rejected, median of the trials.
+    /// Requests per second that acquired the lock and were not then rejected by the workload's
+    /// business logic; the median over the trials.
     Throughput,
     /// Share of offered operations that succeeded within the SLO.
     Goodput,
@@ -108,8 +109,9 @@ impl Latency {
         by_outcome.as_ref()?.get(Outcome::Granted).as_ref()
     }
 
-    /// Describes the intervals that were still open when their trial ended, if they make
-    /// `percentile` a lower bound.
+    /// Describes what was still pending when a trial ended, if that makes `percentile` only a lower
+    /// bound: keys that had not recovered, holders not yet notified of a lost lock, or unfinished
+    /// operations.
     pub(crate) fn unfinished(self, percentile: Percentile, cell: &CellResult) -> Option<String> {
         let (what, count) = match self {
             Self::Recovery => ("keys that never recovered", cell.injections?.stuck),
@@ -177,7 +179,8 @@ impl Metric {
         ))
     }
 
-    /// Every name that [`named`](Self::named) accepts.
+    /// Every name that [`named`](Self::named) accepts, except those with `p99.9`, an alias of
+    /// `p999`.
     pub fn names() -> Vec<String> {
         let single = [
             "violations",

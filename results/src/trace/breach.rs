@@ -124,8 +124,9 @@ fn damage(kind: ViolationKind, lanes: &[Lane]) -> Option<Breach> {
 /// the waiter's own acquisition, the last acquisition by another client in the evidence, or the
 /// reply to the waiter.
 ///
-/// With `sent`, an acquisition is dated by when its request was sent, because the lock is known to
-/// be free only until then.
+/// `sent` is set for a lost wake-up, where the interval must show the lock lying free. An
+/// acquisition is then dated by its request instead of its reply, because the server may have
+/// granted the lock at any time after the request was sent.
 fn wait_end(waiter: &Event, evidence: &[Event], lanes: &[Lane], sent: bool) -> Option<Nanos> {
     let is_answer = |event: &&Event| {
         event.kind == EventKind::AcquireReturn && event.key == waiter.key && event.at >= waiter.at

@@ -13,8 +13,8 @@ const RESOLUTION: f64 = 2.0;
 const PER_WORKER: f64 = 100.0 / RESOLUTION;
 
 /// Decides whether the count `figure` of the candidate in `pair` exceeds that of its base by more
-/// than `allowance` percent, and returns the outcome with its reason. The error says why a single
-/// measurement is not conclusive.
+/// than `allowance` percent, and returns the outcome with its reason. An allowance below
+/// `RESOLUTION` is raised to it. The error says why a single measurement is not conclusive.
 pub(super) fn decide(
     figure: &Figure,
     allowance: f64,

@@ -1,5 +1,6 @@
-//! Pairs the cells that a rule compares, and splits their trials into the first run and the
-//! confirming rerun.
+//! Pairs the cells that a regression rule compares; a cell is one combination of strategy, workload
+//! and fault. Also splits their trials into those first planned and those run afterwards to confirm
+//! a suspected regression.
 
 use std::collections::BTreeMap;
 
@@ -30,7 +31,7 @@ pub(super) enum SidesError {
     Differs(Vec<String>),
 }
 
-/// A candidate cell and its base.
+/// The cell under test (the candidate) and the reference cell that it is compared with (the base).
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Pair<'r> {
     pub(super) base: &'r CellResult,

@@ -23,7 +23,8 @@ pub fn attach(run: &mut RunResult) {
     run.decision = decide(run, &Group::all(&run.cells), Lang::En);
 }
 
-/// The matrix as displayed, without the rows that repeat the summary.
+/// The decision matrix as displayed. Omits the rows that the report's summary already covers:
+/// throughput, and consistency without a fault if no strategy has a safety problem there.
 pub(super) fn shown(run: &RunResult, groups: &[Group<'_>], lang: Lang) -> Option<Decision> {
     let mut decision = decide(run, groups, lang)?;
     let repeats = |row: &Row| {

@@ -1,5 +1,5 @@
-//! `csv`: one row per cell, for spreadsheets. Durations are in microseconds; unmeasured values are
-//! empty.
+//! `csv`: a table for spreadsheets, with one row per `CellResult` (one combination of strategy,
+//! workload and fault). Durations are in microseconds; unmeasured values are empty.
 
 use std::io;
 
@@ -33,7 +33,8 @@ impl Reporter for Csv {
     }
 }
 
-/// The row of a cell. Without a cell, it supplies the field names for the header.
+/// The CSV row for one `CellResult`. If `cell` is `None`, it supplies the field names for the
+/// header.
 struct RowOf<'a> {
     run: &'a RunResult,
     cell: Option<&'a CellResult>,
