@@ -73,7 +73,8 @@ pub struct Tally {
     pub started: u64,
     /// Operations recorded as ended, by the code of their [`Outcome`].
     pub outcomes: [u64; Outcome::ALL.len()],
-    /// Errors by class. The classes of resource store errors begin with `register-`.
+    /// Error counts by a short name for the kind of error. Names that begin with `register-`, such
+    /// as `register-unreachable`, are errors of the Redis server that stores the protected data.
     pub errors: BTreeMap<&'static str, u64>,
     /// Failed requests with their reasons, including background and per-node requests.
     pub request_errors: RequestErrors,
@@ -100,8 +101,9 @@ pub struct Recorder {
     current: Cell<Option<(OpId, u32)>>,
     /// The cached current time, if the clock was read since the running task last awaited.
     latest: Cell<Option<Moment>>,
-    /// Whether the lock is still held after a release. The lock sets this just before the release
-    /// returns, and the session reads and resets it right after.
+    /// Whether the server replied to the last release that the lock is still held, as it does for a
+    /// reentrant lock whose hold count stays above zero. The lock client sets this just before its
+    /// release returns, and the calling worker reads and resets it right after.
     pub(crate) still_held: Cell<bool>,
 }
 

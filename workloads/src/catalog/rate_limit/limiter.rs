@@ -21,17 +21,16 @@ use crate::register::{Register, RegisterError, RegisterSetup, Step, ledger};
 /// limit, window and step-specific arguments.
 #[derive(Debug)]
 pub(super) struct Steps {
-    /// Enters the critical section, takes a timestamp and checks for capacity; leaves if there is
-    /// none. Returns the observed usage (the algorithm's `load`) in `value`, and the timestamp in
-    /// `round`.
+    /// Enters the critical section, reads the clock and checks for capacity; leaves if there is
+    /// none. The `value` field of the step's reply holds the user's observed usage, such as the
+    /// admissions in the current window, and its `round` field holds the timestamp.
     pub(super) check: Step,
-    /// Takes the observed value and its timestamp. Admits the request unconditionally and leaves
-    /// the critical section.
+    /// Admits the request unconditionally and leaves the critical section. Its arguments are the
+    /// usage and the timestamp that `check` returned.
     pub(super) put: Step,
-    /// Like `put` if the observed value is unchanged; otherwise rejects the write.
+    /// Like `put` if the usage is still what `check` returned; otherwise rejects the write.
     pub(super) cas: Step,
-    /// Takes a timestamp from the clock, and admits the request if there is capacity; otherwise
-    /// rejects it.
+    /// Reads the clock, and admits the request if there is capacity; otherwise rejects it.
     pub(super) atomic: Step,
     /// Records an admission in `mode: lapse`, where acquiring the lock is the only check.
     pub(super) record: Step,

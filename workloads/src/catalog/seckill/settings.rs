@@ -25,7 +25,7 @@ pub(super) struct Options {
     pub(super) work: Period,
     /// Number of sale rounds before an item stays sold out. Each round starts with full stock.
     pub(super) rounds: Rounds,
-    /// Item distribution.
+    /// How buyers choose an item.
     pub(super) pick: Choice,
     /// Maximum retries by a buyer who fails to acquire the lock.
     #[schemars(range(max = 1000))]
@@ -37,7 +37,7 @@ pub(super) struct Options {
     pub(super) duplicates: f64,
 }
 
-/// Item distribution.
+/// How buyers choose an item.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub(super) enum Choice {
