@@ -62,8 +62,8 @@ holder on the minority side can still run past its session, which only fencing m
 grant the lock (`split-grant`), unless the client waits for replicas.
 ";
 
-/// With `for: auto`, the fault lasts one lease plus this margin, which covers failure detection, an
-/// election and reconnection.
+/// With `for: auto`, the fault lasts one session timeout or lease, plus this margin. The margin
+/// covers failure detection, an election and reconnection.
 pub(crate) const MARGIN: Duration = Duration::from_secs(5);
 
 /// The time between polls. It is fairly long because each poll opens connections to the servers.
