@@ -1,4 +1,5 @@
-//! Keeps the paths of released versions compiling. Nothing in this workspace uses them.
+//! Re-exports modules under the paths that they had in released versions, so that dependent code
+//! still compiles. Nothing in this workspace uses these paths.
 
 pub use crate::catalog::roster;
 #[cfg(feature = "etcd")]

@@ -1,9 +1,10 @@
-//! The defaults of a catalogue entry.
+//! Default field values for an `Entry`, which describes one strategy in the catalogue.
 
 use crate::options::{self, NoOptions};
 use crate::strategy::{Claims, Entry, OptionError, Role};
 
-/// A lock without servers, options or guarantees. A family of locks extends it in its own `BASE`.
+/// An entry without servers, options or guarantees. Each family of locks, such as the Redisson
+/// locks, derives its own `BASE` from this one.
 ///
 /// An entry sets `name`, `summary`, `page`, `build` and whatever differs from its base. It also sets
 /// `claims`, unless all locks of its family run the same algorithm.

@@ -6,7 +6,8 @@
 //! extends and releases a [`lock::Lease`]. A lease is not released on drop, because releasing needs
 //! the network.
 //!
-//! [`catalog`] has one file for each strategy, built from the parts in the folder of its server.
+//! [`catalog`] has one file for each strategy, built from the shared code in the module of its
+//! server, such as `redis` or `zookeeper`.
 //!
 //! # Example
 //!
@@ -54,7 +55,7 @@
 //! leases, timeouts, retry delays and rate limits. A request that may have taken effect is resent
 //! only as part of a lock's own algorithm, such as Redisson's retry when no replica acknowledges a
 //! write. No outage is hidden: every error is reported, and says whether the request may have taken
-//! effect. It does not depend on workloads or checkers.
+//! effect. The crate does not depend on workloads or checkers.
 
 pub mod calibration;
 pub mod catalog;

@@ -113,8 +113,8 @@ pub struct Lease {
     pub token: Option<u64>,
     /// When the successful request was sent, or [`Moment::BEGINNING`] if none was needed.
     pub request_sent: Moment,
-    /// When the lease expires, counted from *before* the request was sent. Use this instead of the
-    /// TTL.
+    /// When the lease expires, counted from *before* the request was sent. Holders must rely on
+    /// this time rather than count the TTL from the reply.
     pub valid_until: Moment,
     /// The number of extensions so far, for locks that limit it.
     pub(crate) extensions: u32,
@@ -292,7 +292,7 @@ pub enum LockError {
     /// The strategy does not support what was asked.
     #[error("{0}")]
     Unsupported(&'static str),
-    /// A driver crashed, hung or broke its protocol.
+    /// A driver (a separate process that runs a lock library) crashed, hung or broke its protocol.
     #[error("the driver {0}")]
     Driver(String),
 }
@@ -319,8 +319,8 @@ impl LockError {
         }
     }
 
-    /// A short name of the class, for counting: `unreachable`, `lost`, `refused`, `unexpected`,
-    /// `no-quorum`, `unsupported`, `driver`.
+    /// A short name for the kind of error, under which errors are counted: `unreachable`, `lost`,
+    /// `refused`, `unexpected`, `no-quorum`, `unsupported`, `driver`.
     pub const fn class(&self) -> &'static str {
         match self {
             Self::Unreachable { .. } => "unreachable",

@@ -39,12 +39,13 @@ pub fn schema<T: JsonSchema>() -> Value {
     schema_for!(T).to_value()
 }
 
-/// Removes the default from the schema of an option that the planner sets if a scenario does not.
+/// Removes `default` from the JSON Schema of an option. Use it for an option that defaults to the
+/// scenario's lease, because the struct's own default would be misleading there.
 pub(crate) fn without_default(option: &mut Schema) {
     option.remove("default");
 }
 
-/// This entry has no options: any key is rejected.
+/// This strategy has no options: any key is rejected.
 #[derive(Debug, Clone, Copy, Default, Serialize, serde::Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NoOptions {}

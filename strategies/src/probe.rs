@@ -32,7 +32,7 @@ impl Point {
         Self::BeforeRelease,
     ];
 
-    /// The name used in scenarios and histories.
+    /// The name used in scenario files and in recorded operation histories.
     pub const fn name(self) -> &'static str {
         match self {
             Self::AfterSetnx => "after-setnx",
@@ -49,7 +49,7 @@ impl Point {
 pub enum WakeUp {
     /// A release notification.
     Message,
-    /// Expiry of the lease that the waiter had observed.
+    /// A timer, set to the time at which the waiter expected the holder's lease to expire.
     LeaseEnd,
 }
 
@@ -128,7 +128,8 @@ pub trait Probe {
     /// The waiter lost its place in the queue and starts over.
     fn dequeued(&self) {}
 
-    /// The server applied the current release and replied that the lock is still held.
+    /// The server applied the current release and replied that the lock is still held, as it is
+    /// after the release of a nested acquisition.
     fn still_held(&self) {}
 
     /// A request failed, and no return value reports it.

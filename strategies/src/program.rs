@@ -4,14 +4,16 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-/// How long past its deadline a reply is awaited when a client closes. After that, the driver
-/// counts as hung.
+/// How long an instance that is closing waits for the driver to answer the `close` request, or to
+/// answer a cancelled call once the acquire timeout has passed. After that, the driver counts as
+/// hung.
 pub const GRACE: Duration = Duration::from_secs(10);
 
 /// How a driver is obtained.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Program {
-    /// An embedded driver, built against this validated version of its library.
+    /// A driver whose source is embedded in lockbench, built against this version of its library.
+    /// The version has been checked to name one exact release.
     Library(Library, String),
     /// A command with its arguments, and how long it may take to start.
     Command(Vec<String>, Duration),
@@ -39,9 +41,9 @@ pub struct Driver {
     pub program: Program,
     /// Whether acquisitions carry fencing tokens.
     pub tokens: bool,
-    /// Whether it can keep a lock alive.
+    /// Whether the library can renew the lease of a held lock.
     pub renews: bool,
-    /// Whether a release reports if it found the lock.
+    /// Whether a release reports if the lock was still held.
     pub verifies_release: bool,
     /// Whether the lock's objects on the server are known and must expire, so that leaks can be
     /// checked.

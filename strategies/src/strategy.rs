@@ -65,7 +65,8 @@ impl BackendKind {
     }
 }
 
-/// The guarantees of a strategy. Liveness and leaks are checked only if they are claimed.
+/// The guarantees of a strategy. The checkers test liveness and look for leaks only if the strategy
+/// claims the corresponding guarantee.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[allow(clippy::struct_excessive_bools, reason = "each promise stands on its own")]
 pub struct Claims {
@@ -77,7 +78,7 @@ pub struct Claims {
     pub fifo: bool,
     /// Every waiter eventually acquires the lock.
     pub no_starvation: bool,
-    /// A free lock wakes a waiter.
+    /// When the lock becomes free, a waiter notices within `Strategy::wake_bound`.
     pub wake_up: bool,
     /// Acquisitions carry increasing fencing tokens.
     pub tokens: bool,
@@ -100,8 +101,8 @@ impl Claims {
 pub enum Role {
     /// A real lock to evaluate.
     Lock,
-    /// The lock-free baseline (`no-lock`), which requires the resource to protect itself (`guard`
-    /// set to `cas` or `atomic`).
+    /// The lock-free baseline (`no-lock`), which requires the resource to protect itself: the
+    /// scenario must set `guard` to `cas` (compare-and-set) or `atomic` (one atomic operation).
     NoLock,
     /// A strategy whose verdict is known in advance, used to test the checkers.
     Control {
@@ -149,7 +150,7 @@ pub struct InstanceSetup {
     pub identity: Rc<str>,
     /// The number of clients that will be created.
     pub workers: u32,
-    /// For jitter; the same seed gives the same waits.
+    /// The seed for random retry delays. The same seed gives the same delays.
     pub seed: u64,
 }
 
@@ -166,7 +167,7 @@ pub trait Strategy {
     /// Its options with every default filled in, as they are stored with each result.
     fn options(&self) -> Value;
 
-    /// The supported modes. The planner omits workloads that need another.
+    /// The supported modes. A workload that needs another mode is not run with this strategy.
     fn modes(&self) -> Modes {
         Modes::EXCLUSIVE
     }
@@ -180,8 +181,8 @@ pub trait Strategy {
         Vec::new()
     }
 
-    /// The name of the session timeout option, for a session-based lock. It defaults to the
-    /// scenario's lease.
+    /// The name of the session timeout option, for a session-based lock. That option defaults to
+    /// the scenario's lease.
     fn session_option(&self) -> Option<&'static str> {
         None
     }
@@ -237,7 +238,8 @@ pub trait Strategy {
         &[]
     }
 
-    /// Whether its queue drops live waiters by design, so that order is best effort.
+    /// Whether the lock's queue, by design, drops waiters that are still waiting, so that FIFO
+    /// order is only best effort.
     fn queue_positions_expire(&self) -> bool {
         false
     }
@@ -275,7 +277,8 @@ pub struct Entry {
     pub role: Role,
     /// Its guarantees.
     pub claims: Claims,
-    /// Whether it accepts a renewed lease, because it either renews or never expires.
+    /// Whether the strategy accepts `LeasePolicy::Renewed`, because it either renews its leases or
+    /// its locks never expire.
     pub renews: bool,
     /// Which servers it needs.
     pub needs: &'static [BackendKind],
@@ -288,7 +291,8 @@ pub struct Entry {
     pub calibration: Option<Calibration>,
     /// JSON Schema of its option block.
     pub schema: fn() -> Value,
-    /// Builds the strategy from its option block (`null` or an object). Called during planning.
+    /// Builds the strategy from its option block (`null` or an object). Called when a run is
+    /// planned, before any trial starts.
     pub build: fn(&Value) -> Result<Box<dyn Strategy>, OptionError>,
 }
 

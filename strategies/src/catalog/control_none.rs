@@ -1,4 +1,5 @@
-//! `control-none`: no lock and no resource-side protection, so the checkers must detect violations.
+//! `control-none`: no lock, and the resource does not protect itself either, so the checkers must
+//! detect violations.
 
 use crate::catalog::no_lock;
 use crate::entry_base::BASE;

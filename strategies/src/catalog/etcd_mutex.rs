@@ -385,5 +385,5 @@ impl LockClient for EtcdClient {
     }
 }
 
-/// Upstream's error message.
+/// The error message that etcd's Go client returns in this case: the session expired during a wait.
 const EXPIRED: &str = "mutex: session is expired";

@@ -52,7 +52,8 @@ struct Options {
     /// Passed to the driver, and saved with the results, so secrets go in `env`.
     #[serde(rename = "options")]
     settings: serde_json::Map<String, Value>,
-    /// JSON pointers to the strings in `options` that are sent as numbers, digit for digit. The planner fills it in.
+    /// JSON pointers to the strings in `options` that are sent as numbers, digit for digit. Set by
+    /// lockbench when it reads the scenario.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schemars(skip)]
     numbers: Vec<String>,

@@ -45,7 +45,8 @@ struct Options {
     /// The path of your Redisson YAML file. Default: Redisson's defaults.
     #[serde(skip_serializing_if = "Option::is_none")]
     config: Option<String>,
-    /// Its text, which a load host fills in from the controller's file.
+    /// The contents of the `config` file. lockbench sets this on remote load-generating hosts,
+    /// which cannot read the file on the controlling host.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(skip)]
     config_text: Option<String>,

@@ -1,4 +1,5 @@
-//! `no-lock`: the baseline in which only resource-side protection guards the data.
+//! `no-lock`: the lock-free baseline, in which the resource protects itself with compare-and-set or
+//! an atomic operation.
 
 use std::rc::Rc;
 use std::time::Duration;

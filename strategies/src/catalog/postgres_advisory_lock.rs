@@ -217,7 +217,8 @@ impl LockInstance for Instance {
 /// A worker with its own connection, which closes when the worker is dropped.
 struct PostgresClient {
     shared: Rc<Shared>,
-    /// `None` while a reply is pending, so that a cancelled call leaves no connection in an unknown state.
+    /// The worker's session. Each call takes it out until the reply arrives, so that cancelling the
+    /// call closes the connection instead of leaving it in an unknown state.
     session: Option<PostgresSession>,
     owner: Rc<str>,
 }

@@ -138,8 +138,9 @@ impl Waited {
         }
     }
 
-    /// Sends `WAIT` and returns how many replicas acknowledged the write to `key`, which was made
-    /// on connection `generation`.
+    /// Sends `WAIT` and returns how many replicas acknowledged the write to `key`, which was sent
+    /// when the link's `generation` counter had the given value. Returns 0 if the counter has
+    /// changed since, because of a reconnect or a redirect.
     async fn confirmed(
         &self,
         line: &Line<'_>,

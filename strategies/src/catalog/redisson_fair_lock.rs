@@ -258,8 +258,8 @@ impl Wire for FairLock {
         vec![queue(key), timeouts(key)]
     }
 
-    /// Includes the prefix of the waiters' channels: the release script receives it in `KEYS`, so a
-    /// Redis ACL must allow it as a key.
+    /// The temporary keys. The list includes the prefix of the waiters' channels: the release
+    /// script receives it in `KEYS`, so a Redis ACL must allow it as a key.
     fn passing(&self, key: &str) -> Vec<String> {
         vec![names::latches(key), names::channel(key)]
     }

@@ -131,9 +131,9 @@ const STOP_READING: &str = "local before = redis.call('GET', KEYS[5]) \
      redis.call(ARGV[3], KEYS[2], ARGV[1]) \
      return answer(1)";
 
-/// Releases one write hold, with the same replies as `STOP_READING`. The script is incomplete, and
-/// ends inside the branch for a downgrade. If the writer also holds a read lock, the lock is
-/// downgraded to read mode.
+/// Releases one write hold, with the same replies as `STOP_READING`. If the writer also holds a
+/// read lock, the lock is downgraded to read mode. This text is only the first part of the script:
+/// it ends inside the downgrade branch, and `NOTIFY_ALL` completes it.
 const STOP_WRITING: &str = "local before = redis.call('GET', KEYS[3]) \
      if before ~= false then return tonumber(before) end \
      local function answer(left) redis.call('SET', KEYS[3], left, 'PX', ARGV[5]) return left end \
@@ -202,7 +202,7 @@ fn channel(key: &str) -> String {
     names::prefixed("redisson_rwlock", key)
 }
 
-/// The key prefix of a reader's holds.
+/// The prefix of the keys that carry the TTLs of a reader's holds, one key per acquisition.
 fn hold_prefix(key: &str, reader: &str) -> String {
     names::suffixed(key, &format!("{reader}:rwlock_timeout"))
 }

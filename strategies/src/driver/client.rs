@@ -147,7 +147,8 @@ struct Worker {
     /// The id of this worker's latest acquire. `due` is that acquire's deadline.
     id: u64,
     due: Moment,
-    /// For each key, the id and the call time of its holds, outermost first.
+    /// For each key, the id and start time of each acquire that is not released yet, outermost
+    /// first.
     held: HashMap<Rc<str>, Vec<(u64, Moment)>>,
 }
 
@@ -196,9 +197,9 @@ impl Worker {
             other => return Err(self.shared.error("acquire", other)),
         };
         let holds = self.held.entry(Rc::clone(&request.key)).or_default();
-        // This nested acquire succeeded only after the worker's outer lease had expired. Report it
-        // as denied: the history records no lease end for a driver, so the worker would otherwise
-        // seem to have held the lock throughout.
+        // This nested acquire succeeded only after the worker's outer lease had expired. Release it
+        // and report it as denied: a driver's leases are recorded without an expiry time, so the
+        // checkers would otherwise assume that the worker held the lock throughout.
         if let (Some((_, outer)), LeasePolicy::Fixed(lease)) = (holds.first(), request.lease)
             && !request.patience.is_zero()
             && Moment::now() >= (*outer + lease).max(called + REENTRY_MAX.min(lease / 4))
@@ -206,8 +207,8 @@ impl Worker {
             return self.release(self.id).await.map(|_| Acquisition::Denied);
         }
         holds.push((self.id, called));
-        // A library does not say when its winning request was sent, so the end of the lease is
-        // unknown.
+        // The library does not report when it sent the request that acquired the lock, so the
+        // lease's expiry time is unknown.
         let mut lease =
             Lease::endless(Rc::clone(&request.key), Rc::clone(&self.shared.identity), called);
         lease.token = token;

@@ -9,7 +9,8 @@ const MARK: &str = "\0number:";
 /// `MARK` as encoded in JSON, with the opening quote.
 const MARK_IN_JSON: &str = r#""\u0000number:"#;
 
-/// Extracts the driver's options from `options`, and marks the strings listed under `numbers`.
+/// Extracts the driver's options from `options`, and prefixes `MARK` to each string that a JSON
+/// pointer in `options["numbers"]` selects.
 pub(super) fn marked(options: &Value) -> Value {
     let mut own = options.get("options").unwrap_or(options).clone();
     for pointer in options["numbers"].as_array().into_iter().flatten().filter_map(Value::as_str) {

@@ -15,7 +15,8 @@ use crate::program::Driver;
 use crate::strategy::{BackendKind, Claims, Entry, InstanceSetup, OptionError, Strategy};
 use crate::zookeeper::errors::diagnose;
 
-/// A driver reports neither its queue nor its wake-ups, so it claims no ordering or liveness.
+/// The guarantees of a lock that runs in a driver. They include neither ordering nor liveness,
+/// because a driver reports neither its queue nor its wake-ups.
 pub(crate) const CLAIMS: Claims = Claims {
     mutual_exclusion: true,
     no_leak: true,
@@ -27,12 +28,15 @@ pub(crate) const CLAIMS: Claims = Claims {
 
 pub(crate) struct DriverStrategy {
     pub(crate) driver: Driver,
-    /// The native strategy that uses the same server objects.
+    /// The strategy implemented in Rust that creates the same objects on the server. It supplies
+    /// their names, for clean-up and leak checks.
     pub(crate) twin: Box<dyn Strategy>,
     pub(crate) modes: Modes,
-    /// Replaces the twin's objects; `KEY` stands for the name of the lock.
+    /// The names of the lock's objects on the server, or empty to use those of `twin`. `KEY` stands
+    /// for the name of the lock.
     pub(crate) objects: Vec<String>,
-    /// The option that configures the library with the scenario's lease, and its value.
+    /// The name and value of the library's session or watchdog timeout option, which defaults to
+    /// the scenario's lease.
     pub(crate) session: Option<(&'static str, Duration)>,
     /// The number of connections that the library opens regardless of the number of workers.
     pub(crate) idle_connections: u32,

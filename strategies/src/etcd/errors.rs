@@ -58,8 +58,8 @@ pub fn words(error: &Error) -> String {
     }
 }
 
-/// Whether the server's `message` rejects credentials or a token. etcd 3.4 denies a watch
-/// permission once its token has expired.
+/// Whether the server's `message` rejects credentials or a token. This includes "permission
+/// denied", which etcd 3.4 returns for a watch whose token has expired.
 pub fn is_auth_failure(message: &str) -> bool {
     [
         "invalid auth token",

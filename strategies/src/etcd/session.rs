@@ -20,8 +20,8 @@ use crate::etcd::lease_id;
 use crate::lock::{LockError, LossNotice};
 use crate::probe::{Probe, Request};
 
-/// Upstream's interval for checking whether a keep-alive is due or the session has expired. It is
-/// also the delay before a retry.
+/// The interval at which etcd's Go client checks whether a keep-alive is due or the session has
+/// expired. It is also the delay before a retry.
 const TICK: Duration = Duration::from_millis(500);
 
 /// A session and its background tasks. Requires a thread that can spawn local tasks.

@@ -14,7 +14,7 @@ use tokio::time::sleep;
 /// Delay before reopening a broken stream.
 const RETRY_DELAY: Duration = Duration::from_millis(100);
 
-/// Watches that share one stream, as in the upstream client.
+/// Watches that share one stream, as in etcd's Go client.
 pub(crate) struct EtcdWatches {
     commands: UnboundedSender<Command>,
     next: Cell<i64>,

@@ -46,7 +46,7 @@ pub(super) static SILENT_EXPIRY: Mutant = Mutant {
     shows: "loss-unnoticed",
 };
 
-/// Which acquisition of an instance is reported as a timeout.
+/// The nth successful acquisition of an instance is reported as a timeout.
 const DROPPED: u32 = 5;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -16,7 +16,7 @@ pub struct Mutant {
     pub shows: &'static str,
 }
 
-/// The page of every mutant.
+/// The documentation text (`Entry::page`) of every mutant.
 pub(crate) const PAGE: &str = "A deliberately broken lock, used only by `lockbench selftest`.";
 
 /// The default entry of a mutant, which claims to be a correct polling lock on one Redis server.

@@ -17,7 +17,7 @@ pub(super) static PANICS: Mutant = Mutant {
     shows: "partial",
 };
 
-/// Which attempt of an instance panics.
+/// The nth acquire attempt of an instance panics.
 const PANIC_AT: u32 = 20;
 
 #[derive(Clone)]

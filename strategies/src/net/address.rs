@@ -117,7 +117,8 @@ impl ServerAddress {
         ))
     }
 
-    /// The URL up to its options, the options, and the fragment with its `#`.
+    /// Splits the URL into the part before `?`, the options (query string), and the fragment with
+    /// its `#`.
     fn parts(&self) -> (&str, &str, &str) {
         let hosts = self.url.rfind('@').unwrap_or(0);
         let end = self.url[hosts..].find('#').filter(|_| self.has_fragment());
@@ -219,7 +220,8 @@ impl ServerAddress {
         }
     }
 
-    /// Whether the client library opens the sockets, so that lockbench cannot limit their requests.
+    /// Whether the client library must open the sockets for this address itself, in which case
+    /// lockbench cannot rate-limit their requests.
     pub fn is_dialled_by_client(&self) -> bool {
         let prefixes = self.protocol.map_or(&[][..], |it| it.dialling_options);
         let has_one_host = self.hosts().count() == 1 && !self.hosts().any(str::is_empty);

@@ -85,7 +85,7 @@ pub fn explain(error: &io::Error) -> Option<String> {
         Error::InvalidCertificate(why @ NotValidForNameContext { .. }) => {
             format!("{why}; set tls: {{ server-name: NAME }}")
         }
-        // Mostly the result of a plain `openssl req -x509`.
+        // The usual cause is a self-signed certificate from a plain `openssl req -x509`.
         Error::InvalidCertificate(CertificateError::Other(why)) => format!(
             "the server's certificate is not trusted ({why}); \
              it must be an X.509 v3 certificate that is not itself a CA, and its issuer must be \

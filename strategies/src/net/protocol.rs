@@ -7,13 +7,13 @@
 pub struct Protocol {
     /// The name of the product in scenarios. All Redis topologies share one.
     pub product: &'static str,
-    /// The unique name by which drivers know it.
+    /// The unique name of this protocol, as sent to drivers (processes that run a lock library).
     pub topology: &'static str,
     /// Its URL schemes, without `://`. The first is the default, and has no TLS.
     pub schemes: &'static [&'static str],
     /// Other spellings, each with the scheme that it stands for.
     pub aliases: &'static [(&'static str, &'static str)],
-    /// The port of a host that names none.
+    /// The port to use for a host that is written without one.
     pub default_port: u16,
     /// How an address selects TLS.
     pub tls: Tls,
@@ -28,8 +28,9 @@ pub struct Protocol {
     pub host_list: bool,
     /// Whether `#` starts a fragment. Otherwise it is part of the path.
     pub fragment: bool,
-    /// The prefixes of the URL options that only the client library's own sockets honour. If there
-    /// are any, the library also opens the sockets of an address with several hosts.
+    /// The name prefixes of the URL options that work only if the client library opens the socket
+    /// itself. If this list is not empty, the library also opens the sockets for any address with
+    /// several hosts.
     pub(crate) dialling_options: &'static [&'static str],
     pub(crate) framing: Framing,
 }
@@ -50,7 +51,8 @@ pub enum Tls {
 pub enum Socket {
     /// With this scheme, followed by the path.
     Scheme(&'static str),
-    /// With a percent-encoded directory as its host. The file name is this prefix and the port.
+    /// With a percent-encoded directory as its host. The socket's file name is this prefix followed
+    /// by the port.
     Directory(&'static str),
 }
 
@@ -60,9 +62,10 @@ pub enum Socket {
 pub enum Login {
     /// As `user:password`, without any encoding.
     Literal,
-    /// Percent-encoded. A single word is the user.
+    /// Percent-encoded. Text without a `:` is the user.
     Encoded,
-    /// Percent-encoded. Some clients read a single word as the password, so it is a secret.
+    /// Percent-encoded. Some clients read text without a `:` as the password, so it must be treated
+    /// as a secret.
     Ambiguous,
 }
 

@@ -1,4 +1,5 @@
-//! TLS settings. For every backend, an address carries them under the option names of libpq.
+//! TLS settings. For every backend, they are query parameters (options) of the server's URL. The
+//! names are those of libpq, except for `sslservername`, which is lockbench's own.
 
 use std::io;
 use std::sync::Arc;
@@ -21,15 +22,16 @@ pub(crate) const CERT: &str = "sslcert";
 pub(crate) const KEY: &str = "sslkey";
 pub(crate) const NAME: &str = "sslservername";
 
-/// The keys of a scenario's `tls` block, each with its option.
+/// The keys of a scenario's `tls` block, each with the URL option that carries its value.
 pub const OPTIONS: [(&str, &str); 4] =
     [("ca", CA), ("cert", CERT), ("key", KEY), ("server-name", NAME)];
 
-/// The options that name files.
+/// The URL options whose values are file paths.
 pub const FILES: [&str; 3] = [CA, CERT, KEY];
 
-/// The text of the file that `option` names. An unreadable file yields an empty string, so that it
-/// supplies no certificate or key.
+/// The text of the file that the URL option `option` names, or `None` if the option is absent or
+/// set to `system`. An unreadable file yields an empty string, so that it supplies no certificate
+/// or key.
 pub fn pem(address: &ServerAddress, option: &str) -> Option<String> {
     let path = address.option(option).filter(|it| it != "system")?;
     let readable = std::fs::metadata(&path).is_ok_and(|it| it.is_file() && it.len() < 16 << 20);
@@ -85,7 +87,8 @@ pub fn config(address: &ServerAddress) -> io::Result<ClientConfig> {
 /// The standard verification, with the exceptions that an address asks for.
 #[derive(Debug)]
 struct Verifier {
-    /// `None` for `#insecure`.
+    /// The trusted CA certificates. `None` if the URL ends in `#insecure`, which turns off
+    /// certificate verification.
     roots: Option<RootCertStore>,
     name: Option<ServerName<'static>>,
     any_name: bool,

@@ -45,8 +45,8 @@ pub async fn connect(
     Ok((client, Box::pin(connection)))
 }
 
-/// Whether `address` has several hosts or dialling options, which only the client library's own
-/// sockets honour.
+/// Whether the client library must open the socket itself, because `address` has several hosts or
+/// socket options such as `keepalives`.
 pub fn is_dialled_by_client(address: &ServerAddress) -> bool {
     address.is_dialled_by_client()
 }

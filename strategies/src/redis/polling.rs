@@ -113,7 +113,7 @@ pub(crate) struct AcquireArgs {
     pub(crate) mode: Mode,
 }
 
-/// The commands of one lock.
+/// The Redis commands with which one kind of lock is acquired, extended and released.
 pub(crate) trait Wire: Clone + 'static {
     /// The backend that stores the lock.
     const BACKEND: BackendKind = BackendKind::Redis;

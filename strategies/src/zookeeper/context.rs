@@ -24,7 +24,7 @@ pub(crate) struct AcquireContext<'a> {
     pub(crate) began: Moment,
     pub(crate) patience: Duration,
     pub(crate) probe: &'a dyn Probe,
-    /// Whether the queue position was reported to the probe.
+    /// Whether the queue position has been reported to the observer, `probe`.
     pub(crate) placed: &'a Cell<bool>,
 }
 
@@ -70,7 +70,8 @@ impl View {
 }
 
 impl AcquireContext<'_> {
-    /// Creates a queue node under `parent`, at the end or at another node's position.
+    /// Creates a queue node under `parent`, at the end or at another node's position. `kind` is the
+    /// part of its name before the sequence number, such as `lock-`.
     pub(crate) async fn enqueue(
         &self,
         parent: &str,
@@ -81,7 +82,7 @@ impl AcquireContext<'_> {
     }
 
     /// Joins the queue under `parent` and waits to become first. Each waiter watches only its
-    /// predecessor.
+    /// predecessor. `kinds` lists every `kind` of node that can appear in this queue.
     pub(crate) async fn wait_until_first(
         &self,
         parent: &str,

@@ -9,7 +9,8 @@ use crate::net::diagnosis;
 /// Whether the connection broke during a request, so that its outcome is unknown and a retry may
 /// help.
 pub(crate) const fn is_connection_loss(error: &Error) -> bool {
-    // The client passes the cause through unchanged: an operating system error or a server timeout.
+    // `Custom` wraps the cause of a broken connection: an operating system error or a server
+    // timeout.
     matches!(error, Error::ConnectionLoss | Error::Custom(_))
 }
 

@@ -78,7 +78,7 @@ impl SessionOptions {
 
     /// The maximum delay after attempt `tries` (from 0), as a multiple of `retry_base`.
     pub(crate) const fn max_backoff_factor(tries: u32) -> u32 {
-        // Upstream picks a random factor below 2^(tries + 1), and at least 1.
+        // Curator picks a random factor below 2^(tries + 1), and at least 1.
         match 2_u32.checked_pow(tries.saturating_add(1)) {
             Some(below) => below - 1,
             None => u32::MAX,

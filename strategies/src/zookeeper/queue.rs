@@ -7,8 +7,8 @@ pub(crate) struct Queue {
 }
 
 impl Queue {
-    /// Sorts names by the suffix after the last of `kinds`. Like Curator, it compares text, not
-    /// numbers.
+    /// Sorts names by their sequence number: the text after the last occurrence of any marker in
+    /// `kinds`, such as `lock-`. Like Curator, it compares text, not numbers.
     pub(crate) fn of(names: Vec<String>, kinds: &[&str]) -> Self {
         // Find the start of each sort key once, not in every comparison.
         let mut ranked: Vec<_> = names.into_iter().map(|name| (rank(&name, kinds), name)).collect();

@@ -31,7 +31,8 @@ pub(crate) struct ZooKeeperSession {
     probe: Rc<dyn Probe>,
 }
 
-/// A background deletion, retried until it succeeds or the session ends and takes the node with it.
+/// A background deletion, retried after each connection loss. If the session ends first, the server
+/// deletes the node.
 #[derive(Debug)]
 pub(crate) enum Deletion {
     /// Deletes the node at this path.
@@ -60,7 +61,8 @@ impl ZooKeeperSession {
     ) -> Result<Self, LockError> {
         let server = address.to_string();
         let timeout = options.session_timeout.0;
-        // Upstream waits for 2/3 of the session timeout, but this library allows at most 3/5.
+        // The Java client treats a connection as broken after 2/3 of the session timeout without a
+        // reply, but the `zookeeper_client` crate allows at most 3/5.
         let connector = Client::connector()
             .with_session_timeout(timeout)
             .with_connection_timeout(timeout * 3 / 5);
@@ -92,7 +94,7 @@ impl ZooKeeperSession {
         &self.client
     }
 
-    /// This host's IP address, which upstream stores as the data of its nodes.
+    /// This host's IP address, which Curator stores as the data of its nodes.
     pub(crate) fn address(&self) -> &[u8] {
         self.own_address.as_bytes()
     }

@@ -42,8 +42,8 @@ impl Allowance {
     }
 }
 
-/// The largest batch, up to `most` requests, that `address` admits without delaying any for more
-/// than half a second.
+/// The largest batch, up to `most` requests, that the rate limit in `address` admits without
+/// delaying any request for more than half a second.
 #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "it saturates")]
 pub fn batch_size(address: &ServerAddress, most: usize) -> usize {
     let allowance = Allowance::of(address).ok().flatten();

@@ -18,7 +18,8 @@ use crate::net::ceiling::allowance::Allowance;
 
 const FILE_NAME: &str = "lockbench-meter";
 
-/// The maximum size of the ring. At a higher rate per second, the window is shorter than a second.
+/// The maximum number of slots in the ring. If the ceiling allows more requests per second than
+/// this, the sliding window is shortened to less than a second.
 const SLOTS_MAX: f64 = 1_048_576.0;
 
 // Indices of the header words, which precede the slots.
@@ -39,13 +40,14 @@ static METERS: Mutex<Vec<Arc<Meter>>> = Mutex::new(Vec::new());
 pub struct Meter {
     allowance: Allowance,
     memory: MmapRaw,
-    /// Kept open by the creator, because the others open it through `/proc`.
+    /// The file behind the shared memory, in the process that created it. It must stay open,
+    /// because the other processes open it through `/proc`.
     file: Option<File>,
     slots: usize,
     window_ns: u64,
 }
 
-/// Statistics of load requests that the meter delayed.
+/// Statistics of the requests of the measured load that the meter delayed.
 #[derive(Debug, Clone, Copy, PartialEq)]
 #[non_exhaustive]
 pub struct Delays {
@@ -106,7 +108,8 @@ impl Meter {
         unsafe { std::slice::from_raw_parts(self.memory.as_ptr().cast(), HEADER + self.slots) }
     }
 
-    /// The slot of request `number - back`. `back` must not exceed the number of slots.
+    /// The slot that holds the send time of request `number - back`. `back` must not exceed the
+    /// number of slots.
     #[expect(clippy::cast_possible_truncation, reason = "the remainder is an index")]
     fn slot(&self, number: u64, back: usize) -> &AtomicU64 {
         let index = (number + (self.slots - back) as u64) % self.slots as u64;
@@ -126,8 +129,8 @@ impl Meter {
 
     /// Counts a request submitted at `now`, and returns how long it must wait.
     ///
-    /// A `load` request waits only if it would exceed the ceiling. Other requests, such as
-    /// clean-up, are also spread over the second.
+    /// A request of the measured load (`load`) waits only if it would exceed the ceiling. Other
+    /// requests, such as clean-up, are also spaced out, so that they do not arrive in one burst.
     pub(crate) fn reserve(&self, now: Moment, load: bool) -> Duration {
         let (words, now) = (self.words(), now.0);
         let number = words[SENT].fetch_add(1, Relaxed);

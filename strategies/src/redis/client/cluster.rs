@@ -78,12 +78,12 @@ impl RedisCluster {
         Ok(cluster)
     }
 
-    /// Its name, without user and password.
+    /// The cluster's address for messages, without user and password.
     pub(crate) fn name(&self) -> &str {
         &self.speaker.server
     }
 
-    /// Changes whenever a connection breaks or a command is redirected.
+    /// A counter that changes whenever a connection breaks or a command is redirected.
     pub(crate) fn generation(&self) -> u64 {
         let servers = self.servers.borrow();
         self.redirects.get() + servers.values().map(|link| link.generation()).sum::<u64>()

@@ -1,4 +1,5 @@
-//! Opens connections of the `redis` crate over lockbench's own streams, which add TLS and limits.
+//! Opens connections of the `redis` crate over lockbench's own streams, which add TLS and limit the
+//! request rate and the reply size.
 
 use std::io;
 use std::time::Duration;
@@ -75,7 +76,7 @@ async fn log_in(address: &ServerAddress, nodelay: bool) -> RedisResult<Stream> {
     if let Some(password) = settings.password() {
         let reply = exchange(&mut stream, cmd("AUTH").arg(settings.username()).arg(password)).await;
         reply.map_err(|error| match error.code() {
-            // Such a reply may repeat the password.
+            // Replace a generic `ERR` reply, because its text may repeat the password.
             Some("ERR") if !is_full(&error) => {
                 (ErrorKind::AuthenticationFailed, "the server rejected the login").into()
             }

@@ -38,7 +38,7 @@ impl RedisLink {
         Self { counted: true, ..self }
     }
 
-    /// Counts a request if this link is counted, and returns its target.
+    /// Adds a request to `requests::sent` if counting is enabled, and returns the link's target.
     #[inline]
     fn request(&self) -> &Target {
         if self.counted {

@@ -4,8 +4,8 @@
 //! `redis-replicated://host:port,host:port` lists the servers, and locks use the one that reports
 //! the master role. `redis-sentinel://host:port,host:port/name` lists Sentinels, which return the
 //! address of the named master. As in client libraries, both are resolved again for each
-//! connection. `redis-cluster://host:port,host:port` resolves to any master of a Cluster, because
-//! each one forwards the messages of all the others.
+//! connection. `redis-cluster://host:port,host:port` resolves to any master of a Cluster, because a
+//! pub/sub subscriber on any node receives the messages published on all of them.
 
 use std::pin::Pin;
 use std::task::Poll;

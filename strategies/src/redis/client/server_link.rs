@@ -144,8 +144,8 @@ impl ServerLink {
         self.route.0.resolve(announced)
     }
 
-    /// Changes whenever a connection breaks. Two commands used the same connection only if the
-    /// value is equal before and after.
+    /// A counter that changes whenever a connection breaks. Two commands used the same connection
+    /// only if the value is equal before and after.
     pub(crate) fn generation(&self) -> u64 {
         self.generation.get()
     }

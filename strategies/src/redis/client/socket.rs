@@ -21,8 +21,8 @@ use crate::net::address::{ServerAddress, split_host};
 use crate::net::ceiling::Pacer;
 use crate::redis::client::replies::ReplyReader;
 
-/// A batch of this size is sent at once, so that the server works on it while the next one is
-/// prepared.
+/// Once this many bytes of commands are queued, they are sent without waiting for other callers, so
+/// that the server works on them while the next batch is prepared.
 const BATCH_BYTES: usize = 1024;
 
 /// A connection that callers on one thread may use concurrently.
@@ -124,7 +124,8 @@ impl Future for Answer<'_> {
 }
 
 impl Drop for Answer<'_> {
-    /// The socket wakes only the task that polled it last. That may be this one, so wake another.
+    /// Wakes another waiting caller to take over reading. The socket wakes only the task that
+    /// polled it last, which may be the one that is dropping this future.
     fn drop(&mut self) {
         self.pending.waker.take();
         let state = self.socket.0.borrow();

@@ -19,7 +19,7 @@ pub(crate) struct Call<'a> {
     pub(crate) probe: &'a dyn Probe,
     /// The timeout for replica acknowledgements.
     pub(crate) sync_timeout: Duration,
-    /// Set when a release replied that the lock is still held.
+    /// Set when the server replies to a release that an outer acquisition still holds the lock.
     pub(crate) still_held: Cell<bool>,
 }
 

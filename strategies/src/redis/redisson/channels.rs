@@ -58,7 +58,7 @@ struct Channel {
     waiters: Cell<u32>,
     /// Pending wake-ups, one permit per waiter to wake.
     permits: Semaphore,
-    /// Whether it occupies one of the client's subscription slots.
+    /// Whether it occupies one of the slots that limit the client's concurrent subscriptions.
     has_slot: Cell<bool>,
     /// The subscription state on the server. The mutex serializes `SUBSCRIBE` and `UNSUBSCRIBE`.
     state: Mutex<State>,
@@ -161,7 +161,7 @@ struct Hub {
     message_kind: MessageKind,
     /// One permit per free subscription slot.
     slots: Semaphore,
-    /// None while there is no connection.
+    /// The sending half of the pub/sub connection, or `None` while disconnected.
     sink: watch::Sender<Option<PubSubSink>>,
     channels: RefCell<HashMap<Rc<str>, Rc<Channel>>>,
 }
@@ -248,8 +248,8 @@ impl Hub {
         }
     }
 
-    /// Reconnects and resubscribes to channels with waiters. As upstream, messages sent in between
-    /// are lost.
+    /// Reconnects and resubscribes to channels with waiters. As in Java Redisson, messages
+    /// published while disconnected are lost.
     async fn reconnect(&self) -> PubSubStream {
         self.sink.send_replace(None);
         let (sink, stream) = loop {

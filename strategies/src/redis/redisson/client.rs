@@ -88,7 +88,7 @@ impl<W: Wire> LockInstance for RedissonInstance<W> {
     }
 }
 
-/// One worker, which corresponds to a thread upstream.
+/// The lock client of one worker. It corresponds to one thread in Java Redisson.
 pub(crate) struct RedissonClient<W> {
     owner: Rc<str>,
     link: WorkerLink,
@@ -131,7 +131,7 @@ impl<W: Wire> RedissonClient<W> {
         self.core.send(&self.link, async |call| call.run(script, keys, arguments).await).await
     }
 
-    /// Releases one hold and stops renewing it.
+    /// Releases one hold (one acquisition of the re-entrant lock) and stops renewing it.
     pub(crate) async fn unlock(&self, lease: &Lease) -> Result<Release, LockError> {
         let _stop_renewal =
             StopRenewal { watchdogs: [&self.core.watchdog, &self.core.readers], lease };
@@ -194,7 +194,7 @@ impl<W: Wire> RedissonClient<W> {
         Ok(Tried::Granted(lease))
     }
 
-    /// Waits for the lock until the deadline `deadline`, by notification or by polling.
+    /// Waits for the lock until `deadline`, by notification or by polling.
     async fn wait(&self, args: &AcquireArgs, deadline: Moment) -> Result<Acquisition, LockError> {
         if W::QUEUED {
             // The server does not report the queue position, so report 0.
@@ -207,7 +207,8 @@ impl<W: Wire> RedissonClient<W> {
         Ok(answer.map_or(Acquisition::Denied, Acquisition::Granted))
     }
 
-    /// Retries after each message, and when the observed TTL has elapsed.
+    /// Retries after each message, and when the holder's TTL, as returned by the last attempt, has
+    /// elapsed.
     async fn wait_for_message(
         &self,
         args: &AcquireArgs,

@@ -1,4 +1,5 @@
-//! Shared acquire and release code of the locks that are stored as a hash of owner to hold count.
+//! Shared acquire and release code of the locks that are stored as a hash of owner to hold count. A
+//! hold is one acquisition of a re-entrant lock.
 
 use std::rc::Rc;
 use std::time::Duration;
@@ -18,7 +19,7 @@ pub(crate) struct AcquireArgs {
     pub(crate) ttl: Duration,
     /// The acquire timeout.
     pub(crate) patience: Duration,
-    /// Whether the watchdog is to renew it.
+    /// Whether the watchdog is to renew the lease.
     pub(crate) renewed: bool,
 }
 
@@ -28,8 +29,8 @@ impl AcquireArgs {
         millis(self.ttl).to_string()
     }
 
-    /// Whether this is upstream's `tryLock()` without arguments: a single attempt with a renewed
-    /// lease.
+    /// Whether this is Java Redisson's `tryLock()` without arguments: a single attempt with a
+    /// renewed lease.
     pub(crate) fn is_plain_try(&self) -> bool {
         self.renewed && self.patience.is_zero()
     }
@@ -86,7 +87,7 @@ pub(crate) enum Ending {
     Never,
 }
 
-/// The commands of one lock.
+/// The Redis commands with which one kind of Redisson lock is acquired and released.
 pub(crate) trait Wire: Clone + 'static {
     /// How the lock expires if it is not released.
     const ENDING: Ending = Ending::Watched;
@@ -164,7 +165,7 @@ const RELEASE: &str = "local before = redis.call('GET', KEYS[3]) \
 /// The message that a release publishes.
 pub(crate) const UNLOCKED: &str = "0";
 
-/// The command that publishes it.
+/// The command with which scripts publish a message.
 pub(crate) const PUBLISH: &str = "PUBLISH";
 
 /// A release script that publishes a notification on the lock's channel.

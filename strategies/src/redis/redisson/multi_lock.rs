@@ -237,7 +237,8 @@ impl LockClient for MultiLockClient {
 }
 
 impl MultiLockClient {
-    /// Locks the nodes in order, until enough are held or too many have failed.
+    /// Locks the nodes in order. Stops early if a node fails when just enough are held, if too many
+    /// have failed, or if the deadline has passed.
     async fn round(&mut self, request: &AcquireRequest, deadline: Moment) -> Round {
         let count = self.nodes.len();
         let (spare, longest) =
@@ -265,8 +266,8 @@ impl MultiLockClient {
         Round::Won(held)
     }
 
-    /// Builds the combined lease. A fixed lease replaces the provisional TTL that the nodes were
-    /// locked with.
+    /// Builds the combined lease. For a fixed lease, first replaces the provisional TTL on each
+    /// locked node with the requested one.
     async fn won(
         &mut self,
         request: &AcquireRequest,

@@ -12,12 +12,12 @@ pub(crate) fn prefixed(prefix: &str, name: &str) -> String {
     format!("{prefix}:{}", slot(name))
 }
 
-/// `{name}:suffix`, under the same rule.
+/// `{name}:suffix`. A name that already has a hash tag gets no braces.
 pub(crate) fn suffixed(name: &str, suffix: &str) -> String {
     format!("{}:{suffix}", slot(name))
 }
 
-/// `{name}`, under the same rule.
+/// `{name}`, which makes the name a Cluster hash tag, or `name` itself if it already has one.
 pub(crate) fn slot(name: &str) -> String {
     if name.contains('{') { name.to_owned() } else { format!("{{{name}}}") }
 }

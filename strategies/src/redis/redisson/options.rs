@@ -1,4 +1,4 @@
-//! Options of a Redisson client, with upstream's names and defaults.
+//! Options of a Redisson client, with the names and defaults of Java Redisson.
 
 use std::num::NonZeroU32;
 use std::time::Duration;

@@ -75,7 +75,7 @@ impl SemaphoreOptions {
     }
 }
 
-/// The semaphore whose commands are `wire`, with the options in `block`.
+/// Builds the semaphore that sends the commands of `wire`, with the options in `block`.
 pub(crate) fn build<W: Wire>(block: &Value, wire: W) -> Result<Box<dyn Strategy>, OptionError> {
     let semaphore: SemaphoreOptions = options::read(block)?;
     let client = semaphore.client(RedissonOptions::default());

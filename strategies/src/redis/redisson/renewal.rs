@@ -13,9 +13,9 @@ const RENEW: &str = "local renewed = {} \
      redis.call('PEXPIRE', key, ARGV[1]) renewed[i] = 1 else renewed[i] = 0 end end \
      return renewed";
 
-/// Renews each lock that one of the given readers still holds, and each of their holds. Returns 1
-/// or 0 for each lock. `KEYS` pairs each lock with the prefix of its hold keys. `ARGV` has the TTL,
-/// then the number of readers and their names for each lock.
+/// Renews each lock that one of the given readers still holds, and their hold keys (one key per
+/// read acquisition). Returns 1 or 0 for each lock. `KEYS` pairs each lock with the prefix of its
+/// hold keys. `ARGV` has the TTL, then the number of readers and their names for each lock.
 const RENEW_READERS: &str = "local renewed, place = {}, 2 \
      for i = 1, #KEYS, 2 do \
      local last, ours = place + tonumber(ARGV[place]), 0 \

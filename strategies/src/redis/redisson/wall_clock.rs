@@ -1,4 +1,4 @@
-//! The host's wall clock, which upstream passes to its scripts.
+//! The host's wall clock, which Java Redisson passes to its scripts.
 
 use nix::time::{ClockId, clock_gettime};
 

@@ -25,7 +25,7 @@ pub(crate) struct Watchdog {
     options: RedissonOptions,
     renewal: Renewal,
     script: Script,
-    /// The length of all renewed leases, or `None` before the first.
+    /// The length of all renewed leases, or `None` until one is requested.
     timeout: Cell<Option<Duration>>,
     /// Whether the timer task is running.
     running: Cell<bool>,
@@ -61,8 +61,8 @@ impl Watchdog {
         }
     }
 
-    /// Sets the length of renewed leases. There is only one, so a different length fails with
-    /// [`LockError::Unsupported`].
+    /// Sets the length of renewed leases. All of them must have the same length, so a different one
+    /// fails with [`LockError::Unsupported`].
     pub(crate) fn set_lease_length(&self, timeout: Duration) -> Result<(), LockError> {
         match self.timeout.replace(Some(timeout)) {
             Some(before) if before != timeout => {
@@ -120,8 +120,8 @@ impl Watchdog {
     }
 
     /// Renews the batches in sequence. A failed batch does not stop the rest. After a transient
-    /// failure it is retried once the others are done, until the next tick is due. Other failures
-    /// wait for the next tick.
+    /// failure it is retried once the others are done, up to `retry-attempts` times and only until
+    /// the next timer tick is due. After any other failure it waits for that tick.
     async fn renew_all(&self) {
         let mut batches = self.batches().await;
         let next = Moment::now() + self.lease_length() / 3;
@@ -210,7 +210,8 @@ impl Watchdog {
             return;
         }
         self.probe.renewed(until.is_some());
-        // Another worker of this client, not included in the renewal, may hold it by now.
+        // Update only the holders that the renewal named: another worker of this client may have
+        // acquired the lock since.
         for holder in holders.iter().filter(|holder| asked(holder)) {
             match until {
                 Some(until) => holder.loss.give_at(until),

@@ -114,7 +114,7 @@ struct RegistryClient {
 struct Held {
     times: u32,
     loss: LossNotice,
-    /// Empty for a fixed lease.
+    /// The task that renews the lease. The set is empty for a fixed lease.
     renewal: JoinSet<()>,
     _local_lock: OwnedMutexGuard<()>,
 }
@@ -164,7 +164,7 @@ impl LockClient for RegistryClient {
         if held.times > 0 {
             return Ok(Release::Removed);
         }
-        // The local lock is released after the reply, even an error.
+        // The local lock is released only after the server has replied or the request has failed.
         let mut held = self.held.remove(&lease.key).expect("it was there");
         held.renewal.abort_all();
         let borrowed = self.link.borrow(&*self.registry.probe).await;
@@ -187,7 +187,8 @@ impl RegistryClient {
         Ok(taken.then_some(lease))
     }
 
-    /// Retries after each notification or lease length, until the deadline `deadline`.
+    /// Tries to acquire the lock until `deadline`. Between attempts, waits for a release
+    /// notification, for at most `ttl`.
     async fn take(
         &self,
         key: &Rc<str>,
@@ -261,7 +262,7 @@ impl Registry {
         ttl: &str,
     ) -> Result<bool, LockError> {
         if self.supports_ifeq.get() {
-            // Upstream uses `EX` for whole seconds.
+            // Spring uses `EX` for whole seconds.
             let seconds = ttl.strip_suffix("000").map(|seconds| ["EX", seconds]);
             let mut set = redis::cmd("SET");
             set.arg(&*held_lease.key).arg(&*held_lease.owner).arg(&seconds.unwrap_or(["PX", ttl]));
