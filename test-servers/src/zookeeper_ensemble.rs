@@ -2,6 +2,7 @@
 
 use std::fs;
 use std::path::Path;
+use std::process::Command;
 use std::sync::OnceLock;
 use std::sync::mpsc::channel;
 use std::time::Duration;
@@ -83,7 +84,15 @@ impl ZooKeeperEnsemble {
             certificates.display()
         );
         let started = Self::with(1, &Config { tick: DEFAULT_TICK, lines, ..Config::default() });
-        (started, format!("127.0.0.1:{port}"))
+        let address = format!("127.0.0.1:{port}");
+        // The first handshake loads the TLS code of the JVM. On a busy machine that takes longer
+        // than lockbench waits for a session.
+        eventually("ZooKeeper presents its certificate", || {
+            let client = Command::new("openssl").args(["s_client", "-connect", &address]).output();
+            let output = client.expect("openssl is missing: apt-get install openssl").stdout;
+            String::from_utf8_lossy(&output).contains("BEGIN CERTIFICATE")
+        });
+        (started, address)
     }
 
     fn with(servers: usize, setup: &Config) -> Self {

@@ -759,7 +759,11 @@ fn fault_that_cannot_be_injected_is_rejected() {
         ("[pause-server, evict]", "", "both target the server under test"),
         ("[partition, delay]", "", "both target a link to the lock servers"),
         ("[pause-server: { for: 1s }, evict: { at: 1999ms }]", "", "under test at 1s 999ms"),
-        ("[pause-server: { for: 1s, every: 3s }, evict: { at: 4500ms }]", "", "at 4s 500ms"),
+        (
+            "[pause-server: { for: 1s, every: 3s }, evict: { at: 4500ms }]",
+            "measure: 8s",
+            "at 4s 500ms",
+        ),
         ("[evict, flush-all]", "", "so that they do not overlap"),
         (
             "[delay: { link: resource }, partition: { link: register }]",
@@ -791,7 +795,8 @@ fn faults_with_the_same_target_can_take_turns() {
         "[pause-server: { for: 1s, every: 3s }, evict: { at: 2s, every: 3s }]",
         "[pause-client: { for: 1s, point: after-grant }, kill-client: { at: 5s }]",
     ] {
-        let plan = plan(&format!("{MINIMAL}measure: 8s\nfaults:\n  - {faults}\n")).expect(faults);
+        let plan = plan(&format!("{MINIMAL}measure: 8s\ngates: []\nfaults:\n  - {faults}\n"))
+            .expect(faults);
         assert_eq!(plan.cells[0].faults.len(), 2, "{faults}");
     }
 }

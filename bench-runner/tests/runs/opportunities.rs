@@ -117,7 +117,9 @@ fn network_faults_can_start_at_an_injection_point() {
     for cell in bench.cells(3) {
         let injection = &injections(&bench, &cell)[0];
         assert_eq!((proved(&cell), overlaps_within_lease(&cell)), ((1, 1), 0), "{injection}");
-        assert_eq!(cell["injections"]["locks"], 1, "it hit the holder: {injection}");
+        // The previous holder counts too, if its release has not returned yet.
+        let locks = cell["injections"]["locks"].as_u64();
+        assert!(matches!(locks, Some(1 | 2)), "it hit {locks:?} holders: {injection}");
         assert!(injection["target"].as_str().unwrap().starts_with("link of agent"), "{injection}");
     }
 }
