@@ -96,7 +96,7 @@ pub struct AcquireRequest {
 pub enum Acquisition {
     /// The lock was acquired.
     Granted(Lease),
-    /// The acquire timed out, and the lock is certainly not held.
+    /// The acquire timed out, and this client certainly does not hold the lock.
     Denied,
 }
 

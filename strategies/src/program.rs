@@ -4,9 +4,9 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-/// How long an instance that is closing waits for the driver to answer the `close` request, or to
-/// answer a cancelled call once the acquire timeout has passed. After that, the driver counts as
-/// hung.
+/// How long a closing instance waits for the driver before treating it as hung. For the `close`
+/// request, this time counts from the request. For a cancelled call that is still unanswered, it
+/// counts from the end of the acquire timeout.
 pub const GRACE: Duration = Duration::from_secs(10);
 
 /// How a driver is obtained.

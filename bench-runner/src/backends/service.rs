@@ -30,7 +30,8 @@ pub struct Entry {
     pub kind: BackendKind,
     /// Its scenario key: `backends.` followed by the name of its kind.
     pub key: &'static str,
-    /// For the reference page: what is started, and what an address looks like.
+    /// The help text for `key` in the scenario reference. It says which servers lockbench starts,
+    /// and what the address of an existing server looks like.
     pub meaning: &'static str,
     /// The supported numbers of managed servers.
     pub sizes: &'static [usize],

@@ -43,8 +43,8 @@ pub(super) async fn build(plan: &Plan, display: &mut Display, fleet: Option<&Fle
     Ok(())
 }
 
-/// Makes the drivers of `job` active, and warms those that are new JVMs. However it ends,
-/// [`clean_warmup`] must follow.
+/// Reuses or starts the driver processes that `job` needs, and warms up those that are new JVMs.
+/// The caller must call [`clean_warmup`] afterwards, whether or not this succeeds.
 pub(super) async fn prepare(
     context: &mut TrialContext<'_>,
     plan: &Plan,
@@ -160,9 +160,12 @@ pub(super) async fn warm_remote(
     Ok(())
 }
 
-/// The endpoints for the warm-up, whose load is unthrottled and must not reach a server with a
-/// ceiling. The managed resource store stands in for a standalone Redis that has one. `None` if
-/// there is no suitable server.
+/// Returns the endpoints for the warm-up, or `None` if there is no suitable server.
+///
+/// Warm-up load is unthrottled, so it must not reach a server with a `ceiling` (a load limit set by
+/// its owner). If `cell` needs only a standalone Redis and that server has a ceiling, the warm-up
+/// uses the resource store (the Redis that holds the workload's data) instead, provided that
+/// lockbench started the store.
 fn warmup_endpoints(
     context: &TrialContext<'_>,
     plan: &Plan,

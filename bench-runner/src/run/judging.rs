@@ -344,16 +344,18 @@ pub fn exit(run: &RunResult) -> Exit {
     if !run.gates.iter().all(|gate| passes(gate.outcome)) {
         exit = exit.or(Exit::Gate);
     }
-    // A complete run is also untrusted if a control has no definite verdict, or if its records are
-    // inconsistent.
+    // A control is a strategy whose verdict is known in advance. Any run fails if a control got the
+    // opposite verdict. A complete run also fails if a control has no definite verdict, or if the
+    // run's own records are inconsistent.
     if run.controls.iter().any(ControlResult::wrong) || (!run.trusted && !run.partial) {
         exit = exit.or(Exit::Environment);
     }
     exit
 }
 
-/// Explains an unexpected control verdict by the findings of the first violation kind that caused
-/// it.
+/// Explains why a control (a strategy whose verdict is known in advance) got an unexpected verdict.
+/// Takes the first counted violation kind with the same verdict as `cell`, and returns its name
+/// with its reason, or else its first example, or else its violation count.
 fn reason(cell: &CellResult) -> Option<String> {
     let verdict = cell.verdict?;
     let findings = cell.counted.iter().filter_map(|kind| Some((kind, cell.finding(*kind)?)));

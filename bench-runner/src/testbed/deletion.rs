@@ -25,11 +25,11 @@ impl Testbed {
         self.clean(needs, signals, async |server| server.delete(objects).await.map(|_| ())).await
     }
 
-    /// Runs `deletion` on the backend of one of these `kinds`. Fails only if keys may remain on an
-    /// external server.
+    /// Runs `deletion` on the first backend whose kind is in `kinds`, if any. Fails only if keys
+    /// may remain on an external (user-provided) server.
     ///
-    /// An interrupt cancels the deletion only if the server is managed or unresponsive. Each
-    /// request has its own timeout.
+    /// An interrupt cancels the deletion only if the server is managed (started by lockbench) or
+    /// unresponsive. Each request has its own timeout.
     pub(crate) async fn clean(
         &mut self,
         kinds: &[BackendKind],

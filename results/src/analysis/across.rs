@@ -56,8 +56,8 @@ pub(crate) fn concurrent<'a>(
     }
 }
 
-/// Returns a reason if the clocks of a distributed trial are unreliable, so that no finding can be
-/// `valid`.
+/// Returns the reason why the clocks of a distributed trial are unreliable, if they are. In that
+/// case, no check of the trial may pass with the verdict `valid`.
 pub(crate) fn unreliable_clocks_reason(history: &History) -> Option<String> {
     if let Some(host) = history.clocks.errors.iter().position(|error| *error == UNBOUNDED) {
         let name = &history.host.remote[host].name;
@@ -105,10 +105,13 @@ pub(crate) fn confirm_contention(history: &mut History) {
     history.clocks.hides_contention = !history.is_contended();
 }
 
-/// The operations on a key, sorted by the latest time at which each can have called acquire. Each
-/// entry has that time, and the two latest end times among the operations so far. An end time is
-/// the time until which an operation certainly wanted or held the key. Two are kept because one may
-/// belong to the hold being tested.
+/// An index for finding out whether another operation wanted or held a key during a hold.
+///
+/// There is one entry per operation on the key, sorted by its first field: the latest time at which
+/// the operation can have called acquire. The second field has the two latest end times, with their
+/// operations, among this entry and all earlier ones. An end time is the time until which an
+/// operation certainly wanted or held the key. Two are kept because one may belong to the hold
+/// being tested.
 struct Competitors(Vec<(Nanos, [(Nanos, OpId); 2])>);
 
 impl Competitors {

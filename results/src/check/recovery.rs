@@ -10,12 +10,14 @@ use crate::history::event::Nanos;
 use crate::history::hold::Hold;
 use crate::history::injection::{Injection, Injections};
 
-/// Returns the injection counts of a trial and its recovery times: for each key held at an
-/// injection, the time until any client acquired it again. A key that was never acquired again has
-/// no recovery time.
+/// Returns the fault injection counts of a trial and its recovery times. For each key held at an
+/// injection, the recovery time runs from the first moment, at or after the injection, when a
+/// client was waiting for the key, until any client acquired it again. A key that was never
+/// acquired again has no recovery time.
 ///
 /// Each application instance has `per_instance` workers. No operation starts after `load_end`. The
-/// count `hit`, the injections that tested the lock, is left for the caller to fill in.
+/// caller fills in `hit`: the number of injections that could have caused a violation, because
+/// another client tried to acquire the lock when it could have been granted.
 pub(crate) fn measure_recovery(
     injections: &[Injection],
     history: &History,
@@ -66,9 +68,14 @@ fn next_fault(injections: &[Injection], at: Nanos) -> Nanos {
         .unwrap_or(Nanos::MAX)
 }
 
-/// The first acquisition, from index `next` on, that shows the key to be available again. A
-/// worker's re-entries into a hold that it left on the server are skipped. `None` if the key was
-/// not acquired again, or if such a hold expired only because the load ended.
+/// Returns the first acquisition, from index `next` on, that shows the key to be available again.
+///
+/// If a release leaves a reentrant lock held on the server, the same worker can re-enter it while
+/// everyone else stays locked out. A streak of such re-entries is skipped if it begins at index
+/// `next` or before `next_fault`, the time of the next fault.
+///
+/// Returns `None` if the key was not acquired again, or if the acquisition after a streak came at
+/// or after `load_end`: the lock then expired only because the worker stopped re-entering it.
 fn recovered(holds: &[Hold], mut next: usize, next_fault: Nanos, load_end: Nanos) -> Option<&Hold> {
     while let Some(run) = leftover::next_run(holds, next)
         && (run.start == next || holds[run.start].start < next_fault)

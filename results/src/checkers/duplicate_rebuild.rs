@@ -7,16 +7,19 @@ use crate::history::event::{Event, OpId};
 use crate::history::verdict::{Finding, ViolationKind};
 use crate::workload::rebuilds::{Kind, duplicates};
 
-/// Counts the rebuilds of a cached value after the first one for the same epoch (version of the
-/// value), ordered by the resource store's sequence numbers.
+/// Counts duplicate rebuilds of a cached value: those after the first for the same epoch (version
+/// of the value). Rebuilds are ordered by the sequence numbers of the resource store, the Redis
+/// server that holds the cache.
 ///
 /// A duplicate is *concurrent* if it began while another rebuild was in progress, and *serial* if
-/// it began after another had been written. A rebuild is legitimate if all earlier ones ended
-/// without a value or have no known end, because their client gave up, died or was disconnected. A
-/// rebuild by a client that died, was cancelled or got no reply is never evidence of a violation.
+/// it began after another had been written.
 ///
-/// The opportunities for a violation are rebuilds of epochs for which more than one reader had a
-/// cache miss.
+/// A rebuild is legitimate if every earlier one ended without a value or has no known end. Either
+/// can happen when a client gives up, dies or is disconnected. A rebuild by a client that died, was
+/// cancelled or got no reply is never evidence of a violation.
+///
+/// The checker also counts opportunities for a violation: rebuilds of epochs for which more than
+/// one reader had a cache miss. Without any, the check cannot pass.
 pub(crate) struct DuplicateRebuild;
 
 impl Checker for DuplicateRebuild {

@@ -6,8 +6,8 @@ use crate::history::event::Released;
 use crate::history::hold::Hold;
 use crate::history::verdict::{Finding, ViolationKind};
 
-/// Compares the time at which acquire returned with the end of the lease. The opportunities for a
-/// violation are acquisitions.
+/// Finds acquisitions whose lease had already expired when acquire returned. Every acquisition
+/// counts as an opportunity for this violation; without any, the verdict is `unknown`.
 pub(crate) struct GrantBornDead;
 
 impl Checker for GrantBornDead {

@@ -61,8 +61,8 @@ impl Pace {
     }
 }
 
-/// The offered and the served requests per second of an open-loop cell; `None` unless it failed to
-/// serve more than 5% of its load.
+/// Returns the offered and the served requests per second of an open-loop cell if more than 5% of
+/// its offered load went unserved, and `None` otherwise.
 pub(super) fn shortfall(cell: &CellResult) -> Option<(f64, f64)> {
     /// Up to this many requests may be in flight at the start or end of the measurement window, so
     /// missing that few is not a shortfall.

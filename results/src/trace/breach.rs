@@ -120,13 +120,13 @@ fn damage(kind: ViolationKind, lanes: &[Lane]) -> Option<Breach> {
     Some(Breach { from: at, to: at, lane, words })
 }
 
-/// When the wait that began with the acquire call `waiter` ended. In order of preference, that is
-/// the waiter's own acquisition, the last acquisition by another client in the evidence, or the
-/// reply to the waiter.
+/// Returns when the wait that began with the acquire call `waiter` ended. This is the waiter's own
+/// acquisition if `evidence` has it, or else the last acquisition by another client in `evidence`,
+/// or else the reply to the waiter.
 ///
-/// `sent` is set for a lost wake-up, where the interval must show the lock lying free. An
-/// acquisition is then dated by its request instead of its reply, because the server may have
-/// granted the lock at any time after the request was sent.
+/// Set `sent` to date an acquisition by when its request was sent instead of by its reply. This is
+/// needed for a lost wake-up, where the reported wait must end while the lock was still free: the
+/// server may have granted the lock at any time after the request was sent.
 fn wait_end(waiter: &Event, evidence: &[Event], lanes: &[Lane], sent: bool) -> Option<Nanos> {
     let is_answer = |event: &&Event| {
         event.kind == EventKind::AcquireReturn && event.key == waiter.key && event.at >= waiter.at

@@ -70,8 +70,10 @@ impl View {
 }
 
 impl AcquireContext<'_> {
-    /// Creates a queue node under `parent`, at the end or at another node's position. `kind` is the
-    /// part of its name before the sequence number, such as `lock-`.
+    /// Creates a queue node under `parent`. With `Number::Next`, it is a sequential node at the end
+    /// of the queue. With `Number::Of`, it is a non-sequential node named with another node's
+    /// sequence number, so it shares that node's position. `kind` is the part of its name before
+    /// the sequence number, such as `lock-`.
     pub(crate) async fn enqueue(
         &self,
         parent: &str,

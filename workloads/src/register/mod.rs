@@ -91,10 +91,13 @@ impl Step {
         Self { script: Script::new(source) }
     }
 
-    /// Builds a step that reads or writes the protected data. If the access carries a token, the
-    /// resource records it as the highest seen; if it has already seen a higher one, the step only
-    /// leaves the critical section. `helpers` is the fragment that defines `leave()`, and `pieces`
-    /// are the rest, as in [`Step::new`].
+    /// Builds a step that reads or writes the protected data, guarded by the access's fencing token
+    /// if it has one. If the resource has already seen a higher token, the access is rejected: the
+    /// step only calls `leave()`, which removes the operation from the store's record of who is in
+    /// the critical section. Otherwise the token is recorded as the highest seen.
+    ///
+    /// `helpers` is the script fragment that defines `leave()`, and `pieces` are the remaining
+    /// fragments, as in [`Step::new`].
     pub fn fenced(helpers: &str, pieces: &[&str]) -> Self {
         Self::new(&[&[helpers, FENCE], pieces].concat())
     }

@@ -67,7 +67,8 @@ pub struct Ended {
 pub struct Instance {
     number: u32,
     history: String,
-    /// The lock connections of the instance and of its contender, if any.
+    /// The lock connections of the instance and, if it has one, of its contender (an extra client
+    /// that tries to acquire held locks during faults).
     locks: Vec<Box<dyn LockInstance>>,
     sessions: Vec<Session>,
     contender: Option<Contender>,
@@ -171,9 +172,10 @@ impl Instance {
             let shift = Rc::new(Shift {
                 keys: workload.picker(assignment.clients.total(), assignment.seed),
                 workload,
-                // Each task that waits for one of these signals needs its own slot: first the
-                // workers, then the pacer (the task that dispatches arrivals; only in `closing`),
-                // then the contender.
+                // `closing` and `cancel` are one-shot signals, in which each waiting task needs its
+                // own slot. The workers take the first slots. In `closing`, the next is for the
+                // pacer, the task that dispatches arrivals. The last slot of each is for the
+                // contender.
                 closing: Stop::new(workers + 2),
                 cancel: Stop::new(workers + 1),
                 timer,
@@ -310,9 +312,11 @@ impl WorkerPool<'_> {
         workers
     }
 
-    /// Returns a function that records an operation as cancelled because no worker took it. The
-    /// function uses an extra worker number per instance, after those of all real workers, because
-    /// a real worker's number may be in use by another operation.
+    /// Returns a function that records an operation as cancelled because no worker took it.
+    ///
+    /// An `OpId` is a worker number and a sequence number, so borrowing a real worker's number
+    /// could duplicate another operation's id. The function therefore uses an extra worker number
+    /// per instance, after those of all real workers.
     fn record_rejected(&self) -> impl FnMut(Due) + '_ {
         let extra_worker = self.assignment.clients.total() + self.number;
         let mut sequence = 0;

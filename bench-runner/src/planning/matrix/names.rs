@@ -49,7 +49,8 @@ pub fn hash(text: &str) -> String {
     format!("{:08x}", (hash >> 32) ^ (hash & 0xffff_ffff))
 }
 
-/// The id of a cell from the labels of its axes.
+/// Builds the id of a cell, which is one combination of the benchmark matrix. `labels` names the
+/// cell's value on each axis (dimension) of the matrix, such as its strategy and workload.
 pub fn cell_id(labels: &[&str]) -> String {
     let id = labels.join(".");
     if id.len() <= CELL {
@@ -84,7 +85,8 @@ fn suffix<'p>(words: impl Iterator<Item = &'p String>) -> String {
     if whole.len() <= 48 { whole } else { format!("+{}", hash(&whole)) }
 }
 
-/// Every option of `block` as one word.
+/// Returns one kebab-case string per option value in `block`, made of the option's path and the
+/// value.
 fn option_words(block: Option<&Node>) -> Vec<String> {
     let mut words = Vec::new();
     if let Some(block) = block {

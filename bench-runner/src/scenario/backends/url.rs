@@ -22,7 +22,8 @@ pub(super) fn parse(provider: &dyn Provider, text: &str) -> Result<ServerAddress
             return Ok(ServerAddress::new(format!("{socket}://{}", rest.replace('@', "%40"))));
         }
         (Some(scheme), _) if socket.is_none() || rest.contains("@/") => scheme,
-        // A single word is more likely a misspelt `managed` than a host.
+        // A scenario may give the keyword `managed` instead of an address, to have lockbench start
+        // the server. A single word is more likely a misspelling of that than a host.
         _ if written.is_empty() && (rest.contains([':', '.', ',']) || rest == "localhost") => {
             protocol.scheme()
         }

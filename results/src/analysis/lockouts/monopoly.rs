@@ -12,7 +12,8 @@ use crate::history::hold::Hold;
 /// waiters' requests that were delayed in transit.
 const SKIPPED_MIN: usize = 5;
 
-/// Finds the runs in which one worker monopolised a key. `timeout` is the clients' acquire timeout.
+/// Finds the streaks of consecutive holds in which one worker monopolised a key. `timeout` is the
+/// clients' acquire timeout.
 pub(crate) fn find<'a>(
     history: &History,
     holds: &'a [Hold],
@@ -24,8 +25,8 @@ pub(crate) fn find<'a>(
     }
     let same_worker = |one: &Hold, next: &Hold| one.op.worker() == next.op.worker();
     let runs = holds.chunk_by(same_worker).filter(|run| run.len() > SKIPPED_MIN);
-    // Skip runs in which the server confirmed a leftover hold, because `leftover::find` reports
-    // them.
+    // Skip streaks in which the server replied to a release that the worker still held the lock
+    // (`STILL_HELD`), because `leftover::find` reports them.
     let runs = runs
         .filter(|run| run.iter().all(|hold| hold.is_exclusive() && !hold.has(flags::STILL_HELD)));
     runs.filter_map(|run| {

@@ -51,9 +51,10 @@ pub(super) fn count(
         add(Cause::Overrun, it.past_lease, None);
         add(Cause::Unknown, it.count - it.within_lease - it.past_lease, None);
     }
-    // A client that checks its lease stops before the server expires the lock, so the holds of a
-    // double grant may not overlap. The `SplitGrant` finding counts pairs of holds that two servers
-    // honoured at once, so use its count if that is higher.
+    // Overlapping holds can undercount double grants: a client that checks its lease stops working
+    // before the server expires the lock, so the two clients may never work at the same time. The
+    // `SplitGrant` finding instead counts pairs of holds that were valid on two servers at once, so
+    // use its count if that is higher.
     if let Some(split) = findings.iter().find(|it| it.kind == ViolationKind::SplitGrant) {
         split.instants.iter().for_each(|at| add(Cause::DoubleGrant, 0, Some(*at)));
         let (sum, _) = &mut found[Cause::DoubleGrant as usize];

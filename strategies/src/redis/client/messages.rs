@@ -57,12 +57,14 @@ impl Messages {
         }
     }
 
-    /// Reports a failure in the background.
+    /// Reports a subscription failure to the probe, for background work that has no caller to
+    /// return the error to.
     pub(crate) fn report(&self, error: &LockError) {
         self.probe.failed(Request::Subscription, error);
     }
 
-    /// The error for a failed subscription, which cannot have acquired a lock.
+    /// Converts the error of a failed subscription. Subscribing cannot acquire a lock, so the error
+    /// is classed like a failure to connect, as having had no effect.
     pub(crate) fn failed(&self, error: &RedisError) -> LockError {
         self.speaker.explain(error, Phase::Connecting)
     }
