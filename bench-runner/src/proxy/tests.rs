@@ -49,7 +49,7 @@ fn round_trip(client: &mut TcpStream, payload: &[u8]) -> Vec<u8> {
 fn until(what: &str, mut condition: impl FnMut() -> bool) {
     let give_up = Instant::now() + TIMEOUT;
     while !condition() {
-        assert!(Instant::now() < give_up, "waited in vain until {what}");
+        assert!(Instant::now() < give_up, "timed out waiting until {what}");
         std::thread::yield_now();
     }
 }
