@@ -221,7 +221,12 @@ impl Injector {
             return;
         };
         let (asked, connecting) = (Moment::now(), self.fault.is_connecting());
-        if *awaiting_point
+        let mut scene = Scene { agents, testbed, random: &mut self.random, plan: &self.plan };
+        let proof = self.fault.proof(&mut scene).await;
+        let seen = Moment::now();
+        let reached = *awaiting_point && agents.race_is_decided();
+        // Ask only after `reached` is known, because the controller's decision can arrive at any time.
+        if reached
             && agents.race_is_lost()
             && self.plan.word(AGENTS.name).is_none_or(|it| it == ONE)
         {
@@ -229,10 +234,6 @@ impl Injector {
             self.busy_until = asked + self.plan.lasts;
             return self.heal(agents, testbed).await;
         }
-        let mut scene = Scene { agents, testbed, random: &mut self.random, plan: &self.plan };
-        let proof = self.fault.proof(&mut scene).await;
-        let seen = Moment::now();
-        let reached = *awaiting_point && agents.race_is_decided();
         *awaiting_point &= !reached;
         if let Some(Hit { target, workers }) = self.fault.hit().filter(|_| !*awaiting_point) {
             (injection.target, injection.workers) = (target, workers);
