@@ -2,6 +2,7 @@
 //! line.
 
 pub mod agent;
+mod audit;
 mod backends;
 mod ceilings;
 pub mod cli;

@@ -7,6 +7,7 @@
 //! renders it.
 
 pub mod analysis;
+pub mod audit;
 pub mod capacity;
 pub mod check;
 pub mod checkers;

@@ -1,5 +1,6 @@
 //! The command-line arguments.
 
+pub(crate) mod audit;
 mod capacity;
 mod driver;
 mod kind;
@@ -9,7 +10,7 @@ mod saved;
 use std::net::SocketAddr;
 use std::path::PathBuf;
 
-use clap::{Args, Parser, Subcommand, ValueEnum};
+use clap::{Args, CommandFactory as _, Parser, Subcommand, ValueEnum};
 use clap_complete::Shell;
 
 pub use self::capacity::CapacityArgs;
@@ -34,6 +35,7 @@ pub use crate::host::HostArgs;
   lockbench plan scenario.yaml         preview its cells and duration
   lockbench run scenario.yaml          run it and print the results
   lockbench report runs/latest --format markdown
+  lockbench audit redis-set-nx         find the defects of a lock
 
 Exit codes: 0 all gates passed; 1 a gate failed or has no data; 2 invalid usage or scenario;
 3 could not measure; 4 partial results; 70 internal error; 130/143 interrupted.")]
@@ -44,6 +46,11 @@ pub struct Arguments {
     /// What to do.
     #[command(subcommand)]
     pub command: Command,
+}
+
+/// The whole command line: [`Arguments`], and the commands that are newer than [`Command`].
+pub(crate) fn command() -> clap::Command {
+    Arguments::command().subcommand(audit::command())
 }
 
 /// The commands.

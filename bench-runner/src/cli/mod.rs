@@ -12,27 +12,43 @@ use std::ffi::OsString;
 use std::panic::catch_unwind;
 
 use clap::error::ErrorKind;
-use clap::{ArgMatches, CommandFactory, FromArgMatches};
+use clap::{ArgMatches, FromArgMatches};
 use results::report::model::View;
 
+use crate::cli::arguments::audit::{AUDIT, AuditArgs};
 use crate::cli::arguments::{Arguments, Command};
 use crate::cli::usage::Misuse;
 use crate::exit::Exit;
 use crate::os::{log, terminal};
 use crate::{agent, supervisor};
 
+/// A command with its arguments.
+enum Parsed {
+    Released(Box<Command>),
+    Audit(AuditArgs),
+}
+
+impl Parsed {
+    fn of(matches: &ArgMatches) -> Result<Self, clap::Error> {
+        Ok(match matches.subcommand() {
+            Some((AUDIT, own)) => Self::Audit(AuditArgs::from_arg_matches(own)?),
+            _ => Self::Released(Box::new(Arguments::from_arg_matches(matches)?.command)),
+        })
+    }
+}
+
 /// Runs the command in `arguments`, whose first item is the program name.
 pub fn run(arguments: impl IntoIterator<Item = OsString>) -> Exit {
-    let matches = Arguments::command().try_get_matches_from(arguments);
-    match matches.and_then(|it| Ok((Arguments::from_arg_matches(&it)?, view::launch(&it)?, it))) {
-        Ok((arguments, launch, matches)) => {
-            if let Err(error) = start_log(&arguments.command, &matches) {
+    let matches = arguments::command().try_get_matches_from(arguments);
+    match matches.and_then(|it| Ok((Parsed::of(&it)?, view::launch(&it)?, it))) {
+        Ok((parsed, launch, matches)) => {
+            if let Err(error) = start_log(&parsed, &matches) {
                 terminal::error(&error.into());
                 return Exit::Usage;
             }
-            let view = view::chosen(&matches);
+            let (quiet, view) = (matches.get_flag("quiet"), view::chosen(&matches));
             // The panic hook has already printed the message; only the exit code remains.
-            catch_unwind(|| dispatch(arguments, view, &launch)).unwrap_or(Exit::Internal)
+            catch_unwind(|| dispatch(parsed, quiet, view, &launch)).unwrap_or(Exit::Internal)
         }
         Err(error) => {
             // A failure to print is ignored, because there is nowhere left to report it.
@@ -53,8 +69,9 @@ pub fn run(arguments: impl IntoIterator<Item = OsString>) -> Exit {
 /// Starts the debug log, except in agents (load processes) and the supervisor. These inherit
 /// `LOCKBENCH_LOG`, but they run the measured operations and the proxies, so logging there would
 /// distort the measurements. Their parent process logs what they do instead.
-fn start_log(command: &Command, matches: &ArgMatches) -> Result<(), Misuse> {
-    if !matches!(command, Command::Agent | Command::Supervisor) {
+fn start_log(parsed: &Parsed, matches: &ArgMatches) -> Result<(), Misuse> {
+    if !matches!(parsed, Parsed::Released(it) if matches!(**it, Command::Agent | Command::Supervisor))
+    {
         log::start(matches.get_count("verbose"))?;
         let (command, pid) = (matches.subcommand_name(), std::process::id());
         tracing::info!(command, pid, "lockbench {}", env!("CARGO_PKG_VERSION"));
@@ -62,9 +79,24 @@ fn start_log(command: &Command, matches: &ArgMatches) -> Result<(), Misuse> {
     Ok(())
 }
 
-fn dispatch(arguments: Arguments, view: View, launch: &view::Launch) -> Exit {
-    let quiet = arguments.quiet;
-    let done = match arguments.command {
+fn dispatch(parsed: Parsed, quiet: bool, view: View, launch: &view::Launch) -> Exit {
+    let done = match parsed {
+        Parsed::Released(command) => released(*command, quiet, view, launch),
+        Parsed::Audit(args) => commands::audit::run(args, quiet, view, launch),
+    };
+    done.unwrap_or_else(|error| {
+        terminal::error(&error);
+        if error.is::<Misuse>() { Exit::Usage } else { Exit::Environment }
+    })
+}
+
+fn released(
+    command: Command,
+    quiet: bool,
+    view: View,
+    launch: &view::Launch,
+) -> anyhow::Result<Exit> {
+    match command {
         Command::Run(mut args) => {
             args.quiet = quiet;
             commands::run::run_with(&args, view, launch)
@@ -92,11 +124,7 @@ fn dispatch(arguments: Arguments, view: View, launch: &view::Launch) -> Exit {
         }
         Command::Doctor | Command::Diagnose { .. } => commands::doctor::run(),
         Command::Man { directory } => commands::man::run(&directory),
-        Command::Agent => return agent::run(),
-        Command::Supervisor => return supervisor::run(),
-    };
-    done.unwrap_or_else(|error| {
-        terminal::error(&error);
-        if error.is::<Misuse>() { Exit::Usage } else { Exit::Environment }
-    })
+        Command::Agent => Ok(agent::run()),
+        Command::Supervisor => Ok(supervisor::run()),
+    }
 }

@@ -46,11 +46,11 @@ pub(super) fn variable(name: &str) -> Option<String> {
     std::env::var(name).ok()
 }
 
-fn open(path: &Path, environment: Environment<'_>) -> Result<Scenario, Misuse> {
+pub(super) fn open(path: &Path, environment: Environment<'_>) -> Result<Scenario, Misuse> {
     Scenario::open(path, environment).map_err(|error| Misuse(format!("{error:#}")))
 }
 
-fn planned(scenario: &Scenario) -> anyhow::Result<Plan> {
+pub(super) fn planned(scenario: &Scenario) -> anyhow::Result<Plan> {
     Plan::from_scenario(scenario).map_err(|errors| {
         terminal::note(&scenario.source.render(&root_causes(&scenario.source, errors)));
         Misuse(format!("{} is not a valid scenario", scenario.source.file)).into()

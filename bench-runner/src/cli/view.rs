@@ -82,8 +82,10 @@ pub(crate) struct Launch {
 
 pub(super) fn launch(matches: &ArgMatches) -> Result<Launch, clap::Error> {
     let hosts = matches.subcommand().and_then(|(_, it)| it.try_get_one("hosts").ok()?.copied());
+    let flag = |(_, it): (_, &ArgMatches)| matches!(it.try_get_one("allow-exec"), Ok(Some(true)));
+    let allow_exec = matches.subcommand().is_some_and(flag);
     let Some(("run" | "capacity", command)) = matches.subcommand() else {
-        return Ok(Launch { hosts, ..Launch::default() });
+        return Ok(Launch { allow_exec, hosts, ..Launch::default() });
     };
 
     let typed =
@@ -100,7 +102,7 @@ pub(super) fn launch(matches: &ArgMatches) -> Result<Launch, clap::Error> {
     };
     Ok(Launch {
         broker_flags: broker().into_iter().filter(typed).filter_map(as_typed).collect(),
-        allow_exec: command.get_flag("allow-exec"),
+        allow_exec,
         hosts,
         broker: hosts.and(Some(BrokerArgs::from_arg_matches(command)?)),
     })

@@ -10,11 +10,12 @@ use nix::sys::signal::Signal;
 use results::history::injection::property::Property;
 use results::history::trial::AgentFacts;
 use results::history::trial::DriverFacts;
-use strategies::program::Program;
+use strategies::program::{Driver, Program};
 
 use crate::drivers::build;
 use crate::drivers::inputs::DriverInputs;
 use crate::drivers::process::{DriverExit, DriverProcess};
+use crate::os::wall_clock::WallClock;
 use crate::plan::checks::unchecked;
 use crate::plan::resolved::ResolvedCell;
 
@@ -86,28 +87,41 @@ impl Drivers {
                 self.active.push(process);
                 continue;
             }
-            self.started += 1;
-            let name = format!("driver-{}", self.started);
-            let directory = self.sockets.join(&name);
-            std::fs::create_dir(&directory)?;
-            let command = build::command(&driver.program, drop).await?;
-            let mut process = DriverProcess::spawn(
-                &command,
-                self.inputs.environment(&driver.env),
-                &directory,
-                self.logs.join(name + ".log"),
-                &[&self.secrets[..], &self.inputs.secrets].concat(),
-            )?;
-            process
-                .greet(if let Program::Command(_, limit) = driver.program {
-                    limit
-                } else {
-                    START_TIMEOUT
-                })
-                .await?;
+            let process = self.start(driver, None).await?;
             self.active.push(process);
         }
         Ok(())
+    }
+
+    /// Starts a process of `driver` that is not part of the pool, with `clock` as its wall clock.
+    pub(crate) async fn start(
+        &mut self,
+        driver: &Driver,
+        clock: Option<&WallClock>,
+    ) -> Result<DriverProcess> {
+        self.started += 1;
+        let name = format!("driver-{}", self.started);
+        let directory = self.sockets.join(&name);
+        std::fs::create_dir(&directory)?;
+        let command = build::command(&driver.program, drop).await?;
+        let own = self.inputs.environment(&driver.env).into_iter();
+        let mut env: Vec<(&str, _)> = own.map(|(name, it)| (&**name, it.into())).collect();
+        if let Some(clock) = clock {
+            env.extend_from_slice(&clock.environment());
+        }
+        let log = self.logs.join(name + ".log");
+        let mut process = DriverProcess::spawn(&command, env, &directory, log, &self.secrets())?;
+        let limit = match driver.program {
+            Program::Command(_, limit) => limit,
+            Program::Library(..) => START_TIMEOUT,
+        };
+        process.greet(limit).await?;
+        Ok(process)
+    }
+
+    /// The passwords of the servers, and the secrets that drivers are given.
+    pub(crate) fn secrets(&self) -> Vec<String> {
+        [&self.secrets[..], &self.inputs.secrets].concat()
     }
 
     /// The CPU time of the active drivers so far.

@@ -1,5 +1,6 @@
 //! One running driver (a process that runs a real client library), in a process group of its own.
 
+use std::ffi::OsString;
 use std::fs::File;
 use std::io::{self, BufRead as _, BufReader, PipeReader, Read as _, Write as _};
 use std::os::fd::AsRawFd as _;
@@ -57,7 +58,7 @@ impl DriverProcess {
     /// `secrets`.
     pub(crate) fn spawn(
         command: &[String],
-        env: Vec<(&String, &String)>,
+        env: Vec<(&str, OsString)>,
         directory: &Path,
         log: PathBuf,
         secrets: &[String],
@@ -135,6 +136,15 @@ impl DriverProcess {
         let DriverFacts { library, version, call_us, .. } = &self.facts;
         info!(pid = self.pid, library, version, call_us, "driver ready");
         Ok(())
+    }
+
+    /// The offset of its wall clock from `CLOCK_MONOTONIC` in nanoseconds, accurate to one call;
+    /// `None` if the driver does not report its clock.
+    pub(crate) async fn clock_ahead(&self) -> Result<Option<i64>> {
+        let asking = async { Channel::connect(&self.directory()).await?.clock_ms().await };
+        let shown = timeout(GRACE, asking).await.context("the driver did not answer hello")??;
+        let now = i64::try_from(Moment::now().0)?;
+        Ok(shown.map(|ms| ms.saturating_mul(1_000_000).saturating_sub(now)))
     }
 
     /// The directory of its socket.

@@ -1,7 +1,7 @@
 //! Proxies one client connection to the server, under the proxy's current `Condition` (its injected
 //! delays and faults).
 
-use std::cell::Cell;
+use std::cell::{Cell, RefCell};
 use std::io;
 use std::rc::Rc;
 use std::time::Duration;
@@ -12,6 +12,7 @@ use tokio::sync::watch;
 use crate::proxy::condition::{Condition, Direction, Door};
 use crate::proxy::link::Link;
 use crate::proxy::pump::{Broken, Pipe, Pump};
+use crate::proxy::tap::Conversation;
 
 /// Proxies the connection of `client` until it closes or fails.
 pub(crate) async fn proxy_connection(
@@ -34,7 +35,8 @@ pub(crate) async fn proxy_connection(
         let ports =
             client.peer_addr().and_then(|from| Ok((from.port(), server.local_addr()?.port()))).ok();
         link.meters.source_ports().extend(ports);
-        let pipe = Pipe { client, server, drop_reply: Cell::new(false) };
+        let tapped = link.tap.clone().map(|tap| RefCell::new(Conversation::new(tap)));
+        let pipe = Pipe { client, server, drop_reply: Cell::new(false), tapped };
         if let Err(broken) = both_ways(&link, &pipe, &conditions).await {
             reset_both_ends(&link, &pipe, broken, conditions).await;
         }

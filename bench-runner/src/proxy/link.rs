@@ -9,6 +9,7 @@ use workloads::timer::Timer;
 
 use crate::proxy::adapter::Adapter;
 use crate::proxy::meters::Meters;
+use crate::proxy::tap::Tap;
 
 /// The size of the read buffer.
 const READ_SIZE: usize = 64 << 10;
@@ -19,6 +20,7 @@ pub(crate) struct Link {
     /// Host and port of the server.
     pub(crate) server: String,
     pub(crate) adapter: Adapter,
+    pub(crate) tap: Option<Arc<Tap>>,
     /// The traffic counters.
     pub(crate) meters: Arc<Meters>,
     /// Wakes connections when delayed bytes are due.
@@ -32,13 +34,14 @@ impl Link {
     /// A link to `server`. Must be called within a tokio runtime.
     pub(crate) fn new(
         server: String,
-        adapter: Adapter,
+        (adapter, tap): (Adapter, Option<Arc<Tap>>),
         seed: u64,
         meters: Arc<Meters>,
     ) -> io::Result<Rc<Self>> {
         Ok(Rc::new(Self {
             server,
             adapter,
+            tap,
             meters,
             timer: Timer::new()?,
             scratch: RefCell::new(vec![0; READ_SIZE]),

@@ -1,12 +1,14 @@
 //! A TCP proxy between clients and one server, whose traffic can be delayed, blocked or reset at
 //! run time.
 //!
-//! Each proxy has its own thread and runtime. It modifies no data except advertised addresses.
+//! Each proxy has its own thread and runtime. It modifies no data except advertised addresses, and
+//! a request that its tap rejects.
 
 pub(crate) mod adapter;
 pub mod condition;
 pub mod counts;
 mod rewrite;
+pub(crate) mod tap;
 
 mod connection;
 mod delays;
@@ -32,6 +34,7 @@ use link::Link;
 use meters::Meters;
 
 use crate::proxy::adapter::Adapter;
+use crate::proxy::tap::Tap;
 
 /// The settings for starting a proxy.
 #[derive(Debug, Clone)]
@@ -61,6 +64,15 @@ impl Proxy {
     }
 
     pub(crate) fn adapted(order: Order, adapter: Adapter) -> io::Result<Self> {
+        Self::tapped(order, adapter, None)
+    }
+
+    /// Starts a proxy whose traffic passes through `tap`.
+    pub(crate) fn tapped(
+        order: Order,
+        adapter: Adapter,
+        tap: Option<Arc<Tap>>,
+    ) -> io::Result<Self> {
         let doorway = ReservedAddress::reserve(&adapter.listen)?;
         let port = doorway.port();
         let meters = Arc::new(Meters::default());
@@ -68,7 +80,7 @@ impl Proxy {
         let (tell, told) = mpsc::channel();
         let thread_meters = Arc::clone(&meters);
         let thread = thread::Builder::new().name(format!("proxy-{port}")).spawn(move || {
-            let link = (order.server, adapter, order.seed, thread_meters, conditions);
+            let link = (order.server, (adapter, tap), order.seed, thread_meters, conditions);
             serve(doorway, link, &tell);
         })?;
         told.recv().map_err(io::Error::other)??;
@@ -116,7 +128,7 @@ impl Drop for Proxy {
     }
 }
 
-type Parts = (String, Adapter, u64, Arc<Meters>, watch::Receiver<Condition>);
+type Parts = (String, (Adapter, Option<Arc<Tap>>), u64, Arc<Meters>, watch::Receiver<Condition>);
 
 fn serve(
     doorway: ReservedAddress,

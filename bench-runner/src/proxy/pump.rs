@@ -1,9 +1,10 @@
 //! One direction of one connection: reads bytes, delays them, and forwards them.
 
-use std::cell::Cell;
+use std::cell::{Cell, RefCell};
 use std::io;
 use std::os::fd::AsRawFd;
 
+use futures_util::future::OptionFuture;
 use nix::sys::socket::{Shutdown, shutdown};
 use strategies::clock::Moment;
 use tokio::net::TcpStream;
@@ -15,6 +16,7 @@ use crate::proxy::link::Link;
 use crate::proxy::meters::TrafficMeters;
 use crate::proxy::queue::Queue;
 use crate::proxy::rewrite::Rewriter;
+use crate::proxy::tap::{Conversation, Effect};
 
 /// Identifies a Redis Pub/Sub message, in both RESP2 and RESP3.
 const MESSAGE: &str = "\r\n$7\r\nmessage\r\n";
@@ -37,6 +39,7 @@ pub(crate) struct Pipe {
     pub(crate) server: TcpStream,
     /// Whether the reply to the command in flight is to be dropped.
     pub(crate) drop_reply: Cell<bool>,
+    pub(crate) tapped: Option<RefCell<Conversation>>,
 }
 
 /// One direction of a connection.
@@ -47,6 +50,8 @@ pub(crate) struct Pump<'a> {
     direction: Direction,
     conditions: watch::Receiver<Condition>,
     condition: Condition,
+    /// The changes of the trap, if the proxy has a tap.
+    trap: Option<watch::Receiver<Option<Effect>>>,
     delays: Delays,
     queue: Queue,
     rewriter: Option<Rewriter<'a>>,
@@ -72,6 +77,7 @@ impl<'a> Pump<'a> {
             direction,
             conditions,
             condition,
+            trap: link.tap.as_ref().map(|tap| tap.changes()),
             delays: Delays::new(link.seed()),
             queue: Queue::default(),
             rewriter: link.adapter.rewrite.as_ref().and_then(|rule| Rewriter::new(rule, direction)),
@@ -98,7 +104,7 @@ impl<'a> Pump<'a> {
     async fn step(&mut self) -> Result<(), Broken> {
         let (source, sink) = (self.source(), self.sink());
         let reads = !self.ended && !self.queue.is_full();
-        let holds = self.condition.holds(self.direction);
+        let (holds, tapped) = (self.holds(), self.trap.is_some());
         let due = self.queue.next_due().filter(|_| !holds && !self.congested);
         tokio::select! {
             biased;
@@ -107,11 +113,17 @@ impl<'a> Pump<'a> {
                 // The proxy is shutting down.
                 Err(_) => return Err(Broken::Dropped),
             },
+            Some(Ok(())) = OptionFuture::from(self.trap.as_mut().map(watch::Receiver::changed)), if tapped => {}
             _ = source.readable(), if reads => self.receive()?,
             _ = sink.writable(), if self.congested && !holds => self.congested = false,
             () = self.link.timer.sleep_until(due.unwrap_or(Moment(0))), if due.is_some() => {}
         }
         Ok(())
+    }
+
+    fn holds(&self) -> bool {
+        self.condition.holds(self.direction)
+            || self.pipe.tapped.as_ref().is_some_and(|it| it.borrow().holds(self.direction))
     }
 
     fn update_condition(&mut self) {
@@ -133,6 +145,14 @@ impl<'a> Pump<'a> {
         let piece = &scratch[..count];
         self.ended = piece.is_empty();
         self.count_and_filter(piece)?;
+        let tapped = self.pipe.tapped.as_ref().filter(|_| !self.ended);
+        let passed = tapped.map(|it| it.borrow_mut().pass(self.direction, piece));
+        let piece = match &passed {
+            None => piece,
+            Some(None) => return Err(Broken::Dropped),
+            Some(Some(complete)) if complete.is_empty() => return Ok(()),
+            Some(Some(complete)) => complete,
+        };
         let delay = self.delays.next(self.condition.way(self.direction));
         match self.rewriter.as_mut().filter(|_| !self.ended).map(|it| it.push(piece)) {
             Some(ready) if ready.is_empty() => {}
@@ -173,7 +193,7 @@ impl<'a> Pump<'a> {
 
     /// Writes the bytes that are due, until the sink would block.
     fn forward(&mut self) -> Result<(), Broken> {
-        if self.congested || self.condition.holds(self.direction) {
+        if self.congested || self.holds() {
             return Ok(());
         }
         while let Some(due) = self.queue.next_due() {

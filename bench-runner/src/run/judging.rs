@@ -5,6 +5,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result};
+use results::audit::Finding;
 use results::capacity::{self, Settings};
 use results::check::checked_trial::{self, CheckedTrial, RESULT_FILE};
 use results::check::trial_result::TrialResult;
@@ -130,6 +131,7 @@ pub struct Ledger<'a> {
     gates: Gates,
     /// The run directory, if this is a capacity search.
     search: Option<PathBuf>,
+    findings: Vec<Finding>,
 }
 
 impl<'a> Ledger<'a> {
@@ -148,6 +150,7 @@ impl<'a> Ledger<'a> {
             partial_reasons: Vec::new(),
             imbalance: None,
             search: None,
+            findings: Vec::new(),
             gates: Gates::read(plan.gates.iter().map(String::as_str))?
                 .implicit_if(plan.default_gates),
         })
@@ -165,6 +168,11 @@ impl<'a> Ledger<'a> {
     /// Adds warnings in front of the others, because a summary shows only the first few.
     pub(crate) fn warn_first(&mut self, warnings: impl Iterator<Item = String>) {
         self.warnings.splice(..0, warnings);
+    }
+
+    /// Adds a finding of an audit.
+    pub(crate) fn found(&mut self, finding: Finding) {
+        self.findings.push(finding);
     }
 
     /// Adds a trial whose result is saved in `folder`.
@@ -289,6 +297,7 @@ impl<'a> Ledger<'a> {
         }
         run.gates = self.gates.evaluate(&run);
         decision::attach(&mut run);
+        run.attach_audit(self.findings.clone());
         run
     }
 
@@ -341,7 +350,9 @@ pub fn exit(run: &RunResult) -> Exit {
     // Missing data is expected in a partial run.
     let passes =
         |outcome| outcome == GateOutcome::Pass || (run.partial && outcome == GateOutcome::NoData);
-    if !run.gates.iter().all(|gate| passes(gate.outcome)) {
+    if !run.gates.iter().all(|gate| passes(gate.outcome))
+        || run.audit().iter().any(|finding| finding.result.fails())
+    {
         exit = exit.or(Exit::Gate);
     }
     // A control is a strategy whose verdict is known in advance. Any run fails if a control got the

@@ -82,6 +82,7 @@ fn recompute(saved: &SavedRun, before: RunResult, scope: Scope) -> Result<RunRes
     results::capacity::attach(&mut run, saved.path())?;
     run.gates = Gates::of_run(saved)?.evaluate(&run);
     decision::attach(&mut run);
+    run.attach_audit(run.audit());
     Ok(run)
 }
 

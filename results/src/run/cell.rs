@@ -40,7 +40,7 @@ pub struct CellHead {
 impl CellHead {
     /// The strategy's label in the cell id: its name, plus the options that distinguish it from
     /// others of that name.
-    pub(crate) fn strategy_label(&self) -> &str {
+    pub fn strategy_label(&self) -> &str {
         self.label(0, &self.strategy)
     }
 

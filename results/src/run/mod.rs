@@ -4,6 +4,7 @@
 //! not measured is `null`, never 0. Fields are added but never renamed. The JSON Schema is
 //! `docs/run.schema.json`.
 
+pub mod audit;
 pub mod capacity;
 pub mod cell;
 pub(crate) mod censoring;

@@ -42,11 +42,19 @@ impl Channel {
     /// this protocol.
     pub async fn hello(&mut self) -> Result<(String, String), LockError> {
         match self.call(&Request::Hello).await? {
-            Reply::Hello { protocol: VERSION, library, version } => Ok((library, version)),
+            Reply::Hello { protocol: VERSION, library, version, .. } => Ok((library, version)),
             other => Err(LockError::Driver(format!(
                 "answered hello with {other:?}, expected protocol {VERSION}"
             ))),
         }
+    }
+
+    /// The driver's wall clock in milliseconds since 1970, if it reports one.
+    pub async fn clock_ms(&mut self) -> Result<Option<i64>, LockError> {
+        Ok(match self.call(&Request::Hello).await? {
+            Reply::Hello { clock_ms, .. } => clock_ms,
+            _ => None,
+        })
     }
 
     /// Whether a call was cancelled before its reply.

@@ -27,7 +27,7 @@ pub(super) enum Request<'a> {
 #[derive(Debug, Deserialize)]
 #[serde(tag = "result", rename_all = "kebab-case")]
 pub(super) enum Reply {
-    Hello { protocol: u32, library: String, version: String },
+    Hello { protocol: u32, library: String, version: String, clock_ms: Option<i64> },
     Opened { session_ms: Option<u64> },
     Granted { token: Option<u64> },
     Denied,

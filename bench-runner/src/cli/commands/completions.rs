@@ -1,8 +1,8 @@
 //! `lockbench completions`.
 
-use clap::{Command, CommandFactory as _};
+use clap::Command;
 
-use crate::cli::arguments::{Arguments, CompletionsArgs};
+use crate::cli::arguments::{self, CompletionsArgs};
 use crate::exit::Exit;
 use crate::os::terminal::print;
 
@@ -16,7 +16,7 @@ pub fn run(args: &CompletionsArgs) -> anyhow::Result<Exit> {
 
 /// The command tree without hidden commands, which a completion script would otherwise offer.
 fn visible_commands() -> Command {
-    let whole = Arguments::command();
+    let whole = arguments::command();
     let open = whole.get_subcommands().filter(|command| !command.is_hide_set()).cloned();
     Command::new("lockbench")
         .version(env!("CARGO_PKG_VERSION"))

@@ -1,5 +1,6 @@
 //! One file per command of the command line.
 
+pub(crate) mod audit;
 pub(crate) mod capacity;
 pub mod clean;
 pub mod compare;

@@ -1,0 +1,116 @@
+//! The plan of an audit. It has one cell for each lock: the contended load that follows the checks.
+
+use anyhow::Result;
+use itertools::Itertools as _;
+use results::audit::LOAD;
+use results::run::audit::AUDIT;
+use serde_json::json;
+use strategies::lock::Modes;
+use strategies::strategy::{BackendKind, Role};
+
+use crate::audit::checks;
+use crate::audit::settings::Settings;
+use crate::backends::capability::Capability;
+use crate::backends::catalog::supports;
+use crate::failure::Misuse;
+use crate::network::address::host_and_port;
+use crate::plan::{Cell, Persistence, Plan, RedisBackend, ReplicatedBackend};
+
+/// The workload that exercises all `modes` of a lock, with its options.
+fn workload(modes: Modes) -> (&'static str, serde_json::Value) {
+    match modes {
+        Modes { permits: true, .. } => ("concurrency-limit", json!({ "limit": 3, "work": "2ms" })),
+        Modes { shared: true, .. } => ("read-mostly", json!({ "reads": 0.7, "work": "2ms" })),
+        _ => ("lock-only", json!({ "keys": 1, "hold": "2ms" })),
+    }
+}
+
+/// The scenario keys of the load for the locks of `plan`, or for plain locks.
+pub(crate) fn load_of(plan: Option<&Plan>) -> String {
+    let locks = plan.into_iter().flat_map(|it| &it.cells).flat_map(Cell::resolve);
+    let modes =
+        locks.map(|it| it.strategy.modes()).chain(plan.is_none().then_some(Modes::EXCLUSIVE));
+    let workloads = modes.map(workload).unique_by(|it| it.0).map(|(name, it)| json!({ name: it }));
+    let load = json!({
+        "workloads": workloads.collect_vec(),
+        "load": [{ "closed": { "think": "2ms", "spread": "jitter" } }],
+        "clients": { "agents": 2, "instances": 2, "workers": 4 },
+        "lock": { "lease": "10s", "acquire-timeout": "1s" },
+        "warmup": "200ms",
+        "server-warmup": "0s",
+        "measure": "3s",
+        "trials": 1,
+        "gates": [],
+    });
+    load.to_string()
+}
+
+/// Turns `plan`, whose load is from [`load_of`], into an audit with `settings`.
+pub(crate) fn convert(plan: &mut Plan, settings: &Settings) -> Result<()> {
+    let ids = checks::all().map(|it| it.id).chain([LOAD]).collect_vec();
+    if let Some(only) =
+        settings.only.as_ref().filter(|_| !ids.iter().any(|it| settings.selects(it)))
+    {
+        let ids = ids.iter().sorted().join(", ");
+        return Err(
+            Misuse(format!("no property matches `{only}`; the properties are {ids}")).into()
+        );
+    }
+    plan.cells.retain(|cell| {
+        cell.resolve().is_ok_and(|it| workload(it.strategy.modes()).0 == cell.workload.name)
+    });
+    for cell in &plan.cells {
+        admit(plan, cell)?;
+    }
+    if !settings.selects(LOAD) {
+        (plan.trials, plan.controls) = (0, Vec::new());
+    }
+    if checks::all().any(|it| it.needs_replicas() && settings.selects(it.id)) {
+        add_replicas(plan);
+    }
+    plan.effective[AUDIT] = serde_json::to_value(settings)?;
+    Ok(())
+}
+
+/// Rejects a lock that has no servers, or whose servers cannot be reached through a plain proxy.
+fn admit(plan: &Plan, cell: &Cell) -> Result<()> {
+    let role = cell.resolve().map_err(|failure| failure.error)?.entry.role;
+    let (Role::Lock, Some(&kind)) = (role, cell.needs.first()) else {
+        let name = &cell.head.strategy;
+        return Err(Misuse(format!("{name} is not a distributed lock, so it has no audit")).into());
+    };
+    let spec = plan.backends.spec(kind);
+    for server in spec.iter().flat_map(|it| it.external()) {
+        let obstacle = if server.ceiling.is_some() {
+            "has a ceiling, which the checks would not keep to"
+        } else if supports(kind, Capability::Redirects) || host_and_port(&server.address).is_err() {
+            "cannot be reached through a proxy, which the checks need"
+        } else {
+            continue;
+        };
+        return Err(Misuse(format!(
+            "backends.{}: {} {obstacle}; remove the address to audit the lock on managed \
+             servers, which take your `binary` and `config`",
+            kind.name(),
+            server.address
+        ))
+        .into());
+    }
+    Ok(())
+}
+
+/// Adds a master with a replica, on which the locks of a single managed Redis are tested for
+/// failover. It has the configuration of that Redis.
+fn add_replicas(plan: &mut Plan) {
+    let backends = &mut plan.backends;
+    if matches!(backends.redis, Some(RedisBackend::Managed { .. }))
+        && backends.spec(BackendKind::RedisReplicated).is_none()
+    {
+        let persistence = Persistence::None;
+        backends.redis_replicated =
+            Some(ReplicatedBackend::Managed { replicas: 1, sentinels: 0, persistence });
+        if let Some(custom) = backends.custom.get(&BackendKind::Redis).cloned() {
+            backends.custom.insert(BackendKind::RedisReplicated, custom);
+        }
+    }
+}

@@ -1,0 +1,37 @@
+//! The arguments of `lockbench audit`.
+
+use std::path::PathBuf;
+
+use clap::{Args, Command};
+
+use crate::cli::view;
+
+/// The name of the command. The released `Command` enum cannot get a variant for it.
+pub(crate) const AUDIT: &str = "audit";
+
+#[derive(Debug, Args)]
+pub(crate) struct AuditArgs {
+    /// A strategy name, a driver's directory, or a scenario file.
+    pub(crate) target: String,
+    /// The directory for runs; `runs` by default.
+    #[arg(long, value_name = "DIR")]
+    pub(crate) out: Option<PathBuf>,
+    /// Test only the properties that match this pattern (`*` and `?`), such as `release.*`.
+    #[arg(long, value_name = "GLOB")]
+    pub(crate) only: Option<String>,
+}
+
+pub(super) fn command() -> Command {
+    AuditArgs::augment_args(Command::new(AUDIT))
+        .about("Test each property of a lock, and explain its defects")
+        .display_order(1)
+        .args([view::lang(), view::details(), view::allow_exec()])
+        .after_help(
+            "Examples:
+  lockbench audit redis-set-nx
+  lockbench audit my-lock --allow-exec
+  lockbench audit scenario.yaml --only 'renewal.*'
+
+Exit codes: 0 no defect; 1 a defect or an inconclusive check.",
+        )
+}

@@ -1,0 +1,75 @@
+//! `lockbench audit`: tests each property of a lock.
+
+use std::path::Path;
+
+use anyhow::Result;
+use results::report::model::View;
+use results::text::nearest::nearest;
+use serde_json::json;
+
+use crate::audit::plan::{convert, load_of};
+use crate::audit::settings::Settings;
+use crate::cli::arguments::RunArgs;
+use crate::cli::arguments::audit::AuditArgs;
+use crate::cli::commands::run::start;
+use crate::cli::usage::{Misuse, open, planned, variable};
+use crate::cli::view::Launch;
+use crate::exit::Exit;
+use crate::planning::drivers;
+use crate::scenario::Scenario;
+use crate::scenario::syntax::diagnostic::Source;
+
+pub(crate) fn run(args: AuditArgs, quiet: bool, view: View, launch: &Launch) -> Result<Exit> {
+    let AuditArgs { target, out, only } = args;
+    let (source, directory) = read(&target)?;
+    let plan_with = |load: &str| {
+        let mut scenario = Scenario::of_locks(&source, load, directory, &variable);
+        scenario.complaints.extend(drivers::errors(&scenario, &variable, &json!(null)));
+        planned(&scenario)
+    };
+    // The load depends on the kinds of the locks, which only a plan shows.
+    let mut plan = plan_with(&load_of(None))?;
+    plan = plan_with(&load_of(Some(&plan)))?;
+    let scenario = target.clone().into();
+    convert(&mut plan, &Settings { target, only })?;
+    let args = RunArgs {
+        scenario,
+        out,
+        only: None,
+        trial: None,
+        server_warmup: None,
+        resume: None,
+        metrics_address: None,
+        quiet,
+    };
+    start(plan, &source, &args, view, launch)
+}
+
+/// The scenario that `target` stands for, and the driver's directory if it is one.
+fn read(target: &str) -> Result<(Source, Option<&Path>)> {
+    let path = Path::new(target);
+    let of_strategy = |strategy| Source {
+        file: target.to_owned(),
+        text: format!("{}\n", json!({ "name": target, "strategies": [strategy] })),
+    };
+    let names: Vec<&str> = strategies::catalog::all().map(|it| it.name).collect();
+    if names.contains(&target) {
+        return Ok((of_strategy(json!(target)), None));
+    }
+    let file = if path.is_dir() { path.join("scenario.yaml") } else { path.to_owned() };
+    if file.exists() {
+        return Ok((open(&file, &variable)?.source, path.is_dir().then_some(path)));
+    }
+    if path.join("run").is_file() {
+        return Ok((of_strategy(json!({ "external": { "command": ["./run"] } })), Some(path)));
+    }
+    let remedy = match nearest(target, &names) {
+        _ if path.is_dir() => {
+            "it has neither scenario.yaml nor run; see `lockbench driver new`".into()
+        }
+        Some(name) => format!("did you mean `{name}`?"),
+        None => "`lockbench list strategies` shows the strategies".to_owned(),
+    };
+    Err(Misuse(format!("{target} is not a strategy, a driver's directory or a scenario; {remedy}"))
+        .into())
+}

@@ -1,0 +1,197 @@
+//! One connection through a tap.
+
+use std::collections::VecDeque;
+use std::sync::Arc;
+
+use results::audit::timeline::Kind;
+
+use super::resp::{Frame, Undecoded, decode};
+use super::{Effect, Tap};
+use crate::proxy::condition::Direction;
+
+/// The commands that maintain a connection or discover servers. They include all that carry
+/// credentials.
+const HOUSEKEEPING: [&str; 16] = [
+    "ACL", "AUTH", "CLIENT", "CLUSTER", "COMMAND", "CONFIG", "ECHO", "HELLO", "INFO", "MIGRATE",
+    "PING", "QUIT", "READONLY", "ROLE", "SELECT", "SENTINEL",
+];
+
+/// Replaces a rejected command, so that the error reply keeps its place among the other replies.
+const REJECTION: &[u8] = b"*3\r\n$4\r\nEVAL\r\n$63\r\n\
+    return redis.error_reply('BUSY Redis is busy running a script')\r\n$1\r\n0\r\n";
+
+/// A frame that is longer than this ends the decoding of its connection.
+const FRAME_MAX: usize = 1 << 20;
+
+#[derive(Debug)]
+pub(crate) struct Conversation {
+    tap: Arc<Tap>,
+    /// The bytes of the incomplete request, which are not forwarded yet, and of the incomplete reply.
+    request: Vec<u8>,
+    reply: Vec<u8>,
+    /// Whether the traffic is something other than RESP.
+    opaque: bool,
+    in_transaction: bool,
+    /// For each unanswered command, whether it was recorded.
+    unanswered: VecDeque<bool>,
+    /// What happens to the next reply.
+    reply_effect: Option<Effect>,
+}
+
+impl Conversation {
+    pub(crate) const fn new(tap: Arc<Tap>) -> Self {
+        Self {
+            tap,
+            request: Vec::new(),
+            reply: Vec::new(),
+            opaque: false,
+            in_transaction: false,
+            unanswered: VecDeque::new(),
+            reply_effect: None,
+        }
+    }
+
+    /// Whether the trap holds back the bytes of `direction`.
+    pub(crate) fn holds(&self, direction: Direction) -> bool {
+        match (self.tap.triggered(), direction) {
+            (Some(Effect::HoldRequest), Direction::ToServer) => true,
+            (effect @ Some(Effect::HoldReply), Direction::ToClient) => self.reply_effect == effect,
+            _ => false,
+        }
+    }
+
+    /// Takes the next bytes of `direction`, and returns those to forward. `None` resets the
+    /// connection.
+    pub(crate) fn pass(&mut self, direction: Direction, piece: &[u8]) -> Option<Vec<u8>> {
+        if self.tap.triggered() == Some(Effect::Crash) {
+            return None;
+        }
+        match direction {
+            Direction::ToServer => self.pass_request(piece),
+            Direction::ToClient => self.pass_reply(piece),
+        }
+    }
+
+    fn pass_request(&mut self, piece: &[u8]) -> Option<Vec<u8>> {
+        let (commands, bytes) = split(&mut self.request, piece, &mut self.opaque);
+        let (mut counts, was_in_transaction) = (self.opaque, self.in_transaction);
+        if self.opaque {
+            self.tap.record(Kind::Request, &format!("({} bytes)", bytes.len()));
+        }
+        for command in &commands {
+            let name = command.name();
+            let recorded = !HOUSEKEEPING.contains(&&*name);
+            if recorded {
+                self.tap.record(Kind::Request, &command.as_command(&|it| self.tap.safe(it)));
+            }
+            self.unanswered.push_back(recorded);
+            self.in_transaction =
+                name == "MULTI" || self.in_transaction && !matches!(&*name, "EXEC" | "DISCARD");
+            counts |= recorded;
+        }
+        if !counts {
+            return Some(bytes);
+        }
+        let effect = match self.tap.count() {
+            Some(Effect::Reject) if self.opaque || was_in_transaction || self.in_transaction => {
+                Effect::LoseRequest
+            }
+            Some(effect) => effect,
+            None => {
+                // A reply that an earlier trap held back has been delivered.
+                self.reply_effect.take_if(|_| self.tap.triggered().is_none());
+                return Some(bytes);
+            }
+        };
+        self.reply_effect = Some(effect);
+        if effect != Effect::LoseReply {
+            self.tap.remark(effect);
+        }
+        match effect {
+            Effect::LoseRequest | Effect::Crash => None,
+            Effect::Reject => Some(REJECTION.repeat(commands.len())),
+            Effect::HoldRequest | Effect::HoldReply | Effect::LoseReply => Some(bytes),
+        }
+    }
+
+    fn pass_reply(&mut self, piece: &[u8]) -> Option<Vec<u8>> {
+        let (replies, bytes) = split(&mut self.reply, piece, &mut self.opaque);
+        if self.opaque {
+            self.tap.record(Kind::Reply, &format!("({} bytes)", bytes.len()));
+        }
+        let mut answered = self.opaque;
+        for reply in &replies {
+            let published = matches!(&*reply.name(), "MESSAGE" | "PMESSAGE" | "SMESSAGE");
+            if published || self.unanswered.pop_front().unwrap_or(true) {
+                self.tap.record(Kind::Reply, &reply.as_reply(&|it| self.tap.safe(it)));
+                answered |= !published;
+            }
+        }
+        if answered && self.reply_effect == Some(Effect::LoseReply) {
+            self.tap.remark(Effect::LoseReply);
+            return None;
+        }
+        Some(bytes)
+    }
+}
+
+/// Appends `piece` to `buffer`, and removes its complete frames with their bytes. Sets `opaque` if
+/// the bytes are not RESP, after which all are returned undecoded.
+fn split(buffer: &mut Vec<u8>, piece: &[u8], opaque: &mut bool) -> (Vec<Frame>, Vec<u8>) {
+    buffer.extend(piece);
+    let (mut frames, mut rest) = (Vec::new(), &buffer[..]);
+    while !*opaque {
+        match decode(&mut rest) {
+            Ok(frame) => frames.push(frame),
+            Err(Undecoded::Incomplete) if rest.len() <= FRAME_MAX => break,
+            Err(_) => *opaque = true,
+        }
+    }
+    let complete = if *opaque { buffer.len() } else { buffer.len() - rest.len() };
+    (frames, buffer.drain(..complete).collect())
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::Mutex;
+
+    use strategies::driver::secrets::Mask;
+
+    use super::*;
+
+    fn command(words: &str) -> Vec<u8> {
+        let words: Vec<_> = words.split(' ').collect();
+        redis::cmd(words[0]).arg(&words[1..]).get_packed_command()
+    }
+
+    fn conversation() -> (Conversation, Arc<Mutex<Vec<String>>>) {
+        let seen = Arc::<Mutex<Vec<String>>>::default();
+        let list = Arc::clone(&seen);
+        let mask = Arc::new(Mask::new(&["hunter22".to_owned()]));
+        let tap = Tap::new("A", "", Arc::new(move |it| list.lock().unwrap().push(it.text)), mask);
+        (Conversation::new(tap), seen)
+    }
+
+    #[test]
+    fn logins_are_not_recorded_and_secrets_are_masked_however_the_bytes_arrive() {
+        let sent = ["HELLO 3 AUTH me other", "auth other", "SET k hunter22"].map(command).concat();
+        for size in 1..=sent.len() {
+            let (mut talk, seen) = conversation();
+            let pass = |piece| talk.pass(Direction::ToServer, piece).unwrap();
+            assert_eq!(sent.chunks(size).flat_map(pass).collect::<Vec<_>>(), sent);
+            talk.pass(Direction::ToClient, b"%0\r\n-ERR other\r\n+OK\r\n").unwrap();
+            assert_eq!(*seen.lock().unwrap(), ["SET k ***", "OK"]);
+        }
+    }
+
+    #[test]
+    fn trap_takes_the_nth_request_and_skips_housekeeping() {
+        let (mut talk, _) = conversation();
+        talk.tap.arm(Effect::Reject, 2);
+        let mut send = |words| talk.pass(Direction::ToServer, &command(words)).unwrap();
+        assert_eq!([send("GET k"), send("PING")], [command("GET k"), command("PING")]);
+        let rejected = send("DEL k");
+        assert_eq!(decode(&mut &rejected[..]).unwrap().name(), "EVAL");
+        assert_eq!(send("DEL k"), command("DEL k"));
+    }
+}

@@ -1,0 +1,150 @@
+//! A tap on a proxy. It records the commands and replies that pass, and can interfere with the nth
+//! request.
+//!
+//! A *request* is what a client sends at once, such as one command or a pipeline. Commands that
+//! only maintain a connection are neither counted nor recorded, which also keeps logins out of the
+//! record. Protocols other than RESP are recorded by size.
+
+mod conversation;
+mod resp;
+
+use std::sync::{Arc, Mutex, PoisonError};
+
+use results::audit::message::Code;
+use results::audit::timeline::{Kind, Step};
+use strategies::clock::Moment;
+use strategies::driver::secrets::Mask;
+use tokio::sync::watch;
+
+pub(super) use conversation::Conversation;
+
+/// The most characters that are recorded of one argument, and of a whole command or reply.
+const WORD_MAX: usize = 100;
+const LINE_MAX: usize = 400;
+
+/// What a tap does to the request that triggers its trap.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Effect {
+    /// It and all later requests of the client are held back until [`Tap::disarm`].
+    HoldRequest,
+    /// It is delivered, and the replies on its connection are held back until [`Tap::disarm`].
+    HoldReply,
+    /// It is dropped, and its connection is reset.
+    LoseRequest,
+    /// It is delivered, its reply is dropped, and its connection is reset.
+    LoseReply,
+    /// It gets an error reply, and is not executed. Within a transaction, or in a protocol other
+    /// than RESP, it is lost instead.
+    Reject,
+    /// Neither it nor any later request is delivered.
+    Crash,
+}
+
+impl Effect {
+    const fn remark(self) -> Code {
+        match self {
+            Self::HoldRequest => Code::RequestHeld,
+            Self::HoldReply => Code::ReplyHeld,
+            Self::LoseRequest => Code::RequestLost,
+            Self::LoseReply => Code::ReplyLost,
+            Self::Reject => Code::RequestRejected,
+            Self::Crash => Code::Crashed,
+        }
+    }
+}
+
+/// Receives the steps that a tap records, with times of `CLOCK_MONOTONIC`.
+pub(crate) type Sink = Arc<dyn Fn(Step) + Send + Sync>;
+
+pub(crate) struct Tap {
+    client: String,
+    server: String,
+    sink: Sink,
+    mask: Arc<Mask>,
+    /// The effect, and how many requests are left up to the one that triggers it.
+    trap: Mutex<Option<(Effect, usize)>>,
+    /// The effect of the trap, once it has triggered.
+    triggered: watch::Sender<Option<Effect>>,
+}
+
+impl std::fmt::Debug for Tap {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "the tap between {} and {}", self.client, self.server)
+    }
+}
+
+impl Tap {
+    /// A tap whose steps name `client` and `server`.
+    pub(crate) fn new(client: &str, server: &str, sink: Sink, mask: Arc<Mask>) -> Arc<Self> {
+        let (client, server) = (client.to_owned(), server.to_owned());
+        let (trap, triggered) = (Mutex::default(), watch::Sender::new(None));
+        Arc::new(Self { client, server, sink, mask, trap, triggered })
+    }
+
+    /// Applies `effect` to the `nth` request from now, counted from 1.
+    pub(crate) fn arm(&self, effect: Effect, nth: usize) {
+        *self.trap.lock().unwrap_or_else(PoisonError::into_inner) = Some((effect, nth));
+    }
+
+    pub(crate) fn triggered(&self) -> Option<Effect> {
+        *self.triggered.borrow()
+    }
+
+    /// Removes the trap, and delivers whatever it holds back. Returns its effect if it triggered.
+    pub(crate) fn disarm(&self) -> Option<Effect> {
+        let mut trap = self.trap.lock().unwrap_or_else(PoisonError::into_inner);
+        *trap = None;
+        self.triggered.send_replace(None)
+    }
+
+    /// Changes whenever the trap triggers or is removed.
+    pub(super) fn changes(&self) -> watch::Receiver<Option<Effect>> {
+        self.triggered.subscribe()
+    }
+
+    /// Counts a request, and returns the effect if it triggers the trap.
+    fn count(&self) -> Option<Effect> {
+        let mut trap = self.trap.lock().unwrap_or_else(PoisonError::into_inner);
+        let (effect, left) = trap.take()?;
+        if left > 1 {
+            *trap = Some((effect, left - 1));
+            return None;
+        }
+        self.triggered.send_replace(Some(effect));
+        Some(effect)
+    }
+
+    /// One argument without secrets, on one line and shortened.
+    fn safe(&self, word: &str) -> String {
+        let masked = self.mask.apply(word);
+        shortened(&masked.split_whitespace().collect::<Vec<_>>().join(" "), WORD_MAX)
+    }
+
+    fn record(&self, kind: Kind, text: &str) {
+        self.send(Step::new(now_us(), kind, &self.client, shortened(text, LINE_MAX)));
+    }
+
+    fn remark(&self, effect: Effect) {
+        self.send(Step::event(now_us(), &self.client, effect.remark().into()));
+    }
+
+    fn send(&self, mut step: Step) {
+        step.server.clone_from(&self.server);
+        (self.sink)(step);
+    }
+}
+
+/// The time of a step that happens now.
+pub(crate) fn now_us() -> u64 {
+    Moment::now().0 / 1_000
+}
+
+/// `text` with at most `most` characters. The end is kept too, because names differ there.
+pub(crate) fn shortened(text: &str, most: usize) -> String {
+    let characters: Vec<char> = text.chars().collect();
+    if characters.len() <= most {
+        return text.to_owned();
+    }
+    let (head, tail) = (most - most / 5 - 1, characters.len() - most / 5);
+    characters[..head].iter().chain(&['…']).chain(&characters[tail..]).collect()
+}

@@ -1,0 +1,77 @@
+//! The result of `lockbench audit`: one finding for each property of each lock.
+
+pub mod message;
+pub mod timeline;
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::audit::message::Message;
+use crate::audit::timeline::Step;
+use crate::text::lang::Lang;
+
+/// The property that the cells of an audit test: exclusion under a short contended load.
+pub const LOAD: &str = "exclusion.load";
+
+/// The result of testing one property.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+#[schemars(rename = "AuditResult")]
+#[non_exhaustive]
+pub enum Outcome {
+    /// The lock has the property.
+    Pass,
+    /// The lock lacks the property, and a correct lock of its class has it.
+    Defect,
+    /// No lock of this class has the property.
+    Inherent,
+    /// The check could not decide.
+    Inconclusive,
+    /// The lock does not claim the property, or its servers cannot be tested for it.
+    NotApplicable,
+}
+
+impl Outcome {
+    /// Whether it fails the audit.
+    pub const fn fails(self) -> bool {
+        matches!(self, Self::Defect | Self::Inconclusive)
+    }
+}
+
+/// What an audit found out about one property of one lock.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[schemars(rename = "AuditFinding")]
+#[non_exhaustive]
+pub struct Finding {
+    /// The strategy, as its cell names it.
+    pub strategy: String,
+    /// The id of the property, such as `release.late`.
+    pub property: String,
+    /// The result.
+    pub result: Outcome,
+    /// `messages` in English.
+    pub detail: String,
+    /// What happened, or why the property was not tested; one sentence each.
+    pub messages: Vec<Message>,
+    /// The command that repeats only this check.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub command: Option<String>,
+    /// The steps that led to the result; empty for `pass` and `not-applicable`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub timeline: Vec<Step>,
+}
+
+impl Finding {
+    /// A finding without a command or a timeline.
+    pub fn new(strategy: &str, property: &str, result: Outcome, messages: Vec<Message>) -> Self {
+        Self {
+            strategy: strategy.to_owned(),
+            property: property.to_owned(),
+            result,
+            detail: message::sentences(&messages, Lang::En),
+            messages,
+            command: None,
+            timeline: Vec::new(),
+        }
+    }
+}
