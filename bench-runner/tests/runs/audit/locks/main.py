@@ -1,0 +1,30 @@
+"""Correct and deliberately broken locks for the tests of `lockbench audit`.
+
+main.py NAME      serves the named lock as a driver
+main.py --list    prints each lock's name, correctness and `external` options as JSON
+"""
+
+import importlib
+import json
+import sys
+from pathlib import Path
+
+
+def main(arguments):
+    sys.dont_write_bytecode = True
+    sys.path.append(str(Path(__file__).resolve().parents[5] / "drivers" / "python"))
+    from base import LOCKS
+    from driver import serve
+
+    for subject in ["plain", "renewing", "reentrant", "quorum", "shared"]:
+        importlib.import_module(subject)
+    if arguments == ["--list"]:
+        listed = [{"name": name, "correct": lock.correct, "options": lock.options} for name, lock in LOCKS.items()]
+        print(json.dumps(listed, indent=2))
+    elif len(arguments) == 1 and arguments[0] in LOCKS:
+        serve(arguments[0], "1", LOCKS[arguments[0]])
+    else:
+        sys.exit(f"usage: main.py --list | NAME\nnames: {', '.join(LOCKS)}")
+
+
+main(sys.argv[1:])

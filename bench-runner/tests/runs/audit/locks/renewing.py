@@ -1,0 +1,83 @@
+"""Locks with a watchdog thread that renews the lease."""
+
+import threading
+
+from base import Lock, broken, correct
+from driver import Held
+from resp import FAILURES
+
+RENEW = "if redis.call('GET', KEYS[1]) == ARGV[1] then return redis.call('PEXPIRE', KEYS[1], ARGV[2]) else return 0 end"
+
+
+@correct("renewing")
+class Renewing(Lock):
+    """Renews after a third of the lease, and retries soon after an error."""
+
+    options = {"renews": True}
+
+    def __init__(self, request):
+        super().__init__(request)
+        self.closed = False
+
+    def hold(self, key, owner, request, taken):
+        released = threading.Event()
+        if request["renew"]:
+            threading.Thread(target=self.watch, args=[key, owner, request["lease_ms"], released]).start()
+        return Held(lambda: released.set() or self.release(key, owner))
+
+    def watch(self, key, owner, lease_ms, released):
+        delay = period = lease_ms / 3000
+        while not released.wait(delay) and not self.closed:
+            try:
+                if not self.renew(key, owner, lease_ms):
+                    return
+                delay = period
+            except FAILURES:
+                delay = min(period, 0.05)
+
+    def renew(self, key, owner, lease_ms):
+        """Returns whether the watchdog should continue."""
+        return self.redis.script(RENEW, [key], owner, lease_ms)
+
+    def close(self):
+        self.closed = True
+
+
+@broken("renewal-without-owner-check")
+class RenewalWithoutOwnerCheck(Renewing):
+    """Renews with a plain PEXPIRE."""
+
+    def renew(self, key, owner, lease_ms):
+        return self.redis("PEXPIRE", key, lease_ms)
+
+
+@broken("renews-once")
+class RenewsOnce(Renewing):
+    """Does not schedule a second renewal."""
+
+    def renew(self, key, owner, lease_ms):
+        super().renew(key, owner, lease_ms)
+        return False
+
+
+@broken("watchdog-dies-on-error")
+class WatchdogDiesOnError(Renewing):
+    """Stops renewing at the first error."""
+
+    def renew(self, key, owner, lease_ms):
+        try:
+            return super().renew(key, owner, lease_ms)
+        except FAILURES:
+            return False
+
+
+@broken("watchdog-not-stopped")
+class WatchdogNotStopped(Renewing):
+    """Sends renewals until the client is closed, so a failed release keeps the key for ever."""
+
+    def watch(self, key, owner, lease_ms, released):
+        super().watch(key, owner, lease_ms, threading.Event())
+
+    def renew(self, key, owner, lease_ms):
+        super().renew(key, owner, lease_ms)
+        return True
