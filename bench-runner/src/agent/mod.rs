@@ -3,6 +3,7 @@
 //! for agents in other languages.
 
 mod cpu;
+pub(crate) mod directed;
 pub mod load;
 pub mod pool;
 pub(crate) mod process;
@@ -19,12 +20,11 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, anyhow};
 use nix::sys::resource::{Resource, getrlimit, setrlimit};
-use nix::time::{ClockId, clock_gettime};
 use results::history::event::Outcome;
 use results::history::session_timeout::SessionTimeout;
 use strategies::clock::Moment;
 use strategies::probe::Point;
-use tokio::runtime::{Builder, LocalOptions, Runtime};
+use tokio::runtime::{Builder, LocalOptions};
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 use tokio::sync::watch;
@@ -34,6 +34,7 @@ use workloads::session::recorder::Gauge;
 use workloads::session::trap::Trap;
 
 use crate::agent::cpu::{CpuWindow, cpu_us};
+use crate::agent::directed::protocol::GREETING;
 use crate::agent::load::contender::ContenderInputs;
 use crate::agent::load::instance::{Ended, Instance, Wish};
 use crate::agent::protocol::{
@@ -41,6 +42,7 @@ use crate::agent::protocol::{
 };
 use crate::exit::Exit;
 use crate::os::terminal;
+use crate::os::wall_clock::own_offset;
 
 /// How long operations in flight may continue after a stop command.
 const STOP_WITHIN: Duration = Duration::from_secs(1);
@@ -57,11 +59,8 @@ const FORMAT: u32 = 1;
 
 /// Reads an assignment from standard input and runs it to completion.
 pub fn run() -> Exit {
-    let outcome = prepare().and_then(|(runtime, FirstLine { assignment, contender })| {
-        let done = runtime.block_on(run_assignment(Arc::new(assignment), contender));
-        // The thread that reads standard input may wait for a line that never comes.
-        runtime.shutdown_background();
-        send_report(&Report::Done(done?))
+    let outcome = prepare().and_then(|line| {
+        if line.trim_end() == GREETING { run_directed() } else { run_load(&line) }
     });
     match outcome {
         Ok(()) => Exit::Pass,
@@ -74,27 +73,39 @@ pub fn run() -> Exit {
     }
 }
 
-fn prepare() -> Result<(Runtime, FirstLine)> {
+/// Sets the process up, and returns the first line.
+fn prepare() -> Result<String> {
     die_with_parent()?;
     let (soft, hard) = getrlimit(Resource::RLIMIT_NOFILE)?;
     if soft < hard {
         setrlimit(Resource::RLIMIT_NOFILE, hard, hard)?;
     }
-    let runtime = Builder::new_current_thread().enable_all().build()?;
     let mut line = String::new();
     std::io::stdin().lock().read_line(&mut line)?;
+    Ok(line)
+}
+
+fn run_directed() -> Result<()> {
+    let runtime = Builder::new_current_thread().enable_all().build_local(LocalOptions::default())?;
+    runtime.block_on(directed::server::serve(read_lines(|line| line)?))
+}
+
+fn run_load(line: &str) -> Result<()> {
     // The line may carry credentials, so the error must not quote it.
-    let briefing: FirstLine = serde_json::from_str(&line).map_err(|error| {
+    let FirstLine { assignment, contender } = serde_json::from_str(line).map_err(|error| {
         anyhow!("the first line is not a valid assignment (column {})", error.column())
     })?;
-    let assignment = &briefing.assignment;
     if assignment.format != FORMAT {
         return Err(anyhow!(
             "unsupported protocol format {}, expected {FORMAT}",
             assignment.format
         ));
     }
-    Ok((runtime, briefing))
+    let runtime = Builder::new_current_thread().enable_all().build()?;
+    let done = runtime.block_on(run_assignment(Arc::new(assignment), contender));
+    // The thread that reads standard input may wait for a line that never comes.
+    runtime.shutdown_background();
+    send_report(&Report::Done(done?))
 }
 
 /// Kills this process when the controller dies, since nothing else would stop it.
@@ -187,7 +198,7 @@ impl Agent {
                 self.trap.set(point_named(&point)?, snap);
             }
             Some(Line::Order(Order::RemoveTrap)) => self.trap.remove(),
-            Some(Line::Order(Order::TellTime)) => send_report(&Report::Time(wall_clock_ahead()?))?,
+            Some(Line::Order(Order::TellTime)) => send_report(&Report::Time(own_offset()?))?,
             Some(Line::Order(Order::Stop)) => self.halt(Moment::now() + STOP_WITHIN),
             Some(Line::Cue(Cue::Race { point, token })) => {
                 self.trap.race(point_named(&point)?, &token, self.assignment.agent);
@@ -284,24 +295,29 @@ fn send_report(report: &Report) -> Result<()> {
     output.write_all(&line).and_then(|()| output.flush()).context("could not report")
 }
 
-/// Reads commands on a separate thread, which may block forever. The channel closes with standard
-/// input.
-fn read_orders() -> Result<UnboundedReceiver<Result<Line>>> {
-    let (sender, orders) = unbounded_channel();
+/// Reads and parses lines on a separate thread, which may block forever. The channel closes with
+/// standard input.
+fn read_lines<T: Send + 'static>(parse: fn(String) -> T) -> Result<UnboundedReceiver<T>> {
+    let (sender, parsed) = unbounded_channel();
     std::thread::Builder::new().name("orders".into()).spawn(move || {
-        for line in std::io::stdin().lock().lines().map_while(Result::ok) {
-            let order = serde_json::from_str(&line).with_context(|| {
-                format!(
-                    "unknown command `{line}`, expected `start`, `stop`, `set-trap`, \
-                     `remove-trap`, `tell-time`, `race` or `contend`"
-                )
-            });
-            if sender.send(order).is_err() {
-                return;
-            }
-        }
+        std::io::stdin()
+            .lock()
+            .lines()
+            .map_while(Result::ok)
+            .try_for_each(|it| sender.send(parse(it)))
     })?;
-    Ok(orders)
+    Ok(parsed)
+}
+
+fn read_orders() -> Result<UnboundedReceiver<Result<Line>>> {
+    read_lines(|line| {
+        serde_json::from_str(&line).with_context(|| {
+            format!(
+                "unknown command `{line}`, expected `start`, `stop`, `set-trap`, `remove-trap`, \
+                 `tell-time`, `race` or `contend`"
+            )
+        })
+    })
 }
 
 fn point_named(name: &str) -> Result<Point> {
@@ -356,11 +372,4 @@ fn run_instance(
         let _ = events.send(InstanceEvent::Ready(instance.gauge(), instance.session_timeout()));
         Box::pin(instance.run(assignment, wish)).await
     })
-}
-
-/// The offset of this process's wall clock from its monotonic clock, in nanoseconds.
-fn wall_clock_ahead() -> Result<i64> {
-    let wall = clock_gettime(ClockId::CLOCK_REALTIME).context("the wall clock cannot be read")?;
-    let wall = wall.tv_sec() * 1_000_000_000 + wall.tv_nsec();
-    Ok(wall - i64::try_from(Moment::now().0)?)
 }

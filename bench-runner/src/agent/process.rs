@@ -64,6 +64,23 @@ pub struct AgentEnd {
     pub recording_stopped: Option<String>,
 }
 
+/// Starts `lockbench agent` in the process group `group`, or in one of its own.
+pub(super) fn launch(
+    program: &Path,
+    (log, clock): (File, Option<&WallClock>),
+    group: Option<i32>,
+) -> Result<(Child, ChildStdin, ChildStdout)> {
+    let mut command = Command::new(program);
+    command.arg("agent").process_group(group.unwrap_or(0)).kill_on_drop(true);
+    command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(log);
+    command.envs(clock.into_iter().flat_map(WallClock::environment));
+    tie(command.as_std_mut(), Signal::SIGKILL);
+    let mut child = command.spawn().context("could not start an agent")?;
+    let input = child.stdin.take().context("an agent has no standard input")?;
+    let output = child.stdout.take().context("an agent has no standard output")?;
+    Ok((child, input, output))
+}
+
 impl AgentProcess {
     pub(crate) fn spawn(
         program: &Path,
@@ -71,15 +88,7 @@ impl AgentProcess {
         (log, clock): (File, Option<WallClock>),
         group: Option<i32>,
     ) -> Result<(Self, ChildStdout)> {
-        let mut command = Command::new(program);
-        command.arg("agent").process_group(group.unwrap_or(0)).kill_on_drop(true);
-        command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(log);
-        command.envs(clock.iter().flat_map(WallClock::environment));
-        tie(command.as_std_mut(), Signal::SIGKILL);
-        let mut child = command.spawn().context("could not start an agent")?;
-        let input = child.stdin.take().context("an agent has no standard input")?;
-        let output = child.stdout.take().context("an agent has no standard output")?;
-
+        let (child, input, output) = launch(program, (log, clock.as_ref()), group)?;
         let agent = Self {
             assignment: assignment.clone(),
             histories: assignment.histories().collect(),

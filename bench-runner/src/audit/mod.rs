@@ -1,17 +1,9 @@
-//! `lockbench audit`.
+//! The checks of `lockbench audit`. Each is a short script that directs a few real clients, and the
+//! proxies in front of them, to test one property of a lock.
 
-mod checks {
-    pub(crate) struct Check {
-        pub(crate) id: &'static str,
-    }
-    impl Check {
-        pub(crate) const fn needs_replicas(&self) -> bool {
-            self.id.is_empty()
-        }
-    }
-    pub(crate) fn all() -> impl Iterator<Item = Check> {
-        [].into_iter()
-    }
-}
+mod checks;
+pub(crate) mod keys;
 pub(crate) mod plan;
+mod rig;
+pub(crate) mod runner;
 pub(crate) mod settings;

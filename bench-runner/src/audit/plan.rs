@@ -14,6 +14,7 @@ use crate::backends::capability::Capability;
 use crate::backends::catalog::supports;
 use crate::failure::Misuse;
 use crate::network::address::host_and_port;
+use crate::plan::backend_spec::BackendSpec;
 use crate::plan::{Cell, Persistence, Plan, RedisBackend, ReplicatedBackend};
 
 /// The workload that exercises all `modes` of a lock, with its options.
@@ -80,7 +81,7 @@ fn admit(plan: &Plan, cell: &Cell) -> Result<()> {
         return Err(Misuse(format!("{name} is not a distributed lock, so it has no audit")).into());
     };
     let spec = plan.backends.spec(kind);
-    for server in spec.iter().flat_map(|it| it.external()) {
+    for server in spec.iter().flat_map(BackendSpec::external) {
         let obstacle = if server.ceiling.is_some() {
             "has a ceiling, which the checks would not keep to"
         } else if supports(kind, Capability::Redirects) || host_and_port(&server.address).is_err() {

@@ -71,14 +71,29 @@ pub(crate) struct Locks<'a> {
 impl<'a> Locks<'a> {
     /// The locks `<prefix>:<key>` of `strategy`, for each of `keys`.
     pub(crate) fn new(strategy: &'a dyn Strategy, prefix: &'a str, keys: &'a [u32]) -> Self {
+        Self::mapped(strategy, prefix, keys.len(), move |it| {
+            Some(format!("{prefix}:{}", keys.get(it)?))
+        })
+    }
+
+    /// The locks of `strategy` with these `names`, which start with `prefix`.
+    pub(crate) fn named(strategy: &'a dyn Strategy, prefix: &'a str, names: &'a [&str]) -> Self {
+        Self::mapped(strategy, prefix, names.len(), |it| Some((*names.get(it)?).to_owned()))
+    }
+
+    fn mapped(
+        strategy: &'a dyn Strategy,
+        prefix: &'a str,
+        count: usize,
+        nth: impl Fn(usize) -> Option<String> + Copy + 'a,
+    ) -> Self {
         let real_name = move |name: &str| {
-            let index = name.rsplit_once(':').and_then(|(_, index)| index.parse::<usize>().ok());
-            let key = index.and_then(|index| keys.get(index));
-            key.map_or_else(|| name.to_owned(), |key| format!("{prefix}:{key}"))
+            let index = name.rsplit_once(':').and_then(|(_, index)| index.parse().ok());
+            index.and_then(nth).unwrap_or_else(|| name.to_owned())
         };
         Self {
             prefix,
-            count: keys.len().try_into().unwrap_or(u32::MAX),
+            count: count.try_into().unwrap_or(u32::MAX),
             of: Box::new(move |name| strategy.objects(&real_name(name))),
             kept: Box::new(move |name| strategy.keeps(&real_name(name))),
         }

@@ -152,7 +152,7 @@ impl Links {
 
     /// Returns the proxy settings for one link to each of `servers`. They rewrite every announced
     /// port to the port of the matching link.
-    fn redirecting(&self, servers: &[(String, ServerAddress)]) -> Result<Vec<Adapter>> {
+    pub(crate) fn redirecting(&self, servers: &[(String, ServerAddress)]) -> Result<Vec<Adapter>> {
         let own = servers.iter().map(|_| free_port()).collect::<Result<Vec<_>, _>>()?;
         let mut ports = Vec::new();
         for ((name, address), own) in servers.iter().zip(&own) {

@@ -25,8 +25,9 @@ const VARIABLE: &str = "LOCKBENCH_LOG";
 const CRATE: &str = concat!(env!("CARGO_CRATE_NAME"), "::");
 
 /// The top-level modules that log. `LOCKBENCH_LOG` can set a level for each, as in `faults=debug`.
-const TARGETS: [&str; 13] = [
+const TARGETS: [&str; 14] = [
     "agent",
+    "audit",
     "backends",
     "cli",
     "drivers",

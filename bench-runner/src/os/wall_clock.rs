@@ -4,7 +4,10 @@ use std::ffi::OsString;
 use std::io;
 use std::time::Duration;
 
+use anyhow::Context as _;
 use clock_shim::{Clock, Shim};
+use nix::time::{ClockId, clock_gettime};
+use strategies::clock::Moment;
 
 /// The wall clock of one process.
 #[derive(Debug)]
@@ -52,4 +55,11 @@ impl WallClock {
         self.ahead = 0;
         Ok(())
     }
+}
+
+/// The offset of this process's wall clock from its monotonic clock, in nanoseconds.
+pub(crate) fn own_offset() -> anyhow::Result<i64> {
+    let wall = clock_gettime(ClockId::CLOCK_REALTIME).context("the wall clock cannot be read")?;
+    let wall = wall.tv_sec() * 1_000_000_000 + wall.tv_nsec();
+    Ok(wall - i64::try_from(Moment::now().0)?)
 }

@@ -16,6 +16,7 @@ use serde_json::Value;
 use strategies::strategy::BackendKind;
 use workloads::workload::RegisterSetup;
 
+use crate::audit::keys::{self, Keys};
 use crate::backends::catalog;
 use crate::backends::lock_objects::{BATCH, LockObjects, Locks};
 use crate::backends::login::either;
@@ -23,7 +24,7 @@ use crate::ceilings;
 use crate::os::signals::Signals;
 use crate::plan::backend_spec::{BackendSpec, External};
 use crate::plan::resolved::ResolvedCell;
-use crate::plan::{Backends, Plan};
+use crate::plan::{Backends, Cell, Plan};
 use crate::run::capacity::probes;
 use crate::store::run_directory::{JOURNAL_FILE, Journal, RunDirectory, read_json};
 use crate::trial::footprint::{self, is_uncleaned};
@@ -75,6 +76,9 @@ pub async fn clean(directory: &RunDirectory, plan: &Plan) -> Result<Cleaned> {
             let done = deleted.and_then(|_| footprint::unmark(&marker));
             failed = failed.and(done.with_context(|| format!("{}, warm-up", cell.head.id)));
         }
+        let deleted = clean_checks(directory, (cell, &tag), plan).await;
+        cleaned.locks += deleted.as_ref().unwrap_or(&0);
+        failed = failed.and(deleted.map(drop).with_context(|| format!("{}, audit", cell.head.id)));
         for trial in uncleaned_trials(&directory.path().join("cells").join(&cell.head.id)) {
             let probe = probe.as_ref().filter(|it| it.tag == tag && it.trial == trial);
             let cell = probe.map_or(cell, |it| &it.cell.saved);
@@ -88,6 +92,18 @@ pub async fn clean(directory: &RunDirectory, plan: &Plan) -> Result<Cleaned> {
         }
     }
     failed.and(clean_preflight(directory, plan).await).map(|()| cleaned)
+}
+
+/// Deletes the keys that the checks of an audit used for `cell`, and returns how many were there.
+async fn clean_checks(
+    directory: &RunDirectory,
+    (cell, tag): (&Cell, &str),
+    plan: &Plan,
+) -> Result<u64> {
+    let strategy = cell.resolve().map_err(|failure| failure.error)?.strategy;
+    let deleting =
+        async |locks: &Locks<'_>| delete(&plan.backends, &cell.needs, locks.objects()).await;
+    Keys::of(directory, tag).clean(&*strategy, deleting).await
 }
 
 /// The trials in the folder of a `cell` that may have left keys, including re-runs and the trials
@@ -197,13 +213,18 @@ pub fn hint(out: &Path) -> Option<String> {
     let servers = servers.filter_map(|(_, it)| it["address"].as_str()).unique().collect_vec();
     let cells = fs::read_dir(run.join("cells")).into_iter().flatten().flatten();
     let trials: usize = cells.map(|cell| uncleaned_trials(&cell.path()).len()).sum();
-    let mut files = fs::read_dir(&run).ok()?.flatten();
-    let warming = files.any(|it| it.file_name().to_string_lossy().starts_with(WARMUP));
+    let files = fs::read_dir(&run).ok()?.flatten().map(|it| it.file_name()).collect_vec();
+    let marked = |prefix| files.iter().any(|it| it.to_string_lossy().starts_with(prefix));
+    let phase = match trials {
+        0 if marked(WARMUP) => "a warm-up".to_owned(),
+        0 if marked(keys::MARKER) => "its checks".to_owned(),
+        0 => return None,
+        _ => format!("{trials} trial(s)"),
+    };
     // A run that is still in progress cleans up after itself.
-    if servers.is_empty() || trials == 0 && !warming || RunDirectory::is_busy(&run) {
+    if servers.is_empty() || RunDirectory::is_busy(&run) {
         return None;
     }
-    let phase = if trials == 0 { "a warm-up".to_owned() } else { format!("{trials} trial(s)") };
     Some(format!(
         "the run {} was aborted in {phase} and may have left keys on {} with the prefix {}; `lockbench clean {}` deletes only those keys",
         journal.run,

@@ -6,6 +6,8 @@ use std::path::Path;
 
 use anyhow::Context as _;
 
+use crate::audit::runner::CONNECTIONS;
+use crate::audit::settings::Settings;
 use crate::backends::provider::Setup;
 use crate::failure::Failure;
 use crate::plan::{Cell, Plan};
@@ -39,7 +41,9 @@ impl Testbeds {
         program: &Path,
         directory: &RunDirectory,
     ) -> Result<Self, Failure> {
-        let (mut all, connections) = (Vec::new(), limits::most_connections(&widest(whole)));
+        let for_checks = Settings::of(&whole.effective).map_or(0, |_| CONNECTIONS);
+        let (mut all, connections) =
+            (Vec::new(), limits::most_connections(&widest(whole)).max(for_checks));
         tracing::info!(directory = %directory.path().display(), "starting the servers of the run");
         let inputs = inputs(whole, &|name| std::env::var(name).ok())?;
         let marker = directory.path().join(cleanup::PREFLIGHT);

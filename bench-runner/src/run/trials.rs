@@ -10,11 +10,13 @@ use results::capacity::PROBE_FILE;
 use strategies::strategy::Role;
 use tracing::debug;
 
+use crate::audit::runner::audit;
+use crate::audit::settings::Settings;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::fleet::Fleet;
 use crate::os::signals::Signals;
-use crate::plan::{Keep, Plan};
+use crate::plan::{Cell, Keep, Plan};
 use crate::planning::{OVERHEAD, cleanup_time};
 use crate::run::judging::{self, Ledger};
 use crate::run::source::{self, Batch};
@@ -44,6 +46,9 @@ impl Trials<'_> {
     /// Runs all trials (planned ones, then re-runs or a capacity search), until one fails or the
     /// user interrupts.
     pub(super) async fn run(mut self, ledger: &mut Ledger<'_>) -> Result<(), Failure> {
+        if let Some(settings) = Settings::of(&self.plan.effective) {
+            Box::pin(self.check_properties(&settings, ledger)).await?;
+        }
         for mut source in source::of_run(self.plan, self.directory.path()) {
             while self.signals.exit().is_none()
                 && let Some(Batch { trials, reason }) = source.next(ledger)?
@@ -61,6 +66,40 @@ impl Trials<'_> {
             }
         }
         Ok(())
+    }
+
+    /// Runs the checks of an audit on each lock. The trials of its cells follow.
+    async fn check_properties(
+        &mut self,
+        settings: &Settings,
+        ledger: &mut Ledger<'_>,
+    ) -> Result<(), Failure> {
+        let (plan, run_file) = (self.plan, self.directory.path().join(RUN_FILE));
+        for (number, cell) in plan.cells.iter().enumerate() {
+            if self.signals.exit().is_some() {
+                break;
+            }
+            let ((mut context, _), tag) = (self.context(cell), number.to_string());
+            audit(&mut context, (plan, settings), (cell, &tag), &mut |it| ledger.found(it)).await?;
+            ledger.save(&run_file)?;
+        }
+        Ok(())
+    }
+
+    /// What a trial of `cell` runs with, and the process ids that its servers had at their warm-up.
+    fn context(&mut self, cell: &Cell) -> (TrialContext<'_>, &BTreeMap<String, u32>) {
+        let Servers { testbed, processes, .. } = self.testbeds.of(cell);
+        let context = TrialContext {
+            directory: self.directory,
+            testbed,
+            program: self.program,
+            signals: &mut self.signals,
+            display: self.display,
+            slo_response: self.plan.slo_response,
+            neighbour: self.plan.neighbour,
+            clock_step_back_ns: self.clock_step_back_ns,
+        };
+        (context, processes)
     }
 
     async fn run_batch(
@@ -81,18 +120,8 @@ impl Trials<'_> {
             if self.signals.exit().is_some() {
                 break;
             }
-            let Servers { testbed, processes, .. } = self.testbeds.of(&job.cell);
-            let mut context = TrialContext {
-                directory: self.directory,
-                testbed,
-                program: self.program,
-                signals: &mut self.signals,
-                display: self.display,
-                slo_response: plan.slo_response,
-                neighbour: plan.neighbour,
-                clock_step_back_ns: self.clock_step_back_ns,
-            };
-            run_trial(&mut context, (plan, job), processes, ledger, self.fleet).await?;
+            let (fleet, (mut context, processes)) = (self.fleet, self.context(&job.cell));
+            run_trial(&mut context, (plan, job), processes, ledger, fleet).await?;
         }
         Ok(())
     }

@@ -6,6 +6,7 @@ use results::capacity::Settings;
 use results::text::quantity::quantity;
 use tokio::runtime::Builder;
 
+use crate::audit;
 use crate::cli::arguments::CleanArgs;
 use crate::cli::usage::{Misuse, plan_of, variable};
 use crate::exit::Exit;
@@ -32,7 +33,13 @@ pub fn run(args: &CleanArgs) -> anyhow::Result<Exit> {
     let saved = SavedRun::open(directory.path())?;
     let saved_scenario = directory.path().join(SCENARIO_FILE);
     let text = std::fs::read_to_string(&saved_scenario).unwrap_or_default();
-    let plan = if args.scenario.is_none() && (text.is_empty() || text.contains("***")) {
+    let plan = if audit::settings::Settings::of(&saved.plan()["effective"]).is_some() {
+        // The scenario of an audit gives only its locks and servers.
+        let original = args.scenario.as_ref().map(std::fs::read_to_string).transpose();
+        let original =
+            original.map_err(|error| Misuse(format!("could not read --scenario: {error}")))?;
+        restore::plan(saved.plan(), &original.unwrap_or(text))?
+    } else if args.scenario.is_none() && (text.is_empty() || text.contains("***")) {
         // Masking the credentials may have made the saved scenario invalid. If so, fall back to
         // `plan.json`.
         let intact = Plan::from_scenario(&Scenario::parse("", &text, &variable)).ok();

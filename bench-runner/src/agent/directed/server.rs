@@ -1,0 +1,160 @@
+//! The side of a directed agent that runs the calls.
+
+use std::cell::RefCell;
+use std::collections::HashMap;
+use std::io::Write as _;
+use std::rc::Rc;
+
+use anyhow::{Context as _, Result};
+use strategies::catalog::roster;
+use strategies::clock::Moment;
+use strategies::lock::{
+    self, AcquireRequest, Acquisition, Lease, LockClient, LockInstance, Release,
+};
+use strategies::probe::Silent;
+use strategies::strategy::{Endpoints, InstanceSetup, ServerAddress};
+use tokio::sync::mpsc::UnboundedReceiver;
+use tokio::sync::{Mutex, watch};
+use tokio::task::JoinSet;
+
+use crate::agent::directed::protocol::{Answer, Call, Mode, Order, Report, Servers};
+use crate::os::wall_clock::own_offset;
+use crate::plan::Chosen;
+
+struct Instance {
+    lock: RefCell<Option<Box<dyn LockInstance>>>,
+    workers: Vec<Mutex<Worker>>,
+    closed: watch::Sender<bool>,
+}
+
+struct Worker {
+    client: Box<dyn LockClient>,
+    /// In the order of their acquisition.
+    leases: Vec<Lease>,
+}
+
+type Instances = RefCell<HashMap<u32, Rc<Instance>>>;
+
+/// Runs the calls in `lines` until they end. Needs a runtime that supports `spawn_local`.
+pub(crate) async fn serve(mut lines: UnboundedReceiver<String>) -> Result<()> {
+    let (instances, mut calls) = (Rc::<Instances>::default(), JoinSet::new());
+    while let Some(line) = lines.recv().await {
+        // The line may carry credentials, so the error must not quote it.
+        let order = serde_json::from_str(&line).ok().context("invalid call")?;
+        calls.spawn_local(report(Rc::clone(&instances), order));
+        while calls.try_join_next().is_some() {}
+    }
+    Ok(())
+}
+
+async fn report(instances: Rc<Instances>, Order { number, instance, call }: Order) -> Result<()> {
+    let Moment(called) = Moment::now();
+    let answer = answer(&instances, instance, call).await;
+    let answer = answer.unwrap_or_else(|error| Answer::Failed(format!("{error:#}")));
+    let line =
+        serde_json::to_string(&Report { number, called, returned: Moment::now().0, answer })?;
+    Ok(writeln!(std::io::stdout().lock(), "{line}")?)
+}
+
+async fn answer(instances: &Instances, number: u32, call: Call) -> Result<Answer> {
+    let known = instances.borrow().get(&number).cloned().context("the client is not open");
+    match call {
+        Call::Open { strategy, servers, workers } => {
+            let instance = Instance::open(&strategy, &setup(servers, number, workers)).await?;
+            let session = instance.lock.borrow().as_ref().and_then(|it| it.session_timeout());
+            instances.borrow_mut().insert(number, Rc::new(instance));
+            Ok(Answer::Opened(session))
+        }
+        Call::Acquire { worker, key, mode, lock } => {
+            let mode = match mode {
+                Mode::Exclusive => lock::Mode::Exclusive,
+                Mode::Shared => lock::Mode::Shared,
+                Mode::Permit(of) => lock::Mode::Permit { of },
+            };
+            let (patience, lease) = (lock.patience, lock.policy());
+            let request = AcquireRequest { key: key.into(), mode, patience, lease };
+            known?.with(worker, async |it| it.acquire(&request).await).await
+        }
+        Call::Release { worker, key } => {
+            known?.with(worker, async |it| it.release(&key).await).await
+        }
+        Call::Close => {
+            let instance = known?;
+            instances.borrow_mut().remove(&number);
+            instance.closed.send_replace(true);
+            instance.lock.take().context("the client is not open")?.close().await?;
+            Ok(Answer::Closed)
+        }
+        Call::Clock => Ok(Answer::Clock(own_offset()?)),
+    }
+}
+
+fn setup(servers: Servers, number: u32, workers: u32) -> InstanceSetup {
+    let Servers { redis, redis_quorum, services, folder } = servers;
+    let seed: u64 = rand::random();
+    InstanceSetup {
+        endpoints: Endpoints {
+            redis: redis.map(ServerAddress::new),
+            redis_quorum: redis_quorum.into_iter().map(ServerAddress::new).collect(),
+            witness: None,
+            folder,
+            services: services
+                .into_iter()
+                .map(|(kind, it)| (kind, ServerAddress::new(it)))
+                .collect(),
+        },
+        identity: format!("{:08x}-{number}", seed >> 32).into(),
+        workers,
+        seed,
+    }
+}
+
+impl Instance {
+    async fn open(chosen: &Chosen, setup: &InstanceSetup) -> Result<Self> {
+        let entry = roster::find(&chosen.name).context("unknown strategy")?;
+        let lock = (entry.build)(&chosen.options)?.open(setup, Rc::new(Silent)).await?;
+        let mut workers = Vec::new();
+        for worker in 0..setup.workers {
+            workers.push(Mutex::new(Worker {
+                client: lock.client(worker).await?,
+                leases: Vec::new(),
+            }));
+        }
+        Ok(Self { lock: RefCell::new(Some(lock)), workers, closed: watch::Sender::new(false) })
+    }
+
+    /// Runs `call` when the worker is idle, unless the instance is closed first.
+    async fn with(
+        &self,
+        worker: u32,
+        call: impl AsyncFnOnce(&mut Worker) -> Result<Answer>,
+    ) -> Result<Answer> {
+        let worker = self.workers.get(worker as usize).context("no such worker")?;
+        let mut closed = self.closed.subscribe();
+        tokio::select! {
+            answer = async { call(&mut *worker.lock().await).await } => answer,
+            _ = closed.wait_for(|it| *it) => Ok(Answer::Closed),
+        }
+    }
+}
+
+impl Worker {
+    async fn acquire(&mut self, request: &AcquireRequest) -> Result<Answer> {
+        let Acquisition::Granted(lease) = self.client.acquire(request).await? else {
+            return Ok(Answer::Denied);
+        };
+        let token = lease.token;
+        self.leases.push(lease);
+        Ok(Answer::Granted(token))
+    }
+
+    async fn release(&mut self, key: &str) -> Result<Answer> {
+        let latest = self.leases.iter().rposition(|it| *it.key == *key);
+        let lease = self.leases.remove(latest.context("this worker does not hold the lock")?);
+        Ok(match self.client.release(lease).await? {
+            Release::Removed => Answer::Removed,
+            Release::NotHeld => Answer::NotHeld,
+            Release::Unverified => Answer::Unverified,
+        })
+    }
+}

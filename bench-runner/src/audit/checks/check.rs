@@ -1,0 +1,112 @@
+//! A check, and the locks that it applies to.
+
+use futures_util::future::LocalBoxFuture;
+use results::audit::message::Code;
+
+use crate::audit::rig::Rig;
+use crate::audit::rig::ask::Expiry;
+use crate::audit::rig::stop::Checked;
+use crate::audit::rig::subject::Subject;
+use crate::backends::capability::Capability;
+
+type Script = for<'a, 't> fn(&'a Rig<'t>) -> LocalBoxFuture<'a, Checked>;
+
+pub(crate) struct Check {
+    /// The id of the property that it tests.
+    pub(crate) id: &'static str,
+    pub(crate) needs: &'static [Need],
+    pub(crate) script: Script,
+    pub(crate) phase: Phase,
+    /// Whether a defect makes the results of later phases meaningless.
+    pub(crate) essential: bool,
+    /// Whether it takes more than a few seconds.
+    pub(crate) slow: bool,
+}
+
+/// When a check runs.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Phase {
+    /// Alone and before the others. All processes have then done the same, so they have the same
+    /// thread ids and counters, which a lock must not take for unique owners.
+    First,
+    Together,
+    /// Alone and after the others, because its fault affects all clients.
+    Alone,
+}
+
+/// What a lock or its servers must have for a check to apply.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Need {
+    Lease,
+    LeaseOrSession,
+    Renewal,
+    Tokens,
+    Readers,
+    Permits,
+    VerifiedRelease,
+    Quorum,
+    /// A quorum that tolerates the loss of a node.
+    SpareNodes,
+    Clock,
+    Scripts,
+    Restart,
+    Replicas,
+    ReplicasOrLeader,
+}
+
+impl Check {
+    pub(super) const fn new(id: &'static str, needs: &'static [Need], script: Script) -> Self {
+        Self { id, needs, script, phase: Phase::Together, essential: false, slow: false }
+    }
+
+    pub(super) const fn during(self, phase: Phase) -> Self {
+        Self { phase, ..self }
+    }
+
+    pub(super) const fn essential(self) -> Self {
+        Self { phase: Phase::First, essential: true, ..self }
+    }
+
+    pub(super) const fn slow(self) -> Self {
+        Self { slow: true, ..self }
+    }
+
+    pub(crate) fn needs_replicas(&self) -> bool {
+        self.needs.iter().any(|it| matches!(it, Need::Replicas | Need::ReplicasOrLeader))
+    }
+}
+
+impl Need {
+    /// Why `subject` lacks it, if it does.
+    pub(crate) fn unmet(self, subject: &Subject<'_>) -> Option<Code> {
+        let strategy = &subject.cell.strategy;
+        let nodes = subject.backends.spec(subject.home).map_or(0, |it| it.size());
+        let elects = subject.can(Capability::Election) && nodes > 1;
+        let (met, reason) = match self {
+            Self::Lease => (subject.expiry == Expiry::Lease, Code::NoLease),
+            Self::LeaseOrSession => (subject.expiry != Expiry::Never, Code::NoLease),
+            Self::Renewal => (subject.renews(), Code::NoRenewal),
+            Self::Tokens => (subject.has_tokens(), Code::NoTokens),
+            Self::Readers => (strategy.modes().shared, Code::NoReaders),
+            Self::Permits => (strategy.modes().permits, Code::NoPermits),
+            Self::VerifiedRelease => {
+                (strategy.driver().is_none_or(|it| it.verifies_release), Code::NoReport)
+            }
+            Self::Quorum => (subject.can(Capability::Voting) && nodes > 1, Code::NoQuorum),
+            Self::SpareNodes => (!strategy.needs_every_server() && nodes > 2, Code::NoSpareNodes),
+            Self::Clock => (subject.clock.is_some(), Code::NoClock),
+            Self::Scripts if !subject.is_on_redis() => (false, Code::NoScripts),
+            Self::Scripts => (subject.is_disposable(), Code::NotDisposable),
+            Self::Restart | Self::Replicas | Self::ReplicasOrLeader if !subject.is_managed() => {
+                (false, Code::NotManaged)
+            }
+            Self::Restart => {
+                let standalone = !subject.can(Capability::Replication);
+                (subject.can(Capability::Processes) && standalone, Code::NoRestart)
+            }
+            Self::Replicas => (subject.has_replicas(), Code::NoReplicas),
+            Self::ReplicasOrLeader => (subject.has_replicas() || elects, Code::NoReplicas),
+        };
+        (!met).then_some(reason)
+    }
+}

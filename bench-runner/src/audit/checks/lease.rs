@@ -1,0 +1,199 @@
+//! How long a hold lasts if it is not released.
+
+use std::time::Duration;
+
+use results::audit::Outcome;
+use results::audit::message::Code;
+use strategies::clock::Moment;
+use strategies::lock::LeasePolicy;
+use tokio::time::sleep;
+
+use crate::agent::directed::handle::Reply;
+use crate::agent::directed::protocol::Answer;
+use crate::audit::checks::check::{Check, Need, Phase};
+use crate::audit::checks::steps::{
+    REQUESTS_MAX, WAITER, each_request, is_reentrant, lease_ends, ms,
+};
+use crate::audit::rig::Rig;
+use crate::audit::rig::actor::Actor;
+use crate::audit::rig::ask::{Ask, Expiry, Hold};
+use crate::audit::rig::stop::{Checked, Stop};
+use crate::os::wall_clock::Way;
+use crate::proxy::tap::Effect;
+
+pub(super) const CHECKS: &[Check] = &[
+    Check::new("lease.lasts", &[Need::Lease], |rig| Box::pin(lasts(rig))),
+    Check::new("lease.ends", &[Need::Lease], |rig| Box::pin(ends(rig))),
+    Check::new("lease.crash", &[Need::LeaseOrSession], |rig| Box::pin(crash(rig))).slow(),
+    Check::new("lease.clock", &[Need::Clock], |rig| Box::pin(clock(rig))).during(Phase::Alone),
+    Check::new("lease.overrun", &[Need::LeaseOrSession], |rig| Box::pin(overrun(rig))),
+    Check::new("lease.late-reply", &[Need::Lease], |rig| Box::pin(late_reply(rig))),
+];
+
+/// How much longer than its lease a crashed client may block others, as with its place in a queue.
+const CRASH_SLACK: Duration = Duration::from_secs(6);
+
+/// Leases with this `fraction` of a second, with and without whole seconds, that the lock accepts.
+fn fractional(rig: &Rig<'_>, fraction: Duration) -> impl Iterator<Item = Duration> {
+    let leases = [(rig.short() / 2).as_secs(), rig.short().as_secs()];
+    let accepted = |it: &Duration| rig.subject.cell.strategy.suits(LeasePolicy::Fixed(*it)).is_ok();
+    leases.map(|it| Duration::from_secs(it) + fraction).into_iter().filter(accepted)
+}
+
+async fn lasts(rig: &Rig<'_>) -> Checked {
+    for lease in fractional(rig, ms(450)) {
+        let [a, b] = rig.case(Code::TriedBeforeEnd.with([lease.as_millis()])).await?;
+        let hold = a.acquires(Ask::lease(lease), Duration::ZERO, Code::FreeKeyDenied).await?;
+        lasts_until(&hold, &b).await?;
+    }
+    let lease = rig.short() + ms(450);
+    let [a, b, c] = rig.case(Code::TriedAfterWaiting.with([lease.as_millis()])).await?;
+    c.take(Ask::LONG).await?;
+    let ask = Ask::lease(lease).waiting(WAITER.lock.patience);
+    let freeing = async {
+        sleep(ms(800)).await;
+        c.give_up().await
+    };
+    let (reply, freed) = tokio::try_join!(a.acquire(ask), freeing)?;
+    // A waiter that is denied is the subject of other checks.
+    let Some(hold) = a.hold(ask, &reply) else { return Ok(()) };
+    lasts_until(&Hold { certain_until: Some(freed.called + lease), ..hold }, &b).await
+}
+
+/// Expects `other` to be denied shortly before `hold` can end.
+async fn lasts_until(hold: &Hold, other: &Actor) -> Checked {
+    let Moment(end) = hold.certain_until.unwrap_or(Moment::BEGINNING);
+    sleep(Moment(end).since(Moment::now() + ms(250))).await;
+    // Servers count a lease in whole milliseconds, on another clock.
+    let certain_until = Some(Moment(end.saturating_sub(20_000_000)));
+    other.is_denied(&Hold { certain_until, ..hold.clone() }).await
+}
+
+async fn ends(rig: &Rig<'_>) -> Checked {
+    for mode in rig.modes() {
+        for lease in fractional(rig, ms(200)) {
+            let [a, b] = rig.case(Code::NotReleased).await?;
+            let ask = Ask::lease(lease).in_mode(mode);
+            // A lock that rejects such a lease is the subject of `lease.lasts`.
+            if let Some(hold) = a.hold(ask, &a.acquire(ask).await?) {
+                lease_ends(&hold, lease, &b).await?;
+            } else if lease > ms(1_000) {
+                return Err(Stop::undecided(Code::FreeKeyDenied.with([a.name()])));
+            }
+        }
+    }
+    Ok(())
+}
+
+async fn crash(rig: &Rig<'_>) -> Checked {
+    let fixed = rig.modes().map(|mode| Ask::lease(rig.short()).in_mode(mode));
+    let renews = rig.subject.renews() && rig.subject.expiry == Expiry::Lease;
+    for ask in fixed.chain(renews.then(|| Ask::renewed(rig.session.get()))) {
+        each_request(REQUESTS_MAX, async |nth| {
+            let [a, b] = rig.case(Code::CrashInAcquire.with([nth])).await?;
+            let sent = crashes(&a, nth, a.acquire(ask)).await?;
+            if !sent {
+                rig.describe(Code::CrashInHold);
+            }
+            recovers(rig, ask, &b).await.map(|()| sent)
+        })
+        .await?;
+    }
+    let ask = Ask::lease(rig.short());
+    let depth = if is_reentrant(rig).await? { 2 } else { 1 };
+    each_request(REQUESTS_MAX, async |nth| {
+        let [a, b] = rig.case(Code::CrashInRelease.with([nth])).await?;
+        for _ in 0..depth {
+            a.take(ask).await?;
+        }
+        let sent = crashes(&a, nth, a.release()).await?;
+        // An inner release may need no request.
+        recovers(rig, ask, &b).await.map(|()| sent || nth == 1)
+    })
+    .await?;
+    let [a, b, c] = rig.case(Code::CrashInQueue).await?;
+    c.take(Ask::LONG).await?;
+    tokio::select! {
+        reply = a.acquire(ask.waiting(ms(1_000))) => drop(reply?),
+        () = sleep(ms(500)) => {}
+    }
+    a.cut();
+    c.give_up().await?;
+    recovers(rig, ask, &b).await
+}
+
+/// Cuts `client` off for good: before request `nth` of `call`, or else after its return. For the
+/// servers this is a crash. Returns whether the call had so many requests.
+async fn crashes(
+    client: &Actor,
+    nth: usize,
+    call: impl Future<Output = Checked<Reply>>,
+) -> Checked<bool> {
+    client.arm(Effect::Crash, nth);
+    tokio::select! {
+        reply = call => drop(reply?),
+        _ = client.triggers(|| false) => {}
+    }
+    client.cut();
+    Ok(client.disarm())
+}
+
+async fn recovers(rig: &Rig<'_>, crashed: Ask, next: &Actor) -> Checked {
+    let limit = rig.outlives(crashed.lock.lease) + CRASH_SLACK;
+    next.acquires(Ask::LONG, limit, Code::BlockedByCrash).await.map(drop)
+}
+
+async fn clock(rig: &Rig<'_>) -> Checked {
+    let (mut confirmed, lease) = (true, rig.short());
+    for (way, code) in [(Way::Forward, Code::ClockAhead), (Way::Backward, Code::ClockBehind)] {
+        confirmed &= rig.set_clock(way).await?;
+        let [a, b] = rig.case(code).await?;
+        let earlier = b.take(Ask::LONG).await?;
+        a.is_denied(&earlier).await?;
+        b.give_up().await?;
+        let hold = a.finds_free(Code::NotFree).await?;
+        b.is_denied(&hold).await?;
+        a.give_up().await?;
+        let later = b.finds_free(Code::NotFree).await?;
+        if rig.subject.has_tokens() {
+            hold.follows(&earlier).and(later.follows(&hold))?;
+        }
+        if rig.subject.expiry == Expiry::Lease {
+            let [a, b] = rig.case(code).await?;
+            lease_ends(&a.take(Ask::lease(lease)).await?, lease, &b).await?;
+        }
+    }
+    if confirmed {
+        Ok(())
+    } else {
+        Err(Stop::certain(Outcome::NotApplicable, Code::ClockUnconfirmed))
+    }
+}
+
+async fn overrun(rig: &Rig<'_>) -> Checked {
+    let [a, b] = rig.case(Code::HolderPauses).await?;
+    a.take(Ask::lease(rig.short())).await?;
+    rig.succeed(&a, &b, Ask::LONG).await?;
+    Err(Stop::certain(Outcome::Inherent, Code::Overlap.with([b.name(), a.name()])))
+}
+
+async fn late_reply(rig: &Rig<'_>) -> Checked {
+    each_request(REQUESTS_MAX, async |nth| {
+        let [a, b] = rig.case(Code::ReplyAfterLease.with([nth])).await?;
+        let next = b.poll(Ask::LONG, Moment::now() + rig.outlives(rig.short()));
+        let acquiring = a.acquire(Ask::lease(rig.short()));
+        match a.interrupted((Effect::HoldReply, nth), acquiring, next).await? {
+            Some((Reply { answer: Answer::Granted(_), returned, .. }, Ok(hold)))
+                if returned > hold.returned =>
+            {
+                Err(Stop::certain(Outcome::Inherent, Code::Overlap.with([a.name(), b.name()])))
+            }
+            Some((_, Ok(_))) => Ok(true),
+            Some((_, Err(_))) => {
+                Err(Stop::certain(Outcome::Inconclusive, Code::NeverEnded.with([b.name()])))
+            }
+            None => Ok(false),
+        }
+    })
+    .await
+}

@@ -1,0 +1,106 @@
+//! The steps of the RedLock algorithm.
+
+use results::audit::Outcome;
+use results::audit::message::Code;
+use tokio::time::sleep;
+
+use crate::audit::checks::check::{Check, Need};
+use crate::audit::checks::steps::ms;
+use crate::audit::rig::Rig;
+use crate::audit::rig::actor::Actor;
+use crate::audit::rig::ask::{Ask, Hold};
+use crate::audit::rig::stop::{Checked, Stop};
+use crate::proxy::condition::Condition;
+use crate::proxy::tap::Effect;
+
+const SPARE: &[Need] = &[Need::Quorum, Need::SpareNodes];
+
+pub(super) const CHECKS: &[Check] = &[
+    Check::new("quorum.majority", &[Need::Quorum], |rig| Box::pin(majority(rig))),
+    Check::new("quorum.minority", SPARE, |rig| Box::pin(minority(rig))).slow(),
+    Check::new("quorum.validity", &[Need::Quorum, Need::Lease], |rig| Box::pin(validity(rig))),
+    Check::new("quorum.rollback", SPARE, |rig| Box::pin(rollback(rig))),
+    Check::new("quorum.release", SPARE, |rig| Box::pin(release(rig))),
+];
+
+/// Leaves `client` only the first half of the nodes, rounded down, and lets it try to acquire.
+async fn on_half(client: &Actor) -> Checked<Option<Hold>> {
+    client.cut_from(client.servers() / 2..client.servers());
+    Ok(client.hold(Ask::FAULTED, &client.acquire(Ask::FAULTED).await?))
+}
+
+/// Leaves `client` only the smallest majority that starts with the first node.
+fn on_majority(client: &Actor) {
+    client.cut_from(client.servers() / 2 + 1..client.servers());
+}
+
+async fn majority(rig: &Rig<'_>) -> Checked {
+    let [a] = rig.case(Code::HalfReachable).await?;
+    if on_half(&a).await?.is_some() {
+        return Err(Stop::defect(Code::GrantedAnyway));
+    }
+    let [a, b] = rig.case(Code::MajorityHeld).await?;
+    on_majority(&b);
+    // A lock that needs more than a majority is the subject of `quorum.minority`.
+    match b.hold(Ask::FAULTED, &b.acquire(Ask::FAULTED).await?) {
+        Some(hold) => a.is_denied(&hold).await,
+        None => Ok(()),
+    }
+}
+
+async fn minority(rig: &Rig<'_>) -> Checked {
+    for code in [Code::MinorityDown, Code::MinoritySilent] {
+        let [a, b] = rig.case(code).await?;
+        let minority = 0..(a.servers() - 1) / 2;
+        if code == Code::MinorityDown {
+            a.cut_from(minority);
+        } else {
+            a.stall(minority);
+        }
+        // A library may give each node a share of the timeout.
+        let hold =
+            a.acquires(Ask::FAULTED.waiting(ms(1_000)), ms(1_000), Code::FreeKeyDenied).await?;
+        b.is_denied(&hold).await?;
+        a.release().await?;
+        b.finds_free(Code::NotFree).await?;
+    }
+    Ok(())
+}
+
+async fn validity(rig: &Rig<'_>) -> Checked {
+    // The delay must stay below the lock's timeout for a node, which is not known.
+    for (lease, delay) in [(10, 15), (30, 40), (300, 400)] {
+        let [a] = rig.case(Code::SlowerThanLease.with([delay, lease])).await?;
+        let mut slow = Condition::default();
+        slow.to_client.delay = ms(delay);
+        a.disturb(0..a.servers(), &slow, Code::Slowed.with([delay]));
+        let ask = Ask::lease(ms(lease));
+        if a.hold(ask, &a.acquire(ask).await?).is_some() {
+            return Err(Stop::defect(Code::GrantedAnyway));
+        }
+    }
+    Ok(())
+}
+
+async fn rollback(rig: &Rig<'_>) -> Checked {
+    let [a, b] = rig.case(Code::HalfReachable).await?;
+    if on_half(&a).await?.is_some() {
+        return Err(Stop::certain(
+            Outcome::Inconclusive,
+            Code::DependsOn.with(["quorum.majority"]),
+        ));
+    }
+    on_majority(&b);
+    b.acquires(Ask::FAULTED, ms(1_000), Code::NodesStayLocked).await.map(drop)
+}
+
+async fn release(rig: &Rig<'_>) -> Checked {
+    let [a, b] = rig.case(Code::OneReplyLost).await?;
+    a.arm_for(0..1, Effect::LoseReply, 1);
+    a.take(Ask::FAULTED).await?;
+    // The client may need a moment to reconnect.
+    sleep(rig.short() / 2).await;
+    a.give_up().await?;
+    on_majority(&b);
+    b.acquires(Ask::FAULTED, ms(1_000), Code::NodesStayLocked).await.map(drop)
+}

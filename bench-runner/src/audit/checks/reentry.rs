@@ -1,0 +1,61 @@
+//! A thread that acquires a lock that it holds.
+
+use std::time::Duration;
+
+use results::audit::Outcome;
+use results::audit::message::Code;
+
+use crate::audit::checks::check::Check;
+use crate::audit::checks::steps::is_reentrant;
+use crate::audit::rig::Rig;
+use crate::audit::rig::actor::Actor;
+use crate::audit::rig::ask::{Ask, Expiry, Hold};
+use crate::audit::rig::stop::{Checked, Stop};
+
+pub(super) const CHECKS: &[Check] = &[
+    Check::new("reentry.held", &[], |rig| Box::pin(held(rig))),
+    Check::new("reentry.free", &[], |rig| Box::pin(free(rig))),
+];
+
+/// Starts a case in which `A` has acquired the lock `depth` times. Returns `A`, `B`, and the
+/// outermost hold.
+async fn entered(rig: &Rig<'_>, ask: Ask, depth: usize) -> Checked<(Actor, Actor, Hold)> {
+    if !is_reentrant(rig).await? {
+        return Err(Stop::certain(Outcome::NotApplicable, Code::NotReentrant));
+    }
+    let [a, b] = rig.case(Code::Entered.with([depth])).await?;
+    let hold = a.take(ask).await?;
+    for _ in 1..depth {
+        a.acquires(ask, Duration::ZERO, Code::ReentryDenied).await?;
+    }
+    Ok((a, b, hold))
+}
+
+async fn held(rig: &Rig<'_>) -> Checked {
+    let (a, b, hold) = entered(rig, Ask::LONG, 3).await?;
+    for _ in 0..2 {
+        a.give_up().await?;
+        b.is_denied(&hold).await?;
+    }
+    // A count that stays behind makes the next acquire look like a re-entry.
+    a.give_up().await?;
+    b.is_denied(&a.take(Ask::LONG).await?).await?;
+    if rig.subject.renews() && rig.subject.expiry == Expiry::Lease {
+        let lease = rig.session.get();
+        let (a, b, hold) = entered(rig, Ask::renewed(lease), 2).await?;
+        a.give_up().await?;
+        b.stays_denied(&hold, 2 * lease).await?;
+    }
+    Ok(())
+}
+
+async fn free(rig: &Rig<'_>) -> Checked {
+    for depth in [2, 3] {
+        let (a, b, _) = entered(rig, Ask::LONG, depth).await?;
+        for _ in 0..depth {
+            a.release().await?;
+        }
+        b.finds_free(Code::NotFree).await?;
+    }
+    Ok(())
+}

@@ -1,0 +1,109 @@
+//! What a release does and reports.
+
+use results::audit::Outcome;
+use results::audit::message::Code;
+use strategies::clock::Moment;
+
+use crate::agent::directed::protocol::Answer;
+use crate::audit::checks::check::{Check, Need, Phase};
+use crate::audit::checks::steps::{REQUESTS_MAX, each_request, ms, sleep_until};
+use crate::audit::rig::Rig;
+use crate::audit::rig::actor::Actor;
+use crate::audit::rig::ask::{Ask, Expiry};
+use crate::audit::rig::stop::{Checked, Stop};
+use crate::proxy::tap::Effect;
+
+pub(super) const CHECKS: &[Check] = &[
+    Check::new("release.late", &[Need::LeaseOrSession], |rig| Box::pin(late(rig)))
+        .during(Phase::First),
+    Check::new("release.frees", &[], |rig| Box::pin(frees(rig))).essential(),
+    Check::new("release.delayed", &[Need::Lease], |rig| Box::pin(delayed(rig))).slow(),
+    Check::new("release.truthful", &[Need::VerifiedRelease], |rig| Box::pin(truthful(rig))),
+];
+
+async fn frees(rig: &Rig<'_>) -> Checked {
+    let [a, b] = rig.case(Code::TakeTurns).await?;
+    a.take(Ask::LONG).await?;
+    for (holder, next) in [(&a, &b), (&b, &a), (&a, &b)] {
+        let reply = holder.release().await?;
+        if let Answer::Failed(_) | Answer::Silent = reply.answer {
+            return Err(Stop::suspect(holder.trouble(&reply, Code::NotFree)));
+        }
+        next.finds_free(Code::NotFree).await?;
+    }
+    Ok(())
+}
+
+async fn late(rig: &Rig<'_>) -> Checked {
+    let ask = Ask::lease(rig.short());
+    for mode in rig.modes() {
+        let [a, b, c] = rig.case(Code::LateRelease.with(["B"])).await?;
+        a.take(ask.in_mode(mode)).await?;
+        let next = rig.succeed(&a, &b, Ask::LONG).await?;
+        a.release().await?;
+        c.is_denied(&next).await?;
+    }
+    if rig.subject.expiry == Expiry::Session {
+        return Ok(());
+    }
+    // The owner value may identify only the client or the process.
+    for name in ["A.2", "D"] {
+        let [a, _, c, d] = rig.case(Code::LateRelease.with([name])).await?;
+        let neighbour = if name == d.name() { d } else { a.sibling() };
+        let stale = a.take(ask).await?;
+        sleep_until(stale.returned + rig.short() + ms(100)).await;
+        // A local mutex rightly keeps the neighbour out until the release.
+        let Ok(next) = neighbour.poll(Ask::LONG, Moment::now()).await? else { continue };
+        a.release().await?;
+        c.is_denied(&next).await?;
+    }
+    Ok(())
+}
+
+async fn delayed(rig: &Rig<'_>) -> Checked {
+    for mode in rig.modes() {
+        each_request(REQUESTS_MAX, async |nth| {
+            let [a, b, c] = rig.case(Code::DelayedRelease.with([nth])).await?;
+            a.take(Ask::lease(rig.short()).in_mode(mode)).await?;
+            let next = rig.succeed(&a, &b, Ask::LONG);
+            match a.interrupted((Effect::HoldRequest, nth), a.release(), next).await? {
+                Some((_, next)) => c.is_denied(&next).await.map(|()| true),
+                None => Ok(false),
+            }
+        })
+        .await?;
+    }
+    Ok(())
+}
+
+async fn truthful(rig: &Rig<'_>) -> Checked {
+    let [a] = rig.case(Code::TimelyRelease).await?;
+    a.take(Ask::LONG).await?;
+    match a.give_up().await?.answer {
+        Answer::NotHeld => return Err(Stop::suspect(Code::FalselyNotHeld)),
+        Answer::Unverified => return Err(Stop::certain(Outcome::NotApplicable, Code::NoReport)),
+        _ => {}
+    }
+    if rig.subject.expiry != Expiry::Never {
+        let [a, b] = rig.case(Code::ReleaseAfterSuccessor).await?;
+        a.take(Ask::lease(rig.short())).await?;
+        rig.succeed(&a, &b, Ask::LONG).await?;
+        b.give_up().await?;
+        removes_nothing(&a).await?;
+    }
+    // With a session, a release without servers is as good as done: the session will end.
+    if rig.subject.expiry != Expiry::Session {
+        let [a] = rig.case(Code::ReleaseWithoutServers).await?;
+        a.take(Ask::LONG).await?;
+        a.cut();
+        removes_nothing(&a).await?;
+    }
+    Ok(())
+}
+
+async fn removes_nothing(client: &Actor) -> Checked {
+    match client.release().await?.answer {
+        Answer::Removed => Err(Stop::defect(Code::FalselyRemoved)),
+        _ => Ok(()),
+    }
+}

@@ -1,0 +1,117 @@
+//! How a watchdog keeps a lease alive, and when it stops.
+
+use std::time::Duration;
+
+use results::audit::message::Code;
+use tokio::time::sleep;
+
+use crate::audit::checks::check::{Check, Need};
+use crate::audit::checks::steps::{each_request, lease_ends, ms};
+use crate::audit::rig::Rig;
+use crate::audit::rig::actor::Actor;
+use crate::audit::rig::ask::{Ask, Hold};
+use crate::audit::rig::stop::{Checked, Stop};
+use crate::proxy::tap::Effect;
+
+const LEASE: &[Need] = &[Need::Renewal, Need::Lease];
+
+pub(super) const CHECKS: &[Check] = &[
+    Check::new("renewal.continues", &[Need::Renewal, Need::LeaseOrSession], |rig| {
+        Box::pin(continues(rig))
+    })
+    .slow(),
+    Check::new("renewal.outage", LEASE, |rig| Box::pin(outage(rig))).slow(),
+    Check::new("renewal.stops", LEASE, |rig| Box::pin(stops(rig))).slow(),
+    Check::new("renewal.lost", LEASE, |rig| Box::pin(lost(rig))).slow(),
+];
+
+async fn continues(rig: &Rig<'_>) -> Checked {
+    let names = [":other".to_owned()];
+    let [a, b] = rig.case_with(Code::LongHold, &names).await?;
+    let lease = rig.session.get();
+    let hold = a.take(Ask::renewed(lease)).await?;
+    // The watchdog of a client serves all its locks.
+    let other = a.sibling().on(&names[0]);
+    other.take(Ask::renewed(lease)).await?;
+    other.give_up().await?;
+    b.stays_denied(&hold, 4 * lease).await
+}
+
+async fn outage(rig: &Rig<'_>) -> Checked {
+    for (effect, code) in
+        [(Effect::Reject, Code::RenewalRejected), (Effect::LoseRequest, Code::RenewalLost)]
+    {
+        let [a, b] = rig.case(code).await?;
+        let lease = rig.session.get();
+        let hold = a.take(Ask::renewed(lease)).await?;
+        a.arm(effect, 1);
+        if !a.triggers_within(lease).await {
+            return Err(Stop::undecided(Code::NoRenewalSeen));
+        }
+        if effect == Effect::LoseRequest {
+            a.cut();
+            sleep(lease / 10).await;
+            a.reconnect();
+        }
+        b.stays_denied(&hold, 2 * lease).await?;
+    }
+    Ok(())
+}
+
+async fn stops(rig: &Rig<'_>) -> Checked {
+    let lease = rig.session.get();
+    let [a, b] = rig.case(Code::RenewedThenReleased).await?;
+    a.take(Ask::renewed(lease)).await?;
+    sleep(lease / 2).await;
+    let released = a.give_up().await?.returned;
+    sleep(lease * 3 / 2).await;
+    // One renewal may have been under way, or find out that the lock is gone.
+    if let [first, .., last] = rig.journal.requests(&a.name(), released + ms(200))[..]
+        && last.since(first) > lease / 5
+    {
+        return Err(Stop::suspect(Code::RenewsAfterRelease));
+    }
+    b.finds_free(Code::NotFree).await?;
+
+    let [a, b] = rig.case(Code::RenewedThenFixed).await?;
+    a.take(Ask::renewed(lease)).await?;
+    a.give_up().await?;
+    lease_ends(&a.take(Ask::lease(rig.short())).await?, rig.short(), &b).await?;
+
+    let [a, b] = rig.case(Code::ReleaseRejected).await?;
+    a.take(Ask::renewed(lease)).await?;
+    a.faulted((Effect::Reject, 1), a.release()).await?;
+    b.acquires(Ask::LONG, rig.outlives(lease), Code::RenewedForEver).await.map(drop)
+}
+
+async fn lost(rig: &Rig<'_>) -> Checked {
+    // Renewals never end, so only the first requests differ.
+    each_request(3, async |nth| {
+        let [a, b, c] = rig.case(Code::DelayedRenewal.with([nth])).await?;
+        let Some(next) = loses(rig, &a, nth, &b).await? else { return Ok(false) };
+        a.disarm();
+        lease_ends(&next, rig.short(), &c).await.map(|()| true)
+    })
+    .await?;
+    let [a, b, c] = rig.case(Code::RenewalOfFreeKey).await?;
+    if loses(rig, &a, 1, &b).await?.is_some() {
+        b.give_up().await?;
+        a.disarm();
+        sleep(rig.session.get() / 2).await;
+        c.acquires(Ask::LONG, Duration::ZERO, Code::Retaken).await?;
+    }
+    Ok(())
+}
+
+/// Holds back the renewals of `holder` from request `nth` on, until `next` has the lock with a
+/// short lease. `None` if there is no such request.
+async fn loses(rig: &Rig<'_>, holder: &Actor, nth: usize, next: &Actor) -> Checked<Option<Hold>> {
+    let lease = rig.session.get();
+    holder.take(Ask::renewed(lease)).await?;
+    holder.arm(Effect::HoldRequest, nth);
+    if !holder.triggers_within(2 * lease).await {
+        return Ok(None);
+    }
+    sleep(lease.saturating_sub(rig.short())).await;
+    rig.succeed(holder, next, Ask::lease(rig.short())).await.map(Some)
+}

@@ -1,0 +1,175 @@
+//! What a lock does when its servers change.
+
+use std::time::Duration;
+
+use results::audit::Outcome;
+use results::audit::message::Code;
+use strategies::clock::Moment;
+use strategies::strategy::BackendKind;
+use tokio::time::sleep;
+
+use crate::agent::directed::protocol::Answer;
+use crate::audit::checks::check::{Check, Need, Phase};
+use crate::audit::checks::steps::{ms, wakes};
+use crate::audit::rig::Rig;
+use crate::audit::rig::actor::Actor;
+use crate::audit::rig::ask::{Ask, Expiry, Hold};
+use crate::audit::rig::stop::{Checked, Stop};
+
+/// A lock that does not load its scripts again stays broken, so those faults come last.
+pub(super) const CHECKS: &[Check] = &[
+    Check::new("servers.reconnect", &[], |rig| Box::pin(reconnect(rig))),
+    Check::new("servers.stalled-replicas", &[Need::Replicas], |rig| {
+        Box::pin(stalled_replicas(rig))
+    })
+    .during(Phase::Alone),
+    Check::new("servers.failover", &[Need::ReplicasOrLeader], |rig| Box::pin(failover(rig)))
+        .during(Phase::Alone),
+    Check::new("servers.script-flush", &[Need::Scripts], |rig| Box::pin(script_flush(rig)))
+        .during(Phase::Alone),
+    Check::new("servers.data-loss", &[Need::Restart], |rig| Box::pin(data_loss(rig)))
+        .during(Phase::Alone),
+    Check::new("servers.restart", &[Need::Restart], |rig| Box::pin(restart(rig)))
+        .during(Phase::Alone),
+];
+
+/// How long a client may fail after its servers are back.
+const RECOVERS_WITHIN: Duration = Duration::from_secs(8);
+
+/// A session that outlasts a restart or an election.
+const LONG_SESSION: Duration = Duration::from_secs(30);
+
+/// The ending of the key on which [`works`] tries the lock.
+const SPARE_KEY: &str = ":spare";
+
+async fn case<const N: usize>(rig: &Rig<'_>, what: Code) -> Checked<[Actor; N]> {
+    rig.case_with(what, &[SPARE_KEY.to_owned()]).await
+}
+
+/// Expects `client` to acquire and release a free key soon. Each connection of its pool may fail
+/// once.
+async fn works(rig: &Rig<'_>, client: &Actor) -> Checked {
+    let (client, deadline) = (client.on(SPARE_KEY), Moment::now() + RECOVERS_WITHIN);
+    loop {
+        let ask = Ask::lease(rig.short()).answered_within(Ask::FAULTED.grace);
+        client.acquires(ask, RECOVERS_WITHIN, Code::FreeKeyDenied).await?;
+        let reply = client.release().await?;
+        match reply.answer {
+            Answer::Failed(_) if reply.called < deadline => {}
+            Answer::Failed(_) | Answer::Silent => {
+                return Err(Stop::suspect(client.trouble(&reply, Code::NotFree)));
+            }
+            _ => return Ok(()),
+        }
+    }
+}
+
+/// Expects `waiter` to notice a release. It may have lost its subscriptions.
+async fn hands_over(holder: &Actor, waiter: &Actor) -> Checked {
+    holder.take(Ask::LONG).await?;
+    let freeing = async {
+        sleep(ms(300)).await;
+        holder.give_up().await.map(drop)
+    };
+    wakes(waiter, freeing).await?;
+    waiter.give_up().await.map(drop)
+}
+
+async fn reconnect(rig: &Rig<'_>) -> Checked {
+    let [a, b] = case(rig, Code::ConnectionsReset).await?;
+    hands_over(&b, &a).await?;
+    a.cut();
+    sleep(ms(200)).await;
+    a.reconnect();
+    works(rig, &a).await?;
+    hands_over(&b, &a).await
+}
+
+async fn script_flush(rig: &Rig<'_>) -> Checked {
+    let [a, b] = rig.case(Code::AfterScriptFlush).await?;
+    rig.flush_scripts().await?;
+    let reply = a.acquire(Ask::LONG.waiting(ms(1_000))).await?;
+    if a.hold(Ask::LONG, &reply).is_none() {
+        return Err(Stop::suspect(a.trouble(&reply, Code::FreeKeyDenied)));
+    }
+    rig.flush_scripts().await?;
+    a.give_up().await.map_err(|stop| Stop::suspect(stop.message))?;
+    b.finds_free(Code::NotFree).await?;
+    if rig.subject.renews() && rig.subject.expiry == Expiry::Lease {
+        let [a, b] = rig.case(Code::AfterScriptFlush).await?;
+        let lease = rig.session.get();
+        let hold = a.take(Ask::renewed(lease)).await?;
+        rig.flush_scripts().await?;
+        b.stays_denied(&hold, lease * 5 / 4).await?;
+    }
+    Ok(())
+}
+
+async fn restart(rig: &Rig<'_>) -> Checked {
+    let [a, b] = case(rig, Code::AfterRestart).await?;
+    rig.restart(false).await?;
+    works(rig, &a).await?;
+    works(rig, &b).await?;
+    hands_over(&b, &a).await
+}
+
+async fn data_loss(rig: &Rig<'_>) -> Checked {
+    rig.session.set(LONG_SESSION);
+    let [a, b] = rig.case(Code::HeldThroughRestart).await?;
+    let hold = a.take(Ask::LONG).await?;
+    rig.restart(false).await?;
+    survives(&hold, &rig.reopen(&b).await?).await
+}
+
+/// Expects `hold` to be intact. No client can prevent that its servers lose it.
+async fn survives(hold: &Hold, other: &Actor) -> Checked {
+    other.is_denied(hold).await.map_err(|stop| match stop.outcome {
+        Outcome::Defect => Stop::certain(Outcome::Inherent, stop.message),
+        _ => stop,
+    })
+}
+
+async fn failover(rig: &Rig<'_>) -> Checked {
+    if !rig.subject.has_replicas() {
+        rig.session.set(LONG_SESSION);
+        let [a, b] = case(rig, Code::HeldThroughElection).await?;
+        let hold = a.take(Ask::LONG).await?;
+        rig.restart(true).await?;
+        works(rig, &b).await?;
+        return b.is_denied(&hold).await;
+    }
+    rig.backend.set(BackendKind::RedisReplicated);
+    let [a, mut b] = case(rig, Code::AcquiredBeforeFailover).await?;
+    let reply = rig.while_replicas_stall(true, a.acquire(Ask::FAULTED)).await??;
+    if !rig.finds_master() {
+        b = rig.reopen(&b).await?;
+    }
+    works(rig, &b).await?;
+    // A lock that waits for its replicas has granted nothing that could be lost.
+    match a.hold(Ask::FAULTED, &reply) {
+        Some(hold) => survives(&hold, &b).await,
+        None => Ok(()),
+    }
+}
+
+async fn stalled_replicas(rig: &Rig<'_>) -> Checked {
+    rig.backend.set(BackendKind::RedisReplicated);
+    let [a, b, c] = rig.case(Code::AcquiredWithoutReplicas).await?;
+    // A semaphore gets its permits with its first acquire.
+    a.take(Ask::LONG).await?;
+    a.give_up().await?;
+    let lease = 2 * rig.short();
+    let ask = Ask::lease(Ask::FAULTED.grace + lease).answered_within(Ask::FAULTED.grace);
+    let reply = rig.while_replicas_stall(false, a.acquire(ask)).await??;
+    if a.hold(ask, &reply).is_none() {
+        let retried = a.poll(Ask::LONG, Moment::now() + ask.lock.lease).await?;
+        // Without a lease, a permit whose acquire failed may be gone for good.
+        if retried.is_err() && rig.subject.expiry == Expiry::Never {
+            return Ok(());
+        }
+        retried.map_err(|reply| Stop::suspect(a.trouble(&reply, Code::StuckAfterError)))?;
+    }
+    a.give_up().await?;
+    let hold = b.finds_free(Code::HeldAfterRelease).await?;
+    c.is_denied(&hold).await
+}

@@ -1,0 +1,96 @@
+//! Steps that several checks share.
+
+use std::time::Duration;
+
+use results::audit::message::Code;
+use strategies::clock::Moment;
+use tokio::time::sleep;
+
+use crate::agent::directed::protocol::Answer;
+use crate::audit::rig::Rig;
+use crate::audit::rig::actor::Actor;
+use crate::audit::rig::ask::{Ask, Hold};
+use crate::audit::rig::stop::{Checked, Stop};
+
+/// The most requests of one call that get a case of their own.
+pub(super) const REQUESTS_MAX: usize = 6;
+
+/// How long after its end a lease may still deny an acquire. It is less than the error of rounding
+/// up to whole seconds.
+const LEASE_SLACK: Duration = Duration::from_millis(500);
+
+/// How long a waiter may take to acquire a lock that has become free, allowing for a long backoff.
+const WAKES_WITHIN: Duration = Duration::from_secs(6);
+
+/// A waiter whose timeout ends well after it should have acquired.
+pub(super) const WAITER: Ask = Ask::LONG.waiting(Duration::from_secs(10));
+
+pub(super) const fn ms(millis: u64) -> Duration {
+    Duration::from_millis(millis)
+}
+
+/// Runs `case` for request 1, 2 and so on, until it returns `false` because the lock sent fewer.
+pub(super) async fn each_request(
+    most: usize,
+    case: impl AsyncFn(usize) -> Checked<bool>,
+) -> Checked {
+    for nth in 1..=most {
+        if !case(nth).await? {
+            return if nth == 1 { Err(Stop::undecided(Code::NoTraffic)) } else { Ok(()) };
+        }
+    }
+    Ok(())
+}
+
+/// Expects `next` to acquire as soon as `hold`, with this `lease`, has ended.
+pub(super) async fn lease_ends(hold: &Hold, lease: Duration, next: &Actor) -> Checked {
+    match next.poll(Ask::LONG, hold.returned + lease + LEASE_SLACK).await? {
+        Ok(_) => Ok(()),
+        Err(reply) if reply.answer == Answer::Denied => {
+            let after = reply.called.since(hold.returned);
+            let [lease, after] = [lease, after].map(|it| it.as_millis().to_string());
+            Err(Stop::suspect(Code::LeaseOutlasted.with([
+                hold.holder.clone(),
+                lease,
+                next.name(),
+                after,
+            ])))
+        }
+        Err(reply) => Err(Stop::undecided(next.trouble(&reply, Code::NotFree))),
+    }
+}
+
+/// Lets `waiter` wait while `freeing` runs, and expects it to acquire soon afterwards.
+pub(super) async fn wakes<T>(
+    waiter: &Actor,
+    freeing: impl Future<Output = Checked<T>>,
+) -> Checked<T> {
+    let freeing = async { Ok((freeing.await?, Moment::now())) };
+    let (reply, (result, freed)) = tokio::try_join!(waiter.acquire(WAITER), freeing)?;
+    let late = reply.returned.since(freed);
+    match reply.answer {
+        Answer::Granted(_) | Answer::Denied if late > WAKES_WITHIN => {
+            Err(Stop::suspect(Code::SleptOn.with([waiter.name(), late.as_secs().to_string()])))
+        }
+        Answer::Granted(_) => Ok(result),
+        Answer::Denied => Err(Stop::suspect(Code::WaiterDenied.with([waiter.name()]))),
+        _ => Err(Stop::undecided(waiter.trouble(&reply, Code::WaiterDenied))),
+    }
+}
+
+/// Finds out whether a thread can acquire a lock that it holds.
+pub(super) async fn is_reentrant(rig: &Rig<'_>) -> Checked<bool> {
+    if let Some(known) = rig.subject.reentrant.get() {
+        return Ok(known);
+    }
+    let [a] = rig.case(Code::Reenters).await?;
+    a.take(Ask::LONG).await?;
+    // A lock that is not reentrant may also fail, or wait for itself.
+    let reentrant = matches!(a.acquire(Ask::LONG).await?.answer, Answer::Granted(_));
+    rig.subject.reentrant.set(Some(reentrant));
+    Ok(reentrant)
+}
+
+pub(super) async fn sleep_until(moment: Moment) {
+    sleep(moment.since(Moment::now())).await;
+}

@@ -1,0 +1,78 @@
+//! The order of fencing tokens.
+
+use std::time::Duration;
+
+use results::audit::message::Code;
+use strategies::clock::Moment;
+use tokio::time::sleep;
+
+use crate::audit::checks::check::{Check, Need};
+use crate::audit::checks::steps::{REQUESTS_MAX, each_request};
+use crate::audit::rig::Rig;
+use crate::audit::rig::actor::Actor;
+use crate::audit::rig::ask::{Ask, Expiry, Hold};
+use crate::audit::rig::stop::Checked;
+use crate::proxy::tap::Effect;
+
+pub(super) const CHECKS: &[Check] = &[
+    Check::new("tokens.increase", &[Need::Tokens], |rig| Box::pin(increase(rig))),
+    Check::new("tokens.idle", &[Need::Tokens], |rig| Box::pin(idle(rig))),
+    Check::new("tokens.race", &[Need::Tokens], |rig| Box::pin(race(rig))).slow(),
+];
+
+/// Lets each of `clients` acquire and release in turn, and returns the last hold.
+async fn in_turn(clients: &[&Actor], ask: Ask, mut earlier: Option<Hold>) -> Checked<Option<Hold>> {
+    for client in clients {
+        let hold = client.take(ask).await?;
+        earlier.iter().try_for_each(|it| hold.follows(it))?;
+        client.give_up().await?;
+        earlier = Some(hold);
+    }
+    Ok(earlier)
+}
+
+async fn increase(rig: &Rig<'_>) -> Checked {
+    let [a, b, c] = rig.case(Code::TakeTurns).await?;
+    in_turn(&[&a, &a, &a, &b, &a.sibling(), &c, &b], Ask::LONG, None).await?;
+    if rig.subject.expiry != Expiry::Never {
+        let [a, b] = rig.case(Code::NotReleased).await?;
+        let stale = a.take(Ask::lease(rig.short())).await?;
+        rig.succeed(&a, &b, Ask::LONG).await?.follows(&stale)?;
+    }
+    Ok(())
+}
+
+async fn idle(rig: &Rig<'_>) -> Checked {
+    let [a, b] = rig.case(Code::Idle).await?;
+    let ask = Ask::lease(rig.short());
+    let earlier = in_turn(&[&a], ask, None).await?;
+    sleep(3 * rig.short()).await;
+    rig.journal.note("", Code::Aged);
+    a.objects().expire().await;
+    in_turn(&[&b], ask, earlier).await.map(drop)
+}
+
+async fn race(rig: &Rig<'_>) -> Checked {
+    let expires = rig.subject.expiry == Expiry::Lease;
+    each_request(REQUESTS_MAX, async |nth| {
+        let [a, b] = rig.case(Code::Interleaved.with([nth])).await?;
+        let overtaking = async {
+            if let Some(hold) = b.hold(Ask::LONG, &b.acquire(Ask::LONG).await?) {
+                return b.give_up().await.map(|_| Some((hold, false)));
+            }
+            // `A` has the lock already, so `B` is the later holder.
+            let limit = if expires { rig.outlives(rig.short()) } else { Duration::ZERO };
+            Ok(b.poll(Ask::LONG, Moment::now() + limit).await?.ok().map(|hold| (hold, true)))
+        };
+        let ask = Ask::lease(rig.short());
+        let interrupted = a.interrupted((Effect::HoldRequest, nth), a.acquire(ask), overtaking);
+        let Some((reply, other)) = interrupted.await? else { return Ok(false) };
+        match a.hold(ask, &reply).zip(other) {
+            Some((own, (other, true))) => other.follows(&own)?,
+            Some((own, (other, false))) if own.returned > other.returned => own.follows(&other)?,
+            _ => {}
+        }
+        Ok(true)
+    })
+    .await
+}

@@ -1,0 +1,271 @@
+//! One thread of a client, working on one key. Checks are written as its calls.
+
+use std::cell::Cell;
+use std::ops::Deref;
+use std::rc::Rc;
+use std::sync::Arc;
+use std::time::Duration;
+
+use results::audit::Outcome;
+use results::audit::message::{Code, Message};
+use results::audit::timeline::{Kind, Step};
+use strategies::clock::Moment;
+use strategies::driver::secrets::Mask;
+use strategies::units::Period;
+use tokio::time::sleep;
+
+use crate::agent::directed::handle::Reply;
+use crate::agent::directed::protocol::{Answer, Call, Mode};
+use crate::audit::rig::ask::{Ask, Expiry, Hold};
+use crate::audit::rig::client::Client;
+use crate::audit::rig::state::Objects;
+use crate::audit::rig::stop::{Checked, Stop};
+use crate::proxy::tap::{Effect, now_us, shortened};
+
+/// The pause between the attempts of [`Actor::poll`].
+const POLL: Duration = Duration::from_millis(100);
+/// The time for a request that is already on its way to take effect.
+const SETTLE: Duration = Duration::from_millis(150);
+/// How long a release may take, including the retries of its library.
+const RELEASES_WITHIN: Duration = Duration::from_secs(20);
+/// How long a lock that should be free is tried.
+const FREE_WITHIN: Duration = Duration::from_secs(1);
+
+/// What the actors of one case share.
+pub(super) struct Case {
+    pub(super) key: String,
+    pub(super) objects: Objects,
+    pub(super) expiry: Expiry,
+    pub(super) mask: Arc<Mask>,
+}
+
+/// Dereferences to its client, which is the target of faults.
+#[derive(Clone)]
+pub(crate) struct Actor {
+    pub(super) client: Rc<Client>,
+    pub(super) case: Rc<Case>,
+    pub(super) worker: u32,
+    /// What follows the case's key in the name of its lock.
+    pub(super) suffix: String,
+}
+
+impl Deref for Actor {
+    type Target = Client;
+
+    fn deref(&self) -> &Client {
+        &self.client
+    }
+}
+
+impl Actor {
+    /// The other thread of the same client.
+    pub(crate) fn sibling(&self) -> Self {
+        Self { worker: 1, ..self.clone() }
+    }
+
+    /// The same thread, working on the key with this `suffix`, which its case must have declared.
+    pub(crate) fn on(&self, suffix: &str) -> Self {
+        Self { suffix: suffix.to_owned(), ..self.clone() }
+    }
+
+    pub(crate) fn name(&self) -> String {
+        [self.client.name, if self.worker == 0 { "" } else { ".2" }].concat()
+    }
+
+    pub(crate) fn objects(&self) -> &Objects {
+        &self.case.objects
+    }
+
+    fn key(&self) -> String {
+        [&*self.case.key, &self.suffix].concat()
+    }
+
+    pub(crate) async fn acquire(&self, ask: Ask) -> Checked<Reply> {
+        let (worker, key) = (self.worker, self.key());
+        let call = Call::Acquire { worker, key: key.clone(), mode: ask.mode, lock: ask.lock };
+        let mode = match ask.mode {
+            Mode::Exclusive => String::new(),
+            Mode::Shared => "shared, ".to_owned(),
+            Mode::Permit(of) => format!("1 of {of} permits, "),
+        };
+        let (lease, timeout) = (Period(ask.lock.lease), Period(ask.lock.patience));
+        let renewed = if ask.lock.renewed { " renewed" } else { "" };
+        let text = format!("acquire({mode}lease {lease}{renewed}, timeout {timeout})");
+        let reply = self.record(text, call, ask.lock.patience + ask.grace).await?;
+        if let Answer::Granted(_) = reply.answer {
+            self.holds.borrow_mut().push((worker, key));
+            self.disturbed.set(self.disturbed.get() || ask.lock.renewed);
+        }
+        Ok(reply)
+    }
+
+    pub(crate) async fn release(&self) -> Checked<Reply> {
+        let (worker, key) = (self.worker, self.key());
+        let latest = self.holds.borrow().iter().rposition(|it| (it.0, &it.1) == (worker, &key));
+        latest.map(|index| self.holds.borrow_mut().remove(index));
+        let call = Call::Release { worker, key };
+        let reply = self.record("release()".to_owned(), call, RELEASES_WITHIN).await?;
+        self.show_state().await;
+        Ok(reply)
+    }
+
+    async fn record(&self, mut text: String, call: Call, limit: Duration) -> Checked<Reply> {
+        if !self.suffix.is_empty() {
+            text = format!("{text} on …{}", shortened(&self.suffix, 30));
+        }
+        self.journal.push(Step::new(now_us(), Kind::Call, &self.name(), text));
+        let reply = self.call(call, limit).await?;
+        self.disturbed.set(self.disturbed.get() || reply.answer == Answer::Silent);
+        let text = match &reply.answer {
+            Answer::Granted(Some(token)) => format!("granted, token {token}"),
+            Answer::Granted(None) => "granted".to_owned(),
+            Answer::NotHeld => "not-held".to_owned(),
+            Answer::Failed(error) => format!("error: {}", self.case.mask.apply(error)),
+            Answer::Silent => "(no answer)".to_owned(),
+            other => format!("{other:?}").to_lowercase(),
+        };
+        self.journal.push(Step::new(reply.returned.0 / 1_000, Kind::Return, &self.name(), text));
+        Ok(reply)
+    }
+
+    pub(super) async fn show_state(&self) {
+        self.case.objects.record(&self.journal, &self.case.mask).await;
+    }
+
+    /// The hold that `reply` to `ask` began, if it is a grant.
+    pub(crate) fn hold(&self, ask: Ask, reply: &Reply) -> Option<Hold> {
+        let Answer::Granted(token) = reply.answer else { return None };
+        let certain_until = match self.case.expiry {
+            Expiry::Never => Some(Moment::NEVER),
+            Expiry::Lease if !ask.lock.renewed => Some(reply.called + ask.lock.lease),
+            Expiry::Lease | Expiry::Session => None,
+        };
+        Some(Hold { holder: self.name(), returned: reply.returned, token, certain_until })
+    }
+
+    /// Describes a call that failed or did not return, and otherwise says `denied`.
+    pub(crate) fn trouble(&self, reply: &Reply, denied: Code) -> Message {
+        match &reply.answer {
+            Answer::Failed(error) => {
+                Code::CallFailed.with([self.name(), self.case.mask.apply(error)])
+            }
+            Answer::Silent => {
+                let waited = reply.returned.since(reply.called).as_secs().to_string();
+                Code::NoAnswer.with([self.name(), waited])
+            }
+            _ => denied.with([self.name()]),
+        }
+    }
+
+    /// Acquires a lock that is free. The check is undecided if that fails.
+    pub(crate) async fn take(&self, ask: Ask) -> Checked<Hold> {
+        let reply = self.acquire(ask.waiting(Duration::from_secs(3))).await?;
+        let hold = self.hold(ask, &reply);
+        let hold =
+            hold.ok_or_else(|| Stop::undecided(self.trouble(&reply, Code::FreeKeyDenied)))?;
+        self.show_state().await;
+        Ok(hold)
+    }
+
+    /// Releases a lock that it holds. The check is undecided if that fails.
+    pub(crate) async fn give_up(&self) -> Checked<Reply> {
+        let reply = self.release().await?;
+        match reply.answer {
+            Answer::Failed(_) | Answer::Silent => {
+                Err(Stop::undecided(self.trouble(&reply, Code::NotFree)))
+            }
+            _ => Ok(reply),
+        }
+    }
+
+    /// Tries until it acquires, or two attempts that began after `deadline` have failed. Delays can
+    /// therefore only help it. Returns the last reply on failure.
+    pub(crate) async fn poll(&self, ask: Ask, deadline: Moment) -> Checked<Result<Hold, Reply>> {
+        let mut late = 0;
+        loop {
+            let reply = self.acquire(ask).await?;
+            late += u32::from(reply.called > deadline);
+            match self.hold(ask, &reply) {
+                Some(hold) => return Ok(Ok(hold)),
+                None if late == 2 || reply.answer == Answer::Silent => return Ok(Err(reply)),
+                None => sleep(POLL).await,
+            }
+        }
+    }
+
+    /// Expects to acquire within `limit`. `denied` describes the defect if it is denied throughout.
+    pub(crate) async fn acquires(&self, ask: Ask, limit: Duration, denied: Code) -> Checked<Hold> {
+        let polled = self.poll(ask, Moment::now() + limit).await?;
+        polled.map_err(|reply| Stop::suspect(self.trouble(&reply, denied)))
+    }
+
+    /// Expects the lock to be free. Servers with sessions get the time to end one.
+    pub(crate) async fn finds_free(&self, denied: Code) -> Checked<Hold> {
+        self.acquires(Ask::LONG, FREE_WITHIN + 2 * self.session.unwrap_or_default(), denied).await
+    }
+
+    /// Expects `ask` to be denied, because of `hold`.
+    pub(crate) async fn is_denied_for(&self, ask: Ask, hold: &Hold) -> Checked {
+        let reply = self.acquire(ask).await?;
+        match reply.answer {
+            Answer::Denied => Ok(()),
+            Answer::Granted(_) => Err(hold.overlap(&self.name(), reply.returned)),
+            Answer::Silent => {
+                Err(Stop::certain(Outcome::Inconclusive, self.trouble(&reply, Code::NotFree)))
+            }
+            _ => Err(Stop::undecided(self.trouble(&reply, Code::NotFree))),
+        }
+    }
+
+    pub(crate) async fn is_denied(&self, hold: &Hold) -> Checked {
+        self.is_denied_for(Ask::LONG, hold).await
+    }
+
+    /// Expects to be denied again and again for `length`.
+    pub(crate) async fn stays_denied(&self, hold: &Hold, length: Duration) -> Checked {
+        let end = Moment::now() + length;
+        while Moment::now() < end {
+            sleep(2 * POLL).await;
+            self.is_denied(hold).await?;
+        }
+        Ok(())
+    }
+
+    /// Runs `call` with `effect` on its `nth` request; `None` if it sent fewer.
+    pub(crate) async fn faulted(
+        &self,
+        (effect, nth): (Effect, usize),
+        call: impl Future<Output = Checked<Reply>>,
+    ) -> Checked<Option<Reply>> {
+        self.arm(effect, nth);
+        let reply = call.await?;
+        Ok(self.disarm().then_some(reply))
+    }
+
+    /// Runs `call`, and holds back its `nth` request or that request's reply while `meanwhile`
+    /// runs; `None` if it sent fewer.
+    pub(crate) async fn interrupted<T>(
+        &self,
+        (effect, nth): (Effect, usize),
+        call: impl Future<Output = Checked<Reply>>,
+        meanwhile: impl Future<Output = Checked<T>>,
+    ) -> Checked<Option<(Reply, T)>> {
+        self.arm(effect, nth);
+        let returned = Cell::new(Moment::NEVER);
+        let calling = async {
+            let reply = call.await;
+            returned.set(Moment::now());
+            reply
+        };
+        let interrupting = async {
+            // A request may follow the return, from another thread of the library.
+            let triggered = self.triggers(|| Moment::now() > returned.get() + SETTLE).await;
+            let result = if triggered { Some(meanwhile.await?) } else { None };
+            self.disarm();
+            sleep(SETTLE).await;
+            Ok(result)
+        };
+        let (reply, result) = tokio::try_join!(calling, interrupting)?;
+        Ok(result.map(|it| (reply, it)))
+    }
+}

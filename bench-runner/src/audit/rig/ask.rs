@@ -1,0 +1,89 @@
+//! What a check asks of a lock, and what it gets.
+
+use std::time::Duration;
+
+use results::audit::message::Code;
+use strategies::clock::Moment;
+
+use crate::agent::directed::protocol::Mode;
+use crate::audit::rig::stop::{Checked, Stop};
+use crate::plan::Lock;
+
+/// What ends a hold that is not released.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Expiry {
+    Lease,
+    /// The end of its client's session or connection.
+    Session,
+    Never,
+}
+
+/// The arguments of an acquire.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Ask {
+    pub(crate) mode: Mode,
+    pub(crate) lock: Lock,
+    /// How long after its timeout the call counts as unanswered.
+    pub(crate) grace: Duration,
+}
+
+impl Ask {
+    /// One attempt at an exclusive hold that outlasts every check.
+    pub(crate) const LONG: Self = Self::lease(Duration::from_mins(1));
+
+    /// The same, for a call under a fault, which its library may retry for a long time.
+    pub(crate) const FAULTED: Self = Self::LONG.answered_within(Duration::from_secs(20));
+
+    pub(crate) const fn lease(lease: Duration) -> Self {
+        let lock = Lock { lease, renewed: false, patience: Duration::ZERO };
+        Self { mode: Mode::Exclusive, lock, grace: Duration::from_secs(10) }
+    }
+
+    pub(crate) const fn renewed(lease: Duration) -> Self {
+        let ask = Self::lease(lease);
+        Self { lock: Lock { renewed: true, ..ask.lock }, ..ask }
+    }
+
+    pub(crate) const fn waiting(self, patience: Duration) -> Self {
+        Self { lock: Lock { patience, ..self.lock }, ..self }
+    }
+
+    pub(crate) const fn in_mode(self, mode: Mode) -> Self {
+        Self { mode, ..self }
+    }
+
+    pub(crate) const fn answered_within(self, grace: Duration) -> Self {
+        Self { grace, ..self }
+    }
+}
+
+/// An acquisition.
+#[derive(Debug, Clone)]
+pub(crate) struct Hold {
+    pub(crate) holder: String,
+    pub(crate) returned: Moment,
+    pub(crate) token: Option<u64>,
+    /// The earliest time at which its lease can end; `None` if that depends on renewals.
+    pub(crate) certain_until: Option<Moment>,
+}
+
+impl Hold {
+    /// Expects its fencing token to be higher than that of `earlier`.
+    pub(crate) fn follows(&self, earlier: &Self) -> Checked {
+        if self.token > earlier.token {
+            return Ok(());
+        }
+        let [own, other] = [self, earlier].map(|it| it.token.unwrap_or_default().to_string());
+        Err(Stop::defect(Code::TokenNotHigher.with([&self.holder, &own, &earlier.holder, &other])))
+    }
+
+    /// The result of a check in which the acquire of `other` returned `at` during this hold.
+    pub(crate) fn overlap(&self, other: &str, at: Moment) -> Stop {
+        let overlap = Code::Overlap.with([other, &self.holder]);
+        match self.certain_until {
+            Some(until) if at < until => Stop::defect(overlap),
+            Some(_) => Stop::undecided(Code::TooSlow),
+            None => Stop::suspect(overlap),
+        }
+    }
+}

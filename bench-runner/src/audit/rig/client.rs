@@ -1,0 +1,210 @@
+//! One client of the lock under audit: an application instance, with its own proxy to each server.
+
+use std::cell::{Cell, RefCell};
+use std::ops::Range;
+use std::rc::Rc;
+use std::sync::Arc;
+use std::time::Duration;
+
+use anyhow::{Result, bail};
+use itertools::Itertools as _;
+use results::audit::message::{Code, Message};
+use strategies::clock::Moment;
+use strategies::driver::secrets::Mask;
+use strategies::strategy::{Endpoints, ServerAddress};
+use tokio::time::sleep;
+
+use crate::agent::directed::handle::{DirectedAgent, Reply};
+use crate::agent::directed::protocol::{Answer, Call, Servers};
+use crate::audit::rig::journal::Journal;
+use crate::drivers::process::DriverProcess;
+use crate::network::address::{host_and_port, with_hosts};
+use crate::network::links::Links;
+use crate::plan::Chosen;
+use crate::proxy::adapter::Adapter;
+use crate::proxy::condition::{Condition, Door};
+use crate::proxy::tap::{Effect, Tap};
+use crate::proxy::{Order, Proxy};
+
+/// The threads of each client.
+const WORKERS: u32 = 2;
+const OPENS_WITHIN: Duration = Duration::from_secs(30);
+/// How long the proxies stay open for a client that is closing.
+const CLOSES_WITHIN: Duration = Duration::from_millis(500);
+
+/// An application process: an agent, and its driver if the lock has one.
+pub(crate) struct Process {
+    pub(crate) agent: DirectedAgent,
+    pub(crate) driver: Option<DriverProcess>,
+    pub(crate) instances: Cell<u32>,
+}
+
+/// The servers as clients are to see them.
+pub(super) struct Route {
+    pub(super) endpoints: Endpoints,
+    pub(super) nodes: Vec<(String, ServerAddress)>,
+    /// Whether the servers announce each other's addresses.
+    pub(super) redirects: bool,
+}
+
+pub(crate) struct Client {
+    pub(super) name: &'static str,
+    pub(super) journal: Journal,
+    process: Rc<Process>,
+    instance: u32,
+    links: Vec<(Proxy, Arc<Tap>)>,
+    /// The session timeout that the servers granted.
+    pub(super) session: Option<Duration>,
+    /// The worker and the key of each acquisition that is not released.
+    pub(super) holds: RefCell<Vec<(u32, String)>>,
+    /// Whether a fault, a renewal or an unanswered call may affect what it does next.
+    pub(super) disturbed: Cell<bool>,
+}
+
+impl Client {
+    pub(super) async fn open(
+        (name, process): (&'static str, Rc<Process>),
+        strategy: Chosen,
+        route: &Route,
+        (journal, mask): (Journal, &Arc<Mask>),
+    ) -> Result<Self> {
+        let adapters = if route.redirects {
+            Links::default().redirecting(&route.nodes)?
+        } else {
+            vec![Adapter::default(); route.nodes.len()]
+        };
+        let mut links = Vec::new();
+        for ((server, address), adapter) in route.nodes.iter().zip(adapters) {
+            let server = if route.nodes.len() > 1 { server } else { "" };
+            let tap = Tap::new(name, server, journal.sink(), Arc::clone(mask));
+            let order =
+                Order { server: host_and_port(address)?, seed: 0, condition: Condition::default() };
+            links.push((Proxy::tapped(order, adapter, Some(Arc::clone(&tap)))?, tap));
+        }
+        let through = |address: &ServerAddress| {
+            let mut hosts = address.hosts().filter_map(|host| {
+                let node = route.nodes.iter().position(|(_, it)| it.hosts().eq([host]))?;
+                Some(format!("127.0.0.1:{}", links[node].0.port()))
+            });
+            with_hosts(address, &hosts.join(",")).reveal().to_owned()
+        };
+        let Endpoints { redis, redis_quorum, services, .. } = &route.endpoints;
+        let servers = Servers {
+            redis: redis.as_ref().map(through),
+            redis_quorum: redis_quorum.iter().map(through).collect(),
+            services: services.iter().map(|(kind, it)| (*kind, through(it))).collect(),
+            folder: process.driver.as_ref().map(DriverProcess::directory),
+        };
+        let instance = process.instances.replace(process.instances.get() + 1);
+        let open = Call::Open { strategy, servers, workers: WORKERS };
+        let session = match process.agent.call(instance, open, OPENS_WITHIN).await?.answer {
+            Answer::Opened(session) => session,
+            Answer::Failed(error) => bail!("{name} could not connect: {error}"),
+            _ => bail!("{name} did not connect within {} s", OPENS_WITHIN.as_secs()),
+        };
+        let (holds, disturbed) = Default::default();
+        Ok(Self { name, journal, process, instance, links, session, holds, disturbed })
+    }
+
+    pub(super) async fn call(&self, call: Call, limit: Duration) -> Result<Reply> {
+        self.process.agent.call(self.instance, call, limit).await
+    }
+
+    /// Releases what it holds, and returns whether it is then as good as a new client.
+    pub(super) async fn recycle(&self) -> bool {
+        for (worker, key) in self.holds.take().into_iter().rev() {
+            if !self.disturbed.get() {
+                let reply = self.call(Call::Release { worker, key }, CLOSES_WITHIN).await;
+                let failed = |it: Reply| matches!(it.answer, Answer::Failed(_) | Answer::Silent);
+                self.disturbed.set(reply.map_or(true, failed));
+            }
+        }
+        !self.disturbed.get()
+    }
+
+    pub(super) async fn close(&self) {
+        self.set(0..self.servers(), &Condition::default());
+        for (_, tap) in &self.links {
+            tap.disarm();
+        }
+        // The result is irrelevant: its proxies end with it, and its keys are not used again.
+        let _ = self.call(Call::Close, CLOSES_WITHIN).await;
+    }
+
+    /// The number of servers that it is connected to.
+    pub(crate) const fn servers(&self) -> usize {
+        self.links.len()
+    }
+
+    fn set(&self, servers: Range<usize>, condition: &Condition) {
+        self.disturbed.set(true);
+        for (proxy, _) in &self.links[servers] {
+            proxy.set(condition.clone());
+        }
+    }
+
+    /// Applies `condition` to its links to `servers`, and records `remark`.
+    pub(crate) fn disturb(&self, servers: Range<usize>, condition: &Condition, remark: Message) {
+        self.journal.note(self.name, remark);
+        self.set(servers, condition);
+    }
+
+    /// Resets its connections to `servers`, and any new ones.
+    pub(crate) fn cut_from(&self, servers: Range<usize>) {
+        let remark = Code::CutOff.with([servers.len(), self.servers()]);
+        self.disturb(servers, &Condition { door: Door::Reset, ..Condition::default() }, remark);
+    }
+
+    pub(crate) fn cut(&self) {
+        self.cut_from(0..self.servers());
+    }
+
+    /// Makes `servers` stop responding to it.
+    pub(crate) fn stall(&self, servers: Range<usize>) {
+        let remark = Code::Stalled.with([servers.len(), self.servers()]);
+        self.disturb(servers, &Condition::default().silenced(), remark);
+    }
+
+    pub(crate) fn reconnect(&self) {
+        self.disturb(0..self.servers(), &Condition::default(), Code::Reconnected.into());
+    }
+
+    /// Applies `effect` to its `nth` request to each of `servers`.
+    pub(crate) fn arm_for(&self, servers: Range<usize>, effect: Effect, nth: usize) {
+        self.disturbed.set(true);
+        for (_, tap) in &self.links[servers] {
+            tap.arm(effect, nth);
+        }
+    }
+
+    pub(crate) fn arm(&self, effect: Effect, nth: usize) {
+        self.arm_for(0..self.servers(), effect, nth);
+    }
+
+    /// Waits until a trap triggers, and returns `false` if `give_up` holds first.
+    pub(crate) async fn triggers(&self, give_up: impl Fn() -> bool) -> bool {
+        while self.links.iter().all(|(_, tap)| tap.triggered().is_none()) {
+            if give_up() {
+                return false;
+            }
+            sleep(Duration::from_millis(5)).await;
+        }
+        true
+    }
+
+    pub(crate) async fn triggers_within(&self, limit: Duration) -> bool {
+        let deadline = Moment::now() + limit;
+        self.triggers(|| Moment::now() > deadline).await
+    }
+
+    /// Removes the traps, delivers what they hold back, and returns whether one had triggered.
+    pub(crate) fn disarm(&self) -> bool {
+        let held = |(_, tap): &(_, Arc<Tap>)| {
+            matches!(tap.triggered(), Some(Effect::HoldRequest | Effect::HoldReply))
+        };
+        if self.links.iter().any(held) {
+            self.journal.note(self.name, Code::Delivered);
+        }
+        self.links.iter().filter_map(|(_, tap)| tap.disarm()).count() > 0
+    }
+}

@@ -1,0 +1,50 @@
+//! The timeline of the running case: what its clients and their taps record.
+
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use results::audit::message::Message;
+use results::audit::timeline::{Kind, Step};
+use strategies::clock::Moment;
+
+use crate::proxy::tap::{Sink, now_us};
+
+/// At this number of steps, which only a client without pauses reaches, the middle half is dropped.
+const STEPS_MAX: usize = 20_000;
+
+#[derive(Clone, Default)]
+pub(crate) struct Journal(Arc<Mutex<Vec<Step>>>);
+
+impl Journal {
+    pub(super) fn sink(&self) -> Sink {
+        let journal = self.clone();
+        Arc::new(move |step| journal.push(step))
+    }
+
+    pub(super) fn push(&self, step: Step) {
+        let mut steps = self.steps();
+        if steps.len() >= STEPS_MAX {
+            steps.drain(STEPS_MAX / 4..STEPS_MAX * 3 / 4);
+        }
+        steps.push(step);
+    }
+
+    /// Records a fault or a remark about `client`, which may be empty.
+    pub(crate) fn note(&self, client: &str, message: impl Into<Message>) {
+        self.push(Step::event(now_us(), client, message.into()));
+    }
+
+    /// The times of the commands that `client` has sent after `since`.
+    pub(crate) fn requests(&self, client: &str, since: Moment) -> Vec<Moment> {
+        let steps = self.steps();
+        let sent = steps.iter().filter(|it| it.kind == Kind::Request && it.client == client);
+        sent.map(|it| Moment(it.at_us * 1_000)).filter(|at| *at > since).collect()
+    }
+
+    pub(super) fn take(&self) -> Vec<Step> {
+        std::mem::take(&mut self.steps())
+    }
+
+    fn steps(&self) -> MutexGuard<'_, Vec<Step>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}

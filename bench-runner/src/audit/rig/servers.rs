@@ -1,0 +1,138 @@
+//! The faults of servers and clocks that checks inject, one step at a time. Only checks that run
+//! alone use them.
+
+use std::time::Duration;
+
+use anyhow::{Context as _, Result, bail};
+use rand::SeedableRng as _;
+use rand_xoshiro::Xoshiro256PlusPlus;
+use results::audit::message::Code;
+use strategies::strategy::ServerAddress;
+
+use crate::agent::directed::protocol::{Answer, Call};
+use crate::agent::pool::Agents;
+use crate::audit::rig::Rig;
+use crate::backends::backend::Backend;
+use crate::backends::own_server::OwnServer as _;
+use crate::backends::redis::replicated::settled;
+use crate::faults::fault::Scene;
+use crate::faults::redis::replication_links::{ReplicationLinks, SILENT};
+use crate::faults::server::outage::Outage;
+use crate::network::redis_connection::ask_once;
+use crate::os::wall_clock::Way;
+use crate::plan;
+
+/// The size of a clock jump. It exceeds every lease.
+const JUMP: Duration = Duration::from_hours(1);
+
+impl Rig<'_> {
+    async fn nodes(&self) -> Vec<(String, ServerAddress)> {
+        let testbed = self.subject.testbed.lock().await;
+        testbed
+            .backends()
+            .filter(|it| it.kind() == self.backend.get())
+            .flat_map(Backend::nodes)
+            .collect()
+    }
+
+    pub(crate) async fn flush_scripts(&self) -> Result<()> {
+        self.journal.note("", Code::ScriptsFlushed);
+        let mut flushed = Vec::new();
+        for (_, address) in self.nodes().await {
+            flushed.push(ask_once::<()>(&address, &["SCRIPT", "FLUSH"]).await);
+        }
+        // Sentinels have no scripts, and reject the command.
+        flushed.into_iter().reduce(Result::or).context("the backend has no servers")?
+    }
+
+    /// Kills all servers, or only their leader, and waits until they serve again.
+    pub(crate) async fn restart(&self, only_leader: bool) -> Result<()> {
+        let mut names: Vec<String> = self.nodes().await.into_iter().map(|it| it.0).collect();
+        let (mut testbed, mut outage) = (self.subject.testbed.lock().await, Outage::default());
+        if only_leader {
+            names = vec![testbed.leader(&names).await.context("no server is the leader")?];
+        }
+        self.journal.note("", Code::Restarted.with([names.join(", ")]));
+        for name in &names {
+            outage.kill(&mut testbed, name).await?;
+        }
+        outage.end(&mut testbed).await?;
+        until("the servers are not back", async || outage.is_over(&mut testbed).await).await
+    }
+
+    /// Runs `steps` on the replicated Redis.
+    async fn in_scene(&self, steps: impl AsyncFnOnce(&mut Scene<'_>) -> Result<()>) -> Result<()> {
+        let plan = plan::Fault {
+            name: String::new(),
+            at: Duration::ZERO,
+            lasts: Duration::ZERO,
+            every: None,
+            point: None,
+            settings: Vec::new(),
+            servers: Vec::new(),
+            strikes: 0,
+            commands: &[],
+        };
+        let (mut testbed, mut agents) = (self.subject.testbed.lock().await, Agents::none());
+        let random = &mut Xoshiro256PlusPlus::seed_from_u64(0);
+        steps(&mut Scene { agents: &mut agents, testbed: &mut testbed, random, plan: &plan }).await
+    }
+
+    /// Runs `steps` while nothing reaches the replicas, which the master does not notice. With
+    /// `fail_over`, the master then dies and a replica replaces it.
+    pub(crate) async fn while_replicas_stall<T>(
+        &self,
+        fail_over: bool,
+        steps: impl Future<Output = T>,
+    ) -> Result<T> {
+        let mut links = ReplicationLinks::default();
+        self.in_scene(async |scene| {
+            scene.replicated()?.0.settle().await?;
+            until("the replicas do not reconnect", async || links.cut(scene, SILENT).await).await
+        })
+        .await?;
+        self.journal.note("", Code::ReplicasStall);
+        let result = steps.await;
+        self.journal.note("", if fail_over { Code::FailedOver } else { Code::ReplicasResume });
+        self.in_scene(async |scene| {
+            if fail_over {
+                let (replicated, supervisor) = scene.replicated()?;
+                supervisor.stop_server(replicated.master().pid()).await?;
+                let rejoined = async || replicated.raise_former(supervisor).await;
+                until("no replica was promoted", rejoined).await?;
+            }
+            links.mend(scene).await?;
+            scene.replicated()?.0.settle().await
+        })
+        .await?;
+        Ok(result)
+    }
+
+    /// Sets the wall clock of the process of `A` to an hour ahead or behind. Returns whether the
+    /// process that runs the lock shows that.
+    pub(crate) async fn set_clock(&self, way: Way) -> Result<bool> {
+        let clock = self.subject.clock.as_ref().context("the clock cannot be set")?;
+        clock.borrow_mut().set_right()?;
+        let before = self.clock_offset().await?;
+        clock.borrow_mut().jump(JUMP, way)?;
+        let step =
+            before.zip(self.clock_offset().await?).map(|(before, after)| before.abs_diff(after));
+        Ok(step.is_some_and(|nanos| Duration::from_nanos(nanos) > JUMP / 2))
+    }
+
+    async fn clock_offset(&self) -> Result<Option<i64>> {
+        let process = &self.subject.processes[0];
+        if let Some(driver) = &process.driver {
+            return driver.clock_ahead().await;
+        }
+        match process.agent.call(0, Call::Clock, Duration::from_secs(10)).await?.answer {
+            Answer::Clock(offset) => Ok(Some(offset)),
+            other => bail!("the agent did not report its clock: {other:?}"),
+        }
+    }
+}
+
+/// Polls `done` until it holds. `problem` is the error if it does not in time.
+async fn until(problem: &str, mut done: impl AsyncFnMut() -> Result<bool>) -> Result<()> {
+    settled(async || Ok((!done().await?).then(|| problem.to_owned()))).await
+}

@@ -1,0 +1,115 @@
+//! Reads the objects of a lock directly from its Redis servers.
+
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use itertools::Itertools as _;
+use redis::aio::MultiplexedConnection;
+use redis::{RedisResult, Value};
+use results::audit::message::Code;
+use results::audit::timeline::{Kind, Step};
+use strategies::driver::secrets::Mask;
+use strategies::strategy::ServerAddress;
+use tokio::time::timeout;
+
+use crate::audit::rig::journal::Journal;
+use crate::network::redis_connection::{ask, connect};
+use crate::proxy::tap::{now_us, shortened};
+
+/// How long a server may take to show the state. It may be the target of a fault.
+const PATIENCE: Duration = Duration::from_secs(1);
+const OBJECTS_MAX: usize = 8;
+const VALUE_MAX: usize = 160;
+
+/// Where the objects of one lock are.
+pub(crate) struct Objects {
+    /// Empty if the servers are not Redis.
+    pub(super) servers: Vec<(String, ServerAddress)>,
+    /// The names that the strategy declares.
+    pub(super) declared: Vec<String>,
+    /// A pattern for any others; `None` on external servers, which are never scanned.
+    pub(super) pattern: Option<String>,
+}
+
+impl Objects {
+    /// Records the value and the remaining time of each object.
+    pub(super) async fn record(&self, journal: &Journal, mask: &Mask) {
+        let read = self.servers.iter().map(async |(name, address)| {
+            let described = timeout(PATIENCE, async {
+                let (mut connection, names) = self.find(address).await?;
+                let mut found = Vec::new();
+                for name in names {
+                    found.extend(describe(&mut connection, &name, mask).await.ok().flatten());
+                }
+                Some(found)
+            });
+            Some((name, described.await.ok()??))
+        });
+        let at = now_us();
+        let answers = join_all(read).await.into_iter().flatten().collect_vec();
+        if !answers.is_empty() && answers.iter().all(|(_, found)| found.is_empty()) {
+            journal.note("", Code::NoObjects);
+        }
+        for (server, found) in answers {
+            for text in found {
+                let mut step = Step::new(at, Kind::State, "", text);
+                if self.servers.len() > 1 {
+                    step.server.clone_from(server);
+                }
+                journal.push(step);
+            }
+        }
+    }
+
+    /// Deletes the objects that would expire by themselves.
+    pub(crate) async fn expire(&self) {
+        for (_, address) in &self.servers {
+            let Some((mut connection, names)) = self.find(address).await else { continue };
+            for name in names {
+                if ask::<i64>(&mut connection, &["PTTL", &name]).await.is_ok_and(|ms| ms >= 0) {
+                    // A replica rejects this, and follows its master.
+                    let _ = ask::<()>(&mut connection, &["DEL", &name]).await;
+                }
+            }
+        }
+    }
+
+    async fn find(&self, address: &ServerAddress) -> Option<(MultiplexedConnection, Vec<String>)> {
+        let (mut connection, mut names) = (connect(address).await.ok()?, self.declared.clone());
+        if let Some(pattern) = &self.pattern {
+            names.extend(ask::<Vec<String>>(&mut connection, &["KEYS", pattern]).await.ok()?);
+        }
+        Some((connection, names.into_iter().sorted().dedup().take(OBJECTS_MAX).collect()))
+    }
+}
+
+async fn describe(
+    connection: &mut MultiplexedConnection,
+    name: &str,
+    mask: &Mask,
+) -> RedisResult<Option<String>> {
+    let read: &[&str] = match &*ask::<String>(connection, &["TYPE", name]).await? {
+        "string" => &["GET", name],
+        "hash" => &["HGETALL", name],
+        "list" => &["LRANGE", name, "0", "9"],
+        "set" => &["SRANDMEMBER", name, "10"],
+        "zset" => &["ZRANGE", name, "0", "9", "WITHSCORES"],
+        _ => return Ok(None),
+    };
+    let value = shortened(&mask.apply(&text(&ask(connection, read).await?)), VALUE_MAX);
+    let expiry = match ask::<i64>(connection, &["PTTL", name]).await? {
+        -1 => "no TTL".to_owned(),
+        ms => format!("TTL {} ms", ms.max(0)),
+    };
+    Ok(Some(format!("{} = {value} ({expiry})", shortened(name, VALUE_MAX))))
+}
+
+fn text(value: &Value) -> String {
+    match value {
+        Value::BulkString(bytes) => String::from_utf8_lossy(bytes).into_owned(),
+        Value::Array(items) | Value::Set(items) => {
+            format!("[{}]", items.iter().map(text).join(", "))
+        }
+        other => format!("{other:?}"),
+    }
+}
