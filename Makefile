@@ -4,7 +4,7 @@ target := $(or $(CARGO_TARGET_DIR),target)
 lockbench := $(target)/release/lockbench
 python := scripts/perf/*.py drivers/python
 
-.PHONY: help setup build dist bench test-fast test test-full check perf soak gate-quality
+.PHONY: help setup build dist bench test-fast test test-full check perf soak gate-quality audit-quality
 
 help: ## List the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "make %-12s %s\n", $$1, $$2 }' Makefile
@@ -35,11 +35,11 @@ test-full: ## Also cross products, the selftest and long comparisons with Rediss
 check: ## Check formatting, lints, documentation and repository conventions
 	@scripts/setup tests
 	cargo fmt --all --check
-	$(target)/python-tools/bin/ruff check --no-cache $(python) bench-runner/tests/runs/drivers
+	$(target)/python-tools/bin/ruff check --no-cache $(python) bench-runner/tests/runs/drivers bench-runner/tests/runs/audit
 	$(target)/python-tools/bin/mypy --strict --cache-dir=/dev/null $(python)
 	go vet -C drivers/go ./...
 	npm run --prefix results --silent check
-	shellcheck scripts/check-filters scripts/fetch-zookeeper scripts/dist scripts/test scripts/test-versions drivers/*/example/run drivers/python/run
+	shellcheck scripts/audit-quality scripts/check-filters scripts/fetch-zookeeper scripts/dist scripts/test scripts/test-versions drivers/*/example/run drivers/python/run
 	cargo clippy --workspace --all-targets --locked -- -D warnings
 	cargo clippy -p bench-runner --no-default-features --locked -- -D warnings
 	RUSTDOCFLAGS="-D warnings" cargo doc --workspace --no-deps --locked
@@ -57,3 +57,6 @@ soak: build ## Test for false violations and resource leaks; takes hours, needs 
 
 gate-quality: build ## Measure the gate's false-positive rate and power (docs/ci.md); takes hours, needs python3
 	scripts/gate-quality.sh
+
+audit-quality: build ## Time the audit, and count its false findings (docs/audit.md); takes an hour, needs python3
+	scripts/audit-quality

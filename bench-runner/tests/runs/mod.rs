@@ -1,6 +1,7 @@
 //! End-to-end runs of `lockbench` against real servers, with one file per feature.
 
 mod agent;
+mod audit;
 mod baseline_gates;
 mod bottlenecks;
 mod business;

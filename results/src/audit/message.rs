@@ -91,6 +91,7 @@ codes! {
     ReleaseWithoutServers: "A released while it could not reach the servers", "A 在无法连接服务器时释放锁";
     ReleaseRejected: "the first request of A's release failed", "A 释放锁的第一个请求失败";
     WaitsFor: "A tried a held lock with a timeout of {0} ms", "A 以 {0} 毫秒的超时尝试获取已被持有的锁";
+    ReleasedWhileWaiting: "B released the lock while A waited", "A 等待期间，B 释放了锁";
     ReleasedBefore: "B released the lock before request {0} of the waiting A arrived",
         "等待中的 A 的第 {0} 个请求到达之前，B 释放了锁";
     ExpiresWhileWaiting: "C's lease ended while A waited", "A 等待期间，C 的租约结束";

@@ -10,7 +10,7 @@ use tokio::time::sleep;
 use crate::agent::directed::handle::Reply;
 use crate::agent::directed::protocol::Answer;
 use crate::audit::checks::check::{Check, Need};
-use crate::audit::checks::steps::{REQUESTS_MAX, each_request, ms, wakes};
+use crate::audit::checks::steps::{REQUESTS_MAX, each_request, hands_over, ms, wakes};
 use crate::audit::rig::Rig;
 use crate::audit::rig::actor::Actor;
 use crate::audit::rig::ask::{Ask, Expiry, Hold};
@@ -57,7 +57,10 @@ async fn waits(rig: &Rig<'_>, ask: Ask) -> Checked<Duration> {
 }
 
 async fn handoff(rig: &Rig<'_>) -> Checked {
-    // A waiter polls without end, so only its first requests differ.
+    let [a, b] = rig.case(Code::ReleasedWhileWaiting).await?;
+    hands_over(&b, &a).await?;
+    // A waiter polls without end, so only its first requests differ. It may time out on one that
+    // is held back.
     each_request(4, async |nth| {
         let [a, b] = rig.case(Code::ReleasedBefore.with([nth])).await?;
         b.take(Ask::LONG).await?;
@@ -67,7 +70,7 @@ async fn handoff(rig: &Rig<'_>) -> Checked {
             b.give_up().await?;
             Ok(a.disarm())
         };
-        wakes(&a, freeing).await
+        Ok(wakes(&a, freeing).await?.1)
     })
     .await?;
     if rig.subject.expiry == Expiry::Lease {

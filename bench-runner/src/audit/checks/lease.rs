@@ -73,7 +73,7 @@ async fn ends(rig: &Rig<'_>) -> Checked {
     for mode in rig.modes() {
         for lease in fractional(rig, ms(200)) {
             let [a, b] = rig.case(Code::NotReleased).await?;
-            let ask = Ask::lease(lease).in_mode(mode);
+            let ask = Ask::lease(lease).in_mode(mode).waiting(ms(3_000));
             // A lock that rejects such a lease is the subject of `lease.lasts`.
             if let Some(hold) = a.hold(ask, &a.acquire(ask).await?) {
                 lease_ends(&hold, lease, &b).await?;
@@ -112,7 +112,8 @@ async fn crash(rig: &Rig<'_>) -> Checked {
     })
     .await?;
     let [a, b, c] = rig.case(Code::CrashInQueue).await?;
-    c.take(Ask::LONG).await?;
+    // A queue may keep a place until the holder's lease would have ended.
+    c.take(Ask::lease(2 * rig.short())).await?;
     tokio::select! {
         reply = a.acquire(ask.waiting(ms(1_000))) => drop(reply?),
         () = sleep(ms(500)) => {}
@@ -159,8 +160,14 @@ async fn clock(rig: &Rig<'_>) -> Checked {
             hold.follows(&earlier).and(later.follows(&hold))?;
         }
         if rig.subject.expiry == Expiry::Lease {
-            let [a, b] = rig.case(code).await?;
-            lease_ends(&a.take(Ask::lease(lease)).await?, lease, &b).await?;
+            let names = [":control".to_owned()];
+            let [a, b, c] = rig.case_with(code, &names).await?;
+            let ended = lease_ends(&a.take(Ask::lease(lease)).await?, lease, &b).await;
+            // A lease that does not end with a correct clock either is the subject of `lease.ends`.
+            let (b, c) = (b.on(&names[0]), c.on(&names[0]));
+            if ended.is_err() && lease_ends(&b.take(Ask::lease(lease)).await?, lease, &c).await.is_ok() {
+                return ended;
+            }
         }
     }
     if confirmed {
@@ -188,10 +195,7 @@ async fn late_reply(rig: &Rig<'_>) -> Checked {
             {
                 Err(Stop::certain(Outcome::Inherent, Code::Overlap.with([a.name(), b.name()])))
             }
-            Some((_, Ok(_))) => Ok(true),
-            Some((_, Err(_))) => {
-                Err(Stop::certain(Outcome::Inconclusive, Code::NeverEnded.with([b.name()])))
-            }
+            Some(_) => Ok(true),
             None => Ok(false),
         }
     })

@@ -10,7 +10,7 @@ use tokio::time::sleep;
 
 use crate::agent::directed::protocol::Answer;
 use crate::audit::checks::check::{Check, Need, Phase};
-use crate::audit::checks::steps::{ms, wakes};
+use crate::audit::checks::steps::{hands_over, ms};
 use crate::audit::rig::Rig;
 use crate::audit::rig::actor::Actor;
 use crate::audit::rig::ask::{Ask, Expiry, Hold};
@@ -62,17 +62,6 @@ async fn works(rig: &Rig<'_>, client: &Actor) -> Checked {
             _ => return Ok(()),
         }
     }
-}
-
-/// Expects `waiter` to notice a release. It may have lost its subscriptions.
-async fn hands_over(holder: &Actor, waiter: &Actor) -> Checked {
-    holder.take(Ask::LONG).await?;
-    let freeing = async {
-        sleep(ms(300)).await;
-        holder.give_up().await.map(drop)
-    };
-    wakes(waiter, freeing).await?;
-    waiter.give_up().await.map(drop)
 }
 
 async fn reconnect(rig: &Rig<'_>) -> Checked {

@@ -6,6 +6,7 @@ use results::audit::message::Code;
 use strategies::clock::Moment;
 use tokio::time::sleep;
 
+use crate::agent::directed::handle::Reply;
 use crate::agent::directed::protocol::Answer;
 use crate::audit::rig::Rig;
 use crate::audit::rig::actor::Actor;
@@ -60,21 +61,34 @@ pub(super) async fn lease_ends(hold: &Hold, lease: Duration, next: &Actor) -> Ch
     }
 }
 
-/// Lets `waiter` wait while `freeing` runs, and expects it to acquire soon afterwards.
-pub(super) async fn wakes<T>(
-    waiter: &Actor,
-    freeing: impl Future<Output = Checked<T>>,
-) -> Checked<T> {
+/// Lets `waiter` wait while `freeing` runs, and expects it to acquire soon afterwards or to fail
+/// with an error. Returns its reply, and the result of `freeing`.
+pub(super) async fn wakes<T>(waiter: &Actor, freeing: impl Future<Output = Checked<T>>) -> Checked<(Reply, T)> {
     let freeing = async { Ok((freeing.await?, Moment::now())) };
     let (reply, (result, freed)) = tokio::try_join!(waiter.acquire(WAITER), freeing)?;
     let late = reply.returned.since(freed);
     match reply.answer {
-        Answer::Granted(_) | Answer::Denied if late > WAKES_WITHIN => {
+        Answer::Failed(_) => Ok((reply, result)),
+        _ if late > WAKES_WITHIN => {
             Err(Stop::suspect(Code::SleptOn.with([waiter.name(), late.as_secs().to_string()])))
         }
-        Answer::Granted(_) => Ok(result),
-        Answer::Denied => Err(Stop::suspect(Code::WaiterDenied.with([waiter.name()]))),
-        _ => Err(Stop::undecided(waiter.trouble(&reply, Code::WaiterDenied))),
+        Answer::Granted(_) => Ok((reply, result)),
+        _ => Err(Stop::suspect(waiter.trouble(&reply, Code::WaiterDenied))),
+    }
+}
+
+/// Expects `waiter` to acquire when `holder` releases, with no fault in between.
+pub(super) async fn hands_over(holder: &Actor, waiter: &Actor) -> Checked {
+    holder.take(Ask::LONG).await?;
+    let freeing = async {
+        sleep(ms(300)).await;
+        holder.give_up().await
+    };
+    match wakes(waiter, freeing).await? {
+        (reply @ Reply { answer: Answer::Failed(_), .. }, _) => {
+            Err(Stop::suspect(waiter.trouble(&reply, Code::WaiterDenied)))
+        }
+        _ => waiter.give_up().await.map(drop),
     }
 }
 

@@ -66,7 +66,8 @@ impl<'t> Subject<'t> {
             processes.push(Rc::new(Process { agent, driver, instances: Cell::new(0) }));
         }
         let home = cell.needs[0];
-        let expiry = match (supports(home, Capability::Sessions), cell.strategy.lapses()) {
+        let expires = cell.strategy.lapses() || cell.entry.refined(&*cell.strategy).claims.no_leak;
+        let expiry = match (supports(home, Capability::Sessions), expires) {
             (true, _) => Expiry::Session,
             (false, true) => Expiry::Lease,
             (false, false) => Expiry::Never,

@@ -1,0 +1,95 @@
+//! Each broken lock has a defect in the property that its mistake concerns.
+
+use serde_json::json;
+
+use super::{audit, bench, finding, locks};
+
+/// Locks, each with the property in which it must have a defect.
+type Defects = &'static [(&'static str, &'static str)];
+
+const LADDER: Defects = &[
+    ("redis-setnx-expire", "lease.crash"),
+    ("redis-set-nx", "release.late"),
+    ("redis-owner-check", "release.delayed"),
+];
+
+const PLAIN: Defects = &[
+    ("get-then-del", "release.delayed"),
+    ("no-owner-check", "release.late"),
+    ("milliseconds-as-seconds", "lease.ends"),
+    ("error-as-success", "acquire.unreachable"),
+    ("getset-client-clock", "lease.clock"),
+    ("no-noscript", "servers.script-flush"),
+    ("ignored-timeout", "acquire.timeout"),
+];
+
+const RICHER: Defects = &[
+    ("renewal-without-owner-check", "renewal.lost"),
+    ("renews-once", "renewal.continues"),
+    ("reentry-adds-two", "reentry.free"),
+    ("constant-token", "tokens.increase"),
+    ("quorum-of-half", "quorum.majority"),
+    ("semaphore-counts-then-joins", "exclusion.permits"),
+];
+
+const FURTHER: Defects = &[
+    ("setnx-then-expire", "lease.crash"),
+    ("exists-then-set", "exclusion.race"),
+    ("never-expires", "lease.ends"),
+    ("whole-seconds", "lease.lasts"),
+    ("blocked-by-own-attempt", "acquire.lost-reply"),
+    ("denial-deletes", "acquire.denied"),
+    ("truncated-keys", "exclusion.keys"),
+    ("shared-owner", "release.late"),
+    ("always-removed", "release.truthful"),
+    ("watchdog-dies-on-error", "renewal.outage"),
+    ("watchdog-not-stopped", "renewal.stops"),
+    ("inner-release-frees", "reentry.held"),
+    ("reentry-resent", "acquire.lost-reply"),
+    ("token-expires", "tokens.idle"),
+    ("quorum-without-validity", "quorum.validity"),
+    ("first-reader-frees-all", "exclusion.readers"),
+    ("etcd-mutex", "reentry.held"),
+    ("redisson-lock", "acquire.after-error"),
+    ("redlock-sketch", "lease.lasts"),
+    ("redlock-plain-del", "acquire.denied"),
+];
+
+fn assert_found(defects: Defects) {
+    for (lock, property) in defects {
+        let bench = bench(lock, &json!({}));
+        let ended = audit(&bench, property);
+        assert_eq!(ended.code, Some(1), "{lock}: {ended:?}");
+        let finding = finding(&bench, property);
+        assert_eq!(finding["result"], "defect", "{lock}: {}", ended.stdout);
+        assert_ne!(finding["timeline"].as_array().map_or(0, Vec::len), 0, "{lock}");
+    }
+}
+
+#[test]
+fn each_step_of_the_ladder_has_its_known_defect() {
+    assert_found(LADDER);
+}
+
+#[test]
+fn mistakes_of_plain_locks_are_found() {
+    assert_found(PLAIN);
+}
+
+#[test]
+fn mistakes_in_renewal_reentry_tokens_quorums_and_permits_are_found() {
+    assert_found(RICHER);
+}
+
+#[test]
+fn further_mistakes_are_found() {
+    assert_found(FURTHER);
+}
+
+#[test]
+fn every_broken_lock_is_tested() {
+    let tested = [PLAIN, RICHER, FURTHER].concat();
+    let broken: Vec<_> = locks().into_iter().filter(|it| it["correct"] == false).collect();
+    let untested = broken.iter().filter(|lock| tested.iter().all(|it| lock["name"] != it.0));
+    assert_eq!((broken.len(), untested.count()), (29, 0));
+}

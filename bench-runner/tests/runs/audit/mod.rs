@@ -1,0 +1,55 @@
+//! `lockbench audit`, on the native strategies and on the locks in `locks/`.
+
+mod command;
+mod correct;
+mod defects;
+
+use std::process::Command;
+
+use serde_json::{Value, json};
+
+use crate::support::lists::exactly;
+use crate::support::{Bench, Ended, promised};
+
+const LOCKS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/runs/audit/locks/main.py");
+
+/// The name, correctness and options of each lock in `locks/`.
+fn locks() -> Vec<Value> {
+    let listed = Command::new("python3").args([LOCKS, "--list"]).output().expect("install python3");
+    serde_json::from_slice(&listed.stdout).unwrap()
+}
+
+/// The strategy for the lock in `locks/` with this `name`, or else the built-in one.
+fn strategy(name: &str) -> Value {
+    let Some(mut lock) = locks().into_iter().find(|it| it["name"] == name) else {
+        return name.into();
+    };
+    lock["options"]["command"] = json!(["python3", LOCKS, name]);
+    json!({ "external": lock["options"] })
+}
+
+fn bench(name: &str, backends: &Value) -> Bench {
+    Bench::new(&json!({ "name": name, "strategies": [strategy(name)], "backends": backends }).to_string())
+}
+
+/// Audits the properties of the scenario of `bench` that match `only`.
+fn audit(bench: &Bench, only: &str) -> Ended {
+    let arguments = ["audit", "scenario.yaml", "--allow-exec", "--only", only];
+    bench.command(&arguments).ends_within(promised(90))
+}
+
+fn findings(bench: &Bench) -> Vec<Value> {
+    bench.run_json()["audit"].as_array().unwrap().clone()
+}
+
+fn finding(bench: &Bench, property: &str) -> Value {
+    exactly(1, findings(bench).into_iter().filter(|it| it["property"] == property)).remove(0)
+}
+
+/// The properties with this `result`, in alphabetical order.
+fn with_result(bench: &Bench, result: &str) -> Vec<String> {
+    let found = findings(bench).into_iter().filter(|it| it["result"] == result);
+    let mut properties: Vec<_> = found.map(|it| it["property"].as_str().unwrap().to_owned()).collect();
+    properties.sort();
+    properties
+}
