@@ -197,8 +197,8 @@ function preparePrint() {
 root.classList.toggle("dark", matchMedia("(prefers-color-scheme: dark)").matches);
 for (const bar of all("[data-series]")) bar.style.background = appearance(bar.dataset.series ?? "").colour;
 all(".scroll table").forEach(makeSortable);
-for (const link of all("#matrix a")) {
-  link.addEventListener("click", () => all(link.getAttribute("href") ?? "")[0].toggleAttribute("open", true));
+for (const link of all("#matrix a, .audit a")) {
+  link.addEventListener("click", () => all(link.getAttribute("href") ?? "")[0].closest("details")?.toggleAttribute("open", true));
 }
 for (const group of all("details[data-group]")) {
   group.addEventListener("toggle", () => group.hasAttribute("open") && !printing && filter());

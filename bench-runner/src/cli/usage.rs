@@ -3,6 +3,8 @@
 
 use std::path::Path;
 
+use results::report::commands::resume;
+use results::run::audit::AUDIT;
 use serde_json::Value;
 
 pub use crate::failure::Misuse;
@@ -35,8 +37,13 @@ pub(super) fn read_with(
     environment: Environment<'_>,
     resumed: Option<&Path>,
 ) -> anyhow::Result<(Plan, Source)> {
-    let mut scenario = open(path, environment)?;
     let saved = resumed.and_then(|run| SavedRun::open(run).ok());
+    if let Some(run) = saved.as_ref().filter(|it| !it.plan()["effective"][AUDIT].is_null()) {
+        let (place, again) = (run.path().display(), resume(&run.plan()["effective"], ""));
+        let remedy = format!("an audit can only be repeated, with `{again}`");
+        return Err(Misuse(format!("cannot resume {place}: {remedy}")).into());
+    }
+    let mut scenario = open(path, environment)?;
     let saved = saved.as_ref().map_or(&Value::Null, SavedRun::plan);
     scenario.complaints.extend(drivers::errors(&scenario, environment, saved));
     Ok((planned(&scenario)?, scenario.source))

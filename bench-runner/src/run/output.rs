@@ -44,7 +44,12 @@ pub(crate) fn present(run: &RunResult, folder: &Path, view: View) -> Result<()> 
         );
     }
     if run.partial {
-        step("Resume:  ", "继续：", commands::resume(&run.scenario, run.place()));
+        let (en, zh) = if run.is_audit() {
+            ("Repeat:  ", "重新审计：")
+        } else {
+            ("Resume:  ", "继续：")
+        };
+        step(en, zh, commands::resume(&run.scenario, run.place()));
     }
     Ok(terminal::print(&format!("{}\n{}", String::from_utf8_lossy(&text), steps.concat()))?)
 }

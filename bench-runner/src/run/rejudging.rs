@@ -77,7 +77,8 @@ fn recompute(saved: &SavedRun, before: RunResult, scope: Scope) -> Result<RunRes
         .zip(guilty)
         .map(|(cell, guilty)| control_result(&cell.head, guilty, Some(cell)))
         .collect();
-    run.partial = rejudging.partial;
+    // The checks of an audit leave no trials, so only its earlier result tells whether all ran.
+    run.partial = rejudging.partial || run.is_audit() && run.partial;
     run.trusted = rejudging.counts_match && run.controls.iter().all(ControlResult::right);
     results::capacity::attach(&mut run, saved.path())?;
     run.gates = Gates::of_run(saved)?.evaluate(&run);

@@ -1,6 +1,8 @@
 //! The result of `lockbench audit`: one finding for each property of each lock.
 
+pub(crate) mod layout;
 pub mod message;
+pub mod property;
 pub mod timeline;
 
 use schemars::JsonSchema;

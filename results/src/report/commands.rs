@@ -1,10 +1,14 @@
-//! The commands that repeat or resume a saved run, with every flag that they need.
+//! The commands that repeat, resume or inspect a saved run, with every flag that they need.
 //!
-//! Each function takes the `scenario` as saved in `run.json`, and the run directory as `folder`.
+//! `scenario` is the scenario as saved in `run.json`, and `folder` is the run directory.
 
 use serde_json::Value;
 
+use crate::audit::LOAD;
 use crate::report::hosts::hosts_flag;
+use crate::run::audit::{self, AUDIT};
+use crate::run::finding_summary::Place;
+use crate::run::{CellResult, RunResult};
 use crate::text::escape::shell;
 
 /// The key of the saved scenario that records how the run was started. It does not affect what is
@@ -16,6 +20,9 @@ pub const INVOCATION: &str = "invocation";
 
 /// The command that runs `cell` again, or only one `trial` of it.
 pub fn reproduce(scenario: &Value, folder: &str, cell: &str, trial: Option<u32>) -> String {
+    if !scenario[AUDIT].is_null() {
+        return audit::command(scenario, Some(LOAD));
+    }
     // A run started with `--trial` saves that trial as number 1, so use the original number.
     let trial = scenario[INVOCATION]["trial"].as_u64().or(trial.map(u64::from));
     let target = scenario["capacity"]["target"].as_f64().map(|rate| format!(" --target {rate}/s"));
@@ -23,8 +30,18 @@ pub fn reproduce(scenario: &Value, folder: &str, cell: &str, trial: Option<u32>)
     command(scenario, folder, &flags, trial)
 }
 
-/// The command that resumes the run.
+/// The command that shows the first violation of `cell`.
+pub(super) fn evidence(run: &RunResult, cell: &CellResult) -> Option<String> {
+    let Place { trial, violation } = cell.first_violation()?;
+    let (run, id) = (shell(run.place()), shell(&cell.head.id));
+    Some(format!("lockbench history {run} {id} --trial {trial} --violation {violation}"))
+}
+
+/// The command that resumes the run. An audit cannot be resumed, so its command repeats it.
 pub fn resume(scenario: &Value, folder: &str) -> String {
+    if !scenario[AUDIT].is_null() {
+        return audit::command(scenario, None);
+    }
     let flags = format!("--resume {}", shell(folder));
     command(scenario, folder, &flags, scenario[INVOCATION]["trial"].as_u64())
 }

@@ -3,6 +3,7 @@
 //! A cell is one combination of strategy, workload, load and fault; a trial is one repetition of
 //! it.
 
+pub mod audit;
 pub(crate) mod business_columns;
 mod capacity;
 pub(crate) mod column;

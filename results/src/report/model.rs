@@ -5,6 +5,7 @@
 use itertools::Itertools;
 
 use crate::history::verdict::ViolationKind;
+use crate::report::audit::{self, Lock};
 use crate::report::business_columns::outcome_columns;
 use crate::report::capacity;
 use crate::report::column::Column;
@@ -20,7 +21,6 @@ use crate::report::{environment, warnings};
 use crate::run::decision::Decision;
 use crate::run::finding_summary::Place;
 use crate::run::{CellResult, GateDetail, GateOutcome, GateResult, RunResult};
-use crate::text::escape::shell;
 use crate::text::lang::{Lang, tr};
 use crate::trace::{Trace, swim_lanes};
 
@@ -51,6 +51,8 @@ pub struct Report<'r> {
     pub(crate) environment: Vec<(&'static str, String)>,
     pub(crate) timelines: Vec<Timeline>,
     pub(crate) decision: Option<Decision>,
+    /// The locks of an audit; empty for any other run.
+    pub(crate) locks: Vec<Lock>,
 }
 
 pub(crate) struct Gate<'r> {
@@ -99,7 +101,14 @@ impl From<String> for Note {
 impl<'r> Report<'r> {
     /// The report of `run`, without timelines.
     pub fn new(run: &'r RunResult, View { lang, details }: View) -> Self {
-        let groups = Group::all(&run.cells);
+        let mut groups = Group::all(&run.cells);
+        let conclusion = if run.is_audit() {
+            // The cells of an audit are its contended load, which `--only` can exclude.
+            groups.retain(|group| group.cells.iter().any(|cell| cell.trials > 0));
+            audit::conclusion::conclusion(run, lang)
+        } else {
+            conclusion(run, &groups, lang).into_iter().chain(hosts::summary(run, lang)).collect()
+        };
         Self {
             run,
             lang,
@@ -109,16 +118,14 @@ impl<'r> Report<'r> {
                 .into_iter()
                 .chain(environment::failed_controls(run, lang))
                 .collect(),
-            conclusion: conclusion(run, &groups, lang)
-                .into_iter()
-                .chain(hosts::summary(run, lang))
-                .collect(),
+            conclusion,
             warnings: warnings::warnings(run, &groups, lang),
             gates: run.gates.iter().map(|result| gate(run, result, lang)).collect(),
             decision: decision::shown(run, &groups, lang),
             environment: environment::facts(run, lang),
             groups,
             timelines: Vec::new(),
+            locks: audit::locks(run, lang),
         }
     }
 
@@ -222,7 +229,8 @@ impl<'r> Report<'r> {
         .concat();
         let command =
             |en, zh, command| Note { text: lang.pick(en, zh).to_owned(), command: Some(command) };
-        let evidence = self.evidence(cell).map(|it| command("evidence:", "查看证据：", it));
+        let evidence =
+            commands::evidence(self.run, cell).map(|it| command("evidence:", "查看证据：", it));
         let again = commands::reproduce(&self.run.scenario, self.run.place(), &cell.head.id, None);
         texts
             .into_iter()
@@ -230,13 +238,6 @@ impl<'r> Report<'r> {
             .chain(evidence)
             .chain([command("reproduce:", "复现：", again)])
             .collect()
-    }
-
-    /// The command that shows the first violation of `cell`.
-    pub(crate) fn evidence(&self, cell: &CellResult) -> Option<String> {
-        let Place { trial, violation } = cell.first_violation()?;
-        let (run, id) = (shell(self.run.place()), shell(&cell.head.id));
-        Some(format!("lockbench history {run} {id} --trial {trial} --violation {violation}"))
     }
 
     /// The definitions of the metrics and symbols that the report shows.

@@ -22,8 +22,14 @@ pub(super) fn alerts(run: &RunResult, lang: Lang) -> Vec<String> {
             "不可信：{why}。请勿依据本次结果做决定。"
         )
     });
-    let partial = lang
-        .pick("PARTIAL: not all planned trials were completed.", "不完整：部分计划的轮次未完成。");
+    let partial = if run.is_audit() {
+        lang.pick("PARTIAL: not all checks were completed.", "不完整：部分检查未完成。")
+    } else {
+        lang.pick(
+            "PARTIAL: not all planned trials were completed.",
+            "不完整：部分计划的轮次未完成。",
+        )
+    };
     untrusted.into_iter().chain(run.partial.then(|| partial.to_owned())).collect()
 }
 

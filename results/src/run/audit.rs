@@ -3,7 +3,10 @@
 //! `RunResult` cannot get a field, so they are kept in its `environment`. `run.json` has them at its
 //! top level.
 
-use serde::Deserialize as _;
+use std::borrow::Cow;
+
+use schemars::JsonSchema;
+use serde::{Deserialize as _, Serialize};
 use serde_json::Value;
 
 use crate::audit::message::Code;
@@ -15,7 +18,46 @@ use crate::text::escape::shell;
 /// The key of the findings in `run.json`, and of the audit's settings in its `scenario`.
 pub const AUDIT: &str = "audit";
 
+/// The complete result of a run.
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "RunResult")]
+pub(crate) struct SavedRun<'r> {
+    #[serde(flatten)]
+    run: Cow<'r, RunResult>,
+    /// One entry per lock and tested property; only in runs of `lockbench audit`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "Vec<Finding>")]
+    audit: Option<Value>,
+}
+
 impl RunResult {
+    /// Whether this is a run of `lockbench audit`.
+    pub fn is_audit(&self) -> bool {
+        !self.scenario[AUDIT].is_null()
+    }
+
+    /// The pattern of `--only`, if this is an audit of some properties.
+    pub(crate) fn audited_only(&self) -> Option<&str> {
+        self.scenario[AUDIT]["only"].as_str().filter(|it| *it != "*")
+    }
+
+    /// The run as `run.json` has it.
+    pub(crate) fn saved(&self) -> SavedRun<'_> {
+        let mut run = Cow::Borrowed(self);
+        let found = self.environment.get(AUDIT);
+        let audit =
+            found.and_then(|_| run.to_mut().environment.as_object_mut()?.shift_remove(AUDIT));
+        SavedRun { run, audit }
+    }
+
+    /// Sets the findings as they are.
+    pub(super) fn set_audit(&mut self, findings: &[Finding]) {
+        if !self.environment.is_object() {
+            self.environment = Value::Null;
+        }
+        self.environment[AUDIT] = serde_json::json!(findings);
+    }
+
     /// The findings, if this is a run of `lockbench audit`.
     pub fn audit(&self) -> Vec<Finding> {
         Vec::deserialize(&self.environment[AUDIT]).unwrap_or_default()
@@ -24,7 +66,7 @@ impl RunResult {
     /// If this is an audit, sets its findings to those of its checks, `findings`, and those that
     /// follow from its cells.
     pub fn attach_audit(&mut self, mut findings: Vec<Finding>) {
-        if self.scenario[AUDIT].is_null() {
+        if !self.is_audit() {
             return;
         }
         findings.retain(|it| it.property != LOAD);
@@ -32,11 +74,7 @@ impl RunResult {
         for finding in findings.iter_mut().filter(|it| it.result != Outcome::NotApplicable) {
             finding.command.get_or_insert_with(|| command(&self.scenario, Some(&finding.property)));
         }
-        if let (Value::Object(map), Ok(value)) =
-            (&mut self.environment, serde_json::to_value(findings))
-        {
-            map.insert(AUDIT.to_owned(), value);
-        }
+        self.set_audit(&findings);
     }
 }
 

@@ -6,9 +6,11 @@ use std::path::{Path, PathBuf};
 use serde::Deserialize;
 use serde_json::Value;
 
+use crate::audit::Finding;
 use crate::fs::atomic_file;
 use crate::fs::regular_file;
 use crate::history::verdict::ViolationKind;
+use crate::run::audit::SavedRun;
 use crate::run::{FORMAT, RunResult};
 
 /// The largest file that is read, in bytes.
@@ -70,6 +72,12 @@ struct Version {
     format: u64,
 }
 
+/// Just the findings of an audit, for which `RunResult` has no field.
+#[derive(Deserialize)]
+struct Audit {
+    audit: Vec<Finding>,
+}
+
 /// Parses a run result from untrusted input, with limits on size, depth and entries. Rejects other
 /// format versions.
 pub fn parse(json: &[u8]) -> Result<RunResult, Unfit> {
@@ -81,6 +89,10 @@ pub fn parse(json: &[u8]) -> Result<RunResult, Unfit> {
         return Err(Unfit::Format { found: version.format });
     }
     let mut run: RunResult = serde_json::from_slice(json).map_err(Unfit::Malformed)?;
+    if run.is_audit() {
+        let Audit { audit } = serde_json::from_slice(json).map_err(Unfit::Malformed)?;
+        run.set_audit(&audit);
+    }
     let sizes =
         [(run.cells.len(), "cells"), (run.controls.len(), "controls"), (run.gates.len(), "gates")];
     if let Some((_, what)) = sizes.into_iter().find(|(size, _)| *size > ENTRIES_MAX) {
@@ -104,16 +116,17 @@ pub fn load(path: &Path) -> Result<RunResult, RunFileError> {
 
 /// Writes a run result atomically.
 pub fn save(path: &Path, run: &RunResult) -> Result<(), RunFileError> {
-    let written = serde_json::to_vec_pretty(run).map_err(io::Error::from).and_then(|mut json| {
-        json.push(b'\n');
-        atomic_file::write(path, &json)
-    });
+    let written =
+        serde_json::to_vec_pretty(&run.saved()).map_err(io::Error::from).and_then(|mut json| {
+            json.push(b'\n');
+            atomic_file::write(path, &json)
+        });
     written.map_err(|source| RunFileError::File { path: path.to_owned(), source })
 }
 
 /// The JSON Schema of `run.json`.
 pub fn schema() -> Value {
-    schemars::schema_for!(RunResult).to_value()
+    schemars::schema_for!(SavedRun<'_>).to_value()
 }
 
 #[cfg(test)]

@@ -8,9 +8,14 @@ const LENGTH_MAX: usize = 300;
 /// Makes `text` a single line by escaping control, bidirectional and invisible characters, and
 /// truncates it to 300 characters.
 pub fn plain(text: &str) -> String {
-    let mut shown = String::with_capacity(text.len().min(LENGTH_MAX));
+    clipped(text, LENGTH_MAX)
+}
+
+/// Like [`plain`], with at most `most` characters.
+pub(crate) fn clipped(text: &str, most: usize) -> String {
+    let mut shown = String::with_capacity(text.len().min(most));
     for (place, c) in text.chars().enumerate() {
-        if place == LENGTH_MAX {
+        if place == most {
             shown.push('…');
             break;
         }
@@ -75,7 +80,12 @@ pub(crate) fn field(text: &str) -> String {
 /// Replaces the characters that XML forbids even when escaped. Markup is left for the XML writer to
 /// escape.
 pub(crate) fn xml_text(text: &str) -> String {
-    plain(text).replace(['\u{fffe}', '\u{ffff}'], "\u{fffd}")
+    xml_lines(&plain(text))
+}
+
+/// Like [`xml_text`], for lines that are already free of control characters.
+pub(crate) fn xml_lines(lines: &str) -> String {
+    lines.replace(['\u{fffe}', '\u{ffff}'], "\u{fffd}")
 }
 
 /// Escapes `text` for an XML attribute or element content.

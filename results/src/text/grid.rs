@@ -3,8 +3,36 @@
 use comfy_table::{CellAlignment, ContentArrangement, Table, presets};
 use itertools::Itertools;
 use textwrap::core::display_width;
+use textwrap::{Options, WordSeparator, WordSplitter};
 
 use crate::text::escape::{markdown, plain};
+
+/// The width of text for a terminal.
+pub(crate) const WIDTH: usize = 100;
+
+/// A horizontal line with a title.
+pub(crate) fn rule(title: &str, width: usize) -> String {
+    let title = format!("── {} ", plain(title));
+    format!("{title}{}", "─".repeat(width.saturating_sub(display_width(&title))))
+}
+
+/// `head`, then `text` wrapped at `width` in a column of its own, then a line break. Both must be
+/// escaped already.
+pub(crate) fn hanging(head: &str, text: &str, width: usize) -> String {
+    // Chinese has no spaces to break at. Other text breaks only there, which keeps names whole.
+    let chinese = text.contains(|it| ('\u{4e00}'..='\u{9fff}').contains(&it));
+    let separator =
+        if chinese { WordSeparator::UnicodeBreakProperties } else { WordSeparator::AsciiSpace };
+    let indent = " ".repeat(display_width(head));
+    let options = Options::new(width)
+        .initial_indent(head)
+        .subsequent_indent(&indent)
+        .break_words(false)
+        .wrap_algorithm(textwrap::WrapAlgorithm::FirstFit)
+        .word_separator(separator)
+        .word_splitter(WordSplitter::NoHyphenation);
+    textwrap::fill(text, options) + "\n"
+}
 
 /// Renders a terminal table. The first `names` columns are left-aligned, and the others
 /// right-aligned.

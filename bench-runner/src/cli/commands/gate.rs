@@ -1,6 +1,8 @@
 //! `lockbench gate`: re-evaluates the gates (pass/fail thresholds) of a saved run.
 
+use results::audit::Outcome;
 use results::gate::weakness::weakness;
+use results::report::audit::conclusion::conclusion;
 use results::run::{GateOutcome, GateResult, RunResult};
 use results::text::escape::plain;
 use results::text::lang::Lang;
@@ -16,8 +18,8 @@ use crate::run::rejudging::completed;
 use crate::store::saved_run::SavedRun;
 use crate::text::push;
 
-/// Prints the outcome of every gate. Exits with code 3, regardless of the gates, if the run's
-/// measurements cannot be trusted.
+/// Prints the outcome of every gate, and the findings that fail an audit. Exits with code 3,
+/// regardless of the gates, if the run's measurements cannot be trusted.
 pub fn run(args: &GateArgs) -> anyhow::Result<Exit> {
     let run = SavedRun::open(&args.run)?;
     let mut result = completed(&run)?;
@@ -28,7 +30,7 @@ pub fn run(args: &GateArgs) -> anyhow::Result<Exit> {
         gates.must_have_baselines()?;
     }
     let left_out = result.left_out.as_ref().filter(|left_out| !left_out.gates.is_empty());
-    if gates.is_empty() && left_out.is_none() {
+    if gates.is_empty() && left_out.is_none() && !result.is_audit() {
         let remedy = "add `gates` to the scenario, or compare with another run using --baseline";
         return Err(Misuse(format!("{} has no gates: {remedy}", args.run.display())).into());
     }
@@ -38,6 +40,7 @@ pub fn run(args: &GateArgs) -> anyhow::Result<Exit> {
     if let Some(why) = result.distrust() {
         push(&mut text, format_args!("untrusted: {why}\n"));
     }
+    describe_audit(&result, &mut text);
     for gate in &result.gates {
         describe(&result, gate, &mut text);
         if let Some(warning) = weakness(&gate.rule, &result.scenario, Lang::En) {
@@ -68,6 +71,22 @@ fn ensure_same_run(run: &SavedRun, result: &RunResult) -> Result<(), Misuse> {
         "{}: plan.json and run.json belong to different runs; copy both from the same directory",
         run.path().display()
     )))
+}
+
+/// The conclusion of an audit, and the findings that fail it.
+fn describe_audit(run: &RunResult, text: &mut String) {
+    for sentence in conclusion(run, Lang::En) {
+        push(text, format_args!("{}\n", plain(&sentence)));
+    }
+    for finding in run.audit().iter().filter(|it| it.result.fails()) {
+        let label = if finding.result == Outcome::Defect { "defect" } else { "inconclusive" };
+        let [property, lock, detail] =
+            [&finding.property, &finding.strategy, &finding.detail].map(|it| plain(it));
+        push(text, format_args!("{label} {property} ({lock}): {detail}\n"));
+        if let Some(command) = &finding.command {
+            push(text, format_args!("  {}\n", plain(command)));
+        }
+    }
 }
 
 fn describe(run: &RunResult, gate: &GateResult, text: &mut String) {

@@ -1,5 +1,8 @@
 //! Pages under `docs/` that are generated from the code, so that they stay up to date.
 
+use itertools::Itertools as _;
+use results::audit::property::{PROPERTIES, area_and_name};
+use results::text::lang::Lang;
 use strategies::strategy::Entry;
 
 use crate::cli::arguments::Kind;
@@ -19,6 +22,7 @@ pub fn pages() -> Vec<Page> {
         ("docs/strategies.md", strategies()),
         ("docs/workloads.md", catalogue("Workloads", Kind::Workloads)),
         ("docs/faults.md", catalogue("Faults", Kind::Faults)),
+        ("docs/audit-properties.md", audit_properties()),
     ]
 }
 
@@ -81,6 +85,27 @@ Inapplicable cells are listed with a reason and skipped: fencing with a lock tha
 With the guard `none`, every kind of violation counts. With any other guard, overlaps are reported but data anomalies decide the verdict. Leaks, starvation and lost
 wake-ups count only if the strategy claims to prevent them.
 ";
+
+fn audit_properties() -> String {
+    let mut text = format!(
+        "# Audit properties\n\n{GENERATED_NOTICE}\n\n\
+         `lockbench audit` tests these properties, and `--only` selects them by id. \
+         *Inherent* marks what a whole class of locks cannot provide, and gives the remedy. \
+         The examples are for Redis and Java.\n"
+    );
+    for (area, properties) in &PROPERTIES.iter().chunk_by(|it| area_and_name(it.id).0) {
+        let head = "| id | holds if | usual cause | fix |\n|---|---|---|---|";
+        push(&mut text, format_args!("\n## {area}\n\n{head}\n"));
+        for property in properties {
+            let [claim, cause] = [property.claim, property.cause].map(|it| cell(it.of(Lang::En)));
+            let fix = property.fix.map(|it| it.of(Lang::En).to_owned());
+            let remedy = property.remedy.map(|it| format!("*Inherent.* {}", it.of(Lang::En)));
+            let (id, advice) = (property.id, cell(&fix.into_iter().chain(remedy).join(" ")));
+            push(&mut text, format_args!("| `{id}` | {claim} | {cause} | {advice} |\n"));
+        }
+    }
+    text
+}
 
 fn catalogue(title: &str, kind: Kind) -> String {
     let mut text = format!("# {title}\n\n{GENERATED_NOTICE}\n");

@@ -7,6 +7,8 @@ use std::io;
 use askama::Template;
 use itertools::Itertools;
 
+use crate::audit::Outcome;
+use crate::report::audit;
 use crate::report::business_columns::outcome_columns;
 use crate::report::column::Column;
 use crate::report::columns::{P99, SERVED, SLO_ATTAINMENT};

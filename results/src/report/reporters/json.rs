@@ -17,7 +17,7 @@ struct Json;
 
 impl Reporter for Json {
     fn render(&self, run: &RunResult, out: &mut dyn io::Write) -> io::Result<()> {
-        let json = serde_json::to_string_pretty(run).map_err(io::Error::other)?;
+        let json = serde_json::to_string_pretty(&run.saved()).map_err(io::Error::other)?;
         writeln!(out, "{}", escape::json(&json))
     }
 }

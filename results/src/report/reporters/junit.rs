@@ -3,6 +3,8 @@
 //! A cell that fails a gate is a failure. An inconclusive one is an error, never a pass. A gate
 //! that the `--only` filter excluded is skipped.
 //!
+//! An audit has a suite for each lock instead of gates, with a case for each property.
+//!
 //! Gates are the pass/fail rules of the scenario. A control is a strategy with a known verdict that
 //! is run to validate the checkers.
 
@@ -10,10 +12,13 @@ use std::io;
 
 use quick_junit::{NonSuccessKind, Report, TestCase, TestCaseStatus, TestSuite};
 
+use crate::audit::{Outcome, layout};
+use crate::report::audit::{self, Lock};
 use crate::report::reporter::{Entry, Reporter};
 use crate::run::wording;
 use crate::run::{ControlResult, GateDetail, GateOutcome, GateResult, RunResult};
-use crate::text::escape::{shell, xml_text};
+use crate::text::escape::{shell, xml_lines, xml_text};
+use crate::text::lang::Lang;
 
 pub(super) const ENTRY: Entry = Entry {
     name: "junit",
@@ -28,11 +33,18 @@ impl Reporter for Junit {
     fn render(&self, run: &RunResult, out: &mut dyn io::Write) -> io::Result<()> {
         let gates = run.gates.iter().flat_map(|rule| gate(run, rule));
         let mut report = Report::new(xml_text(&run.run));
+        let filtered = run.audited_only().map(|only| format!("properties other than {only}"));
+        let skipped: Vec<String> = run.unexercised().into_iter().chain(filtered).collect();
         report.add_test_suites([
-            suite("run", [run_case(run)], run.unexercised().as_slice()),
+            suite("run", [run_case(run)], &skipped),
             suite("controls", run.controls.iter().map(control), &[]),
-            suite("gates", gates, run.left_out.as_ref().map_or(&[], |left_out| &left_out.gates)),
         ]);
+        if run.is_audit() {
+            report.add_test_suites(audit::locks(run, Lang::En).iter().map(lock));
+        } else {
+            let left_out = run.left_out.as_ref().map_or(&[][..], |left_out| &left_out.gates);
+            report.add_test_suite(suite("gates", gates, left_out));
+        }
         out.write_all(report.to_string().map_err(io::Error::other)?.as_bytes())
     }
 }
@@ -68,6 +80,33 @@ fn suite(name: &str, cases: impl IntoIterator<Item = Case>, skipped: &[String]) 
     }
     for rule in skipped {
         add(rule, "left out", TestCaseStatus::skipped());
+    }
+    suite
+}
+
+fn lock(lock: &Lock) -> TestSuite {
+    let mut suite = TestSuite::new(xml_text(&format!("audit of {}", lock.name)));
+    for entry in &lock.entries {
+        let finding = &entry.finding;
+        let mut status = match finding.result {
+            Outcome::Pass | Outcome::Inherent => TestCaseStatus::success(),
+            Outcome::Defect => TestCaseStatus::non_success(NonSuccessKind::Failure),
+            Outcome::Inconclusive => TestCaseStatus::non_success(NonSuccessKind::Error),
+            Outcome::NotApplicable => TestCaseStatus::skipped(),
+        };
+        let parts =
+            [audit::text::facts(entry, usize::MAX), layout::text(&entry.timeline, usize::MAX)];
+        let explanation = xml_lines(&parts.concat());
+        status.set_type(entry.label).set_message(xml_text(&finding.detail));
+        if finding.result.fails() {
+            status.set_description(&explanation);
+        }
+        let mut case = TestCase::new(xml_text(&finding.property), status);
+        case.set_classname(xml_text(&lock.name));
+        if finding.result == Outcome::Inherent {
+            case.set_system_out(format!("{}\n{explanation}", entry.label));
+        }
+        suite.add_test_case(case);
     }
     suite
 }

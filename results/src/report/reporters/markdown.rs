@@ -4,6 +4,7 @@ use std::io;
 
 use itertools::Itertools;
 
+use crate::report::audit;
 use crate::report::decision::sentences;
 use crate::report::model::{Note, Report};
 use crate::report::reporter::{Entry, Readable};
@@ -28,7 +29,11 @@ fn render(report: &Report<'_>, out: &mut dyn io::Write) -> io::Result<()> {
         writeln!(out, "- {}", markdown(sentence))?;
     }
     writeln!(out)?;
-    for table in report.summary() {
+    audit::text::document(&report.locks, lang, out)?;
+    if report.run.is_audit() && !report.warnings.is_empty() {
+        writeln!(out, "## {}\n", lang.pick("Warnings", "警告"))?;
+    }
+    for table in report.summary().into_iter().filter(|_| !report.run.is_audit()) {
         let head = [vec![lang.pick("workload", "负载")], table.head].concat();
         let rows = table.groups.into_iter().flat_map(|(title, rows)| {
             rows.into_iter().map(move |row| [vec![title.to_owned()], row].concat())

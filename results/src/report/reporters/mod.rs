@@ -23,4 +23,4 @@ pub const REPORTERS: &[Entry] = &[
 ];
 
 #[cfg(test)]
-mod tests;
+pub(super) mod tests;

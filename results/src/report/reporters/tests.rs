@@ -9,7 +9,7 @@ fn render(name: &str, run: &RunResult) -> String {
     render_as(name, run, View { lang: Lang::En, details: true })
 }
 
-fn render_as(name: &str, run: &RunResult, view: View) -> String {
+pub(in crate::report) fn render_as(name: &str, run: &RunResult, view: View) -> String {
     let entry = REPORTERS.iter().find(|entry| entry.name == name).unwrap();
     let mut out = Vec::new();
     entry.reporter.render_report(&Report::new(run, view), &mut out).unwrap();
@@ -169,7 +169,7 @@ fn an_untrusted_run_says_so_first() {
     assert_eq!(run.distrust(), Some("its histories do not match what its agents did"));
 }
 
-const HOSTILE: &[&str] = &[
+pub(in crate::report) const HOSTILE: &[&str] = &[
     "\u{1b}[2J\u{1b}]0;owned\u{7}",
     "a\rb\nc\td",
     "\u{9b}31mred",

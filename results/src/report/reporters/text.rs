@@ -6,13 +6,14 @@ use itertools::Itertools;
 use textwrap::core::display_width;
 use textwrap::{Options, WordSeparator, WordSplitter};
 
+use crate::report::audit;
 use crate::report::columns::ROUND_TRIPS;
 use crate::report::decision::sentences;
 use crate::report::model::{Note, Report};
 use crate::report::reporter::{Entry, Readable};
 use crate::run::decision::Decision;
 use crate::text::escape::plain;
-use crate::text::grid::{grid, wrapped_row};
+use crate::text::grid::{WIDTH, grid, rule, wrapped_row};
 use crate::text::lang::tr;
 
 pub(super) const ENTRY: Entry = Entry {
@@ -22,7 +23,6 @@ pub(super) const ENTRY: Entry = Entry {
     reporter: &Readable(render),
 };
 
-const WIDTH: usize = 100;
 /// Without `--details`, at most `WARNINGS_MAX` warnings are shown, and `GATE_CELLS_MAX` cells for
 /// each failed gate (a pass/fail rule of the scenario).
 const WARNINGS_MAX: usize = 8;
@@ -36,6 +36,9 @@ fn render(report: &Report<'_>, out: &mut dyn io::Write) -> io::Result<()> {
     for sentence in report.alerts.iter().chain(&report.conclusion) {
         paragraph(report, sentence, out)?;
     }
+    if report.run.is_audit() {
+        return audit(report, out);
+    }
     matrix(report, out)?;
     let limit = |most| if report.details { usize::MAX } else { most };
     let (passed, all) =
@@ -48,9 +51,7 @@ fn render(report: &Report<'_>, out: &mut dyn io::Write) -> io::Result<()> {
         gate.notes.iter().take(limit(GATE_CELLS_MAX)).try_for_each(|it| note(report, it, out))?;
         hidden += gate.notes.len().saturating_sub(limit(GATE_CELLS_MAX));
     }
-    for warning in report.warnings.iter().take(limit(WARNINGS_MAX)) {
-        paragraph(report, &tr!(lang, "warning: {warning}", "警告：{warning}"), out)?;
-    }
+    warnings(report, report.warnings.iter().take(limit(WARNINGS_MAX)), out)?;
     if hidden > 0 {
         writeln!(
             out,
@@ -66,6 +67,28 @@ fn render(report: &Report<'_>, out: &mut dyn io::Write) -> io::Result<()> {
         details(report, out)?;
     }
     report.decision.iter().try_for_each(|it| decision(report, it, out))
+}
+
+/// The findings of an audit. Its contended load is among the details.
+fn audit(report: &Report<'_>, out: &mut dyn io::Write) -> io::Result<()> {
+    if !report.details {
+        warnings(report, audit::warnings(report.run), out)?;
+    }
+    audit::text::terminal(&report.locks, report.lang, report.details, out)?;
+    if report.details {
+        writeln!(out)?;
+        warnings(report, report.warnings.iter(), out)?;
+        details(report, out)?;
+    }
+    Ok(())
+}
+
+fn warnings<'w>(
+    report: &Report<'_>,
+    mut all: impl Iterator<Item = &'w String>,
+    out: &mut dyn io::Write,
+) -> io::Result<()> {
+    all.try_for_each(|it| paragraph(report, &tr!(report.lang, "warning: {it}", "警告：{it}"), out))
 }
 
 fn decision(report: &Report<'_>, decision: &Decision, out: &mut dyn io::Write) -> io::Result<()> {
@@ -105,11 +128,6 @@ fn decision(report: &Report<'_>, decision: &Decision, out: &mut dyn io::Write) -
         .answer(report.run, lang)
         .iter()
         .try_for_each(|sentence| paragraph(report, sentence, out))
-}
-
-fn rule(title: &str, width: usize) -> String {
-    let title = format!("── {} ", plain(title));
-    format!("{title}{}", "─".repeat(width.saturating_sub(display_width(&title))))
 }
 
 /// Writes `text`, wrapped in the summary. With `--details` it stays on one line, for grep.

@@ -1,0 +1,69 @@
+//! Lays out a timeline as rows, and as text.
+
+use textwrap::core::display_width;
+
+use crate::audit::timeline::{Kind, Step};
+use crate::text::escape::{clipped, plain};
+use crate::text::grid::hanging;
+use crate::text::lang::Lang;
+
+/// The most characters that are shown of a step. A tap records fewer.
+const TEXT_MAX: usize = 1_000;
+
+/// A step as it is shown. Each text is one line without control characters.
+pub(crate) struct Row {
+    pub(crate) time: String,
+    pub(crate) client: String,
+    pub(crate) server: String,
+    /// An arrow or a word for the kind of step.
+    pub(crate) mark: &'static str,
+    pub(crate) text: String,
+    /// The CSS class of its kind.
+    pub(crate) class: &'static str,
+}
+
+pub(crate) fn rows(steps: &[Step], lang: Lang) -> Vec<Row> {
+    let row = |step: &Step| {
+        let (mark, class) = match step.kind {
+            Kind::Call => (lang.pick("call", "调用"), "call"),
+            Kind::Return => (lang.pick("return", "返回"), "call"),
+            Kind::Request => ("→", "wire"),
+            Kind::Reply => ("←", "wire"),
+            Kind::Event => ("!", "event"),
+            Kind::State => (lang.pick("state", "状态"), "state"),
+        };
+        let text = step.message.as_ref().map_or_else(|| step.text.clone(), |it| it.text(lang));
+        Row {
+            time: format!("{:.1}ms", step.at_us as f64 / 1e3),
+            client: plain(&step.client),
+            server: plain(&step.server),
+            mark,
+            text: clipped(&text, TEXT_MAX),
+            class,
+        }
+    };
+    steps.iter().map(row).collect()
+}
+
+/// `rows` in indented columns, wrapped at `width`. Every line ends with a line break.
+pub(crate) fn text(rows: &[Row], width: usize) -> String {
+    let widest = |part: fn(&Row) -> &str| rows.iter().map(|it| display_width(part(it))).max();
+    let [time, client, server, mark] = [
+        widest(|it| &it.time),
+        widest(|it| &it.client),
+        widest(|it| &it.server),
+        widest(|it| it.mark),
+    ]
+    .map(|it| it.filter(|width| *width > 0).map_or(0, |width| width + 2));
+    let gap = |text: &str, width: usize| " ".repeat(width - display_width(text));
+    let line = |row: &Row| {
+        let head = [
+            ["  ", &gap(&row.time, time), &row.time, "  "].concat(),
+            row.client.clone() + &gap(&row.client, client),
+            row.server.clone() + &gap(&row.server, server),
+            gap(row.mark, mark - 2) + row.mark,
+        ];
+        hanging(&(head.concat() + " "), &row.text, width)
+    };
+    rows.iter().map(line).collect()
+}

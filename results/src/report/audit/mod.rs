@@ -1,0 +1,199 @@
+//! The findings of an audit, ordered and explained for every format.
+
+pub mod conclusion;
+#[cfg(test)]
+mod tests;
+pub(super) mod text;
+
+use itertools::Itertools;
+
+use crate::audit::layout::{self, Row};
+use crate::audit::message::sentences;
+use crate::audit::property::{PROPERTIES, Text, area_and_name, position};
+use crate::audit::{Finding, LOAD, Outcome};
+use crate::report::commands;
+use crate::run::RunResult;
+use crate::text::lang::Lang;
+
+/// The results, in the order in which they matter to the reader.
+const OUTCOMES: [Outcome; 5] = [
+    Outcome::Defect,
+    Outcome::Inconclusive,
+    Outcome::Inherent,
+    Outcome::Pass,
+    Outcome::NotApplicable,
+];
+
+/// The findings of one lock, in the order of the properties.
+pub(crate) struct Lock {
+    pub(crate) name: String,
+    pub(crate) entries: Vec<Entry>,
+}
+
+/// A finding with its explanation.
+pub(crate) struct Entry {
+    pub(crate) finding: Finding,
+    /// Its result in the language of the report.
+    pub(crate) label: &'static str,
+    /// What its property claims; empty if only a later version knows the property.
+    pub(crate) claim: &'static str,
+    pub(crate) facts: Vec<Fact>,
+    pub(crate) timeline: Vec<Row>,
+    /// Its anchor in a page.
+    pub(crate) number: usize,
+}
+
+/// One labelled part of an explanation.
+pub(crate) struct Fact {
+    pub(crate) label: &'static str,
+    /// Sentences, or one command.
+    pub(crate) texts: Vec<String>,
+    pub(crate) is_command: bool,
+}
+
+/// The locks of `run` in the order of its cells; none if it is not an audit.
+pub(crate) fn locks(run: &RunResult, lang: Lang) -> Vec<Lock> {
+    if !run.is_audit() {
+        return Vec::new();
+    }
+    let findings = run.audit();
+    let planned = run.cells.iter().map(|cell| cell.head.strategy_label());
+    let names = planned.chain(findings.iter().map(|it| &*it.strategy)).unique();
+    let mut entries = (findings.iter().enumerate())
+        .sorted_by_key(|(_, it)| position(&it.property).unwrap_or(usize::MAX))
+        .map(|(number, it)| (&*it.strategy, Entry::new(run, it, number, lang)))
+        .into_group_map();
+    names
+        .map(|name| Lock {
+            name: name.to_owned(),
+            entries: entries.remove(name).unwrap_or_default(),
+        })
+        .collect()
+}
+
+/// The entries of `locks` that need an explanation: defects, then inconclusive and inherent ones.
+pub(crate) fn notable(locks: &[Lock]) -> impl Iterator<Item = &Entry> {
+    OUTCOMES[..3].iter().flat_map(move |result| locks.iter().flat_map(|lock| lock.with(*result)))
+}
+
+/// The warnings of an audit without those about the machine and the speed of its load.
+pub(super) fn warnings(run: &RunResult) -> impl Iterator<Item = &String> {
+    let machine = run.environment["warnings"].as_array();
+    run.warnings.iter().filter(move |it| !machine.into_iter().flatten().any(|known| known == *it))
+}
+
+fn label(result: Outcome, lang: Lang) -> &'static str {
+    match result {
+        Outcome::Defect => lang.pick("DEFECT", "缺陷"),
+        Outcome::Inconclusive => lang.pick("INCONCLUSIVE", "无法判定"),
+        Outcome::Inherent => lang.pick("inherent", "固有局限"),
+        Outcome::Pass => lang.pick("pass", "通过"),
+        Outcome::NotApplicable => lang.pick("not applicable", "不适用"),
+    }
+}
+
+impl Lock {
+    pub(crate) fn with(&self, result: Outcome) -> impl Iterator<Item = &Entry> {
+        self.entries.iter().filter(move |it| it.finding.result == result)
+    }
+
+    /// Each area with its entries.
+    pub(crate) fn areas(&self) -> impl Iterator<Item = (&str, &[Entry])> {
+        self.entries.chunk_by(|a, b| a.area() == b.area()).map(|it| (it[0].area(), it))
+    }
+
+    /// Each area with its results in one line, such as `DEFECT: late, delayed; pass: frees`.
+    pub(crate) fn overview(&self, lang: Lang) -> impl Iterator<Item = (&str, String)> {
+        self.areas().map(move |(area, entries)| {
+            let mut parts = OUTCOMES.into_iter().filter_map(|result| {
+                let found = entries.iter().filter(|it| it.finding.result == result);
+                let names = found.map(Entry::name).join(", ");
+                let head = [label(result, lang), lang.pick(": ", "：")].concat();
+                (!names.is_empty()).then(|| head + &names)
+            });
+            (area, parts.join(lang.pick("; ", "；")))
+        })
+    }
+}
+
+impl Entry {
+    fn new(run: &RunResult, finding: &Finding, number: usize, lang: Lang) -> Self {
+        let property = position(&finding.property).map(|it| &PROPERTIES[it]);
+        let claim = property.map_or("", |it| it.claim.of(lang));
+        let fact = |en, zh, texts| Fact { label: lang.pick(en, zh), texts, is_command: false };
+        let known = |en, zh, text: Option<Text>| {
+            fact(en, zh, Vec::from_iter(text.map(|it| it.of(lang).to_owned())))
+        };
+        let command = |en, zh, command: Option<String>| Fact {
+            is_command: true,
+            ..fact(en, zh, Vec::from_iter(command))
+        };
+        let said = |en, zh| {
+            fact(en, zh, finding.messages.chunks(1).map(|it| sentences(it, lang)).collect())
+        };
+        let expected = known("Expected", "预期", property.map(|it| it.claim));
+        let repeat = command("Repeat", "复现", finding.command.clone());
+        let mut facts = match finding.result {
+            Outcome::Defect => vec![
+                expected,
+                said("Observed", "实际"),
+                known("Usual cause", "常见原因", property.map(|it| it.cause)),
+                known("Fix", "修复方法", property.and_then(|it| it.fix.or(it.remedy))),
+                command("Evidence", "查看证据", evidence(run, finding)),
+                repeat,
+            ],
+            Outcome::Inconclusive => vec![expected, said("Reason", "原因"), repeat],
+            Outcome::Inherent => vec![
+                said("Observed", "实际"),
+                known("Remedy", "应对方法", property.and_then(|it| it.remedy.or(it.fix))),
+            ],
+            Outcome::Pass => vec![said("Observed", "实际")],
+            Outcome::NotApplicable => vec![said("Reason", "原因")],
+        };
+        facts.retain(|it| !it.texts.is_empty());
+        Self {
+            finding: finding.clone(),
+            label: label(finding.result, lang),
+            claim,
+            facts,
+            timeline: layout::rows(&finding.timeline, lang),
+            number,
+        }
+    }
+
+    fn area(&self) -> &str {
+        area_and_name(&self.finding.property).0
+    }
+
+    /// The name of its property within its area.
+    pub(crate) fn name(&self) -> &str {
+        area_and_name(&self.finding.property).1
+    }
+
+    /// Its result, property and lock.
+    pub(crate) fn title(&self) -> String {
+        format!("{} {} ({})", self.label, self.finding.property, self.finding.strategy)
+    }
+
+    /// The sentences of its explanation, without labels.
+    pub(crate) fn sentences(&self) -> impl Iterator<Item = &String> {
+        self.facts.iter().flat_map(|it| &it.texts)
+    }
+
+    /// The CSS class of its result.
+    pub(crate) const fn status(&self) -> &'static str {
+        match self.finding.result {
+            Outcome::Defect => "violated",
+            Outcome::Inconclusive => "unknown",
+            Outcome::Inherent => "overrun",
+            Outcome::Pass => "valid",
+            Outcome::NotApplicable => "none",
+        }
+    }
+}
+
+/// The command that shows the first violation behind a finding of the contended load.
+fn evidence(run: &RunResult, finding: &Finding) -> Option<String> {
+    let mut cells = run.cells.iter().filter(|_| finding.property == LOAD);
+    commands::evidence(run, cells.find(|cell| cell.head.strategy_label() == finding.strategy)?)
+}

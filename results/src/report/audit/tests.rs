@@ -1,0 +1,208 @@
+use serde_json::{Value, json};
+
+use super::conclusion::conclusion;
+use crate::audit::message::Code;
+use crate::audit::timeline::{Kind, Step};
+use crate::audit::{Finding, Outcome};
+use crate::report::commands;
+use crate::report::model::View;
+use crate::report::reporters::REPORTERS;
+use crate::report::reporters::tests::{HOSTILE, render_as};
+use crate::run::{CellResult, RunResult, file, sample};
+use crate::text::lang::Lang;
+
+const SUMMARY: View = View { lang: Lang::En, details: false };
+const DETAILS: View = View { lang: Lang::En, details: true };
+
+fn finding(property: &str, result: Outcome) -> Finding {
+    let mut finding = Finding::new("redis-set-nx", property, result, Vec::new());
+    if result != Outcome::Pass {
+        let messages = vec![Code::ReplyLost.into(), Code::Delivered.into()];
+        finding = Finding::new("redis-set-nx", property, result, messages);
+    }
+    if result.fails() || result == Outcome::Inherent {
+        finding.timeline = vec![Step::new(0, Kind::Call, "A", format!("step of {property}"))];
+    }
+    finding
+}
+
+fn late_release() -> Finding {
+    let wire = |at, kind, text: &str| Step {
+        server: "redis-1".to_owned(),
+        ..Step::new(at, kind, "A", text.to_owned())
+    };
+    let script = "EVAL \"if redis.call('exists', KEYS[1]) == 1 then return redis.call('del', KEYS[1]) end\" 1 lock:a-1";
+    let timeline = vec![
+        Step::new(0, Kind::Call, "A", "release".to_owned()),
+        wire(140, Kind::Request, script),
+        Step::event(150, "A", Code::RequestHeld.into()),
+        Step::new(301_200, Kind::Return, "B.2", "granted".to_owned()),
+        wire(1_302_000, Kind::Reply, "1"),
+        Step::new(1_303_000, Kind::State, "", "no key".to_owned()),
+    ];
+    Finding { timeline, ..finding("release.late", Outcome::Defect) }
+}
+
+/// An audit of one lock with these findings, whose load did not run.
+fn audit_with(findings: Vec<Finding>) -> RunResult {
+    let mut run = sample::run();
+    run.cells = vec![CellResult::empty(run.cells[1].head.clone(), Vec::new())];
+    (run.partial, run.controls, run.gates) = (false, Vec::new(), Vec::new());
+    run.environment["warnings"] = json!(run.warnings);
+    run.scenario = json!({ "name": "mine", "audit": { "target": "my lock", "only": null } });
+    run.attach_audit(findings);
+    run
+}
+
+/// An audit with every result, out of order, and a violated load.
+fn audit() -> RunResult {
+    let mut run = audit_with(vec![
+        finding("later.property", Outcome::Defect),
+        finding("servers.failover", Outcome::Inherent),
+        finding("release.delayed", Outcome::Defect),
+        late_release(),
+        finding("release.frees", Outcome::Pass),
+        finding("acquire.timeout", Outcome::Inconclusive),
+        finding("lease.crash", Outcome::Defect),
+        finding("exclusion.readers", Outcome::NotApplicable),
+        finding("exclusion.processes", Outcome::Pass),
+    ]);
+    run.cells = vec![sample::run().cells.remove(1)];
+    run.attach_audit(run.audit());
+    run
+}
+
+#[test]
+fn summary() {
+    insta::assert_snapshot!(render_as("text", &audit(), SUMMARY));
+}
+
+#[test]
+fn chinese_summary() {
+    insta::assert_snapshot!(render_as("text", &audit(), View { lang: Lang::Zh, details: false }));
+}
+
+#[test]
+fn markdown() {
+    let text = render_as("markdown", &audit(), SUMMARY);
+    insta::assert_snapshot!(text.split_once("## Warnings").unwrap().0);
+}
+
+#[test]
+fn junit() {
+    insta::assert_snapshot!(render_as("junit", &audit(), SUMMARY));
+}
+
+#[test]
+fn details_and_the_page_have_every_timeline_and_reason_and_then_the_load() {
+    for format in ["text", "html"] {
+        let text = render_as(format, &audit(), DETAILS);
+        let parts = ["later.property", "acquire.timeout", "servers.failover"]
+            .map(|it| format!("step of {it}"));
+        let parts =
+            parts.iter().map(String::as_str).chain(["exclusion.readers", "reply is lost", "p99"]);
+        let rest = parts.fold(&*text, |rest, part| rest.split_once(part).expect(part).1);
+        assert!(
+            rest.contains("--only exclusion.load") && !text.contains("lockbench run"),
+            "{text}"
+        );
+        assert!(!text.contains("Gates"), "{text}");
+    }
+}
+
+#[test]
+fn a_load_that_did_not_run_is_not_shown() {
+    let run = audit_with(vec![finding("release.frees", Outcome::Pass)]);
+    for format in ["text", "markdown", "html", "junit"] {
+        let text = render_as(format, &run, DETAILS);
+        assert!(text.contains("frees") && !text.contains("seckill"), "{text}");
+    }
+}
+
+#[test]
+fn only_a_whole_and_decided_audit_concludes_that_there_is_no_defect() {
+    let said = |result, change: fn(&mut RunResult)| {
+        let mut run = audit_with(vec![finding("release.frees", result)]);
+        change(&mut run);
+        conclusion(&run, Lang::En).concat().replace("redis-set-nx: ", "")
+    };
+    let only = |run: &mut RunResult| run.scenario["audit"]["only"] = "release.*".into();
+    let all = [
+        said(Outcome::Pass, |_| ()),
+        said(Outcome::Pass, only),
+        said(Outcome::Pass, |run| run.partial = true),
+        said(Outcome::Pass, |run| run.trusted = false),
+        said(Outcome::Inconclusive, |_| ()),
+        said(Outcome::NotApplicable, |_| ()),
+        said(Outcome::Defect, only),
+    ];
+    let expected = [
+        "no defect found (1 passed).",
+        "no verdict, because only release.* was tested (1 passed).",
+        "no verdict, because the audit is incomplete (1 passed).",
+        "no verdict, because the run is untrusted (1 passed).",
+        "no verdict, because not every check could decide (0 passed, 1 inconclusive).",
+        "no verdict, because no check passed (0 passed, 1 not applicable).",
+        "1 defect found, and only release.* was tested (0 passed).",
+    ];
+    assert_eq!(all, expected);
+}
+
+#[test]
+fn findings_are_saved_at_the_top_level_and_read_back() {
+    let (run, folder) = (audit(), tempfile::tempdir().unwrap());
+    let path = folder.path().join("run.json");
+    file::save(&path, &run).unwrap();
+    assert_eq!(file::load(&path).unwrap(), run);
+    let mut saved: Value = serde_json::from_slice(&std::fs::read(&path).unwrap()).unwrap();
+    assert_eq!(saved, render_as("json", &run, SUMMARY).parse::<Value>().unwrap());
+    assert_eq!(saved["audit"][3]["property"], "release.late");
+    assert!(saved["environment"].get("audit").is_none());
+    jsonschema::validate(&file::schema(), &saved).unwrap();
+    // Unreadable findings must not pass for none.
+    saved["audit"][3]["result"] = "fine".into();
+    assert!(file::parse(saved.to_string().as_bytes()).is_err());
+}
+
+#[test]
+fn an_audit_is_repeated_instead_of_resumed() {
+    assert_eq!(commands::resume(&audit().scenario, "runs/a"), "lockbench audit 'my lock'");
+}
+
+/// An audit in which every name, value and step is `text`.
+fn hostile(text: &str) -> RunResult {
+    let finding = |result| {
+        let message = Code::LoadViolated.with([text, text]);
+        let step =
+            Step { server: text.to_owned(), ..Step::new(0, Kind::Request, text, text.into()) };
+        Finding {
+            command: Some(text.to_owned()),
+            timeline: vec![step, Step::event(1, text, message.clone())],
+            ..Finding::new(text, &format!("{text}.{text}"), result, vec![message])
+        }
+    };
+    let mut run = audit_with(super::OUTCOMES.map(finding).into());
+    run.scenario["audit"]["only"] = text.into();
+    run
+}
+
+#[test]
+fn hostile_text_stays_text() {
+    for text in HOSTILE.iter().chain(&["```\n# a", "]]>\u{ffff}"]) {
+        let shown = |format, text| render_as(format, &hostile(text), DETAILS);
+        for entry in REPORTERS {
+            let bad = |c: char| c != '\n' && c.is_control() || "\u{202e}\u{200b}".contains(c);
+            assert!(!shown(entry.name, text).contains(bad), "{} of {text:?}", entry.name);
+        }
+        for (format, c) in [("text", '\n'), ("markdown", '\n'), ("junit", '<'), ("html", '<')] {
+            let count = |text| shown(format, text).matches(c).count();
+            assert_eq!(count(text), count("x"), "{format} of {text:?}");
+        }
+        assert!(!shown("junit", text).contains('\u{ffff}'));
+        let document = shown("markdown", text);
+        let prose: String = document.split("\n```").step_by(2).collect();
+        for raw in ["<img", "](javascript", "`code`", "| cell |", "**b**"] {
+            assert!(!prose.contains(raw), "{raw} in {prose}");
+        }
+    }
+}
