@@ -63,7 +63,7 @@ pub enum Command {
   lockbench run scenario.yaml --resume runs/flash-sale-1
   lockbench run nightly.yaml --metrics-address 127.0.0.1:9464")]
     #[command(args = [view::lang(), view::details(), view::allow_exec(), view::hosts()])]
-    #[command(args = view::broker())]
+    #[command(args = view::broker(), arg = view::trace_wire())]
     Run(RunArgs),
     /// Find the highest arrival rate that meets the SLO, its bottleneck, and what a target rate needs.
     #[command(after_help = "Examples:

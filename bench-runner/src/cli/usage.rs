@@ -3,14 +3,14 @@
 
 use std::path::Path;
 
-use results::report::commands::resume;
+use results::report::commands::{TRACE_WIRE, resume};
 use results::run::audit::AUDIT;
 use serde_json::Value;
 
 pub use crate::failure::Misuse;
 use crate::os::terminal;
 use crate::plan::Plan;
-use crate::planning::drivers;
+use crate::planning::{drivers, links};
 use crate::scenario::Scenario;
 use crate::scenario::backends::addresses::Environment;
 use crate::scenario::syntax::characters::root_causes;
@@ -37,16 +37,47 @@ pub(super) fn read_with(
     environment: Environment<'_>,
     resumed: Option<&Path>,
 ) -> anyhow::Result<(Plan, Source)> {
+    read_traced(path, environment, resumed, false)
+}
+
+/// Like `read_with`. The plan records its traffic if `trace_wire` is set, or the resumed run did.
+pub(super) fn read_traced(
+    path: &Path,
+    environment: Environment<'_>,
+    resumed: Option<&Path>,
+    trace_wire: bool,
+) -> anyhow::Result<(Plan, Source)> {
     let saved = resumed.and_then(|run| SavedRun::open(run).ok());
-    if let Some(run) = saved.as_ref().filter(|it| !it.plan()["effective"][AUDIT].is_null()) {
-        let (place, again) = (run.path().display(), resume(&run.plan()["effective"], ""));
-        let remedy = format!("an audit can only be repeated, with `{again}`");
-        return Err(Misuse(format!("cannot resume {place}: {remedy}")).into());
-    }
+    saved.iter().try_for_each(|run| resumable(run, trace_wire))?;
     let mut scenario = open(path, environment)?;
+    match &saved {
+        Some(run) => scenario = traced_like(run, scenario),
+        None if trace_wire => links::trace(&mut scenario),
+        None => {}
+    }
     let saved = saved.as_ref().map_or(&Value::Null, SavedRun::plan);
     scenario.complaints.extend(drivers::errors(&scenario, environment, saved));
     Ok((planned(&scenario)?, scenario.source))
+}
+
+/// `scenario`, traced if `run` was, so that its plan matches the saved one.
+pub(super) fn traced_like(run: &SavedRun, mut scenario: Scenario) -> Scenario {
+    if run.plan()["effective"][TRACE_WIRE] == true {
+        links::trace(&mut scenario);
+    }
+    scenario
+}
+
+fn resumable(run: &SavedRun, trace_wire: bool) -> Result<(), Misuse> {
+    let scenario = &run.plan()["effective"];
+    let obstacle = if !scenario[AUDIT].is_null() {
+        format!("an audit can only be repeated, with `{}`", resume(scenario, ""))
+    } else if trace_wire && scenario[TRACE_WIRE] != true {
+        "it was started without --trace-wire; resume it the same way".to_owned()
+    } else {
+        return Ok(());
+    };
+    Err(Misuse(format!("cannot resume {}: {obstacle}", run.path().display())))
 }
 
 pub(super) fn variable(name: &str) -> Option<String> {

@@ -1,10 +1,11 @@
-//! The flags `--verbose`, `--lang`, `--details`, `--allow-exec`, `--hosts` and those for NATS. They
-//! are defined apart from the argument structs, because adding a field to those public structs
-//! would break code that constructs them.
+//! The flags `--verbose`, `--lang`, `--details`, `--allow-exec`, `--trace-wire`, `--hosts` and
+//! those for NATS. They are defined apart from the argument structs, because adding a field to
+//! those public structs would break code that constructs them.
 
 use clap::error::ErrorKind;
 use clap::parser::ValueSource;
 use clap::{Arg, ArgAction, ArgMatches, Args, FromArgMatches};
+use results::report::commands::TRACE_WIRE;
 use results::report::model::View;
 use results::text::lang::Lang;
 
@@ -53,6 +54,12 @@ pub(super) fn allow_exec() -> Arg {
     )
 }
 
+pub(super) fn trace_wire() -> Arg {
+    Arg::new(TRACE_WIRE).long(TRACE_WIRE).action(ArgAction::SetTrue).help(
+        "Record the Redis commands and replies through proxies, and show them with each violation",
+    )
+}
+
 pub(super) fn host_count() -> clap::builder::RangedI64ValueParser<u32> {
     clap::value_parser!(u32).range(1..=1_000)
 }
@@ -69,11 +76,12 @@ pub(super) fn broker() -> Vec<Arg> {
     BrokerArgs::augment_args(clap::Command::new("")).get_arguments().cloned().collect()
 }
 
-/// The flags that say where `run` and `capacity` generate load, and whether the scenario may run
-/// its own code.
+/// The flags that say where `run` and `capacity` generate load, whether it is recorded, and whether
+/// the scenario may run its own code.
 #[derive(Default)]
 pub(crate) struct Launch {
     pub(super) allow_exec: bool,
+    pub(super) trace_wire: bool,
     pub(super) hosts: Option<u32>,
     pub(super) broker: Option<BrokerArgs>,
     /// The NATS flags as typed, except those whose value may contain a secret.
@@ -87,6 +95,14 @@ pub(super) fn launch(matches: &ArgMatches) -> Result<Launch, clap::Error> {
     let Some(("run" | "capacity", command)) = matches.subcommand() else {
         return Ok(Launch { allow_exec, hosts, ..Launch::default() });
     };
+    let trace_wire = matches!(command.try_get_one(TRACE_WIRE), Ok(Some(true)));
+    if trace_wire && hosts.is_some() {
+        return Err(clap::Error::raw(
+            ErrorKind::ArgumentConflict,
+            "--trace-wire cannot be used with --hosts: load hosts do not record their traffic; \
+             run the scenario on one machine\n",
+        ));
+    }
 
     let typed =
         |flag: &Arg| command.value_source(flag.get_id().as_str()) == Some(ValueSource::CommandLine);
@@ -103,6 +119,7 @@ pub(super) fn launch(matches: &ArgMatches) -> Result<Launch, clap::Error> {
     Ok(Launch {
         broker_flags: broker().into_iter().filter(typed).filter_map(as_typed).collect(),
         allow_exec,
+        trace_wire,
         hosts,
         broker: hosts.and(Some(BrokerArgs::from_arg_matches(command)?)),
     })

@@ -147,7 +147,10 @@ fn show_one(
         .into());
     };
     run.trace(trial, number, violation, |trace| match &args.svg {
-        None => Ok(terminal::print(&trace_text::text(trace))?),
+        None => {
+            let wire = trial.wire(trace)?.map(|it| format!("\n{}", it.text()));
+            Ok(terminal::print(&(trace_text::text(trace) + &wire.unwrap_or_default()))?)
+        }
         Some(path) => draw(trace, path),
     })?
 }

@@ -1,10 +1,11 @@
-//! Plans the proxies between clients and servers for `network` and network faults: which cells use them, which servers
-//! can be proxied, and how results record it.
+//! Plans the proxies between clients and servers for `network`, network faults and `--trace-wire`:
+//! which cells use them, which servers can be proxied, and how results record it.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
 
 use results::history::injection::property::Property;
+use results::report::commands::TRACE_WIRE;
 use serde_json::{Value, json};
 
 use crate::backends::capability::Capability;
@@ -16,17 +17,44 @@ use crate::scenario::Scenario;
 use crate::scenario::syntax::diagnostic::ValidationError;
 use crate::scenario::syntax::values::show;
 
+/// A link for each agent, without added latency.
+const APART: Network =
+    Network { rtt: Duration::ZERO, jitter: Duration::ZERO, apart: true, peer_rtt: None };
+
+/// Makes `scenario` record its traffic, for which each agent needs its own links.
+pub(crate) fn trace(scenario: &mut Scenario) {
+    scenario.network.get_or_insert(APART).apart = true;
+    for version in &mut scenario.versions {
+        trace(&mut version.scenario);
+    }
+}
+
+/// Whether [`trace`] was applied. A scenario file has no key that sets `apart`.
+fn is_traced(scenario: &Scenario) -> bool {
+    scenario.network.is_some_and(|it| it.apart)
+}
+
+/// Records in `plan` and in its cells that `scenario` is traced, if it is.
+pub(super) fn mark_traced(scenario: &Scenario, plan: &mut Plan) {
+    if is_traced(scenario) {
+        plan.effective[TRACE_WIRE] = true.into();
+        for cell in &mut plan.cells {
+            cell.head.options[TRACE_WIRE] = true.into();
+        }
+    }
+}
+
 /// The network for the cells of `version`, which is `scenario` with one variant and one set of
 /// swept values applied. If any cell of the scenario needs a proxy, for latency or for a fault, all
 /// cells use proxies, so that they stay comparable.
 pub fn network(scenario: &Scenario, version: &Scenario) -> Option<Network> {
-    let apart = any_version(scenario, |it| has_network_fault(it) || isolates_leader(it));
+    let apart = is_traced(scenario)
+        || any_version(scenario, |it| has_network_fault(it) || isolates_leader(it));
     let peers = any_version(scenario, |it| {
         isolates_leader(it) || it.network.is_some_and(|it| it.peer_rtt.is_some())
     });
     let linked = apart || any_version(scenario, |version| version.network.is_some());
-    let no_latency = Network { rtt: Duration::ZERO, jitter: Duration::ZERO, apart, peer_rtt: None };
-    let own = version.network.unwrap_or(no_latency);
+    let own = version.network.unwrap_or(APART);
     linked.then(|| Network {
         apart,
         peer_rtt: peers.then(|| own.peer_rtt.unwrap_or_default()),
@@ -60,6 +88,11 @@ pub fn complaints(
     if network.is_none() {
         return Vec::new();
     }
+    let (needers, omit) = if is_traced(scenario) {
+        ("--trace-wire needs", "omit that flag")
+    } else {
+        ("`network` and network faults need", "remove them")
+    };
     let encrypted = scenario.backends.redis_servers().filter(|backend| {
         matches!(&backend.value, RedisBackend::Address { address, .. } if address.is_encrypted())
     });
@@ -72,17 +105,17 @@ pub fn complaints(
             && external.iter().any(|it| it.address.is_encrypted())
         {
             let error = ValidationError::of_file(format!(
-                "backends.{name}: a TLS address cannot be reached through a proxy, which `network` \
-                 and network faults need: the certificate would not match the host"
+                "backends.{name}: a TLS address cannot be reached through a proxy, which {needers}: \
+                 the certificate would not match the host"
             ));
-            return Some(error.remedy("remove them, or use an address without TLS"));
+            return Some(error.remedy(format!("{omit}, or use an address without TLS")));
         }
         if external.iter().any(|it| can(Capability::Redirects) || it.address.socket().is_some()) {
             let error = ValidationError::of_file(format!(
                 "backends.{name}: a Unix socket, or an external Sentinel or Cluster, cannot be \
-                 reached through a proxy, which `network` and network faults need"
+                 reached through a proxy, which {needers}"
             ));
-            return Some(error.remedy("remove them, or use a managed backend"));
+            return Some(error.remedy(format!("{omit}, or use a managed backend")));
         }
         let has_peers = can(Capability::Election) || can(Capability::Replication);
         let proxied = can(Capability::PeerProxy) && external.is_empty();
@@ -97,10 +130,12 @@ pub fn complaints(
     let encrypted = encrypted.map(|backend| {
         ValidationError::at(
             backend.place,
-            "a rediss:// address cannot be reached through a proxy, which `network` and network \
-             faults need: the certificate would not match the host",
+            format!(
+                "a rediss:// address cannot be reached through a proxy, which {needers}: the \
+                 certificate would not match the host"
+            ),
         )
-        .remedy("remove them, or use a redis:// address")
+        .remedy(format!("{omit}, or use a redis:// address"))
     });
     direct.chain(encrypted).collect()
 }
@@ -136,11 +171,12 @@ pub fn warning(plan: &Plan) -> Option<String> {
     lengths.dedup();
     let slowest = networks.last()?;
     if slowest.rtt.is_zero() {
-        return Some(
-            "network: all cells use proxies because a network fault or peer-rtt needs them; \
+        let traced = plan.effective[TRACE_WIRE] == true;
+        let needer = if traced { "--trace-wire" } else { "a network fault or peer-rtt" };
+        return Some(format!(
+            "network: all cells use proxies because {needer} needs them; \
              do not compare with unproxied cells"
-                .to_owned(),
-        );
+        ));
     }
     Some(format!(
         "network: all cells use a proxy so that a round trip takes {}; do not compare with unproxied cells",

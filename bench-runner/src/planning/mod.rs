@@ -71,6 +71,7 @@ impl Plan {
                     ));
                 }
             }
+            links::mark_traced(scenario, plan);
             plan.warnings.extend(links::warning(plan));
             plan.warnings.extend(links::too_far(plan));
             // Report unmatched gates only if there is no other error: a gate may refer to a value

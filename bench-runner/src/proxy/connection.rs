@@ -12,6 +12,7 @@ use tokio::sync::watch;
 use crate::proxy::condition::{Condition, Direction, Door};
 use crate::proxy::link::Link;
 use crate::proxy::pump::{Broken, Pipe, Pump};
+use crate::proxy::recording::Track;
 use crate::proxy::tap::Conversation;
 
 /// Proxies the connection of `client` until it closes or fails.
@@ -35,7 +36,8 @@ pub(crate) async fn proxy_connection(
         let ports =
             client.peer_addr().and_then(|from| Ok((from.port(), server.local_addr()?.port()))).ok();
         link.meters.source_ports().extend(ports);
-        let tapped = link.tap.clone().map(|tap| RefCell::new(Conversation::new(tap)));
+        let tap = link.tap.clone().or_else(|| link.meters.track().as_ref().map(Track::tap));
+        let tapped = tap.map(|tap| RefCell::new(Conversation::new(tap)));
         let pipe = Pipe { client, server, drop_reply: Cell::new(false), tapped };
         if let Err(broken) = both_ways(&link, &pipe, &conditions).await {
             reset_both_ends(&link, &pipe, broken, conditions).await;

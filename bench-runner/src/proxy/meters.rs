@@ -6,6 +6,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use crate::proxy::condition::Direction;
 use crate::proxy::counts::{Connections, Counts, Traffic};
+use crate::proxy::recording::Track;
 
 /// A counter.
 #[derive(Debug, Default)]
@@ -34,6 +35,8 @@ pub(crate) struct Meters {
     pub(crate) ended: Meter,
     /// Maps the source port of each client connection to the source port that the server sees.
     source_ports: Mutex<BTreeMap<u16, u16>>,
+    /// Where new connections are recorded, if anywhere.
+    track: Mutex<Option<Track>>,
     to_server: TrafficMeters,
     to_client: TrafficMeters,
 }
@@ -48,6 +51,10 @@ pub(crate) struct TrafficMeters {
 }
 
 impl Meters {
+    pub(crate) fn track(&self) -> MutexGuard<'_, Option<Track>> {
+        self.track.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
     pub(crate) fn source_ports(&self) -> MutexGuard<'_, BTreeMap<u16, u16>> {
         self.source_ports.lock().unwrap_or_else(PoisonError::into_inner)
     }

@@ -7,6 +7,7 @@
 pub(crate) mod adapter;
 pub mod condition;
 pub mod counts;
+pub(crate) mod recording;
 mod rewrite;
 pub(crate) mod tap;
 
@@ -34,6 +35,7 @@ use link::Link;
 use meters::Meters;
 
 use crate::proxy::adapter::Adapter;
+use crate::proxy::recording::Track;
 use crate::proxy::tap::Tap;
 
 /// The settings for starting a proxy.
@@ -105,6 +107,11 @@ impl Proxy {
         if let Some(sender) = &self.condition {
             sender.send_modify(|_| {});
         }
+    }
+
+    /// Records the connections that are opened from now on in `track`.
+    pub(crate) fn record(&self, track: Option<Track>) {
+        *self.meters.track() = track;
     }
 
     /// The source port of each client, with the source port that the server sees for it.

@@ -18,6 +18,7 @@ use results::run::file as run_file;
 use results::run::{CellResult, ControlResult, FORMAT, GateOutcome, RunResult};
 use results::summary::cell_summary::CellSummary;
 use results::text::quantity::quantity;
+use results::trace::wire::WIRE_FILE;
 use serde_json::Value;
 use strategies::clock::Moment;
 use strategies::strategy::Entry;
@@ -94,7 +95,7 @@ pub fn violations(checked: &CheckedTrial, cell: &Cell) -> u64 {
     findings.filter(|found| cell.counted.contains(&found.kind)).map(|found| found.count).sum()
 }
 
-/// Removes the histories of a complete trial that has no violations.
+/// Removes the histories and the recorded traffic of a complete trial that has no violations.
 pub fn drop_clean_histories(
     folder: &Path,
     facts: &TrialFacts,
@@ -106,8 +107,9 @@ pub fn drop_clean_histories(
     if !clean || result.partial.is_some() || result.imbalance.is_some() {
         return Ok(());
     }
-    for name in facts.agents.iter().flat_map(|agent| &agent.histories) {
-        let path = folder.join(name);
+    let histories = facts.agents.iter().flat_map(|agent| &agent.histories);
+    let wire = Some(folder.join(WIRE_FILE)).filter(|it| it.exists());
+    for path in histories.map(|name| folder.join(name)).chain(wire) {
         fs::remove_file(&path).with_context(|| format!("could not remove {}", path.display()))?;
     }
     Ok(())

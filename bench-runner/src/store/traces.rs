@@ -9,6 +9,7 @@ use results::history::verdict::Violation;
 use results::report::commands;
 use results::report::model::{Picture, Report};
 use results::run::finding_summary::Place;
+use results::trace::wire::{WIRE_FILE, Wire};
 use results::trace::{LeaseTerm, Subject, Trace};
 
 use crate::backends::capability::Capability;
@@ -83,7 +84,18 @@ impl SavedRun {
         let result = checked_trial::load_result(&trial.folder)?;
         let found = result.violations().find(|(number, _)| *number == place.violation);
         let (number, violation) = found.context("the trial has no such violation")?;
-        self.trace(&trial, number, violation, |trace| trace.into())
+        self.trace(&trial, number, violation, |trace| {
+            Ok(Picture::from(trace).with_wire(trial.wire(trace)?))
+        })?
+    }
+}
+
+impl SavedTrial {
+    /// The traffic around the violation of `trace`, if the run recorded it.
+    pub(crate) fn wire(&self, trace: &Trace<'_>) -> Result<Option<Wire>> {
+        // The file has only this trial's locks, so the end of a name identifies one.
+        Wire::read(trace, &self.folder, |key| format!(":lock:{key}"))
+            .with_context(|| format!("could not read {}", self.folder.join(WIRE_FILE).display()))
     }
 }
 

@@ -6,6 +6,7 @@ use std::process::Stdio;
 use std::time::Duration;
 
 use anyhow::{Context, Result, bail};
+use serde::Serialize;
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader, Lines};
 use tokio::process::{Child, ChildStdin, ChildStdout, Command};
 use tokio::time::timeout;
@@ -14,7 +15,9 @@ use tracing::{debug, info, trace};
 use crate::proxy::adapter::Adapter;
 use crate::proxy::condition::Condition;
 use crate::proxy::counts::Counts;
-use crate::supervisor::protocol::{LinkOrder, LinkSetting, Manners, Reply, Request, ServerCommand};
+use crate::supervisor::protocol::{
+    LinkOrder, LinkSetting, Manners, Reply, Request, ServerCommand, WireRequest,
+};
 
 /// A supervisor that does not reply within this time is considered dead.
 const REPLY_TIMEOUT: Duration = Duration::from_secs(10);
@@ -120,6 +123,15 @@ impl SupervisorLink {
         self.done(&Request::Refuse(name.to_owned(), refuse)).await
     }
 
+    /// Starts or ends the recording of traffic. Ending it fails if it is incomplete.
+    pub(crate) async fn record(&mut self, request: &WireRequest) -> Result<()> {
+        match self.ask(request).await? {
+            Reply::Done => Ok(()),
+            Reply::Failed(why) => bail!("--trace-wire could not record all traffic: {why}"),
+            other => bail!("the supervisor answered {other:?} about a recording"),
+        }
+    }
+
     /// The source port of each client of a link, with the source port that the server sees for it.
     pub(crate) async fn source_ports(&mut self, name: &str) -> Result<Vec<(u16, u16)>> {
         match self.ask(&Request::SourcePorts(name.to_owned())).await? {
@@ -174,7 +186,7 @@ impl SupervisorLink {
         }
     }
 
-    async fn ask(&mut self, request: &Request) -> Result<Reply> {
+    async fn ask(&mut self, request: &(impl Serialize + Sync)) -> Result<Reply> {
         let mut line = serde_json::to_vec(request)?;
         line.push(b'\n');
         self.input.write_all(&line).await.context("the supervisor has exited")?;

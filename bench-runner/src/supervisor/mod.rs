@@ -15,10 +15,12 @@ use std::os::unix::fs::{DirBuilderExt, PermissionsExt, chown};
 use std::os::unix::process::{CommandExt, ExitStatusExt};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, ExitStatus, Stdio};
+use std::sync::Arc;
 use std::time::Duration;
 
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::{Pid, getpid, setsid};
+use results::trace::wire::WIRE_MAX;
 use server_setup::tether::tie;
 use strategies::clock::Moment;
 use tokio::runtime::Builder;
@@ -26,9 +28,11 @@ use tokio::signal::unix::{SignalKind, signal};
 
 use crate::exit::Exit;
 use crate::proxy::adapter::Adapter;
+use crate::proxy::recording::{Recording, Track};
 use crate::proxy::{self, Proxy};
 use crate::supervisor::protocol::{
-    Account, Farewell, LinkOrder, LinkSetting, Manners, Reply, Request, ServerCommand,
+    Account, Farewell, LinkOrder, LinkSetting, Manners, RecordedLink, Reply, Request,
+    ServerCommand, WireRequest,
 };
 
 /// How long a server may take to quit before it is killed.
@@ -66,7 +70,13 @@ fn serve(supervisor: &mut Supervisor) -> io::Result<()> {
     let mut output = io::stdout().lock();
     send(&mut output, &Reply::Hello(supervisor.folder.clone()))?;
     for line in io::stdin().lock().lines() {
-        let request = match serde_json::from_str(&line?) {
+        let line = line?;
+        if let Ok(request) = serde_json::from_str(&line) {
+            let reply = supervisor.record(request).map_or_else(|e| failed(&e), |()| Reply::Done);
+            send(&mut output, &reply)?;
+            continue;
+        }
+        let request = match serde_json::from_str(&line) {
             Ok(request) => request,
             Err(error) => {
                 send(&mut output, &Reply::Failed(format!("not a request: {error}")))?;
@@ -110,6 +120,7 @@ struct Supervisor {
     /// The servers that get SIGQUIT before they are killed.
     graceful: Vec<u32>,
     links: BTreeMap<String, Proxy>,
+    recording: Option<Arc<Recording>>,
     /// The processes that a fault has paused: servers or load processes.
     stopped: BTreeSet<u32>,
 }
@@ -121,6 +132,7 @@ impl Supervisor {
             servers: BTreeMap::new(),
             graceful: Vec::new(),
             links: BTreeMap::new(),
+            recording: None,
             stopped: BTreeSet::new(),
         }
     }
@@ -230,6 +242,22 @@ impl Supervisor {
         let port = proxy.port();
         self.links.insert(name, proxy);
         Ok(port)
+    }
+
+    fn record(&mut self, request: WireRequest) -> io::Result<()> {
+        for link in self.links.values() {
+            link.record(None);
+        }
+        let ended = self.recording.take().map_or(Ok(()), |it| it.end());
+        // A recording that is still open here belongs to a trial that failed.
+        let WireRequest::Record { path, secrets, links } = request else { return ended };
+        let recording = Recording::create(&path, &secrets, WIRE_MAX)?;
+        for RecordedLink { name, client, server } in links {
+            let recording = Arc::clone(&recording);
+            self.link(&name)?.record(Some(Track { recording, client, server }));
+        }
+        self.recording = Some(recording);
+        Ok(())
     }
 
     fn link(&self, name: &str) -> io::Result<&Proxy> {

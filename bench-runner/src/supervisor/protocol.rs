@@ -42,6 +42,25 @@ pub enum Request {
     End,
 }
 
+/// A further line to the supervisor, for which the released `Request` has no room. It holds
+/// secrets, so it does not implement `Debug`.
+#[derive(Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum WireRequest {
+    /// Write the traffic of the new connections of `links` to `path`, without `secrets`.
+    Record { path: PathBuf, secrets: Vec<String>, links: Vec<RecordedLink> },
+    /// Close that file.
+    EndRecording,
+}
+
+/// The name of a link, and how a recording names its two ends.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct RecordedLink {
+    pub(crate) name: String,
+    pub(crate) client: String,
+    pub(crate) server: String,
+}
+
 /// A server to start.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ServerCommand {

@@ -6,6 +6,7 @@
 mod deletion;
 mod log;
 mod servers;
+mod wire;
 
 use std::collections::BTreeMap;
 use std::fs::DirBuilder;

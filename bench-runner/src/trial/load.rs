@@ -73,6 +73,7 @@ impl Load<'_> {
         let mut assignments = self.assignments.to_vec();
         let nodes: Vec<_> = testbed.backends().flat_map(Backend::nodes).map(|it| it.1).collect();
         let mut guard = Guard::open(&mut assignments, &nodes, &groups).await?;
+        testbed.start_recording(&job.cell, self.folder).await?;
         let mut agents =
             Agents::spawn_in(program, &assignments, self.folder, shim.as_ref(), extras).await?;
         let trial = format!("{}, trial {}", job.cell.head.id, job.trial);
@@ -88,9 +89,11 @@ impl Load<'_> {
         let nemesis = Nemesis::following(self.schedule.iter(), &job.cell.faults, window, job.seed);
         let readings = at_idle_moments(timetable, &self.assignments[0]);
         let view = View { testbed, signals, display };
-        let (watched, exceeded) = view.watch_guarded(&mut agents, readings, nemesis, guard).await;
+        let (mut watched, exceeded) =
+            view.watch_guarded(&mut agents, readings, nemesis, guard).await;
 
         let ends = agents.finish().await;
+        watched.troubles.extend(testbed.end_recording(&job.cell).await);
         let reported: Vec<_> = ends.iter().map(|end| end.facts.clone()).collect();
         let driver = testbed.drivers.inspect(&job.cell, &reported);
         Ok(Loaded {

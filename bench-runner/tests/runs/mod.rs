@@ -49,5 +49,6 @@ mod transport;
 mod verdicts;
 mod violations;
 mod weak_gates;
+mod wire;
 mod zookeeper;
 mod zookeeper_faults;

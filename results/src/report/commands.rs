@@ -18,6 +18,10 @@ use crate::text::escape::shell;
 /// saved copy), `trial`, `allow-exec`, and the command-line `flags` for the NATS broker.
 pub const INVOCATION: &str = "invocation";
 
+/// The key that is `true` in the saved scenario, and in the options of its cells, if the run was
+/// started with the flag of this name.
+pub const TRACE_WIRE: &str = "trace-wire";
+
 /// The command that runs `cell` again, or only one `trial` of it.
 pub fn reproduce(scenario: &Value, folder: &str, cell: &str, trial: Option<u32>) -> String {
     if !scenario[AUDIT].is_null() {
@@ -52,6 +56,7 @@ fn command(scenario: &Value, folder: &str, flags: &str, trial: Option<u64>) -> S
     let file = shell(invocation["scenario"].as_str().unwrap_or(&copy));
     let trial = trial.map(|trial| format!(" --trial {trial}")).unwrap_or_default();
     let mut words = vec![format!("lockbench {verb} {file} {flags}{trial}{}", hosts_flag(scenario))];
+    words.extend((scenario[TRACE_WIRE] == true).then(|| format!("--{TRACE_WIRE}")));
     let broker = invocation["flags"].as_array().into_iter().flatten();
     words.extend(broker.filter_map(Value::as_str).map(shell));
     let exec = invocation["allow-exec"] == true || executes(scenario);

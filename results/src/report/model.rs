@@ -22,6 +22,7 @@ use crate::run::decision::Decision;
 use crate::run::finding_summary::Place;
 use crate::run::{CellResult, GateDetail, GateOutcome, GateResult, RunResult};
 use crate::text::lang::{Lang, tr};
+use crate::trace::wire::Wire;
 use crate::trace::{Trace, swim_lanes};
 
 /// The maximum number of non-passing cells listed for one gate (a pass/fail rule of the scenario).
@@ -79,16 +80,27 @@ pub(crate) struct Note {
 pub(crate) struct Timeline {
     pub(crate) kind: ViolationKind,
     pub(crate) cell: String,
-    /// The SVG, or why it could not be drawn.
-    pub(crate) picture: Result<String, String>,
+    /// The drawing, or why there is none.
+    pub(crate) picture: Result<Picture, String>,
 }
 
 /// A violation drawn for a report.
-pub struct Picture(String);
+pub struct Picture {
+    pub(crate) svg: String,
+    pub(crate) wire: Option<Wire>,
+}
+
+impl Picture {
+    /// The picture with the traffic around its violation, if that was recorded.
+    #[must_use]
+    pub fn with_wire(self, wire: Option<Wire>) -> Self {
+        Self { wire, ..self }
+    }
+}
 
 impl From<&Trace<'_>> for Picture {
     fn from(trace: &Trace<'_>) -> Self {
-        Self(swim_lanes::unstyled(trace))
+        Self { svg: swim_lanes::unstyled(trace), wire: None }
     }
 }
 
@@ -137,11 +149,7 @@ impl<'r> Report<'r> {
             if let Some((id, place)) =
                 cells.find_map(|cell| Some((&cell.head.id, *cell.finding(kind)?.places.first()?)))
             {
-                self.timelines.push(Timeline {
-                    kind,
-                    cell: id.clone(),
-                    picture: draw(id, place).map(|it| it.0),
-                });
+                self.timelines.push(Timeline { kind, cell: id.clone(), picture: draw(id, place) });
             }
         }
     }

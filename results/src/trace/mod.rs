@@ -13,6 +13,7 @@ pub mod ruler;
 pub mod swim_lanes;
 pub mod testimony;
 pub mod text;
+pub mod wire;
 
 use std::path::Path;
 

@@ -8,7 +8,7 @@ use tokio::runtime::Builder;
 
 use crate::audit;
 use crate::cli::arguments::CleanArgs;
-use crate::cli::usage::{Misuse, plan_of, variable};
+use crate::cli::usage::{Misuse, open, planned, traced_like, variable};
 use crate::exit::Exit;
 use crate::os::terminal;
 use crate::plan::Plan;
@@ -42,7 +42,8 @@ pub fn run(args: &CleanArgs) -> anyhow::Result<Exit> {
     } else if args.scenario.is_none() && (text.is_empty() || text.contains("***")) {
         // Masking the credentials may have made the saved scenario invalid. If so, fall back to
         // `plan.json`.
-        let intact = Plan::from_scenario(&Scenario::parse("", &text, &variable)).ok();
+        let intact =
+            Plan::from_scenario(&traced_like(&saved, Scenario::parse("", &text, &variable))).ok();
         match intact.and_then(|plan| narrow_to_run(plan, &saved, &directory).ok()) {
             Some(plan) => plan,
             None => restore::plan(saved.plan(), &text).map_err(|error| {
@@ -54,11 +55,8 @@ pub fn run(args: &CleanArgs) -> anyhow::Result<Exit> {
             })?,
         }
     } else {
-        narrow_to_run(
-            plan_of(args.scenario.as_ref().unwrap_or(&saved_scenario))?,
-            &saved,
-            &directory,
-        )?
+        let scenario = open(args.scenario.as_ref().unwrap_or(&saved_scenario), &variable)?;
+        narrow_to_run(planned(&traced_like(&saved, scenario))?, &saved, &directory)?
     };
     let runtime = Builder::new_current_thread().enable_all().build()?;
     let cleaned = runtime.block_on(clean(&directory, &plan))?;

@@ -8,7 +8,7 @@ use tokio::runtime::Builder;
 use tokio::task::JoinSet;
 
 use crate::cli::arguments::RunArgs;
-use crate::cli::usage::{Misuse, read_with, variable};
+use crate::cli::usage::{Misuse, read_traced, variable};
 use crate::cli::view::Launch;
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -33,7 +33,8 @@ pub fn run(args: &RunArgs) -> anyhow::Result<Exit> {
 }
 
 pub(crate) fn run_with(args: &RunArgs, view: View, launch: &Launch) -> anyhow::Result<Exit> {
-    let (mut plan, source) = read_with(&args.scenario, &variable, args.resume.as_deref())?;
+    let (mut plan, source) =
+        read_traced(&args.scenario, &variable, args.resume.as_deref(), launch.trace_wire)?;
     if let Some(trial) = args.trial {
         check_trial_number(&plan, trial)?;
     }

@@ -1,0 +1,99 @@
+//! Writes the traffic of proxies into one bounded file, for `run --trace-wire`.
+
+use std::fs::File;
+use std::io::{self, BufWriter, Write as _};
+use std::path::Path;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex, PoisonError};
+
+use results::audit::timeline::Step;
+use results::trace::wire::Record;
+use strategies::driver::secrets::Mask;
+
+use crate::proxy::tap::Tap;
+
+#[derive(Debug)]
+pub(crate) struct Recording {
+    mask: Arc<Mask>,
+    connections: AtomicU64,
+    /// The most bytes that are written, besides the record that says so.
+    limit: u64,
+    /// The file and its size, or why nothing more is written.
+    file: Mutex<io::Result<(BufWriter<File>, u64)>>,
+}
+
+/// The part of a recording that one proxy contributes.
+#[derive(Debug, Clone)]
+pub(crate) struct Track {
+    pub(crate) recording: Arc<Recording>,
+    pub(crate) client: String,
+    pub(crate) server: String,
+}
+
+impl Recording {
+    pub(crate) fn create(path: &Path, secrets: &[String], limit: u64) -> io::Result<Arc<Self>> {
+        let file = Mutex::new(Ok((BufWriter::new(File::create(path)?), 0)));
+        let (mask, connections) = (Arc::new(Mask::new(secrets)), AtomicU64::new(0));
+        Ok(Arc::new(Self { mask, connections, limit, file }))
+    }
+
+    fn add(&self, connection: u64, step: Step) {
+        let mut file = self.file.lock().unwrap_or_else(PoisonError::into_inner);
+        let Ok((writer, size)) = &mut *file else { return };
+        let at_us = step.at_us;
+        let append = || {
+            let line = serde_json::to_string(&Record::Step(connection, step))?;
+            *size += line.len() as u64 + 1;
+            if *size <= self.limit {
+                return writeln!(writer, "{line}");
+            }
+            writeln!(writer, "{}", serde_json::to_string(&Record::Full(at_us))?)?;
+            Err(io::Error::other(format!(
+                "it reached its limit of {} MiB; lower the load or `measure`",
+                self.limit >> 20
+            )))
+        };
+        if let Err(error) = append() {
+            // Dropping the writer flushes it.
+            *file = Err(error);
+        }
+    }
+
+    /// Closes the file, even if connections remain. Fails if some traffic was not written.
+    pub(crate) fn end(&self) -> io::Result<()> {
+        let mut file = self.file.lock().unwrap_or_else(PoisonError::into_inner);
+        std::mem::replace(&mut *file, Err(io::Error::other("it has ended")))?.0.flush()
+    }
+}
+
+impl Track {
+    /// The tap of a new connection. Each has a number, by which replies are matched to commands.
+    pub(super) fn tap(&self) -> Arc<Tap> {
+        let recording = Arc::clone(&self.recording);
+        let number = recording.connections.fetch_add(1, Ordering::Relaxed);
+        let sink = Arc::new(move |step| recording.add(number, step));
+        Tap::new(&self.client, &self.server, sink, Arc::clone(&self.recording.mask))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::proxy::condition::Direction;
+    use crate::proxy::tap::Conversation;
+
+    #[test]
+    fn secrets_are_masked_and_reaching_the_limit_is_recorded_and_reported() {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        let recording = Recording::create(file.path(), &["hunter22".to_owned()], 1_000).unwrap();
+        let track = Track { recording, client: "agent 0".into(), server: "redis".into() };
+        let command = redis::cmd("SET").arg("k").arg("hunter22").get_packed_command().repeat(99);
+        let passed = Conversation::new(track.tap()).pass(Direction::ToServer, &command);
+        assert_eq!(passed, Some(command));
+        assert!(track.recording.end().unwrap_err().to_string().contains("reached its limit"));
+        let text = std::fs::read_to_string(file.path()).unwrap();
+        let (steps, last) = text.trim_end().rsplit_once('\n').unwrap();
+        assert!(steps.len() <= 1_000 && steps.lines().all(|it| it.contains("SET k ***")), "{text}");
+        assert!(matches!(serde_json::from_str(last), Ok(Record::Full(_))), "{last}");
+    }
+}

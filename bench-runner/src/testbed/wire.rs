@@ -1,0 +1,47 @@
+//! Records the traffic between the agents of a trial and the lock's servers.
+
+use std::path::Path;
+
+use anyhow::Result;
+use results::report::commands::TRACE_WIRE;
+use results::trace::wire::{WIRE_FILE, agent_name};
+use strategies::strategy::BackendKind;
+
+use crate::backends::backend::Backend;
+use crate::plan::Cell;
+use crate::supervisor::protocol::{RecordedLink, WireRequest};
+use crate::testbed::Testbed;
+
+impl Testbed {
+    /// If `cell` is traced, records its new connections into the trial's `folder`.
+    pub(crate) async fn start_recording(&mut self, cell: &Cell, folder: &Path) -> Result<()> {
+        if !is_traced(cell) {
+            return Ok(());
+        }
+        let used = |kind| kind != BackendKind::Witness && cell.needs.contains(&kind);
+        let servers: Vec<_> =
+            self.backends().filter(|it| used(it.kind())).flat_map(Backend::nodes).collect();
+        let mut links = Vec::new();
+        for (name, _) in &servers {
+            links.extend((0..).zip(self.links.to(name)).map(|(agent, link)| RecordedLink {
+                name: link.name().to_owned(),
+                client: agent_name(agent),
+                server: if servers.len() > 1 { name.clone() } else { String::new() },
+            }));
+        }
+        let (path, secrets) = (folder.join(WIRE_FILE), self.drivers.secrets());
+        self.link.record(&WireRequest::Record { path, secrets, links }).await
+    }
+
+    /// Ends the recording of `cell`, if any. Returns a warning if it is incomplete.
+    pub(crate) async fn end_recording(&mut self, cell: &Cell) -> Option<String> {
+        if !is_traced(cell) {
+            return None;
+        }
+        self.link.record(&WireRequest::EndRecording).await.err().map(|error| format!("{error:#}"))
+    }
+}
+
+fn is_traced(cell: &Cell) -> bool {
+    cell.head.options[TRACE_WIRE] == true
+}

@@ -1,0 +1,251 @@
+//! The commands and replies around a violation, from the file that `run --trace-wire` saves.
+
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::io::{self, BufRead as _, BufReader, ErrorKind, Read as _};
+use std::path::Path;
+
+use itertools::Itertools;
+use serde::{Deserialize, Serialize};
+
+use crate::audit::layout::{self, Row};
+use crate::audit::timeline::{Kind, Step};
+use crate::fs::regular_file;
+use crate::text::escape::plain;
+use crate::text::lang::Lang;
+use crate::text::quantity::quantity;
+use crate::trace::lane::letter;
+use crate::trace::{Sign, Trace};
+
+/// The file in a trial's directory, with one [`Record`] in each line.
+pub const WIRE_FILE: &str = "wire.jsonl";
+
+/// The size at which the recording of a trial stops, in bytes.
+pub const WIRE_MAX: u64 = 64 << 20;
+
+/// Up to this many requests are all shown.
+const FEW: usize = 20;
+/// The most requests that are shown.
+const SHOWN_MAX: usize = 60;
+
+/// A line of [`WIRE_FILE`].
+#[derive(Debug, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum Record {
+    /// A command or reply on the connection with this number. Its time is `CLOCK_MONOTONIC`.
+    Step(u64, Step),
+    /// The file reached [`WIRE_MAX`] at this time, in microseconds.
+    Full(u64),
+}
+
+/// A command with its reply if one arrived, or a message that a server published.
+struct Exchange {
+    first: Step,
+    reply: Option<Step>,
+}
+
+/// The traffic around a violation, ready to be shown.
+pub struct Wire {
+    pub(crate) rows: Vec<Row>,
+    /// What is missing from the rows, and why.
+    pub(crate) notes: Vec<String>,
+}
+
+impl Wire {
+    /// Reads the requests that mention a key of `trace` while its operations ran. `name` gives the
+    /// end of a key's name. Returns `None` if the trial in `directory` was not recorded.
+    pub fn read(
+        trace: &Trace<'_>,
+        directory: &Path,
+        name: fn(u32) -> String,
+    ) -> io::Result<Option<Self>> {
+        let path = directory.join(WIRE_FILE);
+        let file = match regular_file::open(&path) {
+            Err(error) if error.kind() == ErrorKind::NotFound => return Ok(None),
+            file => file?,
+        };
+        let evidence = &trace.subject.violation.evidence;
+        let names = evidence.iter().map(|it| it.key).unique().map(name).collect_vec();
+        let events = trace.lanes.iter().flat_map(|lane| &lane.events).map(|it| it.at);
+        let marks = events.chain([trace.span.0, trace.span.1]).map(|at| at / 1_000).sorted();
+        let marks = marks.dedup().collect_vec();
+        let window = marks[0]..=marks[marks.len() - 1];
+        let wanted = |step: &Step| {
+            window.contains(&step.at_us) && names.iter().any(|name| mentions(&step.text, name))
+        };
+        let lines = BufReader::new(file.take(2 * WIRE_MAX)).split(b'\n');
+        // The last line is incomplete if the run was killed.
+        let (found, full) = lines.process_results(|lines| {
+            exchanges(lines.filter_map(|line| serde_json::from_slice(&line).ok()), wanted)
+        })?;
+        let shown = telling(&found, &marks);
+        let cut = full.filter(|at| at <= window.end()).map(|at| {
+            let (limit, at) = (WIRE_MAX >> 20, trace.ruler.instant(at.saturating_mul(1_000)));
+            format!("The recording reached its limit of {limit} MiB at {at}, and stopped.")
+        });
+        let none = (found.is_empty() && cut.is_none()).then(|| {
+            "No recorded request names the key at that time. Only Redis traffic is decoded.".into()
+        });
+        let omitted = (shown.len() < found.len()).then(|| {
+            let (all, path) = (quantity(found.len(), "request"), plain(&path.to_string_lossy()));
+            format!("Shown: {} of {all} for this key. All are in {path}.", shown.len())
+        });
+        let notes = [cut, none, omitted].into_iter().flatten().collect();
+        Ok(Some(Self { rows: rows(trace, &shown), notes }))
+    }
+
+    /// The timeline and its notes, for a terminal.
+    pub fn text(&self) -> String {
+        let notes = self.notes.iter().map(|note| format!("  {note}\n")).join("");
+        format!("on the wire:\n{}{notes}", layout::text(&self.rows, usize::MAX))
+    }
+}
+
+/// Whether `text` has `name`, and not just a name with a longer number.
+fn mentions(text: &str, name: &str) -> bool {
+    text.split(name).skip(1).any(|rest| !rest.starts_with(|it: char| it.is_ascii_digit()))
+}
+
+/// The exchanges of `records` that start with a `wanted` step, and when the file became full.
+fn exchanges(
+    records: impl Iterator<Item = Record>,
+    wanted: impl Fn(&Step) -> bool,
+) -> (Vec<Exchange>, Option<u64>) {
+    let mut found = Vec::<Exchange>::new();
+    // For each connection, the places in `found` of its unanswered commands, and whether its last
+    // command was kept.
+    let mut connections = BTreeMap::<u64, (VecDeque<Option<usize>>, bool)>::new();
+    for record in records {
+        let (number, step) = match record {
+            Record::Step(number, step) => (number, step),
+            Record::Full(at_us) => return (found, Some(at_us)),
+        };
+        let (unanswered, kept) = connections.entry(number).or_default();
+        let word = step.text.split(' ').next().unwrap_or_default().to_ascii_uppercase();
+        if step.kind == Kind::Request {
+            // These name no key, but report on the commands before them.
+            *kept = wanted(&step) || *kept && matches!(&*word, "EXEC" | "WAIT");
+            unanswered.push_back(kept.then_some(found.len()));
+            found.extend(kept.then_some(Exchange { first: step, reply: None }));
+        } else if matches!(&*word, "[MESSAGE," | "[PMESSAGE," | "[SMESSAGE,") {
+            found.extend(wanted(&step).then_some(Exchange { first: step, reply: None }));
+        } else if let Some(place) = unanswered.pop_front().flatten() {
+            found[place].reply = Some(step);
+        }
+    }
+    (found, None)
+}
+
+impl Exchange {
+    /// What it shares with similar exchanges: its server, its command or script, and its reply
+    /// unless that is a value such as an owner or a time.
+    fn shape(&self) -> (&str, Vec<&str>, Option<&str>) {
+        let text = &self.first.text;
+        let script = text.get(..4).is_some_and(|it| it.eq_ignore_ascii_case("EVAL"));
+        let words = text.split(' ').take(if script { 2 } else { 1 }).collect();
+        let is_value = |text: &str| text.len() > 2 && text.contains(|it: char| it.is_ascii_digit());
+        let reply = self.reply.as_ref().map(|it| if is_value(&it.text) { "" } else { &*it.text });
+        (&self.first.server, words, reply)
+    }
+}
+
+/// The exchanges worth showing: between two `marks`, which are the times of the violation's events,
+/// the first and the last of each shape. That leaves out polling and the cycles of other clients.
+fn telling<'e>(found: &'e [Exchange], marks: &[u64]) -> Vec<&'e Exchange> {
+    if found.len() <= FEW {
+        return found.iter().collect();
+    }
+    let at = |place: usize| found[place].first.at_us;
+    let similar = (0..found.len()).into_grouping_map_by(|it| {
+        (marks.partition_point(|mark| *mark <= at(*it)), found[*it].shape())
+    });
+    let ends = similar.minmax().into_values().filter_map(itertools::MinMaxResult::into_option);
+    let places: BTreeSet<usize> = ends.flat_map(<[usize; 2]>::from).collect();
+    let distance = |place: &usize| marks.iter().map(|mark| mark.abs_diff(at(*place))).min();
+    let nearest = places.into_iter().sorted_by_key(distance).take(SHOWN_MAX);
+    nearest.sorted().map(|place| &found[place]).collect()
+}
+
+/// `exchanges` among the acquisitions and expiries of `trace`, with its times. A reply follows its
+/// command directly, because other commands may have been sent between them.
+fn rows(trace: &Trace<'_>, exchanges: &[&Exchange]) -> Vec<Row> {
+    let moments = trace.moments.iter().filter(|it| {
+        let violates = trace.breach.is_some_and(|breach| breach.is(it.at, it.lane));
+        !exchanges.is_empty() && (violates || matches!(it.sign, Sign::Granted | Sign::LeaseEnd))
+    });
+    let moments = moments.map(|it| {
+        let agent = trace.lanes[it.lane].agent;
+        let words = format!("{} {}", letter(it.lane), it.words);
+        vec![Step::new(it.at / 1_000, Kind::Event, &agent_name(agent), words)]
+    });
+    let traffic =
+        exchanges.iter().map(|it| [&it.first].into_iter().chain(&it.reply).cloned().collect_vec());
+    let steps = traffic.chain(moments).sorted_by_key(|it| it[0].at_us).flatten().collect_vec();
+    let timed = |(row, step): (Row, &Step)| Row {
+        time: trace.ruler.instant(step.at_us.saturating_mul(1_000)),
+        ..row
+    };
+    layout::rows(&steps, Lang::En).into_iter().zip(&steps).map(timed).collect()
+}
+
+/// The client of the steps of `agent`.
+pub fn agent_name(agent: u32) -> String {
+    format!("agent {agent}")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Parses lines such as `1 > GET k` and `1 < OK`, whose times are their positions.
+    fn records(lines: &[&str]) -> Vec<Record> {
+        let record = |(at, line): (u64, &&str)| {
+            let kind = if &line[2..3] == ">" { Kind::Request } else { Kind::Reply };
+            Record::Step(line[..1].parse().unwrap(), Step::new(at, kind, "", line[4..].to_owned()))
+        };
+        (0..).zip(lines).map(record).collect()
+    }
+
+    fn text(exchange: &Exchange) -> String {
+        [&exchange.first].into_iter().chain(&exchange.reply).map(|it| &it.text).join(" = ")
+    }
+
+    #[test]
+    fn replies_go_to_the_commands_of_their_connection_until_the_file_is_full() {
+        let mut records = records(&[
+            "1 > GET k:10",
+            "1 > GET k:1",
+            "2 > DEL {k:1}",
+            "2 > WAIT 1 5",
+            "1 < ten",
+            "1 < [message, k:1, free]",
+            "2 < 1",
+            "2 < 0",
+            "1 < one",
+            "1 > SET k:1 lost",
+        ]);
+        records.push(Record::Full(99));
+        let (found, full) = exchanges(records.into_iter(), |it| mentions(&it.text, "k:1"));
+        let expected = [
+            "GET k:1 = one",
+            "DEL {k:1} = 1",
+            "WAIT 1 5 = 0",
+            "[message, k:1, free]",
+            "SET k:1 lost",
+        ];
+        assert_eq!(
+            (found.iter().map(text).collect_vec(), full),
+            (expected.map(String::from).into(), Some(99))
+        );
+    }
+
+    #[test]
+    fn polling_does_not_hide_a_single_command() {
+        let polls = ["1 > SET k", "1 < (nil)"].repeat(500);
+        let lines = [&polls[..], &["2 > DEL k", "2 < 1"], &polls].concat();
+        let (found, _) = exchanges(records(&lines).into_iter(), |_| true);
+        let shown = telling(&found, &[0, 9_999]).into_iter().map(text).collect_vec();
+        assert_eq!(shown, ["SET k = (nil)", "DEL k = 1", "SET k = (nil)"]);
+        assert_eq!(telling(&found, &(0..2_000).collect_vec()).len(), SHOWN_MAX);
+    }
+}
