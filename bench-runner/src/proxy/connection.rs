@@ -13,7 +13,7 @@ use crate::proxy::condition::{Condition, Direction, Door};
 use crate::proxy::link::Link;
 use crate::proxy::pump::{Broken, Pipe, Pump};
 use crate::proxy::recording::Track;
-use crate::proxy::tap::Conversation;
+use crate::proxy::tap::conversation::Conversation;
 
 /// Proxies the connection of `client` until it closes or fails.
 pub(crate) async fn proxy_connection(

@@ -16,7 +16,8 @@ use crate::proxy::link::Link;
 use crate::proxy::meters::TrafficMeters;
 use crate::proxy::queue::Queue;
 use crate::proxy::rewrite::Rewriter;
-use crate::proxy::tap::{Conversation, Effect};
+use crate::proxy::tap::Effect;
+use crate::proxy::tap::conversation::Conversation;
 
 /// Identifies a Redis Pub/Sub message, in both RESP2 and RESP3.
 const MESSAGE: &str = "\r\n$7\r\nmessage\r\n";
@@ -104,8 +105,9 @@ impl<'a> Pump<'a> {
     async fn step(&mut self) -> Result<(), Broken> {
         let (source, sink) = (self.source(), self.sink());
         let reads = !self.ended && !self.queue.is_full();
-        let (holds, tapped) = (self.holds(), self.trap.is_some());
+        let holds = self.holds();
         let due = self.queue.next_due().filter(|_| !holds && !self.congested);
+        let trap_changed = OptionFuture::from(self.trap.as_mut().map(watch::Receiver::changed));
         tokio::select! {
             biased;
             changed = self.conditions.changed() => match changed {
@@ -113,7 +115,7 @@ impl<'a> Pump<'a> {
                 // The proxy is shutting down.
                 Err(_) => return Err(Broken::Dropped),
             },
-            Some(Ok(())) = OptionFuture::from(self.trap.as_mut().map(watch::Receiver::changed)), if tapped => {}
+            Some(Ok(())) = trap_changed => {}
             _ = source.readable(), if reads => self.receive()?,
             _ = sink.writable(), if self.congested && !holds => self.congested = false,
             () = self.link.timer.sleep_until(due.unwrap_or(Moment(0))), if due.is_some() => {}

@@ -80,7 +80,7 @@ impl Track {
 mod tests {
     use super::*;
     use crate::proxy::condition::Direction;
-    use crate::proxy::tap::Conversation;
+    use crate::proxy::tap::conversation::Conversation;
 
     #[test]
     fn secrets_are_masked_and_reaching_the_limit_is_recorded_and_reported() {

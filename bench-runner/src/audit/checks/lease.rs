@@ -165,7 +165,9 @@ async fn clock(rig: &Rig<'_>) -> Checked {
             let ended = lease_ends(&a.take(Ask::lease(lease)).await?, lease, &b).await;
             // A lease that does not end with a correct clock either is the subject of `lease.ends`.
             let (b, c) = (b.on(&names[0]), c.on(&names[0]));
-            if ended.is_err() && lease_ends(&b.take(Ask::lease(lease)).await?, lease, &c).await.is_ok() {
+            if ended.is_err()
+                && lease_ends(&b.take(Ask::lease(lease)).await?, lease, &c).await.is_ok()
+            {
                 return ended;
             }
         }

@@ -63,7 +63,10 @@ pub(super) async fn lease_ends(hold: &Hold, lease: Duration, next: &Actor) -> Ch
 
 /// Lets `waiter` wait while `freeing` runs, and expects it to acquire soon afterwards or to fail
 /// with an error. Returns its reply, and the result of `freeing`.
-pub(super) async fn wakes<T>(waiter: &Actor, freeing: impl Future<Output = Checked<T>>) -> Checked<(Reply, T)> {
+pub(super) async fn wakes<T>(
+    waiter: &Actor,
+    freeing: impl Future<Output = Checked<T>>,
+) -> Checked<(Reply, T)> {
     let freeing = async { Ok((freeing.await?, Moment::now())) };
     let (reply, (result, freed)) = tokio::try_join!(waiter.acquire(WAITER), freeing)?;
     let late = reply.returned.since(freed);

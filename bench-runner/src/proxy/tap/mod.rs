@@ -5,7 +5,7 @@
 //! only maintain a connection are neither counted nor recorded, which also keeps logins out of the
 //! record. Protocols other than RESP are recorded by size.
 
-mod conversation;
+pub(super) mod conversation;
 mod resp;
 
 use std::sync::{Arc, Mutex, PoisonError};
@@ -15,8 +15,6 @@ use results::audit::timeline::{Kind, Step};
 use strategies::clock::Moment;
 use strategies::driver::secrets::Mask;
 use tokio::sync::watch;
-
-pub(super) use conversation::Conversation;
 
 /// The most characters that are recorded of one argument, and of a whole command or reply.
 const WORD_MAX: usize = 100;

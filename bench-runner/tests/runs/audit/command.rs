@@ -21,7 +21,8 @@ fn defect_in_a_directory_shows_the_wire_and_its_command_repeats_it() {
     let ended = bench.command(&["audit", "my lock", "--only", "release.*", "--allow-exec"]).ends();
     assert_eq!(ended.code, Some(1), "{ended:?}");
     assert_eq!(with_result(&bench, "defect"), ["release.delayed"]);
-    for shown in ["GET lockbench:", "DEL lockbench:", "the proxy holds back this request", "(TTL "] {
+    for shown in ["GET lockbench:", "DEL lockbench:", "the proxy holds back this request", "(TTL "]
+    {
         assert!(ended.stdout.contains(shown), "{shown}: {}", ended.stdout);
     }
 
@@ -62,7 +63,8 @@ fn interrupt_leaves_no_key_and_clean_deletes_those_of_a_kill() {
     for signal in [Signal::SIGINT, Signal::SIGKILL] {
         let server = RedisServer::start(&[]);
         let bench = bench("never-expires", &json!({ "redis": server.url() }));
-        let running = bench.command(&["audit", "scenario.yaml", "--allow-exec", "--only", "lease.crash"]);
+        let running =
+            bench.command(&["audit", "scenario.yaml", "--allow-exec", "--only", "lease.crash"]);
         eventually("a client is denied the key of a crashed one", || server.calls_of("set") > 15);
         let children = running.children();
         running.signal(signal);

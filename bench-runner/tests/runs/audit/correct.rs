@@ -20,7 +20,10 @@ fn redis_lua_has_only_the_limits_of_its_class() {
     assert_eq!(with_result(&bench, "inherent"), inherent);
     assert_eq!(with_result(&bench, "pass").len(), 24);
     let mut tested: Vec<_> = findings(&bench).iter().map(|it| it["property"].to_string()).collect();
-    let described = results::audit::property::PROPERTIES.iter().map(|it| it.id).filter(|it| !it.starts_with("explore."));
+    let described = results::audit::property::PROPERTIES
+        .iter()
+        .map(|it| it.id)
+        .filter(|it| !it.starts_with("explore."));
     let mut described: Vec<_> = described.map(|it| json!(it).to_string()).collect();
     tested.sort();
     described.sort();
@@ -38,7 +41,8 @@ fn reentry_is_found_out_and_not_declared() {
 
 #[test]
 fn persistence_keeps_a_lock_through_a_restart() {
-    let bench = bench("redis-lua", &json!({ "redis": { "managed": { "persistence": "aof-always" } } }));
+    let bench =
+        bench("redis-lua", &json!({ "redis": { "managed": { "persistence": "aof-always" } } }));
     assert_eq!(audit(&bench, "servers.data-loss").code, Some(0));
     assert_eq!(with_result(&bench, "pass"), ["servers.data-loss"]);
 }

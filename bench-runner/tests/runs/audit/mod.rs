@@ -29,7 +29,9 @@ fn strategy(name: &str) -> Value {
 }
 
 fn bench(name: &str, backends: &Value) -> Bench {
-    Bench::new(&json!({ "name": name, "strategies": [strategy(name)], "backends": backends }).to_string())
+    Bench::new(
+        &json!({ "name": name, "strategies": [strategy(name)], "backends": backends }).to_string(),
+    )
 }
 
 /// Audits the properties of the scenario of `bench` that match `only`.
@@ -49,7 +51,8 @@ fn finding(bench: &Bench, property: &str) -> Value {
 /// The properties with this `result`, in alphabetical order.
 fn with_result(bench: &Bench, result: &str) -> Vec<String> {
     let found = findings(bench).into_iter().filter(|it| it["result"] == result);
-    let mut properties: Vec<_> = found.map(|it| it["property"].as_str().unwrap().to_owned()).collect();
+    let mut properties: Vec<_> =
+        found.map(|it| it["property"].as_str().unwrap().to_owned()).collect();
     properties.sort();
     properties
 }
