@@ -1,6 +1,14 @@
 # A gate for your lock. In this directory: lockbench run scenario.yaml --allow-exec
+# To find its defects: lockbench audit . --allow-exec
 name: my lock
-strategies: [external: { command: [./run] }]
+strategies:
+  # The audit reads this too, and tests only what is declared here. Edit it to match your lock.
+  - external:
+      command: [./run]
+      kind: lock      # or read-write, or semaphore
+      renews: false   # true if it can renew a lease until the release
+      tokens: false   # true if it returns fencing tokens
+      objects: [KEY]  # what it stores for a lock named KEY, the lock itself first: ["lock:KEY", "KEY:token"]
 workloads: [lock-only: { keys: 1, hold: 20ms }]
 clients: { agents: 2, instances: 2, workers: 2 }
 lock: { lease: 1s, acquire-timeout: 200ms }
@@ -11,13 +19,11 @@ variants:
   contended: {}
   uncontended:
     workloads: [lock-only: { pick: own, hold: 1ms }]
-  # A holder resumes after its lease has expired, and releases while another client holds the lock.
-  paused:
-    workloads: [lock-only: { keys: 1, hold: 200ms }]
-    faults: [pause-client: { point: before-release, at: 0ms, for: 1500ms, every: 2s }]
-    load: [closed: { think: 20ms }]
-    measure: 8s
+  # A holder is killed, and its lock must expire.
+  crashed:
+    faults: [kill-client: { point: after-grant, at: 200ms }]
+    measure: 4s
 gates:
   - violations == 0 where variant == contended
-  - non-owner-release == 0 where variant == paused
+  - violations == 0 where variant == crashed
   - cost.round-trips < 2.5 where variant == uncontended

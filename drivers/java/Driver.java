@@ -57,11 +57,13 @@ final class Driver {
             new GsonBuilder().setFieldNamingPolicy(FieldNamingPolicy.LOWER_CASE_WITH_UNDERSCORES).create();
 
     private final Map<String, Client> clients = new ConcurrentHashMap<>();
-    private final String hello;
+    private final String library;
+    private final String version;
     private final Factory factory;
 
     Driver(String library, String version, Factory factory) {
-        this.hello = JSON.toJson(Map.of("result", "hello", "protocol", 1, "library", library, "version", version));
+        this.library = library;
+        this.version = version;
         this.factory = factory;
     }
 
@@ -120,7 +122,8 @@ final class Driver {
     private String answer(Request request, Map<Long, Held> held) throws Exception {
         switch (request.op()) {
             case "hello":
-                return hello;
+                return JSON.toJson(Map.of("result", "hello", "protocol", 1, "library", library, "version", version,
+                        "clock_ms", System.currentTimeMillis()));
             case "open":
                 Client client = factory.open(request.open());
                 clients.put(request.client(), client);

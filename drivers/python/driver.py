@@ -6,6 +6,7 @@ import json
 import os
 import socket
 import sys
+import time
 from collections.abc import Callable
 from threading import Thread
 from typing import Any, Literal, NamedTuple, Protocol, TypedDict
@@ -87,7 +88,8 @@ def serve(library: str, version: str, open_client: Callable[[Open], Client]) -> 
     def answer(request: dict[str, Any], held: dict[int, Held]) -> dict[str, Any]:
         op = request["op"]
         if op == "hello":
-            return {"result": "hello", "protocol": 1, "library": library, "version": version}
+            clock_ms = time.time_ns() // 1_000_000
+            return {"result": "hello", "protocol": 1, "library": library, "version": version, "clock_ms": clock_ms}
         if op == "open":
             clients[request["client"]] = open_client(request["open"])
             return {"result": "opened"}

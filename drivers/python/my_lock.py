@@ -13,7 +13,8 @@ RELEASE = "if redis.call('GET', KEYS[1]) == ARGV[1] then return redis.call('DEL'
 
 class MyLock:
     def __init__(self, request: Open) -> None:
-        self.redis = redis.Redis(**redis_arguments(request["servers"][0]))
+        # By default, redis-py resends a command after a lost reply, and SET NX is then blocked by its first attempt.
+        self.redis = redis.Redis(**redis_arguments(request["servers"][0]), retry=None)
 
     def acquire(self, request: Acquire) -> Held | None:
         key, owner = request["key"], uuid.uuid4().hex

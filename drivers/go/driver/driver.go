@@ -9,6 +9,7 @@ import (
 	"net"
 	"os"
 	"sync"
+	"time"
 )
 
 // Server is one endpoint of the backend.
@@ -107,7 +108,9 @@ func (d *Driver) converse(connection net.Conn) {
 func (d *Driver) answer(r request, held map[uint64]*Held) (reply, error) {
 	switch r.Op {
 	case "hello":
-		return reply{"result": "hello", "protocol": 1, "library": d.Library, "version": d.Version}, nil
+		return reply{
+			"result": "hello", "protocol": 1, "library": d.Library, "version": d.Version, "clock_ms": time.Now().UnixMilli(),
+		}, nil
 	case "open":
 		client, err := d.Open(r.Open)
 		d.clients.Store(r.Client, client)

@@ -17,7 +17,10 @@ type myLock struct{ *redis.Client }
 
 func main() {
 	d := driver.Driver{Library: "my-lock", Version: "0.1.0", Open: func(request driver.Open) (driver.Client, error) {
-		return myLock{request.Servers[0].Redis()}, nil
+		options := request.Servers[0].RedisOptions()
+		// By default, go-redis resends a command after a lost reply, and SET NX is then blocked by its first attempt.
+		options.MaxRetries = -1
+		return myLock{redis.NewClient(options)}, nil
 	}}
 	d.Serve()
 }

@@ -38,7 +38,7 @@ func open(request driver.Open) (driver.Client, error) {
 	var nodes []*redis.Client
 	var pools []pool.Pool
 	for _, server := range request.Servers {
-		node := server.Redis()
+		node := redis.NewClient(server.RedisOptions())
 		nodes, pools = append(nodes, node), append(pools, goredis.NewPool(node))
 	}
 	return client{redsync.New(pools...), nodes}, nil

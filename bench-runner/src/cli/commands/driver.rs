@@ -49,16 +49,24 @@ fn new(language: Language, directory: &Path) -> Result<Exit> {
     sources::write(files, directory)?;
     let (main, place) = (directory.join(files[0].0), shell(directory.display()));
     print(&format!(
-        "Put your acquire and release into {}. Then:\n  lockbench driver check {place}\n  cd {place} && lockbench run scenario.yaml --allow-exec\n",
-        main.display()
+        "Put your acquire and release into {}, and declare what the lock can do in {}. Then:\n  \
+         lockbench driver check {place}\n  lockbench audit {place} --allow-exec\n  \
+         cd {place} && lockbench run scenario.yaml --allow-exec\n",
+        main.display(),
+        directory.join("scenario.yaml").display()
     ))?;
     Ok(Exit::Pass)
 }
 
 fn check(backend: &str, mut command: Vec<String>) -> Result<Exit> {
+    // A command, or another backend, can be audited only through a scenario that names it.
+    let mut target = "SCENARIO".to_owned();
     if let [directory] = &mut command[..]
         && Path::new(directory).is_dir()
     {
+        if backend == "redis" || Path::new(directory).join("scenario.yaml").is_file() {
+            target = shell(&*directory);
+        }
         directory.push_str("/run");
     }
     let strategy =
@@ -90,6 +98,9 @@ fn check(backend: &str, mut command: Vec<String>) -> Result<Exit> {
         testbed.end().await;
         exit
     })?;
+    if exit == Exit::Pass {
+        print(&format!("Next, find the lock's defects: lockbench audit {target} --allow-exec\n"))?;
+    }
     if exit != Exit::Gate {
         return Ok(exit);
     }

@@ -5,6 +5,7 @@ use std::fs;
 use super::{cached, cells, edit, exits, write};
 use crate::support::Bench;
 use crate::support::faulted::count;
+use crate::support::lists::exactly;
 
 fn project(language: &str) -> Bench {
     let bench = cached(language);
@@ -14,15 +15,21 @@ fn project(language: &str) -> Bench {
             .contains("scenario.yaml already exists")
     );
     fs::remove_file(bench.folder.path().join("scenario.yaml")).unwrap();
-    exits(&bench, 0, &format!("driver new {language} ."));
-    assert_eq!(exits(&bench, 0, "driver check .").stdout.matches("pass  ").count(), 6);
+    let created = exits(&bench, 0, &format!("driver new {language} .")).stdout;
+    let checked = exits(&bench, 0, "driver check .").stdout;
+    assert_eq!(checked.matches("pass  ").count(), 6);
+    for output in [created, checked] {
+        assert!(output.contains("lockbench audit . --allow-exec"), "{output}");
+    }
     bench
 }
 
 #[test]
 fn every_example_passes_its_own_gates() {
     for language in ["java", "go", "python"] {
-        assert_eq!(cells(&project(language), 0).len(), 3);
+        for cell in exactly(3, cells(&project(language), 0)) {
+            assert_ne!(cell["verdict"], "violated", "{cell}");
+        }
     }
 }
 
@@ -32,7 +39,20 @@ fn a_release_without_an_owner_check_fails() {
     assert!(exits(&bench, 2, "run scenario.yaml").stderr.contains("--allow-exec"));
     edit(&bench.folder.path().join("my_lock.py"), "eval(RELEASE, 1, key, owner)", "delete(key)");
     assert!(exits(&bench, 1, "driver check .").stdout.contains("removed another client's lock"));
-    exits(&bench, 1, "run scenario.yaml --allow-exec --only *paused");
+    write(
+        &bench,
+        &[
+            "strategies: [external: { command: [./run] }]",
+            "clients: { agents: 2, instances: 2, workers: 2 }",
+            "workloads: [lock-only: { keys: 1, hold: 200ms }]",
+            "lock: { lease: 1s, acquire-timeout: 200ms }",
+            "faults: [pause-client: { point: before-release, at: 0ms, for: 1500ms, every: 2s }]",
+            "load: [closed: { think: 20ms }]",
+            "measure: 8s",
+            "gates: [non-owner-release == 0]",
+        ],
+    );
+    exits(&bench, 1, "run scenario.yaml --allow-exec");
     assert!(count(&bench.run_json()["cells"][0], "non-owner-release") > 0);
     let details = exits(&bench, 0, "report runs/latest --details").stdout;
     let reproduce = details.lines().find(|line| line.trim().starts_with("lockbench run")).unwrap();
