@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::Result;
+use clock_shim::Shim;
 use nix::sys::signal::Signal;
 use results::history::injection::property::Property;
 use results::history::trial::AgentFacts;
@@ -27,6 +28,8 @@ pub(crate) struct Drivers {
     secrets: Vec<String>,
     pub(crate) inputs: DriverInputs,
     started: usize,
+    /// Gives each driver its own clock, if the plan has a clock fault.
+    shim: Option<Shim>,
     /// The pool keys (see `key`) of the drivers that were warmed up on remote hosts.
     pub(crate) warmed_remotely: BTreeSet<String>,
     idle: BTreeMap<String, Vec<DriverProcess>>,
@@ -62,13 +65,19 @@ pub(crate) fn key(cell: &ResolvedCell) -> String {
 }
 
 impl Drivers {
-    pub(crate) fn new(secrets: Vec<String>, sockets: &Path, logs: &Path) -> Self {
+    pub(crate) fn new(
+        secrets: Vec<String>,
+        sockets: &Path,
+        logs: &Path,
+        shim: Option<Shim>,
+    ) -> Self {
         Self {
             sockets: sockets.to_owned(),
             logs: logs.to_owned(),
             secrets,
             inputs: DriverInputs::default(),
             started: 0,
+            shim,
             warmed_remotely: BTreeSet::new(),
             idle: BTreeMap::new(),
             active: Vec::new(),
@@ -87,7 +96,10 @@ impl Drivers {
                 self.active.push(process);
                 continue;
             }
-            let process = self.start(driver, None).await?;
+            let name = format!("driver-{}", self.started + 1);
+            let clock = self.shim.as_ref().map(|shim| WallClock::new(shim, &name)).transpose()?;
+            let mut process = self.start(driver, clock.as_ref()).await?;
+            process.clock = clock;
             self.active.push(process);
         }
         Ok(())
@@ -130,7 +142,7 @@ impl Drivers {
     }
 
     /// Collects facts about the active drivers after their `agents` exit. Stops drivers that may
-    /// still hold or renew a lock.
+    /// still hold or renew a lock, and resets the clocks of the others.
     pub(crate) fn inspect(
         &mut self,
         cell: &ResolvedCell,
@@ -148,6 +160,7 @@ impl Drivers {
             .iter()
             .map(|agent| !agent.gone() && agent.request_errors.reason("close").is_none());
         self.active.retain(|_| closed.next() == Some(true) && facts.failure.is_none());
+        self.active.retain_mut(|it| it.clock.as_mut().is_none_or(|it| it.set_right().is_ok()));
         Some(facts)
     }
 

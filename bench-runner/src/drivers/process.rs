@@ -26,6 +26,7 @@ use tracing::{debug, info};
 
 use crate::os::group_guard::GroupGuard;
 use crate::os::process::cpu_us;
+use crate::os::wall_clock::WallClock;
 
 const LOG_MAX: u64 = 16 << 20;
 
@@ -51,6 +52,8 @@ pub(crate) struct DriverProcess {
     /// parent.
     pub(crate) pid: u32,
     pub(crate) facts: DriverFacts,
+    /// Its adjustable wall clock, if the pool started it for a plan with a clock fault.
+    pub(crate) clock: Option<WallClock>,
 }
 
 impl DriverProcess {
@@ -87,6 +90,7 @@ impl DriverProcess {
             _secrets: listed,
             log,
             facts: DriverFacts::default(),
+            clock: None,
         })
     }
 

@@ -1,11 +1,14 @@
-//! `clock-jump`: steps the wall clock of a server or an agent (a load process).
+//! `clock-jump`: steps the wall clock of a server or an agent (a load process), or of the agent's
+//! driver.
 
 use std::time::Duration;
 
-use anyhow::{Result, bail};
+use anyhow::{Context as _, Result, bail, ensure};
 use async_trait::async_trait;
 use strategies::clock::Moment;
+use tokio::time::timeout;
 
+use crate::drivers::process::DriverProcess;
 use crate::faults::fault::{Entry, Fault, FaultOption, Hit, NODES, Scene, Takes, Target, WHICH};
 use crate::os::wall_clock::Way;
 use crate::plan;
@@ -58,7 +61,10 @@ process intercepts wall-clock reads, so the host clock does not change. The offs
 until the trial ends. If any cell has this fault, the server under test and all agents of the scenario load the library.
 Managed servers on Linux only.
 
-**Proof.** The process reports its time before and after the jump (through `TIME`, or the agent), and the step matches the requested size.
+With a [driver](drivers.md), `of: client` steps the driver's clock. Its runtime must read the clock through libc, as Python and the JVM do,
+and it must report `clock_ms`. Go does not use libc: the fault does not apply to `go-redsync`, and is unproved for an `external` driver in Go.
+
+**Proof.** The process reports its time before and after the jump (through `TIME`, the agent or its driver), and the step matches the requested size.
 
 **What to expect.** Redis expires leases by its wall clock. A forward jump longer than the lease expires them all, and the next client
 acquires a lock that is still in use. A backward jump extends every lease by the same amount. A client-side jump affects only locks that
@@ -67,6 +73,9 @@ measure time with the wall clock, such as `redlock-wall-clock`.
 
 /// The allowed relative error of the measured step, since time passes between the readings.
 const STEP_TOLERANCE: f64 = 0.1;
+
+/// The bounds of the time that a driver gets to report its clock. Other faults wait meanwhile.
+const READING: (Duration, Duration) = (Duration::from_millis(5), Duration::from_millis(200));
 
 struct ClockJump {
     fault: plan::Fault,
@@ -84,6 +93,7 @@ struct ClockJump {
 enum Victim {
     Servers { before: Vec<(String, i64)> },
     Agent { number: usize, asked: usize, before: Option<i64> },
+    Driver { number: usize, before: Option<i64> },
 }
 
 impl ClockJump {
@@ -114,14 +124,27 @@ impl ClockJump {
     }
 }
 
+/// The offset of the clock of `driver`. `None` if it is paused, or answers too slowly to measure a
+/// jump of `by`.
+async fn read_clock(driver: &DriverProcess, by: Duration) -> Result<Option<i64>> {
+    let limit = by.mul_f64(STEP_TOLERANCE / 2.0).clamp(READING.0, READING.1);
+    let Ok(ahead) = timeout(limit, driver.clock_ahead()).await else { return Ok(None) };
+    let remedy = "the driver does not report its clock; add `clock_ms` to its reply to `hello`";
+    ahead?.context(remedy).map(Some)
+}
+
 #[async_trait(?Send)]
 impl Fault for ClockJump {
     async fn inject(&mut self, scene: &mut Scene<'_>) -> Result<Hit> {
         if self.client {
             let (number, _) = scene.agents.one_of_them(scene.random)?;
-            let asked = scene.agents.times(number).len();
-            scene.agents.ask_for_time(number).await?;
-            self.victim = Some(Victim::Agent { number, asked, before: None });
+            self.victim = Some(if scene.testbed.drivers.active.is_empty() {
+                let asked = scene.agents.times(number).len();
+                scene.agents.ask_for_time(number).await?;
+                Victim::Agent { number, asked, before: None }
+            } else {
+                Victim::Driver { number, before: None }
+            });
             return Ok(Hit {
                 target: format!("clock of agent {}", scene.agents.id(number)),
                 ..Hit::agent(scene.agents, number)
@@ -173,6 +196,23 @@ impl Fault for ClockJump {
                 *asked += 1;
                 scene.agents.clock(*number)?.jump(self.by, self.way)?;
                 scene.agents.ask_for_time(*number).await?;
+                Ok(None)
+            }
+            Some(Victim::Driver { number, before }) => {
+                let driver = &mut scene.testbed.drivers.active[*number];
+                let Some(ahead) = read_clock(driver, self.by).await? else { return Ok(None) };
+                if let Some(before) = *before {
+                    ensure!(
+                        Duration::from_nanos(ahead.abs_diff(before)) >= self.by / 2,
+                        "the driver's clock did not move, because it is not read through libc (as \
+                         in Go or a static binary) or LD_PRELOAD does not reach it; pass on the \
+                         environment, or use `of: server`"
+                    );
+                    return self.step(before, ahead);
+                }
+                *before = Some(ahead);
+                let clock = driver.clock.as_mut().context("the driver uses the host clock")?;
+                clock.jump(self.by, self.way)?;
                 Ok(None)
             }
         }

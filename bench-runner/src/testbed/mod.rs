@@ -106,7 +106,7 @@ impl Testbed {
         }
         backends.sort_by_key(|backend| backend.kind() == BackendKind::Witness);
 
-        let drivers = Drivers::new(setup.plan.secrets(), link.folder(), setup.logs);
+        let drivers = Drivers::new(setup.plan.secrets(), link.folder(), setup.logs, shim.clone());
         let testbed =
             Self { link, backends, links, shim, clocks, pids, paused: Vec::new(), drivers };
         testbed.check_resource_store()?;
@@ -127,9 +127,15 @@ impl Testbed {
         for servers in backends {
             links.add(&mut link, plan, Upstreams { servers, redirect: false, ping }).await?;
         }
+        let shim = own_clocks.then(|| Shim::unpack(link.folder())).transpose()?;
         Ok(Self {
-            shim: own_clocks.then(|| Shim::unpack(link.folder())).transpose()?,
-            drivers: Drivers::new(secrets, link.folder(), &link.folder().join("logs")),
+            drivers: Drivers::new(
+                secrets,
+                link.folder(),
+                &link.folder().join("logs"),
+                shim.clone(),
+            ),
+            shim,
             link,
             links,
             backends: Vec::new(),

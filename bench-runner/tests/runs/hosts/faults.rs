@@ -62,6 +62,9 @@ fn a_library_driver_runs_where_it_is_allowed() {
         &rig.cells(&["strategies: [python-redis]", PAUSE, SHORT_LEASE, "measure: 3s", "gates: []"])
             [0];
     assert!(overlapped(cell) && cell["driver"]["library"] == "redis-py", "{cell}");
+    let jump = "faults: [clock-jump: { at: 200ms, of: client }]";
+    let cell = &rig.cells(&["strategies: [python-redis]", jump, "gates: []"])[0];
+    assert_eq!(proved(cell).0, 1, "{cell}");
     rig.add_host("--allow-driver go-redsync");
     assert!(exits(rig.start(""), 3, "with --allow-driver python-redis").contains("host h2"));
 }
