@@ -111,7 +111,7 @@ final class Driver {
                 try {
                     reply = answer(JSON.fromJson(line, Request.class), held);
                 } catch (Exception error) {
-                    reply = JSON.toJson(Map.of("result", "error", "message", error.toString()));
+                    reply = JSON.toJson(Map.of("result", "error", "message", withCause(error)));
                 }
                 out.write((reply + "\n").getBytes(UTF_8));
             }
@@ -143,6 +143,15 @@ final class Driver {
             default:
                 throw new IllegalArgumentException("unknown op " + request.op());
         }
+    }
+
+    /** Libraries wrap errors, and often only the innermost one says what happened. */
+    private static String withCause(Throwable error) {
+        Throwable cause = error;
+        while (cause.getCause() != null) {
+            cause = cause.getCause();
+        }
+        return error.toString().contains(cause.toString()) ? error.toString() : cause + " (in " + error + ")";
     }
 
     private static String result(String name) {

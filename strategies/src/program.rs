@@ -45,8 +45,7 @@ pub struct Driver {
     pub renews: bool,
     /// Whether a release reports if the lock was still held.
     pub verifies_release: bool,
-    /// Whether the lock's objects on the server are known and must expire, so that leaks can be
-    /// checked.
+    /// Whether an abandoned lock must expire, so that leaks can be checked.
     pub no_leak: bool,
     /// Its additional environment variables. The runner expands `${NAME}` in their values.
     pub env: BTreeMap<String, String>,

@@ -1,6 +1,7 @@
 //! Runs one trial: initialises the protected resource, starts the agents together, measures, saves
 //! the results, and deletes the trial's keys.
 
+mod aftermath;
 mod assignment;
 pub mod barrier;
 pub(crate) mod footprint;
@@ -23,11 +24,9 @@ pub(crate) mod timing;
 
 use std::collections::BTreeMap;
 use std::rc::Rc;
-use std::time::Duration;
 
 use anyhow::anyhow;
-use results::check::checked_trial::{AFTERMATH_FILE, NEIGHBOUR_FILE, TRIAL_FILE};
-use results::history::aftermath::Aftermath;
+use results::check::checked_trial::{NEIGHBOUR_FILE, TRIAL_FILE};
 use results::history::host::HostFacts;
 use results::history::trial::{AgentFacts, TrialFacts};
 use strategies::strategy::{BackendKind, Endpoints};
@@ -38,7 +37,6 @@ use crate::agent::process::AgentEnd;
 use crate::backends::capability::Capability;
 use crate::backends::catalog::supports;
 use crate::backends::lock_objects::Locks;
-use crate::ceilings::guard::Guard;
 use crate::failure::Failure;
 use crate::faults;
 use crate::faults::fault::Target;
@@ -55,19 +53,11 @@ use crate::trial::load::{Load, Loaded};
 use crate::trial::monitor::{Timetable, View, Watched};
 use crate::trial::names::TrialNames;
 use crate::trial::neighbour::Visitor;
-use crate::trial::permit_count::Census;
 use crate::trial::schedule::Job;
 use crate::trial::spec::TrialSpec;
 pub use crate::trial::stage::Stage;
 use crate::trial::stage::TrialContext;
 use crate::trial::timing::{nanos, timetable};
-
-/// How long to wait for the keys that a lock left behind to vanish. Those with a TTL expire anyway.
-const LEFTOVER_WAIT: Duration = Duration::from_secs(5);
-
-/// The same wait after an interrupt. A server may still be processing the disconnection of its
-/// clients.
-const INTERRUPTED_WAIT: Duration = Duration::from_millis(300);
 
 /// How many keys are checked to be unused before a trial. A sample is enough: all keys share a
 /// prefix with a random run id, so a collision would affect all of them.
@@ -193,9 +183,7 @@ async fn measure(
     }
     // A driver that exceeded a ceiling was cut off, so its leftovers do not count against it.
     let cut_off = driver.is_some() && exceeded.is_some();
-    let aftermath =
-        if cut_off { Aftermath::default() } else { aftermath(context, job, names, keys).await };
-    write_json(&names.folder.join(AFTERMATH_FILE), &aftermath)?;
+    Box::pin(aftermath::save(context, job, names, (!cut_off).then_some(keys))).await?;
     let hopeless = hopeless(context, &watched, &ends).await;
     // The remedy for an exceeded ceiling goes only into the error that stops the run.
     let cause = exceeded.as_ref().map(|it| &it.cause).or(hopeless.as_ref());
@@ -243,56 +231,6 @@ fn visitor(context: &TrialContext<'_>, job: &TrialSpec) -> Option<Visitor> {
     let server = redis.or_else(|| redis_quorum.into_iter().next())?;
     let key = format!("{}:neighbour", context.directory.journal().prefix);
     Some(Visitor { neighbour, server, key })
-}
-
-async fn aftermath(
-    context: &mut TrialContext<'_>,
-    job: &TrialSpec,
-    names: &Names,
-    keys: &[u32],
-) -> Aftermath {
-    let locks = Locks::new(&*job.cell.strategy, &names.lock_prefix, keys);
-    let objects = locks.objects();
-    // An unreadable resource has an unknown state, which the checkers report.
-    let read = context.signals.spare(job.cell.workload.aftermath_of(&names.register, keys)).await;
-    let register = read.and_then(Result::ok).unwrap_or_default();
-    // Locks that are deliberately left to expire may still exist.
-    let patience = if job.cell.workload.lapses() { Duration::ZERO } else { LEFTOVER_WAIT };
-    let mut signals = context.signals.clone();
-    let found = tokio::select! {
-        biased;
-        _ = signals.stop() => None,
-        found = context.testbed.leftovers(&job.cell.needs, objects, patience) => Some(found),
-    };
-    let interrupted = found.is_none();
-    let leftovers = if let Some(found) = found {
-        found
-    } else {
-        // There is no time to wait for expiring objects, so it is unknown whether they would have
-        // expired.
-        let looking = context.testbed.leftovers(&job.cell.needs, objects, INTERRUPTED_WAIT);
-        let found = context.signals.spare(looking).await.flatten();
-        found.filter(|found| found.iter().all(|object| object.expires_in_ms.is_none()))
-    };
-    let permits = match register.permits {
-        Some(pools) if !interrupted => {
-            let mut census = Census {
-                entry: job.cell.entry,
-                options: job.cell.saved.strategy.options.clone(),
-                endpoints: context.testbed.endpoints(&job.cell.needs, Reach::Direct),
-                locks: names.lock_prefix.clone(),
-                lease: job.cell.lock.policy(),
-                patience,
-            };
-            let driver = job.cell.strategy.driver().is_some();
-            match Guard::for_controller(&mut census.endpoints, driver).await {
-                Ok(_proxies) => Some(permit_count::count(pools, census).await),
-                Err(_) => Some(pools),
-            }
-        }
-        uncounted => uncounted,
-    };
-    Aftermath { leftovers, permits, ..register }
 }
 
 /// The facts of a trial that are known before it starts.

@@ -13,6 +13,7 @@ use crate::check::collector::{MetricsCollector, MetricsError};
 use crate::check::consistency::{false_grants, imbalance, is_contradiction, unexplained_accesses};
 use crate::check::failures;
 use crate::check::faulted;
+use crate::check::fresh_client::{FRESH_CLIENT_FILE, FreshClient};
 use crate::check::hdr_log::{self, HdrLogError};
 use crate::check::hosts::{self, HostTally};
 use crate::check::impact::{self, Loss};
@@ -129,7 +130,7 @@ pub fn check_trial(directory: &Path) -> Result<CheckedTrial, CheckError> {
     let aftermath: Aftermath = read(directory.join(AFTERMATH_FILE))?;
     let mut figures = MetricsCollector::new(&facts)?;
     let (mut contradictions, mut contenders) = (0, 0);
-    let neighbour = neighbour(directory)?;
+    let neighbour: Option<NeighbourFacts> = read_optional(directory.join(NEIGHBOUR_FILE))?;
     if let Some(neighbour) = &neighbour {
         figures.neighbour(neighbour);
     }
@@ -156,6 +157,9 @@ pub fn check_trial(directory: &Path) -> Result<CheckedTrial, CheckError> {
         history = History { truncated: Some(failure), cut: true, ..History::default() };
     }
     let mut findings = hosts::findings(&facts, &mut history);
+    if let Some(fresh) = read_optional::<FreshClient>(directory.join(FRESH_CLIENT_FILE))? {
+        fresh.amend(&facts, &history, &mut findings);
+    }
     // Kinds that count towards the verdict come first, because violations are numbered in this
     // order in reports and for `lockbench history`.
     findings.sort_by_key(|finding| !facts.counted.contains(&finding.kind));
@@ -258,9 +262,9 @@ fn cap_opportunities(finding: &mut Finding, contended: u64) {
     }
 }
 
-/// Reads the latencies of the neighbour probe; `None` if it did not run.
-fn neighbour(directory: &Path) -> Result<Option<NeighbourFacts>, CheckError> {
-    match read(directory.join(NEIGHBOUR_FILE)) {
+/// Reads a file that only some trials have.
+fn read_optional<T: DeserializeOwned>(path: PathBuf) -> Result<Option<T>, CheckError> {
+    match read(path) {
         Err(CheckError::File { source, .. }) if source.kind() == io::ErrorKind::NotFound => {
             Ok(None)
         }

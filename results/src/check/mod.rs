@@ -8,6 +8,7 @@ mod consistency;
 pub(crate) mod failures;
 mod fairness;
 mod faulted;
+pub mod fresh_client;
 pub(crate) mod handoff;
 pub mod hdr_log;
 mod hosts;

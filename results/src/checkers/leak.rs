@@ -26,12 +26,13 @@ impl Checker for Leak {
         };
         let mut left_by_cancelled = false;
         for leftover in leftovers.iter().filter(|leftover| leftover.expires_in_ms.is_none()) {
-            if only_cancelled_waiters_explain(history, &leftover.name) {
+            let key = leftover.key();
+            if key.is_some_and(|key| only_cancelled_waiters_explain(history, key)) {
                 left_by_cancelled = true;
                 continue;
             }
             let what = format!("`{}` was left on the server and never expires", leftover.name);
-            tally.violation(1, || (what, last_user(history, &leftover.name)));
+            tally.violation(1, || (what, key.map_or_else(Vec::new, |key| last_user(history, key))));
         }
         if left_by_cancelled {
             let reason = "the leftover state may belong to waiting clients that were cancelled at \
@@ -42,10 +43,9 @@ impl Checker for Leak {
     }
 }
 
-/// Whether only cancelled waiters can have left the object `name`: every hold of its key was
+/// Whether only cancelled waiters can have left an object of `key`: every hold of it was
 /// released, and no other acquire has an unknown outcome.
-fn only_cancelled_waiters_explain(history: &History, name: &str) -> bool {
-    let Some(key) = key_of(name) else { return false };
+fn only_cancelled_waiters_explain(history: &History, key: u32) -> bool {
     let was_released =
         |hold: &Hold| reported(hold, Released::Removed) || reported(hold, Released::NotHeld);
     of_key(&history.waits, key).iter().any(|wait| wait.perhaps)
@@ -62,11 +62,10 @@ fn last_unknown_acquire(history: &History, key: u32) -> Option<&Wait> {
         .find(|wait| wait.perhaps && !history.was_cancelled(wait))
 }
 
-/// The events of the operation most likely to have left the object `name`. In order of preference,
-/// that is its key's last hold without a confirmed removal, the last acquire with an unknown
+/// The events of the operation most likely to have left an object of `key`. In order of preference,
+/// that is the key's last hold without a confirmed removal, the last acquire with an unknown
 /// outcome, or the last hold.
-fn last_user(history: &History, name: &str) -> Vec<Event> {
-    let Some(key) = key_of(name) else { return Vec::new() };
+pub(crate) fn last_user(history: &History, key: u32) -> Vec<Event> {
     let holds = || history.holds_of(key).iter().rev();
     let open = holds().find(|hold| !reported(hold, Released::Removed));
     if let (None, Some(wait)) = (open, last_unknown_acquire(history, key)) {
@@ -74,12 +73,6 @@ fn last_user(history: &History, name: &str) -> Vec<Event> {
     }
     let Some(hold) = open.or_else(|| holds().next()) else { return Vec::new() };
     [granted(hold)].into_iter().chain(released(hold)).collect()
-}
-
-/// The key that an object belongs to: the first purely numeric segment of its name, as in `3`,
-/// `3/lock-0000000007` and `redisson_lock_queue:{3}`.
-fn key_of(name: &str) -> Option<u32> {
-    name.split([':', '/', '{', '}']).find_map(|part| part.parse().ok())
 }
 
 #[cfg(test)]

@@ -10,7 +10,7 @@ mod duplicate_rebuild;
 mod false_release;
 mod fifo_inversion;
 mod grant_born_dead;
-mod leak;
+pub(crate) mod leak;
 mod loss_unnoticed;
 mod lost_update;
 mod lost_wake_up;

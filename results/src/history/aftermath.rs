@@ -62,6 +62,12 @@ impl Leftover {
         Self { name: format!("{CHANNEL}{name}"), expires_in_ms: Some(0) }
     }
 
+    /// The key that it belongs to: the first purely numeric segment of its name, as in `3`,
+    /// `3/lock-0000000007` and `redisson_lock_queue:{3}`.
+    pub fn key(&self) -> Option<u32> {
+        self.name.split([':', '/', '{', '}']).find_map(|part| part.parse().ok())
+    }
+
     /// Returns the channel name, if this leftover is a channel.
     pub fn as_channel(&self) -> Option<&str> {
         self.name.strip_prefix(CHANNEL)

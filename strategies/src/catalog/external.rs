@@ -12,14 +12,14 @@ use crate::entry_base::BASE;
 use crate::lock::Modes;
 use crate::options;
 use crate::program::{Driver, Program};
-use crate::strategy::{BackendKind, Claims, Entry, OptionError, Strategy};
+use crate::strategy::{BackendKind, Entry, OptionError, Strategy};
 use crate::units::Period;
 
 pub(super) const ENTRY: Entry = Entry {
     name: "external",
     summary: "your own lock, in any language",
     page: PAGE,
-    claims: Claims { no_leak: false, ..CLAIMS },
+    claims: CLAIMS,
     needs: &[BackendKind::Redis],
     schema: options::schema::<Options>,
     build,
@@ -47,7 +47,7 @@ struct Options {
     renews: bool,
     /// Whether a release reports if it found the lock.
     verifies_release: bool,
-    /// The server objects of a lock named `KEY`, which are deleted after a trial.
+    /// The server objects of a lock named `KEY`, which are checked and deleted after a trial. The first is the lock itself.
     objects: Vec<String>,
     /// Passed to the driver, and saved with the results, so secrets go in `env`.
     #[serde(rename = "options")]
@@ -120,7 +120,7 @@ fn build(block: &Value) -> Result<Box<dyn Strategy>, OptionError> {
         tokens,
         renews,
         verifies_release,
-        no_leak: false,
+        no_leak: true,
         env,
         config: None,
     };

@@ -122,11 +122,11 @@ impl LockInstance for Instance {
     }
 
     /// Waits for the calls that were cancelled, because only their replies show that the driver has
-    /// not hung.
+    /// not hung. Fails if one of them failed, because it may have left a hold.
     async fn close(mut self: Box<Self>) -> Result<(), LockError> {
         let hung =
             |what| LockError::Driver(format!("hung: {what} was {} s overdue", GRACE.as_secs()));
-        try_join_all(self.workers.take().iter().map(async |worker| {
+        let failures = try_join_all(self.workers.take().iter().map(async |worker| {
             let mut worker = worker.lock().await;
             timeout(worker.due.since(Moment::now()) + GRACE, worker.settle())
                 .await
@@ -135,7 +135,7 @@ impl LockInstance for Instance {
         .await?;
         let request = Request::Close { client: &self.shared.identity };
         match timeout(GRACE, self.control.call(&request)).await.map_err(|_| hung("close"))? {
-            Ok(Reply::Closed) => Ok(()),
+            Ok(Reply::Closed) => failures.into_iter().flatten().next().map_or(Ok(()), Err),
             other => Err(self.shared.error("close", other)),
         }
     }
@@ -154,21 +154,26 @@ struct Worker {
 
 impl Worker {
     /// Makes the connection ready for a call: reads the reply to any cancelled call, and releases
-    /// the lock if that call acquired it.
-    async fn settle(&mut self) -> Result<(), LockError> {
+    /// the lock if that call acquired it. Returns the library's error, if either failed.
+    async fn settle(&mut self) -> Result<Option<LockError>, LockError> {
         if let Some(failure) = self.shared.failure.get() {
             // Without this delay, a worker that retries immediately would spin.
             sleep(Duration::from_millis(50)).await;
             return Err(failure.clone());
         }
         if !self.channel.is_pending() {
-            return Ok(());
+            return Ok(None);
         }
         let reply = match self.channel.reply().await {
             Ok(Reply::Granted { .. }) => self.channel.call(&Request::Release { id: self.id }).await,
             other => other,
         };
-        reply.map(drop).map_err(|error| self.shared.error("a cancelled call", Err(error)))
+        let error = |reply| self.shared.error("a cancelled call", reply);
+        match reply {
+            Ok(Reply::Error { .. }) => Ok(Some(error(reply))),
+            Ok(_) => Ok(None),
+            Err(_) => Err(error(reply)),
+        }
     }
 
     async fn release(&mut self, id: u64) -> Result<Release, LockError> {

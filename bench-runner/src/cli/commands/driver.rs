@@ -59,14 +59,12 @@ fn new(language: Language, directory: &Path) -> Result<Exit> {
 }
 
 fn check(backend: &str, mut command: Vec<String>) -> Result<Exit> {
-    // A command, or another backend, can be audited only through a scenario that names it.
+    // A command can be audited only through a scenario that names it.
     let mut target = "SCENARIO".to_owned();
     if let [directory] = &mut command[..]
         && Path::new(directory).is_dir()
     {
-        if backend == "redis" || Path::new(directory).join("scenario.yaml").is_file() {
-            target = shell(&*directory);
-        }
+        target = shell(&*directory);
         directory.push_str("/run");
     }
     let strategy =

@@ -9,6 +9,7 @@ mod leftovers;
 mod libraries;
 mod options;
 mod secrets;
+mod stuck;
 mod traces;
 
 use std::fs;

@@ -1,0 +1,107 @@
+//! Reads and saves the final state of a trial, after its clients have stopped.
+
+mod fresh_client;
+
+use std::time::Duration;
+
+use results::check::checked_trial::AFTERMATH_FILE;
+use results::check::fresh_client::FRESH_CLIENT_FILE;
+use results::history::aftermath::Aftermath;
+
+use crate::backends::lock_objects::Locks;
+use crate::ceilings::guard::Guard;
+use crate::network::links::Reach;
+use crate::store::run_directory::write_json;
+use crate::trial::aftermath::fresh_client::Visit;
+use crate::trial::assignment::Names;
+use crate::trial::permit_count::{self, Census};
+use crate::trial::spec::TrialSpec;
+use crate::trial::stage::TrialContext;
+
+/// How long to wait for the keys that a lock left behind to vanish. Those with a TTL expire anyway.
+const LEFTOVER_WAIT: Duration = Duration::from_secs(5);
+
+/// The same wait after an interrupt. A server may still be processing the disconnection of its
+/// clients.
+const INTERRUPTED_WAIT: Duration = Duration::from_millis(300);
+
+/// Saves the final state of `keys` in the trial's folder. Without them, the state is unknown.
+pub(super) async fn save(
+    context: &mut TrialContext<'_>,
+    job: &TrialSpec,
+    names: &Names,
+    keys: Option<&[u32]>,
+) -> anyhow::Result<()> {
+    let mut aftermath = Aftermath::default();
+    if let Some(keys) = keys {
+        // This comes first, because `read` waits until a hold that the server keeps has expired.
+        if let Some(mut evidence) = fresh_client::untried(&job.cell) {
+            let mut signals = context.signals.clone();
+            let (cell, prefix) = (&*job.cell, &*names.lock_prefix);
+            let visit = Visit { testbed: context.testbed, cell, prefix, keys };
+            let attempts = tokio::select! {
+                biased;
+                _ = signals.stop() => None,
+                attempts = visit.attempts(&evidence) => Some(attempts),
+            };
+            match attempts {
+                Some(attempts) => evidence.attempts = attempts,
+                // An interrupted request could create its key after the clean-up.
+                None => context.testbed.drivers.active.clear(),
+            }
+            write_json(&names.folder.join(FRESH_CLIENT_FILE), &evidence)?;
+        }
+        aftermath = read(context, job, names, keys).await;
+    }
+    write_json(&names.folder.join(AFTERMATH_FILE), &aftermath)
+}
+
+async fn read(
+    context: &mut TrialContext<'_>,
+    job: &TrialSpec,
+    names: &Names,
+    keys: &[u32],
+) -> Aftermath {
+    let locks = Locks::new(&*job.cell.strategy, &names.lock_prefix, keys);
+    let objects = locks.objects();
+    // An unreadable resource has an unknown state, which the checkers report.
+    let read = context.signals.spare(job.cell.workload.aftermath_of(&names.register, keys)).await;
+    let register = read.and_then(Result::ok).unwrap_or_default();
+    // Locks that are deliberately left to expire may still exist.
+    let patience = if job.cell.workload.lapses() { Duration::ZERO } else { LEFTOVER_WAIT };
+    let mut signals = context.signals.clone();
+    let found = tokio::select! {
+        biased;
+        _ = signals.stop() => None,
+        found = context.testbed.leftovers(&job.cell.needs, objects, patience) => Some(found),
+    };
+    let interrupted = found.is_none();
+    let leftovers = if let Some(found) = found {
+        found
+    } else {
+        // There is no time to wait for expiring objects, so it is unknown whether they would have
+        // expired.
+        let looking = context.testbed.leftovers(&job.cell.needs, objects, INTERRUPTED_WAIT);
+        let found = context.signals.spare(looking).await.flatten();
+        found.filter(|found| found.iter().all(|object| object.expires_in_ms.is_none()))
+    };
+    let permits = match register.permits {
+        Some(pools) if !interrupted => {
+            let mut census = Census {
+                entry: job.cell.entry,
+                options: job.cell.saved.strategy.options.clone(),
+                endpoints: context.testbed.endpoints(&job.cell.needs, Reach::Direct),
+                locks: names.lock_prefix.clone(),
+                lease: job.cell.lock.policy(),
+                patience,
+            };
+            let driver = job.cell.strategy.driver().is_some();
+            match Guard::for_controller(&mut census.endpoints, driver).await {
+                Ok(_proxies) => Some(permit_count::count(pools, census).await),
+                Err(_) => Some(pools),
+            }
+        }
+        uncounted => uncounted,
+    };
+    Aftermath { leftovers, permits, ..register }
+}
