@@ -77,7 +77,8 @@ fn env_reaches_the_driver_after_a_resume_and_is_masked_in_its_log_and_errors() {
     assert_eq!(resumed.code, Some(0), "{resumed:?}");
     assert_hidden(&bench, &resumed);
     let log = fs::read_to_string(bench.latest().join("logs/driver-1.log")).unwrap();
-    assert_eq!(log.matches("length 16, level 3.20").count(), 2, "{log}");
+    // The refused client, the one of the load, and the new client after the trial.
+    assert_eq!(log.matches("length 16, level 3.20").count(), 3, "{log}");
 }
 
 #[test]
