@@ -73,8 +73,9 @@ codes! {
     CrashInAcquire: "A crashed before request {0} of its acquire", "A 在加锁的第 {0} 个请求之前崩溃";
     CrashInHold: "A crashed while it held the lock", "A 在持有锁期间崩溃";
     CrashInRelease: "A crashed before request {0} of its release", "A 在释放锁的第 {0} 个请求之前崩溃";
-    CrashInQueue: "A crashed while it waited for the lock, which C then released",
-        "A 在等待锁期间崩溃，随后 C 释放了锁";
+    CrashInQueue: "A crashed before request {0} of its wait for the lock, which C then released",
+        "A 在等待锁的第 {0} 个请求之前崩溃，随后 C 释放了锁";
+    CrashAfterRenewals: "A crashed after several renewals", "A 在多次续期之后崩溃";
     ClockAhead: "A's clock was one hour ahead", "A 的时钟快了一小时";
     ClockBehind: "A's clock was one hour behind", "A 的时钟慢了一小时";
     HolderPauses: "A was out of touch for longer than its lease or session", "A 失联的时间超过了租约或会话";
@@ -85,6 +86,10 @@ codes! {
         "租约结束且 {0} 加锁成功之后，A 才释放锁";
     DelayedRelease: "request {0} of A's release arrived after its lease had ended and B had acquired the lock",
         "A 释放锁的第 {0} 个请求在租约结束且 B 加锁成功之后才到达";
+    TriedInLateRelease: "A released after B had succeeded it, and C tried the lock before request {0} arrived",
+        "B 接手之后 A 才释放锁，在其第 {0} 个请求到达之前，C 尝试加锁";
+    ReleaseReplyLost: "the reply to a release of A was lost, so its client may have sent it twice",
+        "A 的一次释放的响应丢失，客户端可能因此发送了两次";
     TimelyRelease: "A released within its lease", "A 在租约内释放锁";
     ReleaseAfterSuccessor: "A released after its lease had ended and B had held and released the lock",
         "租约结束、B 加锁又释放之后，A 才释放锁";
@@ -96,6 +101,8 @@ codes! {
         "等待中的 A 的第 {0} 个请求到达之前，B 释放了锁";
     ExpiresWhileWaiting: "C's lease ended while A waited", "A 等待期间，C 的租约结束";
     DeniedFirst: "B and A.2 were denied while A held the lock", "A 持有锁期间，B 和 A.2 加锁被拒绝";
+    TriedInDeniedAcquire: "while B held the lock, C tried it before request {0} of A's acquire arrived",
+        "B 持有锁期间，在 A 加锁的第 {0} 个请求到达之前，C 尝试加锁";
     AcquireRejected: "request {0} of A's acquire failed", "A 加锁的第 {0} 个请求失败";
     AcquireReplyLost: "the reply to request {0} of A's acquire was lost", "A 加锁的第 {0} 个请求的响应丢失";
     ReplyAfterTimeout: "the reply to request {0} of A's acquire arrived after its timeout",
@@ -121,6 +128,8 @@ codes! {
     Idle: "the key was not used for a long time", "该键长时间未被使用";
     HalfReachable: "A could reach at most half of the nodes", "A 至多能连接一半的节点";
     MajorityHeld: "B held the lock on a bare majority of the nodes", "B 在刚好过半的节点上持有锁";
+    MinorityWon: "A won only the nodes that B did not hold, and B then released",
+        "A 只拿到 B 未持有的节点，随后 B 释放锁";
     MinorityDown: "a minority of the nodes refused A's connections", "少数节点拒绝 A 的连接";
     MinoritySilent: "a minority of the nodes did not respond to A", "少数节点不响应 A";
     SlowerThanLease: "each reply took {0} ms, and the lease was {1} ms", "每个响应耗时 {0} 毫秒，而租约为 {1} 毫秒";

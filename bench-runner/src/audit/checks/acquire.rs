@@ -100,6 +100,13 @@ async fn denied(rig: &Rig<'_>) -> Checked {
             c.finds_free(Code::NotFree).await?;
         }
     }
+    each_request(REQUESTS_MAX, async |nth| {
+        let [a, b, c] = rig.case(Code::TriedInDeniedAcquire.with([nth])).await?;
+        let hold = b.take(Ask::LONG).await?;
+        let trap = (Effect::HoldRequest, nth);
+        Ok(a.interrupted(trap, a.acquire(Ask::LONG), c.is_denied(&hold)).await?.is_some())
+    })
+    .await?;
     fails_on_held_key(rig, async |[_, c], hold, _| c.is_denied(hold).await).await
 }
 

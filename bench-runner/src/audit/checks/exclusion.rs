@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use results::audit::message::Code;
 
-use crate::agent::directed::protocol::Mode;
+use crate::agent::directed::protocol::{Answer, Mode};
 use crate::audit::checks::check::{Check, Need};
 use crate::audit::checks::steps::{REQUESTS_MAX, each_request, ms, sleep_until};
 use crate::audit::rig::Rig;
@@ -148,6 +148,15 @@ async fn permits(rig: &Rig<'_>) -> Checked {
         Ok(true)
     })
     .await?;
+    let [a, b, c] = rig.case(Code::ReleaseReplyLost).await?;
+    let hold = b.take(PERMIT).await?;
+    b.sibling().take(PERMIT).await?;
+    a.take(PERMIT).await?;
+    a.faulted((Effect::LoseReply, 1), a.release()).await?;
+    // The release may not have taken effect yet.
+    if let Answer::Granted(_) = c.acquire(PERMIT).await?.answer {
+        exceeds(c.sibling().is_denied_for(PERMIT, &hold).await)?;
+    }
     if rig.subject.expiry == Expiry::Lease {
         let [a, b, c] = rig.case(Code::ShorterLeaseBeside).await?;
         let long = a.take(PERMIT).await?;

@@ -82,6 +82,14 @@ async fn ends(rig: &Rig<'_>) -> Checked {
             }
         }
     }
+    if rig.subject.renews() {
+        let [a, b] = rig.case(Code::CrashAfterRenewals).await?;
+        let lease = rig.session.get();
+        let hold = a.take(Ask::renewed(lease)).await?;
+        sleep(2 * lease).await;
+        a.cut();
+        lease_ends(&Hold { returned: Moment::now(), ..hold }, lease, &b).await?;
+    }
     Ok(())
 }
 
@@ -111,16 +119,16 @@ async fn crash(rig: &Rig<'_>) -> Checked {
         recovers(rig, ask, &b).await.map(|()| sent || nth == 1)
     })
     .await?;
-    let [a, b, c] = rig.case(Code::CrashInQueue).await?;
-    // A queue may keep a place until the holder's lease would have ended.
-    c.take(Ask::lease(2 * rig.short())).await?;
-    tokio::select! {
-        reply = a.acquire(ask.waiting(ms(1_000))) => drop(reply?),
-        () = sleep(ms(500)) => {}
-    }
-    a.cut();
-    c.give_up().await?;
-    recovers(rig, ask, &b).await
+    // A waiter polls until its timeout, so only its first requests differ.
+    each_request(4, async |nth| {
+        let [a, b, c] = rig.case(Code::CrashInQueue.with([nth])).await?;
+        // A queue may keep a place until the holder's lease would have ended.
+        c.take(Ask::lease(2 * rig.short())).await?;
+        let sent = crashes(&a, nth, a.acquire(ask.waiting(ms(500)))).await?;
+        c.give_up().await?;
+        recovers(rig, ask, &b).await.map(|()| sent)
+    })
+    .await
 }
 
 /// Cuts `client` off for good: before request `nth` of `call`, or else after its return. For the

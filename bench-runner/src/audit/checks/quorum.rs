@@ -91,7 +91,14 @@ async fn rollback(rig: &Rig<'_>) -> Checked {
         ));
     }
     on_majority(&b);
-    b.acquires(Ask::FAULTED, ms(1_000), Code::NodesStayLocked).await.map(drop)
+    b.acquires(Ask::FAULTED, ms(1_000), Code::NodesStayLocked).await?;
+
+    let [a, b, c] = rig.case(Code::MinorityWon).await?;
+    b.cut_from(0..(b.servers() - 1) / 2);
+    a.is_denied(&b.take(Ask::FAULTED).await?).await?;
+    b.release().await?;
+    on_majority(&c);
+    c.acquires(Ask::FAULTED, ms(1_000), Code::NodesStayLocked).await.map(drop)
 }
 
 async fn release(rig: &Rig<'_>) -> Checked {

@@ -5,12 +5,14 @@ use std::time::Duration;
 use results::audit::Outcome;
 use results::audit::message::Code;
 
+use crate::agent::directed::protocol::Answer;
 use crate::audit::checks::check::Check;
 use crate::audit::checks::steps::is_reentrant;
 use crate::audit::rig::Rig;
 use crate::audit::rig::actor::Actor;
 use crate::audit::rig::ask::{Ask, Expiry, Hold};
 use crate::audit::rig::stop::{Checked, Stop};
+use crate::proxy::tap::Effect;
 
 pub(super) const CHECKS: &[Check] = &[
     Check::new("reentry.held", &[], |rig| Box::pin(held(rig))),
@@ -40,6 +42,13 @@ async fn held(rig: &Rig<'_>) -> Checked {
     // A count that stays behind makes the next acquire look like a re-entry.
     a.give_up().await?;
     b.is_denied(&a.take(Ask::LONG).await?).await?;
+    let (a, b, hold) = entered(rig, Ask::LONG, 2).await?;
+    let resent = a.faulted((Effect::LoseReply, 1), a.release()).await?;
+    // After an error, the caller cannot know what it still holds.
+    if resent.is_some_and(|it| !matches!(it.answer, Answer::Failed(_))) {
+        rig.describe(Code::ReleaseReplyLost);
+        b.is_denied(&hold).await?;
+    }
     if rig.subject.renews() && rig.subject.expiry == Expiry::Lease {
         let lease = rig.session.get();
         let (a, b, hold) = entered(rig, Ask::renewed(lease), 2).await?;

@@ -4,7 +4,7 @@ use results::audit::Outcome;
 use results::audit::message::Code;
 use strategies::clock::Moment;
 
-use crate::agent::directed::protocol::Answer;
+use crate::agent::directed::protocol::{Answer, Mode};
 use crate::audit::checks::check::{Check, Need, Phase};
 use crate::audit::checks::steps::{REQUESTS_MAX, each_request, ms, sleep_until};
 use crate::audit::rig::Rig;
@@ -46,6 +46,14 @@ async fn late(rig: &Rig<'_>) -> Checked {
     if rig.subject.expiry == Expiry::Session {
         return Ok(());
     }
+    if rig.subject.cell.strategy.modes().shared {
+        let [a, b, c] = rig.case(Code::LateRelease.with(["B"])).await?;
+        let stale = a.take(ask.in_mode(Mode::Shared)).await?;
+        sleep_until(stale.returned + rig.short() + ms(100)).await;
+        let next = b.take(Ask::LONG.in_mode(Mode::Shared)).await?;
+        a.release().await?;
+        c.is_denied(&next).await?;
+    }
     // The owner value may identify only the client or the process.
     for name in ["A.2", "D"] {
         let [a, _, c, d] = rig.case(Code::LateRelease.with([name])).await?;
@@ -73,7 +81,16 @@ async fn delayed(rig: &Rig<'_>) -> Checked {
         })
         .await?;
     }
-    Ok(())
+    // A release may remove the key first, and put it back if it is another's.
+    each_request(REQUESTS_MAX, async |nth| {
+        let [a, b, c] = rig.case(Code::TriedInLateRelease.with([nth])).await?;
+        a.take(Ask::lease(rig.short())).await?;
+        let next = rig.succeed(&a, &b, Ask::LONG).await?;
+        let tried = a.interrupted((Effect::HoldRequest, nth), a.release(), c.is_denied(&next));
+        // A client that knows that its lease has ended need not send anything.
+        Ok(tried.await?.is_some() || nth == 1)
+    })
+    .await
 }
 
 async fn truthful(rig: &Rig<'_>) -> Checked {
