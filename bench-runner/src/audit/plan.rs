@@ -2,7 +2,7 @@
 
 use anyhow::Result;
 use itertools::Itertools as _;
-use results::audit::LOAD;
+use results::audit::{EXPLORE, LOAD};
 use results::run::audit::AUDIT;
 use serde_json::json;
 use strategies::lock::Modes;
@@ -48,7 +48,7 @@ pub(crate) fn load_of(plan: Option<&Plan>) -> String {
 
 /// Turns `plan`, whose load is from [`load_of`], into an audit with `settings`.
 pub(crate) fn convert(plan: &mut Plan, settings: &Settings) -> Result<()> {
-    let ids = checks::all().map(|it| it.id).chain([LOAD]).collect_vec();
+    let ids = checks::all().map(|it| it.id).chain([LOAD, EXPLORE]).collect_vec();
     if let Some(only) =
         settings.only.as_ref().filter(|_| !ids.iter().any(|it| settings.selects(it)))
     {
@@ -57,6 +57,7 @@ pub(crate) fn convert(plan: &mut Plan, settings: &Settings) -> Result<()> {
             Misuse(format!("no property matches `{only}`; the properties are {ids}")).into()
         );
     }
+    check_exploration(settings, &ids)?;
     plan.cells.retain(|cell| {
         cell.resolve().is_ok_and(|it| workload(it.strategy.modes()).0 == cell.workload.name)
     });
@@ -71,6 +72,19 @@ pub(crate) fn convert(plan: &mut Plan, settings: &Settings) -> Result<()> {
     }
     plan.effective[AUDIT] = serde_json::to_value(settings)?;
     Ok(())
+}
+
+/// Rejects a selection among the properties `ids` that contradicts `--explore`.
+fn check_exploration(settings: &Settings, ids: &[&str]) -> Result<(), Misuse> {
+    let selected = ids.iter().filter(|it| settings.selects(it)).collect_vec();
+    let problem = match settings.explore {
+        None if selected == [&EXPLORE] => "needs a duration; add `--explore 10m`",
+        Some(_) if !settings.selects(EXPLORE) => {
+            "does not match --only; remove --only or --explore"
+        }
+        _ => return Ok(()),
+    };
+    Err(Misuse(format!("{EXPLORE} {problem}")))
 }
 
 /// Rejects a lock that has no servers, or whose servers cannot be reached through a plain proxy.

@@ -11,6 +11,16 @@ pub(crate) struct Settings {
     pub(crate) target: String,
     /// The pattern of the properties to test; all if `None`.
     pub(crate) only: Option<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) explore: Option<Exploration>,
+}
+
+/// The settings of `--explore`.
+#[derive(Debug, Clone, Copy, Serialize, Deserialize)]
+pub(crate) struct Exploration {
+    /// The time for all locks together.
+    pub(crate) seconds: u64,
+    pub(crate) seed: u64,
 }
 
 impl Settings {

@@ -21,6 +21,7 @@ use crate::run::cleanup;
 use crate::run::disk::{self, Reserve};
 use crate::run::drivers;
 use crate::run::environment::Environment;
+use crate::run::explore;
 use crate::run::judging::Ledger;
 use crate::run::limits;
 use crate::run::metrics_server::MetricsServer;
@@ -99,7 +100,7 @@ async fn execute_on(
     let reserve = Reserve::new(directory.path());
     let starting = async {
         drivers::build(order.plan, &mut display, fleet).await?;
-        Testbeds::start(order.plan, &order.program, &directory).await
+        Testbeds::start(order.plan, &order.program, &directory, "logs").await
     };
     let started = interruptible(signals.clone(), "anything was measured", starting).await;
     cleanup::after_interrupt(&directory, order.plan, &signals).await;
@@ -121,7 +122,7 @@ async fn execute_on(
         ledger.save(&run_file)?;
     }
     directory.become_latest();
-    let trials = Trials {
+    let mut trials = Trials {
         plan: order.plan,
         directory: &directory,
         testbeds: &mut testbeds,
@@ -132,7 +133,10 @@ async fn execute_on(
         loudness: order.loudness,
         clock_step_back_ns: environment.clock_step_back_ns.unwrap_or(0),
     };
-    let stopped = trials.run(&mut ledger).await.err();
+    let stopped = match trials.run(&mut ledger).await {
+        Ok(()) => Box::pin(explore::run(&mut trials, &mut ledger)).await.err(),
+        Err(failure) => Some(failure),
+    };
     display.end();
     let interrupted = signals.exit();
     ledger.warn(testbeds.end().await);

@@ -7,6 +7,7 @@ pub(crate) mod distribute;
 mod drivers;
 pub mod environment;
 pub mod execute;
+mod explore;
 pub(crate) mod filesystem;
 pub mod gates;
 pub(crate) mod jit;

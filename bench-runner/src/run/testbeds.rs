@@ -35,11 +35,12 @@ pub(super) struct Servers {
 }
 
 impl Testbeds {
-    /// Starts all testbeds.
+    /// Starts all testbeds. `logs` is the folder for their logs, within `directory`.
     pub(super) async fn start(
         whole: &Plan,
         program: &Path,
         directory: &RunDirectory,
+        logs: &str,
     ) -> Result<Self, Failure> {
         let for_checks = Settings::of(&whole.effective).map_or(0, |_| CONNECTIONS);
         let (mut all, connections) =
@@ -49,7 +50,7 @@ impl Testbeds {
         let marker = directory.path().join(cleanup::PREFLIGHT);
         footprint::mark(&marker)?;
         for (prefix, plan) in whole.parts() {
-            let logs = directory.path().join("logs").join(&prefix);
+            let logs = directory.path().join(logs).join(&prefix);
             std::fs::create_dir_all(&logs)
                 .with_context(|| format!("could not create {}", logs.display()))?;
             let mut testbed = Testbed::start(Setup {

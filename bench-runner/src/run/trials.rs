@@ -45,7 +45,7 @@ pub(super) struct Trials<'a> {
 impl Trials<'_> {
     /// Runs all trials (planned ones, then re-runs or a capacity search), until one fails or the
     /// user interrupts.
-    pub(super) async fn run(mut self, ledger: &mut Ledger<'_>) -> Result<(), Failure> {
+    pub(super) async fn run(&mut self, ledger: &mut Ledger<'_>) -> Result<(), Failure> {
         if let Some(settings) = Settings::of(&self.plan.effective) {
             Box::pin(self.check_properties(&settings, ledger)).await?;
         }

@@ -2,7 +2,11 @@
 
 use std::path::Path;
 
-use crate::scenario::asked::Overrides;
+use itertools::Itertools as _;
+use results::text::escape;
+use serde_json::Value;
+
+use crate::scenario::asked::{Overrides, canonical};
 use crate::scenario::backends::addresses::Environment;
 use crate::scenario::syntax::diagnostic::Source;
 use crate::scenario::syntax::yaml::{self, Node, Shape};
@@ -61,6 +65,49 @@ impl Scenario {
             strategy.overrides = Overrides::default();
         }
         scenario
+    }
+}
+
+/// The keys of the scenario `text` that [`Scenario::of_locks`] reads, as lines of YAML, with only
+/// strategy number `index` and without the seed. Variables are not expanded.
+pub(crate) fn one_lock(text: &str, index: usize, directory: Option<&Path>) -> Option<String> {
+    let mut root = yaml::complete(text)?;
+    normalise::scenario(&mut root, &mut Vec::new());
+    if let Some(directory) = directory {
+        locate(&mut root, directory, false);
+    }
+    let Shape::Map(mut pairs) = root.shape else { return None };
+    pairs.retain(|it| !LOAD_KEYS.contains(&&*it.key) && it.key != "seed");
+    let strategies = pairs.iter_mut().find(|it| it.key == "strategies")?;
+    let Shape::List(all) = &mut strategies.value.shape else { return None };
+    *all = vec![all.get(index)?.clone()];
+    if let Shape::Map(named) = &mut all[0].shape
+        && let Shape::Map(options) = &mut named.first_mut()?.value.shape
+    {
+        options.retain(|it| !Overrides::KEYS.contains(&canonical(&it.key)));
+    }
+    Some(pairs.iter().map(|it| [&it.key, ": ", &flow(&it.value), "\n"].concat()).collect())
+}
+
+/// `node` as one line of YAML.
+fn flow(node: &Node) -> String {
+    // Other plain scalars can only be strings, so quotes do not change their meaning.
+    let word = |text: &str, plain: bool| {
+        let is_safe = |it: char| it.is_ascii_alphanumeric() || "-_./+".contains(it);
+        if plain && text.chars().all(is_safe) && !matches!(text, "" | "-") {
+            return text.to_owned();
+        }
+        escape::json(&Value::from(text).to_string())
+    };
+    match &node.shape {
+        _ if node.is_empty() => "null".to_owned(),
+        Shape::Scalar(scalar) => word(&scalar.text, scalar.plain),
+        Shape::List(items) => format!("[{}]", items.iter().map(flow).join(", ")),
+        Shape::Map(pairs) => {
+            let mut all =
+                pairs.iter().map(|it| format!("{}: {}", word(&it.key, true), flow(&it.value)));
+            format!("{{ {} }}", all.join(", "))
+        }
     }
 }
 

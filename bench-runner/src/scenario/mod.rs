@@ -8,7 +8,7 @@ pub(crate) mod digits;
 pub mod faults;
 pub mod gates;
 pub mod loads;
-mod locks_only;
+pub(crate) mod locks_only;
 pub mod neighbours;
 pub mod network;
 mod normalise;

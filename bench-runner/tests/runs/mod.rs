@@ -16,6 +16,7 @@ mod debug_log;
 mod drivers;
 mod endpoints;
 mod etcd;
+mod exploring;
 mod external_servers;
 mod failover;
 mod fault_sequences;

@@ -214,6 +214,17 @@ codes! {
     // The contended load.
     LoadViolated: "the load had {0} violations of {1}", "负载中出现 {0} 次 {1} 违规";
     LoadUndecided: "the load has no verdict", "负载没有得出判定";
+
+    // The exploration.
+    Explored: "explored with seed {0} (schedules: {1}; proved injections: {2}; opportunities for a violation: {3})",
+        "探索使用随机种子 {0}（故障序列：{1}；已证实的注入：{2}；可能违规的次数：{3}）";
+    ExploreUntested: "no injection tested the lock; explore for longer", "没有一次注入检验到该锁，请延长探索时间";
+    ExploreReduced: "schedule {2} showed {0}, and was reduced to {3} of its {4} injections: {1}",
+        "第 {2} 个故障序列出现 {0}，其 {4} 次注入已缩减为 {3} 次：{1}";
+    ExploreWithoutFault: "the load showed {0} without any fault", "即使不注入故障，负载中也出现 {0}";
+    ExploreRepeated: "the scenario {0} reproduced it in {1} of {2} runs", "场景 {0} 运行 {2} 次，复现 {1} 次";
+    ExploreNotRepeated: "the exploration stopped before it repeated the scenario {0}", "探索在重复运行场景 {0} 之前已停止";
+    ExploreMasked: "before you run the scenario, restore the credentials that *** hides", "运行场景前，请恢复被 *** 遮盖的凭据";
 }
 
 impl Code {

@@ -15,6 +15,9 @@ use crate::text::lang::Lang;
 /// The property that the cells of an audit test: exclusion under a short contended load.
 pub const LOAD: &str = "exclusion.load";
 
+/// The property that `--explore` tests: random sequences of faults cause no violation.
+pub const EXPLORE: &str = "explore.faults";
+
 /// The result of testing one property.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]

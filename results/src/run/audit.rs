@@ -10,7 +10,7 @@ use serde::{Deserialize as _, Serialize};
 use serde_json::Value;
 
 use crate::audit::message::Code;
-use crate::audit::{Finding, LOAD, Outcome};
+use crate::audit::{EXPLORE, Finding, LOAD, Outcome};
 use crate::history::verdict::Verdict;
 use crate::run::{CellResult, RunResult};
 use crate::text::escape::shell;
@@ -84,7 +84,14 @@ pub(crate) fn command(scenario: &Value, property: Option<&str>) -> String {
     let only = property.or_else(|| scenario[AUDIT]["only"].as_str());
     let only = only.map(|it| format!(" --only {}", shell(it))).unwrap_or_default();
     let exec = if scenario["invocation"]["allow-exec"] == true { " --allow-exec" } else { "" };
-    format!("lockbench audit {target}{only}{exec}")
+    let explore = match &scenario[AUDIT]["explore"] {
+        Value::Object(it) if property.is_none_or(|it| it == EXPLORE) => {
+            let value = |key| it.get(key).and_then(Value::as_u64).unwrap_or_default();
+            format!(" --explore {}s --seed {}", value("seconds"), value("seed"))
+        }
+        _ => String::new(),
+    };
+    format!("lockbench audit {target}{only}{explore}{exec}")
 }
 
 fn of_load(cell: &CellResult) -> Finding {

@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use clap::{Args, Command};
 
 use crate::cli::view;
+use crate::scenario::syntax::values::DAY;
 
 /// The name of the command. The released `Command` enum cannot get a variant for it.
 pub(crate) const AUDIT: &str = "audit";
@@ -19,6 +20,19 @@ pub(crate) struct AuditArgs {
     /// Test only the properties that match this pattern (`*` and `?`), such as `release.*`.
     #[arg(long, value_name = "GLOB")]
     pub(crate) only: Option<String>,
+    /// Then run random sequences of faults for this long, such as `10m`.
+    #[arg(long, value_name = "DURATION", value_parser = seconds)]
+    pub(crate) explore: Option<u64>,
+    /// The seed of those sequences; random by default.
+    #[arg(long, value_name = "N", requires = "explore")]
+    pub(crate) seed: Option<u64>,
+}
+
+fn seconds(text: &str) -> Result<u64, &'static str> {
+    let seconds = humantime::parse_duration(text).ok().map(|it| it.as_secs());
+    seconds
+        .filter(|it| (1..=DAY.as_secs()).contains(it))
+        .ok_or("expected a duration from 1s to 24h with its unit, such as 10m")
 }
 
 pub(super) fn command() -> Command {
@@ -31,6 +45,7 @@ pub(super) fn command() -> Command {
   lockbench audit redis-set-nx
   lockbench audit my-lock --allow-exec
   lockbench audit scenario.yaml --only 'renewal.*'
+  lockbench audit redis-lua --explore 10m
 
 Exit codes: 0 no defect; 1 a defect or an inconclusive check.",
         )

@@ -8,7 +8,7 @@ use results::text::nearest::nearest;
 use serde_json::json;
 
 use crate::audit::plan::{convert, load_of};
-use crate::audit::settings::Settings;
+use crate::audit::settings::{Exploration, Settings};
 use crate::cli::arguments::RunArgs;
 use crate::cli::arguments::audit::AuditArgs;
 use crate::cli::commands::run::start;
@@ -20,7 +20,9 @@ use crate::scenario::Scenario;
 use crate::scenario::syntax::diagnostic::Source;
 
 pub(crate) fn run(args: AuditArgs, quiet: bool, view: View, launch: &Launch) -> Result<Exit> {
-    let AuditArgs { target, out, only } = args;
+    let AuditArgs { target, out, only, explore, seed } = args;
+    let seed = seed.unwrap_or_else(|| rand::random::<u32>().into());
+    let explore = explore.map(|seconds| Exploration { seconds, seed });
     let (source, directory) = read(&target)?;
     let plan_with = |load: &str| {
         let mut scenario = Scenario::of_locks(&source, load, directory, &variable);
@@ -31,7 +33,7 @@ pub(crate) fn run(args: AuditArgs, quiet: bool, view: View, launch: &Launch) -> 
     let mut plan = plan_with(&load_of(None))?;
     plan = plan_with(&load_of(Some(&plan)))?;
     let scenario = target.clone().into();
-    convert(&mut plan, &Settings { target, only })?;
+    convert(&mut plan, &Settings { target, only, explore })?;
     let args = RunArgs {
         scenario,
         out,
