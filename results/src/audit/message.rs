@@ -44,6 +44,7 @@ codes! {
     ScriptsFlushed: "the script cache is flushed", "清空脚本缓存";
     Restarted: "killed and restarted: {0}", "杀死并重启：{0}";
     ReplicasStall: "replication stalls", "复制停顿";
+    ReplicasDisconnect: "the replicas are disconnected from the master", "从节点与主节点断开连接";
     ReplicasResume: "replication resumes", "复制恢复";
     FailedOver: "the master is killed, and a replica is promoted", "主节点被杀死，从节点被提升";
 
@@ -113,9 +114,9 @@ codes! {
     ServersRefuse: "the servers refused A's connections", "服务器拒绝 A 的连接";
     ServersSilent: "the servers did not respond to A", "服务器不响应 A";
     LongHold: "A held a renewed lock for several leases", "A 持有续期的锁达数个租期";
-    RenewalRejected: "the server rejected one renewal", "服务器拒绝了一次续期";
-    RenewalLost: "one renewal was lost in an outage of a tenth of the lease",
-        "一次续期在长度为租期十分之一的中断中丢失";
+    RenewalRejected: "the server rejected one renewal of a lease of {0} s", "租约为 {0} 秒，服务器拒绝了一次续期";
+    RenewalLost: "one renewal of a lease of {0} s was lost in an outage of 200 ms",
+        "租约为 {0} 秒，一次续期在 200 毫秒的中断中丢失";
     RenewedThenReleased: "A released a renewed lock", "A 释放了续期的锁";
     RenewedThenFixed: "A released a renewed lock, and acquired it again with a fixed lease",
         "A 释放续期的锁后，以固定租约再次加锁";
@@ -141,6 +142,7 @@ codes! {
     HeldThroughRestart: "the servers restarted while A held the lock", "A 持有锁期间服务器重启";
     HeldThroughElection: "the leader was killed while A held the lock", "A 持有锁期间领导者被杀死";
     AcquiredBeforeFailover: "the master died before A's acquire was replicated", "A 的加锁尚未复制，主节点就已宕机";
+    DeniedWithoutReplicas: "A tried the lock of B while replication stalled", "复制停顿期间，A 尝试获取 B 持有的锁";
     AcquiredWithoutReplicas: "A tried the lock while replication stalled, and then held and released it",
         "A 在复制停顿期间尝试加锁，随后持有并释放了锁";
 

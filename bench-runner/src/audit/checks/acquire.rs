@@ -201,17 +201,27 @@ async fn delayed(rig: &Rig<'_>) -> Checked {
 }
 
 async fn after_error(rig: &Rig<'_>) -> Checked {
-    let lease = 2 * rig.short();
     for (effect, code) in FAILURES {
         each_request(REQUESTS_MAX, async |nth| {
-            let [a, b] = rig.case(code.with([nth])).await?;
-            let acquiring = a.acquire(Ask::lease(lease).answered_within(Ask::FAULTED.grace));
-            let Some(reply) = a.faulted((effect, nth), acquiring).await? else { return Ok(false) };
-            if let Answer::Failed(_) = reply.answer {
+            let mut lease = 2 * rig.short();
+            loop {
+                let [a, b] = rig.case(code.with([nth])).await?;
+                let acquiring = a.acquire(Ask::lease(lease).answered_within(Ask::FAULTED.grace));
+                let Some(reply) = a.faulted((effect, nth), acquiring).await? else {
+                    return Ok(false);
+                };
+                let (Answer::Failed(_), took) = (reply.answer, reply.returned.since(reply.called))
+                else {
+                    return Ok(true);
+                };
+                // What the failed acquire has left must still be there for the next.
+                if took + rig.short() > lease {
+                    lease = took + 3 * rig.short();
+                    continue;
+                }
                 a.acquires(Ask::LONG, rig.outlives(lease), Code::StuckAfterError).await?;
-                released_once(&a, &b).await?;
+                return released_once(&a, &b).await.map(|()| true);
             }
-            Ok(true)
         })
         .await?;
     }

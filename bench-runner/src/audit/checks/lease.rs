@@ -154,6 +154,10 @@ async fn recovers(rig: &Rig<'_>, crashed: Ask, next: &Actor) -> Checked {
 
 async fn clock(rig: &Rig<'_>) -> Checked {
     let (mut confirmed, lease) = (true, rig.short());
+    // A lease that does not end with a correct clock either is the subject of `lease.ends`.
+    let [a, b] = rig.case(Code::NotReleased).await?;
+    let ends = rig.subject.expiry == Expiry::Lease
+        && lease_ends(&a.take(Ask::lease(lease)).await?, lease, &b).await.is_ok();
     for (way, code) in [(Way::Forward, Code::ClockAhead), (Way::Backward, Code::ClockBehind)] {
         confirmed &= rig.set_clock(way).await?;
         let [a, b] = rig.case(code).await?;
@@ -167,17 +171,9 @@ async fn clock(rig: &Rig<'_>) -> Checked {
         if rig.subject.has_tokens() {
             hold.follows(&earlier).and(later.follows(&hold))?;
         }
-        if rig.subject.expiry == Expiry::Lease {
-            let names = [":control".to_owned()];
-            let [a, b, c] = rig.case_with(code, &names).await?;
-            let ended = lease_ends(&a.take(Ask::lease(lease)).await?, lease, &b).await;
-            // A lease that does not end with a correct clock either is the subject of `lease.ends`.
-            let (b, c) = (b.on(&names[0]), c.on(&names[0]));
-            if ended.is_err()
-                && lease_ends(&b.take(Ask::lease(lease)).await?, lease, &c).await.is_ok()
-            {
-                return ended;
-            }
+        if ends {
+            let [a, b] = rig.case(code).await?;
+            lease_ends(&a.take(Ask::lease(lease)).await?, lease, &b).await?;
         }
     }
     if confirmed {

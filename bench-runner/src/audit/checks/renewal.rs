@@ -15,6 +15,10 @@ use crate::proxy::tap::Effect;
 
 const LEASE: &[Need] = &[Need::Renewal, Need::Lease];
 
+/// A lease that exceeds the response timeout and the retry delay of common clients. A watchdog may
+/// wait that long for a renewal that was lost.
+const REALISTIC_LEASE: Duration = Duration::from_secs(12);
+
 pub(super) const CHECKS: &[Check] = &[
     Check::new("renewal.continues", &[Need::Renewal, Need::LeaseOrSession], |rig| {
         Box::pin(continues(rig))
@@ -26,36 +30,43 @@ pub(super) const CHECKS: &[Check] = &[
 ];
 
 async fn continues(rig: &Rig<'_>) -> Checked {
-    let names = [":other".to_owned()];
-    let [a, b] = rig.case_with(Code::LongHold, &names).await?;
+    let [a, b] = rig.case(Code::LongHold).await?;
     let lease = rig.session.get();
     let hold = a.take(Ask::renewed(lease)).await?;
     // The watchdog of a client serves all its locks.
-    let other = a.sibling().on(&names[0]);
+    let other = rig.elsewhere(&a.sibling()).await?;
     other.take(Ask::renewed(lease)).await?;
     other.give_up().await?;
     b.stays_denied(&hold, 4 * lease).await
 }
 
 async fn outage(rig: &Rig<'_>) -> Checked {
-    for (effect, code) in
+    let usual = rig.session.get();
+    for failure in
         [(Effect::Reject, Code::RenewalRejected), (Effect::LoseRequest, Code::RenewalLost)]
     {
-        let [a, b] = rig.case(code).await?;
-        let lease = rig.session.get();
-        let hold = a.take(Ask::renewed(lease)).await?;
-        a.arm(effect, 1);
-        if !a.triggers_within(lease).await {
-            return Err(Stop::undecided(Code::NoRenewalSeen));
+        if survives(rig, failure, usual).await.is_err() {
+            survives(rig, failure, usual.max(REALISTIC_LEASE)).await?;
         }
-        if effect == Effect::LoseRequest {
-            a.cut();
-            sleep(lease / 10).await;
-            a.reconnect();
-        }
-        b.stays_denied(&hold, 2 * lease).await?;
     }
     Ok(())
+}
+
+/// Expects a hold with this renewed `lease` to outlast the failure of its first renewal.
+async fn survives(rig: &Rig<'_>, (effect, code): (Effect, Code), lease: Duration) -> Checked {
+    rig.session.set(lease);
+    let [a, b] = rig.case(code.with([lease.as_secs()])).await?;
+    let hold = a.take(Ask::renewed(lease)).await?;
+    a.arm(effect, 1);
+    if !a.triggers_within(lease).await {
+        return Err(Stop::undecided(Code::NoRenewalSeen));
+    }
+    if effect == Effect::LoseRequest {
+        a.cut();
+        sleep(ms(200)).await;
+        a.reconnect();
+    }
+    b.stays_denied(&hold, lease).await
 }
 
 async fn stops(rig: &Rig<'_>) -> Checked {

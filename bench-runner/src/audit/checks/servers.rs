@@ -15,6 +15,7 @@ use crate::audit::rig::Rig;
 use crate::audit::rig::actor::Actor;
 use crate::audit::rig::ask::{Ask, Expiry, Hold};
 use crate::audit::rig::stop::{Checked, Stop};
+use crate::faults::redis::replication_links::{RESET, SILENT};
 
 /// A lock that does not load its scripts again stays broken, so those faults come last.
 pub(super) const CHECKS: &[Check] = &[
@@ -39,33 +40,26 @@ const RECOVERS_WITHIN: Duration = Duration::from_secs(8);
 /// A session that outlasts a restart or an election.
 const LONG_SESSION: Duration = Duration::from_secs(30);
 
-/// The ending of the key on which [`works`] tries the lock.
-const SPARE_KEY: &str = ":spare";
-
-async fn case<const N: usize>(rig: &Rig<'_>, what: Code) -> Checked<[Actor; N]> {
-    rig.case_with(what, &[SPARE_KEY.to_owned()]).await
-}
-
 /// Expects `client` to acquire and release a free key soon. Each connection of its pool may fail
-/// once.
+/// once, and each failure may leave its key locked.
 async fn works(rig: &Rig<'_>, client: &Actor) -> Checked {
-    let (client, deadline) = (client.on(SPARE_KEY), Moment::now() + RECOVERS_WITHIN);
+    let deadline = Moment::now() + RECOVERS_WITHIN;
     loop {
-        let ask = Ask::lease(rig.short()).answered_within(Ask::FAULTED.grace);
-        client.acquires(ask, RECOVERS_WITHIN, Code::FreeKeyDenied).await?;
-        let reply = client.release().await?;
+        let client = rig.elsewhere(client).await?;
+        let mut reply = client.acquire(Ask::FAULTED).await?;
+        if let Answer::Granted(_) = reply.answer {
+            reply = client.release().await?;
+        }
         match reply.answer {
-            Answer::Failed(_) if reply.called < deadline => {}
-            Answer::Failed(_) | Answer::Silent => {
-                return Err(Stop::suspect(client.trouble(&reply, Code::NotFree)));
-            }
-            _ => return Ok(()),
+            Answer::Removed | Answer::NotHeld | Answer::Unverified => return Ok(()),
+            _ if reply.called < deadline => sleep(ms(100)).await,
+            _ => return Err(Stop::suspect(client.trouble(&reply, Code::FreeKeyDenied))),
         }
     }
 }
 
 async fn reconnect(rig: &Rig<'_>) -> Checked {
-    let [a, b] = case(rig, Code::ConnectionsReset).await?;
+    let [a, b] = rig.case(Code::ConnectionsReset).await?;
     hands_over(&b, &a).await?;
     a.cut();
     sleep(ms(200)).await;
@@ -95,7 +89,7 @@ async fn script_flush(rig: &Rig<'_>) -> Checked {
 }
 
 async fn restart(rig: &Rig<'_>) -> Checked {
-    let [a, b] = case(rig, Code::AfterRestart).await?;
+    let [a, b] = rig.case(Code::AfterRestart).await?;
     rig.restart(false).await?;
     works(rig, &a).await?;
     works(rig, &b).await?;
@@ -121,35 +115,49 @@ async fn survives(hold: &Hold, other: &Actor) -> Checked {
 async fn failover(rig: &Rig<'_>) -> Checked {
     if !rig.subject.has_replicas() {
         rig.session.set(LONG_SESSION);
-        let [a, b] = case(rig, Code::HeldThroughElection).await?;
+        let [a, b] = rig.case(Code::HeldThroughElection).await?;
         let hold = a.take(Ask::LONG).await?;
         rig.restart(true).await?;
         works(rig, &b).await?;
         return b.is_denied(&hold).await;
     }
     rig.backend.set(BackendKind::RedisReplicated);
-    let [a, mut b] = case(rig, Code::AcquiredBeforeFailover).await?;
-    let reply = rig.while_replicas_stall(true, a.acquire(Ask::FAULTED)).await??;
-    if !rig.finds_master() {
-        b = rig.reopen(&b).await?;
+    // A lock that waits for its replicas grants nothing while they stall. It may stop waiting once
+    // the master reports that it has none.
+    for how in [RESET, SILENT] {
+        let [a, mut b] = rig.case(Code::AcquiredBeforeFailover).await?;
+        let reply = rig.without_replicas((how, true), a.acquire(Ask::FAULTED)).await??;
+        if !rig.finds_master() {
+            b = rig.reopen(&b).await?;
+        }
+        works(rig, &b).await?;
+        if let Some(hold) = a.hold(Ask::FAULTED, &reply) {
+            survives(&hold, &b).await?;
+        }
+        // The next case has another master.
+        a.retire();
+        b.retire();
     }
-    works(rig, &b).await?;
-    // A lock that waits for its replicas has granted nothing that could be lost.
-    match a.hold(Ask::FAULTED, &reply) {
-        Some(hold) => survives(&hold, &b).await,
-        None => Ok(()),
-    }
+    Ok(())
 }
 
 async fn stalled_replicas(rig: &Rig<'_>) -> Checked {
     rig.backend.set(BackendKind::RedisReplicated);
+    let [a, b, c] = rig.case(Code::DeniedWithoutReplicas).await?;
+    let hold = b.take(Ask::LONG).await?;
+    let reply = rig.without_replicas((SILENT, false), a.acquire(Ask::FAULTED)).await??;
+    if a.hold(Ask::FAULTED, &reply).is_some() {
+        return Err(hold.overlap(&a.name(), reply.returned));
+    }
+    c.is_denied(&hold).await?;
+
     let [a, b, c] = rig.case(Code::AcquiredWithoutReplicas).await?;
     // A semaphore gets its permits with its first acquire.
     a.take(Ask::LONG).await?;
     a.give_up().await?;
-    let lease = 2 * rig.short();
-    let ask = Ask::lease(Ask::FAULTED.grace + lease).answered_within(Ask::FAULTED.grace);
-    let reply = rig.while_replicas_stall(false, a.acquire(ask)).await??;
+    // The lease must outlast the acquire, or a hold that it leaves would end unseen.
+    let ask = Ask::lease(Ask::FAULTED.grace).answered_within(Ask::FAULTED.grace);
+    let reply = rig.without_replicas((SILENT, false), a.acquire(ask)).await??;
     if a.hold(ask, &reply).is_none() {
         let retried = a.poll(Ask::LONG, Moment::now() + ask.lock.lease).await?;
         // Without a lease, a permit whose acquire failed may be gone for good.

@@ -131,13 +131,18 @@ impl Client {
         let _ = self.call(Call::Close, CLOSES_WITHIN).await;
     }
 
+    /// Keeps later cases from using this client.
+    pub(crate) fn retire(&self) {
+        self.disturbed.set(true);
+    }
+
     /// The number of servers that it is connected to.
     pub(crate) const fn servers(&self) -> usize {
         self.links.len()
     }
 
     fn set(&self, servers: Range<usize>, condition: &Condition) {
-        self.disturbed.set(true);
+        self.retire();
         for (proxy, _) in &self.links[servers] {
             proxy.set(condition.clone());
         }
@@ -171,7 +176,7 @@ impl Client {
 
     /// Applies `effect` to its `nth` request to each of `servers`.
     pub(crate) fn arm_for(&self, servers: Range<usize>, effect: Effect, nth: usize) {
-        self.disturbed.set(true);
+        self.retire();
         for (_, tap) in &self.links[servers] {
             tap.arm(effect, nth);
         }

@@ -126,8 +126,13 @@ impl<'t> Rig<'t> {
     pub(super) async fn reopen(&self, old: &Actor) -> Checked<Actor> {
         let slot =
             CLIENTS.iter().position(|it| it.0 == old.client.name).context("no such client")?;
-        old.disturbed.set(true);
+        old.retire();
         Ok(actor(&self.client(slot, &self.route().await?).await?, &old.case))
+    }
+
+    /// The same thread as `actor`, working on a new key.
+    pub(super) async fn elsewhere(&self, actor: &Actor) -> Checked<Actor> {
+        Ok(Actor { case: self.new_case(&self.route().await?, &[])?, ..actor.clone() })
     }
 
     fn new_case(&self, route: &Route, suffixes: &[String]) -> Result<Rc<Case>> {

@@ -1,6 +1,7 @@
 //! The faults of servers and clocks that checks inject, one step at a time. Only checks that run
 //! alone use them.
 
+use std::pin::pin;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, bail};
@@ -8,6 +9,7 @@ use rand::SeedableRng as _;
 use rand_xoshiro::Xoshiro256PlusPlus;
 use results::audit::message::Code;
 use strategies::strategy::ServerAddress;
+use tokio::time::timeout;
 
 use crate::agent::directed::protocol::{Answer, Call};
 use crate::agent::pool::Agents;
@@ -24,6 +26,9 @@ use crate::plan;
 
 /// The size of a clock jump. It exceeds every lease.
 const JUMP: Duration = Duration::from_hours(1);
+
+/// Long enough for a library to give up one wait for its replicas, and to try again.
+const STALL_MAX: Duration = Duration::from_secs(4);
 
 impl Rig<'_> {
     async fn nodes(&self) -> Vec<(String, ServerAddress)> {
@@ -78,21 +83,26 @@ impl Rig<'_> {
         steps(&mut Scene { agents: &mut agents, testbed: &mut testbed, random, plan: &plan }).await
     }
 
-    /// Runs `steps` while nothing reaches the replicas, which the master does not notice. With
-    /// `fail_over`, the master then dies and a replica replaces it.
-    pub(crate) async fn while_replicas_stall<T>(
+    /// Starts `call` while nothing reaches the replicas, which lasts until it returns or for
+    /// [`STALL_MAX`]. `how` is an option of `ReplicationLinks`, and says whether the master notices.
+    /// With `fail_over`, the master then dies and a replica replaces it.
+    pub(crate) async fn without_replicas<T>(
         &self,
-        fail_over: bool,
-        steps: impl Future<Output = T>,
+        (how, fail_over): (&str, bool),
+        call: impl Future<Output = T>,
     ) -> Result<T> {
         let mut links = ReplicationLinks::default();
         self.in_scene(async |scene| {
             scene.replicated()?.0.settle().await?;
-            until("the replicas do not reconnect", async || links.cut(scene, SILENT).await).await
+            until("the replicas do not reconnect", async || links.cut(scene, how).await).await?;
+            // Other applications keep writing, so even a read has something to wait for.
+            scene.replicated()?.0.master().server.ask::<u64>(&["INCR", "writes"]).await.map(drop)
         })
         .await?;
-        self.journal.note("", Code::ReplicasStall);
-        let result = steps.await;
+        self.journal
+            .note("", if how == SILENT { Code::ReplicasStall } else { Code::ReplicasDisconnect });
+        let mut call = pin!(call);
+        let early = timeout(STALL_MAX, &mut call).await;
         self.journal.note("", if fail_over { Code::FailedOver } else { Code::ReplicasResume });
         self.in_scene(async |scene| {
             if fail_over {
@@ -105,7 +115,7 @@ impl Rig<'_> {
             scene.replicated()?.0.settle().await
         })
         .await?;
-        Ok(result)
+        Ok(if let Ok(result) = early { result } else { call.await })
     }
 
     /// Sets the wall clock of the process of `A` to an hour ahead or behind. Returns whether the
