@@ -50,6 +50,7 @@ codes! {
 
     // The situation of a case.
     OtherProcess: "A and B are in different processes", "A 和 B 位于不同进程";
+    NewClient: "B connected while A held the lock", "A 持有锁期间，B 建立连接";
     OtherThread: "A and A.2 are threads of one client", "A 和 A.2 是同一客户端的两个线程";
     OtherInstance: "A and D are two clients in one process", "A 和 D 是同一进程中的两个客户端";
     Interleaved: "B tried the lock before request {0} of A's acquire arrived",
@@ -85,6 +86,8 @@ codes! {
     TakeTurns: "the clients acquired and released in turn", "各客户端轮流加锁和释放";
     LateRelease: "A released after its lease had ended and {0} had acquired the lock",
         "租约结束且 {0} 加锁成功之后，A 才释放锁";
+    LateClose: "A shut down after its lease had ended and B had acquired the lock", "租约结束且 B 加锁成功之后，A 才关闭";
+    LateReleaseFails: "A released after B had succeeded it, and request {0} failed", "B 接手之后 A 才释放锁，且其第 {0} 个请求失败";
     DelayedRelease: "request {0} of A's release arrived after its lease had ended and B had acquired the lock",
         "A 释放锁的第 {0} 个请求在租约结束且 B 加锁成功之后才到达";
     TriedInLateRelease: "A released after B had succeeded it, and C tried the lock before request {0} arrived",
@@ -97,6 +100,8 @@ codes! {
     ReleaseWithoutServers: "A released while it could not reach the servers", "A 在无法连接服务器时释放锁";
     ReleaseRejected: "the first request of A's release failed", "A 释放锁的第一个请求失败";
     WaitsFor: "A tried a held lock with a timeout of {0} ms", "A 以 {0} 毫秒的超时尝试获取已被持有的锁";
+    WaitsThroughHandoffs: "A waited with a timeout of 4 s while B and C kept overtaking it",
+        "A 以 4 秒的超时等待，B 和 C 不断抢在它前面";
     ReleasedWhileWaiting: "B released the lock while A waited", "A 等待期间，B 释放了锁";
     ReleasedBefore: "B released the lock before request {0} of the waiting A arrived",
         "等待中的 A 的第 {0} 个请求到达之前，B 释放了锁";
@@ -114,6 +119,7 @@ codes! {
     ServersRefuse: "the servers refused A's connections", "服务器拒绝 A 的连接";
     ServersSilent: "the servers did not respond to A", "服务器不响应 A";
     LongHold: "A held a renewed lock for several leases", "A 持有续期的锁达数个租期";
+    RenewedAfterLoss: "A lost a renewed lock, released it, and acquired it again", "A 失去续期的锁，释放后再次加锁";
     RenewalRejected: "the server rejected one renewal of a lease of {0} s", "租约为 {0} 秒，服务器拒绝了一次续期";
     RenewalLost: "one renewal of a lease of {0} s was lost in an outage of 200 ms",
         "租约为 {0} 秒，一次续期在 200 毫秒的中断中丢失";
@@ -131,6 +137,8 @@ codes! {
     MajorityHeld: "B held the lock on a bare majority of the nodes", "B 在刚好过半的节点上持有锁";
     MinorityWon: "A won only the nodes that B did not hold, and B then released",
         "A 只拿到 B 未持有的节点，随后 B 释放锁";
+    DelayedRollback: "A won a minority, and request {0} of its attempt arrived after C had acquired the lock",
+        "A 只拿到少数节点，其尝试的第 {0} 个请求在 C 加锁成功之后才到达";
     MinorityDown: "a minority of the nodes refused A's connections", "少数节点拒绝 A 的连接";
     MinoritySilent: "a minority of the nodes did not respond to A", "少数节点不响应 A";
     SlowerThanLease: "each reply took {0} ms, and the lease was {1} ms", "每个响应耗时 {0} 毫秒，而租约为 {1} 毫秒";
@@ -143,6 +151,7 @@ codes! {
     HeldThroughElection: "the leader was killed while A held the lock", "A 持有锁期间领导者被杀死";
     AcquiredBeforeFailover: "the master died before A's acquire was replicated", "A 的加锁尚未复制，主节点就已宕机";
     DeniedWithoutReplicas: "A tried the lock of B while replication stalled", "复制停顿期间，A 尝试获取 B 持有的锁";
+    ReleasedWithoutReplicas: "B released once while replication stalled", "复制停顿期间，B 释放了一次锁";
     AcquiredWithoutReplicas: "A tried the lock while replication stalled, and then held and released it",
         "A 在复制停顿期间尝试加锁，随后持有并释放了锁";
 

@@ -18,7 +18,7 @@ use crate::audit::rig::stop::{Checked, Stop};
 use crate::proxy::tap::Effect;
 
 pub(super) const CHECKS: &[Check] = &[
-    Check::new("acquire.timeout", &[], |rig| Box::pin(timeout(rig))),
+    Check::new("acquire.timeout", &[], |rig| Box::pin(timeout(rig))).slow(),
     Check::new("acquire.handoff", &[], |rig| Box::pin(handoff(rig))).slow(),
     Check::new("acquire.denied", &[], |rig| Box::pin(denied(rig))),
     Check::new("acquire.no-hold", &[], |rig| Box::pin(no_hold(rig))),
@@ -37,11 +37,35 @@ async fn timeout(rig: &Rig<'_>) -> Checked {
     // A backoff may sleep past the deadline, or give up rather than do so. Either can change the
     // wait by a factor of two.
     let once = waits(rig, Ask::LONG.answered_within(ms(2_000))).await?;
-    let waited = waits(rig, Ask::LONG.waiting(ms(4_000)).answered_within(ms(5_000))).await?;
+    let ask = Ask::LONG.waiting(ms(4_000)).answered_within(ms(5_000));
+    let waited = waits(rig, ask).await?;
     if waited < ms(1_600).max(once * 3 / 2) {
         return Err(Stop::suspect(Code::GaveUpEarly.with([waited.as_millis()])));
     }
-    Ok(())
+    let [a, b, c] = rig.case(Code::WaitsThroughHandoffs).await?;
+    b.take(Ask::LONG).await?;
+    tokio::select! {
+        reply = a.acquire(ask) => match reply? {
+            reply @ Reply { answer: Answer::Silent, .. } => Err(Stop::suspect(a.trouble(&reply, Code::WaiterDenied))),
+            _ => Ok(()),
+        },
+        overtaken = overtake(&a, [&b, &c]) => overtaken,
+    }
+}
+
+/// Passes the lock back and forth between two clients, the first of which holds it, while the
+/// requests of `waiter` are held back. Ends when that fails, as it does with a fair lock.
+async fn overtake(waiter: &Actor, [mut holder, mut next]: [&Actor; 2]) -> Checked {
+    loop {
+        sleep(ms(1_500)).await;
+        waiter.arm(Effect::HoldRequest, 1);
+        holder.give_up().await?;
+        if next.hold(Ask::LONG, &next.acquire(Ask::LONG).await?).is_none() {
+            return Ok(());
+        }
+        waiter.disarm();
+        (holder, next) = (next, holder);
+    }
 }
 
 /// How long `ask` waits for a lock that stays held.

@@ -32,7 +32,9 @@ async fn processes(rig: &Rig<'_>) -> Checked {
         let hold = a.take(Ask::LONG).await?;
         b.is_denied_for(Ask::LONG.waiting(patience), &hold).await?;
     }
-    Ok(())
+    let [a, b] = rig.case(Code::NewClient).await?;
+    let hold = a.take(Ask::LONG).await?;
+    rig.reopen(&b).await?.is_denied(&hold).await
 }
 
 async fn threads(rig: &Rig<'_>) -> Checked {
@@ -131,7 +133,9 @@ async fn permits(rig: &Rig<'_>) -> Checked {
     for other in [&b, &b.sibling()] {
         other.acquires(PERMIT, ms(1_000), Code::PermitDenied).await?;
     }
-    exceeds(c.is_denied_for(PERMIT, &hold).await)?;
+    for ask in [PERMIT, Ask::lease(rig.short()).in_mode(PERMIT.mode)] {
+        exceeds(c.is_denied_for(ask, &hold).await)?;
+    }
     b.give_up().await?;
     c.acquires(PERMIT, ms(1_000), Code::PermitDenied).await?;
     exceeds(a.sibling().is_denied_for(PERMIT, &hold).await)?;

@@ -5,7 +5,7 @@ use results::audit::message::Code;
 use tokio::time::sleep;
 
 use crate::audit::checks::check::{Check, Need};
-use crate::audit::checks::steps::ms;
+use crate::audit::checks::steps::{REQUESTS_MAX, each_request, ms};
 use crate::audit::rig::Rig;
 use crate::audit::rig::actor::Actor;
 use crate::audit::rig::ask::{Ask, Hold};
@@ -19,7 +19,7 @@ pub(super) const CHECKS: &[Check] = &[
     Check::new("quorum.majority", &[Need::Quorum], |rig| Box::pin(majority(rig))),
     Check::new("quorum.minority", SPARE, |rig| Box::pin(minority(rig))).slow(),
     Check::new("quorum.validity", &[Need::Quorum, Need::Lease], |rig| Box::pin(validity(rig))),
-    Check::new("quorum.rollback", SPARE, |rig| Box::pin(rollback(rig))),
+    Check::new("quorum.rollback", SPARE, |rig| Box::pin(rollback(rig))).slow(),
     Check::new("quorum.release", SPARE, |rig| Box::pin(release(rig))),
 ];
 
@@ -98,7 +98,26 @@ async fn rollback(rig: &Rig<'_>) -> Checked {
     a.is_denied(&b.take(Ask::FAULTED).await?).await?;
     b.release().await?;
     on_majority(&c);
-    c.acquires(Ask::FAULTED, ms(1_000), Code::NodesStayLocked).await.map(drop)
+    c.acquires(Ask::FAULTED, ms(1_000), Code::NodesStayLocked).await?;
+
+    each_request(REQUESTS_MAX, async |nth| {
+        let [a, b, c] = rig.case(Code::DelayedRollback.with([nth])).await?;
+        b.cut_from(0..(b.servers() - 1) / 2);
+        b.take(Ask::FAULTED).await?;
+        let succeeding = async {
+            b.release().await?;
+            b.reconnect();
+            on_majority(&c);
+            rig.succeed(&a, &c, Ask::FAULTED).await
+        };
+        let acquiring = a.acquire(Ask::lease(rig.short()).answered_within(Ask::FAULTED.grace));
+        match a.interrupted((Effect::HoldRequest, nth), acquiring, succeeding).await? {
+            // Late requests may lock other nodes for one lease, which would hide the loss.
+            Some((_, next)) => b.stays_denied(&next, rig.short()).await.map(|()| true),
+            None => Ok(false),
+        }
+    })
+    .await
 }
 
 async fn release(rig: &Rig<'_>) -> Checked {

@@ -1,7 +1,8 @@
 //! What a release does and reports.
 
+use itertools::{Itertools as _, iproduct};
 use results::audit::Outcome;
-use results::audit::message::Code;
+use results::audit::message::{Code, Message};
 use strategies::clock::Moment;
 
 use crate::agent::directed::protocol::{Answer, Mode};
@@ -9,7 +10,7 @@ use crate::audit::checks::check::{Check, Need, Phase};
 use crate::audit::checks::steps::{REQUESTS_MAX, each_request, ms, sleep_until};
 use crate::audit::rig::Rig;
 use crate::audit::rig::actor::Actor;
-use crate::audit::rig::ask::{Ask, Expiry};
+use crate::audit::rig::ask::{Ask, Expiry, Hold};
 use crate::audit::rig::stop::{Checked, Stop};
 use crate::proxy::tap::Effect;
 
@@ -20,6 +21,8 @@ pub(super) const CHECKS: &[Check] = &[
     Check::new("release.delayed", &[Need::Lease], |rig| Box::pin(delayed(rig))).slow(),
     Check::new("release.truthful", &[Need::VerifiedRelease], |rig| Box::pin(truthful(rig))),
 ];
+
+const EXCLUSIVE: [Mode; 2] = [Mode::Exclusive; 2];
 
 async fn frees(rig: &Rig<'_>) -> Checked {
     let [a, b] = rig.case(Code::TakeTurns).await?;
@@ -34,25 +37,30 @@ async fn frees(rig: &Rig<'_>) -> Checked {
     Ok(())
 }
 
+/// Starts a case in which the hold of `A` has ended unreleased, and `B` holds the lock. `modes` are
+/// theirs.
+async fn succeeded(rig: &Rig<'_>, what: Message, modes: [Mode; 2]) -> Checked<([Actor; 3], Hold)> {
+    let [a, b, c] = rig.case(what).await?;
+    let stale = a.take(Ask::lease(rig.short()).in_mode(modes[0])).await?;
+    // A reader would not wait for another.
+    sleep_until(stale.returned + rig.short() + ms(50)).await;
+    let next = rig.succeed(&a, &b, Ask::LONG.in_mode(modes[1])).await?;
+    Ok(([a, b, c], next))
+}
+
 async fn late(rig: &Rig<'_>) -> Checked {
-    let ask = Ask::lease(rig.short());
-    for mode in rig.modes() {
-        let [a, b, c] = rig.case(Code::LateRelease.with(["B"])).await?;
-        a.take(ask.in_mode(mode)).await?;
-        let next = rig.succeed(&a, &b, Ask::LONG).await?;
+    let (ask, modes) = (Ask::lease(rig.short()), rig.modes().collect_vec());
+    for (own, other) in iproduct!(&modes, &modes) {
+        let ([a, _, c], next) =
+            succeeded(rig, Code::LateRelease.with(["B"]), [*own, *other]).await?;
         a.release().await?;
         c.is_denied(&next).await?;
     }
+    let ([a, _, c], next) = succeeded(rig, Code::LateClose.into(), EXCLUSIVE).await?;
+    a.close().await;
+    c.is_denied(&next).await?;
     if rig.subject.expiry == Expiry::Session {
         return Ok(());
-    }
-    if rig.subject.cell.strategy.modes().shared {
-        let [a, b, c] = rig.case(Code::LateRelease.with(["B"])).await?;
-        let stale = a.take(ask.in_mode(Mode::Shared)).await?;
-        sleep_until(stale.returned + rig.short() + ms(100)).await;
-        let next = b.take(Ask::LONG.in_mode(Mode::Shared)).await?;
-        a.release().await?;
-        c.is_denied(&next).await?;
     }
     // The owner value may identify only the client or the process.
     for name in ["A.2", "D"] {
@@ -81,14 +89,22 @@ async fn delayed(rig: &Rig<'_>) -> Checked {
         })
         .await?;
     }
-    // A release may remove the key first, and put it back if it is another's.
+    // A release may remove the key first and put it back, or fall back to a plain delete.
     each_request(REQUESTS_MAX, async |nth| {
-        let [a, b, c] = rig.case(Code::TriedInLateRelease.with([nth])).await?;
-        a.take(Ask::lease(rig.short())).await?;
-        let next = rig.succeed(&a, &b, Ask::LONG).await?;
+        let ([a, _, c], next) =
+            succeeded(rig, Code::TriedInLateRelease.with([nth]), EXCLUSIVE).await?;
         let tried = a.interrupted((Effect::HoldRequest, nth), a.release(), c.is_denied(&next));
-        // A client that knows that its lease has ended need not send anything.
-        Ok(tried.await?.is_some() || nth == 1)
+        if tried.await?.is_none() {
+            // A client that knows that its lease has ended need not send anything.
+            return Ok(nth == 1);
+        }
+        for effect in [Effect::Reject, Effect::LoseReply] {
+            let ([a, _, c], next) =
+                succeeded(rig, Code::LateReleaseFails.with([nth]), EXCLUSIVE).await?;
+            a.faulted((effect, nth), a.release()).await?;
+            c.is_denied(&next).await?;
+        }
+        Ok(true)
     })
     .await
 }
@@ -102,9 +118,7 @@ async fn truthful(rig: &Rig<'_>) -> Checked {
         _ => {}
     }
     if rig.subject.expiry != Expiry::Never {
-        let [a, b] = rig.case(Code::ReleaseAfterSuccessor).await?;
-        a.take(Ask::lease(rig.short())).await?;
-        rig.succeed(&a, &b, Ask::LONG).await?;
+        let ([a, b, _], _) = succeeded(rig, Code::ReleaseAfterSuccessor.into(), EXCLUSIVE).await?;
         b.give_up().await?;
         removes_nothing(&a).await?;
     }

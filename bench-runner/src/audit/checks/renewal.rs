@@ -9,7 +9,7 @@ use crate::audit::checks::check::{Check, Need};
 use crate::audit::checks::steps::{each_request, lease_ends, ms};
 use crate::audit::rig::Rig;
 use crate::audit::rig::actor::Actor;
-use crate::audit::rig::ask::{Ask, Hold};
+use crate::audit::rig::ask::{Ask, Expiry, Hold};
 use crate::audit::rig::stop::{Checked, Stop};
 use crate::proxy::tap::Effect;
 
@@ -32,12 +32,26 @@ pub(super) const CHECKS: &[Check] = &[
 async fn continues(rig: &Rig<'_>) -> Checked {
     let [a, b] = rig.case(Code::LongHold).await?;
     let lease = rig.session.get();
+    // What the watchdog remembers of an earlier hold must not matter.
+    a.take(Ask::renewed(lease)).await?;
+    a.give_up().await?;
     let hold = a.take(Ask::renewed(lease)).await?;
     // The watchdog of a client serves all its locks.
     let other = rig.elsewhere(&a.sibling()).await?;
     other.take(Ask::renewed(lease)).await?;
     other.give_up().await?;
-    b.stays_denied(&hold, 4 * lease).await
+    b.stays_denied(&hold, 4 * lease).await?;
+    if rig.subject.expiry != Expiry::Lease {
+        return Ok(());
+    }
+    let [a, b] = rig.case(Code::RenewedAfterLoss).await?;
+    if loses(rig, &a, 1, &b).await?.is_some() {
+        a.disarm();
+        a.release().await?;
+        b.release().await?;
+        b.stays_denied(&a.take(Ask::renewed(lease)).await?, lease * 3 / 2).await?;
+    }
+    Ok(())
 }
 
 async fn outage(rig: &Rig<'_>) -> Checked {

@@ -151,6 +151,13 @@ async fn stalled_replicas(rig: &Rig<'_>) -> Checked {
     }
     c.is_denied(&hold).await?;
 
+    rig.describe(Code::ReleasedWithoutReplicas);
+    rig.without_replicas((SILENT, false), b.release()).await??;
+    // A release that failed may have had no effect.
+    if let Some(hold) = a.hold(Ask::LONG, &a.acquire(Ask::LONG).await?) {
+        c.is_denied(&hold).await?;
+    }
+
     let [a, b, c] = rig.case(Code::AcquiredWithoutReplicas).await?;
     // A semaphore gets its permits with its first acquire.
     a.take(Ask::LONG).await?;

@@ -122,7 +122,7 @@ impl Client {
         !self.disturbed.get()
     }
 
-    pub(super) async fn close(&self) {
+    pub(crate) async fn close(&self) {
         self.set(0..self.servers(), &Condition::default());
         for (_, tap) in &self.links {
             tap.disarm();

@@ -18,7 +18,7 @@ fn redis_lua_has_only_the_limits_of_its_class() {
     let bench = passes("redis-lua");
     let inherent = ["lease.late-reply", "lease.overrun", "servers.data-loss", "servers.failover"];
     assert_eq!(with_result(&bench, "inherent"), inherent);
-    assert_eq!(with_result(&bench, "pass").len(), 24);
+    assert_eq!(with_result(&bench, "pass").len(), 25);
     let mut tested: Vec<_> = findings(&bench).iter().map(|it| it["property"].to_string()).collect();
     let described = results::audit::property::PROPERTIES
         .iter()

@@ -49,6 +49,10 @@ const FURTHER: Defects = &[
     ("token-expires", "tokens.idle"),
     ("quorum-without-validity", "quorum.validity"),
     ("first-reader-frees-all", "exclusion.readers"),
+    ("delete-then-restore", "release.delayed"),
+    ("falls-back-to-del", "release.delayed"),
+    ("quorum-without-rollback", "quorum.rollback"),
+    ("renewals-add-up", "lease.ends"),
     ("etcd-mutex", "reentry.held"),
     ("redisson-lock", "acquire.after-error"),
     ("redlock-sketch", "lease.lasts"),
@@ -91,5 +95,5 @@ fn every_broken_lock_is_tested() {
     let tested = [PLAIN, RICHER, FURTHER].concat();
     let broken: Vec<_> = locks().into_iter().filter(|it| it["correct"] == false).collect();
     let untested = broken.iter().filter(|lock| tested.iter().all(|it| lock["name"] != it.0));
-    assert_eq!((broken.len(), untested.count()), (29, 0));
+    assert_eq!((broken.len(), untested.count()), (33, 0));
 }

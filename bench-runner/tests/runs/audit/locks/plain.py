@@ -194,6 +194,29 @@ class NoOwnerCheck(Lock):
         return "removed" if self.redis("DEL", key) else "not-held"
 
 
+@broken("delete-then-restore")
+class DeleteThenRestore(Lock):
+    """Deletes the key, and puts it back if it was another's."""
+
+    def release(self, key, owner):
+        found = self.redis("GETDEL", key)
+        if found not in (None, owner):
+            self.redis("SET", key, found, "NX", "PX", 30000)
+        return "removed" if found == owner else "not-held"
+
+
+@broken("falls-back-to-del")
+class FallsBackToDel(Lock):
+    """Sends a plain DEL if the release script fails."""
+
+    def release(self, key, owner):
+        try:
+            return super().release(key, owner)
+        except FAILURES:
+            self.redis("DEL", key)
+            raise
+
+
 @broken("always-removed")
 class AlwaysRemoved(Lock):
     """Reports every release as successful."""

@@ -51,8 +51,11 @@ class Redlock(Lock):
             return True
         if len(self.nodes) - len(errors) < self.quorum():
             raise errors[0]
-        self.broadcast("EVAL", RELEASE, 1, key, owner)
+        self.roll_back(key, owner)
         return False
+
+    def roll_back(self, key, owner):
+        self.broadcast("EVAL", RELEASE, 1, key, owner)
 
     def remove(self, key, owner):
         agreed, errors = self.broadcast("EVAL", RELEASE, 1, key, owner)
@@ -78,3 +81,11 @@ class QuorumWithoutValidity(Redlock):
 
     def is_valid(self, lease, elapsed):
         return True
+
+
+@broken("quorum-without-rollback")
+class QuorumWithoutRollback(Redlock):
+    """Keeps the nodes that it won in an attempt that was denied."""
+
+    def roll_back(self, key, owner):
+        pass

@@ -81,3 +81,11 @@ class WatchdogNotStopped(Renewing):
     def renew(self, key, owner, lease_ms):
         super().renew(key, owner, lease_ms)
         return True
+
+
+@broken("renewals-add-up")
+class RenewalsAddUp(Renewing):
+    """Adds a whole lease to the remaining time at each renewal."""
+
+    def renew(self, key, owner, lease_ms):
+        return super().renew(key, owner, lease_ms + self.redis("PTTL", key))
