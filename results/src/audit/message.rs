@@ -151,7 +151,6 @@ codes! {
     HeldThroughElection: "the leader was killed while A held the lock", "A 持有锁期间领导者被杀死";
     AcquiredBeforeFailover: "the master died before A's acquire was replicated", "A 的加锁尚未复制，主节点就已宕机";
     DeniedWithoutReplicas: "A tried the lock of B while replication stalled", "复制停顿期间，A 尝试获取 B 持有的锁";
-    ReleasedWithoutReplicas: "B released once while replication stalled", "复制停顿期间，B 释放了一次锁";
     AcquiredWithoutReplicas: "A tried the lock while replication stalled, and then held and released it",
         "A 在复制停顿期间尝试加锁，随后持有并释放了锁";
 

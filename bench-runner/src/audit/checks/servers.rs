@@ -141,27 +141,45 @@ async fn failover(rig: &Rig<'_>) -> Checked {
     Ok(())
 }
 
+/// Acquires and releases once. A semaphore gets its permits with that.
+async fn use_once(client: &Actor) -> Checked {
+    client.take(Ask::LONG).await?;
+    client.give_up().await.map(drop)
+}
+
 async fn stalled_replicas(rig: &Rig<'_>) -> Checked {
     rig.backend.set(BackendKind::RedisReplicated);
+    denied_without_replicas(rig).await?;
+    acquired_without_replicas(rig).await
+}
+
+async fn denied_without_replicas(rig: &Rig<'_>) -> Checked {
     let [a, b, c] = rig.case(Code::DeniedWithoutReplicas).await?;
+    // WAIT concerns the writes of one connection. So a sibling writes, and `A` tries often enough to
+    // get that connection from a pool.
+    let writer = rig.elsewhere(&a.sibling()).await?;
+    use_once(&writer).await?;
+    use_once(&a).await?;
     let hold = b.take(Ask::LONG).await?;
-    let reply = rig.without_replicas((SILENT, false), a.acquire(Ask::FAULTED)).await??;
-    if a.hold(Ask::FAULTED, &reply).is_some() {
-        return Err(hold.overlap(&a.name(), reply.returned));
-    }
-    c.is_denied(&hold).await?;
+    let trying = async {
+        let end = Moment::now() + ms(2_500);
+        while Moment::now() < end {
+            let reply = a.acquire(Ask::FAULTED).await?;
+            if a.hold(Ask::FAULTED, &reply).is_some() {
+                return Err(hold.overlap(&a.name(), reply.returned));
+            }
+            sleep(ms(15)).await;
+        }
+        Ok(())
+    };
+    let both = async { tokio::try_join!(writer.acquire(Ask::FAULTED), trying) };
+    rig.without_replicas((SILENT, false), both).await??;
+    c.is_denied(&hold).await
+}
 
-    rig.describe(Code::ReleasedWithoutReplicas);
-    rig.without_replicas((SILENT, false), b.release()).await??;
-    // A release that failed may have had no effect.
-    if let Some(hold) = a.hold(Ask::LONG, &a.acquire(Ask::LONG).await?) {
-        c.is_denied(&hold).await?;
-    }
-
+async fn acquired_without_replicas(rig: &Rig<'_>) -> Checked {
     let [a, b, c] = rig.case(Code::AcquiredWithoutReplicas).await?;
-    // A semaphore gets its permits with its first acquire.
-    a.take(Ask::LONG).await?;
-    a.give_up().await?;
+    use_once(&a).await?;
     // The lease must outlast the acquire, or a hold that it leaves would end unseen.
     let ask = Ask::lease(Ask::FAULTED.grace).answered_within(Ask::FAULTED.grace);
     let reply = rig.without_replicas((SILENT, false), a.acquire(ask)).await??;

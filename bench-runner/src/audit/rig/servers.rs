@@ -94,9 +94,7 @@ impl Rig<'_> {
         let mut links = ReplicationLinks::default();
         self.in_scene(async |scene| {
             scene.replicated()?.0.settle().await?;
-            until("the replicas do not reconnect", async || links.cut(scene, how).await).await?;
-            // Other applications keep writing, so even a read has something to wait for.
-            scene.replicated()?.0.master().server.ask::<u64>(&["INCR", "writes"]).await.map(drop)
+            until("the replicas do not reconnect", async || links.cut(scene, how).await).await
         })
         .await?;
         self.journal

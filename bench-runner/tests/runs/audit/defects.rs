@@ -2,7 +2,8 @@
 
 use serde_json::json;
 
-use super::{audit, bench, finding, locks};
+use super::{audit, bench, finding, locks, with_result};
+use crate::support::Bench;
 
 /// Locks, each with the property in which it must have a defect.
 type Defects = &'static [(&'static str, &'static str)];
@@ -88,6 +89,17 @@ fn mistakes_in_renewal_reentry_tokens_quorums_and_permits_are_found() {
 #[test]
 fn further_mistakes_are_found() {
     assert_found(FURTHER);
+}
+
+#[test]
+fn further_mistakes_of_redisson_under_stalled_replicas_are_found() {
+    test_servers::reserve_jvm_slot();
+    for kind in ["semaphore", "fenced"] {
+        let strategy = json!({ "java-redisson": { "version": "4.8.0", "kind": kind } });
+        let bench = Bench::new(&json!({ "name": kind, "strategies": [strategy] }).to_string());
+        let ended = audit(&bench, "servers.stalled-replicas");
+        assert_eq!(with_result(&bench, "defect"), ["servers.stalled-replicas"], "{ended:?}");
+    }
 }
 
 #[test]
