@@ -7,6 +7,8 @@ import uuid
 
 import redis
 from driver import Acquire, Held, Open, Released, redis_arguments, serve
+from redis.backoff import NoBackoff
+from redis.retry import Retry
 
 RELEASE = "if redis.call('GET', KEYS[1]) == ARGV[1] then return redis.call('DEL', KEYS[1]) else return 0 end"
 
@@ -14,7 +16,7 @@ RELEASE = "if redis.call('GET', KEYS[1]) == ARGV[1] then return redis.call('DEL'
 class MyLock:
     def __init__(self, request: Open) -> None:
         # By default, redis-py resends a command after a lost reply, and SET NX is then blocked by its first attempt.
-        self.redis = redis.Redis(**redis_arguments(request["servers"][0]), retry=None)
+        self.redis = redis.Redis(**redis_arguments(request["servers"][0]), retry=Retry(NoBackoff(), 0))
 
     def acquire(self, request: Acquire) -> Held | None:
         key, owner = request["key"], uuid.uuid4().hex
