@@ -44,12 +44,13 @@ async fn timeout(rig: &Rig<'_>) -> Checked {
     }
     let [a, b, c] = rig.case(Code::WaitsThroughHandoffs).await?;
     b.take(Ask::LONG).await?;
-    tokio::select! {
-        reply = a.acquire(ask) => match reply? {
-            reply @ Reply { answer: Answer::Silent, .. } => Err(Stop::suspect(a.trouble(&reply, Code::WaiterDenied))),
-            _ => Ok(()),
-        },
-        overtaken = overtake(&a, [&b, &c]) => overtaken,
+    let reply = tokio::select! {
+        reply = a.acquire(ask) => reply?,
+        overtaken = overtake(&a, [&b, &c]) => return overtaken,
+    };
+    match reply.answer {
+        Answer::Silent => Err(Stop::suspect(a.trouble(&reply, Code::WaiterDenied))),
+        _ => Ok(()),
     }
 }
 

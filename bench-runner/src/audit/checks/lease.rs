@@ -155,9 +155,9 @@ async fn recovers(rig: &Rig<'_>, crashed: Ask, next: &Actor) -> Checked {
 async fn clock(rig: &Rig<'_>) -> Checked {
     let (mut confirmed, lease) = (true, rig.short());
     // A lease that does not end with a correct clock either is the subject of `lease.ends`.
-    let [a, b] = rig.case(Code::NotReleased).await?;
+    let [_, b, c] = rig.case(Code::NotReleased).await?;
     let ends = rig.subject.expiry == Expiry::Lease
-        && lease_ends(&a.take(Ask::lease(lease)).await?, lease, &b).await.is_ok();
+        && lease_ends(&b.take(Ask::lease(lease)).await?, lease, &c).await.is_ok();
     for (way, code) in [(Way::Forward, Code::ClockAhead), (Way::Backward, Code::ClockBehind)] {
         confirmed &= rig.set_clock(way).await?;
         let [a, b] = rig.case(code).await?;
