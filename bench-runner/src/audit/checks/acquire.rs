@@ -241,7 +241,7 @@ async fn after_error(rig: &Rig<'_>) -> Checked {
                 };
                 // What the failed acquire has left must still be there for the next.
                 if took + rig.short() > lease {
-                    lease = took + 3 * rig.short();
+                    lease = Duration::from_secs(took.as_secs()) + 3 * rig.short();
                     continue;
                 }
                 a.acquires(Ask::LONG, rig.outlives(lease), Code::StuckAfterError).await?;
