@@ -61,9 +61,10 @@ pub enum Command {
   lockbench run scenarios/quickstart.yaml
   lockbench run scenario.yaml --only 'redis-lua.*'
   lockbench run scenario.yaml --resume runs/flash-sale-1
+  lockbench run locks.yaml --base origin/main --allow-exec
   lockbench run nightly.yaml --metrics-address 127.0.0.1:9464")]
     #[command(args = [view::lang(), view::details(), view::allow_exec(), view::hosts()])]
-    #[command(args = view::broker(), arg = view::trace_wire())]
+    #[command(args = view::broker(), args = [view::trace_wire(), view::base()])]
     Run(RunArgs),
     /// Find the highest arrival rate that meets the SLO, its bottleneck, and what a target rate needs.
     #[command(after_help = "Examples:

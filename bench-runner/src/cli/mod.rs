@@ -7,6 +7,7 @@ pub mod usage;
 mod view;
 pub mod violations;
 pub mod which_violation;
+mod worktree;
 
 use std::ffi::OsString;
 use std::panic::catch_unwind;

@@ -1,6 +1,6 @@
-//! The flags `--verbose`, `--lang`, `--details`, `--allow-exec`, `--trace-wire`, `--hosts` and
-//! those for NATS. They are defined apart from the argument structs, because adding a field to
-//! those public structs would break code that constructs them.
+//! The flags `--verbose`, `--lang`, `--details`, `--allow-exec`, `--trace-wire`, `--base`,
+//! `--hosts` and those for NATS. They are defined apart from the argument structs, because adding a
+//! field to those public structs would break code that constructs them.
 
 use clap::error::ErrorKind;
 use clap::parser::ValueSource;
@@ -60,6 +60,14 @@ pub(super) fn trace_wire() -> Arg {
     )
 }
 
+pub(super) fn base() -> Arg {
+    Arg::new("base")
+        .long("base")
+        .value_name("REF")
+        .conflicts_with("hosts")
+        .help("Check out this git commit in ./base for the run, and remove it afterwards")
+}
+
 pub(super) fn host_count() -> clap::builder::RangedI64ValueParser<u32> {
     clap::value_parser!(u32).range(1..=1_000)
 }
@@ -82,6 +90,7 @@ pub(super) fn broker() -> Vec<Arg> {
 pub(crate) struct Launch {
     pub(super) allow_exec: bool,
     pub(super) trace_wire: bool,
+    pub(super) base: Option<String>,
     pub(super) hosts: Option<u32>,
     pub(super) broker: Option<BrokerArgs>,
     /// The NATS flags as typed, except those whose value may contain a secret.
@@ -120,6 +129,7 @@ pub(super) fn launch(matches: &ArgMatches) -> Result<Launch, clap::Error> {
         broker_flags: broker().into_iter().filter(typed).filter_map(as_typed).collect(),
         allow_exec,
         trace_wire,
+        base: command.try_get_one("base").ok().flatten().cloned(),
         hosts,
         broker: hosts.and(Some(BrokerArgs::from_arg_matches(command)?)),
     })

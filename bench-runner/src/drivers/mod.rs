@@ -2,6 +2,7 @@
 
 pub(crate) mod build;
 pub(crate) mod conformance;
+mod excerpt;
 pub(crate) mod inputs;
 pub(crate) mod pool;
 pub(crate) mod process;

@@ -141,6 +141,11 @@ impl Drivers {
         self.active.first().and(self.active.iter().map(DriverProcess::cpu_us).sum())
     }
 
+    /// The digests of the code that the active drivers loaded; empty unless all report one.
+    pub(crate) fn digests(&self) -> BTreeSet<String> {
+        self.active.iter().map(|it| it.digest.clone()).collect::<Option<_>>().unwrap_or_default()
+    }
+
     /// Collects facts about the active drivers after their `agents` exit. Stops drivers that may
     /// still hold or renew a lock, and resets the clocks of the others.
     pub(crate) fn inspect(

@@ -8,9 +8,10 @@ use std::os::unix::fs::symlink;
 use std::os::unix::process::CommandExt as _;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
+use std::thread::JoinHandle;
 use std::time::Duration;
 
-use anyhow::{Context as _, Result, anyhow, bail, ensure};
+use anyhow::{Context as _, Result, bail, ensure};
 use nix::sys::memfd::{MFdFlags, memfd_create};
 use nix::sys::signal::Signal;
 use nix::sys::wait::{Id, WaitPidFlag, WaitStatus, waitid};
@@ -24,11 +25,15 @@ use strategies::program::GRACE;
 use tokio::time::{sleep, timeout};
 use tracing::{debug, info};
 
+use crate::drivers::excerpt::errors_in;
 use crate::os::group_guard::GroupGuard;
 use crate::os::process::cpu_us;
 use crate::os::wall_clock::WallClock;
 
 const LOG_MAX: u64 = 16 << 20;
+const POLL: Duration = Duration::from_millis(20);
+/// How long the output of a driver that has exited may take to reach its log.
+const LAST_OUTPUT: Duration = Duration::from_secs(2);
 
 /// How a driver exited.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
@@ -52,6 +57,10 @@ pub(crate) struct DriverProcess {
     /// parent.
     pub(crate) pid: u32,
     pub(crate) facts: DriverFacts,
+    /// The digest of the code that it loaded, if it reports one.
+    pub(super) digest: Option<String>,
+    /// The thread that writes `log`. It ends when the driver's output is closed.
+    logging: JoinHandle<io::Result<()>>,
     /// Its adjustable wall clock, if the pool started it for a plan with a clock fault.
     pub(crate) clock: Option<WallClock>,
 }
@@ -69,7 +78,7 @@ impl DriverProcess {
         let (listed, mask) = (list_secrets(secrets, directory)?, Mask::new(secrets));
         let (directory, (output, input)) = (File::open(directory)?, io::pipe()?);
         let file = File::options().create(true).append(true).open(&log)?;
-        std::thread::spawn(move || copy_log(output, file, &mask));
+        let logging = std::thread::spawn(move || copy_log(output, file, &mask));
         let mut process = Command::new(&command[0]);
         process
             .args(&command[1..])
@@ -90,6 +99,8 @@ impl DriverProcess {
             _secrets: listed,
             log,
             facts: DriverFacts::default(),
+            digest: None,
+            logging,
             clock: None,
         })
     }
@@ -98,7 +109,13 @@ impl DriverProcess {
     /// call latency.
     pub(crate) async fn greet(&mut self, within: Duration) -> Result<()> {
         let greeted = self.handshake(Moment::now() + within).await;
-        greeted.map_err(|error| anyhow!("{error:#}; see {}", self.log.display()))
+        let Err(error) = greeted else { return Ok(()) };
+        // Another process of its group may keep the output open, so the wait has a limit.
+        let deadline = Moment::now() + LAST_OUTPUT;
+        while self.ended().is_some() && !self.logging.is_finished() && Moment::now() < deadline {
+            sleep(POLL).await;
+        }
+        bail!("{error:#}; see {}{}", self.log.display(), errors_in(&self.log))
     }
 
     async fn handshake(&mut self, deadline: Moment) -> Result<()> {
@@ -106,10 +123,8 @@ impl DriverProcess {
             if let Ok(channel) = Channel::connect(&self.directory()).await {
                 break channel;
             }
-            let ended = self.ended();
-            // The sleep also lets the last output of a driver that has exited reach the log.
-            sleep(Duration::from_millis(20)).await;
-            if let Some(how) = ended {
+            sleep(POLL).await;
+            if let Some(how) = self.ended() {
                 bail!("the driver {how} before it listened on $LOCKBENCH_SOCKET");
             }
             ensure!(
@@ -135,6 +150,8 @@ impl DriverProcess {
                 .context("the driver did not answer hello")??;
             *time = Moment::now().since(sent);
         }
+        self.digest =
+            timeout(GRACE, channel.digest()).await.context("the driver did not answer hello")??;
         times.sort_unstable();
         self.facts.call_us = times[times.len() / 2].as_micros().try_into()?;
         let DriverFacts { library, version, call_us, .. } = &self.facts;

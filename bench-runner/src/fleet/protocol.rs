@@ -3,7 +3,7 @@
 //!
 //! Requests are idempotent. Some carry credentials, so these types do not implement `Debug`.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::os::unix::fs::MetadataExt;
 use std::time::Duration;
 
@@ -208,4 +208,6 @@ pub(crate) struct TrialReport {
     pub(crate) host: HostFacts,
     pub(crate) driver: Option<DriverFacts>,
     pub(crate) driver_cpu_us: Option<u64>,
+    #[serde(default)]
+    pub(crate) digests: BTreeSet<String>,
 }

@@ -226,6 +226,7 @@ impl Site {
             process.facts.warm = process.facts.warm.max(warm);
         }
         let ends = agents.finish().await;
+        let digests = drivers.digests();
         let mut driver =
             drivers.inspect(&job.cell, &ends.iter().map(|it| it.facts.clone()).collect_vec());
         drivers.check_in(&job.cell);
@@ -236,6 +237,7 @@ impl Site {
             late_ns,
             ends,
             driver,
+            digests,
             driver_cpu_us: watched.driver_cpu_us(),
             warnings: self
                 .testbed

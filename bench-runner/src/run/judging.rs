@@ -14,6 +14,7 @@ use results::history::verdict::Verdict;
 use results::report::decision;
 use results::report::model::View;
 use results::run::cell::CellHead;
+use results::run::digests::{self, DIGESTS_FILE};
 use results::run::file as run_file;
 use results::run::{CellResult, ControlResult, FORMAT, GateOutcome, RunResult};
 use results::summary::cell_summary::CellSummary;
@@ -29,7 +30,7 @@ use crate::plan::{Cell, Control, Plan};
 use crate::run::environment::Environment;
 use crate::run::gates::Gates;
 use crate::run::output;
-use crate::store::run_directory::Journal;
+use crate::store::run_directory::{Journal, read_json};
 
 /// Up to this many trials, run.json is saved after each.
 const ALWAYS_SAVED: usize = 12;
@@ -192,6 +193,9 @@ impl<'a> Ledger<'a> {
             self.imbalance = result.imbalance.as_ref().map(|what| format!("{name}: {what}"));
         }
         let id = &cell.head.id;
+        if let Ok(loaded) = read_json(&folder.join(DIGESTS_FILE)) {
+            digests::add(&mut self.environment, id, loaded);
+        }
         self.trials.entry(id.clone()).or_default().insert(result.trial, folder.to_owned());
         self.stale.insert(id.clone(), cell.clone());
     }

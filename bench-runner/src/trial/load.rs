@@ -1,5 +1,6 @@
 //! The part of a trial in which its agents run.
 
+use std::collections::BTreeSet;
 use std::path::Path;
 
 use results::history::trial::{DriverFacts, TrialFacts};
@@ -41,6 +42,8 @@ pub(super) struct Loaded {
     pub(super) ends: Vec<AgentEnd>,
     pub(super) driver: Option<DriverFacts>,
     pub(super) driver_cpu_us: Option<u64>,
+    /// The digests of the code that the drivers loaded.
+    pub(super) digests: BTreeSet<String>,
     pub(super) probe: Option<Probe>,
 }
 
@@ -95,6 +98,7 @@ impl Load<'_> {
         let ends = agents.finish().await;
         watched.troubles.extend(testbed.end_recording(&job.cell).await);
         let reported: Vec<_> = ends.iter().map(|end| end.facts.clone()).collect();
+        let digests = testbed.drivers.digests();
         let driver = testbed.drivers.inspect(&job.cell, &reported);
         Ok(Loaded {
             timetable,
@@ -103,6 +107,7 @@ impl Load<'_> {
             exceeded,
             ends,
             driver,
+            digests,
             probe,
         })
     }

@@ -29,6 +29,7 @@ use anyhow::anyhow;
 use results::check::checked_trial::{NEIGHBOUR_FILE, TRIAL_FILE};
 use results::history::host::HostFacts;
 use results::history::trial::{AgentFacts, TrialFacts};
+use results::run::digests::DIGESTS_FILE;
 use strategies::strategy::{BackendKind, Endpoints};
 use tracing::{debug, info};
 use workloads::register::RegisterSetup;
@@ -162,7 +163,7 @@ async fn measure(
     let logs = context.directory.path().join("logs/hosts");
     let view =
         View { testbed: context.testbed, signals: context.signals, display: context.display };
-    let Loaded { timetable, mut watched, exceeded, ends, driver, driver_cpu_us, probe } =
+    let Loaded { timetable, mut watched, exceeded, ends, driver, driver_cpu_us, digests, probe } =
         match fleet {
             Some(fleet) => Box::pin(remote::run(load, view, fleet, &logs)).await?,
             None => load.run_locally(view, context.program).await?,
@@ -180,6 +181,9 @@ async fn measure(
         used.insert(footprint::used_keys(&names.folder, agents, fleet.is_some(), names.keys).await);
     if let Some(facts) = neighbour::facts(quiet, probe).await {
         write_json(&names.folder.join(NEIGHBOUR_FILE), &facts)?;
+    }
+    if !digests.is_empty() {
+        write_json(&names.folder.join(DIGESTS_FILE), &digests)?;
     }
     // A driver that exceeded a ceiling was cut off, so its leftovers do not count against it.
     let cut_off = driver.is_some() && exceeded.is_some();

@@ -15,7 +15,8 @@ use crate::text::escape::shell;
 /// measured.
 ///
 /// Its entries are `scenario` (the path of the original file, if secrets were removed from the
-/// saved copy), `trial`, `allow-exec`, and the command-line `flags` for the NATS broker.
+/// saved copy), `trial`, `allow-exec`, the `base` commit, and the command-line `flags` for the
+/// NATS broker.
 pub const INVOCATION: &str = "invocation";
 
 /// The key that is `true` in the saved scenario, and in the options of its cells, if the run was
@@ -57,6 +58,7 @@ fn command(scenario: &Value, folder: &str, flags: &str, trial: Option<u64>) -> S
     let trial = trial.map(|trial| format!(" --trial {trial}")).unwrap_or_default();
     let mut words = vec![format!("lockbench {verb} {file} {flags}{trial}{}", hosts_flag(scenario))];
     words.extend((scenario[TRACE_WIRE] == true).then(|| format!("--{TRACE_WIRE}")));
+    words.extend(invocation["base"].as_str().map(|it| format!("--base {}", shell(it))));
     let broker = invocation["flags"].as_array().into_iter().flatten();
     words.extend(broker.filter_map(Value::as_str).map(shell));
     let exec = invocation["allow-exec"] == true || executes(scenario);

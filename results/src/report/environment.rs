@@ -8,6 +8,7 @@ use serde_json::Value;
 
 use crate::history::trial::DriverFacts;
 use crate::history::verdict::Verdict;
+use crate::report::commands::INVOCATION;
 use crate::run::{ControlResult, RunResult, wording};
 use crate::text::lang::{Lang, tr};
 
@@ -73,10 +74,24 @@ pub(super) fn facts(run: &RunResult, lang: Lang) -> Vec<(&'static str, String)> 
             ),
         )
     }));
+    facts.extend(loaded_code(run).map(|it| (lang.pick("Code digest", "代码摘要"), it)));
+    let base = run.scenario[INVOCATION]["base"].as_str();
+    facts.extend(base.map(|it| (lang.pick("Base commit", "基准提交"), it.to_owned())));
     facts.extend(controls(run, lang).into_iter().map(|it| (lang.pick("Control", "对照"), it)));
     facts.push((lang.pick("Selftest", "自检"), selftest(&saved["selftest"], lang)));
     facts.retain(|(_, value)| !value.is_empty());
     facts
+}
+
+/// The start of each digest of a user's own driver, with its command.
+fn loaded_code(run: &RunResult) -> impl Iterator<Item = String> {
+    let lines = run.cells.iter().filter_map(|cell| {
+        let command = cell.head.options["strategy"]["command"].as_array()?;
+        let command = command.iter().filter_map(Value::as_str).join(" ");
+        let digests = run.digests(cell).iter().map(|it| format!("{it:.12}")).join(", ");
+        (!digests.is_empty()).then(|| format!("{digests} ({command})"))
+    });
+    lines.unique()
 }
 
 /// Describes a server's version and persistence, which determines how durable its locks are.

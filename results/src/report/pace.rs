@@ -78,6 +78,15 @@ pub(super) fn shortfall(cell: &CellResult) -> Option<(f64, f64)> {
     (missing > 0.05 && missing * requests > IN_FLIGHT_MAX).then_some((offered, served))
 }
 
+/// The share of a median lock operation that is spent on the socket of its driver, if that is over
+/// a tenth. An operation makes two calls: acquire and release.
+pub(super) fn socket_share(cell: &CellResult) -> Option<f64> {
+    let parts = [cell.wait_us, cell.hold_us, cell.release_us].map(|it| it?.granted?.p50);
+    let operation = parts.into_iter().sum::<Option<f64>>()?;
+    let share = 2.0 * cell.driver.as_ref()?.call_us as f64 / operation;
+    (share > 0.1).then(|| share.min(1.0))
+}
+
 /// The number of workers in all instances.
 pub(super) fn workers(cell: &CellResult) -> Option<f64> {
     let clients = &cell.head.options["clients"];

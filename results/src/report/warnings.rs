@@ -7,6 +7,7 @@ use crate::history::event::Outcome;
 use crate::history::verdict::Verdict;
 use crate::metrics::saturation;
 use crate::report::group::Group;
+use crate::report::pace::socket_share;
 use crate::run::measure::Measure;
 use crate::run::{CellResult, GateResult, RunResult};
 use crate::text::escape::shell;
@@ -51,6 +52,11 @@ pub(super) fn caveats(cell: &CellResult, lang: Lang) -> Vec<&'static str> {
             cell.driver.as_ref().is_some_and(|it| it.warm == Some(false)),
             "driver JVM not fully warm",
             "驱动 JVM 未充分预热",
+        ),
+        (
+            socket_share(cell).is_some(),
+            "driver's socket takes over 10% of an operation",
+            "驱动套接字占单次操作的 10% 以上",
         ),
         (noted("partial"), "partial trials", "部分轮次不完整"),
         (noted("not steady"), "throughput not steady", "吞吐不稳定"),

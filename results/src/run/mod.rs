@@ -10,6 +10,7 @@ pub mod cell;
 pub(crate) mod censoring;
 pub mod control_result;
 pub mod decision;
+pub mod digests;
 pub mod file;
 pub mod finding_summary;
 mod findings;

@@ -57,6 +57,17 @@ impl Channel {
         })
     }
 
+    /// The digest of the code that the driver loaded, if it reports a hexadecimal one.
+    pub async fn digest(&mut self) -> Result<Option<String>, LockError> {
+        let Reply::Hello { digest, .. } = self.call(&Request::Hello).await? else {
+            return Ok(None);
+        };
+        let is_digest = |it: &&str| {
+            (16..=128).contains(&it.len()) && it.bytes().all(|it| it.is_ascii_hexdigit())
+        };
+        Ok(digest.as_str().filter(is_digest).map(str::to_ascii_lowercase))
+    }
+
     /// Whether a call was cancelled before its reply.
     pub(super) const fn is_pending(&self) -> bool {
         self.pending

@@ -27,15 +27,29 @@ pub(super) enum Request<'a> {
 #[derive(Debug, Deserialize)]
 #[serde(tag = "result", rename_all = "kebab-case")]
 pub(super) enum Reply {
-    Hello { protocol: u32, library: String, version: String, clock_ms: Option<i64> },
-    Opened { session_ms: Option<u64> },
-    Granted { token: Option<u64> },
+    Hello {
+        protocol: u32,
+        library: String,
+        version: String,
+        clock_ms: Option<i64>,
+        /// Any value, because a driver may already use this name for something else.
+        #[serde(default)]
+        digest: Value,
+    },
+    Opened {
+        session_ms: Option<u64>,
+    },
+    Granted {
+        token: Option<u64>,
+    },
     Denied,
     Removed,
     NotHeld,
     Unverified,
     Closed,
-    Error { message: String },
+    Error {
+        message: String,
+    },
 }
 
 #[derive(Serialize)]

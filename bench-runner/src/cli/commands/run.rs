@@ -10,12 +10,13 @@ use tokio::task::JoinSet;
 use crate::cli::arguments::RunArgs;
 use crate::cli::usage::{Misuse, read_traced, variable};
 use crate::cli::view::Launch;
+use crate::cli::worktree::{BASE, Worktree};
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::fleet::broker::BrokerArgs;
 use crate::os::signals::Signals;
 use crate::os::terminal;
-use crate::plan::Plan;
+use crate::plan::{Cell, Plan};
 use crate::planning::selection;
 use crate::run::distribute::distribute;
 use crate::run::execute::{Order, execute_with};
@@ -33,8 +34,22 @@ pub fn run(args: &RunArgs) -> anyhow::Result<Exit> {
 }
 
 pub(crate) fn run_with(args: &RunArgs, view: View, launch: &Launch) -> anyhow::Result<Exit> {
+    // Planning reads files that may be in the worktree.
+    let base = launch.base.as_deref().map(Worktree::add).transpose()?;
     let (mut plan, source) =
         read_traced(&args.scenario, &variable, args.resume.as_deref(), launch.trace_wire)?;
+    if let Some(Worktree { commit, .. }) = &base {
+        let in_command = |cell: &Cell| cell.head.options["strategy"].to_string().contains(BASE);
+        if !plan.cells.iter().any(in_command) && !source.text.contains(&format!("{BASE}/")) {
+            return Err(Misuse(format!(
+                "{}: nothing uses the checkout of --base; add a variant that runs it, as in \
+                 `base: {{ strategies: [external: {{ command: [{BASE}/my-lock/run] }}] }}`",
+                source.file
+            ))
+            .into());
+        }
+        plan.effective[INVOCATION]["base"] = commit.as_str().into();
+    }
     if let Some(trial) = args.trial {
         check_trial_number(&plan, trial)?;
     }

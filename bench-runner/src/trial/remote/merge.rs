@@ -23,7 +23,7 @@ pub(super) fn merge(
     assignments: &[Assignment],
     placement: &Placement,
 ) {
-    let Loaded { watched, exceeded, ends, driver, driver_cpu_us, .. } = loaded;
+    let Loaded { watched, exceeded, ends, driver, driver_cpu_us, digests, .. } = loaded;
     let (all, harm) = (&mut watched.host, &mut watched.harm);
     let (mut injections, mut stalls, mut drivers) =
         (BTreeMap::<_, Vec<_>>::new(), Vec::new(), Vec::new());
@@ -51,6 +51,7 @@ pub(super) fn merge(
                     .map(|(from, to)| (clock.convert(*from), clock.convert(*to))),
             );
             drivers.extend(report.driver.map(|it| (it, report.driver_cpu_us)));
+            digests.extend(report.digests);
             watched.troubles.extend(report.warnings.into_iter().map(named));
             let late = (report.late_ns > 0)
                 .then(|| format!("it started {} ms late", report.late_ns.div_ceil(1_000_000)));

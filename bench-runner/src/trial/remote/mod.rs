@@ -114,6 +114,7 @@ pub(super) async fn run(
         ends: Vec::new(),
         driver: None,
         driver_cpu_us: None,
+        digests: std::collections::BTreeSet::new(),
         probe,
     };
     merge::merge(&mut loaded, collected.await, load.assignments, &placement);

@@ -1,5 +1,6 @@
 //! What a run shows, in a few sentences.
 
+mod drivers;
 mod gaps;
 
 use itertools::Itertools;
@@ -27,8 +28,8 @@ pub(super) fn conclusion(run: &RunResult, groups: &[Group<'_>], lang: Lang) -> V
     }
     let measured = run.cells.iter().filter(|cell| cell.verdict.is_some());
     let (healthy, faulted): (Vec<_>, Vec<_>) = measured.partition(|cell| cell.head.fault == "none");
-    let mut sentences =
-        Vec::from_iter(safety(lang.pick("Without faults", "无故障时"), &healthy, lang));
+    let mut sentences = drivers::identical_code(run, lang);
+    sentences.extend(safety(lang.pick("Without faults", "无故障时"), &healthy, lang));
     let faults = faulted.iter().map(|cell| &cell.head.fault).unique().collect_vec();
     if faults.len() > SENTENCES_MAX {
         sentences.extend(safety(lang.pick("Under faults", "注入故障时"), &faulted, lang));
@@ -50,6 +51,7 @@ pub(super) fn conclusion(run: &RunResult, groups: &[Group<'_>], lang: Lang) -> V
             sentences.extend(speed(groups, lang));
         }
     }
+    sentences.extend(drivers::socket_cost(&healthy, lang));
     if sentences.is_empty() {
         sentences.push(lang.pick("Nothing was measured.", "没有测量结果。").to_owned());
     }
@@ -214,7 +216,9 @@ fn sentence(group: &Group<'_>, ranking: &Ranking<'_>, lang: Lang) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::run::{Saturation, Spread, sample};
+    use crate::history::trial::DriverFacts;
+    use crate::report::warnings::caveats;
+    use crate::run::{Saturation, Spread, digests, sample};
 
     /// A run of the locks `a`, `b`, ... with these throughputs, each in rising order.
     fn run(locks: &[&[f64]]) -> RunResult {
@@ -246,6 +250,43 @@ mod tests {
             text(&run(CLEAR)),
             "Without faults, no violation was found in 3 cells. seckill: a served the most requests, 900/s against 500/s for b."
         );
+    }
+
+    #[test]
+    fn variants_with_the_same_code_are_named_only_if_their_commands_differ() {
+        let is_named = |commands: [&str; 2], loaded: [&[&str]; 2]| {
+            let mut run = run(&CLEAR[..2]);
+            for (at, (cell, name)) in run.cells.iter_mut().zip(["base", "new"]).enumerate() {
+                cell.head.variant = Some(name.into());
+                cell.head.options["strategy"] = serde_json::json!({ "command": [commands[at]] });
+                let loaded = loaded[at].iter().map(ToString::to_string).collect();
+                digests::add(&mut run.environment, &cell.head.id, loaded);
+            }
+            text(&run)
+                .starts_with("The variants base, new run different commands but loaded identical")
+        };
+        assert!(is_named(["base/run", "run"], [&["aa"], &["aa"]]));
+        assert!(!is_named(["run", "run"], [&["aa"], &["aa"]]));
+        assert!(!is_named(["base/run", "run"], [&["aa"], &["aa", "bb"]]));
+        assert!(!is_named(["base/run", "run"], [&[], &[]]));
+    }
+
+    #[test]
+    fn a_socket_that_takes_over_a_tenth_of_an_operation_is_named() {
+        let mut run = run(&CLEAR[..2]);
+        for (cell, call_us) in run.cells.iter_mut().zip([30, 14]) {
+            let mut latency = cell.response_us;
+            latency.as_mut().unwrap().granted.as_mut().unwrap().p50 = Some(100.0);
+            (cell.wait_us, cell.hold_us, cell.release_us) = (latency, latency, latency);
+            cell.driver = Some(DriverFacts { call_us, ..DriverFacts::default() });
+        }
+        assert!(
+            text(&run).contains("over a tenth of an operation in a (20.0%);"),
+            "{}",
+            text(&run)
+        );
+        let marked = |cell| caveats(cell, Lang::En).iter().any(|it| it.contains("socket"));
+        assert_eq!(run.cells.iter().map(marked).collect_vec(), [true, false]);
     }
 
     #[test]

@@ -1,0 +1,85 @@
+//! The git worktree of `run --base`, which exists for the length of the run.
+
+use std::fs::{self, File};
+use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
+
+use anyhow::{Context as _, Result, anyhow, ensure};
+
+use crate::failure::Misuse;
+use crate::os::terminal;
+
+/// Where the worktree is created, relative to the current directory.
+pub(super) const BASE: &str = "base";
+
+/// A file in the worktree's git directory. It marks the worktree as ours, and is locked while a run
+/// uses it.
+const MARKER: &str = "lockbench";
+
+/// A checkout of one commit. Dropping it removes it.
+pub(super) struct Worktree {
+    pub(super) commit: String,
+    _marker: File,
+}
+
+impl Worktree {
+    pub(super) fn add(reference: &str) -> Result<Self> {
+        let misuse = |message: String| Misuse(format!("--base {reference}: {message}"));
+        git(&["rev-parse", "--git-dir"]).map_err(|error| {
+            misuse(format!("{error:#}; run lockbench in the repository of your lock"))
+        })?;
+        let name = format!("{reference}^{{commit}}");
+        let commit = git(&["rev-parse", "--verify", "--end-of-options", &name]).map_err(|_| {
+            misuse("no such commit; fetch it, and in CI raise the checkout's fetch depth".into())
+        })?;
+        if fs::symlink_metadata(BASE).is_ok() {
+            remove_abandoned().map_err(|error| misuse(format!("{error:#}")))?;
+        }
+        // `--force` reuses the registration of a worktree whose directory was deleted.
+        git(&["worktree", "add", "--force", "--detach", BASE, &commit])?;
+        let marker = File::create(marker()?)?;
+        marker.lock()?;
+        Ok(Self { commit, _marker: marker })
+    }
+}
+
+impl Drop for Worktree {
+    fn drop(&mut self) {
+        if let Err(error) = remove() {
+            terminal::note(&format!("warning: could not remove ./{BASE}: {error:#}\n"));
+        }
+    }
+}
+
+/// Removes the worktree of a run that was killed, and nothing else.
+fn remove_abandoned() -> Result<()> {
+    let is_worktree = !Path::new(BASE).is_symlink() && Path::new(BASE).join(".git").is_file();
+    let marker = marker().ok().filter(|_| is_worktree).and_then(|it| File::open(it).ok());
+    let marker = marker.with_context(|| {
+        format!("./{BASE} already exists; move it, or run lockbench in another directory")
+    })?;
+    marker.try_lock().map_err(|_| anyhow!("another run is using ./{BASE}; wait until it ends"))?;
+    remove()
+}
+
+/// Needs `--force` because of the files that the driver's build left.
+fn remove() -> Result<()> {
+    git(&["worktree", "remove", "--force", &format!("./{BASE}")]).map(drop)
+}
+
+fn marker() -> Result<PathBuf> {
+    Ok(Path::new(&git(&["-C", BASE, "rev-parse", "--absolute-git-dir"])?).join(MARKER))
+}
+
+fn git(arguments: &[&str]) -> Result<String> {
+    let mut git = Command::new("git");
+    // A git hook sets these, and they would make git use the user's own index for the worktree.
+    git.env_remove("GIT_DIR").env_remove("GIT_INDEX_FILE").env_remove("GIT_WORK_TREE");
+    let output = git
+        .args(arguments)
+        .stdin(Stdio::null())
+        .output()
+        .context("could not run git; install it")?;
+    ensure!(output.status.success(), "git: {}", String::from_utf8_lossy(&output.stderr).trim());
+    Ok(String::from_utf8_lossy(&output.stdout).trim_end().to_owned())
+}

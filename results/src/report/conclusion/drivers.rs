@@ -1,0 +1,43 @@
+//! Sentences about what drivers do to a result: variants that ran the same code, and the cost of
+//! the socket.
+
+use itertools::Itertools;
+
+use crate::report::pace::socket_share;
+use crate::run::{CellResult, RunResult, wording};
+use crate::text::lang::{Lang, tr};
+
+/// A sentence for each set of variants whose commands differ but loaded the same code.
+pub(super) fn identical_code(run: &RunResult, lang: Lang) -> Vec<String> {
+    let command = |cell: &CellResult| cell.head.options["strategy"]["command"].clone();
+    let loaded = run.cells.iter().map(|cell| (run.digests(cell), cell)).collect_vec();
+    let sentences = loaded.iter().filter(|it| !it.0.is_empty()).filter_map(|(digests, one)| {
+        let same = loaded.iter().filter(|it| it.0 == *digests).map(|it| it.1).collect_vec();
+        same.iter().find(|it| it.head.variant != one.head.variant && command(it) != command(one))?;
+        let variants = same.iter().filter_map(|it| it.head.variant.as_deref()).unique();
+        let names = lang.list(&variants.collect_vec());
+        Some(tr!(
+            lang,
+            "The variants {names} run different commands but loaded identical code. \
+             If you changed the lock, this run did not test the change.",
+            "变体 {names} 的命令不同，但加载的代码完全相同。如果你修改了锁，本次运行没有测到该修改。"
+        ))
+    });
+    sentences.unique().collect()
+}
+
+/// Names the locks whose speed is noticeably reduced by their driver, each with its worst cell.
+pub(super) fn socket_cost(cells: &[&CellResult], lang: Lang) -> Option<String> {
+    let shares = cells.iter().filter_map(|it| Some((it.head.strategy_label(), socket_share(it)?)));
+    let worst = shares.sorted_by(|a, b| b.1.total_cmp(&a.1)).unique_by(|it| it.0);
+    let each =
+        worst.map(|(name, it)| format!("{name} ({})", wording::percentage(it))).collect_vec();
+    let names = each.iter().map(String::as_str).collect_vec();
+    let names = (!names.is_empty()).then(|| lang.list(&names))?;
+    Some(tr!(
+        lang,
+        "The driver's socket takes over a tenth of an operation in {names}; \
+         the lock is faster in your application.",
+        "驱动套接字的开销超过单次操作的十分之一：{names}；锁在你的应用中会更快。"
+    ))
+}
