@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- The Redisson and Curator drivers: select one by its profile. The *-peer folders serve tests and benchmarks, and are not embedded. -->
+<!-- The Redisson, Curator and Spring drivers: select one by its profile. The *-peer folders serve tests and benchmarks, and are not embedded. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>lockbench</groupId>
@@ -98,6 +98,27 @@
               <artifactId>*</artifactId>
             </exclusion>
           </exclusions>
+        </dependency>
+      </dependencies>
+    </profile>
+    <profile>
+      <id>spring</id>
+      <properties>
+        <library>spring</library>
+        <library.version>7.2.1</library.version>
+        <!-- Spring leaves the client to the application. Set this together with library.version. -->
+        <lettuce.version>7.8.0.RELEASE</lettuce.version>
+      </properties>
+      <dependencies>
+        <dependency>
+          <groupId>org.springframework.integration</groupId>
+          <artifactId>spring-integration-redis</artifactId>
+          <version>${library.version}</version>
+        </dependency>
+        <dependency>
+          <groupId>io.lettuce</groupId>
+          <artifactId>lettuce-core</artifactId>
+          <version>${lettuce.version}</version>
         </dependency>
       </dependencies>
     </profile>
