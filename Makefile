@@ -39,6 +39,7 @@ check: ## Check formatting, lints, documentation and repository conventions
 	$(target)/python-tools/bin/mypy --strict --cache-dir=/dev/null $(python)
 	go vet -C drivers/go ./...
 	npm run --prefix results --silent check
+	npm run --prefix drivers/node --silent check
 	shellcheck scripts/audit-quality scripts/check-filters scripts/fetch-zookeeper scripts/dist scripts/test scripts/test-versions drivers/*/example/run drivers/python/run
 	cargo clippy --workspace --all-targets --locked -- -D warnings
 	cargo clippy -p bench-runner --no-default-features --locked -- -D warnings

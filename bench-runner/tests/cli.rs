@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use assert_cmd::Command;
 
-use crate::support::promised;
+use crate::support::{files, promised};
 
 fn lockbench(folder: &Path) -> Command {
     let mut command = Command::cargo_bin("lockbench").expect("the binary is built");
@@ -372,8 +372,7 @@ fn the_shipped_scenarios_plan_and_fit_the_schema() {
     let answer = ask(repository(), &["schema"]);
     let schema: serde_json::Value = serde_json::from_str(&answer.out).expect("it is JSON");
     let validator = jsonschema::draft7::new(&schema).expect("it is a schema of draft-07");
-    for file in std::fs::read_dir(repository().join("scenarios")).expect("they are there") {
-        let path = file.expect("it can be listed").path();
+    for path in files(&repository().join("scenarios")) {
         if path.ends_with("README.md") {
             continue;
         }

@@ -13,7 +13,7 @@ fn every_shipped_scenario_is_listed_and_copied_unchanged() {
     assert!(list.contains("  How long should a lease be?\n"), "{list}");
     for file in Path::new(env!("CARGO_MANIFEST_DIR")).join("../scenarios").read_dir().unwrap() {
         let file = file.unwrap().path();
-        if file.ends_with("README.md") {
+        if file.ends_with("README.md") || file.is_dir() {
             continue;
         }
         let name = file.file_stem().unwrap().to_str().unwrap();

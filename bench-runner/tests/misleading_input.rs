@@ -41,7 +41,7 @@ workloads: [lock-only: { keys: 4, hold: 5ms }]",
     assert_eq!(options["command"][1], "2.10");
     assert!(text.contains("may read as 3.2; if it is text, write \"3.20\""), "{text}");
 
-    for strategy in ["java-redisson", "java-curator", "go-redsync", "python-redis"] {
+    for strategy in ["java-redisson", "java-curator", "java-spring", "go-redsync", "node-redlock"] {
         let bench =
             Bench::new(&scenario(&[&format!("strategies: [{strategy}: {{ version: 3.20 }}]")]));
         let ended = bench.command(&["plan", "scenario.yaml"]).ends();

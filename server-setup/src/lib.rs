@@ -10,3 +10,9 @@ pub mod program;
 pub mod redis;
 pub mod tether;
 pub mod zookeeper;
+
+/// The directory in which `scripts/setup` installs what the system does not provide.
+pub fn data_directory() -> Option<std::path::PathBuf> {
+    let data = std::env::var_os("XDG_DATA_HOME").filter(|it| !it.is_empty()).map(Into::into);
+    Some(data.or_else(|| Some(std::env::home_dir()?.join(".local/share")))?.join("lockbench"))
+}

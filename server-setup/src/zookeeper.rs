@@ -76,9 +76,7 @@ pub fn class_path() -> io::Result<String> {
 
 /// The class path of the jars that `scripts/fetch-zookeeper` downloaded.
 fn fetched() -> Option<String> {
-    let data = std::env::var_os("XDG_DATA_HOME").filter(|it| !it.is_empty()).map(PathBuf::from);
-    let data = data.or_else(|| Some(std::env::home_dir()?.join(".local/share")))?;
-    let jars = data.join("lockbench/zookeeper/lib");
+    let jars = crate::data_directory()?.join("zookeeper/lib");
     jars.is_dir().then(|| format!("{}/*", jars.display()))
 }
 

@@ -19,7 +19,55 @@ pub enum Program {
     Command(Vec<String>, Duration),
 }
 
-/// A library with an embedded driver.
+/// A library with an embedded driver. It succeeds [`Library`], which cannot get a variant.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Package {
+    /// Redisson, for Java.
+    Redisson,
+    /// Apache Curator, for Java.
+    Curator,
+    /// Spring Integration's `RedisLockRegistry`, for Java.
+    Spring,
+    /// redsync, for Go.
+    Redsync,
+    /// redis-py, for Python.
+    RedisPy,
+    /// redlock, for Node.js.
+    Redlock,
+    /// redis-semaphore, for Node.js.
+    RedisSemaphore,
+}
+
+impl Package {
+    /// A name that is safe in a path.
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Redisson => "redisson",
+            Self::Curator => "curator",
+            Self::Spring => "spring",
+            Self::Redsync => "redsync",
+            Self::RedisPy => "redis-py",
+            Self::Redlock => "redlock",
+            Self::RedisSemaphore => "redis-semaphore",
+        }
+    }
+
+    fn program(self, version: String) -> Program {
+        let library = match self {
+            Self::Redisson => Library::Redisson,
+            Self::Curator => Library::Curator,
+            Self::Redsync => Library::Redsync,
+            Self::RedisPy => Library::RedisPy,
+            _ => {
+                return Program::Command(vec![format!("lockbench:{}", self.name())], Duration::ZERO);
+            }
+        };
+        Program::Library(library, version)
+    }
+}
+
+/// The packages that [`Program`] can name; see [`Package`] for all of them.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Library {
     /// Redisson, for Java.
@@ -32,13 +80,22 @@ pub enum Library {
     RedisPy,
 }
 
+/// The major and minor number of a library's `version`.
+pub fn series(version: &str) -> (u32, u32) {
+    let mut numbers = version.split('.').map(|it| it.parse().unwrap_or(0));
+    (numbers.next().unwrap_or(0), numbers.next().unwrap_or(0))
+}
+
 /// A driver, and what its lock does with the chosen options.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 #[expect(clippy::struct_excessive_bools, reason = "independent properties")]
 pub struct Driver {
-    /// How it is obtained.
+    /// How it is obtained. For a package that [`Library`] lacks, this is a command that cannot be
+    /// run; prefer [`Self::package`] and [`Self::command`].
     pub program: Program,
+    /// The library of an embedded driver, and its exact version.
+    pub package: Option<(Package, String)>,
     /// Whether acquisitions carry fencing tokens.
     pub tokens: bool,
     /// Whether the library can renew the lease of a held lock.
@@ -54,9 +111,28 @@ pub struct Driver {
 }
 
 impl Driver {
+    /// The command of a user's own driver, and how long it may take to start.
+    pub fn command(&self) -> Option<(&[String], Duration)> {
+        match (&self.package, &self.program) {
+            (None, Program::Command(words, limit)) => Some((words, *limit)),
+            _ => None,
+        }
+    }
+
+    /// Whether this is the embedded driver of `package`.
+    pub fn runs(&self, package: Package) -> bool {
+        self.package.as_ref().is_some_and(|it| it.0 == package)
+    }
+
+    pub(crate) fn embedded(package: Package, version: &str) -> Self {
+        let program = package.program(version.to_owned());
+        Self { package: Some((package, version.to_owned())), ..Self::of(program) }
+    }
+
     pub(crate) const fn of(program: Program) -> Self {
         Self {
             program,
+            package: None,
             tokens: false,
             renews: true,
             verifies_release: true,

@@ -11,11 +11,13 @@ use nix::sys::signal::Signal;
 use nix::unistd::{User, geteuid};
 use server_setup::tether::tie;
 use strategies::clock::Moment;
-use strategies::program::{Library, Program};
+use strategies::program::{Driver, Package};
 use tokio::process::Command;
 use tokio::time::{interval, sleep};
 use tracing::{debug, info};
 
+use crate::drivers::excerpt::errors_in;
+use crate::drivers::recipe::{IOREDIS, Recipe, Toolchain, lettuce};
 use crate::drivers::sources;
 use crate::os::cache;
 use crate::os::group_guard::GroupGuard;
@@ -27,20 +29,20 @@ const BUILT: &str = "built";
 /// killed build left there.
 const TEMPORARY: &str = "tmp";
 
-/// Returns the command that starts `program`, building the driver first if necessary. A build calls
+/// Returns the command that starts `driver`, building it first if necessary. A build calls
 /// `progress` every second.
 pub(crate) async fn command(
-    program: &Program,
+    driver: &Driver,
     mut progress: impl FnMut(String),
 ) -> Result<Vec<String>> {
-    let (library, version) = match program {
-        Program::Command(command, _) => return Ok(command.clone()),
-        Program::Library(library, version) => (*library, version),
+    let Some(&(library, ref version)) = driver.package.as_ref() else {
+        return Ok(driver.command().context("the driver has no command")?.0.to_vec());
     };
-    let checksum = sources::of(library)
+    let checksum = Recipe::of(library)
+        .files
         .iter()
         .fold(0, |sum, (_, text)| crc32c::crc32c_append(sum, text.as_bytes()));
-    let folder = format!("drivers/{}-{version}-{checksum:08x}", name(library));
+    let folder = format!("drivers/{}-{version}-{checksum:08x}", library.name());
     let usual = cache::directory().map(|it| it.join(&folder));
     // Check this first, so that drivers in a read-only cache are still used.
     if let Some(command) = usual.as_ref().and_then(|it| built(library, it)) {
@@ -53,7 +55,7 @@ pub(crate) async fn command(
     };
     let (began, mut ticks) = (Moment::now(), interval(Duration::from_secs(1)));
     let mut building = std::pin::pin!(cached(library, version, &directory));
-    let what = format!("the driver for {} {version}", name(library));
+    let what = format!("the driver for {} {version}", library.name());
     info!(log = %directory.join("build.log").display(), "building {what}");
     while Moment::now() < began + BUILD_TIMEOUT {
         tokio::select! {
@@ -65,16 +67,7 @@ pub(crate) async fn command(
     bail!("building {what} timed out; see {}/build.log", directory.display())
 }
 
-const fn name(library: Library) -> &'static str {
-    match library {
-        Library::Redisson => "redisson",
-        Library::Curator => "curator",
-        Library::Redsync => "redsync",
-        Library::RedisPy => "redis-py",
-    }
-}
-
-async fn cached(library: Library, version: &str, directory: &Path) -> Result<Vec<String>> {
+async fn cached(library: Package, version: &str, directory: &Path) -> Result<Vec<String>> {
     fs::create_dir_all(directory)
         .with_context(|| format!("could not create {}", directory.display()))?;
     // Another run may be building the same driver.
@@ -87,75 +80,56 @@ async fn cached(library: Library, version: &str, directory: &Path) -> Result<Vec
         return Ok(command);
     }
     fs::remove_dir_all(directory)?;
-    sources::write(sources::of(library), directory)?;
+    sources::write(Recipe::of(library).files, directory)?;
     fs::create_dir(directory.join(TEMPORARY))?;
-    match library {
-        Library::Redisson | Library::Curator => maven(library, version, directory).await?,
-        Library::Redsync => {
-            let go = "Go 1.21 or later";
-            step(
-                directory,
-                go,
-                &[
-                    "go",
-                    "get",
-                    "-modcacherw",
-                    &format!("github.com/go-redsync/redsync/v4@v{version}"),
-                ],
-            )
-            .await?;
-            step(
-                directory,
-                go,
-                &[
-                    "go",
-                    "build",
-                    "-mod=mod",
-                    "-modcacherw",
-                    "-buildvcs=false",
-                    "-o",
-                    "main",
-                    "./redsync",
-                ],
-            )
-            .await?;
-        }
-        Library::RedisPy => {
-            let python = "Python 3.9 or later with venv";
-            step(directory, python, &["python3", "-m", "venv", "venv"]).await?;
-            step(
-                directory,
-                python,
-                &[
-                    "venv/bin/python",
-                    "-m",
-                    "pip",
-                    "install",
-                    "--no-input",
-                    &format!("redis=={version}"),
-                ],
-            )
-            .await?;
-        }
-    }
+    compile(library, version, directory).await?;
     fs::write(directory.join(BUILT), "")?;
     info!("driver built");
     launch_command(library, directory).context("the build left nothing that can be started")
 }
 
-async fn maven(library: Library, version: &str, directory: &Path) -> Result<()> {
-    let (profile, version) =
-        (format!("-P{}", name(library)), format!("-Dlibrary.version={version}"));
-    let mut words = vec!["mvn", "--batch-mode", "--update-snapshots", &profile, &version];
-    // Java takes the home directory from the user database, not from `HOME`.
-    let home = User::from_uid(geteuid()).ok().flatten().map(|it| it.dir);
-    let own = format!("-Dmaven.repo.local={}", directory.with_file_name("maven").display());
-    words.extend(is_read_only(home, ".m2/repository").then_some(own.as_str()));
-    words.push("compile");
-    step(directory, "Maven and JDK 17 or later", &words).await
+async fn compile(library: Package, version: &str, directory: &Path) -> Result<()> {
+    let (toolchain, name) = (Recipe::of(library).toolchain, library.name());
+    // No word contains a space: a version is validated.
+    let run = async |line: &str, last: Option<String>| {
+        let words: Vec<_> = line.split(' ').chain(last.as_deref()).collect();
+        step(directory, toolchain.requirement(), &words).await
+    };
+    match toolchain {
+        Toolchain::Maven { .. } => {
+            // Java takes the home directory from the user database, not from `HOME`.
+            let home = User::from_uid(geteuid()).ok().flatten().map(|it| it.dir);
+            let own = format!("-Dmaven.repo.local={}", directory.with_file_name("maven").display());
+            let client = lettuce(version).filter(|_| library == Package::Spring);
+            let client =
+                client.map(|it| format!(" -Dlettuce.version={it}.RELEASE")).unwrap_or_default();
+            let chosen = format!("-P{name} -Dlibrary.version={version}{client}");
+            let line = format!("mvn --batch-mode --update-snapshots {chosen} compile");
+            run(&line, is_read_only(home, ".m2/repository").then_some(own)).await
+        }
+        Toolchain::Go { module } => {
+            run(&format!("go get -modcacherw {module}@v{version}"), None).await?;
+            let flags = "-mod=mod -modcacherw -buildvcs=false -trimpath";
+            run(&format!("go build {flags} -o main ./{name}"), None).await
+        }
+        Toolchain::Pip { distribution, .. } => {
+            run("python3 -m venv venv", None).await?;
+            run(
+                &format!("venv/bin/python -m pip install --no-input {distribution}=={version}"),
+                None,
+            )
+            .await
+        }
+        Toolchain::Npm => {
+            let cache = format!("--cache={}", directory.with_file_name("npm").display());
+            let flags = "--prefix . --ignore-scripts --no-audit --no-fund";
+            let line = format!("npm install {flags} {name}@{version} {IOREDIS}");
+            run(&line, is_read_only(cache::variable("HOME"), ".npm").then_some(cache)).await
+        }
+    }
 }
 
-fn built(library: Library, directory: &Path) -> Option<Vec<String>> {
+fn built(library: Package, directory: &Path) -> Option<Vec<String>> {
     directory.join(BUILT).exists().then(|| launch_command(library, directory)).flatten()
 }
 
@@ -177,7 +151,7 @@ fn move_caches(command: &mut Command, directory: &Path) {
 
 /// The command that starts the driver built in `directory`. `None` if a file is missing, such as a
 /// jar that was removed from Maven's repository.
-fn launch_command(library: Library, directory: &Path) -> Option<Vec<String>> {
+fn launch_command(library: Package, directory: &Path) -> Option<Vec<String>> {
     let file = |name: &str| {
         Some(directory.join(name)).filter(|path| path.exists())?.into_os_string().into_string().ok()
     };
@@ -201,16 +175,16 @@ fn launch_command(library: Library, directory: &Path) -> Option<Vec<String>> {
             .to_vec(),
         )
     };
-    match library {
-        Library::Redisson => java("lockbench.RedissonDriver"),
-        Library::Curator => java("lockbench.CuratorDriver"),
-        Library::Redsync => Some(vec![file("main")?]),
-        Library::RedisPy => Some(vec![file("venv/bin/python")?, file("redis_py.py")?]),
+    match Recipe::of(library).toolchain {
+        Toolchain::Maven { main_class } => java(main_class),
+        Toolchain::Go { .. } => Some(vec![file("main")?]),
+        Toolchain::Pip { script, .. } => Some(vec![file("venv/bin/python")?, file(script)?]),
+        Toolchain::Npm => Some(vec!["node".to_owned(), file(&format!("{}.mjs", library.name()))?]),
     }
 }
 
 async fn step(directory: &Path, toolchain: &str, words: &[&str]) -> Result<()> {
-    const NOT_FOUND: [&str; 7] = [
+    const NOT_FOUND: [&str; 8] = [
         "Could not find artifact",
         "Could not resolve dependencies",
         "unknown revision",
@@ -218,11 +192,20 @@ async fn step(directory: &Path, toolchain: &str, words: &[&str]) -> Result<()> {
         "404 Not Found",
         "410 Gone",
         "No matching distribution",
+        "No matching version",
     ];
     let (program, path) = (words[0], directory.join("build.log"));
     let log = File::options().create(true).append(true).open(&path)?;
     info!("running `{}`", words.join(" "));
     let mut command = Command::new(program);
+    // `scripts/setup` installs a tool here if that of the system is too old.
+    if let Some(own) = server_setup::data_directory()
+        .map(|it| it.join(program).join("bin").join(program))
+        .filter(|it| it.is_file())
+    {
+        command = Command::new(own);
+        command.env_remove("GOROOT");
+    }
     command
         .args(&words[1..])
         .current_dir(directory)
@@ -244,14 +227,10 @@ async fn step(directory: &Path, toolchain: &str, words: &[&str]) -> Result<()> {
         return Ok(());
     }
     let output = fs::read_to_string(&path).unwrap_or_default();
-    if NOT_FOUND.iter().any(|phrase| output.contains(phrase)) {
-        bail!(
-            "this version was not found; check `version` and access to the package registry (log: {})",
-            path.display()
-        );
-    }
-    bail!(
-        "`{program}` failed; it needs {toolchain}, a supported `version`, and access to the package registry (log: {})",
-        path.display()
-    )
+    let problem = if NOT_FOUND.iter().any(|phrase| output.contains(phrase)) {
+        "this version was not found; check `version` and".to_owned()
+    } else {
+        format!("`{program}` failed; it needs {toolchain}, a supported `version`, and")
+    };
+    bail!("{problem} access to the package registry (log: {}){}", path.display(), errors_in(&path))
 }

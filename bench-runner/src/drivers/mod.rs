@@ -6,4 +6,5 @@ mod excerpt;
 pub(crate) mod inputs;
 pub(crate) mod pool;
 pub(crate) mod process;
+pub(crate) mod recipe;
 pub(crate) mod sources;

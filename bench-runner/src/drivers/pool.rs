@@ -11,7 +11,7 @@ use nix::sys::signal::Signal;
 use results::history::injection::property::Property;
 use results::history::trial::AgentFacts;
 use results::history::trial::DriverFacts;
-use strategies::program::{Driver, Program};
+use strategies::program::Driver;
 
 use crate::drivers::build;
 use crate::drivers::inputs::DriverInputs;
@@ -115,7 +115,7 @@ impl Drivers {
         let name = format!("driver-{}", self.started);
         let directory = self.sockets.join(&name);
         std::fs::create_dir(&directory)?;
-        let command = build::command(&driver.program, drop).await?;
+        let command = build::command(driver, drop).await?;
         let own = self.inputs.environment(&driver.env).into_iter();
         let mut env: Vec<(&str, _)> = own.map(|(name, it)| (&**name, it.into())).collect();
         if let Some(clock) = clock {
@@ -123,11 +123,7 @@ impl Drivers {
         }
         let log = self.logs.join(name + ".log");
         let mut process = DriverProcess::spawn(&command, env, &directory, log, &self.secrets())?;
-        let limit = match driver.program {
-            Program::Command(_, limit) => limit,
-            Program::Library(..) => START_TIMEOUT,
-        };
-        process.greet(limit).await?;
+        process.greet(driver.command().map_or(START_TIMEOUT, |it| it.1)).await?;
         Ok(process)
     }
 

@@ -7,7 +7,6 @@ use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::Path;
 
 use anyhow::{Context as _, Result};
-use strategies::program::Library;
 
 /// Paths in a project, with their contents.
 pub(crate) type Files = &'static [(&'static str, &'static str)];
@@ -19,6 +18,7 @@ macro_rules! files {
         const { &[$(([$($target,)? $source][0], include_str!(concat!("../../../drivers/", $language, "/", $source)))),+] }
     };
 }
+pub(super) use files;
 
 pub(crate) const JAVA_EXAMPLE: Files = files!("java":
     "example/MyLock.java" as "src/main/java/lockbench/MyLock.java", "Driver.java" as "src/main/java/lockbench/Driver.java",
@@ -28,21 +28,9 @@ pub(crate) const GO_EXAMPLE: Files = files!("go":
     "example/run" as "run", "../scenario.yaml" as "scenario.yaml");
 pub(crate) const PYTHON_EXAMPLE: Files = files!("python":
     "my_lock.py", "driver.py", "requirements.txt", "run", "../scenario.yaml" as "scenario.yaml");
-
-pub(super) const fn of(library: Library) -> Files {
-    match library {
-        Library::Redisson => {
-            files!("java": "pom.xml", "Driver.java", "redisson/RedissonDriver.java", "redisson/Lock.java")
-        }
-        Library::Curator => {
-            files!("java": "pom.xml", "Driver.java", "curator/CuratorDriver.java", "curator/Permits.java")
-        }
-        Library::Redsync => {
-            files!("go": "go.mod", "go.sum", "driver/driver.go", "driver/redis.go", "redsync/main.go")
-        }
-        Library::RedisPy => files!("python": "driver.py", "redis_py.py"),
-    }
-}
+pub(crate) const NODE_EXAMPLE: Files = files!("node":
+    "example/my-lock.mjs" as "my-lock.mjs", "driver.mjs", "redis.mjs", "example/package.json" as "package.json",
+    "example/run" as "run", "../scenario.yaml" as "scenario.yaml");
 
 /// Writes `files` into `directory`, and overwrites nothing.
 pub(crate) fn write(files: Files, directory: &Path) -> Result<()> {

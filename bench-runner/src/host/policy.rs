@@ -2,9 +2,10 @@
 //! decide this.
 
 use anyhow::{Context as _, Result, ensure};
+use clap::builder::PossibleValuesParser;
 use results::text::escape::shell;
-use strategies::catalog::roster;
-use strategies::program::Program;
+use strategies::catalog::{DRIVERS, roster};
+use strategies::program::Driver;
 
 use crate::plan::Chosen;
 
@@ -15,11 +16,17 @@ pub(super) struct Policy {
     #[arg(long, value_name = "COMMAND", value_parser = command)]
     allow_exec: Vec<Box<[String]>>,
     /// Allow downloading, building and running this library driver; repeatable.
-    #[arg(long, value_name = "STRATEGY", value_parser = ["java-redisson", "java-curator", "go-redsync", "python-redis"])]
+    #[arg(long, value_name = "STRATEGY", value_parser = libraries())]
     allow_driver: Vec<String>,
     /// Allow the `env` of an `external` command to set this variable; repeatable.
     #[arg(long, value_name = "NAME")]
     allow_env: Vec<String>,
+}
+
+/// The strategies with an embedded driver, which are those that need no option.
+fn libraries() -> PossibleValuesParser {
+    let embedded = DRIVERS.iter().filter(|it| (it.build)(&serde_json::Value::Null).is_ok());
+    PossibleValuesParser::new(embedded.map(|it| it.name))
 }
 
 fn command(text: &str) -> Result<Box<[String]>, &'static str> {
@@ -30,17 +37,17 @@ fn command(text: &str) -> Result<Box<[String]>, &'static str> {
 }
 
 impl Policy {
-    /// Returns the program of the strategy's driver (its client library process), if it has one.
+    /// Returns the strategy's driver (its client library process), if it has one.
     /// Fails if the host does not allow it.
-    pub(super) fn admit(&self, Chosen { name, options }: &Chosen) -> Result<Option<Program>> {
+    pub(super) fn admit(&self, Chosen { name, options }: &Chosen) -> Result<Option<Driver>> {
         let entry = roster::find(name).with_context(|| format!("{name} is not in this build"))?;
         let Some(driver) = (entry.build)(options)?.driver().cloned() else { return Ok(None) };
         let mut missing = Vec::new();
-        match &driver.program {
-            Program::Library(..) if !self.allow_driver.contains(name) => {
+        match driver.command() {
+            None if !self.allow_driver.contains(name) => {
                 missing.push(format!("--allow-driver {name}"));
             }
-            Program::Command(words, _) if !self.allow_exec.iter().any(|it| **it == **words) => {
+            Some((words, _)) if !self.allow_exec.iter().any(|it| **it == *words) => {
                 let command = shlex::try_join(words.iter().map(String::as_str))?;
                 missing.push(format!("--allow-exec {}", shell(command)));
             }
@@ -54,6 +61,6 @@ impl Policy {
             "the driver of {name} is not allowed here; if you trust it, restart the host with {}",
             missing.join(" ")
         );
-        Ok(Some(driver.program))
+        Ok(Some(driver))
     }
 }

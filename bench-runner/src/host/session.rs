@@ -74,10 +74,10 @@ impl Session<'_> {
                 bucket::upload(self.broker, &object, content).await.map(|()| Value::Null)
             }
             Command::Build(strategies) => {
-                let programs: Result<Vec<_>> =
+                let drivers: Result<Vec<_>> =
                     strategies.iter().map(|it| self.policy.admit(it)).collect();
-                for program in programs?.iter().flatten() {
-                    build::command(program, drop).await?;
+                for driver in drivers?.iter().flatten() {
+                    build::command(driver, drop).await?;
                 }
                 Ok(Value::Null)
             }

@@ -3,7 +3,6 @@
 
 use itertools::Itertools;
 use strategies::net::address::ServerAddress;
-use strategies::program::Program;
 
 use crate::plan::{Backends, Cell, Plan};
 
@@ -60,11 +59,9 @@ impl Plan {
 
     /// Describes the first setting that runs code chosen by the scenario, if there is one.
     pub(crate) fn executes(&self) -> Option<String> {
-        let command = self.resolved().find_map(|cell| match &cell.strategy.driver()?.program {
-            Program::Command(words, _) => {
-                Some(format!("`external` runs the command {:?}", words[0]))
-            }
-            Program::Library(..) => None,
+        let command = self.resolved().find_map(|cell| {
+            let (words, _) = cell.strategy.driver()?.command()?;
+            Some(format!("`external` runs the command {:?}", words[0]))
         });
         let mut all = self.cells.iter().map(|cell| self.backends_of(cell)).chain([&self.backends]);
         command.or_else(|| {

@@ -9,7 +9,7 @@ use std::time::Duration;
 use results::history::injection::property::Property;
 use results::text::quantity::quantity;
 use strategies::probe::Point;
-use strategies::program::{Library, Program};
+use strategies::program::Package;
 use strategies::strategy::BackendKind;
 
 use crate::backends::capability::Capability;
@@ -186,8 +186,7 @@ pub fn nonsense(scenario: &Scenario, fault: &FaultAt, pair: &Pair) -> Option<&'s
     };
     fault.wanted.iter().find_map(|wanted| match wanted.entry.target {
         Target::Clock if wanted.word(OF.name) == Some(CLIENT) => {
-            let go =
-                matches!(pair.strategy.driver()?.program, Program::Library(Library::Redsync, _));
+            let go = pair.strategy.driver()?.runs(Package::Redsync);
             go.then_some("Go does not read its clock through libc, so that clock cannot be set")
         }
         Target::Link if wanted.word(LINK.name) == Some(REGISTER) => {

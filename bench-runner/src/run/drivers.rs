@@ -38,7 +38,7 @@ pub(super) async fn build(plan: &Plan, display: &mut Display, fleet: Option<&Fle
         return fleet.build(plan).await;
     }
     for driver in plan.resolved().filter_map(|cell| cell.strategy.driver().cloned()) {
-        build::command(&driver.program, |status| display.status(status)).await?;
+        build::command(&driver, |status| display.status(status)).await?;
     }
     Ok(())
 }

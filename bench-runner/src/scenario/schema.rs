@@ -81,8 +81,10 @@ fn items(axis: &str, definitions: &mut Map<String, Value>) -> Value {
         let Some(block) = block else { continue };
         let mut block = embed(name, block.clone(), takes_lock_keys, definitions);
         if axis == "strategies" {
-            let homes =
-                catalog::under_test().filter(|kind| name == "external" || HOMES.contains(kind));
+            let homes = catalog::under_test().filter(|kind| {
+                let quorum = *kind == BackendKind::RedisQuorum && name.starts_with("node-");
+                name == "external" || quorum || HOMES.contains(kind)
+            });
             block["properties"][homes::KEY] =
                 json!({ "enum": homes.map(BackendKind::name).collect::<Vec<_>>() });
         }

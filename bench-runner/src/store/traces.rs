@@ -58,10 +58,11 @@ impl SavedRun {
             || cell.entry.needs.iter().any(|kind| supports(*kind, Capability::Sessions));
         let length = facts.renewed_lease_ns.map_or(cell.lock.lease, Duration::from_nanos);
         let renews = cell.lock.renewed && cell.entry.renews && !driver;
+        let expires = cell.strategy.lapses() || cell.strategy.driver().is_some_and(|it| it.no_leak);
         Some(if sessions {
             let granted = granted.map(|it| Duration::from_micros(it.granted_us));
             LeaseTerm::Session(granted.or_else(|| asked(&*cell.strategy)))
-        } else if !(cell.strategy.lapses() || renews) || cell.entry.needs.is_empty() {
+        } else if !(expires || renews) || cell.entry.needs.is_empty() {
             LeaseTerm::Endless
         } else if cell.lock.renewed {
             LeaseTerm::Renewed(length)

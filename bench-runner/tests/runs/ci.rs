@@ -47,6 +47,36 @@ fn gate_script_sets_the_exit_code_and_writes_every_report() {
     }
 }
 
+/// Runs the step from the manual. `gh` is a script that records its arguments and lists `$IDS`.
+#[test]
+fn the_documented_workflow_keeps_one_comment() {
+    let page = fs::read_to_string(root().join("docs/ci.md")).unwrap();
+    let step = page.split("        run: |\n").nth(1).unwrap().split("```").next().unwrap();
+    let gh = r#"gh() { if [ "$2" = --paginate ]; then echo "$IDS"; else echo "$4 $5"; cat comment.md; fi; }"#;
+    let bench = Bench::new(SCENARIO);
+    let comment = |ids: &str| {
+        let done = Command::new("bash")
+            .args(["-ec", &format!("{gh}\n{step}")])
+            .envs([("IDS", ids), ("ISSUES", "issues"), ("NUMBER", "7")])
+            .current_dir(bench.folder.path())
+            .output()
+            .unwrap();
+        assert!(done.status.success(), "{done:?}");
+        String::from_utf8(done.stdout).unwrap()
+    };
+    let first = comment("");
+    assert!(
+        first.starts_with("POST issues/7/comments\n<!-- lockbench -->\nlockbench wrote no report"),
+        "{first}"
+    );
+    assert_eq!(gate(&bench, &["scenario.yaml"]).status.code(), Some(0));
+    let report = fs::read_to_string(bench.folder.path().join("runs/report.md")).unwrap();
+    assert_eq!(
+        comment("41\n52"),
+        format!("PATCH issues/comments/41\n<!-- lockbench -->\n{report}")
+    );
+}
+
 #[test]
 fn failed_start_leaves_no_stale_report() {
     let bench = Bench::new(SCENARIO);

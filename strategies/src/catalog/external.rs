@@ -116,13 +116,11 @@ fn build(block: &Value) -> Result<Box<dyn Strategy>, OptionError> {
     let filled = options::filled(&options);
     let Options { command, env, tokens, renews, verifies_release, objects, .. } = options;
     let driver = Driver {
-        program: Program::Command(command, options.start_timeout.0),
         tokens,
         renews,
         verifies_release,
-        no_leak: true,
         env,
-        config: None,
+        ..Driver::of(Program::Command(command, options.start_timeout.0))
     };
     let modes = match options.kind {
         Kind::Lock => Modes::EXCLUSIVE,

@@ -10,7 +10,7 @@ use crate::driver::strategy::{CLAIMS, DriverStrategy};
 use crate::driver::version::library;
 use crate::entry_base::BASE;
 use crate::options;
-use crate::program::{Driver, Library};
+use crate::program::Package;
 use crate::strategy::{BackendKind, Entry, OptionError, Strategy};
 
 pub(super) const ENTRY: Entry = Entry {
@@ -46,7 +46,7 @@ impl Default for Options {
 
 fn build(block: &Value) -> Result<Box<dyn Strategy>, OptionError> {
     let options: Options = options::read(block)?;
-    let driver = Driver::of(library(Library::Redsync, &options.version)?);
+    let driver = library(Package::Redsync, &options.version)?;
     Ok(Box::new(DriverStrategy {
         poll_interval: Some(Duration::from_millis(50)),
         ..DriverStrategy::new(driver, &super::redlock::ENTRY, options::filled(&options))?

@@ -8,7 +8,7 @@ use crate::driver::strategy::{CLAIMS, DriverStrategy};
 use crate::driver::version::library;
 use crate::entry_base::BASE;
 use crate::options;
-use crate::program::{Driver, Library};
+use crate::program::{Driver, Package};
 use crate::strategy::{BackendKind, Entry, OptionError, Strategy};
 use crate::units::Period;
 
@@ -67,10 +67,7 @@ fn build(block: &Value) -> Result<Box<dyn Strategy>, OptionError> {
         Kind::ReadWrite => &super::zookeeper_read_write_lock::ENTRY,
         Kind::Semaphore => &super::zookeeper_semaphore::ENTRY,
     };
-    let driver = Driver {
-        verifies_release: false,
-        ..Driver::of(library(Library::Curator, &options.version)?)
-    };
+    let driver = Driver { verifies_release: false, ..library(Package::Curator, &options.version)? };
     Ok(Box::new(DriverStrategy {
         session: Some(("session-timeout", options.session_timeout.0)),
         ..DriverStrategy::new(driver, twin, options::filled(&options))?

@@ -8,7 +8,7 @@ use crate::driver::strategy::{CLAIMS, DriverStrategy};
 use crate::driver::version::library;
 use crate::entry_base::BASE;
 use crate::options;
-use crate::program::{Driver, Library};
+use crate::program::{Driver, Package};
 use crate::strategy::{BackendKind, Entry, OptionError, Strategy};
 use crate::units::Period;
 
@@ -95,7 +95,7 @@ fn build(block: &Value) -> Result<Box<dyn Strategy>, OptionError> {
         verifies_release: owned,
         no_leak: owned,
         config: options.config.clone(),
-        ..Driver::of(library(Library::Redisson, &options.version)?)
+        ..library(Package::Redisson, &options.version)?
     };
     Ok(Box::new(DriverStrategy {
         session: Some(("watchdog-timeout", options.watchdog_timeout.0)),

@@ -11,7 +11,10 @@ mod external;
 mod go_redsync;
 mod java_curator;
 mod java_redisson;
+mod java_spring;
 mod no_lock;
+mod node_redis_semaphore;
+mod node_redlock;
 #[cfg(feature = "postgres")]
 mod postgres_advisory_lock;
 mod python_redis;
@@ -47,8 +50,11 @@ use crate::strategy::Entry;
 pub static DRIVERS: &[&Entry] = &[
     &java_redisson::ENTRY,
     &java_curator::ENTRY,
+    &java_spring::ENTRY,
     &go_redsync::ENTRY,
     &python_redis::ENTRY,
+    &node_redlock::ENTRY,
+    &node_redis_semaphore::ENTRY,
     &external::ENTRY,
 ];
 

@@ -10,7 +10,7 @@ use crate::driver::strategy::{CLAIMS, DriverStrategy};
 use crate::driver::version::library;
 use crate::entry_base::BASE;
 use crate::options;
-use crate::program::{Driver, Library};
+use crate::program::{Driver, Package};
 use crate::strategy::{BackendKind, Entry, OptionError, Strategy};
 
 pub(super) const ENTRY: Entry = Entry {
@@ -45,8 +45,7 @@ impl Default for Options {
 
 fn build(block: &Value) -> Result<Box<dyn Strategy>, OptionError> {
     let options: Options = options::read(block)?;
-    let driver =
-        Driver { renews: false, ..Driver::of(library(Library::RedisPy, &options.version)?) };
+    let driver = Driver { renews: false, ..library(Package::RedisPy, &options.version)? };
     Ok(Box::new(DriverStrategy {
         poll_interval: Some(Duration::from_millis(100)),
         ..DriverStrategy::new(driver, &super::redis_lua::ENTRY, options::filled(&options))?

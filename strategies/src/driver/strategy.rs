@@ -35,6 +35,8 @@ pub(crate) struct DriverStrategy {
     /// The names of the lock's objects on the server, or empty to use those of `twin`. `KEY` stands
     /// for the name of the lock.
     pub(crate) objects: Vec<String>,
+    /// The channels of a lock, if they are not those of `twin`.
+    pub(crate) channels: Option<fn(&str) -> Vec<String>>,
     /// The name and value of the library's session or watchdog timeout option, which defaults to
     /// the scenario's lease.
     pub(crate) session: Option<(&'static str, Duration)>,
@@ -52,6 +54,7 @@ impl DriverStrategy {
             modes: twin.modes(),
             twin,
             objects: Vec::new(),
+            channels: None,
             session: None,
             idle_connections: 0,
             poll_interval: None,
@@ -106,7 +109,7 @@ impl Strategy for DriverStrategy {
     }
 
     fn channels(&self, key: &str) -> Vec<String> {
-        self.twin.channels(key)
+        self.channels.map_or_else(|| self.twin.channels(key), |of| of(key))
     }
 
     fn session_option(&self) -> Option<&'static str> {

@@ -1,19 +1,21 @@
 //! Validates library versions, which are passed to build tools and used in file names.
 
-use crate::program::{Library, Program};
+use crate::program::{Driver, Package};
 use crate::strategy::OptionError;
 
-/// Returns the program that runs `library` at `version`. Fails unless `version` is one exact
+/// Returns the driver of `package` at `version`. Fails unless `version` is one exact
 /// release, rather than a range, a path or a command-line option.
-pub(crate) fn library(library: Library, version: &str) -> Result<Program, OptionError> {
+pub(crate) fn library(package: Package, version: &str) -> Result<Driver, OptionError> {
     let bare = version.strip_prefix('v').unwrap_or(version);
     let word = |part: &str| !part.is_empty() && part.bytes().all(|it| it.is_ascii_alphanumeric());
+    let parts: Vec<&str> = bare.split(['.', '-']).collect();
+    let is_number = |part: &&str| part.starts_with(|it: char| it.is_ascii_digit());
     if bare.len() <= 40
-        && bare.starts_with(|it: char| it.is_ascii_digit())
         && bare.matches('.').count() >= 2
-        && bare.split(['.', '-']).all(word)
+        && parts.iter().take(3).all(is_number)
+        && parts.iter().all(|it| word(it) && !it.ends_with(['x', 'X']))
     {
-        return Ok(Program::Library(library, bare.to_owned()));
+        return Ok(Driver::embedded(package, bare));
     }
     Err(OptionError {
         path: "version".to_owned(),
@@ -27,13 +29,17 @@ mod tests {
 
     #[test]
     fn only_exact_releases_are_accepted() {
-        for good in ["3.45.1", "v4.13.0", "6.0.0b1", "4.0.0-RC1"] {
-            assert!(library(Library::Redisson, good).is_ok(), "{good}");
+        for good in ["3.45.1", "v4.13.0", "6.0.0b1", "4.0.0-RC1", "5.0.0-beta.2"] {
+            assert!(library(Package::Redisson, good).is_ok(), "{good}");
         }
         for bad in [
             "",
             "LATEST",
             "4.8",
+            "3.27.x",
+            "3.X.1",
+            "3.27.0.x",
+            "3.27.latest",
             "[3.0.0,)",
             "1.0.0;id",
             "1.0.0/../x",
@@ -43,7 +49,7 @@ mod tests {
             "1.0.0 x",
             "1.0.0\n",
         ] {
-            assert!(library(Library::Redisson, bad).is_err(), "{bad}");
+            assert!(library(Package::Redisson, bad).is_err(), "{bad}");
         }
     }
 }

@@ -20,7 +20,7 @@ use results::audit::Outcome;
 use results::audit::message::{Code, Message};
 use results::audit::timeline::{Step, condensed};
 use strategies::clock::Moment;
-use strategies::program::{Library, Program};
+use strategies::program::Package;
 use strategies::strategy::{BackendKind, Endpoints};
 use strategies::units::Period;
 
@@ -179,9 +179,7 @@ impl<'t> Rig<'t> {
     pub(super) fn finds_master(&self) -> bool {
         let driver = self.subject.cell.strategy.driver();
         self.backend.get() == self.subject.home
-            || driver.is_none_or(|it| {
-                matches!(it.program, Program::Library(Library::Redisson, _)) && it.config.is_none()
-            })
+            || driver.is_none_or(|it| it.runs(Package::Redisson) && it.config.is_none())
     }
 
     async fn route(&self) -> Result<Route> {

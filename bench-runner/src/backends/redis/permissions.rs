@@ -69,7 +69,7 @@ impl Permissions {
             permissions.keys.extend(lock.channels(&all));
             permissions.channels.extend(lock.channels(&all));
             if let Some(driver) = lock.driver() {
-                permissions.add_driver(&driver.program, kind, &all);
+                permissions.add_driver(driver, kind, &all);
             }
         }
         permissions.commands = permissions.commands.into_iter().unique().collect();

@@ -3,7 +3,6 @@
 
 use std::io::ErrorKind;
 
-use strategies::program::Program;
 use strategies::strategy::{BackendKind, ServerAddress};
 use tokio::net::TcpStream;
 use tokio::time::timeout;
@@ -26,8 +25,7 @@ pub(super) async fn check<'a>(
         return Ok(());
     }
     let needed = largest(plan, BackendKind::ZooKeeper, |cell| {
-        let own =
-            cell.strategy.driver().is_some_and(|it| matches!(it.program, Program::Command(..)));
+        let own = cell.strategy.driver().is_some_and(|it| it.command().is_some());
         if own { 0 } else { cell.clients.instances.into() }
     });
     let mut admitted = 0;

@@ -37,4 +37,6 @@ pub enum Language {
     Go,
     /// With redis-py.
     Python,
+    /// With ioredis.
+    Node,
 }

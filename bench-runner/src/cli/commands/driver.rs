@@ -38,6 +38,7 @@ fn new(language: Language, directory: &Path) -> Result<Exit> {
         Language::Java => sources::JAVA_EXAMPLE,
         Language::Go => sources::GO_EXAMPLE,
         Language::Python => sources::PYTHON_EXAMPLE,
+        Language::Node => sources::NODE_EXAMPLE,
     };
     if let Some(path) =
         files.iter().map(|(name, _)| directory.join(name)).find(|path| path.exists())

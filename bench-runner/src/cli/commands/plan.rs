@@ -9,13 +9,13 @@ use results::text::quantity::quantity;
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
 use std::time::Duration;
-use strategies::program::{Library, Program};
 
 use crate::backends::catalog;
 use crate::backends::redis::permissions::WELCOME;
 use crate::ceilings;
 use crate::cli::arguments::{PlanArgs, PlanFormat};
 use crate::cli::usage::read;
+use crate::drivers::recipe::Recipe;
 use crate::exit::Exit;
 use crate::os::terminal::{note, print};
 use crate::plan::Plan;
@@ -172,12 +172,9 @@ fn needs(plan: &Plan) -> BTreeSet<&'static str> {
             managed.filter_map(|(kind, _)| Some(catalog::provider(kind)?.protocol().product)),
         );
     }
-    names.extend(plan.resolved().filter_map(|cell| match cell.strategy.driver()?.program {
-        Program::Library(Library::Redisson | Library::Curator, _) => Some("maven"),
-        Program::Library(Library::Redsync, _) => Some("go"),
-        Program::Library(Library::RedisPy, _) => Some("python"),
-        Program::Command(..) => None,
-    }));
+    let packages =
+        plan.resolved().filter_map(|cell| Some(cell.strategy.driver()?.package.as_ref()?.0));
+    names.extend(packages.map(|it| Recipe::of(it).toolchain.name()));
     names
 }
 

@@ -6,14 +6,31 @@ use strategies::strategy::{BackendKind, Entry, Strategy};
 use crate::scenario::axes::Wanted;
 use crate::scenario::backends::homes::HOMES;
 use crate::scenario::syntax::diagnostic::ValidationError;
+use crate::scenario::syntax::yaml::{Node, Shape};
 
 /// The backends that the lock of `wanted` uses: those of its catalogue entry, or the one that
 /// `backend` selects. Fails if the lock cannot run on that one.
 pub fn needs(entry: &Entry, wanted: &Wanted) -> Result<Vec<BackendKind>, ValidationError> {
+    let kind = wanted.options.as_ref().and_then(|it| it.get("kind"));
+    if let Some(Node { shape: Shape::Scalar(kind), place }) = kind
+        && (entry.name, &*kind.text) == ("node-redis-semaphore", "redlock")
+    {
+        let quorum = wanted.home.as_ref().filter(|it| it.value == BackendKind::RedisQuorum);
+        return quorum.map(|it| vec![it.value]).ok_or_else(|| {
+            ValidationError::at(*place, "kind redlock needs independent servers")
+                .remedy("set `backend: redis-quorum`")
+        });
+    }
     let Some(home) = &wanted.home else { return Ok(entry.needs.to_vec()) };
     let in_cluster = home.value == BackendKind::RedisCluster;
     let compatible = match entry.needs {
         [BackendKind::Redis] => HOMES.contains(&home.value) || entry.name == "external",
+        // Many of its users give it a single client.
+        [BackendKind::RedisQuorum]
+            if entry.name == "node-redlock" && HOMES.contains(&home.value) =>
+        {
+            true
+        }
         // The masters of a Cluster have replicas too.
         [BackendKind::RedisReplicated] if in_cluster => true,
         needs => needs == [home.value],
@@ -51,10 +68,11 @@ pub fn needs(entry: &Entry, wanted: &Wanted) -> Result<Vec<BackendKind>, Validat
 pub fn scattered(wanted: &Wanted, strategy: &dyn Strategy) -> Option<ValidationError> {
     let home = wanted.home.as_ref().filter(|home| home.value == BackendKind::RedisCluster)?;
     let objects = strategy.objects("LOCK");
-    let apart = objects.iter().find(|object| slot_of(object) != slot_of("LOCK"))?;
+    let lock = objects.first()?;
+    let apart = objects.iter().find(|object| slot_of(object) != slot_of(lock))?;
     let name = wanted.name;
     let problem = format!(
-        "{name} uses {apart} as well as its lock key LOCK, and in a Cluster they may be on different servers"
+        "{name} uses {apart} as well as its lock key {lock}, and in a Cluster they may be on different servers"
     );
     Some(
         ValidationError::at(home.place, problem).remedy("remove `backend`, or choose another lock"),

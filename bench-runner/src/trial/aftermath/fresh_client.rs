@@ -14,7 +14,7 @@ use results::history::aftermath::Leftover;
 use strategies::clock::Moment;
 use strategies::lock::{AcquireRequest, Acquisition, LeasePolicy, LockClient, Mode};
 use strategies::probe::Silent;
-use strategies::program::{GRACE, Program};
+use strategies::program::GRACE;
 use strategies::strategy::{BackendKind, InstanceSetup};
 use tokio::time::{sleep, timeout};
 use workloads::workload::Demand;
@@ -61,7 +61,7 @@ struct Progress {
 /// The evidence for `cell` before any attempt; `None` if it has no driver.
 pub(super) fn untried(cell: &ResolvedCell) -> Option<FreshClient> {
     let mut evidence = FreshClient::default();
-    evidence.declared = matches!(cell.strategy.driver()?.program, Program::Command(..));
+    evidence.declared = cell.strategy.driver()?.command().is_some();
     evidence.quorum = cell.needs.contains(&BackendKind::RedisQuorum);
     evidence.expiry_ns = nanos(cell.lock.lease.max(asked(&*cell.strategy).unwrap_or_default()));
     Some(evidence)

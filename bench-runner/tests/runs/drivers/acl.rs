@@ -147,6 +147,17 @@ fn every_library_on(deployment: &Deployment) {
         let library = format!("python-redis: {{ BACKEND, version: {version} }}");
         deployment.denies_nothing(&library, (EXCLUSIVE, "20s"));
     }
+    for library in [
+        "java-spring: { BACKEND }",
+        "java-spring: { BACKEND, kind: pub-sub }",
+        "java-spring: { BACKEND, kind: pub-sub, version: 6.4.0 }",
+        "node-redlock: { BACKEND }",
+        "node-redis-semaphore: { BACKEND }",
+    ] {
+        deployment.denies_nothing(library, (EXCLUSIVE, RENEWED));
+    }
+    deployment
+        .denies_nothing("node-redis-semaphore: { BACKEND, kind: semaphore }", (PERMITS, RENEWED));
     for version in ["3.23.5", "3.45.1", "4.8.0"] {
         for (kind, load) in [
             ("lock", (EXCLUSIVE, RENEWED)),
@@ -181,7 +192,9 @@ fn acl_suffices_for_every_library_on_a_cluster() {
 
 #[test]
 fn acl_suffices_for_every_library_on_a_quorum() {
-    Deployment::quorum().denies_nothing("go-redsync", (EXCLUSIVE, RENEWED));
+    let libraries =
+        "go-redsync, node-redlock, node-redis-semaphore: { kind: redlock, backend: redis-quorum }";
+    Deployment::quorum().denies_nothing(libraries, (EXCLUSIVE, RENEWED));
 }
 
 #[test]

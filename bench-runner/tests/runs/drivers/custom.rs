@@ -26,7 +26,7 @@ fn project(language: &str) -> Bench {
 
 #[test]
 fn every_example_passes_its_own_gates() {
-    for language in ["java", "go", "python"] {
+    for language in ["java", "go", "python", "node"] {
         for cell in exactly(3, cells(&project(language), 0)) {
             assert_ne!(cell["verdict"], "violated", "{cell}");
         }

@@ -15,7 +15,8 @@ const LONG_TIMEOUTS: &str = "lock: { lease: 20s, acquire-timeout: 10s }";
 #[test]
 fn each_library_keeps_mutual_exclusion_and_reports_its_version() {
     let bench = cached(&scenario(&[
-        "strategies: [java-redisson, java-curator, go-redsync, python-redis: { version: 5.2.1 }]",
+        "strategies: [java-redisson, java-curator, go-redsync, python-redis: { version: 5.2.1 }, \
+         java-spring, node-redlock, node-redis-semaphore]",
         "backends: { zookeeper: { managed: { nodes: 1 } } }",
         "measure: 3s",
         ONE_AGENT,
@@ -23,15 +24,21 @@ fn each_library_keeps_mutual_exclusion_and_reports_its_version() {
     ]));
     assert_eq!(
         exits(&bench, 0, "plan scenario.yaml --format needs").stdout,
-        "go\nmaven\npython\nredis\nzookeeper\n"
+        "go\nmaven\nnode\npython\nredis\nzookeeper\n"
     );
     let cells = cells(&bench, 0);
     assert_eq!(
         cells.iter().map(|it| &it["driver"]["version"]).collect::<Vec<_>>(),
-        ["4.8.0", "5.9.0", "4.18.1", "5.2.1"]
+        ["4.8.0", "5.9.0", "4.18.1", "5.2.1", "7.2.1", "5.0.0-beta.2", "5.8.0"]
     );
+    let digests = &bench.run_json()["environment"]["driver_digests"];
     for cell in cells {
         assert_eq!(cell["verdict"], "valid", "{cell}");
+        assert_eq!(
+            digests[cell["id"].as_str().unwrap()][0].as_str().map(str::len),
+            Some(64),
+            "{cell}"
+        );
         assert!(cell["violations"]["lost-wake-up"].is_null(), "{cell}");
     }
     assert_reported(&bench, "text", "not checked: ");
@@ -102,6 +109,41 @@ fn every_kind_topology_and_oldest_version_works() {
 }
 
 #[test]
+fn every_kind_of_spring_and_node_lock_works() {
+    let variants = "variants:
+  spring:
+    strategies: [java-spring: { kind: pub-sub }, java-spring: { version: 5.5.13 }, java-spring: { version: 6.4.0 }]
+  node:
+    strategies:
+      - node-redlock: { version: 4.2.0, backend: redis }
+      - node-redis-semaphore: { kind: redlock, backend: redis-quorum }
+      - node-redis-semaphore: { version: 5.3.1 }
+  sentinel:
+    strategies: [java-spring: { backend: redis-replicated }, node-redlock: { backend: redis-replicated }]
+  cluster:
+    strategies: [java-spring: { backend: redis-cluster }, node-redis-semaphore: { backend: redis-cluster }]
+  permits:
+    strategies: [node-redis-semaphore: { kind: semaphore }]
+    workloads: [concurrency-limit: { limit: 2 }]";
+    let sentinels = "backends: { redis-replicated: { managed: { sentinels: 3 } } }";
+    let bench = cached(&scenario(&[variants, sentinels, "measure: 3s", ONE_AGENT, LONG_TIMEOUTS]));
+    assert_eq!(cells(&bench, 0).iter().map(|it| &it["verdict"]).collect::<Vec<_>>(), ["valid"; 11]);
+}
+
+#[test]
+fn a_lock_on_the_wrong_backend_is_rejected() {
+    for (options, remedy) in [
+        ("kind: redlock", "set `backend: redis-quorum`"),
+        ("backend: redis-quorum", "remove `backend`"),
+    ] {
+        let bench = Bench::new(&scenario(&[&format!(
+            "strategies: [node-redis-semaphore: {{ {options} }}]"
+        )]));
+        assert!(exits(&bench, 2, "plan scenario.yaml").stderr.contains(remedy), "{options}");
+    }
+}
+
+#[test]
 fn a_redisson_configuration_keeps_its_settings_but_not_its_server() {
     let (configured, target) = (
         RedisServer::start(&[]),
@@ -139,7 +181,7 @@ fn a_redisson_configuration_keeps_its_settings_but_not_its_server() {
 
 #[test]
 fn a_bad_version_or_a_missing_toolchain_names_its_remedy() {
-    for version in ["'[3.0.0,)'", "../1.2.3", "'1.2.3 -X'", "latest"] {
+    for version in ["'[3.0.0,)'", "../1.2.3", "'1.2.3 -X'", "latest", "3.27.x"] {
         let bench = Bench::new(&scenario(&[&format!(
             "strategies: [java-redisson: {{ version: {version} }}]"
         )]));
@@ -148,7 +190,11 @@ fn a_bad_version_or_a_missing_toolchain_names_its_remedy() {
     let bench = Bench::new(&scenario(&["strategies: [python-redis: { version: 0.99.99 }]"]));
     let ended = bench.start(lockbench().env("PATH", bench.folder.path()), &[]).ends();
     assert!(ended.code == Some(3) && ended.stderr.contains("install Python"), "{ended:?}");
-    assert!(exits(&bench, 3, "run scenario.yaml").stderr.contains("this version was not found"));
+    let error = exits(&bench, 3, "run scenario.yaml").stderr;
+    for words in ["this version was not found", "No matching distribution found for redis==0.99.99"]
+    {
+        assert!(error.contains(words), "{error}");
+    }
 }
 
 #[test]

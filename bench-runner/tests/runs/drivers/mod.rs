@@ -11,6 +11,7 @@ mod options;
 mod secrets;
 mod stuck;
 mod traces;
+mod worktree;
 
 use std::fs;
 use std::path::Path;

@@ -1,32 +1,46 @@
 //! The commands that client libraries send besides those of their locks. The tests in
 //! `runs::drivers::acl` check this list against the server's ACL log.
 
-use strategies::program::{Library, Program};
+use strategies::program::{Driver, Package, series};
 use strategies::strategy::BackendKind::{self, RedisCluster, RedisReplicated};
 
 use super::Permissions;
 
 impl Permissions {
-    /// Adds what the driver `program` needs on `kind`. `all` is the pattern of the run's keys.
-    pub(super) fn add_driver(&mut self, program: &Program, kind: BackendKind, all: &str) {
-        match program {
-            Program::Library(Library::Redisson, version) => self.add_redisson(version, kind, all),
-            Program::Library(Library::RedisPy, _) => {
+    /// Adds what `driver` needs on `kind`. `all` is the pattern of the run's keys.
+    pub(super) fn add_driver(&mut self, driver: &Driver, kind: BackendKind, all: &str) {
+        match &driver.package {
+            Some((Package::Redisson, version)) => self.add_redisson(version, kind, all),
+            Some((Package::RedisPy, _)) => {
                 self.commands.extend((kind == RedisCluster).then_some("COMMAND"));
                 self.sentinel.push("SENTINEL|MASTERS");
                 self.sends_setinfo = true;
             }
-            Program::Library(Library::Redsync, _) => self.sends_setinfo = true,
-            Program::Library(Library::Curator, _) => {}
-            Program::Command(..) => self.incomplete = true,
+            Some((Package::Redsync, _)) => self.sends_setinfo = true,
+            Some((Package::Spring, _)) => {
+                // Which of these it sends depends on its release and lock type.
+                self.unchecked.extend(["DEL", "SUBSCRIBE", "UNSUBSCRIBE", "PUNSUBSCRIBE"]);
+                self.since.insert(("8.4", "+delex"));
+                if kind == RedisCluster {
+                    self.commands.push("CLUSTER|NODES");
+                    self.unchecked.extend(["CLUSTER|MYID", "CLIENT|SETNAME"]);
+                }
+                self.sends_setinfo = true;
+            }
+            Some((Package::Redlock | Package::RedisSemaphore, _)) => {
+                self.unchecked.push("INFO");
+                self.commands.extend((kind == RedisCluster).then_some("CLUSTER|INFO"));
+                self.sentinel.push("SENTINEL|SENTINELS");
+                self.sends_setinfo = true;
+            }
+            _ => self.incomplete = true,
         }
     }
 
     fn add_redisson(&mut self, version: &str, kind: BackendKind, all: &str) {
         // Releases up to 3.37 always send `EVAL`. Newer ones cache scripts and need it only if
         // their configuration turns caching off, so there it is granted but not required.
-        let mut numbers = version.split('.').map(|it| it.parse::<u32>().ok());
-        let uncached = (numbers.next().flatten(), numbers.next().flatten()) <= (Some(3), Some(37));
+        let uncached = series(version) <= (3, 37);
         self.commands.extend(uncached.then_some("EVAL"));
         self.unchecked.extend(["EVAL", "EXISTS", "CLIENT|SETNAME"]);
         // The keys of its scripts differ between releases, but are all named after the lock.

@@ -7,7 +7,6 @@ use anyhow::Result;
 use itertools::Itertools;
 use results::text::escape::{plain, shell};
 use serde_json::{Value, json};
-use strategies::program::Program;
 
 use crate::cli::arguments::KubernetesArgs;
 use crate::plan::Plan;
@@ -163,9 +162,9 @@ impl Manifests<'_> {
         let mut allowed = BTreeSet::new();
         for cell in self.plan.resolved() {
             let Some(driver) = cell.strategy.driver() else { continue };
-            allowed.insert(match &driver.program {
-                Program::Library(..) => format!("--allow-driver={}", cell.entry.name),
-                Program::Command(words, _) => {
+            allowed.insert(match driver.command() {
+                None => format!("--allow-driver={}", cell.entry.name),
+                Some((words, _)) => {
                     format!("--allow-exec={}", shlex::try_join(words.iter().map(String::as_str))?)
                 }
             });

@@ -1,0 +1,103 @@
+//! `run --base`, and variants that load the same code.
+
+use std::fs;
+use std::process::Command;
+
+use super::{cached, edit, exits, write};
+use crate::support::Bench;
+
+const RUN: &str = "run scenario.yaml --allow-exec --base HEAD";
+
+pub(super) fn git(bench: &Bench, arguments: &str) -> String {
+    let done = Command::new("git")
+        .args([
+            "-c",
+            "user.name=test",
+            "-c",
+            "user.email=test@example.com",
+            "-c",
+            "commit.gpgsign=false",
+        ])
+        .args(arguments.split(' '))
+        .current_dir(bench.folder.path())
+        .output()
+        .unwrap();
+    assert!(done.status.success(), "{done:?}");
+    String::from_utf8(done.stdout).unwrap()
+}
+
+/// A repository with the Node.js example in `my-lock`, and a scenario that compares it with its base.
+fn repository() -> Bench {
+    let bench = cached("");
+    exits(&bench, 0, "driver new node my-lock");
+    write(
+        &bench,
+        &[
+            "strategies: [external: { command: [my-lock/run] }]",
+            "clients: { instances: 1, workers: 2 }",
+            "gates: []",
+            "variants: { base: { strategies: [external: { command: [base/my-lock/run] }] }, candidate: {} }",
+        ],
+    );
+    for command in ["init --quiet", "add my-lock", "commit --quiet -m lock"] {
+        git(&bench, command);
+    }
+    bench
+}
+
+#[test]
+fn the_base_is_checked_out_for_the_run_and_identical_code_is_named() {
+    let bench = repository();
+    let (base, identical) = (bench.folder.path().join("base"), "loaded identical code");
+    // What a killed run leaves behind.
+    git(&bench, "worktree add --quiet --detach base");
+    fs::write(bench.folder.path().join(".git/worktrees/base/lockbench"), "").unwrap();
+    exits(&bench, 0, RUN);
+    exits(&bench, 0, "judge runs/latest");
+    let report = exits(&bench, 0, "report runs/latest --format markdown").stdout;
+    assert!(report.contains(identical), "{report}");
+    assert!(report.contains(git(&bench, "rev-parse HEAD").trim()), "{report}");
+    assert!(!base.exists());
+
+    edit(&bench.folder.path().join("my-lock/my-lock.mjs"), "0.1.0", "0.2.0");
+    exits(&bench, 0, RUN);
+    let report = exits(&bench, 0, "report runs/latest --format markdown").stdout;
+    assert!(!report.contains(identical), "{report}");
+    let versions = [0, 1].map(|at| bench.run_json()["cells"][at]["driver"]["version"].clone());
+    assert_eq!(versions, ["0.1.0", "0.2.0"]);
+    assert_eq!(git(&bench, "worktree list").lines().count(), 1);
+}
+
+#[test]
+fn a_base_that_cannot_be_used_is_rejected_and_nothing_is_lost() {
+    let rejects = |bench: &Bench, command: &str, words: &str| {
+        let error = exits(bench, 2, command).stderr;
+        assert!(error.contains(words), "{error}");
+    };
+    let bench = repository();
+    let base = bench.folder.path().join("base");
+    rejects(&bench, &format!("{RUN}~1"), "raise the checkout's fetch depth");
+    rejects(&bench, "run scenario.yaml --base=--all", "no such commit");
+
+    git(&bench, "worktree add --quiet --detach base");
+    rejects(&bench, RUN, "./base already exists");
+    let marker =
+        fs::File::create(bench.folder.path().join(".git/worktrees/base/lockbench")).unwrap();
+    marker.lock().unwrap();
+    rejects(&bench, RUN, "another run is using ./base");
+    assert!(base.join("my-lock/run").exists());
+
+    git(&bench, "worktree remove base");
+    write(&bench, &[]);
+    rejects(&bench, RUN, "nothing uses the checkout of --base");
+    assert!(!base.exists());
+}
+
+#[test]
+fn a_driver_that_does_not_start_shows_why() {
+    let bench = cached("");
+    fs::write(bench.folder.path().join("lock.py"), "import no_such_module").unwrap();
+    write(&bench, &["strategies: [external: { command: [python3, lock.py] }]"]);
+    let error = exits(&bench, 3, "run scenario.yaml --allow-exec").stderr;
+    assert!(error.contains("No module named 'no_such_module'"), "{error}");
+}
