@@ -176,5 +176,5 @@ fn overlap_with_unknown_expiry_is_neither_within_nor_past_lease() {
     assert_eq!((finding.count, finding.within_lease, finding.past_lease), (1, 0, 0));
     let violation = &finding.violations[0];
     assert_eq!(violation.within_lease, None);
-    assert!(violation.what.ends_with("; lease validity is unknown"), "{violation:?}");
+    assert!(violation.what.ends_with("; lease expiry is not recorded"), "{violation:?}");
 }

@@ -60,7 +60,10 @@ impl Package {
             Self::Redsync => Library::Redsync,
             Self::RedisPy => Library::RedisPy,
             _ => {
-                return Program::Command(vec![format!("lockbench:{}", self.name())], Duration::ZERO);
+                return Program::Command(
+                    vec![format!("lockbench:{}", self.name())],
+                    Duration::ZERO,
+                );
             }
         };
         Program::Library(library, version)

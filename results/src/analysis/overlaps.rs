@@ -276,7 +276,7 @@ fn describe_late_write(earlier: &Hold, later: &Hold) -> (String, Vec<Event>) {
 
 fn describe(earlier: &Hold, later: &Hold, to: u64, within: Option<bool>) -> (String, Vec<Event>) {
     let lease = if within.is_none() {
-        "lease validity is unknown".to_owned()
+        "lease expiry is not recorded".to_owned()
     } else if later.start >= earlier.valid_until() {
         let late = Millis(later.start - earlier.valid_until());
         format!("the first lease had expired {late} before the second acquisition")

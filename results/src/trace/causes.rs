@@ -51,6 +51,16 @@ fn effect(hold: &Hold, took: Nanos, term: LeaseTerm) -> Option<String> {
     }
 }
 
+/// A sentence for an overlap at `at` of two holds whose expiry is not recorded, if the length of
+/// the lease shows that neither can have expired.
+pub(super) fn double_grant(lanes: &[Lane], at: Nanos, term: LeaseTerm) -> Option<&'static str> {
+    let (LeaseTerm::Fixed(_) | LeaseTerm::Renewed(_)) = term else { return None };
+    let holds = lanes.iter().filter(|it| it.named).flat_map(|it| &it.holds);
+    let requested = holds.map(Hold::request_sent).min()?;
+    (!term.can_expire_within(at.saturating_sub(requested)))
+        .then_some(" This is a double grant: both requested the lock less than one lease earlier.")
+}
+
 /// A sentence about `fault`, which ended before the operations of the trace.
 pub(super) fn earlier(fault: &FaultWindow) -> String {
     format!(" The last fault before it was {} on {}.", plain(&fault.fault), plain(&fault.target))

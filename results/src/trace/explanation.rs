@@ -72,7 +72,7 @@ fn detail(
             });
             let whose = match violation.within_lease {
                 Some(true) => "both leases were valid: the lock admitted two holders".to_owned(),
-                None => "lease validity is unknown".to_owned(),
+                None => "lease expiry is not recorded".to_owned(),
                 Some(false) if ran_out => {
                     format!("the lease of {victim} had expired, but it kept working")
                 }

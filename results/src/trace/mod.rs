@@ -21,7 +21,7 @@ use crate::history::HistoryError;
 use crate::history::event::Nanos;
 use crate::history::injection::Injection;
 use crate::history::trial::TrialFacts;
-use crate::history::verdict::Violation;
+use crate::history::verdict::{Violation, ViolationKind};
 use crate::text::escape::{plain, shell};
 use crate::trace::explanation::{explain, overcrowded};
 use crate::trace::fault_window::FaultWindow;
@@ -94,6 +94,17 @@ impl<'a> Trace<'a> {
         let (lanes, omitted) = testimony::involved(directory, facts, subject.violation)?;
         let limit = testimony::resource_limit(facts, subject.violation);
         let mut trace = Self::with(subject, lanes, &facts.injections, term, limit);
+        // Times of different hosts are only estimates.
+        let Violation { kind, within_lease, .. } = subject.violation;
+        if *kind == ViolationKind::MutualExclusion
+            && within_lease.is_none()
+            && facts.host.remote.is_empty()
+        {
+            let overlap = trace.breach.filter(|it| it.to > it.from);
+            trace
+                .why
+                .extend(overlap.and_then(|it| causes::double_grant(&trace.lanes, it.from, term)));
+        }
         if omitted > 0 {
             trace.why = format!("{} Holders not shown: {omitted}.", trace.why);
         }

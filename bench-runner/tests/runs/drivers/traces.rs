@@ -14,6 +14,25 @@ fn a_fixed_lease_is_shown() {
     cells(&bench, 1);
     for trace in first(&bench, "mutual-exclusion") {
         assert!(trace.contains("with a 100ms lease") && !trace.contains("no expiry"), "{trace}");
+        assert!(!trace.contains("double grant"), "{trace}");
+    }
+}
+
+/// Its strategy never lapses, because of its lock in the process, but its key does expire.
+#[test]
+fn a_lock_that_the_server_lost_is_a_double_grant() {
+    let bench = cached(&scenario(&[
+        "strategies: [java-spring]",
+        "workloads: [lock-only: { keys: 1, hold: 2s }]",
+        "clients: { agents: 1, instances: 2, workers: 1 }",
+        "lock: { lease: 60s, acquire-timeout: 10s }",
+        "faults: [flush-all: { at: 500ms, every: 1300ms }]",
+        "measure: 6s",
+        "gates: []",
+    ]));
+    cells(&bench, 0);
+    for trace in first(&bench, "mutual-exclusion") {
+        assert!(trace.contains("with a 60s lease") && trace.contains("a double grant"), "{trace}");
     }
 }
 
