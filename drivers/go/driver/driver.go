@@ -2,12 +2,15 @@
 package driver
 
 import (
+	"crypto/sha256"
 	"encoding/json"
 	"fmt"
 	"io"
 	"log"
 	"net"
 	"os"
+	"runtime/debug"
+	"strings"
 	"sync"
 	"time"
 )
@@ -97,7 +100,7 @@ func (d *Driver) converse(connection net.Conn) {
 		}
 		answer, err := d.answer(next, held)
 		if err != nil {
-			answer = reply{"result": "error", "message": err.Error()}
+			answer = reply{"result": "error", "message": withCause(err)}
 		}
 		if out.Encode(answer) != nil {
 			return
@@ -105,12 +108,24 @@ func (d *Driver) converse(connection net.Conn) {
 	}
 }
 
-func (d *Driver) answer(r request, held map[uint64]*Held) (reply, error) {
+func (d *Driver) answer(r request, held map[uint64]*Held) (_ reply, failure error) {
+	defer func() {
+		if value := recover(); value != nil {
+			log.Printf("panic: %v\n%s", value, debug.Stack())
+			failure = fmt.Errorf("panic: %v", value)
+			if err, ok := value.(error); ok {
+				failure = fmt.Errorf("panic: %w", err)
+			}
+		}
+	}()
 	switch r.Op {
 	case "hello":
-		return reply{
-			"result": "hello", "protocol": 1, "library": d.Library, "version": d.Version, "clock_ms": time.Now().UnixMilli(),
-		}, nil
+		hello := reply{"result": "hello", "protocol": 1, "library": d.Library, "version": d.Version}
+		if sum, err := digest(); err == nil {
+			hello["digest"] = sum
+		}
+		hello["clock_ms"] = time.Now().UnixMilli()
+		return hello, nil
 	case "open":
 		client, err := d.Open(r.Open)
 		d.clients.Store(r.Client, client)
@@ -132,4 +147,36 @@ func (d *Driver) answer(r request, held map[uint64]*Held) (reply, error) {
 		return reply{"result": "closed"}, client.(Client).Close()
 	}
 	return nil, fmt.Errorf("unknown op %q", r.Op)
+}
+
+// digest is the SHA-256 of the running binary, even if a later build has replaced its file.
+var digest = sync.OnceValues(func() (string, error) {
+	binary, err := os.ReadFile("/proc/self/exe")
+	return fmt.Sprintf("%x", sha256.Sum256(binary)), err
+})
+
+// withCause returns the message of err, preceded by each root cause that it leaves out.
+func withCause(err error) string {
+	message := err.Error()
+	for _, cause := range rootCauses(err) {
+		if !strings.Contains(message, cause.Error()) {
+			message = fmt.Sprintf("%v (in %s)", cause, message)
+		}
+	}
+	return message
+}
+
+func rootCauses(err error) (causes []error) {
+	switch wrapper := err.(type) {
+	case interface{ Unwrap() error }:
+		if inner := wrapper.Unwrap(); inner != nil {
+			return rootCauses(inner)
+		}
+	case interface{ Unwrap() []error }:
+		for _, inner := range wrapper.Unwrap() {
+			causes = append(causes, rootCauses(inner)...)
+		}
+		return causes
+	}
+	return []error{err}
 }
