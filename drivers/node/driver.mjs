@@ -66,16 +66,19 @@ export function describe(error) {
   const lines = new Set();
   for (const link of chain) {
     if (!(link instanceof Error)) {
-      lines.add(typeof link === "string" ? link : inspect(link, { breakLength: Infinity }).slice(0, 500));
+      lines.add(typeof link === "string" ? link : inspect(link, { breakLength: Infinity }));
       continue;
     }
-    lines.add((link.message ? `${link.name}: ${link.message}` : link.name).slice(0, 500));
+    lines.add(link.message ? `${link.name}: ${link.message}` : link.name);
     // An AggregateError has `errors`, and an error of an ioredis Cluster has `lastNodeError`.
     const causes = ["errors", "lastNodeError", "cause"].flatMap((name) => Reflect.get(link, name) ?? []);
     for (const cause of causes) chain.add(cause);
   }
-  const [first, ...causes] = lines;
-  return [first, ...causes.slice(-9)].join("; caused by ");
+  const text = [...lines].join("; caused by ");
+  if (text.length <= 5000) return text;
+  // A reply is limited, and cutting the text could expose a part of a secret.
+  console.error(text);
+  return "an error with a long message that is in the driver's log";
 }
 
 /** The files of all loaded modules. Only the inspector lists ES modules. */
