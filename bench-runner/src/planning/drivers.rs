@@ -97,7 +97,7 @@ pub(crate) fn inputs(plan: &Plan, environment: Environment<'_>) -> Result<Driver
         }
         if let Some(path) = driver.config.filter(|it| !inputs.configs.contains_key(it)) {
             let text = expand_known(&config(&path)?, environment);
-            inputs.secrets.extend(secrets::values(&text));
+            inputs.secrets.extend(secrets::in_config(&text));
             inputs.configs.insert(path, text);
         }
     }
@@ -113,9 +113,40 @@ pub(crate) fn inputs(plan: &Plan, environment: Environment<'_>) -> Result<Driver
 /// Expands the variables in `text` that are set or have a default. The others stay, because
 /// Redisson looks them up in its system properties.
 fn expand_known(text: &str, environment: Environment<'_>) -> String {
+    let is_spring = text
+        .lines()
+        .any(|it| matches!(it.split(['.', ':', ' ']).next(), Some("spring" | "redisson")));
     let expanded = |piece: &str| {
-        expand(piece, Place::default(), environment, &mut Vec::new())
+        expand_spring(piece, is_spring, environment)
+            .or_else(|| expand(piece, Place::default(), environment, &mut Vec::new()))
             .unwrap_or_else(|| piece.into())
     };
     text.split_inclusive(['}', '\n']).map(expanded).collect()
+}
+
+/// Expands Spring's `${NAME:default}` at the end of `piece`. A lower-case name may be a property,
+/// which the driver resolves. Only in a Spring file may the default start with a hyphen.
+fn expand_spring(piece: &str, is_spring: bool, environment: Environment<'_>) -> Option<String> {
+    let (before, reference) = piece.strip_suffix('}')?.rsplit_once("${")?;
+    let (name, default) = reference.split_once(':')?;
+    let is_variable = secrets::is_variable_name(name) && name == name.to_uppercase();
+    (is_variable && (is_spring || !default.starts_with('-')))
+        .then(|| format!("{before}{}", environment(name).as_deref().unwrap_or(default)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_configuration_expands_the_placeholders_of_redisson_and_spring() {
+        let environment = |name: &str| (name == "SET").then(|| "7".to_owned());
+        let values = "[${SET}, ${SET:2}, ${UNSET:3}, ${UNSET:-1}, ${UNSET}, ${app.port:4}]";
+        for (key, hyphenated) in [("threads", "1"), ("spring", "-1")] {
+            assert_eq!(
+                expand_known(&format!("{key}: {values}"), &environment),
+                format!("{key}: [7, 7, 3, {hyphenated}, ${{UNSET}}, ${{app.port:4}}]")
+            );
+        }
+    }
 }

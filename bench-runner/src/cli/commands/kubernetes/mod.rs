@@ -63,7 +63,7 @@ pub(crate) fn run(args: &KubernetesArgs) -> Result<Exit> {
     let mut configs = Vec::new();
     for path in drivers::inputs(&plan, &environment)?.configs.into_keys() {
         let text = drivers::config(&path)?;
-        if Findings::of(&text).is_some_and(|it| it.secrets.is_empty()) {
+        if Findings::of(&text).is_some() && secrets::in_config(&text).is_empty() {
             configs.push((path, secrets::removed(&text)));
         } else {
             files.push(path);

@@ -12,6 +12,7 @@ pub(crate) use self::parts::is_variable_name;
 use self::parts::{WORD_MIN, merged, replaced};
 pub(crate) use self::tree::Findings;
 use crate::scenario::syntax::validation_error::Place;
+use crate::scenario::syntax::yaml::{self, Shape};
 
 /// `text` with `***` in the place of each secret. A file that parses keeps its structure and all other values.
 pub fn removed(text: &str) -> String {
@@ -53,12 +54,31 @@ pub fn places(text: &str) -> Vec<Range<usize>> {
 }
 
 /// The secret values in `text`, for masking them in other output.
-pub(crate) fn values(text: &str) -> Vec<String> {
+fn values(text: &str) -> Vec<String> {
     if let Some(found) = Findings::of(text) {
         return found.words().map(str::to_owned).collect();
     }
     let all = patterns::places(text).into_iter();
     all.map(|it| text[it].trim_matches(['"', '\'', '*', '&', '!']).to_owned()).collect()
+}
+
+/// The secret values in the configuration file of a driver. As in a Spring `application.yml`, it
+/// may have several documents, and YAML embedded in a value.
+pub(crate) fn in_config(text: &str) -> Vec<String> {
+    let mut found = Vec::new();
+    for document in text.split("\n---") {
+        found.extend(values(document));
+        let mut nodes = Vec::from_iter(yaml::complete(document));
+        while let Some(node) = nodes.pop() {
+            match node.shape {
+                Shape::Scalar(it) if it.text.contains(": ") => found.extend(values(&it.text)),
+                Shape::Scalar(_) => {}
+                Shape::List(items) => nodes.extend(items),
+                Shape::Map(pairs) => nodes.extend(pairs.into_iter().map(|it| it.value)),
+            }
+        }
+    }
+    found
 }
 
 /// Masks `secrets` in the message `words`: whole secrets, and any backquoted text that is part of a

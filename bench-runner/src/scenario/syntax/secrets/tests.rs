@@ -1,7 +1,6 @@
 use proptest::prelude::*;
 
 use super::*;
-use crate::scenario::syntax::yaml;
 
 fn under_backends(text: &str) -> String {
     format!("backends:\n  {}\nseed: 7\n", text.replace('\n', "\n  "))
@@ -125,6 +124,18 @@ fn a_redisson_configuration_has_secrets_despite_its_tags() {
     let text = "singleServerConfig:\n  password: null\n  sslKeystorePassword: 'it''s'\n\
         codec: !<org.redisson.codec.Kryo5Codec> {}";
     assert_eq!(values(text), ["it's"]);
+}
+
+#[test]
+fn an_embedded_configuration_has_secrets_in_every_document() {
+    let block = |settings: &str| format!("spring.redis.redisson.config: |\n  {settings}\n");
+    let nested = block("singleServerConfig:\n    sslKeystorePassword: 'it''s'\n    timeout: 1");
+    let text = [nested, block("password: c4nary"), block("password: *br0ken")].join("---\n");
+    let found = in_config(&text);
+    for secret in ["it's", "c4nary", "br0ken"] {
+        assert!(found.iter().any(|it| it == secret), "{secret}: {found:?}");
+    }
+    assert_eq!(in_config(&block("password: ${PW}\n  threads: 2")), [""; 0]);
 }
 
 proptest! {
