@@ -31,7 +31,8 @@ pub(crate) enum Toolchain {
 const RECIPES: &[Recipe] = &[
     Recipe {
         package: Package::Redisson,
-        files: files!("java": "pom.xml", "Driver.java", "redisson/RedissonDriver.java", "redisson/Lock.java"),
+        files: files!("java": "pom.xml", "Driver.java", "redisson/RedissonDriver.java", "redisson/Lock.java",
+            "redisson/ConfigFile.java", "redisson/Settings.java", "redisson/Topology.java"),
         toolchain: Toolchain::Maven { main_class: "lockbench.RedissonDriver" },
     },
     Recipe {

@@ -31,8 +31,23 @@ const PAGE: &str = "\
 Runs Redisson 3.19 or later in a [driver](drivers.md), which Maven builds on first use with JDK 17 or later. A fixed lease
 is passed as `leaseTime`; a renewed one uses the watchdog.
 
-`config` is loaded with `Config.fromYAML`. Its addresses, credentials, database and `lockWatchdogTimeout` are replaced by those
-of the scenario, and its topology must match `backend`. Load hosts receive the controller's file.
+`config` is a Redisson YAML file, or a Spring `application.yml` with a `spring.redis.redisson.config` block. Its server section
+must match `backend`. Load hosts receive the controller's file. Redisson loads the settings after these changes:
+
+| key | effect |
+| --- | --- |
+| addresses, credentials, `masterName`, `database`, `lockWatchdogTimeout` | replaced by those of the scenario |
+| `retryInterval` | on Redisson 4, a constant `retryDelay` of the same length |
+| `codec` | skipped, because locks use their own codecs |
+| `pingTimeout`, `reconnectionTimeout`, `failedAttempts` | skipped, because they are obsolete and have no effect on locks |
+| `transportMode` | `NIO` and `EPOLL` apply; `KQUEUE` and `IO_URING` fall back to `NIO` |
+| `masterSlaveServersConfig` | runs on `redis-replicated`; a client keeps the master that it found at its start, even after a failover |
+
+The driver's log lists each translated or skipped setting. A key that Redisson rejects ends the run with its file, line and name,
+and with the `version` to set if a later release has it. Your own classes, such as a `nameMapper`, need [your own driver](drivers.md#your-own-lock).
+
+`${NAME}`, `${NAME:-default}` and Spring's `${name:default}` are resolved from the environment and from the properties of a Spring file.
+If several of its documents have a block, `spring.profiles.active` in the file selects one. Other files, such as `application-prod.yml`, are not read.
 ";
 
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
@@ -42,7 +57,7 @@ struct Options {
     version: String,
     /// The lock: `lock`, `fair`, `fenced`, `read-write` or `semaphore`.
     kind: Kind,
-    /// The path of your Redisson YAML file. Default: Redisson's defaults.
+    /// The path of your Redisson YAML file or Spring `application.yml`. Default: Redisson's defaults.
     #[serde(skip_serializing_if = "Option::is_none")]
     config: Option<String>,
     /// The contents of the `config` file. lockbench sets this on remote load-generating hosts,
