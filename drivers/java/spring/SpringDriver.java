@@ -160,9 +160,20 @@ final class SpringDriver implements Driver.Client {
     public void close() {
         renewals.shutdown();
         try {
-            registries.values().forEach(RedisLockRegistry::destroy);
+            registries.values().forEach(SpringDriver::destroy);
         } finally {
             connections.destroy();
+        }
+    }
+
+    private static void destroy(RedisLockRegistry registry) {
+        try {
+            registry.destroy();
+        } catch (IllegalStateException error) {
+            // 5.5.13 tries to close its subscription even if it never opened one.
+            if (!(error.getCause() instanceof NullPointerException)) {
+                throw error;
+            }
         }
     }
 }
