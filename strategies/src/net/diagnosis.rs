@@ -45,11 +45,11 @@ pub async fn probe(address: &ServerAddress) -> Option<String> {
 /// Whether the first server of `address` accepts a connection, and closes it before anything was
 /// sent.
 pub async fn closes_at_once(address: &ServerAddress) -> bool {
-    let closed = async {
-        let mut stream = Stream::plain(address, true).await.ok()?;
-        stream.read_u8().await.err().filter(is_closed)
+    let first_byte = async {
+        // If the reset arrives before this task runs again, connecting reports it.
+        Stream::plain(address, true).await?.read_u8().await
     };
-    matches!(timeout(2 * WAIT, closed).await, Ok(Some(_)))
+    matches!(timeout(2 * WAIT, first_byte).await, Ok(Err(error)) if is_closed(&error))
 }
 
 /// Whether the peer closed an established connection.
@@ -108,4 +108,25 @@ pub fn explain(error: &io::Error) -> Option<String> {
         Error::InvalidMessage(_) => NO_TLS.to_owned(),
         other => format!("TLS failed: {other}; the server must offer TLS 1.2 or 1.3"),
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use std::net::TcpListener;
+
+    use futures_util::FutureExt as _;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn a_reset_counts_as_closed_even_while_connecting_but_a_refusal_does_not() {
+        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+        let address = ServerAddress::new(format!("zookeeper://{}", listener.local_addr().unwrap()));
+        let mut probing = Box::pin(closes_at_once(&address));
+        assert_eq!((&mut probing).now_or_never(), None);
+        // This resets the connection in its backlog.
+        drop(listener);
+        assert!(probing.await);
+        assert!(!closes_at_once(&address).await);
+    }
 }
