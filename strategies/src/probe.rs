@@ -67,6 +67,8 @@ pub enum Request {
     Cleanup,
     /// A reconnect or resubscription for release notifications.
     Subscription,
+    /// A periodic query for the current master.
+    Topology,
 }
 
 impl Request {
@@ -78,6 +80,7 @@ impl Request {
             Self::Retried => "retried",
             Self::Cleanup => "cleanup",
             Self::Subscription => "subscription",
+            Self::Topology => "topology",
         }
     }
 

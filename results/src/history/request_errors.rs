@@ -19,7 +19,7 @@ pub struct RequestErrors(Vec<RequestError>);
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub(crate) struct RequestError {
     /// The kind of request: `acquire`, `release`, `renewal`, `node`, `retried`, `cleanup`,
-    /// `subscription`, `close` or `resource`.
+    /// `subscription`, `topology`, `close` or `resource`.
     pub(crate) request: String,
     /// The error message, without credentials.
     pub(crate) reason: String,

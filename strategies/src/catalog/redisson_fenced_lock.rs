@@ -4,7 +4,8 @@ use crate::lock::{LockError, Release};
 use crate::redis::client::script::Script;
 use crate::redis::redisson::call::Call;
 use crate::redis::redisson::hash_lock::{
-    AcquireArgs, Answer, COMMANDS, NotifyingRelease, ReleaseArgs, Waiting, Wire, taken_for,
+    AcquireArgs, Answer, COMMANDS, NotifyingRelease, ReleaseArgs, Unsynced, Waiting, Wire,
+    taken_for,
 };
 use crate::redis::redisson::names;
 use crate::redis::redisson::strategy::{BASE, CLAIMS, RedissonStrategy};
@@ -37,7 +38,10 @@ const PAGE: &str = "\
 **On the wire.** As in `redisson-lock`, but the acquire script also runs `INCR redisson_lock_token:{key}`, which returns the
 token. Each nested acquire gets a new token.
 
-**Based on.** Redisson 4.8.0 (`RedissonFencedLock.tryLockAndGetToken`) on a single server, verified command by command (see
+**With replicas.** An acquire that no replica acknowledges fails, and is neither rolled back nor retried. As upstream, its hold
+stays until the lease ends. If the worker acquires again before that, one release does not free the lock.
+
+**Based on.** Redisson 4.8.0 (`RedissonFencedLock.tryLockAndGetToken`), verified command by command and under faults (see
 [fidelity](fidelity.md)). An acquire timeout of 0 makes one attempt here, whereas upstream's no-argument method blocks.
 Upstream's `lockAndGetToken(lease)` ignores its lease; this client honours a fixed lease.
 
@@ -71,6 +75,8 @@ impl FencedLock {
 }
 
 impl Wire for FencedLock {
+    const UNSYNCED: Unsynced = Unsynced::Keep;
+
     fn waiting(&self, key: &str, _owner: &str) -> Waiting {
         Waiting::Message(names::channel(key))
     }

@@ -40,13 +40,18 @@ renewal has succeeded for a whole lease.
 
 **With replicas** (`backend: redis-replicated` or `redis-cluster`). Each script is pipelined with a `WAIT` for all replicas,
 limited by `slaves-sync-timeout`; one acknowledgement is enough. With none, the client releases the lock and retries up to
-`retry-attempts` times, `retry-delay` apart. It does not wait if the master is known to have no replicas, so a failover loses
-locks acquired after the last replica disconnected.
+`retry-attempts` times, `retry-delay` apart. An instance counts the replicas once, and again only after a `WAIT` returns
+another number. Once it has counted none it never waits again, even after replicas return, so any later failover can lose its
+locks.
+
+**Failover.** Every second, an instance asks a random Sentinel for the master, or without Sentinels asks the other servers for
+their role. Until that names another master, all its connections lead to the old one. They then move, with their subscriptions.
 
 **Retries.** A command that is rejected with `TRYAGAIN`, `LOADING`, `CLUSTERDOWN`, `MASTERDOWN`, `READONLY`, `BUSY` or
-`NOREPLICAS` is resent after `retry-delay`, up to `retry-attempts` times, even past the acquire timeout.
+`NOREPLICAS` is resent after `retry-delay`, up to `retry-attempts` times, even past the acquire timeout. With replicas, so
+is one that cannot be sent or gets no reply. One acquire may then count as two holds, so that its release leaves the lock held.
 
-**Based on.** Redisson 4.8.0 (`RedissonLock`) on a single server, verified command by command (see [fidelity](fidelity.md)).
+**Based on.** Redisson 4.8.0 (`RedissonLock`), verified command by command and under faults (see [fidelity](fidelity.md)).
 All renewed leases of an instance have the same length, like upstream's `lockWatchdogTimeout`.
 
 **Intentional differences.**
@@ -54,8 +59,7 @@ All renewed leases of an instance have the same length, like upstream's `lockWat
 - Each worker has its own command connection; upstream shares up to 64, like `connections: { pool: 64 }`. All channels of an
   instance share one connection; upstream opens one per five channels, up to 50. The resulting subscription limit is the
   same.
-- An acquire or release is not resent when its reply is late. With replicas upstream resends it, so one attempt may count as
-  two holds.
+- Without replicas, a command fails at once if no connection can be opened. Upstream retries it.
 - If an acquire is cancelled before its reply, upstream may keep renewing the orphaned lock. Here it expires with its lease.
 - A failed renewal does not stop the others (an unanswered one delays them), and a key that is no longer a lock counts as
   lost. Upstream skips the rest of that renewal round.

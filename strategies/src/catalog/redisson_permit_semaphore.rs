@@ -60,6 +60,9 @@ permit's ID and expiry to `{key}:timeout`, or returns the next expiry time (1 ro
 `redisson-semaphore`, and sleep at most until the next expiry. Release: `EVALSHA` of a script that removes the ID, increments
 the counter and publishes it (1 round trip).
 
+**With replicas.** An attempt that no replica acknowledges is rolled back by its ID and retried. Such a release is repeated,
+and then reports that the permit was not held. An acquire that gets no reply is resent, which can lose a permit.
+
 **Based on.** Redisson 4.8.0 (`RPermitExpirableSemaphore`) on a single server, verified command by command (see
 [fidelity](fidelity.md)). IDs are 16 alphanumeric characters here and 16 arbitrary bytes upstream. Upstream also offers
 permits without expiry; here every lease is fixed. See `redisson-lock` for the other differences.
@@ -153,8 +156,15 @@ impl Wire for PermitSemaphore {
         Vec::new()
     }
 
+    fn is_new(&self, key: &str) -> bool {
+        self.permits.is_new(key)
+    }
+
+    async fn initialize(&self, call: &Call<'_>, args: &AcquireArgs) -> Result<(), LockError> {
+        self.permits.initialize(call, args).await
+    }
+
     async fn take(&self, call: &Call<'_>, args: &AcquireArgs) -> Result<Answer, LockError> {
-        self.permits.initialize(call, args).await?;
         let now = wall_clock::now();
         let ends = now.saturating_add_unsigned(millis(args.ttl)).to_string();
         let keys = [&*args.key, &timeouts(&args.key), &channel(&args.key)];

@@ -46,7 +46,10 @@ subscribes to `redisson_sc:{key}`, retries and sleeps until notified, otherwise 
 a script that increments the counter and publishes its value (1 round trip); each instance wakes that many waiters. Before
 its first attempt, an instance initializes the counter if it is absent (1 round trip).
 
-**Based on.** Redisson 4.8.0 (`RSemaphore`) on a single server, verified command by command (see [fidelity](fidelity.md)).
+**With replicas.** As upstream, an attempt that no replica acknowledges is followed by a release and a retry, even if it was
+denied, so stalled replicas create permits. A script that gets no reply is resent, which can lose or create a permit.
+
+**Based on.** Redisson 4.8.0 (`RSemaphore`), verified command by command and under faults (see [fidelity](fidelity.md)).
 See `redisson-lock` for the differences.
 
 **Limitations.** The server tracks neither owners nor expiry, so leases have no effect and a crashed holder's permit is lost
@@ -86,6 +89,8 @@ impl Wire for Semaphore {
 
     const LATCHED: bool = false;
 
+    const REPEATS_RELEASE: bool = false;
+
     const MESSAGE_KIND: MessageKind = MessageKind::Permits;
 
     const MODES: Modes = Modes::PERMITS;
@@ -106,8 +111,15 @@ impl Wire for Semaphore {
         Vec::new()
     }
 
+    fn is_new(&self, key: &str) -> bool {
+        self.permits.is_new(key)
+    }
+
+    async fn initialize(&self, call: &Call<'_>, args: &AcquireArgs) -> Result<(), LockError> {
+        self.permits.initialize(call, args).await
+    }
+
     async fn take(&self, call: &Call<'_>, args: &AcquireArgs) -> Result<Answer, LockError> {
-        self.permits.initialize(call, args).await?;
         match call.run(&self.take, &[&args.key], &[ONE]).await? {
             redis::Value::Int(1) => Ok(Answer::Granted { token: None }),
             redis::Value::Int(0) => Ok(Answer::Taken { retry_after: None }),

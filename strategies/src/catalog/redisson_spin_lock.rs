@@ -6,7 +6,7 @@ use crate::lock::{LockError, Release};
 use crate::redis::client::script::Script;
 use crate::redis::redisson::call::Call;
 use crate::redis::redisson::hash_lock::{
-    AcquireArgs, Answer, ReleaseArgs, Waiting, Wire, parse_release, taken,
+    AcquireArgs, Answer, ReleaseArgs, Unsynced, Waiting, Wire, parse_release, taken,
 };
 use crate::redis::redisson::spin;
 use crate::redis::redisson::strategy::{BASE, CLAIMS, RedissonStrategy};
@@ -41,7 +41,8 @@ const PAGE: &str = "\
 **On the wire.** Acquire: as in `redisson-lock` (1 round trip per attempt), but waiters do not subscribe and ignore the
 remaining TTL. They retry after a delay that starts at 1 ms and doubles, with jitter, up to 128 ms. Release: `EVALSHA` of a
 script that decrements and deletes without publishing (1 round trip), then an asynchronous `DEL` of the latch. Leases,
-reentrancy and the watchdog are as in `redisson-lock`.
+reentrancy and the watchdog are as in `redisson-lock`. An acquire that no replica acknowledges is rolled back, but not
+retried.
 
 **Based on.** Redisson 4.8.0 (`RedissonSpinLock`) on a single server with the default backoff, verified command by command
 (see [fidelity](fidelity.md)). As upstream, the last delay is not capped, so an acquire can time out up to 128 ms late.
@@ -88,6 +89,8 @@ impl SpinLock {
 }
 
 impl Wire for SpinLock {
+    const UNSYNCED: Unsynced = Unsynced::RollBack;
+
     fn waiting(&self, _key: &str, _owner: &str) -> Waiting {
         Waiting::Pauses
     }

@@ -7,6 +7,7 @@ use redis::{Cmd, FromRedisValue, Pipeline};
 
 use crate::lock::LockError;
 use crate::redis::client::cluster::RedisCluster;
+use crate::redis::client::route::Master;
 use crate::redis::client::script::Script;
 use crate::redis::client::server_link::ServerLink;
 pub use crate::redis::client::server_link::Transport;
@@ -57,11 +58,20 @@ impl RedisLink {
     /// [`LockError::Unreachable`] if the URL is invalid or connecting times out, and
     /// [`LockError::Refused`] with the server's message if it rejects the login.
     pub async fn open(address: &ServerAddress, transport: Transport) -> Result<Self, LockError> {
+        Self::following(address, transport, None).await
+    }
+
+    /// Like [`RedisLink::open`], but connects to `master` if there is one.
+    pub(crate) async fn following(
+        address: &ServerAddress,
+        transport: Transport,
+        master: Option<Master>,
+    ) -> Result<Self, LockError> {
         if address.is_cluster() {
             let opening = Box::pin(RedisCluster::open(address, transport));
             return Ok(Self::new(Target::Cluster(opening.await?)));
         }
-        Ok(Self::new(Target::Server(ServerLink::open(address, transport).await?)))
+        Ok(Self::new(Target::Server(ServerLink::open(address, transport, master).await?)))
     }
 
     /// Creates a link that connects on first use. Fails with [`LockError::Unreachable`] if the URL

@@ -14,6 +14,7 @@ use crate::connecting::together;
 use crate::lock::LockError;
 use crate::probe::Probe;
 use crate::redis::client::link::{RedisLink, Transport};
+use crate::redis::client::route::Master;
 use crate::redis::client::script::Script;
 use crate::strategy::ServerAddress;
 
@@ -43,6 +44,7 @@ pub struct LinkOptions {
 #[derive(Debug)]
 pub struct Links {
     address: ServerAddress,
+    master: Option<Master>,
     options: LinkOptions,
     scripts: Vec<Script>,
     shared: Vec<Rc<RedisLink>>,
@@ -57,6 +59,16 @@ impl Links {
         options: LinkOptions,
         scripts: Vec<Script>,
     ) -> Result<Self, LockError> {
+        Self::following(address, options, scripts, None).await
+    }
+
+    /// Like [`Links::open`], but all connections lead to `master` if there is one.
+    pub(crate) async fn following(
+        address: &ServerAddress,
+        options: LinkOptions,
+        scripts: Vec<Script>,
+        master: Option<Master>,
+    ) -> Result<Self, LockError> {
         let (shared, pooled) = match options.connections {
             Connections::PerWorker => (0, 0),
             Connections::Shared(count) => (count.get(), 0),
@@ -64,6 +76,7 @@ impl Links {
         };
         let mut links = Self {
             address: address.clone(),
+            master,
             options,
             scripts,
             shared: Vec::new(),
@@ -94,7 +107,8 @@ impl Links {
     }
 
     async fn connect(&self) -> Result<Rc<RedisLink>, LockError> {
-        let link = RedisLink::open(&self.address, self.options.transport).await?;
+        let link = RedisLink::following(&self.address, self.options.transport, self.master.clone())
+            .await?;
         for script in &self.scripts {
             match link.load(script).await {
                 // A proxy without SCRIPT LOAD disconnects or rejects it. The first EVAL loads the script instead.

@@ -10,7 +10,7 @@ use crate::probe::{Probe, Request};
 use crate::redis::client::dial;
 use crate::redis::client::errors::{Phase, Speaker};
 use crate::redis::client::link::Transport;
-use crate::redis::client::route::Route;
+use crate::redis::client::route::{Master, Route};
 use crate::strategy::ServerAddress;
 
 /// Opens pub/sub connections to one server.
@@ -40,6 +40,17 @@ impl Messages {
             Route::of(address).map_err(|error| speaker.explain(&error, Phase::Connecting))?;
         speaker.secrets.extend(address.secrets());
         Ok(Self { route, transport, speaker, probe })
+    }
+
+    /// Makes all connections lead to `master`, if there is one.
+    pub(crate) fn following(mut self, master: Option<Master>) -> Self {
+        self.route.follow(master);
+        self
+    }
+
+    /// Waits until the last connection no longer leads to the master that it follows.
+    pub(crate) async fn moved(&self) {
+        self.route.moved().await;
     }
 
     /// Connects, and returns the sink for subscribing and the stream of messages. They close

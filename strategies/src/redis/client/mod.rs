@@ -7,6 +7,7 @@ pub(crate) mod errors;
 pub mod link;
 pub mod links;
 pub(crate) mod login;
+pub(crate) mod master_poller;
 pub(crate) mod messages;
 pub(crate) mod replies;
 pub(crate) mod route;

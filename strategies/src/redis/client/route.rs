@@ -6,19 +6,30 @@
 //! address of the named master. As in client libraries, both are resolved again for each
 //! connection. `redis-cluster://host:port,host:port` resolves to any master of a Cluster, because a
 //! pub/sub subscriber on any node receives the messages published on all of them.
+//!
+//! A client that polls for the master by itself gives its routes a [`Master`] instead.
 
+use std::cell::RefCell;
 use std::pin::Pin;
 use std::task::Poll;
 use std::time::Duration;
 
-use redis::{ErrorKind, RedisConnectionInfo, RedisError, RedisResult, Value};
+use redis::{Cmd, ErrorKind, RedisConnectionInfo, RedisError, RedisResult, Value};
+use tokio::sync::watch;
 
 use crate::redis::client::dial;
 use crate::strategy::ServerAddress;
 
+/// The server that a client considers to be the master.
+pub(crate) type Master = watch::Receiver<ServerAddress>;
+
 /// Resolves an address to one server.
 #[derive(Debug)]
-pub(crate) struct Route(pub(super) ServerAddress);
+pub(crate) struct Route {
+    pub(super) address: ServerAddress,
+    /// If set, it replaces the lookup.
+    master: Option<RefCell<Master>>,
+}
 
 impl Route {
     /// The route to `address` and the credentials for its servers. Does not connect.
@@ -28,56 +39,84 @@ impl Route {
             .next()
             .filter(|_| address.is_replicated())
             .map(|host| address.node(host));
-        Ok((Self(address.clone()), dial::settings(first.as_ref().unwrap_or(address))?))
+        let route = Self { address: address.clone(), master: None };
+        Ok((route, dial::settings(first.as_ref().unwrap_or(address))?))
+    }
+
+    /// Makes the route lead to `master`, if there is one.
+    pub(crate) fn follow(&mut self, master: Option<Master>) {
+        self.master = master.map(RefCell::new);
+    }
+
+    /// Whether its [`Master`] has changed since the last [`Route::find`].
+    pub(crate) fn has_moved(&self) -> bool {
+        self.master.as_ref().is_some_and(|it| it.borrow().has_changed().unwrap_or(false))
+    }
+
+    /// Waits until [`Route::has_moved`].
+    pub(crate) async fn moved(&self) {
+        if let Some(mut master) = self.master.as_ref().map(|it| it.borrow().clone())
+            && master.changed().await.is_ok()
+        {
+            return;
+        }
+        std::future::pending::<()>().await;
     }
 
     /// Whether the route follows the current master, so that a demoted server must no longer be
     /// used.
     pub(crate) fn follows_master(&self) -> bool {
-        self.0.is_replicated()
+        self.address.is_replicated()
     }
 
     /// Resolves the current address of the server. `limit` is the timeout of each step.
     pub(crate) async fn find(&self, limit: Duration) -> RedisResult<ServerAddress> {
-        if !self.follows_master() {
-            return Ok(self.0.clone());
+        if let Some(master) = &self.master {
+            return Ok(master.borrow_mut().borrow_and_update().clone());
         }
-        if !self.0.is_sentinel() {
-            return first(self.0.hosts().map(|host| self.master_at(host, limit))).await;
+        if !self.follows_master() {
+            return Ok(self.address.clone());
+        }
+        if !self.address.is_sentinel() {
+            return first(self.address.hosts().map(|host| self.master_at(host, limit))).await;
         }
         let master =
-            first(self.0.sentinels().map(|sentinel| self.ask_sentinel(sentinel, limit))).await?;
+            first(self.address.sentinels().map(|sentinel| self.ask_sentinel(sentinel, limit)))
+                .await?;
         // A Sentinel's view may be stale, so verify the server's role.
         self.master_at(&master, limit).await
     }
 
     /// The server at `host` if it is a master.
     async fn master_at(&self, host: &str, limit: Duration) -> RedisResult<ServerAddress> {
-        let server = self.0.node(host);
-        match redis::cmd("ROLE").query_async(&mut dial::connect(&server, limit).await?).await? {
-            Value::Array(words) if words.first().is_some_and(|word| says(word, "master")) => {
-                Ok(server)
-            }
-            _ => Err(no_master("the server is a replica")),
-        }
+        let server = self.address.node(host);
+        let role =
+            redis::cmd("ROLE").query_async(&mut dial::connect(&server, limit).await?).await?;
+        if is_master(&role) { Ok(server) } else { Err(no_master("the server is a replica")) }
     }
 
     /// The master's address according to `sentinel`.
     async fn ask_sentinel(&self, sentinel: ServerAddress, limit: Duration) -> RedisResult<String> {
         let mut connection = dial::connect(&sentinel, limit).await?;
-        let master: Option<(String, u16)> = redis::cmd("SENTINEL")
-            .arg("GET-MASTER-ADDR-BY-NAME")
-            .arg(self.0.path())
-            .query_async(&mut connection)
-            .await?;
+        let master: Option<(String, u16)> =
+            master_query(&self.address).query_async(&mut connection).await?;
         master
             .map(|(host, port)| format!("{host}:{port}"))
             .ok_or_else(|| no_master("the sentinels do not monitor a master with that name"))
     }
 }
 
-fn says(word: &Value, expected: &str) -> bool {
-    matches!(word, Value::BulkString(bytes) if bytes == expected.as_bytes())
+/// The command that asks a Sentinel of `address` for the host and port of the master.
+pub(crate) fn master_query(address: &ServerAddress) -> Cmd {
+    let mut query = redis::cmd("SENTINEL");
+    query.arg("GET-MASTER-ADDR-BY-NAME").arg(address.path());
+    query
+}
+
+/// Whether this reply to `ROLE` is that of a master.
+pub(crate) fn is_master(role: &Value) -> bool {
+    let first = role.as_sequence().and_then(<[Value]>::first);
+    matches!(first, Some(Value::BulkString(word)) if word == b"master")
 }
 
 fn no_master(why: &'static str) -> RedisError {

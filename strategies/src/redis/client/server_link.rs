@@ -21,7 +21,7 @@ use crate::redis::client::connection::Connection;
 use crate::redis::client::dial;
 use crate::redis::client::errors::{Phase, Speaker};
 use crate::redis::client::login::Login;
-use crate::redis::client::route::Route;
+use crate::redis::client::route::{Master, Route};
 use crate::redis::client::script::Script;
 use crate::redis::client::socket::RedisSocket;
 use crate::strategy::ServerAddress;
@@ -64,12 +64,11 @@ pub(crate) struct ServerLink {
     reconnecting: Mutex<BackOff>,
     /// Attempts to connect so far.
     attempts: Cell<u64>,
-    /// The replica count of the connected server, if known.
-    replicas: Cell<Option<u32>>,
 }
 
 impl ServerLink {
-    /// Connects, authenticates and checks that the server responds.
+    /// Connects, authenticates and checks that the server responds. With a `master`, the link
+    /// connects to that, and reconnects when it changes.
     ///
     /// `rediss://` verifies the certificate against the roots of the system; `#insecure` at the end
     /// of the URL does not.
@@ -81,8 +80,10 @@ impl ServerLink {
     pub(crate) async fn open(
         address: &ServerAddress,
         transport: Transport,
+        master: Option<Master>,
     ) -> Result<Self, LockError> {
-        let link = Self::unopened(address, transport)?;
+        let mut link = Self::unopened(address, transport)?;
+        link.route.follow(master);
         let connection = link.connect().await?;
         link.connection.replace(Some(connection));
         Ok(link)
@@ -108,8 +109,12 @@ impl ServerLink {
             generation: Cell::new(0),
             reconnecting: Mutex::new(BackOff::default()),
             attempts: Cell::new(0),
-            replicas: Cell::new(None),
         })
+    }
+
+    /// Looks up the server that a new connection would use.
+    pub(crate) async fn locate(&self) -> Result<ServerAddress, LockError> {
+        self.connecting(Box::pin(self.route.find(self.transport.connect_timeout))).await
     }
 
     /// The last connection error while reconnection is backing off, so that callers can try another
@@ -141,7 +146,7 @@ impl ServerLink {
     /// Completes a `host:port` that this server announced. An empty host is replaced with this
     /// server's host.
     pub(crate) fn resolve(&self, announced: &str) -> String {
-        self.route.0.resolve(announced)
+        self.route.address.resolve(announced)
     }
 
     /// A counter that changes whenever a connection breaks. Two commands used the same connection
@@ -153,16 +158,6 @@ impl ServerLink {
     /// Whether the link follows the current master of several servers.
     pub(crate) fn follows_master(&self) -> bool {
         self.route.follows_master()
-    }
-
-    /// The server's replica count, if it was recorded on the current connection.
-    pub(crate) fn replicas(&self) -> Option<u32> {
-        self.replicas.get()
-    }
-
-    /// Records the server's replica count.
-    pub(crate) fn set_replicas(&self, replicas: Option<u32>) {
-        self.replicas.set(replicas);
     }
 
     /// Converts the error reply to one command of a pipeline.
@@ -231,7 +226,15 @@ impl ServerLink {
     }
 
     fn current(&self) -> Option<(Connection, u64)> {
+        if self.route.has_moved() && self.is_connected() {
+            self.disconnect();
+        }
         Some((self.connection.borrow().clone()?, self.generation.get()))
+    }
+
+    fn disconnect(&self) {
+        self.generation.set(self.generation.get() + 1);
+        self.connection.take();
     }
 
     async fn reconnect(&self) -> Result<(Connection, u64), LockError> {
@@ -251,7 +254,6 @@ impl ServerLink {
         match self.connect().await {
             Ok(connection) => {
                 *back_off = BackOff::default();
-                self.replicas.set(None);
                 self.connection.replace(Some(connection.clone()));
                 Ok((connection, self.generation.get()))
             }
@@ -263,14 +265,22 @@ impl ServerLink {
     }
 
     async fn connect(&self) -> Result<Connection, LockError> {
-        let limit = self.transport.connect_timeout;
         let attempt = async {
             let connection = Box::pin(self.dial()).await?;
             self.login.greet(&connection).await?;
             Ok(connection)
         };
+        self.connecting(attempt).await
+    }
+
+    /// Runs `attempt` within the connect timeout.
+    async fn connecting<T>(
+        &self,
+        attempt: impl Future<Output = RedisResult<T>>,
+    ) -> Result<T, LockError> {
+        let limit = self.transport.connect_timeout;
         match tokio::time::timeout(limit, attempt).await {
-            Ok(Ok(connection)) => Ok(connection),
+            Ok(Ok(result)) => Ok(result),
             Ok(Err(error)) if !RedisError::is_timeout(&error) => {
                 Err(self.speaker.explain(&error, Phase::Connecting))
             }
@@ -305,8 +315,7 @@ impl ServerLink {
         let demoted = self.route.follows_master() && error.code() == Some("READONLY");
         let broken = demoted || error.is_io_error() || error.is_unrecoverable_error();
         if broken && generation == self.generation.get() {
-            self.generation.set(generation + 1);
-            self.connection.take();
+            self.disconnect();
         }
         lock_error
     }

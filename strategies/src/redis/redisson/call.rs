@@ -1,12 +1,10 @@
 //! Runs a Redisson script by its hash, and loads it on first use.
 
 use std::cell::Cell;
-use std::time::Duration;
 
 use redis::FromRedisValue;
 
-use super::options::RedissonOptions;
-use super::replicas;
+use super::replicas::Replicas;
 use crate::lock::LockError;
 use crate::probe::Probe;
 use crate::redis::client::link::RedisLink;
@@ -17,24 +15,14 @@ use crate::redis::client::server_link::ServerLink;
 pub(crate) struct Call<'a> {
     pub(crate) link: &'a RedisLink,
     pub(crate) probe: &'a dyn Probe,
-    /// The timeout for replica acknowledgements.
-    pub(crate) sync_timeout: Duration,
+    replicas: &'a Replicas,
     /// Set when the server replies to a release that an outer acquisition still holds the lock.
     pub(crate) still_held: Cell<bool>,
 }
 
 impl<'a> Call<'a> {
-    pub(crate) fn new(
-        link: &'a RedisLink,
-        probe: &'a dyn Probe,
-        options: &RedissonOptions,
-    ) -> Self {
-        Self {
-            link,
-            probe,
-            sync_timeout: options.slaves_sync_timeout.0,
-            still_held: Cell::new(false),
-        }
+    pub(super) fn new(link: &'a RedisLink, probe: &'a dyn Probe, replicas: &'a Replicas) -> Self {
+        Self { link, probe, replicas, still_held: Cell::new(false) }
     }
 
     /// Runs a script by its hash in one round trip, or three if it must be loaded first. Waits for
@@ -48,7 +36,7 @@ impl<'a> Call<'a> {
         if self.link.follows_master() {
             let reloaded = || self.probe.script_reloaded();
             let run = async |link: &ServerLink| {
-                replicas::run(link, script, (keys, arguments), self.sync_timeout, reloaded).await
+                self.replicas.run(link, script, (keys, arguments), reloaded).await
             };
             let first = keys.first().copied().unwrap_or_default();
             return Box::pin(self.link.at(first, run)).await;

@@ -278,12 +278,16 @@ impl Hub {
     }
 }
 
-/// Dispatches messages for the lifetime of the client.
+/// Dispatches messages for the lifetime of the client, and moves its subscriptions to each new
+/// master.
 async fn listen(hub: Rc<Hub>, mut stream: PubSubStream) {
     loop {
-        while let Some(message) = stream.next().await {
+        let mut messages = stream.take_until(Box::pin(hub.messages.moved()));
+        while let Some(message) = messages.next().await {
             hub.dispatch(&message);
         }
+        // Closing the connection ends the requests that still wait on it.
+        drop(messages);
         stream = hub.reconnect().await;
     }
 }

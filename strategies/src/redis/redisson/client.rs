@@ -6,11 +6,14 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 
+use super::call::Call;
 use super::channels::{Channels, Subscription};
-use super::hash_lock::{AcquireArgs, Answer, Ending, ReleaseArgs, Waiting, Wire};
+use super::hash_lock::{AcquireArgs, Answer, Ending, ReleaseArgs, Unsynced, Waiting, Wire};
 use super::names;
 use super::options::RedissonOptions;
 use super::renewal::Renewal;
+use super::replicas::Replicas;
+use super::retry::is_unsynced;
 use super::shared::Core;
 use super::spin::Spin;
 use super::tasks::Tasks;
@@ -22,6 +25,7 @@ use crate::lock::{
 };
 use crate::probe::{Probe, Request, WakeUp};
 use crate::redis::client::links::{Links, WorkerLink};
+use crate::redis::client::master_poller::MasterPoller;
 use crate::redis::client::messages::Messages;
 use crate::redis::client::script::Script;
 use crate::strategy::ServerAddress;
@@ -40,13 +44,21 @@ impl<W: Wire> RedissonInstance<W> {
         options: RedissonOptions,
         probe: Rc<dyn Probe>,
     ) -> Result<Self, LockError> {
-        let links = Links::open(address, options.links(address), Vec::new()).await?;
+        let (background_tasks, transport) = (Tasks::default(), options.transport());
+        let poller = Box::pin(MasterPoller::open(address, transport, Rc::clone(&probe))).await?;
+        let master = poller.as_ref().map(MasterPoller::master);
+        if let Some(poller) = poller {
+            background_tasks.spawn(Box::pin(poller.run()));
+        }
+        let links =
+            Links::following(address, options.links(address), Vec::new(), master.clone()).await?;
         let link = links.worker().await?;
-        let watchdog =
-            |renewal| Rc::new(Watchdog::new(renewal, link.clone(), &options, Rc::clone(&probe)));
-        let (watchdog, readers) = (watchdog(Renewal::Owners), watchdog(Renewal::Readers));
-        let background_tasks = Tasks::default();
-        let messages = Messages::new(address, options.transport(), Rc::clone(&probe))?;
+        let replicas = Rc::new(Replicas::new(options.slaves_sync_timeout.0));
+        let [watchdog, readers] = [Renewal::Owners, Renewal::Readers].map(|renewal| {
+            let (replicas, probe) = (Rc::clone(&replicas), Rc::clone(&probe));
+            Rc::new(Watchdog::new(renewal, link.clone(), replicas, &options, probe))
+        });
+        let messages = Messages::new(address, transport, Rc::clone(&probe))?.following(master);
         let most = options.channels();
         let channels = Channels::open(messages, W::MESSAGE_KIND, most, &background_tasks).await?;
         let core = Core {
@@ -55,6 +67,8 @@ impl<W: Wire> RedissonInstance<W> {
             id: names::client_id(),
             probe,
             channels,
+            replicas,
+            replicated: address.is_replicated(),
             watchdog,
             readers,
             background_tasks,
@@ -135,7 +149,7 @@ impl<W: Wire> RedissonClient<W> {
     pub(crate) async fn unlock(&self, lease: &Lease) -> Result<Release, LockError> {
         let _stop_renewal =
             StopRenewal { watchdogs: [&self.core.watchdog, &self.core.readers], lease };
-        self.send_release(lease, self.core.options.retry_attempts).await
+        self.send_release(lease, W::REPEATS_RELEASE).await
     }
 
     /// Whether the server replied to the last release that the lock is still held.
@@ -147,28 +161,27 @@ impl<W: Wire> RedissonClient<W> {
         &*self.core.probe
     }
 
-    /// Makes one attempt. If no replica acknowledges it, rolls it back and retries up to
-    /// `retry-attempts` times.
+    /// Creates a semaphore on the server.
+    async fn initialize(&self, args: &AcquireArgs) -> Result<(), LockError> {
+        let request = async |call: &Call<'_>| self.core.wire.initialize(call, args).await;
+        self.core.until_synced(true, async || self.core.send(&self.link, &request).await).await
+    }
+
+    /// Makes one attempt. [`Wire::UNSYNCED`] applies if no replica acknowledges it.
     async fn attempt(&self, args: &AcquireArgs) -> Result<Tried, LockError> {
-        let mut left = self.core.options.retry_attempts;
-        loop {
+        let once = async || {
             let tried = self.acquire_once(args).await;
-            if !W::LATCHED || !matches!(tried, Err(LockError::NoQuorum { .. })) {
-                return tried;
+            if W::UNSYNCED != Unsynced::Keep && tried.as_ref().is_err_and(is_unsynced) {
+                let (key, owner) = (Rc::clone(&args.key), Rc::clone(&args.owner));
+                let lease = Lease::new(key, owner, Moment::now(), args.ttl);
+                // The rollback is likely to go unacknowledged too, but it still takes effect on
+                // the master.
+                let undone = Box::pin(self.send_release(&lease, false)).await;
+                Request::Cleanup.report(self.probe(), &undone);
             }
-            let (key, owner) = (Rc::clone(&args.key), Rc::clone(&args.owner));
-            // The rollback is likely to go unacknowledged too, but it still takes effect on the
-            // master.
-            let undone =
-                self.send_release(&Lease::new(key, owner, Moment::now(), args.ttl), 0).await;
-            Request::Cleanup.report(self.probe(), &undone);
-            if left == 0 {
-                return tried;
-            }
-            left -= 1;
-            Request::Retried.report(self.probe(), &tried);
-            tokio::time::sleep(self.core.options.retry_pause()).await;
-        }
+            tried
+        };
+        self.core.until_synced(W::UNSYNCED == Unsynced::Retry, once).await
     }
 
     /// Runs the acquire script once, and registers a renewed lease with the watchdog.
@@ -271,9 +284,9 @@ impl<W: Wire> RedissonClient<W> {
         self.core.send(&self.link, async |call| self.core.wire.give_up(call, args).await).await
     }
 
-    /// Releases one hold, with up to `retries` retries if no replica acknowledges it. The server
+    /// Releases one hold, with `repeat` until a replica acknowledges it. The server
     /// saves the result in a temporary key (the latch), which makes the retries idempotent.
-    async fn send_release(&self, lease: &Lease, mut retries: u32) -> Result<Release, LockError> {
+    async fn send_release(&self, lease: &Lease, repeat: bool) -> Result<Release, LockError> {
         let latch = names::latch(&lease.key, rand::random());
         let renewed = lease.valid_until == Moment::NEVER;
         let renewal = self.core.watchdog.timeout().filter(|_| renewed);
@@ -283,21 +296,13 @@ impl<W: Wire> RedissonClient<W> {
             latch: &latch,
             latch_ttl: self.core.options.latch_ttl(),
         };
-        let released = loop {
-            let releasing = self.core.send(&self.link, async |call| {
-                let released = self.core.wire.release(call, &args).await;
-                self.still_held.set(call.still_held.get());
-                released
-            });
-            match releasing.await {
-                Err(error @ LockError::NoQuorum { .. }) if W::LATCHED && retries > 0 => {
-                    self.core.probe.failed(Request::Retried, &error);
-                }
-                answer => break answer,
-            }
-            retries -= 1;
-            tokio::time::sleep(self.core.options.retry_pause()).await;
+        let request = async |call: &Call<'_>| {
+            let released = self.core.wire.release(call, &args).await;
+            self.still_held.set(call.still_held.get());
+            released
         };
+        let once = async || self.core.send(&self.link, &request).await;
+        let released = self.core.until_synced(repeat, once).await;
         if W::LATCHED && released.is_ok() {
             self.delete_latch(latch);
         }
@@ -330,6 +335,9 @@ impl<W: Wire> LockClient for RedissonClient<W> {
         };
         if args.renewed {
             self.core.set_lease_length(args.ttl, W::ENDING)?;
+        }
+        if self.core.wire.is_new(&args.key) {
+            Box::pin(self.initialize(&args)).await?;
         }
         let deadline = Moment::now() + request.patience;
         let answer = match self.attempt(&args).await {

@@ -87,6 +87,17 @@ pub(crate) enum Ending {
     Never,
 }
 
+/// What a client does about an acquire attempt that no replica acknowledged.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Unsynced {
+    /// It releases, even if the attempt was denied, and tries again.
+    Retry,
+    /// It releases and fails.
+    RollBack,
+    /// It fails, and any hold stays on the master.
+    Keep,
+}
+
 /// The Redis commands with which one kind of Redisson lock is acquired and released.
 pub(crate) trait Wire: Clone + 'static {
     /// How the lock expires if it is not released.
@@ -95,6 +106,12 @@ pub(crate) trait Wire: Clone + 'static {
     /// Whether a release saves its result in a temporary key (the latch), so that a resent request
     /// gets the same reply. The client then deletes that key.
     const LATCHED: bool = true;
+
+    /// What follows an acquire attempt that no replica acknowledged.
+    const UNSYNCED: Unsynced = Unsynced::Retry;
+
+    /// Whether a release that no replica acknowledged is repeated.
+    const REPEATS_RELEASE: bool = true;
 
     /// Whether a rejected attempt puts the caller in a queue.
     const QUEUED: bool = false;
@@ -133,6 +150,16 @@ pub(crate) trait Wire: Clone + 'static {
     /// Patterns of the temporary keys that expire by themselves. `key` may itself be a pattern.
     fn passing(&self, key: &str) -> Vec<String> {
         vec![names::latches(key)]
+    }
+
+    /// Whether this client must `initialize` `key` before it acquires it.
+    fn is_new(&self, _key: &str) -> bool {
+        false
+    }
+
+    /// Creates the lock on the server, unless it exists.
+    async fn initialize(&self, _call: &Call<'_>, _args: &AcquireArgs) -> Result<(), LockError> {
+        Ok(())
     }
 
     /// Makes one acquire attempt.

@@ -100,16 +100,18 @@ impl Permits {
         Self { initialize: Script::new(INITIALIZE), seen: Rc::default() }
     }
 
-    /// Initializes the semaphore on first use, as an application does at start-up.
+    /// Whether this client has yet to initialize `key`.
+    pub(crate) fn is_new(&self, key: &str) -> bool {
+        !self.seen.borrow().contains(key)
+    }
+
+    /// Initializes the semaphore, as an application does at start-up.
     pub(crate) async fn initialize(
         &self,
         call: &Call<'_>,
         args: &AcquireArgs,
     ) -> Result<(), LockError> {
         let key = &args.key;
-        if self.seen.borrow().contains(key) {
-            return Ok(());
-        }
         let count = match args.mode {
             Mode::Permit { of } => of,
             Mode::Exclusive | Mode::Shared => NonZeroU32::MIN,

@@ -1,5 +1,7 @@
 //! Redisson's wait for replica acknowledgements after each script.
 
+use std::cell::RefCell;
+use std::collections::HashMap;
 use std::time::Duration;
 
 use redis::{FromRedisValue, Pipeline, RedisResult, Value};
@@ -9,53 +11,70 @@ use crate::redis::client::script::Script;
 use crate::redis::client::server_link::ServerLink;
 use crate::redis::line::millis;
 
-/// Runs a script by its hash, pipelined with a `WAIT` of up to `limit` for all known replicas.
+/// What one client knows of the replicas.
 ///
-/// # Errors
-///
-/// [`LockError::NoQuorum`] if there are replicas and none acknowledges in time. One is enough.
-pub(super) async fn run<T: FromRedisValue>(
-    link: &ServerLink,
-    script: &Script,
-    (keys, arguments): (&[&str], &[&str]),
+/// A count is kept across reconnects and Sentinel failovers, until a `WAIT` returns another number.
+/// With a count of 0 no `WAIT` is sent, so that count is never corrected.
+pub(super) struct Replicas {
+    /// The timeout for acknowledgements.
     limit: Duration,
-    reloaded: impl FnOnce(),
-) -> Result<T, LockError> {
-    let replicas = match link.replicas() {
-        Some(replicas) => replicas,
-        None => count(link).await?,
-    };
-    let run = async || once(link, script, (keys, arguments), (replicas, limit)).await;
-    let mut both = run().await?;
-    if both.is_none() {
-        reloaded();
-        link.load(script).await?;
-        both = run().await?;
-    }
-    let unknown = || link.unexpected(&Value::SimpleString("NOSCRIPT".to_owned()));
-    let (answer, synced) = both.ok_or_else(unknown)?;
-    if synced != replicas {
-        // Make the next call count the replicas again.
-        link.set_replicas(None);
-    }
-    if synced == 0 && replicas > 0 {
-        return Err(LockError::NoQuorum {
-            answered: 0,
-            nodes: replicas as usize,
-            reason: "no replica acknowledged the write in time".to_owned(),
-            certainty: Certainty::Unknown,
-        });
-    }
-    T::from_redis_value(answer.clone()).map_err(|_| link.unexpected(&answer))
+    /// The replica counts by link name: one for a replicated Redis, and one per node of a Cluster.
+    counts: RefCell<HashMap<String, u32>>,
 }
 
-/// Queries and caches the master's number of replicas.
-async fn count(link: &ServerLink) -> Result<u32, LockError> {
-    let info: String = link.query(redis::cmd("INFO").arg("ALL")).await?;
-    let field = info.lines().find_map(|line| line.strip_prefix("connected_slaves:"));
-    let replicas = field.and_then(|count| count.trim().parse().ok()).unwrap_or_default();
-    link.set_replicas(Some(replicas));
-    Ok(replicas)
+impl Replicas {
+    pub(super) fn new(limit: Duration) -> Self {
+        Self { limit, counts: RefCell::default() }
+    }
+
+    /// Runs a script by its hash, pipelined with a `WAIT` for all known replicas.
+    ///
+    /// # Errors
+    ///
+    /// [`LockError::NoQuorum`] if there are replicas and none acknowledges in time. One is enough.
+    pub(super) async fn run<T: FromRedisValue>(
+        &self,
+        link: &ServerLink,
+        script: &Script,
+        (keys, arguments): (&[&str], &[&str]),
+        reloaded: impl FnOnce(),
+    ) -> Result<T, LockError> {
+        let replicas = self.count(link).await?;
+        let run = async || once(link, script, (keys, arguments), (replicas, self.limit)).await;
+        let mut both = run().await?;
+        if both.is_none() {
+            reloaded();
+            link.load(script).await?;
+            both = run().await?;
+        }
+        let unknown = || link.unexpected(&Value::SimpleString("NOSCRIPT".to_owned()));
+        let (answer, synced) = both.ok_or_else(unknown)?;
+        if synced != replicas {
+            // Make the next call count the replicas again.
+            self.counts.borrow_mut().remove(link.server());
+        }
+        if synced == 0 && replicas > 0 {
+            return Err(LockError::NoQuorum {
+                answered: 0,
+                nodes: replicas as usize,
+                reason: "no replica acknowledged the write in time".to_owned(),
+                certainty: Certainty::Unknown,
+            });
+        }
+        T::from_redis_value(answer.clone()).map_err(|_| link.unexpected(&answer))
+    }
+
+    /// The master's number of replicas, which is queried if it is not known.
+    async fn count(&self, link: &ServerLink) -> Result<u32, LockError> {
+        if let Some(&known) = self.counts.borrow().get(link.server()) {
+            return Ok(known);
+        }
+        let info: String = link.query(redis::cmd("INFO").arg("ALL")).await?;
+        let field = info.lines().find_map(|line| line.strip_prefix("connected_slaves:"));
+        let replicas = field.and_then(|count| count.trim().parse().ok()).unwrap_or_default();
+        self.counts.borrow_mut().insert(link.server().to_owned(), replicas);
+        Ok(replicas)
+    }
 }
 
 /// Returns the script's reply and the number of acknowledgements, or `None` if the script is not

@@ -1,7 +1,7 @@
-//! Error replies after which Redisson sends a command again.
+//! The failures after which Redisson sends a command again.
 
 use super::options::RedissonOptions;
-use crate::lock::LockError;
+use crate::lock::{Certainty, LockError};
 use crate::probe::{Probe, Request};
 
 /// The replies that Redisson 4.8.0 maps to `RedisRetryException` or `RedisReadonlyException`.
@@ -27,19 +27,37 @@ pub(super) fn is_retryable(error: &LockError) -> bool {
     RETRYABLE.iter().any(|code| has_code(error, code))
 }
 
-/// Calls `send`, and again after each retryable reply, up to `retry-attempts` times.
+/// Whether the command is retryable, could not be sent, or got no reply.
+pub(super) fn is_transient(error: &LockError) -> bool {
+    is_retryable(error) || matches!(error, LockError::Lost { .. } | LockError::Unreachable { .. })
+}
+
+/// Whether a script ran on the master, but no replica acknowledged it.
+pub(super) const fn is_unsynced(error: &LockError) -> bool {
+    matches!(error, LockError::NoQuorum { .. })
+}
+
+/// Calls `send`, and again after each error that `again` accepts, up to `retry-attempts` times. If
+/// it fails, its outcome is unknown if that of any attempt was.
 pub(super) async fn retrying<T>(
     options: &RedissonOptions,
     probe: &dyn Probe,
+    again: impl Fn(&LockError) -> bool,
     send: impl AsyncFn() -> Result<T, LockError>,
 ) -> Result<T, LockError> {
-    let mut left = options.retry_attempts;
+    let (mut left, mut unknown) = (options.retry_attempts, None);
     loop {
-        match send().await {
-            Err(error) if left > 0 && is_retryable(&error) => {
-                probe.failed(Request::Retried, &error);
-            }
-            result => return result,
+        let error = match send().await {
+            Ok(answer) => return Ok(answer),
+            Err(error) => error,
+        };
+        let is_unknown = error.certainty() == Certainty::Unknown;
+        if left == 0 || !again(&error) {
+            return Err(unknown.filter(|_| !is_unknown).unwrap_or(error));
+        }
+        probe.failed(Request::Retried, &error);
+        if is_unknown {
+            unknown = Some(error);
         }
         left -= 1;
         tokio::time::sleep(options.retry_pause()).await;
@@ -62,7 +80,7 @@ mod tests {
             attempts.borrow_mut().push(Instant::now());
             Err::<(), _>(LockError::Refused { server: "redis".into(), reason: reply.into() })
         };
-        assert!(retrying(&RedissonOptions::default(), &Silent, send).await.is_err());
+        assert!(retrying(&RedissonOptions::default(), &Silent, is_retryable, send).await.is_err());
         attempts.take().windows(2).map(|pair| (pair[1] - pair[0]).as_millis()).collect()
     }
 
@@ -72,5 +90,15 @@ mod tests {
         assert_eq!(retried.len(), 4);
         assert!(retried.iter().all(|ms| (1_000..=2_001).contains(ms)), "{retried:?}");
         assert!(delays("NOPERM no permission").await.is_empty());
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn an_unknown_outcome_outlasts_later_attempts_without_effect() {
+        let (server, reason) = ("redis".to_owned(), String::new());
+        let lost = RefCell::new(Some(LockError::Lost { server, reason }));
+        let down = LockError::Unreachable { server: "redis".into(), reason: String::new() };
+        let send = async || Err::<(), _>(lost.take().unwrap_or_else(|| down.clone()));
+        let sent = retrying(&RedissonOptions::default(), &Silent, is_transient, send).await;
+        assert_eq!(sent.unwrap_err().certainty(), Certainty::Unknown);
     }
 }

@@ -7,7 +7,8 @@ use super::call::Call;
 use super::channels::Channels;
 use super::hash_lock::Ending;
 use super::options::RedissonOptions;
-use super::retry::retrying;
+use super::replicas::Replicas;
+use super::retry::{is_retryable, is_transient, is_unsynced, retrying};
 use super::tasks::Tasks;
 use super::watchdog::Watchdog;
 use crate::lock::{LockError, Mode};
@@ -21,6 +22,9 @@ pub(super) struct Core<W> {
     pub(super) id: String,
     pub(super) probe: Rc<dyn Probe>,
     pub(super) channels: Channels,
+    pub(super) replicas: Rc<Replicas>,
+    /// Whether the servers are masters with replicas.
+    pub(super) replicated: bool,
     /// Renews exclusive holds.
     pub(super) watchdog: Rc<Watchdog>,
     /// Renews shared holds.
@@ -33,6 +37,9 @@ pub(super) struct Core<W> {
 
 impl<W> Core<W> {
     /// Sends `request` over `link`, with retries. A pooled connection is returned between attempts.
+    ///
+    /// With replicas, Redisson sends each script as a batch, and resends a batch that gets no
+    /// reply. The script may then run twice.
     pub(super) async fn send<T>(
         &self,
         link: &WorkerLink,
@@ -40,9 +47,20 @@ impl<W> Core<W> {
     ) -> Result<T, LockError> {
         let attempt = async || {
             let link = link.borrow(&*self.probe).await;
-            request(&Call::new(&link, &*self.probe, &self.options)).await
+            request(&Call::new(&link, &*self.probe, &self.replicas)).await
         };
-        retrying(&self.options, &*self.probe, attempt).await
+        let again = if self.replicated { is_transient } else { is_retryable };
+        retrying(&self.options, &*self.probe, again, attempt).await
+    }
+
+    /// Runs `step`. With `repeat`, runs it again while no replica acknowledges it, up to
+    /// `retry-attempts` times.
+    pub(super) async fn until_synced<T>(
+        &self,
+        repeat: bool,
+        step: impl AsyncFn() -> Result<T, LockError>,
+    ) -> Result<T, LockError> {
+        retrying(&self.options, &*self.probe, |error| repeat && is_unsynced(error), step).await
     }
 
     /// Sets the length of renewed leases. Fails if the lock cannot renew, or already uses another

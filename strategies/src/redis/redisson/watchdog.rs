@@ -8,7 +8,8 @@ use std::time::Duration;
 use super::call::Call;
 use super::options::RedissonOptions;
 use super::renewal::{Due, Renewal};
-use super::retry::{has_code, is_retryable};
+use super::replicas::Replicas;
+use super::retry::{has_code, is_transient};
 use super::tasks::Tasks;
 use crate::clock::Moment;
 use crate::lock::{Lease, LockError, LossNotice};
@@ -21,6 +22,7 @@ use crate::redis::line::millis;
 /// Renews all registered leases on one timer.
 pub(crate) struct Watchdog {
     link: WorkerLink,
+    replicas: Rc<Replicas>,
     probe: Rc<dyn Probe>,
     options: RedissonOptions,
     renewal: Renewal,
@@ -42,9 +44,10 @@ struct Holder {
 
 impl Watchdog {
     /// A watchdog that sends over `link`.
-    pub(crate) fn new(
+    pub(super) fn new(
         renewal: Renewal,
         link: WorkerLink,
+        replicas: Rc<Replicas>,
         options: &RedissonOptions,
         probe: Rc<dyn Probe>,
     ) -> Self {
@@ -52,6 +55,7 @@ impl Watchdog {
             renewal,
             script: renewal.script(),
             link,
+            replicas,
             probe,
             options: *options,
             timeout: Cell::new(None),
@@ -133,9 +137,7 @@ impl Watchdog {
                 if has_code(&error, "CROSSSLOT") && !self.sharded.replace(true) {
                     return Box::pin(self.renew_all()).await;
                 }
-                if is_retryable(&error)
-                    || matches!(error, LockError::Lost { .. } | LockError::Unreachable { .. })
-                {
+                if is_transient(&error) {
                     unanswered.push(batch);
                 }
             }
@@ -191,7 +193,7 @@ impl Watchdog {
         let rest = rest.iter().map(String::as_str);
         let arguments: Vec<&str> = std::iter::once(&*milliseconds).chain(rest).collect();
         let link = self.link.borrow(&*self.probe).await;
-        let call = Call::new(&link, &*self.probe, &self.options);
+        let call = Call::new(&link, &*self.probe, &self.replicas);
         let sent = Moment::now();
         let answers: Vec<u8> = call.run(&self.script, &keys, &arguments).await?;
         for (due, renewed_flag) in batch.iter().zip(answers) {
