@@ -2,7 +2,7 @@
 
 pub(crate) mod audit;
 mod capacity;
-mod driver;
+pub(crate) mod driver;
 mod kind;
 mod kubernetes;
 mod saved;
@@ -95,6 +95,7 @@ pub enum Command {
         subcommand,
         after_help = "Examples:
   lockbench driver new java my-lock
+  lockbench driver new java my-lock --project services/locks
   lockbench driver check my-lock"
     )]
     Driver(DriverCommand),

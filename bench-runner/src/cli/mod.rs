@@ -11,13 +11,14 @@ mod worktree;
 
 use std::ffi::OsString;
 use std::panic::catch_unwind;
+use std::path::PathBuf;
 
 use clap::error::ErrorKind;
 use clap::{ArgMatches, FromArgMatches};
 use results::report::model::View;
 
 use crate::cli::arguments::audit::{AUDIT, AuditArgs};
-use crate::cli::arguments::{Arguments, Command};
+use crate::cli::arguments::{Arguments, Command, DriverCommand};
 use crate::cli::usage::Misuse;
 use crate::exit::Exit;
 use crate::os::{log, terminal};
@@ -27,12 +28,17 @@ use crate::{agent, supervisor};
 enum Parsed {
     Released(Box<Command>),
     Audit(AuditArgs),
+    /// With its `--project`.
+    Driver(DriverCommand, Option<PathBuf>),
 }
 
 impl Parsed {
     fn of(matches: &ArgMatches) -> Result<Self, clap::Error> {
         Ok(match matches.subcommand() {
             Some((AUDIT, own)) => Self::Audit(AuditArgs::from_arg_matches(own)?),
+            Some(("driver", own)) => {
+                Self::Driver(DriverCommand::from_arg_matches(own)?, arguments::driver::project(own))
+            }
             _ => Self::Released(Box::new(Arguments::from_arg_matches(matches)?.command)),
         })
     }
@@ -84,6 +90,7 @@ fn dispatch(parsed: Parsed, quiet: bool, view: View, launch: &view::Launch) -> E
     let done = match parsed {
         Parsed::Released(command) => released(*command, quiet, view, launch),
         Parsed::Audit(args) => commands::audit::run(args, quiet, view, launch),
+        Parsed::Driver(command, project) => commands::driver::run(command, project.as_deref()),
     };
     done.unwrap_or_else(|error| {
         terminal::error(&error);
@@ -105,7 +112,7 @@ fn released(
         Command::Capacity(args) => commands::capacity::run(args, quiet, view, launch),
         Command::Host(args) => crate::host::run(&args, quiet),
         Command::Kubernetes(args) => commands::kubernetes::run(&args),
-        Command::Driver(command) => commands::driver::run(command),
+        Command::Driver(command) => commands::driver::run(command, None),
         Command::Plan(args) => commands::plan::run_with(&args, launch.hosts),
         Command::List(args) => commands::list::run(&args),
         Command::Explain(args) => commands::explain::run(&args),

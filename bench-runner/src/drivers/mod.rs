@@ -6,5 +6,6 @@ mod excerpt;
 pub(crate) mod inputs;
 pub(crate) mod pool;
 pub(crate) mod process;
+pub(crate) mod project;
 pub(crate) mod recipe;
 pub(crate) mod sources;

@@ -118,6 +118,8 @@ impl Drivers {
         let command = build::command(driver, drop).await?;
         let own = self.inputs.environment(&driver.env).into_iter();
         let mut env: Vec<(&str, _)> = own.map(|(name, it)| (&**name, it.into())).collect();
+        // The name is unique to this run, so a driver can build once for all of its starts.
+        env.extend(self.sockets.file_name().map(|it| ("LOCKBENCH_RUN", it.to_owned())));
         if let Some(clock) = clock {
             env.extend_from_slice(&clock.environment());
         }

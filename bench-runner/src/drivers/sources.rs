@@ -23,6 +23,9 @@ pub(super) use files;
 pub(crate) const JAVA_EXAMPLE: Files = files!("java":
     "example/MyLock.java" as "src/main/java/lockbench/MyLock.java", "Driver.java" as "src/main/java/lockbench/Driver.java",
     "example/pom.xml" as "pom.xml", "example/run" as "run", "../scenario.yaml" as "scenario.yaml");
+pub(super) const JAVA_PROJECT: Files = files!("java/project":
+    "MyLock.java", "LockAdapter.java", "../Driver.java" as "Driver.java", "logback.xml", "classpath.gradle",
+    "run", "../../scenario.yaml" as "scenario.yaml", "pull-request.yaml");
 pub(crate) const GO_EXAMPLE: Files = files!("go":
     "example/main.go" as "main.go", "driver/driver.go", "driver/redis.go", "go.mod", "go.sum",
     "example/run" as "run", "../scenario.yaml" as "scenario.yaml");
@@ -33,7 +36,7 @@ pub(crate) const NODE_EXAMPLE: Files = files!("node":
     "example/run" as "run", "../scenario.yaml" as "scenario.yaml");
 
 /// Writes `files` into `directory`, and overwrites nothing.
-pub(crate) fn write(files: Files, directory: &Path) -> Result<()> {
+pub(crate) fn write(files: &[(&str, &str)], directory: &Path) -> Result<()> {
     for (name, text) in files {
         let path = directory.join(name);
         let mode = if text.starts_with("#!") { 0o755 } else { 0o644 };

@@ -1,5 +1,6 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- Add the artifact that contains your lock to the dependencies. -->
+<!-- Add the released artifact that contains your lock to the dependencies. For a lock in your own repository, use the
+     `project` option of `lockbench driver new java` instead: every checkout would load the same SNAPSHOT from here. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>lockbench</groupId>

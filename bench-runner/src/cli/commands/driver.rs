@@ -15,6 +15,7 @@ use crate::backends::catalog::supports;
 use crate::backends::provider::Setup;
 use crate::cli::arguments::{DriverCommand, Language};
 use crate::drivers::conformance::{self, CHECKS, Check};
+use crate::drivers::project::ProjectDriver;
 use crate::drivers::sources;
 use crate::exit::Exit;
 use crate::failure::Misuse;
@@ -26,9 +27,12 @@ use crate::scenario::Scenario;
 use crate::scenario::syntax::diagnostic::printable;
 use crate::testbed::Testbed;
 
-pub(crate) fn run(command: DriverCommand) -> Result<Exit> {
+pub(crate) fn run(command: DriverCommand, project: Option<&Path>) -> Result<Exit> {
     match command {
-        DriverCommand::New { language, directory } => new(language, &directory),
+        DriverCommand::New { language, directory } => match project {
+            Some(project) => new_for_project(language, &directory, project),
+            None => new(language, &directory),
+        },
         DriverCommand::Check { backend, command } => check(&backend, command),
     }
 }
@@ -40,6 +44,31 @@ fn new(language: Language, directory: &Path) -> Result<Exit> {
         Language::Python => sources::PYTHON_EXAMPLE,
         Language::Node => sources::NODE_EXAMPLE,
     };
+    create(files, directory)
+}
+
+fn new_for_project(language: Language, directory: &Path, project: &Path) -> Result<Exit> {
+    if !matches!(language, Language::Java) {
+        let remedy = "omit it, and import your lock in the driver by a relative path";
+        return Err(Misuse(format!("--project is only for java; {remedy}")).into());
+    }
+    let driver = ProjectDriver::of(project, directory)
+        .map_err(|error| Misuse(printable(&format!("{error:#}"))))?;
+    create(&driver.files.iter().map(|(name, text)| (*name, &**text)).collect_vec(), directory)?;
+    print(&match driver.in_repository {
+        Some(place) => format!(
+            "Once the driver is merged, gate a pull request from the root of the repository:\n  \
+             lockbench run {} --base origin/main --allow-exec\n",
+            shell(Path::new(".").join(place).join("pull-request.yaml").display())
+        ),
+        None => "To gate pull requests, create the driver in the git repository of the project.\n"
+            .to_owned(),
+    })?;
+    Ok(Exit::Pass)
+}
+
+/// Writes `files`, of which the user edits the first, and prints the next steps.
+fn create(files: &[(&str, &str)], directory: &Path) -> Result<Exit> {
     if let Some(path) =
         files.iter().map(|(name, _)| directory.join(name)).find(|path| path.exists())
     {
@@ -62,14 +91,17 @@ fn new(language: Language, directory: &Path) -> Result<Exit> {
 fn check(backend: &str, mut command: Vec<String>) -> Result<Exit> {
     // A command can be audited only through a scenario that names it.
     let mut target = "SCENARIO".to_owned();
+    let mut options = json!({ "backend": backend, "lease": "10s" });
     if let [directory] = &mut command[..]
         && Path::new(directory).is_dir()
     {
         target = shell(&*directory);
         directory.push_str("/run");
+        // Its first start may download the dependencies of a whole project.
+        options["start-timeout"] = json!("10m");
     }
-    let strategy =
-        json!({ "external": { "command": command, "backend": backend, "lease": "10s" } });
+    options["command"] = json!(command);
+    let strategy = json!({ "external": options });
     let text = json!({ "name": "driver check", "strategies": [strategy], "workloads": ["lock-only"], "clients": { "instances": 1 } });
     let plan = Plan::from_scenario(&Scenario::parse("driver check", &text.to_string(), &|_| None));
     let plan = plan.map_err(|errors| Misuse(errors.iter().map(|it| &it.message).join("; ")))?;

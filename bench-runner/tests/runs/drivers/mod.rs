@@ -8,6 +8,7 @@ mod faults;
 mod leftovers;
 mod libraries;
 mod options;
+mod project;
 mod redisson_config;
 mod secrets;
 mod stuck;

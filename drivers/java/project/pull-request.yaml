@@ -1,0 +1,23 @@
+# Compares your lock with the base of a pull request. Both need this driver, so merge it first.
+# In the root of the repository: lockbench run THIS-FILE --base origin/main --allow-exec
+name: pull request
+strategies:
+  # Declare here what scenario.yaml declares about your lock.
+  - external: &lock
+      command: ["my-lock/run"]
+      objects: [KEY]
+      start-timeout: 10m  # includes the build
+workloads: [lock-only: { keys: 4, hold: 2ms }]
+clients: { instances: 2, workers: 2 }
+warmup: 500ms
+measure: 2s
+variants:
+  base:
+    strategies:
+      - external: { <<: *lock, command: ["base/my-lock/run"] }
+  candidate: {}
+gates:
+  - violations == 0
+  - versus: { variant: base }
+    served: -10%
+    cost.round-trips: +10%
