@@ -2,9 +2,13 @@
 
 target := $(or $(CARGO_TARGET_DIR),target)
 lockbench := $(target)/release/lockbench
-python := scripts/perf/*.py drivers/python
+python := scripts/perf/*.py drivers/python reproductions/redis-py scripts/libraries
+lint_java := mvn --quiet --batch-mode -Dmaven.compiler.failOnWarning compile
 
-.PHONY: help setup build dist bench test-fast test test-full check perf soak gate-quality audit-quality
+# `scripts/setup` installs a Go here if that of the system is too old.
+export PATH := $(or $(XDG_DATA_HOME),$(HOME)/.local/share)/lockbench/go/bin:$(PATH)
+
+.PHONY: help setup build dist bench test-fast test test-full check perf soak gate-quality audit-quality libraries
 
 help: ## List the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "make %-12s %s\n", $$1, $$2 }' Makefile
@@ -38,9 +42,12 @@ check: ## Check formatting, lints, documentation and repository conventions
 	$(target)/python-tools/bin/ruff check --no-cache $(python) bench-runner/tests/runs/drivers bench-runner/tests/runs/audit
 	$(target)/python-tools/bin/mypy --strict --cache-dir=/dev/null $(python)
 	go vet -C drivers/go ./...
+	go test -C drivers/go ./...
+	$(lint_java) --file drivers/java -Dlibrary=project -Ddriver.target=$(abspath $(target))/java-project
+	for project in reproductions/*/pom.xml; do $(lint_java) --file $$project || exit; done
 	npm run --prefix results --silent check
 	npm run --prefix drivers/node --silent check
-	shellcheck scripts/audit-quality scripts/check-filters scripts/fetch-zookeeper scripts/dist scripts/test scripts/test-versions drivers/*/example/run drivers/python/run
+	shellcheck scripts/audit-quality scripts/check-filters scripts/fetch-zookeeper scripts/dist scripts/test scripts/test-versions drivers/*/example/run drivers/python/run drivers/java/project/run
 	cargo clippy --workspace --all-targets --locked -- -D warnings
 	cargo clippy -p bench-runner --no-default-features --locked -- -D warnings
 	RUSTDOCFLAGS="-D warnings" cargo doc --workspace --no-deps --locked
@@ -61,3 +68,7 @@ gate-quality: build ## Measure the gate's false-positive rate and power (docs/ci
 
 audit-quality: build ## Time the audit, and count its false findings (docs/audit.md); takes an hour, needs python3
 	scripts/audit-quality
+
+libraries: build ## Audit every supported library, and rewrite the table of docs/libraries.md; takes 20 minutes
+	@scripts/setup maven go python node
+	scripts/libraries

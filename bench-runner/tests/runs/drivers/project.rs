@@ -5,6 +5,7 @@ use std::path::Path;
 use std::process::Command;
 use std::time::Duration;
 
+use super::worktree::git;
 use super::{cached, edit, exits};
 use crate::support::lists::non_empty;
 use crate::support::{Bench, Ended, files};
@@ -24,17 +25,9 @@ fn lockbench(bench: &Bench, code: i32, arguments: &[&str]) -> Ended {
     ended
 }
 
-fn git(bench: &Bench, arguments: &[&str]) {
-    let mut git = Command::new("git");
-    git.env("GIT_CONFIG_GLOBAL", "/dev/null");
-    git.args(["-c", "user.name=test", "-c", "user.email=test@example.com"]).args(arguments);
-    let ended = bench.spawn(&mut git).ends();
-    assert_eq!(ended.code, Some(0), "{}", ended.stderr);
-}
-
 fn commit(bench: &Bench) {
-    git(bench, &["add", "."]);
-    git(bench, &["commit", "--allow-empty", "--message=change"]);
+    git(bench, "add .");
+    git(bench, "commit --allow-empty --message=change");
 }
 
 /// Copies the Spring project into a new git repository.
@@ -45,7 +38,7 @@ fn check_out(bench: &Bench) {
         fs::create_dir_all(copy.parent().unwrap()).unwrap();
         fs::copy(file, copy).unwrap();
     }
-    git(bench, &["init"]);
+    git(bench, "init");
 }
 
 /// The project with a new driver for `module`, whose scenario is cut down to uncontended round
@@ -69,23 +62,22 @@ fn wire(bench: &Bench) {
     commit(bench);
 }
 
-/// Commits the changes, and runs the gate against the commit before.
-fn pull_request(bench: &Bench, code: i32) -> Ended {
+/// Commits the changes, and runs the gate against the commit before. Returns whether the report
+/// says that both have the same code.
+fn pull_request(bench: &Bench, code: i32) -> bool {
     commit(bench);
-    git(bench, &["worktree", "add", "--detach", "base", "HEAD~"]);
     let scenario = format!("{DRIVER}/pull-request.yaml");
-    let ended = lockbench(bench, code, &["run", &scenario, "--allow-exec"]);
-    git(bench, &["worktree", "remove", "--force", "base"]);
-    ended
+    lockbench(bench, code, &["run", &scenario, "--base", "HEAD~", "--allow-exec"]);
+    exits(bench, 0, "report runs/latest --format markdown").stdout.contains("loaded identical code")
 }
 
 /// The change is in a sibling of the driver's module, and follows a build of the unchanged code.
 fn only_the_regression_fails(bench: &Bench) {
     wire(bench);
-    pull_request(bench, 0);
+    assert!(pull_request(bench, 0));
     let (old, new) = ("        return redis.", "        redis.hasKey(key);\n        return redis.");
     edit(&bench.folder.path().join(STORE), old, new);
-    pull_request(bench, 1);
+    assert!(!pull_request(bench, 1));
     let run = bench.run_json();
     let failed = run["gates"].as_array().unwrap().iter().filter(|it| it["outcome"] != "pass");
     for gate in non_empty(failed) {

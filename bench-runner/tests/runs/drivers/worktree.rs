@@ -10,14 +10,8 @@ const RUN: &str = "run scenario.yaml --allow-exec --base HEAD";
 
 pub(super) fn git(bench: &Bench, arguments: &str) -> String {
     let done = Command::new("git")
-        .args([
-            "-c",
-            "user.name=test",
-            "-c",
-            "user.email=test@example.com",
-            "-c",
-            "commit.gpgsign=false",
-        ])
+        .env("GIT_CONFIG_GLOBAL", "/dev/null")
+        .args(["-c", "user.name=test", "-c", "user.email=test@example.com"])
         .args(arguments.split(' '))
         .current_dir(bench.folder.path())
         .output()
