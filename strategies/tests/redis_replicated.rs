@@ -210,7 +210,7 @@ async fn redisson_follows_its_sentinel_while_the_old_master_still_accepts_writes
     };
     let waiting = request("k", 600_000, 60_000);
     let (acquired, ()) = tokio::join!(waiter.acquire(&waiting), fail_over);
-    granted(acquired);
+    let _held = granted(acquired);
     assert!(old.exists("k") && new.exists("k"));
 }
 
@@ -222,9 +222,9 @@ async fn with_replicas_redisson_resends_an_acquire_whose_reply_is_lost() {
     let instance = instance("redisson-lock", &quick_retries(), &url).await;
     let mut client = instance.client(0).await.unwrap();
     // This loads the script.
-    granted(client.acquire(&request("before", 0, 60_000)).await);
+    let _held = granted(client.acquire(&request("before", 0, 60_000)).await);
     cable.cut(Cut::Answer);
-    granted(client.acquire(&request("k", 0, 60_000)).await);
+    let _held = granted(client.acquire(&request("k", 0, 60_000)).await);
     assert_eq!(master.ask::<Vec<u32>>(&["HVALS", "k"]), [2]);
 }
 
@@ -247,7 +247,7 @@ async fn an_unacknowledged_denial_creates_a_permit() {
     let redis = ReplicatedRedis::start(1);
     let mut client = client("redisson-semaphore", Value::Null, &redis).await;
     let only_permit = request("k", 0, 60_000);
-    granted(client.acquire(&only_permit).await);
+    let _held = granted(client.acquire(&only_permit).await);
     let other = granted(client.acquire(&request("other", 0, 60_000)).await);
     redis.replicas[0].signal(Signal::SIGSTOP);
     // `WAIT` concerns the earlier writes of its connection too, such as this one.
@@ -258,5 +258,5 @@ async fn an_unacknowledged_denial_creates_a_permit() {
         redis.replicas[0].signal(Signal::SIGCONT);
     };
     let (second, ()) = tokio::join!(client.acquire(&only_permit), thawing);
-    granted(second);
+    let _held = granted(second);
 }

@@ -98,7 +98,7 @@ mod tests {
         let lost = RefCell::new(Some(LockError::Lost { server, reason }));
         let down = LockError::Unreachable { server: "redis".into(), reason: String::new() };
         let send = async || Err::<(), _>(lost.take().unwrap_or_else(|| down.clone()));
-        let sent = retrying(&RedissonOptions::default(), &Silent, is_transient, send).await;
-        assert_eq!(sent.unwrap_err().certainty(), Certainty::Unknown);
+        let outcome = retrying(&RedissonOptions::default(), &Silent, is_transient, send).await;
+        assert_eq!(outcome.unwrap_err().certainty(), Certainty::Unknown);
     }
 }
