@@ -22,10 +22,14 @@ public final class EndlessRenewal {
                 RedisLockRegistry renewing = redis.registry(type, LEASE);
                 renewing.setRenewalTaskScheduler(scheduler);
                 Lock other = redis.registry(type, LEASE).obtain("order");
-                failRelease(redis, renewing.obtain("order"));
+                Lock lock = renewing.obtain("order");
+                failRelease(redis, lock);
                 boolean acquired = other.tryLock(4 * LEASE.toSeconds(), TimeUnit.SECONDS);
                 System.out.println("  another client acquires within four leases: " + acquired + " (expected true)");
                 System.out.println("  PTTL: " + redis.call("PTTL", "locks:order"));
+                lock.lock();
+                lock.unlock();
+                System.out.println("  after another lock and unlock, the key exists: " + redis.call("EXISTS", "locks:order"));
             } finally {
                 scheduler.shutdown();
             }
