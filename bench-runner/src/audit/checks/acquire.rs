@@ -95,7 +95,7 @@ async fn handoff(rig: &Rig<'_>) -> Checked {
             b.give_up().await?;
             Ok(a.disarm())
         };
-        Ok(wakes(&a, freeing).await?.1)
+        Ok(wakes(&a, rig.short(), freeing).await?.1)
     })
     .await?;
     if rig.subject.expiry == Expiry::Lease {
@@ -103,7 +103,7 @@ async fn handoff(rig: &Rig<'_>) -> Checked {
         // A lease that does not end is the subject of `lease.ends`.
         b.take(Ask::lease(rig.short())).await?;
         rig.succeed(&b, &c, Ask::lease(rig.short())).await?;
-        wakes(&a, async {
+        wakes(&a, rig.short(), async {
             sleep(rig.short()).await;
             Ok(())
         })

@@ -5,6 +5,7 @@ use std::time::Duration;
 use results::audit::message::Code;
 use tokio::time::sleep;
 
+use crate::agent::directed::protocol::Answer;
 use crate::audit::checks::check::{Check, Need};
 use crate::audit::checks::steps::{each_request, lease_ends, ms};
 use crate::audit::rig::Rig;
@@ -103,10 +104,18 @@ async fn stops(rig: &Rig<'_>) -> Checked {
     a.give_up().await?;
     lease_ends(&a.take(Ask::lease(rig.short())).await?, rig.short(), &b).await?;
 
-    let [a, b] = rig.case(Code::ReleaseRejected).await?;
-    a.take(Ask::renewed(lease)).await?;
-    a.faulted((Effect::Reject, 1), a.release()).await?;
-    b.acquires(Ask::LONG, rig.outlives(lease), Code::RenewedForEver).await.map(drop)
+    // The rejected request may be a renewal, which some watchdogs send right after the acquire.
+    for pause in [lease / 6, Duration::ZERO] {
+        let [a, b] = rig.case(Code::ReleaseRejected).await?;
+        a.take(Ask::renewed(lease)).await?;
+        sleep(pause).await;
+        let reply = a.faulted((Effect::Reject, 1), a.release()).await?;
+        b.acquires(Ask::LONG, rig.outlives(lease), Code::RenewedForEver).await?;
+        if reply.is_some_and(|it| matches!(it.answer, Answer::Failed(_))) {
+            break;
+        }
+    }
+    Ok(())
 }
 
 async fn lost(rig: &Rig<'_>) -> Checked {

@@ -62,13 +62,16 @@ pub(super) async fn lease_ends(hold: &Hold, lease: Duration, next: &Actor) -> Ch
 }
 
 /// Lets `waiter` wait while `freeing` runs, and expects it to acquire soon afterwards or to fail
-/// with an error. Returns its reply, and the result of `freeing`.
+/// with an error. `freeing` takes about `length`. Returns the reply, and the result of `freeing`.
 pub(super) async fn wakes<T>(
     waiter: &Actor,
+    length: Duration,
     freeing: impl Future<Output = Checked<T>>,
 ) -> Checked<(Reply, T)> {
     let freeing = async { Ok((freeing.await?, Moment::now())) };
-    let (reply, (result, freed)) = tokio::try_join!(waiter.acquire(WAITER), freeing)?;
+    // The last attempt of a waiter that slept until its timeout must not pass for a wake-up.
+    let ask = WAITER.waiting(WAITER.lock.patience + length);
+    let (reply, (result, freed)) = tokio::try_join!(waiter.acquire(ask), freeing)?;
     let late = reply.returned.since(freed);
     match reply.answer {
         Answer::Failed(_) => Ok((reply, result)),
@@ -87,7 +90,7 @@ pub(super) async fn hands_over(holder: &Actor, waiter: &Actor) -> Checked {
         sleep(ms(300)).await;
         holder.give_up().await
     };
-    match wakes(waiter, freeing).await? {
+    match wakes(waiter, ms(300), freeing).await? {
         (reply @ Reply { answer: Answer::Failed(_), .. }, _) => {
             Err(Stop::suspect(waiter.trouble(&reply, Code::WaiterDenied)))
         }
