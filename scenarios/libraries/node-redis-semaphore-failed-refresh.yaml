@@ -5,5 +5,5 @@ name: redis-semaphore failed refresh
 strategies:
   - node-redis-semaphore: { version: 5.8.0, kind: mutex }
   - node-redis-semaphore: { version: 5.8.0, kind: semaphore }
-  - node-redis-semaphore: { version: 5.8.0, kind: redlock }
+  - node-redis-semaphore: { version: 5.8.0, kind: redlock, backend: redis-quorum }
 workloads: [lock-only]

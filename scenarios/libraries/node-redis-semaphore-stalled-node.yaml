@@ -3,5 +3,5 @@
 # Run: lockbench audit scenarios/libraries/node-redis-semaphore-stalled-node.yaml --only 'quorum.*'
 name: redis-semaphore stalled node
 strategies:
-  - node-redis-semaphore: { version: 5.8.0, kind: redlock }
+  - node-redis-semaphore: { version: 5.8.0, kind: redlock, backend: redis-quorum }
 workloads: [lock-only]
