@@ -11,7 +11,7 @@ import { connect } from "./redis.mjs";
 
 /** @typedef {() => Promise<unknown>} Release */
 
-const VERSION = versionOf("redlock");
+const VERSION = versionOf("redlock").replace(/^v/, "");
 const IS_V4 = VERSION.startsWith("4.");
 
 /** The library's defaults for `retryDelay` and `automaticExtensionThreshold`. */
