@@ -20,7 +20,7 @@ backends:
 warmup: 200ms
 trials: 3
 # One injection per trial, because a trial starts with recovered servers and new clients.
-# Waiting is not enough: a Redisson client can keep a stale replica count after a failover.
+# Waiting is not enough: a Redisson client can keep a stale replica count after a failover (back-to-back.yaml).
 repeat: 20
 variants:
   no-fault:
@@ -64,10 +64,6 @@ variants:
   leader-isolated:
     faults: [isolate-leader: { point: after-grant, at: 200ms }]
     measure: 9s
-  # The same clients meet a second isolation as soon as the servers agree again, which can take Sentinel ten seconds.
-  leader-back-to-back:
-    faults: [isolate-leader: { point: after-grant, at: 200ms, every: 8s }]
-    measure: 23s
   # The isolated holder works past its session. A fixed lease cannot be shorter than the work.
   isolated-holder:
     strategies: [java-curator, etcd-mutex]

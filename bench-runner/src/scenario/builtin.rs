@@ -15,6 +15,7 @@ pub(crate) const SCENARIOS: &[(&str, &str)] = embed![
     "ap-vs-cp",
     "ap-vs-cp-faults",
     "back-office",
+    "back-to-back",
     "capacity",
     "ci",
     "clocks",
