@@ -67,12 +67,11 @@ variants:
   # The isolated holder works past its session. A fixed lease cannot be shorter than the work.
   isolated-holder:
     strategies: [java-curator, etcd-mutex]
-    workloads: [seckill: { items: 8, pick: uniform, stock: 100000, work: 6s }]
-    lock: { lease: { renewed: 2s }, acquire-timeout: 10s }
-    clients: { workers: 8 }
+    workloads: [seckill: { items: 1, stock: 100000, work: 6s }]
+    lock: { lease: { renewed: 2s }, acquire-timeout: 14s }
     guards: [none, fence]
-    faults: [isolate-leader: { at: 200ms }]
-    measure: 9s
+    faults: [isolate-leader: { point: after-grant, at: 200ms }]
+    measure: 14s
 gates:
   - double-grants == 0
   - damage == 0 where guard == fence
