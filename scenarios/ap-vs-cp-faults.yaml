@@ -2,7 +2,7 @@
 # Five locks meet the same faults, and the run ends in a decision matrix (docs/choosing-a-lock.md). Replace the gates
 # with your requirements. These rule out some of the locks, so the run exits with 1.
 # Redisson and Curator are the real libraries, which need Maven and JDK 17.
-# Takes about two hours: lockbench run scenarios/ap-vs-cp-faults.yaml
+# Takes about an hour and a half: lockbench run scenarios/ap-vs-cp-faults.yaml
 name: ap vs cp under faults
 seed: 42
 strategies:

@@ -1,7 +1,7 @@
 # Does a lock stay safe when the same clients meet one failover after another?
-# The locks of ap-vs-cp-faults.yaml meet two series of ten leader isolations. Each isolation lasts seven seconds, and the
+# The locks of ap-vs-cp-faults.yaml meet three series of up to ten leader isolations. Each lasts seven seconds, and the
 # next one waits until the servers agree again. Some of the locks fail the gate, so the run exits with 1.
-# Takes about twenty minutes: lockbench run scenarios/back-to-back.yaml
+# Takes about half an hour: lockbench run scenarios/back-to-back.yaml
 name: back-to-back failovers
 seed: 42
 server-warmup: 0s   # checks safety only
@@ -20,6 +20,6 @@ backends:
 warmup: 200ms
 faults: [isolate-leader: { point: after-grant, at: 200ms, every: 11s }]
 measure: 117s
-repeat: 2
+repeat: 3
 gates:
   - double-grants == 0
