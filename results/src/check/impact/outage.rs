@@ -1,5 +1,7 @@
 //! Periods in which clients requested locks and acquired none.
 
+use std::cmp::Reverse;
+
 use crate::analysis::by_key::by_key;
 use crate::analysis::checker::History;
 use crate::history::event::{Nanos, OpId, flags};
@@ -27,13 +29,20 @@ impl Acquires {
                 .iter()
                 .filter(|wait| include(wait.op) && wait.flags & flags::CONTENDER == 0)
                 .map(|wait| (wait.from, wait.to, false));
-            all.extend(granted.chain(others).map(|(called, returned, granted)| {
+            let mut of_key: Vec<_> = granted.chain(others).collect();
+            of_key.sort_unstable_by_key(|(_, returned, _)| Reverse(*returned));
+            let mut first_call = Nanos::MAX;
+            all.extend(of_key.into_iter().map(|(called, returned, granted)| {
+                // An acquisition also ends the outage of the waiters that it overtakes.
+                first_call = first_call.min(called);
+                let wanted = if granted { first_call } else { called };
                 // Time spent waiting for an included client to release the key is not an outage.
                 let holder = holds[..holds.partition_point(|hold| hold.start < returned)].last();
                 let waiting_since = match holder.and_then(|hold| hold.release_call()) {
-                    Some(released) if released <= returned => called.max(released),
+                    Some(released) if released <= returned => wanted.max(released),
                     Some(_) if !granted => Nanos::MAX,
-                    _ => called,
+                    Some(_) => called,
+                    None => wanted,
                 };
                 Acquire { called, returned, granted, waiting_since }
             }));

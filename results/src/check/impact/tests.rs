@@ -108,6 +108,12 @@ fn an_outage_starts_with_a_request_and_may_outlast_the_trial() {
 }
 
 #[test]
+fn an_outage_counts_although_a_newcomer_overtakes_the_waiter() {
+    let acquires = Acquires::of(&history(&[5, 70], 20, 90, 0), |_| true);
+    assert_eq!(acquires.longest_outage(10 * MS, 60 * MS), Some(Span::of(50 * MS, false)));
+}
+
+#[test]
 fn refusal_requires_a_reachable_server_that_grants_nothing() {
     let crash = pause(1000 * MS, None);
     let degraded = Injection { degraded: Some((10 * MS + 1, 1000 * MS)), ..crash.clone() };
