@@ -7,7 +7,8 @@ use std::time::Duration;
 
 use anyhow::Result;
 use clock_shim::Shim;
-use nix::sys::signal::Signal;
+use nix::sys::signal::{Signal, killpg};
+use nix::unistd::Pid;
 use results::history::injection::property::Property;
 use results::history::trial::AgentFacts;
 use results::history::trial::DriverFacts;
@@ -163,6 +164,8 @@ impl Drivers {
             .iter()
             .map(|agent| !agent.gone() && agent.request_errors.reason("close").is_none());
         self.active.retain(|_| closed.next() == Some(true) && facts.failure.is_none());
+        // A pause cannot be healed through an agent that has exited, which leaves its driver stopped.
+        self.active.retain(|it| killpg(Pid::from_raw(it.group()), Signal::SIGCONT).is_ok());
         self.active.retain_mut(|it| it.clock.as_mut().is_none_or(|it| it.set_right().is_ok()));
         Some(facts)
     }

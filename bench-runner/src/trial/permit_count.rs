@@ -72,13 +72,15 @@ impl Census {
             .map_err(|_| LockError::Unsupported("previously validated options are invalid"))?;
         let instance: Box<dyn LockInstance> = strategy.open(&setup, Rc::new(Silent)).await?;
         let mut client = instance.client(0).await?;
+        // A driver does not report when its leases end.
+        let hidden = (strategy.driver().is_some() && strategy.lapses()).then(|| self.lease.ttl());
         let give_up = Moment::now() + self.patience;
         for pool in &mut pools {
             let Some(of) = NonZeroU32::new(pool.limit) else { continue };
-            let mut free = self.take_all(&mut *client, pool.key, of).await?;
+            let mut free = self.take_all(&mut *client, (pool.key, of), hidden).await?;
             while free.is_some_and(|free| free < u64::from(pool.limit)) && Moment::now() < give_up {
                 tokio::time::sleep(RETRY_DELAY).await;
-                free = self.take_all(&mut *client, pool.key, of).await?;
+                free = self.take_all(&mut *client, (pool.key, of), hidden).await?;
             }
             pool.free = free;
         }
@@ -90,12 +92,12 @@ impl Census {
 
     /// Counts the permits of `key` that can be held at once, up to twice the expected number.
     /// Returns `None` if a permit expired before the last was acquired, because it may have been
-    /// counted twice.
+    /// counted twice. `hidden` is the length of leases whose end is not reported.
     async fn take_all(
         &self,
         client: &mut dyn LockClient,
-        key: u32,
-        of: NonZeroU32,
+        (key, of): (u32, NonZeroU32),
+        hidden: Option<Duration>,
     ) -> Result<Option<u64>, LockError> {
         let request = AcquireRequest {
             key: format!("{}:{key}", self.locks).into(),
@@ -103,14 +105,15 @@ impl Census {
             patience: Duration::ZERO,
             lease: self.lease,
         };
-        let mut leases = Vec::new();
+        let (started, mut leases) = (Moment::now(), Vec::new());
         while leases.len() < 2 * of.get() as usize {
             match client.acquire(&request).await? {
                 Acquisition::Granted(lease) => leases.push(lease),
                 Acquisition::Denied => break,
             }
         }
-        let at_once = leases.iter().all(|lease| Moment::now() < lease.valid_until);
+        let at_once = leases.iter().all(|lease| Moment::now() < lease.valid_until)
+            && hidden.is_none_or(|length| Moment::now() < started + length);
         let free = at_once.then_some(leases.len() as u64);
         for lease in leases {
             client.release(lease).await?;

@@ -5,7 +5,7 @@ use std::fs;
 use nix::sys::signal::Signal;
 use test_servers::within;
 
-use super::{cells, exits};
+use super::{cells, exits, write};
 use crate::support::lists::{exactly, non_empty};
 use crate::support::single::{assert_reported, scenario};
 use crate::support::{Bench, alive, promised, soon};
@@ -49,6 +49,23 @@ fn failed_driver_gives_an_unknown_verdict_and_shows_its_log() {
         );
         assert_reported(&bench, "markdown", "driver-1.log");
     }
+}
+
+#[test]
+fn permits_that_expire_while_they_are_counted_are_no_surplus() {
+    let bench = faulty("", &[]);
+    write(
+        &bench,
+        &[
+            "strategies: [external: { command: [python3, faulty.py, permits], kind: semaphore }]",
+            "workloads: [concurrency-limit: { limit: 2, work: 1ms }]",
+            "clients: { agents: 1, instances: 1, workers: 1 }",
+            "lock: { lease: 200ms, acquire-timeout: 1s }",
+            "gates: []",
+        ],
+    );
+    let cell = &cells(&bench, 0)[0];
+    assert_eq!(cell["violations"]["permit-over-issue"]["count"], 0, "{cell}");
 }
 
 #[test]

@@ -5,6 +5,7 @@ import os
 import socket
 import sys
 import threading
+import time
 
 from driver import Held, serve
 
@@ -27,4 +28,12 @@ class Faulty:
         pass
 
 
-serve("faulty", "1", lambda _: Faulty())
+class SlowPermits(Faulty):
+    """A correct semaphore for one worker: each permit has expired before the next is granted."""
+
+    def acquire(self, request):
+        time.sleep(request["lease_ms"] / 1000)
+        return Held(lambda: "removed")
+
+
+serve("faulty", "1", lambda _: SlowPermits() if sys.argv[1] == "permits" else Faulty())
