@@ -30,9 +30,8 @@ fn scenario_of_the_chinese_readme_can_be_planned() {
 #[test]
 fn the_index_lists_every_scenario() {
     let index = include_str!("../../scenarios/README.md");
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../scenarios");
-    for path in crate::support::files(&folder) {
-        let file = path.strip_prefix(&folder).unwrap().to_str().unwrap();
+    for entry in Path::new(env!("CARGO_MANIFEST_DIR")).join("../scenarios").read_dir().unwrap() {
+        let file = entry.unwrap().file_name().into_string().unwrap();
         assert!(
             file == "README.md" || index.contains(&format!("({file})")),
             "scenarios/README.md lacks {file}"
