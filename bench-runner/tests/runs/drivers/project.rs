@@ -52,7 +52,7 @@ fn project(module: &str) -> Bench {
     let gates = &text[text.find("gates:").unwrap()..];
     edit(&scenario, gates, "gates: [cost.round-trips +10% versus variant base]\n");
     edit(&scenario, "keys: 4", "pick: own");
-    edit(&scenario, "warmup: 500ms\nmeasure: 2s", "warmup: 200ms\nmeasure: 500ms\ntrials: 4");
+    edit(&scenario, "warmup: 500ms\nmeasure: 2s", "warmup: 200ms\nmeasure: 1s\ntrials: 4");
     edit(&scenario, "instances: 2, workers: 2 }", "instances: 1, workers: 2 }\ncontrols: false");
     bench
 }
