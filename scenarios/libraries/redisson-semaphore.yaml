@@ -1,6 +1,6 @@
 # Does Redisson's RSemaphore keep its number of permits while replicas stall?
 # No: a denied acquire whose WAIT times out releases a permit that it never took, so the gate fails (docs/libraries.md).
-# Takes about 30 seconds: lockbench run scenarios/libraries/redisson-semaphore.yaml
+# Run: lockbench run scenarios/libraries/redisson-semaphore.yaml
 name: redisson semaphore
 seed: 7
 strategies: [java-redisson: { version: 4.8.0, kind: semaphore, backend: redis-replicated }]
