@@ -69,6 +69,6 @@ gate-quality: build ## Measure the gate's false-positive rate and power (docs/ci
 audit-quality: build ## Time the audit, and count its false findings (docs/audit.md); takes an hour, needs python3
 	scripts/audit-quality
 
-libraries: build ## Audit every supported library, and rewrite the table of docs/libraries.md; takes 20 minutes
+libraries: build ## Audit every supported library, and rewrite the table of docs/libraries.md; takes half an hour
 	@scripts/setup maven go python node
 	scripts/libraries

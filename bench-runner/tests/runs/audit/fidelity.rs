@@ -11,7 +11,10 @@ use crate::support::Bench;
 type Difference<'a> = [&'a str; 3];
 
 /// The differences that docs/fidelity.md explains, by native strategy and backend.
-const KNOWN: &[(&str, &str, Difference<'static>)] = &[];
+const KNOWN: &[(&str, &str, Difference<'static>)] = &[
+    ("redisson-fair-lock", "redis", ["release.truthful", "pass", "defect"]),
+    ("redisson-fair-lock", "redis-replicated", ["release.truthful", "pass", "defect"]),
+];
 
 /// The properties that may not apply to a library, which can hide its tokens, the result of a
 /// release or its clock.
