@@ -1,7 +1,7 @@
 # Is a lock safer in Redis Cluster?
 # Replication is still asynchronous, so a master crash loses unreplicated locks. Slot migration preserves locks. Each
 # variant runs ten trials.
-# Takes about six minutes: lockbench run scenarios/cluster.yaml
+# Takes about eight minutes: lockbench run scenarios/cluster.yaml
 name: cluster
 seed: 42
 strategies: [redis-lua: { backend: redis-cluster }]
@@ -31,9 +31,11 @@ variants:
   # when the lock is lost, so a short acquire timeout makes them retry.
   redisson:
     strategies: [redisson-lock: { backend: redis-cluster }]
-    workloads: [lock-only: { keys: 1, hold: 800ms }]
-    lock: { lease: 2s, acquire-timeout: 100ms }
-    faults: [failover: { replication: reset, cut-for: 2500ms, at: 300ms }]
+    # The hold must outlast the time that its clients take to find the new master.
+    workloads: [lock-only: { keys: 1, hold: 3500ms }]
+    lock: { lease: 5s, acquire-timeout: 100ms }
+    measure: 13s
+    faults: [failover: { replication: reset, cut-for: 3500ms, at: 300ms }]
   # No crash: the lock's slot migrates to the next master while the lock is held.
   migration:
     faults: [migrate-slot: { at: 300ms, every: 600ms }]

@@ -2,7 +2,7 @@
 # The master crashes while the lock is held, and a replica is promoted. Variants with an unreplicated lock are gated on
 # showing a violation. Locks that wait for replicas cannot be acquired during the partition, so they read as
 # unavailable, with no double grant. Random losses have no gate. Each variant runs ten trials.
-# Takes about eight minutes: lockbench run scenarios/failover.yaml
+# Takes about ten minutes: lockbench run scenarios/failover.yaml
 name: failover
 seed: 42
 strategies: [redis-lua: { backend: redis-replicated }]
@@ -42,8 +42,12 @@ variants:
     lock: { lease: 2s, acquire-timeout: 100ms }
     faults: [failover: { replication: silent, at: 300ms }]
   # Redisson stops waiting once the master knows that it has no replicas.
+  # The hold must outlast the time that its clients take to find the new master.
   redisson-alone:
     <<: *redisson
+    workloads: [lock-only: { keys: 1, hold: 3500ms }]
+    lock: { lease: 5s, acquire-timeout: 100ms }
+    measure: 13s
     faults: [failover: { replication: reset, cut-for: 3500ms, at: 300ms }]
 gates:
   - mutual-exclusion.trials >= 9 where variant == unheard

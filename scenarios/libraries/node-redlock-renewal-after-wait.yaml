@@ -7,6 +7,8 @@ strategies:
   - node-redlock: { version: 4.2.0, backend: redis }
 workloads: [lock-only: { keys: 1, hold: 3s }]
 clients: { agents: 2, instances: 2, workers: 2 }
+# Without think time, the last holder would acquire again before any waiter.
+load: [closed: { think: 1s }]
 lock: { lease: { renewed: 2s }, acquire-timeout: 10s }
 warmup: 0s
 measure: 15s
