@@ -142,7 +142,8 @@ async fn execute_on(
     ledger.warn(testbeds.end().await);
     // Free the reserve, so that the stop reason can be saved even on a full disk.
     drop(reserve);
-    ledger.warn(stopped.iter().map(Failure::to_string).collect());
+    // A warning is one line, but an error may quote a driver's log on indented lines.
+    ledger.warn(stopped.iter().map(|it| it.to_string().replace("\n  ", " ")).collect());
     conclude(&directory, &ledger, stopped, interrupted, view)
 }
 

@@ -24,7 +24,7 @@ fn bench(strategies: &str, (workload, lease): (&str, &str), backend: &str) -> Be
         &format!("backends: {{ {backend} }}"),
         &format!("lock: {{ lease: {lease}, acquire-timeout: 10s }}"),
         "clients: { agents: 1, instances: 1, workers: 3 }",
-        "measure: 2s",
+        "measure: 4s",
         "gates: []",
     ]))
 }
