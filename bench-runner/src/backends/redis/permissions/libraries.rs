@@ -29,7 +29,7 @@ impl Permissions {
             }
             Some((Package::Redlock | Package::RedisSemaphore, _)) => {
                 self.unchecked.push("INFO");
-                self.commands.extend((kind == RedisCluster).then_some("CLUSTER|INFO"));
+                self.unchecked.extend((kind == RedisCluster).then_some("CLUSTER|INFO"));
                 self.sentinel.push("SENTINEL|SENTINELS");
                 self.sends_setinfo = true;
             }
