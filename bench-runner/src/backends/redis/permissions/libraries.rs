@@ -29,7 +29,9 @@ impl Permissions {
             }
             Some((Package::Redlock | Package::RedisSemaphore, _)) => {
                 self.unchecked.push("INFO");
-                self.unchecked.extend((kind == RedisCluster).then_some("CLUSTER|INFO"));
+                if kind == RedisCluster {
+                    self.unchecked.extend(["CLUSTER|INFO", "CLIENT|SETNAME"]);
+                }
                 self.sentinel.push("SENTINEL|SENTINELS");
                 self.sends_setinfo = true;
             }
