@@ -4,6 +4,7 @@
 //! install.
 
 pub mod etcd;
+pub mod mysql;
 pub mod port;
 pub mod postgres;
 pub mod program;

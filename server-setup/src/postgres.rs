@@ -3,8 +3,6 @@
 use std::io;
 use std::path::PathBuf;
 
-use nix::unistd::{User, geteuid};
-
 use crate::program::{self, flatten, missing};
 
 /// Where Debian keeps the programs of each version.
@@ -13,9 +11,6 @@ const DEBIAN: &str = "/usr/lib/postgresql";
 /// How to install PostgreSQL.
 const REMEDY: &str = "install it: `apt-get install postgresql` (Debian, Ubuntu), `dnf install \
     postgresql-server` (Fedora)";
-
-/// PostgreSQL refuses to run as root, so root runs it as the first of these users that exists.
-const UNPRIVILEGED_USERS: [&str; 2] = ["postgres", "nobody"];
 
 /// The arguments of `initdb`.
 pub const LAYOUT: [&str; 6] = [
@@ -51,17 +46,7 @@ fn newest() -> Option<PathBuf> {
 
 /// The user and group ids under which to run PostgreSQL; `None` unless this process is root.
 pub fn account() -> io::Result<Option<(u32, u32)>> {
-    if !geteuid().is_root() {
-        return Ok(None);
-    }
-    let known = UNPRIVILEGED_USERS.iter().find_map(|name| User::from_name(name).ok()?);
-    let user = known.ok_or_else(|| {
-        missing(
-            "PostgreSQL refuses to run as root, and there is no user `nobody`",
-            "run lockbench as an ordinary user",
-        )
-    })?;
-    Ok(Some((user.uid.as_raw(), user.gid.as_raw())))
+    program::unprivileged_account("PostgreSQL", "postgres")
 }
 
 /// The arguments of a server with these `name=value` settings.

@@ -3,6 +3,8 @@
 use std::io;
 use std::path::PathBuf;
 
+use nix::unistd::{User, geteuid};
+
 /// The first of `names` that is an executable on PATH.
 pub fn find(names: &[&str]) -> Option<PathBuf> {
     names.iter().find_map(|name| which::which(name).ok())
@@ -10,6 +12,22 @@ pub fn find(names: &[&str]) -> Option<PathBuf> {
 
 pub(crate) fn missing(problem: &str, remedy: &str) -> io::Error {
     io::Error::other(format!("{problem}; {remedy}"))
+}
+
+/// The user and group ids under which root runs a `product` that refuses to run as root: those of
+/// its `own` user, or else of `nobody`. `None` unless this process is root.
+pub(crate) fn unprivileged_account(product: &str, own: &str) -> io::Result<Option<(u32, u32)>> {
+    if !geteuid().is_root() {
+        return Ok(None);
+    }
+    let known = [own, "nobody"].iter().find_map(|name| User::from_name(name).ok()?);
+    let user = known.ok_or_else(|| {
+        missing(
+            &format!("{product} refuses to run as root, and there is no user `nobody`"),
+            "run lockbench as an ordinary user",
+        )
+    })?;
+    Ok(Some((user.uid.as_raw(), user.gid.as_raw())))
 }
 
 /// Flattens pairs of option and value into one list of arguments.
