@@ -8,6 +8,7 @@ x-images:
   zookeeper: &zookeeper zookeeper:3.8.4
   etcd: &etcd quay.io/coreos/etcd:v3.5.16
   postgres: &postgres postgres:16.4
+  mysql: &mysql mysql:8.4.3
   nats: &nats nats:2.11.9-alpine
 
 services:
@@ -419,6 +420,24 @@ services:
       test: ["CMD", "pg_isready", "-U", "lockbench", "-h", "127.0.0.1"]
       interval: 1s
       timeout: 2s
+      retries: 60
+
+  # One MySQL with its default durability: the redo log and the binary log are synced on every commit.
+  mysql:
+    image: *mysql
+    profiles: [mysql, all]
+    environment:
+      MYSQL_RANDOM_ROOT_PASSWORD: "yes"
+      MYSQL_USER: lockbench
+      MYSQL_PASSWORD: lockbench
+      MYSQL_DATABASE: lockbench
+    command: mysqld --max-connections=300
+    ports:
+      - "127.0.0.1:7062:3306"
+    healthcheck:
+      test: ["CMD", "mysqladmin", "ping", "--host=127.0.0.1"]
+      interval: 2s
+      timeout: 5s
       retries: 60
 
   # A broker and three load hosts: docs/hosts.md. The hosts share this machine's network, so that 127.0.0.1 is the same

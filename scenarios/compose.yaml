@@ -8,6 +8,7 @@
 #   zookeeper: zookeeper://127.0.0.1:7041,127.0.0.1:7042,127.0.0.1:7043
 #   etcd: etcd://127.0.0.1:7051,127.0.0.1:7052,127.0.0.1:7053
 #   postgres: postgres://lockbench:lockbench@127.0.0.1:7061/lockbench
+#   mysql: mysql://lockbench:lockbench@127.0.0.1:7062/lockbench
 name: compose
 seed: 42
 strategies: [redis-setnx-expire, redis-set-nx, redis-owner-check, redis-lua]

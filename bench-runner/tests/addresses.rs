@@ -13,6 +13,8 @@ const BACKENDS: &[(&str, &str)] = &[
     ("etcd", "etcd-mutex"),
     #[cfg(feature = "postgres")]
     ("postgres", "postgres-advisory-lock"),
+    #[cfg(feature = "mysql")]
+    ("mysql", "mysql-get-lock"),
 ];
 
 /// The errors from planning a scenario with this address. Planning opens no connection.
@@ -52,7 +54,7 @@ fn address_option_is_applied_or_rejected() {
 proptest! {
     #[test]
     fn only_a_port_in_range_is_accepted(backend in select(BACKENDS), port in 1..130_000_u32) {
-        let errors = errors(backend, &format!("user:secret@127.0.0.1:{port}"));
+        let errors = errors(backend, &format!("user:secret@127.0.0.1:{port}/0"));
         prop_assert!(errors.is_none() == u16::try_from(port).is_ok(), "{errors:?}");
     }
 

@@ -6,7 +6,7 @@ use std::path::Path;
 use serde_json::Value;
 
 /// Each backend with its number of servers.
-const BACKENDS: [(&str, usize); 9] = [
+const BACKENDS: [(&str, usize); 10] = [
     ("hosts", 1),
     ("witness", 1),
     ("redis", 1),
@@ -16,6 +16,7 @@ const BACKENDS: [(&str, usize); 9] = [
     ("zookeeper", 3),
     ("etcd", 3),
     ("postgres", 1),
+    ("mysql", 1),
 ];
 
 fn read(path: &str) -> String {
@@ -133,10 +134,10 @@ fn scenario_comments_list_the_ports_of_the_other_backends() {
             (name, hosts.filter_map(port).collect())
         })
         .collect();
-    for name in ["redis-quorum", "zookeeper", "etcd", "postgres"] {
+    for name in ["redis-quorum", "zookeeper", "etcd", "postgres", "mysql"] {
         assert_eq!(in_comments.get(name), ports.get(name), "{name}");
     }
-    assert_eq!(in_comments.len(), 4, "{in_comments:?}");
+    assert_eq!(in_comments.len(), 5, "{in_comments:?}");
 }
 
 #[test]

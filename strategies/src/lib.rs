@@ -69,7 +69,11 @@ mod entry_base;
 pub mod etcd;
 mod keyed_lock;
 pub mod lock;
+mod lock_error;
+mod loss_notice;
 pub mod mutants;
+#[cfg(feature = "mysql")]
+mod mysql;
 pub mod net;
 pub mod options;
 #[cfg(feature = "postgres")]
@@ -79,6 +83,7 @@ pub mod program;
 pub mod redis;
 pub mod requests;
 pub mod retry;
+pub mod sql;
 pub mod strategy;
 pub mod units;
 pub mod zookeeper;

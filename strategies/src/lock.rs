@@ -1,6 +1,6 @@
 //! The lock interface: acquire, extend, release, and leases.
 
-use std::cell::{Cell, OnceCell};
+use std::cell::OnceCell;
 use std::num::NonZeroU32;
 use std::rc::Rc;
 use std::time::Duration;
@@ -8,6 +8,9 @@ use std::time::Duration;
 use async_trait::async_trait;
 
 use crate::clock::Moment;
+pub use crate::lock_error::{Certainty, LockError};
+pub use crate::loss_notice::LossNotice;
+use crate::sql::session::SqlSession;
 
 /// The mode in which a lock is requested.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -123,59 +126,6 @@ pub struct Lease {
     loss: OnceCell<LossNotice>,
 }
 
-/// Notifies a holder that its lease was lost. Clones share the same state.
-#[derive(Debug, Clone, Default)]
-pub struct LossNotice(Rc<Notice>);
-
-#[derive(Debug, Default)]
-struct Notice {
-    given: Cell<Option<Moment>>,
-    /// When the notice fires automatically, unless postponed.
-    due: Cell<Option<Moment>>,
-    /// For a lease made of several leases, their notices.
-    parts: Vec<LossNotice>,
-    /// How many `parts` can be lost without losing the lease.
-    spare: usize,
-}
-
-impl LossNotice {
-    /// A notice that fires when more than `spare` of `parts` have fired.
-    pub(crate) fn of(parts: Vec<Self>, spare: usize) -> Self {
-        Self(Rc::new(Notice { parts, spare, ..Notice::default() }))
-    }
-
-    /// Fires the notice. Later calls have no effect.
-    pub fn give(&self) {
-        self.0.given.set(self.own().or_else(|| Some(Moment::now())));
-    }
-
-    /// Schedules the notice to fire at `due`. A later time postpones it, unless it has already
-    /// fired.
-    pub(crate) fn give_at(&self, due: Moment) {
-        if self.own().is_none() {
-            self.0.due.set(self.0.due.get().max(Some(due)));
-        }
-    }
-
-    /// When the notice fired, if it has.
-    pub fn given(&self) -> Option<Moment> {
-        let Notice { parts, spare, .. } = &*self.0;
-        let own = self.own();
-        if own.is_some() || parts.is_empty() {
-            return own;
-        }
-        let mut lost: Vec<Moment> = parts.iter().filter_map(Self::given).collect();
-        lost.sort_unstable();
-        lost.get(*spare).copied()
-    }
-
-    /// Like `given`, but ignores `parts`.
-    fn own(&self) -> Option<Moment> {
-        let overdue = || self.0.due.get().filter(|due| *due <= Moment::now());
-        self.0.given.get().or_else(overdue)
-    }
-}
-
 impl Lease {
     /// A lease on `key` that is valid for `ttl` after `request_sent`.
     pub fn new(key: Rc<str>, owner: Rc<str>, request_sent: Moment, ttl: Duration) -> Self {
@@ -232,108 +182,6 @@ pub enum Release {
     Unverified,
 }
 
-/// Whether an operation that failed may have had an effect.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Certainty {
-    /// It had no effect.
-    NotApplied,
-    /// It may have taken effect, so the lock may be held.
-    Unknown,
-}
-
-/// A failed lock operation. An acquire timeout is not an error.
-#[derive(Debug, Clone, thiserror::Error)]
-#[non_exhaustive]
-pub enum LockError {
-    /// No request was sent.
-    #[error("could not reach {server}: {reason}")]
-    Unreachable {
-        /// Which server, without credentials.
-        server: String,
-        /// What went wrong.
-        reason: String,
-    },
-    /// A request was sent, but the response timed out or the connection broke.
-    #[error("no response from {server}: {reason}")]
-    Lost {
-        /// Which server, without credentials.
-        server: String,
-        /// What went wrong.
-        reason: String,
-    },
-    /// The server rejected the request, so it had no effect.
-    #[error("{server} refused: {reason}")]
-    Refused {
-        /// Which server, without credentials.
-        server: String,
-        /// The server's error message.
-        reason: String,
-    },
-    /// The response is not valid in this lock's protocol.
-    #[error("unexpected response from {server}: {answer}")]
-    Unexpected {
-        /// Which server, without credentials.
-        server: String,
-        /// The response, truncated.
-        answer: String,
-    },
-    /// Too few of several independent servers responded to decide the outcome.
-    #[error("{answered} of {nodes} nodes answered: {reason}")]
-    NoQuorum {
-        /// The number of nodes that responded.
-        answered: usize,
-        /// The total number of nodes.
-        nodes: usize,
-        /// The error of the first node that failed, without credentials.
-        reason: String,
-        /// Whether the operation may still have reached a quorum.
-        certainty: Certainty,
-    },
-    /// The strategy does not support what was asked.
-    #[error("{0}")]
-    Unsupported(&'static str),
-    /// A driver (a separate process that runs a lock library) crashed, hung or broke its protocol.
-    #[error("the driver {0}")]
-    Driver(String),
-}
-
-impl LockError {
-    /// Whether the operation may have had an effect. When in doubt, `Unknown`.
-    pub const fn certainty(&self) -> Certainty {
-        match self {
-            Self::Unreachable { .. } | Self::Refused { .. } | Self::Unsupported(_) => {
-                Certainty::NotApplied
-            }
-            Self::Lost { .. } | Self::Driver(_) | Self::Unexpected { .. } => Certainty::Unknown,
-            Self::NoQuorum { certainty, .. } => *certainty,
-        }
-    }
-
-    /// Makes the outcome unknown, for an error that follows a step that was already applied.
-    pub(crate) fn after_an_effect(self, server: &str) -> Self {
-        match self.certainty() {
-            Certainty::Unknown => self,
-            Certainty::NotApplied => {
-                Self::Lost { server: server.to_owned(), reason: format!("partly applied: {self}") }
-            }
-        }
-    }
-
-    /// A short name for the kind of error, under which errors are counted: `unreachable`, `lost`,
-    /// `refused`, `unexpected`, `no-quorum`, `unsupported`, `driver`.
-    pub const fn class(&self) -> &'static str {
-        match self {
-            Self::Unreachable { .. } => "unreachable",
-            Self::Lost { .. } => "lost",
-            Self::Refused { .. } => "refused",
-            Self::Unexpected { .. } => "unexpected",
-            Self::NoQuorum { .. } => "no-quorum",
-            Self::Unsupported(_) => "unsupported",
-            Self::Driver(_) => "driver",
-        }
-    }
-}
-
 /// One sequential user of a lock, like a thread in Java. Locks are owned by clients.
 #[async_trait(?Send)]
 pub trait LockClient {
@@ -369,6 +217,18 @@ pub trait LockClient {
     /// If the future is dropped after its first poll, the lock may stay held until its lease
     /// expires.
     async fn release(&mut self, lease: Lease) -> Result<Release, LockError>;
+
+    /// Creates what the first acquire of `key` would create. A transaction whose snapshot is older
+    /// than the row of its lock cannot lock it.
+    async fn prepare(&self, _key: &Rc<str>) -> Result<(), LockError> {
+        Ok(())
+    }
+
+    /// For a lock that is held by a transaction, the session of that transaction. Statements that
+    /// run in it during a hold commit together with the release.
+    fn transaction(&self) -> Option<&Rc<SqlSession>> {
+        None
+    }
 }
 
 /// The per-process state of a client library: connections, subscriptions, watchdog and session.

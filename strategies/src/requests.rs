@@ -1,4 +1,4 @@
-//! Counts the requests that locks send to Redis and PostgreSQL. The servers' own statistics cannot
+//! Counts the requests that locks send to Redis and SQL servers. The servers' own statistics cannot
 //! be used, because they count commands and statements rather than requests.
 
 use std::cell::Cell;

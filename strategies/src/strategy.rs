@@ -31,7 +31,7 @@ pub enum BackendKind {
     RedisQuorum,
     /// The Redis server that stores the protected resource.
     Witness,
-    /// A folder on this host.
+    /// A folder on this host. Also the value of [`BackendKind::MYSQL`].
     Folder,
     /// A ZooKeeper server or ensemble.
     #[serde(rename = "zookeeper")]
@@ -43,7 +43,29 @@ pub enum BackendKind {
 }
 
 impl BackendKind {
-    /// The name used in scenarios.
+    /// A MySQL or MariaDB server.
+    ///
+    /// This enum is released and cannot get a variant, so MySQL borrows the only one that names no
+    /// server (`docs/decisions/0018-mysql.md`). Read the kinds of a strategy with
+    /// [`Entry::backends`], and describe them with [`Self::backend_name`] and
+    /// [`Self::is_lock_server`].
+    pub const MYSQL: Self = Self::Folder;
+
+    /// The name of the backend in scenarios and results.
+    pub const fn backend_name(self) -> &'static str {
+        match self {
+            Self::MYSQL => "mysql",
+            #[allow(clippy::disallowed_methods, reason = "right for every other kind")]
+            kind => kind.name(),
+        }
+    }
+
+    /// Whether the backend can be under test, which all but the Redis resource store can.
+    pub const fn is_lock_server(self) -> bool {
+        !matches!(self, Self::Witness)
+    }
+
+    /// The name of the variant. For a backend, use [`Self::backend_name`].
     pub const fn name(self) -> &'static str {
         match self {
             Self::Redis => "redis",
@@ -59,7 +81,7 @@ impl BackendKind {
     }
 
     /// Whether it is a lock server under test, rather than infrastructure for a control (a strategy
-    /// with a known verdict).
+    /// with a known verdict). For a backend, use [`Self::is_lock_server`].
     pub const fn under_test(self) -> bool {
         !matches!(self, Self::Witness | Self::Folder)
     }
@@ -249,6 +271,29 @@ pub trait Strategy {
         true
     }
 
+    /// Whether a hold is a lease that outlives its connection, on a backend whose other locks live
+    /// in sessions.
+    fn outlives_session(&self) -> bool {
+        false
+    }
+
+    /// Whether a hold is an open transaction, which [`LockClient::transaction`] exposes.
+    ///
+    /// [`LockClient::transaction`]: crate::lock::LockClient::transaction
+    fn is_transaction(&self) -> bool {
+        false
+    }
+
+    /// Whether the locks of a client are all freed by its last release, and none before.
+    fn releases_together(&self) -> bool {
+        self.is_transaction()
+    }
+
+    /// Whether it excludes only the clients of one instance.
+    fn is_local(&self) -> bool {
+        false
+    }
+
     /// The longest time that a waiter may sleep by design while the lock is free, or `None` if
     /// there is no bound.
     fn wake_bound(&self, lease: LeasePolicy) -> Option<Duration>;
@@ -280,7 +325,7 @@ pub struct Entry {
     /// Whether the strategy accepts `LeasePolicy::Renewed`, because it either renews its leases or
     /// its locks never expire.
     pub renews: bool,
-    /// Which servers it needs.
+    /// Which servers it needs; see [`Entry::backends`].
     pub needs: &'static [BackendKind],
     /// The commands that it sends with these options, including those in scripts, in upper case. A
     /// subcommand is written as in `SCRIPT|LOAD`.
@@ -297,6 +342,14 @@ pub struct Entry {
 }
 
 impl Entry {
+    /// The backends that it needs: `needs` without the folder of a control, which is no server.
+    pub const fn backends(&self) -> &'static [BackendKind] {
+        match (self.role, self.needs) {
+            (Role::Control { .. }, [BackendKind::Folder]) => &[],
+            (_, needs) => needs,
+        }
+    }
+
     /// A copy of this entry, updated with the guarantees that a driver declares for the options of
     /// `strategy`.
     #[must_use]

@@ -12,13 +12,14 @@ use strategies::catalog::STRATEGIES;
 use strategies::lock::{Acquisition, Certainty, LeasePolicy, Release};
 use strategies::mutants::MUTANTS;
 use strategies::probe::Silent;
-use strategies::strategy::{BackendKind, Endpoints, Entry, Role};
+use strategies::strategy::{Endpoints, Entry, Role};
 
 use crate::support;
 use crate::support::{World, block_on, granted, is_denied, open, request, until};
 
-/// Negative controls, which violate mutual exclusion under long holds or contention.
-const FAIL_BY_DESIGN: [&str; 2] = ["redlock-sketch", "redlock-plain-del"];
+/// Negative controls, which violate mutual exclusion under long holds or contention, or between
+/// instances.
+const FAIL_BY_DESIGN: [&str; 3] = ["redlock-sketch", "redlock-plain-del", "local-mutex"];
 
 fn sound() -> impl Iterator<Item = &'static Entry> {
     STRATEGIES.iter().copied().filter(|entry| !FAIL_BY_DESIGN.contains(&entry.name))
@@ -380,7 +381,8 @@ async fn an_acquire_that_times_out_as_the_lock_is_released_holds_nothing() {
     for entry in locks() {
         let (mut holder, mut waiter) = (world.client(entry).await, world.client(entry).await);
         // The release sweeps across the deadline. A timeout inside the server has the narrowest window.
-        let rounds = if entry.needs.contains(&BackendKind::Postgres) { 600 } else { 20 };
+        let in_server = ["postgres-advisory-lock", "mysql-get-lock"].contains(&entry.name);
+        let rounds = if in_server { 600 } else { 20 };
         for round in 0..rounds {
             let answer = holder.acquire(&request("race", 10_000, 60_000)).await;
             assert!(!is_denied(&answer), "{}: still held in round {round}", entry.name);

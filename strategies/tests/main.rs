@@ -28,6 +28,7 @@ mod redisson_reports;
 mod redisson_semaphores;
 mod redlock;
 mod redlock_clock;
+mod sql;
 mod support;
 mod zookeeper;
 mod zookeeper_curator;

@@ -18,9 +18,10 @@ fn modes(entry: &Entry) -> Modes {
     (entry.build)(&Value::Null).unwrap().modes()
 }
 
-/// The locks that support `mode`.
+/// The locks that support `mode` between instances.
 fn with(mode: Mode) -> impl Iterator<Item = &'static Entry> {
     let locks = STRATEGIES.iter().copied().filter(|entry| entry.claims.mutual_exclusion);
+    let locks = locks.filter(|entry| entry.name != "local-mutex");
     locks.filter(move |entry| modes(entry).lack(mode).is_none())
 }
 

@@ -17,6 +17,7 @@ pub mod caller;
 pub mod catalog;
 mod compat;
 pub mod keys;
+pub mod mistake;
 pub mod op;
 pub mod perform;
 mod range;

@@ -33,3 +33,11 @@ pub struct Op {
     /// When a worker took it.
     pub taken: Nanos,
 }
+
+impl Op {
+    /// The number of the order that it places. It is the arrival, so retries and duplicate
+    /// submissions share it. An arrival is below 2^63.
+    pub(crate) fn order(&self) -> i64 {
+        i64::try_from(self.arrival).unwrap_or(i64::MAX)
+    }
+}

@@ -8,7 +8,7 @@ use results::history::aftermath::Aftermath;
 use results::history::event::Outcome;
 use results::history::trial::Check;
 use serde_json::Value;
-use strategies::strategy::OptionError;
+use strategies::strategy::{BackendKind, OptionError};
 
 use crate::keys::KeyPicker;
 pub use crate::keys::Pick;
@@ -68,6 +68,17 @@ pub trait Workload {
     /// Whether its operations access a protected resource.
     fn register(&self) -> bool {
         true
+    }
+
+    /// The SQL backend that stores its resource; `None` for the Redis resource store. The address
+    /// in [`RegisterSetup`] is then that of this backend.
+    fn database(&self) -> Option<BackendKind> {
+        None
+    }
+
+    /// Whether its operations write to the resource under a lock that they then release.
+    fn writes_under_lock(&self) -> bool {
+        self.register() && !self.lapses()
     }
 
     /// Whether its resource keeps a log of operations, which is read after the trial to check the

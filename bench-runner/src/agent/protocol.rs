@@ -57,10 +57,10 @@ pub struct Assignment {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub redis_quorum: Vec<String>,
     /// URLs of servers of other kinds under test, with credentials.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty", with = "crate::plan::kinds")]
     pub services: BTreeMap<BackendKind, String>,
-    /// URL of the resource store (the Redis that holds the data protected by the locks), with
-    /// credentials.
+    /// URL of the resource store (the Redis or the database that holds the data protected by the
+    /// locks), with credentials.
     pub witness: Option<String>,
     /// A private folder for file-based locks on this host, empty at the start and shared by the
     /// agents of the trial.
@@ -107,7 +107,7 @@ impl Assignment {
         self.instances.iter().map(|number| format!("history-{number}.lbh"))
     }
 
-    /// The URLs of all its servers.
+    /// The URLs of all its servers, the resource store last.
     pub(crate) fn addresses(&mut self) -> impl Iterator<Item = &mut String> {
         self.redis
             .iter_mut()

@@ -9,6 +9,7 @@ use strategies::lock::Modes;
 use strategies::strategy::{BackendKind, Role};
 
 use crate::audit::checks;
+use crate::audit::rig::subject::home;
 use crate::audit::settings::Settings;
 use crate::backends::capability::Capability;
 use crate::backends::catalog::supports;
@@ -87,13 +88,14 @@ fn check_exploration(settings: &Settings, ids: &[&str]) -> Result<(), Misuse> {
     Err(Misuse(format!("{EXPLORE} {problem}")))
 }
 
-/// Rejects a lock that has no servers, or whose servers cannot be reached through a plain proxy.
+/// Rejects a strategy that is not a lock, or whose servers cannot be reached through a plain proxy.
 fn admit(plan: &Plan, cell: &Cell) -> Result<()> {
     let role = cell.resolve().map_err(|failure| failure.error)?.entry.role;
-    let (Role::Lock, Some(&kind)) = (role, cell.needs.first()) else {
+    if role != Role::Lock {
         let name = &cell.head.strategy;
         return Err(Misuse(format!("{name} is not a distributed lock, so it has no audit")).into());
-    };
+    }
+    let kind = home(&cell.needs);
     let spec = plan.backends.spec(kind);
     for server in spec.iter().flat_map(BackendSpec::external) {
         let obstacle = if server.ceiling.is_some() {
@@ -106,7 +108,7 @@ fn admit(plan: &Plan, cell: &Cell) -> Result<()> {
         return Err(Misuse(format!(
             "backends.{}: {} {obstacle}; remove the address to audit the lock on managed \
              servers, which take your `binary` and `config`",
-            kind.name(),
+            kind.backend_name(),
             server.address
         ))
         .into());

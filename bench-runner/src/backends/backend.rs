@@ -107,7 +107,7 @@ pub trait Backend: Debug {
     /// so that lockbench's own clients are not counted.
     async fn company(&mut self) -> Vec<String>;
 
-    /// Checks that external servers admit the connections of `plan`.
+    /// Checks that external servers admit the connections of `plan`, and its tables if it has any.
     async fn check_connection_limit(&mut self, _plan: &Plan) -> Result<(), Failure> {
         Ok(())
     }

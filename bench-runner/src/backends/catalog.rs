@@ -2,7 +2,7 @@
 
 use anyhow::Context as _;
 use strategies::net::protocol::PROTOCOLS;
-use strategies::strategy::{BackendKind, ServerAddress};
+use strategies::strategy::{BackendKind, ServerAddress, Strategy};
 
 use crate::backends::capability::Capability;
 use crate::backends::provider::Provider;
@@ -21,6 +21,8 @@ static PROVIDERS: &[&dyn Provider] = &[
     &super::etcd::PROVIDER,
     #[cfg(feature = "postgres")]
     &super::postgres::PROVIDER,
+    #[cfg(feature = "mysql")]
+    &super::mysql::PROVIDER,
 ];
 
 pub(crate) fn provider(kind: BackendKind) -> Option<&'static dyn Provider> {
@@ -30,6 +32,22 @@ pub(crate) fn provider(kind: BackendKind) -> Option<&'static dyn Provider> {
 /// Whether backends of this `kind` have `capability`.
 pub(crate) fn supports(kind: BackendKind, capability: Capability) -> bool {
     provider(kind).is_some_and(|provider| provider.capabilities().contains(&capability))
+}
+
+/// Like [`supports`], for a lock of `strategy` on one of `kinds`. A lease in a table belongs to no
+/// session, and unlike the session locks of its server it is durable.
+pub(crate) fn lock_supports(
+    strategy: &dyn Strategy,
+    kinds: &[BackendKind],
+    capability: Capability,
+) -> bool {
+    let has = |capability| kinds.iter().any(|kind| supports(*kind, capability));
+    let is_row = strategy.outlives_session() && has(Capability::Sessions);
+    match capability {
+        Capability::Sessions | Capability::SessionExpiry if is_row => false,
+        Capability::Durable if is_row => true,
+        _ => has(capability),
+    }
 }
 
 /// Whether a backend of this `product` has `capability`.
@@ -55,7 +73,7 @@ pub(crate) fn ping(address: &ServerAddress) -> Connecting<'_> {
 }
 
 pub(crate) fn under_test() -> impl Iterator<Item = BackendKind> {
-    PROVIDERS.iter().map(|provider| provider.kind()).filter(|kind| kind.under_test())
+    PROVIDERS.iter().map(|provider| provider.kind()).filter(|kind| kind.is_lock_server())
 }
 
 /// The backends other than Redis, which share one scenario syntax: `managed: { nodes }` or

@@ -7,9 +7,9 @@ use crate::plan::Plan;
 use crate::plan::resolved::ResolvedCell;
 
 /// The largest `count` among the cells of `plan` (its combinations of strategy, workload and fault)
-/// that take locks on this kind of server.
+/// that use this kind of server.
 pub(super) fn largest(plan: &Plan, kind: BackendKind, count: impl Fn(&ResolvedCell) -> u64) -> u64 {
-    plan.resolved().filter(|it| it.needs.contains(&kind)).map(|it| count(&it)).max().unwrap_or(0)
+    plan.resolved().filter(|it| it.uses(kind)).map(|it| count(&it)).max().unwrap_or(0)
 }
 
 /// A limit as a server reports it.

@@ -9,6 +9,8 @@ mod connection_limit;
 pub(crate) mod etcd;
 pub mod lock_objects;
 pub(crate) mod login;
+#[cfg(feature = "mysql")]
+pub(crate) mod mysql;
 pub mod own_server;
 #[cfg(feature = "postgres")]
 pub(crate) mod postgres;
@@ -18,5 +20,7 @@ pub(crate) mod refusal;
 pub mod server_info;
 pub mod service;
 pub mod several;
+#[cfg(any(feature = "mysql", feature = "postgres"))]
+mod tables;
 pub(crate) mod url_rules;
 pub(crate) mod zookeeper;

@@ -54,3 +54,24 @@ pub(crate) async fn wait_until_ready(
     }
     Ok(())
 }
+
+/// Runs a `command` that initializes a data directory, and waits until it has succeeded.
+#[cfg(any(feature = "mysql", feature = "postgres"))]
+pub(crate) async fn run_to_end(
+    link: &mut SupervisorLink,
+    command: crate::supervisor::protocol::ServerCommand,
+    manners: crate::supervisor::protocol::Manners,
+) -> Result<()> {
+    let (program, log) = (command.program.clone(), command.log.clone());
+    let (name, log) = (program.file_name().unwrap_or_default().display(), log.display());
+    let pid = link.start_with(command, manners).await?;
+    let deadline = Instant::now() + Duration::from_mins(2);
+    loop {
+        match link.status(pid).await? {
+            Some(how) if how == "ended with exit code 0" => return Ok(()),
+            Some(how) => bail!("{name} {how}; see {log}"),
+            None if Instant::now() > deadline => bail!("{name} timed out; see {log}"),
+            None => sleep(Duration::from_millis(10)).await,
+        }
+    }
+}

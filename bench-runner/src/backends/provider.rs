@@ -152,6 +152,9 @@ impl Provider for ServiceProvider {
     }
 
     fn access_rules(&self, plan: &Plan, address: Option<&ServerAddress>) -> Option<String> {
-        Some((self.entry.rights)(address?, &plan.prefix))
+        let rights = (self.entry.rights)(address?, &plan.prefix);
+        let has_tables = plan.resolved().any(|it| it.has_tables_on(self.kind()));
+        let tables = self.entry.service.table_rights().filter(|_| has_tables);
+        Some([&*rights].into_iter().chain(tables).collect::<Vec<_>>().join("\n"))
     }
 }

@@ -75,6 +75,12 @@ impl Classified for RegisterError {
         let is_login = |it: &str| it.starts_with("WRONGPASS ") || it == "ERR invalid password";
         match self.of_client() {
             LockError::Refused { reason, .. } if is_login(reason) => Cause::Login,
+            // A database's rejection of a login arrives as text only.
+            LockError::Unreachable { reason, .. }
+                if ["Access denied", "password auth"].iter().any(|it| reason.starts_with(it)) =>
+            {
+                Cause::Login
+            }
             _ => Cause::Other,
         }
     }

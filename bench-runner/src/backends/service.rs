@@ -67,6 +67,11 @@ pub trait Service: Debug + Sync {
         self.start(order).await
     }
 
+    /// The commands that must follow [`Entry::rights`] if a run creates tables.
+    fn table_rights(&self) -> Option<&'static str> {
+        None
+    }
+
     /// Connects to external (user-provided) servers and checks that a run can use them. May create
     /// a test object named `probe`, and removes it afterwards.
     async fn look_at(
@@ -163,7 +168,7 @@ pub(crate) async fn check_each<T>(
 /// Warnings about what the preflight of an external service could not check: whether it syncs its
 /// writes, and the servers with `failures`.
 pub(crate) fn unchecked(kind: BackendKind, failures: &[Failure]) -> Vec<String> {
-    let name = kind.name();
+    let name = kind.backend_name();
     let fsync = format!("{name}: could not check whether servers fsync each write before replying");
     [fsync].into_iter().chain(failures.iter().map(|it| format!("could not check {it}"))).collect()
 }
@@ -171,7 +176,8 @@ pub(crate) fn unchecked(kind: BackendKind, failures: &[Failure]) -> Vec<String> 
 /// Implements [`Backend::company`] for a service that cannot list its clients: returns a warning
 /// that other clients may have gone unnoticed, unless the service is `managed`.
 pub(crate) fn unknown_company(kind: BackendKind, managed: bool) -> Vec<String> {
-    let warning = format!("{}: could not check for other clients during the run", kind.name());
+    let warning =
+        format!("{}: could not check for other clients during the run", kind.backend_name());
     (!managed).then_some(warning).into_iter().collect()
 }
 
@@ -179,13 +185,31 @@ pub(crate) fn unknown_company(kind: BackendKind, managed: bool) -> Vec<String> {
 /// returns its last result.
 pub(crate) async fn wait_for_expiry(
     patience: Duration,
+    remaining: impl AsyncFnMut() -> anyhow::Result<Vec<Leftover>>,
+) -> anyhow::Result<Vec<Leftover>> {
+    wait_while(patience, remaining, |it| it.expires_in_ms.is_some()).await
+}
+
+/// Like [`wait_for_expiry`], but also waits for objects without a TTL, because they end when the
+/// server notices that their client is gone.
+#[cfg(any(feature = "mysql", feature = "postgres"))]
+pub(crate) async fn wait_for_sessions(
+    patience: Duration,
+    remaining: impl AsyncFnMut() -> anyhow::Result<Vec<Leftover>>,
+) -> anyhow::Result<Vec<Leftover>> {
+    wait_while(patience, remaining, |_| true).await
+}
+
+async fn wait_while(
+    patience: Duration,
     mut remaining: impl AsyncFnMut() -> anyhow::Result<Vec<Leftover>>,
+    may_end: fn(&Leftover) -> bool,
 ) -> anyhow::Result<Vec<Leftover>> {
     const POLL_INTERVAL: Duration = Duration::from_millis(50);
     let deadline = Moment::now() + patience;
     loop {
         let found = remaining().await?;
-        if found.iter().all(|it| it.expires_in_ms.is_none()) || Moment::now() >= deadline {
+        if !found.iter().any(may_end) || Moment::now() >= deadline {
             return Ok(found);
         }
         sleep(POLL_INTERVAL).await;

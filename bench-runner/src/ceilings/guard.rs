@@ -76,9 +76,10 @@ impl Guard {
     ) -> Result<Self> {
         let mut guard = Self { sockets: Sockets::new(drivers), ..Self::default() };
         for assignment in assignments {
-            let witness = assignment.witness.clone();
-            for url in assignment.addresses() {
-                let driver = !drivers.is_empty() && witness.as_ref() != Some(url);
+            // The resource store comes last. A database may also be the lock's server.
+            let locks = assignment.addresses().count() - usize::from(assignment.witness.is_some());
+            for (index, url) in assignment.addresses().enumerate() {
+                let driver = !drivers.is_empty() && index < locks;
                 guard
                     .route(&ServerAddress::new(&*url), nodes, driver)
                     .await?
@@ -113,8 +114,8 @@ impl Guard {
         let proxied = driver && counting_proxy::why_unsupported(address).is_none();
         let index = self.add(meter, address, nodes, proxied).await?;
         Ok(match &self.deployments[index].proxy {
-            Some((proxy, _)) => proxy.route(address)?,
-            None => address.clone(),
+            Some((proxy, _)) if proxied => proxy.route(address)?,
+            _ => address.clone(),
         })
     }
 

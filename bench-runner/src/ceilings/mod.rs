@@ -30,7 +30,7 @@ pub(crate) fn metered(plan: &Plan) -> Result<Plan> {
     let cells = plan.cells.iter_mut().chain(plan.controls.iter_mut().map(|it| &mut it.cell));
     for backends in cells.filter_map(|it| it.backends.as_mut()).chain([&mut plan.backends]) {
         for (kind, address, ceiling) in limited(backends) {
-            let place = format!("{} at {address}", kind.name());
+            let place = format!("{} at {address}", kind.backend_name());
             let allowance = Allowance::new(place, ceiling.operations, ceiling.connections);
             *address = Meter::attach(address, allowance).context("could not create a meter")?;
         }
@@ -61,12 +61,12 @@ fn limited(backends: &mut Backends) -> Vec<(BackendKind, &mut ServerAddress, Cei
 pub(crate) fn warnings(plan: &Plan) -> Vec<String> {
     let mut warnings = Vec::new();
     for cell in plan.resolved() {
-        let specs = plan.backends_of(&cell).specs().filter(|(kind, _)| cell.needs.contains(kind));
+        let specs = plan.backends_of(&cell).specs().filter(|(kind, _)| cell.uses(*kind));
         for (kind, spec) in specs {
             for External { address, .. } in spec.external().iter().filter(|it| it.ceiling.is_some())
             {
-                let (name, lock) = (kind.name(), &cell.saved.strategy.name);
-                let driver = cell.strategy.driver().is_some();
+                let (name, lock) = (kind.backend_name(), &cell.saved.strategy.name);
+                let driver = cell.strategy.driver().is_some() && cell.needs.contains(&kind);
                 warnings.extend(match why_uncountable(address, driver) {
                     Some(why) => Some(format!(
                         "{name} at {address}: the commands of `{lock}` cannot be counted, because \

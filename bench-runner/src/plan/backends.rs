@@ -28,7 +28,7 @@ pub struct Backends {
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub redis_quorum: Vec<RedisBackend>,
     /// Other backends under test, and external Sentinel deployments and Clusters; only those that a cell needs.
-    #[serde(flatten)]
+    #[serde(flatten, serialize_with = "crate::plan::kinds::serialize")]
     pub services: BTreeMap<BackendKind, ServiceBackend>,
     /// The resource store: the Redis that holds the protected resource.
     pub witness: RedisBackend,
@@ -48,8 +48,8 @@ pub struct CustomServer {
 /// The name of a server in results: its kind, followed by its 1-based number if the kind can have several servers.
 pub fn server_name(kind: BackendKind, number: usize) -> String {
     match kind {
-        BackendKind::Redis | BackendKind::Witness => kind.name().to_owned(),
-        kind => format!("{}-{number}", kind.name()),
+        BackendKind::Redis | BackendKind::Witness => kind.backend_name().to_owned(),
+        kind => format!("{}-{number}", kind.backend_name()),
     }
 }
 

@@ -32,7 +32,11 @@ pub(crate) fn checks(cell: &ResolvedCell) -> Vec<Check> {
         Demand::Permits(limit) => (Check::PermitOverIssue { limit: limit.get() }, true),
     };
     let mut checks = vec![exclusion];
-    if entry.claims.mutual_exclusion && workload.lapses() {
+    // A lock of one instance has no server that could lose or keep a hold.
+    let local = cell.strategy.is_local();
+    if local {
+        checks.push(Check::Starvation);
+    } else if entry.claims.mutual_exclusion && workload.lapses() {
         // In this workload clients neither release nor wait. They let their leases expire, so the
         // release and waiting checks do not apply.
         checks.extend([Check::GrantBornDead, Check::Leak]);
@@ -49,7 +53,7 @@ pub(crate) fn checks(cell: &ResolvedCell) -> Vec<Check> {
         ]);
         checks.extend(wake_bound(cell).map(|bound_ns| Check::LostWakeUp { bound_ns }));
     }
-    if entry.role == Role::Lock && !workload.lapses() {
+    if entry.role == Role::Lock && !workload.lapses() && !local {
         checks.extend(ownership_checks(cell, entry, permits));
     }
     if cell.faults.iter().any(|fault| fault.has(Property::SplitsCluster)) {
@@ -108,7 +112,9 @@ fn ownership_checks(cell: &ResolvedCell, entry: &Entry, permits: bool) -> Vec<Ch
 /// other client has changed, which is harmless.
 fn guarded(cell: &ResolvedCell, entry: &Entry, workload: &dyn Workload) -> Vec<Check> {
     let by_holder = [Guard::None, Guard::Fence].map(Guard::name).contains(&cell.guard.as_str());
-    let writes = entry.claims.mutual_exclusion && workload.register() && by_holder;
+    // A database does not number its accesses.
+    let numbered = workload.register() && workload.database().is_none();
+    let writes = entry.claims.mutual_exclusion && numbered && by_holder;
     let stale = writes.then_some(Check::StaleWriteAccepted);
     stale.into_iter().chain(entry.claims.tokens.then_some(Check::TokenNotMonotonic)).collect()
 }
@@ -134,7 +140,9 @@ pub fn scarce_connections(strategy: &dyn Strategy, clients: Clients) -> Option<u
 /// The violation kinds that count against `cell`: those that are checked, except any that its guard
 /// (resource-side protection) tolerates or that its lock does not guarantee against.
 pub(crate) fn counted(cell: &ResolvedCell) -> Vec<ViolationKind> {
-    let guarded = cell.guard != Guard::None.name();
+    // A fault can take a row lock from its holder, but then also rolls back the holder's writes.
+    let rolled_back = cell.writes_in_lock() && !cell.faults.is_empty();
+    let guarded = cell.guard != Guard::None.name() || rolled_back;
     let best_effort = cell.strategy.queue_positions_expire();
     checks(cell)
         .iter()

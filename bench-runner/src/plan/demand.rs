@@ -15,6 +15,9 @@ use crate::plan::{Cell, Load};
 /// the predecessor, list again, release.
 const DEFAULT_COMMANDS: usize = 5;
 
+/// The most statements of one purchase without a retry: the pre-check, a token or a snapshot, and a transaction of five.
+const DATABASE_STATEMENTS: usize = 8;
+
 /// The estimated commands per second to each server of one kind.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct Demand {
@@ -35,8 +38,11 @@ impl Demand {
 
     pub(crate) fn of_resolved(cell: &ResolvedCell, kind: BackendKind) -> Option<Self> {
         let operations = rate(cell)? * operations_per_arrival(cell);
-        let resource =
-            if kind == BackendKind::Witness { cell.register_commands().len() } else { 0 };
+        let resource = match kind {
+            BackendKind::Witness => cell.register_commands().len(),
+            _ if kind == cell.store() => DATABASE_STATEMENTS,
+            _ => 0,
+        };
         let (lock, waiting) = if cell.needs.contains(&kind) {
             (lock_commands(cell), waiting(cell, operations))
         } else {

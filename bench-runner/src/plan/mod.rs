@@ -8,6 +8,7 @@ pub(crate) mod backend_spec;
 mod backends;
 pub(crate) mod checks;
 pub mod demand;
+pub(crate) mod kinds;
 pub mod load;
 pub(crate) mod neighbour;
 mod parts;

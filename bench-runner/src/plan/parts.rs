@@ -68,7 +68,7 @@ impl Plan {
             all.find_map(|it| {
                 Some(format!(
                     "backends.{} has a `binary` or `config`, which can run any code",
-                    it.custom.keys().next()?.name()
+                    it.custom.keys().next()?.backend_name()
                 ))
             })
         })

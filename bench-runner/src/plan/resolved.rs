@@ -5,7 +5,8 @@ use std::ops::Deref;
 use anyhow::anyhow;
 use serde_json::Value;
 use strategies::catalog::roster;
-use strategies::strategy::{Entry, Strategy};
+use strategies::sql::names::kind_of_table;
+use strategies::strategy::{BackendKind, Entry, Strategy};
 use workloads::register::guard::Guard;
 use workloads::register::{BOOK_COMMANDS, COMMANDS, FENCE_COMMANDS};
 use workloads::workload::Workload;
@@ -48,6 +49,42 @@ impl Plan {
 }
 
 impl ResolvedCell {
+    /// The backend that stores its protected resource.
+    pub(crate) fn store(&self) -> BackendKind {
+        self.workload.database().unwrap_or(BackendKind::Witness)
+    }
+
+    /// Whether its lock or its database is on the backend `kind`.
+    pub(crate) fn uses(&self, kind: BackendKind) -> bool {
+        self.needs.contains(&kind) || self.workload.database() == Some(kind)
+    }
+
+    /// Whether it creates tables on the backend `kind`.
+    pub(crate) fn has_tables_on(&self, kind: BackendKind) -> bool {
+        let is_table = |name: &String| kind_of_table(name).is_some();
+        self.workload.database() == Some(kind)
+            || self.needs.contains(&kind) && self.strategy.objects("").iter().any(is_table)
+    }
+
+    /// Whether its writes are in the transaction that holds its lock.
+    pub(crate) fn writes_in_lock(&self) -> bool {
+        shares_transaction(&*self.strategy, &self.needs, &*self.workload)
+    }
+
+    /// The number of connections from all clients to each server of `kind`, for the lock and for
+    /// the database.
+    pub(crate) fn connections_to(&self, kind: BackendKind) -> u64 {
+        let lock = if self.needs.contains(&kind) { self.connections() } else { 0 };
+        let apart = self.workload.database() == Some(kind) && !self.writes_in_lock();
+        lock + if apart { u64::from(self.clients.total() + self.contenders()) } else { 0 }
+    }
+
+    /// Under faults, each agent process also runs a contender, an extra client that competes for
+    /// keys in use. It counts as one more instance with one worker.
+    const fn contenders(&self) -> u32 {
+        if self.saved.faults.is_empty() { 0 } else { self.saved.clients.agents }
+    }
+
     /// The Redis commands that its lock sends, those in scripts included.
     pub(crate) fn lock_commands(&self) -> &'static [&'static str] {
         (self.entry.commands)(&self.saved.strategy.options)
@@ -55,7 +92,7 @@ impl ResolvedCell {
 
     /// The commands that its workload sends to the resource store.
     pub(crate) fn register_commands(&self) -> Vec<&'static str> {
-        if !self.workload.register() {
+        if !self.workload.register() || self.workload.database().is_some() {
             return Vec::new();
         }
         let fence = if self.guard == Guard::Fence.name() { FENCE_COMMANDS } else { &[] };
@@ -79,12 +116,18 @@ impl ResolvedCell {
 
     /// The number of connections from all clients to each lock server.
     pub(crate) fn connections(&self) -> u64 {
-        // Under faults, each agent process also runs a contender, an extra client that competes for
-        // keys in use. It counts as one more instance with one worker.
-        let contenders = if self.faults.is_empty() { 0 } else { self.clients.agents };
         u64::from(self.clients.instances) * self.connections_per_instance()
-            + u64::from(contenders) * self.connections_of(1)
+            + u64::from(self.contenders()) * self.connections_of(1)
     }
+}
+
+/// Whether `workload` writes in the transaction by which `strategy` holds a lock on one of `kinds`.
+pub(crate) fn shares_transaction(
+    strategy: &dyn Strategy,
+    kinds: &[BackendKind],
+    workload: &dyn Workload,
+) -> bool {
+    strategy.is_transaction() && workload.database().is_some_and(|it| kinds.contains(&it))
 }
 
 impl Deref for ResolvedCell {

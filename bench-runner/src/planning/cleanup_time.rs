@@ -41,7 +41,7 @@ fn seconds(cell: &ResolvedCell, backends: &Backends) -> f64 {
         ceiling.map_or(unlimited, |it| unlimited.max(requests / it.operations))
     };
     let mut seconds = 0.0;
-    if cell.workload.register() {
+    if cell.workload.register() && cell.workload.database().is_none() {
         let (reads, names) = (keys * RESOURCE.0, keys * RESOURCE.1);
         let unlimited = (reads + names) / NAMES_PER_SECOND;
         seconds += within(BackendKind::Witness, reads + names / batch, unlimited);

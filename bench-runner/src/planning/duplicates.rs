@@ -34,7 +34,7 @@ pub fn duplicates(scenario: &Scenario, pairs: &[Vec<Option<Pair>>]) -> Vec<Valid
     }
     let loads: Vec<_> = scenario.loads.iter().map(|load| (load.place, &load.value)).collect();
     repeated(scenario, "load", &loads, &mut found);
-    let callers: Vec<_> = scenario.callers.iter().map(|it| (it.place, it.value)).collect();
+    let callers: Vec<_> = scenario.behaviours().iter().map(|it| (it.place, it.value)).collect();
     repeated(scenario, "caller", &callers, &mut found);
     let guards: Vec<_> = scenario.guards.iter().map(|it| (it.place, it.value)).collect();
     repeated(scenario, "guard", &guards, &mut found);

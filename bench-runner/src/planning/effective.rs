@@ -40,7 +40,7 @@ fn common_fields(scenario: &Scenario, plan: &Plan, pairs: &[Vec<Option<Pair>>]) 
         "strategies": strategies(scenario, pairs),
         "workloads": workloads(scenario, pairs),
         "load": axis(&plan.cells, |cell| load_value(&cell.load)),
-        "callers": scenario.callers.iter().map(|caller| caller.value.name()).collect::<Vec<_>>(),
+        "callers": scenario.behaviours().iter().map(|caller| caller.value.name()).collect::<Vec<_>>(),
         "guards": scenario.guards.iter().map(|guard| guard.value.name()).collect::<Vec<_>>(),
         "faults": axis(&plan.cells, |cell| faults_value(&cell.faults)),
         "clients": clients_value(scenario.clients),

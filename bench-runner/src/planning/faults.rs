@@ -13,7 +13,7 @@ use strategies::program::Package;
 use strategies::strategy::BackendKind;
 
 use crate::backends::capability::Capability;
-use crate::backends::catalog::supports;
+use crate::backends::catalog::{lock_supports, supports};
 use crate::faults::fault::{AUTO, NODES, Target, nodes_meant};
 use crate::faults::network::isolate_leader;
 use crate::faults::network::link_fault::{AGENTS, LINK, ONE, REGISTER};
@@ -154,14 +154,21 @@ fn backend_with(
     pair: &Pair,
     capability: Capability,
 ) -> Option<(BackendKind, BackendSpec)> {
-    let kind = *pair.needs.iter().find(|kind| kind.under_test() && supports(**kind, capability))?;
+    let has = |kind| lock_supports(&*pair.strategy, &[kind], capability);
+    let kind = pair.needs.iter().copied().find(|kind| kind.is_lock_server() && has(*kind))?;
     Some((kind, scenario.backends.resolve(|it| it == kind).spec(kind)?))
 }
 
 /// The names of the servers among which a fault chooses.
 fn servers_of(scenario: &Scenario, wanted: &WantedFault, pair: &Pair) -> Vec<String> {
     let chooses = matches!(wanted.entry.target, Target::Link | Target::Process | Target::Leader);
-    let named = |kind| chooses || !supports(kind, Capability::PlaceholderName);
+    let database = pair.workload.database();
+    if let Some(kind) = database.filter(|_| wanted.word(LINK.name) == Some(REGISTER)) {
+        // `LinkFault` affects the server that follows the resource store's name.
+        return [BackendKind::Witness, kind].map(|it| server_name(it, 1)).into();
+    }
+    let named =
+        |kind| chooses || database.is_some() || !supports(kind, Capability::PlaceholderName);
     let Some((kind, spec)) =
         backend_with(scenario, pair, Capability::Proxy).filter(|(kind, _)| named(*kind))
     else {
@@ -179,7 +186,7 @@ fn servers_of(scenario: &Scenario, wanted: &WantedFault, pair: &Pair) -> Vec<Str
 /// Why a fault does not apply to the cells of `pair`; `None` if it applies.
 pub fn nonsense(scenario: &Scenario, fault: &FaultAt, pair: &Pair) -> Option<&'static str> {
     let one = |wanted| servers_of(scenario, wanted, pair).len() == 1;
-    let unsupported = if pair.needs.iter().any(|kind| kind.under_test()) {
+    let unsupported = if pair.needs.iter().any(|kind| kind.is_lock_server()) {
         "this fault is not supported for its backend yet"
     } else {
         "it has no server under test"
@@ -326,7 +333,8 @@ fn unsuitable_servers(
         Target::Process | Target::Clock | Target::Leader | Target::Ensemble | Target::Session
             if !of_client && external.is_some() =>
         {
-            let remedy = format!("set backends: {{ {}: managed }}, or omit it", external?.0.name());
+            let remedy =
+                format!("set backends: {{ {}: managed }}, or omit it", external?.0.backend_name());
             problem("needs a managed server", &remedy)
         }
         Target::Replicas | Target::Sentinels | Target::Slots

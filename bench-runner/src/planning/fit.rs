@@ -21,6 +21,7 @@ pub(super) const NO_LOSS_SIGNAL: &str = "its client does not signal lock loss";
 pub(super) const NEEDS_NO_LOCK: &str = "an atomic update needs no lock";
 pub(super) const NO_TOKENS: &str = "this lock has no fencing tokens";
 pub(super) const NO_TOKEN_ISSUER: &str = "there is no lock to issue fencing tokens";
+pub(super) const NO_SNAPSHOTS: &str = "its workload has no SQL store, and so no snapshots";
 
 /// One value of an axis.
 struct Value {
@@ -78,7 +79,10 @@ impl Fit {
             values(Field::Strategy, scenario.strategies.iter().map(|it| (it.name, it.place))),
             values(Field::Workload, scenario.workloads.iter().map(|it| (it.name, it.place))),
             values(Field::Load, scenario.loads.iter().map(|it| (it.value.name(), it.place))),
-            values(Field::Caller, scenario.callers.iter().map(|it| (it.value.name(), it.place))),
+            values(
+                Field::Caller,
+                scenario.behaviours().iter().map(|it| (it.value.name(), it.place)),
+            ),
             values(Field::Guard, scenario.guards.iter().map(|it| (it.value.name(), it.place))),
             values(Field::Fault, scenario.faults.iter().map(|it| (&*it.name, it.place))),
         ])
@@ -112,7 +116,7 @@ impl Fit {
 fn remedy(axis: Field, reason: &str) -> &'static str {
     match reason {
         COVERED_BY_CONTROL if axis == Field::Strategy => {
-            "add the guards cas or atomic, or remove it"
+            "add the guards cas or atomic, or use control-none to run without any protection"
         }
         ONE_PROCESS if axis == Field::Strategy => "set clients: { agents: 1 }, or remove it",
         NO_RENEWAL if axis == Field::Strategy => "give it a fixed lease",
@@ -122,6 +126,9 @@ fn remedy(axis: Field, reason: &str) -> &'static str {
         }
         NO_LOSS_SIGNAL if axis == Field::Caller => {
             "add a lock that renews, as in redisson-lock: { lease: { renewed: 30s } }, or remove it"
+        }
+        NO_SNAPSHOTS => {
+            "add a workload that has one, as in seckill: { store: mysql }, or remove it"
         }
         "this lock does not support permits" if axis == Field::Workload => {
             "add a lock that has them, such as redisson-permit-semaphore, or remove it"

@@ -99,7 +99,7 @@ pub fn complaints(
     let has_peer_latency = network.and_then(|it| it.peer_rtt).is_some_and(|rtt| !rtt.is_zero());
     let backends = scenario.backends.resolve(|kind| matrix.needs.contains(&kind));
     let direct = backends.specs().filter_map(|(kind, spec)| {
-        let (name, external) = (kind.name(), spec.external());
+        let (name, external) = (kind.backend_name(), spec.external());
         let can = |capability| supports(kind, capability);
         if backends.services.contains_key(&kind)
             && external.iter().any(|it| it.address.is_encrypted())

@@ -34,12 +34,13 @@ use serde_json::Value;
 use strategies::strategy::BackendKind;
 
 use crate::backends::capability::Capability;
-use crate::backends::catalog::supports;
+use crate::backends::catalog::{provider, supports};
 use crate::plan::{Cell, Clients, Control, Network, Plan};
 use crate::planning::matrix::expansion::{Matrix, expand, too_many};
 use crate::planning::matrix::pairs::{Pair, pair};
 use crate::scenario::options::Yardsticks;
 use crate::scenario::syntax::diagnostic::ValidationError;
+use crate::scenario::syntax::fields::left_out;
 use crate::scenario::syntax::values::show;
 use crate::scenario::{DEFAULT_TRIALS, Scenario, digits};
 use sense::scarce_connections;
@@ -63,11 +64,10 @@ impl Plan {
             versus::settle(scenario, plan, &mut errors);
             clocks::provide(scenario, plan);
             for kind in scenario.backends.named() {
-                if !plan.cells.iter().any(|cell| cell.head.applicable && cell.needs.contains(&kind))
-                {
+                if !plan.resolved().any(|cell| cell.uses(kind)) {
                     plan.warnings.push(format!(
                         "backends.{} is configured, but no cell needs it",
-                        kind.name()
+                        kind.backend_name()
                     ));
                 }
             }
@@ -197,8 +197,12 @@ fn draft(
     errors.extend(duplicates::duplicates(scenario, &pairs));
     let mut matrix = expand(scenario, &pairs, errors);
     let controls = controls_of(scenario, &pairs, errors);
+    matrix
+        .needs
+        .extend(controls.iter().filter_map(|it| it.cell.resolve().ok()?.workload.database()));
     let gates = gates::rules(scenario, errors);
     check_ceilings(scenario, errors);
+    errors.extend(stores_left_out(scenario, &pairs));
     errors.extend(loads::misfits(scenario));
     errors.extend(links::complaints(scenario, network, &matrix));
     for cell in &mut matrix.cells {
@@ -284,6 +288,16 @@ fn controls_of(
     all
 }
 
+/// An error for each workload whose database is not in this build.
+fn stores_left_out(scenario: &Scenario, pairs: &[Vec<Option<Pair>>]) -> Vec<ValidationError> {
+    let workloads = pairs.iter().flat_map(|row| row.iter().zip(&scenario.workloads));
+    let errors = workloads.filter_map(|(pair, wanted)| {
+        let kind = pair.as_ref()?.workload.database().filter(|it| provider(*it).is_none())?;
+        Some(left_out(wanted.place, kind.backend_name(), kind.backend_name()))
+    });
+    errors.collect()
+}
+
 fn check_ceilings(scenario: &Scenario, errors: &mut Vec<ValidationError>) {
     let (rate, callers) = (loads::highest_rate(scenario), scenario.clients.total());
     let redis = scenario.backends.redis_servers().map(|redis| (redis.value.ceiling(), redis.place));
@@ -325,11 +339,11 @@ fn warnings(scenario: &Scenario, pairs: &[Vec<Option<Pair>>], matrix: &Matrix) -
 
     if scenario.neighbour.is_some() {
         let missed =
-            |kind: &&BackendKind| kind.under_test() && !supports(**kind, Capability::Neighbour);
+            |kind: &&BackendKind| kind.is_lock_server() && !supports(**kind, Capability::Neighbour);
         for kind in matrix.needs.iter().filter(missed) {
             warnings.push(format!(
                 "`neighbour` does not probe {}: it supports only standalone Redis",
-                kind.name()
+                kind.backend_name()
             ));
         }
     }

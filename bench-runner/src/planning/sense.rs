@@ -6,13 +6,16 @@ use results::history::verdict::ViolationKind;
 use strategies::lock::Mode;
 use strategies::strategy::{Entry, Role, Strategy};
 use workloads::caller::Caller;
+use workloads::mistake::Mistake;
 use workloads::register::guard::Guard;
 use workloads::workload::{Demand, Workload};
 
 use crate::plan::checks;
 pub use crate::plan::checks::{kind, scarce_connections};
+use crate::plan::resolved::shares_transaction;
 use crate::plan::{Cell, Clients, Lock};
 use crate::planning::fit::{self, Misfit};
+use crate::planning::matrix::pairs::Pair;
 
 /// Why this combination of strategy, workload and settings is inapplicable; `None` if it applies.
 pub fn nonsense(
@@ -51,6 +54,23 @@ pub fn nonsense(
         return misfit(Field::Strategy, fit::ONE_PROCESS);
     }
     unsupported_guard()
+}
+
+/// Why the clients of `pair` cannot make `mistake`; `None` if they can.
+pub(crate) fn impossible(mistake: Mistake, pair: &Pair) -> Option<Misfit> {
+    let workload = &*pair.workload;
+    let reason = match mistake {
+        _ if !pair.strategy_entry.claims.mutual_exclusion => "there is no lock to misuse",
+        Mistake::SnapshotBeforeLock if workload.database().is_none() => fit::NO_SNAPSHOTS,
+        _ if !workload.writes_under_lock() => "its workload writes nothing before a release",
+        Mistake::ReleaseBeforeCommit
+            if shares_transaction(&*pair.strategy, &pair.needs, workload) =>
+        {
+            "a row lock is released by the commit itself"
+        }
+        _ => return None,
+    };
+    Some(Misfit::of(Field::Caller, reason))
 }
 
 /// Why the cell is inapplicable, if `workload` relies on lease expiry and the locks of `strategy`

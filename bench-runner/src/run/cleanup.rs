@@ -123,7 +123,8 @@ async fn clean_trial(directory: &RunDirectory, job: &Job<'_>, backends: &Backend
     let keys = footprint::saved_keys(&folder, names.keys).await;
     let locks = Locks::new(&*strategy, &names.lock_prefix, &keys);
     let deleted = delete(backends, &job.cell.needs, locks.objects()).await;
-    let witness = backends.spec(BackendKind::Witness).filter(|_| workload.register());
+    let store = workload.database().unwrap_or(BackendKind::Witness);
+    let witness = backends.spec(store).filter(|_| workload.register());
     for External { address, .. } in witness.iter().flat_map(BackendSpec::external) {
         let clearing = either(address, async |it| {
             let prefix = names.register_prefix.clone();

@@ -69,7 +69,7 @@ fn problems(plan: &Plan, hosts: u32) -> Vec<String> {
         problems.extend(managed.map(|(kind, _)| {
             format!(
                 "backends.{}: hosts cannot reach a managed server; give an address",
-                kind.name()
+                kind.backend_name()
             )
         }));
     }

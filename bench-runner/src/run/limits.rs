@@ -38,7 +38,10 @@ pub fn connections(cell: &Cell) -> u64 {
 /// one per worker).
 pub fn most_connections(plan: &Plan) -> u64 {
     plan.resolved()
-        .map(|cell| cell.connections().max(u64::from(cell.clients.total())))
+        .map(|cell| {
+            let most = cell.connections().max(cell.connections_to(cell.store()));
+            most.max(cell.clients.total().into())
+        })
         .max()
         .unwrap_or_default()
         + CONNECTIONS_ASIDE
@@ -102,7 +105,7 @@ pub fn respect_ceilings(plan: &Plan, source: &Source) -> Result<(), Misuse> {
     let Some((kind, error)) = plan.parts().iter().find_map(|(_, part)| first_excess(part)) else {
         return Ok(());
     };
-    let place = place_of_terms(&source.text, kind.name());
+    let place = place_of_terms(&source.text, kind.backend_name());
     terminal::note(&source.render(&[ValidationError { place, ..error }]));
     Err(Misuse(format!("{} exceeds a server's configured ceiling", source.file)))
 }
@@ -115,7 +118,8 @@ fn first_excess(plan: &Plan) -> Option<(BackendKind, ValidationError)> {
         let mut cells = plan.resolved().filter(|cell| uses(cell, kind));
         let ((what, remedy), cell) =
             cells.find_map(|cell| Some((describe_excess(plan, &cell, kind, ceiling)?, cell)))?;
-        let what = format!("{} at {}: cell {}: {what}", kind.name(), server.address, cell.head.id);
+        let what =
+            format!("{} at {}: cell {}: {what}", kind.backend_name(), server.address, cell.head.id);
         Some((kind, ValidationError::of_file(what).remedy(remedy)))
     })
 }
@@ -127,7 +131,7 @@ fn describe_excess(
     kind: BackendKind,
     ceiling: Ceiling,
 ) -> Option<(String, &'static str)> {
-    let driver = cell.strategy.driver().is_some() && kind != BackendKind::Witness;
+    let driver = cell.strategy.driver().is_some() && cell.needs.contains(&kind);
     let (each, nodes) = connections_to(cell, kind);
     let needed = each * nodes + CONNECTIONS_ASIDE;
     if needed > u64::from(ceiling.connections) {
@@ -169,7 +173,7 @@ fn connections_to(cell: &ResolvedCell, kind: BackendKind) -> (u64, u64) {
     // The pool sizes of a library with a user-supplied `config` are unknown, so assume one
     // connection per worker. The ceiling is still enforced at run time.
     let configured = cell.strategy.driver().is_some_and(|driver| driver.config.is_some());
-    if kind == BackendKind::Witness || configured {
+    if kind == BackendKind::Witness || configured && cell.needs.contains(&kind) {
         return (workers.into(), 1);
     }
     // A library with connection pools fills them for masters and replicas alike. Other clients
@@ -181,12 +185,13 @@ fn connections_to(cell: &ResolvedCell, kind: BackendKind) -> (u64, u64) {
         BackendKind::RedisReplicated if pools => 2,
         _ => 1,
     };
-    (cell.connections(), nodes)
+    (cell.connections_to(kind), nodes)
 }
 
-/// Whether a cell generates load on servers of this kind. Any cell may use the resource store.
-fn uses(cell: &Cell, kind: BackendKind) -> bool {
-    kind == BackendKind::Witness || cell.needs.contains(&kind)
+/// Whether a cell generates load on servers of this kind. Any cell without a database may use
+/// the resource store.
+fn uses(cell: &ResolvedCell, kind: BackendKind) -> bool {
+    kind == BackendKind::Witness && cell.workload.database().is_none() || cell.uses(kind)
 }
 
 /// Whether `cell` stays within the ceilings of all external servers of `plan`.

@@ -36,7 +36,7 @@ impl Transport {
             (_, []) => "tls".to_owned(),
             (encrypted, _) => {
                 let names: Vec<&str> =
-                    encrypted.iter().map(|backend| backend.kind().name()).collect();
+                    encrypted.iter().map(|backend| backend.kind().backend_name()).collect();
                 format!("tls to {}, tcp to the others", names.join(", "))
             }
         };

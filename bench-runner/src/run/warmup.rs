@@ -64,7 +64,7 @@ impl Warmup {
                 format!("it was still warming up after {:.0} s; raise server-warmup", self.seconds)
             }
         };
-        Some(format!("{} may be slower than in its steady state: {why}", kind.name()))
+        Some(format!("{} may be slower than in its steady state: {why}", kind.backend_name()))
     }
 }
 
@@ -84,10 +84,10 @@ pub(crate) async fn warm(
         plan.cells.iter().any(|cell| cell.head.applicable && cell.needs.contains(kind))
     };
     let kinds: Vec<BackendKind> =
-        managed.map(Backend::kind).filter(|kind| kind.under_test() && used(kind)).collect();
+        managed.map(Backend::kind).filter(|kind| kind.is_lock_server() && used(kind)).collect();
     let mut all = BTreeMap::new();
     for kind in kinds {
-        tracing::info!(backend = %kind.name(), limit = ?plan.server_warmup, "warming up");
+        tracing::info!(backend = %kind.backend_name(), limit = ?plan.server_warmup, "warming up");
         let mut warmup = Warmup::default();
         let rounds = Box::pin(rounds(testbed, plan, kind, display, &mut warmup));
         if let Err(error) = LocalSet::new().run_until(rounds).await {
@@ -146,7 +146,7 @@ async fn rounds(
         if runs_on_jvm(kind) {
             display.status(format!(
                 "warming up {} | {:.0}s of at most {}s | {rate} acquisitions/s",
-                kind.name(),
+                kind.backend_name(),
                 warmup.seconds,
                 plan.server_warmup.as_secs()
             ));
@@ -181,7 +181,7 @@ fn round_settings(kind: BackendKind, cell: &Cell) -> (Duration, Clients) {
 /// The CPU time that the JIT compiler has used so far, averaged over the servers of `kind`; `None`
 /// if none is a JVM.
 fn compile_seconds(testbed: &Testbed, kind: BackendKind) -> Option<f64> {
-    let servers = testbed.pids().iter().filter(|(name, _)| name.starts_with(kind.name()));
+    let servers = testbed.pids().iter().filter(|(name, _)| name.starts_with(kind.backend_name()));
     let times: Vec<Duration> = servers.filter_map(|(_, pid)| jit::compile_time(*pid)).collect();
     (!times.is_empty()).then(|| times.iter().sum::<Duration>().as_secs_f64() / times.len() as f64)
 }
@@ -193,7 +193,7 @@ pub(crate) fn restart_warning(
     warmed: &BTreeMap<String, u32>,
     cell: &Cell,
 ) -> Option<String> {
-    let kind = cell.needs.iter().find(|kind| runs_on_jvm(**kind))?.name();
+    let kind = cell.needs.iter().find(|kind| runs_on_jvm(**kind))?.backend_name();
     let restarted = testbed
         .pids()
         .iter()

@@ -1,7 +1,6 @@
 //! Reads the axes of a scenario, such as `strategies` and `workloads`. An axis is a list of names,
 //! some with an option block. Every combination of axis values is benchmarked.
 
-use strategies::catalog::OPTIONAL;
 use strategies::strategy::BackendKind;
 use workloads::caller::Caller;
 use workloads::register::guard::Guard;
@@ -79,7 +78,7 @@ pub fn wanted(
     all
 }
 
-/// Reads the `callers` axis (client behaviour).
+/// Reads a `callers` axis (client behaviour) that names no mistake.
 pub fn callers(node: &Node, errors: &mut Vec<ValidationError>) -> Vec<Placed<Caller>> {
     named("caller", Caller::ALL.map(|caller| (caller.name(), caller)).as_slice(), node, errors)
 }
@@ -89,7 +88,7 @@ pub fn guards(node: &Node, errors: &mut Vec<ValidationError>) -> Vec<Placed<Guar
     named("guard", Guard::ALL.map(|guard| (guard.name(), guard)).as_slice(), node, errors)
 }
 
-fn named<T: Copy>(
+pub(super) fn named<T: Copy>(
     what: &'static str,
     choices: &[(&'static str, T)],
     node: &Node,
@@ -112,8 +111,9 @@ fn named<T: Copy>(
 }
 
 pub(super) fn unknown(what: &str, item: &Item<'_>, known: &[&str]) -> ValidationError {
-    if let Some((name, feature)) = OPTIONAL.iter().find(|(name, _)| *name == item.name) {
-        return left_out(item.place, name, feature);
+    if let Some(feature) = strategies::catalog::feature_of(item.name).filter(|_| what == "strategy")
+    {
+        return left_out(item.place, item.name, feature);
     }
     if what == "strategy" && strategies::mutants::find(item.name).is_some() {
         return ValidationError::at(
@@ -122,7 +122,7 @@ pub(super) fn unknown(what: &str, item: &Item<'_>, known: &[&str]) -> Validation
         );
     }
     // For a product name such as `etcd`, suggest its usual lock, `etcd-mutex`.
-    let usual = ["mutex", "lock", "lua", "advisory-lock"]
+    let usual = ["mutex", "lock", "lua", "advisory-lock", "get-lock"]
         .map(|it| format!("{}-{it}", item.name.to_lowercase()));
     let meant = usual.iter().map(String::as_str).find(|it| known.contains(it)).unwrap_or(item.name);
     ValidationError::at(item.place, format!("unknown {what} `{}`", item.name)).suggest(meant, known)

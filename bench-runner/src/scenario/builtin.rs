@@ -29,6 +29,7 @@ pub(crate) const SCENARIOS: &[(&str, &str)] = embed![
     "fencing",
     "first",
     "flash-sale",
+    "flash-sale-database",
     "four-locks",
     "hosts",
     "keys",

@@ -3,7 +3,9 @@
 pub mod asked;
 pub mod axes;
 pub mod backends;
+pub(crate) mod behaviour;
 pub(crate) mod builtin;
+mod callers;
 pub(crate) mod digits;
 pub mod faults;
 pub mod gates;
@@ -70,7 +72,7 @@ pub struct Scenario {
     pub workloads: Vec<Wanted>,
     /// The `load` axis; `closed` by default.
     pub loads: Vec<LoadAt>,
-    /// The client behaviour axis; `naive` by default.
+    /// The client behaviour axis; `naive` by default, and in place of a mistake.
     pub callers: Vec<Placed<Caller>>,
     /// The resource-side protection axis; `none` by default.
     pub guards: Vec<Placed<Guard>>,
@@ -110,7 +112,7 @@ pub struct Scenario {
     pub gates: Option<Vec<Placed<String>>>,
     /// The scenarios that `variants` and `sweep` expand to. If any, they run instead of this one.
     pub versions: Vec<Version>,
-    /// `variants` and `sweep` as written.
+    /// `variants` and `sweep` as written, and `callers` if it names a mistake.
     pub varied: Vec<Pair>,
 }
 
@@ -275,11 +277,8 @@ impl Scenario {
             self.backends = read_backends(node, environment, errors);
         }
         self.gates = fields.take("gates").map(|node| read_gates(node, errors));
-        self.varied = ["variants", "sweep"]
-            .into_iter()
-            .filter_map(|key| fields.take_pair(key))
-            .cloned()
-            .collect();
+        let varied = ["variants", "sweep"].into_iter().filter_map(|key| fields.take_pair(key));
+        self.varied.extend(varied.cloned());
         fields.finish(errors);
     }
 
@@ -295,8 +294,8 @@ impl Scenario {
         if let Some(node) = fields.take("load") {
             self.loads = loads::loads(node, errors);
         }
-        if let Some(node) = fields.take("callers") {
-            self.callers = axes::callers(node, errors);
+        if let Some(axis) = fields.take_pair("callers") {
+            self.fill_callers(axis, errors);
         }
         if let Some(node) = fields.take("guards") {
             self.guards = axes::guards(node, errors);

@@ -3,7 +3,6 @@
 use serde_json::{Map, Value, json};
 use strategies::probe::Point;
 use strategies::strategy::BackendKind;
-use workloads::caller::Caller;
 use workloads::catalog::WORKLOADS;
 use workloads::register::guard::Guard;
 
@@ -12,6 +11,7 @@ use crate::backends::catalog;
 use crate::faults::FAULTS;
 use crate::faults::fault::{AUTO, Entry, Takes};
 use crate::scenario::backends::homes::{self, HOMES};
+use crate::scenario::behaviour::Behaviour;
 use crate::scenario::faults::{NONE, REST};
 use crate::scenario::syntax::reference::{Form, keys};
 use crate::scenario::syntax::value_schema::{load_blocks, mapping};
@@ -71,7 +71,7 @@ fn items(axis: &str, definitions: &mut Map<String, Value>) -> Value {
             .flatten()
             .map(|(name, block)| (name.clone(), Some(block.clone())))
             .collect(),
-        "callers" => Caller::ALL.map(|it| (it.name().to_owned(), None)).into(),
+        "callers" => Behaviour::all().map(|it| (it.name().to_owned(), None)).collect(),
         _ => Guard::ALL.map(|it| (it.name().to_owned(), None)).into(),
     };
     let names: Vec<&String> = blocks.iter().map(|(name, _)| name).collect();
@@ -86,7 +86,7 @@ fn items(axis: &str, definitions: &mut Map<String, Value>) -> Value {
                 name == "external" || quorum || HOMES.contains(kind)
             });
             block["properties"][homes::KEY] =
-                json!({ "enum": homes.map(BackendKind::name).collect::<Vec<_>>() });
+                json!({ "enum": homes.map(BackendKind::backend_name).collect::<Vec<_>>() });
         }
         forms.push(mapping(&json!({ name: block }), &[name]));
     }

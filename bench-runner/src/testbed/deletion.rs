@@ -14,6 +14,14 @@ use crate::os::signals::Signals;
 const LIVENESS_TIMEOUT: Duration = Duration::from_secs(2);
 
 impl Testbed {
+    /// Deletes exactly these lock objects.
+    pub async fn delete(&mut self, needs: &[BackendKind], objects: LockObjects<'_>) {
+        if let Some(server) = self.lock_server(needs) {
+            // A server that is gone has nothing left to delete.
+            let _ = server.delete(objects).await;
+        }
+    }
+
     /// Deletes `objects` from the lock's servers. `needs` lists the kinds of backend that the lock
     /// uses.
     pub(crate) async fn delete_locks(
@@ -37,7 +45,7 @@ impl Testbed {
         deletion: impl AsyncFnOnce(&mut dyn Backend) -> Result<()>,
     ) -> Result<()> {
         let Some(server) = self.lock_server(kinds) else { return Ok(()) };
-        tracing::debug!(backend = %server.kind().name(), "deleting keys");
+        tracing::debug!(backend = %server.kind().backend_name(), "deleting keys");
         if server.infos().values().all(|it| it.managed) {
             // Ignore the result, because a managed server is emptied before the next trial anyway.
             signals.spare(deletion(server)).await;

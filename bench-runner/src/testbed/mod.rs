@@ -80,7 +80,8 @@ impl Testbed {
                     clocks.insert(name.clone(), WallClock::new(shim, &name)?);
                 }
             }
-            let missing = || Failure::usage(anyhow!("{} is not in this build", kind.name()));
+            let name = kind.backend_name();
+            let missing = || Failure::usage(anyhow!("{name} is not in this build"));
             let cx = Provision {
                 setup,
                 supervisor: &mut link,
@@ -172,7 +173,8 @@ impl Testbed {
     ) -> anyhow::Result<(&mut T, &mut SupervisorLink)> {
         let backend = self.backends.iter_mut().find(|backend| backend.kind() == kind);
         let backend = backend.and_then(|backend| backend.as_any_mut()?.downcast_mut());
-        Ok((backend.with_context(|| format!("the run has no {}", kind.name()))?, &mut self.link))
+        let missing = || format!("the run has no {}", kind.backend_name());
+        Ok((backend.with_context(missing)?, &mut self.link))
     }
 
     /// The Redis under test.
@@ -339,14 +341,6 @@ impl Testbed {
             Some(server) => server.leftovers(objects, patience).await.ok(),
             // An in-process or file-based lock has no server that could hold leftovers.
             None => Some(Vec::new()),
-        }
-    }
-
-    /// Deletes exactly these lock objects.
-    pub async fn delete(&mut self, needs: &[BackendKind], objects: LockObjects<'_>) {
-        if let Some(server) = self.lock_server(needs) {
-            // A server that is gone has nothing left to delete.
-            let _ = server.delete(objects).await;
         }
     }
 

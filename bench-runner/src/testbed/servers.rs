@@ -1,18 +1,26 @@
-//! The operations on individual servers that faults use.
+//! The operations on individual servers that trials and faults use.
 
 use anyhow::Context;
 use nix::sys::signal::Signal;
-use strategies::strategy::ServerAddress;
+use strategies::strategy::{BackendKind, ServerAddress};
 
 use super::Testbed;
 use crate::backends::backend::Backend;
 use crate::backends::own_server::OwnServer;
 use crate::backends::redis::managed::clock_ahead;
+use crate::network::links::Reach;
 use crate::os::process::Process;
 use crate::os::wall_clock::WallClock;
 use crate::supervisor::client::SupervisorLink;
 
 impl Testbed {
+    /// The address of the resource store of this `kind`.
+    pub(crate) fn store(&self, kind: BackendKind, reach: Reach) -> ServerAddress {
+        let mut endpoints = self.endpoints(&[kind], reach);
+        let address = endpoints.services.remove(&kind).or(endpoints.witness);
+        address.expect("every plan has a witness")
+    }
+
     /// The process id of the server `name`. Fails if it is not managed.
     pub fn pid_of(&mut self, name: &str) -> anyhow::Result<u32> {
         Ok(self.own(name)?.0.pid())

@@ -45,7 +45,7 @@ pub(super) fn assignments(
                 .iter()
                 .map(|(kind, address)| (*kind, address.reveal().to_owned()))
                 .collect(),
-            witness: endpoints.witness.as_ref().map(revealed),
+            witness: Some(revealed(&testbed.store(job.cell.store(), reach(job, agent)))),
             folder: endpoints.folder.unwrap_or_else(|| names.lock_folder.clone()),
             lock_prefix: names.lock_prefix.clone(),
             register_prefix: names.register.prefix.clone(),

@@ -30,13 +30,13 @@ use results::check::checked_trial::{NEIGHBOUR_FILE, TRIAL_FILE};
 use results::history::host::HostFacts;
 use results::history::trial::{AgentFacts, TrialFacts};
 use results::run::digests::DIGESTS_FILE;
-use strategies::strategy::{BackendKind, Endpoints};
+use strategies::strategy::Endpoints;
 use tracing::{debug, info};
 use workloads::register::RegisterSetup;
 
 use crate::agent::process::AgentEnd;
 use crate::backends::capability::Capability;
-use crate::backends::catalog::supports;
+use crate::backends::catalog::lock_supports;
 use crate::backends::lock_objects::Locks;
 use crate::failure::Failure;
 use crate::faults;
@@ -129,7 +129,7 @@ async fn delete(
     let deleted = testbed.delete_locks(&job.cell.needs, locks.objects(), signals).await;
     if job.cell.workload.register() {
         let clearing = job.cell.workload.clear_keys(&names.register, keys);
-        testbed.clean(&[BackendKind::Witness], signals, async |_| Ok(clearing.await?)).await?;
+        testbed.clean(&[job.cell.store()], signals, async |_| Ok(clearing.await?)).await?;
     }
     deleted
 }
@@ -217,7 +217,7 @@ impl Names {
             folder: context.directory.trial(&job.cell.head.id, job.trial),
             lock_folder: context.testbed.folder(&format!("locks-{}-{}", job.tag, job.trial))?,
             register: RegisterSetup {
-                witness: context.testbed.witness().address.clone(),
+                witness: context.testbed.store(job.cell.store(), Reach::Direct),
                 prefix: named.register_prefix,
             },
             lock_prefix: named.lock_prefix,
@@ -244,7 +244,7 @@ fn outline(
     names: &Names,
     timetable: Timetable,
 ) -> TrialFacts {
-    let sessions = job.cell.needs.iter().any(|kind| supports(*kind, Capability::Sessions));
+    let sessions = lock_supports(&*job.cell.strategy, &job.cell.needs, Capability::Sessions);
     let Lock { renewed, lease, .. } = job.cell.lock;
     let lease = asked(&*job.cell.strategy).filter(|_| renewed).unwrap_or(lease);
     TrialFacts {

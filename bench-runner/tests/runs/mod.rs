@@ -12,6 +12,7 @@ mod clock_faults;
 mod cluster;
 mod compare;
 mod connections;
+mod database;
 mod debug_log;
 mod drivers;
 mod endpoints;

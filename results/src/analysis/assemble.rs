@@ -303,7 +303,8 @@ impl<'a> Assembly<'a> {
                 if cut_short {
                     self.cut_short.push(own.op);
                 }
-                if cut_short || part.may_remain_inside() {
+                let late = own.flags & flags::WROTE_AFTER_RELEASE != 0;
+                if cut_short || late || part.may_remain_inside() {
                     self.encounters.may_remain_from(own.acquire_return);
                 }
                 if part.met_others() {
@@ -327,6 +328,9 @@ impl<'a> Assembly<'a> {
                 });
             }
             _ => {}
+        }
+        if let Some(sale) = part.unsequenced_sale() {
+            self.encounters.note_sale(own.key, sale, own.op);
         }
         if part.acknowledged() {
             self.acknowledge(own.key, own.op);

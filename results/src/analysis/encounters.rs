@@ -4,7 +4,7 @@
 //!
 //! The converse does not hold. Two clients can hold the same lock and never meet at the resource.
 
-use std::collections::HashSet;
+use std::collections::{HashMap, HashSet};
 
 use crate::history::event::{Nanos, OpId};
 use crate::history::hold::Hold;
@@ -20,6 +20,10 @@ pub struct Encounters {
     met: HashSet<(u32, OpId)>,
     /// The earliest acquisition by a client that may never have left the critical section.
     may_remain_from: Option<Nanos>,
+    /// In a SQL store: the operation that sold from each key, observed stock and round.
+    sellers: HashMap<(u32, (u64, u64)), OpId>,
+    /// For each key, the first two operations that sold from the same observed stock.
+    same_stock: HashMap<u32, [OpId; 2]>,
 }
 
 impl Encounters {
@@ -34,6 +38,21 @@ impl Encounters {
     /// section.
     pub(crate) fn may_remain_from(&mut self, from: Nanos) {
         self.may_remain_from = Some(self.may_remain_from.map_or(from, |first| first.min(from)));
+    }
+
+    /// Records that `op` committed a sale of `key`, given as the stock that it read and the round.
+    pub(crate) fn note_sale(&mut self, key: u32, sale: (u64, u64), op: OpId) {
+        if self.sellers.len() >= ENCOUNTERS_MAX {
+            self.sellers.clear();
+        }
+        if let Some(other) = self.sellers.insert((key, sale), op) {
+            self.same_stock.entry(key).or_insert([other, op]);
+        }
+    }
+
+    /// Two operations that read the same stock of `key` in a SQL store, and both committed.
+    pub(crate) fn same_stock(&self, key: u32) -> Option<[OpId; 2]> {
+        self.same_stock.get(&key).copied()
     }
 
     /// Returns the number of encounters that no overlap in `holds` explains, and the operation of

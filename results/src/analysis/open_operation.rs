@@ -1,8 +1,9 @@
-//! Builds an operation from its events, and defines where its *definite hold* ends: the interval in
-//! which the client certainly acted as the lock holder.
+//! Builds an operation from its events.
 //!
 //! Sequence numbers come from the resource store, which numbers each access to the protected
 //! resource.
+
+mod definite_end;
 
 use crate::analysis::checker::Queued;
 use crate::history::event::{Event, EventKind, Nanos, OpId, Outcome, Released, StepOutcome, flags};
@@ -34,6 +35,8 @@ pub(crate) struct OpenOperation {
     expires_at: Nanos,
     /// When the server acknowledged the operation's position in the lock's queue; 0 if it has none.
     enqueued: Nanos,
+    /// The arguments of its last acknowledged read and write.
+    read_and_write: (u64, u64),
     acknowledged: bool,
     section: Section,
     closed: bool,
@@ -88,6 +91,7 @@ impl OpenOperation {
             renewal_sent: 0,
             expires_at: 0,
             enqueued: 0,
+            read_and_write: (0, 0),
             acknowledged: false,
             section: Section::default(),
             closed: false,
@@ -150,7 +154,7 @@ impl OpenOperation {
         }
         let answered = event.outcome == StepOutcome::Ok;
         let operation = &mut self.operation;
-        operation.flags |= event.flags;
+        operation.flags |= event.flags & !flags::WROTE_AFTER_RELEASE;
         match event.kind {
             EventKind::Start => {
                 operation.taken = event.at;
@@ -164,14 +168,14 @@ impl OpenOperation {
             }
             EventKind::Token => operation.token = event.arg,
             EventKind::Enter => self.enter(event),
-            EventKind::Read if answered => self.record_access(event),
-            EventKind::Write if answered => {
-                self.acknowledged = true;
-                self.wrote = event.seq;
+            EventKind::Read if answered => {
+                self.read_and_write.0 = event.arg;
                 self.record_access(event);
             }
+            EventKind::Write => self.write(event),
             EventKind::Exit if answered => {
-                (self.section.inside, self.sequence) = (false, event.seq);
+                self.section.inside = false;
+                self.advance(event);
             }
             EventKind::Check if answered => {
                 (self.last_valid_check, self.checked_sequence) = (event.at, self.sequence);
@@ -227,10 +231,32 @@ impl OpenOperation {
 
     /// Records the sequence number of an answered access to the resource.
     const fn record_access(&mut self, event: &Event) {
-        self.sequence = event.seq;
+        self.advance(event);
         if self.entered == 0 {
             self.entered = event.seq;
         }
+    }
+
+    /// An access after the call of release is not part of the hold.
+    const fn advance(&mut self, event: &Event) {
+        if self.operation.release_call == 0 {
+            self.sequence = event.seq;
+        }
+    }
+
+    const fn write(&mut self, event: &Event) {
+        if self.operation.release_return != 0 {
+            self.operation.flags |= flags::WROTE_AFTER_RELEASE;
+        }
+        if matches!(event.outcome, StepOutcome::Ok) {
+            (self.acknowledged, self.wrote, self.read_and_write.1) = (true, event.seq, event.arg);
+            self.record_access(event);
+        }
+    }
+
+    /// The stock that it read and the round of the sale, if it then committed in a SQL store.
+    pub(crate) fn unsequenced_sale(&self) -> Option<(u64, u64)> {
+        Some(self.read_and_write).filter(|it| self.acknowledged && self.wrote == 0 && it.0 != 0)
     }
 
     fn acquired(&mut self, event: &Event) {
@@ -339,34 +365,5 @@ impl OpenOperation {
 
     fn together(&self) -> Operation {
         self.several().unwrap_or(self.operation)
-    }
-
-    /// The end of the interval in which the client certainly held the lock.
-    ///
-    /// - A naive client holds until it calls release, or until its last recorded event if it never
-    ///   does.
-    /// - A client that checks its lease holds no longer than its last successful check or the loss
-    ///   signal. Only sequence numbers can show a later write. The reply time cannot, because the
-    ///   process may have been paused between sending the write and reading the reply.
-    /// - A client that deliberately lets its lease expire holds until the expiry.
-    /// - A client that blocks while re-entering its own lock holds only until that nested acquire
-    ///   call, because it then waits for its own lease to expire.
-    fn definite_end(&self) -> Nanos {
-        let operation = &self.operation;
-        if operation.acquired != StepOutcome::Ok || operation.acquire_return == 0 {
-            return 0;
-        }
-        let start = operation.acquire_return;
-        if self.expires_at != 0 {
-            return self.expires_at.min(operation.valid_until).max(start);
-        }
-        let called = if operation.release_call == 0 { self.last } else { operation.release_call };
-        let blocked = operation.again.filter(|again| !again.entered(operation.valid_until));
-        let called = blocked.map_or(called, |again| again.called.min(called));
-        if operation.flags & flags::CHECKING_CALLER == 0 {
-            return called.max(start);
-        }
-        let lost = if operation.told_of_loss == 0 { Nanos::MAX } else { operation.told_of_loss };
-        self.last_valid_check.min(lost).min(called).max(start)
     }
 }

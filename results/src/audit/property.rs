@@ -279,8 +279,8 @@ pub const PROPERTIES: &[Property] = &[
     inherent(
         "servers.data-loss",
         ["A held lock survives a restart of its server.", "服务器重启后，已持有的锁不会丢失。"],
-        ["Without persistence, the server restarts empty and grants the lock again.", "未开启持久化时，服务器重启后数据为空，会再次授予同一把锁。"],
-        ["Set appendonly yes and appendfsync always, or keep a crashed server down for the longest lease.", "设置 appendonly yes 和 appendfsync always，或让崩溃的服务器等待最长的租约时长后再启动。"],
+        ["The lock is only in the server's memory, so after a restart it is granted again.", "锁只存在于服务器内存中，重启后会被再次授予。"],
+        ["On Redis, set appendonly yes and appendfsync always, or keep a crashed server down for the longest lease. In a database, write in the transaction of a row lock, or use a lease table.", "Redis 上请设置 appendonly yes 和 appendfsync always，或让崩溃的服务器等待最长的租约时长后再启动。数据库上请在行锁所在的事务中写入，或改用租约表。"],
     ),
     Property {
         remedy: Some(Text(["Let the resource reject stale holders with a version column or a unique constraint, or use ZooKeeper or etcd. WAIT only makes the loss less likely.", "在资源端用版本号或唯一约束拒绝过期的持有者，或改用 ZooKeeper、etcd。WAIT 只能降低丢锁的概率。"])),

@@ -9,6 +9,7 @@ use crate::analysis::across;
 use crate::analysis::assemble::assemble_by_host;
 use crate::analysis::checker::History;
 use crate::analysis::tally::UNCONTENDED;
+use crate::analysis::window::Window;
 use crate::check::collector::{MetricsCollector, MetricsError};
 use crate::check::consistency::{false_grants, imbalance, is_contradiction, unexplained_accesses};
 use crate::check::failures;
@@ -26,6 +27,7 @@ use crate::history::aftermath::Aftermath;
 use crate::history::event::{Nanos, flags};
 use crate::history::trial::TrialFacts;
 use crate::history::verdict::{Finding, Verdict};
+use crate::metrics::deadlocks::Deadlocks;
 use crate::metrics::latency::{Latencies, LatencySet};
 use crate::metrics::service::ServiceTally;
 
@@ -202,8 +204,12 @@ pub fn check_trial(directory: &Path) -> Result<CheckedTrial, CheckError> {
     Ok(CheckedTrial { result, latencies })
 }
 
-/// Adds how the clients used the lock service: requests, leases and waiting time.
+/// Adds how the clients used the lock service: deadlocks, requests, leases and waiting time.
 fn add_usage(figures: &mut TrialMetrics, facts: &TrialFacts, history: &History) {
+    if let (Some(service), Some(_)) = (&mut figures.service, &history.aftermath.accounts) {
+        let window = Window { start: facts.window_start, end: facts.window_end };
+        service.deadlocks = Some(Deadlocks::of(history, window));
+    }
     let requests =
         facts.agents.iter().try_fold(0, |sum: u64, agent| sum.checked_add(agent.requests?));
     figures.requests = requests.map(|requests| (requests, history.holds.len() as u64));

@@ -197,7 +197,8 @@ impl<'a> MetricsCollector<'a> {
             let release = between(operation.release_call, operation.release_return);
             self.add(of(LatencyKind::Release, released), release);
         }
-        let end = if operation.release_return == 0 {
+        let late = operation.flags & flags::WROTE_AFTER_RELEASE != 0;
+        let end = if operation.release_return == 0 || late {
             operation.finished
         } else {
             operation.release_return

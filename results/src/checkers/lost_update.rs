@@ -90,6 +90,9 @@ fn check_pools(history: &History, pools: &[&Pool], tally: &mut Tally) {
 /// Finds two decrements of which one was written between the read and the write of the other. Empty
 /// if there are none.
 fn collision(history: &History, pools: &[&Pool]) -> Vec<OpId> {
+    if let Some(pair) = history.encounters.same_stock(pools[0].key) {
+        return pair.to_vec();
+    }
     let takings: HashSet<OpId> = pools.iter().flat_map(|pool| &pool.takings).copied().collect();
     let written = history.holds.iter().filter(|hold| hold.wrote != 0 && takings.contains(&hold.op));
     let mut written: Vec<&Hold> = written.collect();

@@ -69,7 +69,11 @@ fn overtaken_by<'a>(history: &History, hold: &Hold, later: &'a [Hold]) -> Option
         return None;
     }
     let last = hold.last_seen();
-    later.iter().take_while(|later| later.start < last).find(|later| {
+    // A write after the release has no known time, only its sequence number.
+    let before_write = |later: &Hold| {
+        later.start < last || hold.has(flags::WROTE_AFTER_RELEASE) && later.entered < hold.wrote
+    };
+    later.iter().take_while(|later| before_write(later)).find(|later| {
         let granted_later =
             later.request_sent() >= hold.start.saturating_add(history.margin(hold.op, later.op));
         later.op != hold.op && granted_later && later.entered != 0 && later.entered < hold.wrote
@@ -78,12 +82,17 @@ fn overtaken_by<'a>(history: &History, hold: &Hold, later: &'a [Hold]) -> Option
 
 fn describe(hold: &Hold, later: &Hold) -> (String, Vec<Event>) {
     let what = format!(
-        "a write by {} under key {} was accepted as step {}, although the later holder {} had accessed the resource in step {}",
+        "a write by {} under key {} was accepted as step {}, although the later holder {} had accessed the resource in step {}{}",
         Named(hold.op),
         hold.key,
         hold.wrote,
         Named(later.op),
-        later.entered
+        later.entered,
+        if hold.has(flags::WROTE_AFTER_RELEASE) {
+            "; the write came after its release"
+        } else {
+            ""
+        }
     );
     (what, vec![granted(hold), granted(later), ended(hold), ended(later)])
 }

@@ -5,6 +5,9 @@ use std::cmp::Reverse;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+/// The error class of a transaction that a SQL store rejected because it conflicted with another.
+pub const REJECTED_TRANSACTION: &str = "transaction-rejected";
+
 /// Distinct reasons that are kept per kind of request.
 const REASONS_MAX: usize = 16;
 

@@ -3,6 +3,7 @@
 pub mod availability;
 pub(crate) mod cell_metrics;
 pub mod cost;
+pub(crate) mod deadlocks;
 pub(crate) mod host_load;
 pub mod impact;
 pub mod latency;

@@ -6,6 +6,7 @@ use crate::analysis::window::Window;
 use crate::history::event::Nanos;
 use crate::history::operation::Operation;
 use crate::history::trial::TrialFacts;
+use crate::metrics::deadlocks::Deadlocks;
 use crate::metrics::latency::Latencies;
 use crate::metrics::saturation::cores;
 use crate::stats::percentiles::Percentiles;
@@ -37,6 +38,9 @@ pub struct Service {
     /// of the window.
     #[serde(default)]
     pub(crate) server_utilisation: Option<f64>,
+    /// The deadlocks that kept requests from being served, in a workload with several locks.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) deadlocks: Option<Deadlocks>,
 }
 
 pub(crate) struct ServiceTally {
@@ -97,6 +101,7 @@ impl ServiceTally {
         let [first, second, third, last] = self.quarters.map(|(sum, count)| sum / count);
         let length = self.window.length().max(1) as f64;
         Service {
+            deadlocks: None,
             served: Some(self.in_window),
             in_time: self.in_time,
             response: self

@@ -5,6 +5,7 @@ use crate::metrics::latency::LatencyKind;
 use crate::report::column::Column;
 use crate::report::value::Value;
 use crate::run::CellResult;
+use crate::run::serving::DEADLOCKED_SHARE;
 use crate::stats::percentiles::Percentile;
 
 /// The number of violations of `kind`. `business` holds the results of the workload that the column
@@ -38,10 +39,25 @@ pub(super) fn outcome_columns() -> impl Iterator<Item = &'static Column> {
         ["peak concurrency", "permit limit"],
         ["re-entered", "self-blocked"],
     ];
-    BUSINESS.iter().filter(|column| NAMES.as_flattened().contains(&column.name[0]))
+    let shown = |name| NAMES.as_flattened().contains(&name) || name == "deadlocks";
+    BUSINESS.iter().filter(move |column| shown(column.name[0]))
 }
 
+pub(super) const ORDERS: Column = Column {
+    name: ["orders/s", "订单/秒"],
+    meaning: [
+        "Orders committed to a database per second, median of the trials.",
+        "每秒提交到数据库的订单数，取各轮中位数。",
+    ],
+    read: |cell| {
+        Value::number(
+            cell.sale.filter(|_| cell.head.has_database()).and_then(|it| it.orders_per_second),
+        )
+    },
+};
+
 pub(super) const BUSINESS: &[Column] = &[
+    ORDERS,
     Column {
         name: ["sold", "售出"],
         meaning: ["Orders stored, in all trials.", "所有轮次中写入的订单数。"],
@@ -155,6 +171,22 @@ pub(super) const BUSINESS: &[Column] = &[
         name: ["money missing", "金额差额"],
         meaning: ["Initial total of all accounts minus the final total.", "初始总额减去最终总额。"],
         read: |cell| Value::count(cell.business.transfers.map(|it| it.missing)),
+    },
+    Column {
+        name: ["deadlocks", "死锁"],
+        meaning: [
+            "Cycles of clients that waited for each other, in the measured windows.",
+            "测量窗口内客户端相互等待形成的环。",
+        ],
+        read: |cell| Value::count(cell.deadlocks().map(|it| it.iter().sum::<u64>())),
+    },
+    Column {
+        name: ["deadlocked", "死锁时间"],
+        meaning: [
+            "Share of the time in which a deadlock existed, median of the trials.",
+            "存在死锁的时间占比，取各轮中位数。",
+        ],
+        read: |cell| Value::share(cell.trial_median(DEADLOCKED_SHARE)),
     },
     Column {
         name: ["reads/s", "读锁/秒"],

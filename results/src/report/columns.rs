@@ -232,7 +232,7 @@ const SAFETY: &[Column] = &[
             "Reads and writes rejected for a stale fencing token.",
             "因 fencing token 过期而被拒绝的读写。",
         ],
-        read: |cell| Value::count(cell.stale_writes.and_then(|it| it.rejected)),
+        read: |cell| Value::count(cell.fenced_off()),
     },
     Column {
         name: ["double grants", "重复授予"],

@@ -6,7 +6,7 @@ use itertools::Itertools;
 
 use crate::history::verdict::ViolationKind;
 use crate::report::audit::{self, Lock};
-use crate::report::business_columns::outcome_columns;
+use crate::report::business_columns::{ORDERS, outcome_columns};
 use crate::report::capacity;
 use crate::report::column::Column;
 use crate::report::columns::{P50, P99, ROUND_TRIPS, SERVED, SLO_ATTAINMENT};
@@ -165,14 +165,18 @@ impl<'r> Report<'r> {
         let lang = self.lang;
         let mut tables: Vec<Table<'_>> = Vec::new();
         for group in &self.groups {
-            // Under a fault, the longer verdict takes the space of the cost column.
-            let healthy = group.cells[0].head.fault == "none";
+            // Under a fault, the longer verdict takes the space of the cost column. With a database
+            // that column would mislead, because it counts the order only for a row lock.
+            let first = group.cells[0];
+            let cost = first.head.fault == "none"
+                && !first.head.has_database()
+                && first.deadlocks().is_none();
             let optional = [&SLO_ATTAINMENT].into_iter().filter(|it| group.has(it));
-            let columns = [&SERVED]
+            let columns = [if first.head.has_database() { &ORDERS } else { &SERVED }]
                 .into_iter()
                 .chain(optional)
                 .chain([&P50, &P99])
-                .chain(healthy.then_some(&ROUND_TRIPS))
+                .chain(cost.then_some(&ROUND_TRIPS))
                 .chain(outcome_columns().filter(|it| group.has(it)))
                 .collect_vec();
             let names = [lang.pick("strategy", "策略"), lang.pick("verdict", "判定")];

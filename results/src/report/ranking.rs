@@ -69,12 +69,13 @@ impl Basis {
     }
 }
 
-/// Whether `cell` may be recommended: it ran without faults, is not a control (a strategy that only
+/// Whether `cell` may be recommended: it ran without faults or mistakes, is not a control (a strategy that only
 /// validates the checkers), and its verdict is valid, or unknown only for lack of contention.
 pub(super) fn eligible(cell: &CellResult) -> bool {
     (cell.verdict == Some(Verdict::Valid) || cell.uncontended)
         && cell.head.fault == "none"
         && !cell.head.strategy.starts_with("control-")
+        && cell.head.mistake().is_none()
 }
 
 /// Ranks those of `cells` that are `eligible`; `None` if they cannot be compared.

@@ -133,7 +133,7 @@ fn loss_notice(cell: &CellResult, lang: Lang) -> Option<String> {
 /// Remarks that the fencing rejections include valid holders, if the tokens restarted from a lower
 /// value. The resource then rejects every holder until the tokens catch up.
 fn fencing_after_token_reset(cell: &CellResult, lang: Lang) -> Option<String> {
-    let refused = cell.stale_writes?.rejected.filter(|refused| *refused > 0)?;
+    let refused = cell.fenced_off().filter(|refused| *refused > 0)?;
     let fell = cell.finding(ViolationKind::TokenNotMonotonic)?.count > 0;
     fell.then(|| {
         tr!(

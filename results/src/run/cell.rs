@@ -37,11 +37,25 @@ pub struct CellHead {
     pub reason: Option<String>,
 }
 
+/// The callers that make a mistake around their lock.
+pub(crate) const RELEASE_BEFORE_COMMIT: &str = "release-before-commit";
+pub(crate) const SNAPSHOT_BEFORE_LOCK: &str = "snapshot-before-lock";
+
 impl CellHead {
     /// The strategy's label in the cell id: its name, plus the options that distinguish it from
     /// others of that name.
     pub fn strategy_label(&self) -> &str {
         self.label(0, &self.strategy)
+    }
+
+    /// The name of its caller, if that makes a mistake around its lock.
+    pub(crate) fn mistake(&self) -> Option<&str> {
+        Some(&*self.caller).filter(|it| [RELEASE_BEFORE_COMMIT, SNAPSHOT_BEFORE_LOCK].contains(it))
+    }
+
+    /// Whether its workload keeps the protected resource in a SQL database.
+    pub(crate) fn has_database(&self) -> bool {
+        self.options["workload"]["store"].is_string()
     }
 
     /// The workload's label in the cell id.

@@ -12,8 +12,32 @@ pub(crate) const SLO_ATTAINMENT: &str = "slo-attainment";
 pub(crate) const REQUESTS: &str = "requests";
 pub(crate) const WORKER_UTILISATION: &str = "utilisation.workers";
 pub(crate) const SERVER_UTILISATION: &str = "utilisation.server";
+/// The reads and writes that a token column in SQL rejected.
+pub(crate) const FENCED_OFF: &str = "fenced-off";
+/// The numbers of deadlocks that ended by detection, by a timeout, by an expiry and otherwise.
+pub(crate) const DEADLOCKS: [&str; 4] =
+    ["deadlocks.detected", "deadlocks.timed-out", "deadlocks.expired", "deadlocks.other"];
+pub(crate) const DEADLOCK_MEDIAN_US: &str = "deadlocks.median-us";
+pub(crate) const DEADLOCKED_SHARE: &str = "deadlocks.share";
 
 impl CellResult {
+    /// The sum of the per-trial count `name`; `None` if no trial has it.
+    #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "they are counts")]
+    fn trial_total(&self, name: &str) -> Option<u64> {
+        self.trial_values(name).into_iter().map(|it| it as u64).reduce(u64::saturating_add)
+    }
+
+    /// The totals of [`DEADLOCKS`]; `None` unless its workload can deadlock.
+    pub(crate) fn deadlocks(&self) -> Option<[u64; 4]> {
+        self.trial_median(DEADLOCKED_SHARE)?;
+        Some(DEADLOCKS.map(|name| self.trial_total(name).unwrap_or(0)))
+    }
+
+    /// The reads and writes that were rejected for a stale token; `None` without fencing.
+    pub(crate) fn fenced_off(&self) -> Option<u64> {
+        self.stale_writes.map_or_else(|| self.trial_total(FENCED_OFF), |it| it.rejected)
+    }
+
     /// Requests answered per second, including business rejections and cache hits. `None` if no
     /// trial is complete, or if a trial was checked by version 0.1.0, which did not record this
     /// rate.

@@ -20,9 +20,10 @@ use crate::run::cell::CellHead;
 use crate::run::censoring::{PER_TRIAL, ranked};
 use crate::run::wording;
 use crate::run::{
-    CellResult, Cost, Fairness, HandOvers, LatencyByOutcome, NeighbourLatency, PerOutcome,
-    Saturation, SerialCeiling, Spread, TimeSplit,
+    CellResult, Fairness, HandOvers, LatencyByOutcome, NeighbourLatency, PerOutcome, Saturation,
+    SerialCeiling, Spread, TimeSplit,
 };
+use crate::summary::cell_cost::{cost, round_trips, saturating_sum, total};
 use crate::summary::cell_verdict;
 use crate::summary::serving;
 use crate::summary::steadiness;
@@ -102,7 +103,9 @@ impl<'a> CellSummary<'a> {
                 self.per_trial_bounds.insert(format!("{PER_TRIAL}{}", figure.name));
             }
         }
-        for (name, value) in serving {
+        let deadlocks = serving::deadlocks(self.head, &trial.result);
+        let fenced_off = serving::fenced_off(self.head, &trial.result);
+        for (name, value) in serving.into_iter().chain(deadlocks).chain(fenced_off) {
             let value = value.filter(|_| self.head.applicable);
             self.per_trial.entry(name.to_owned()).or_default().push(value);
         }
@@ -263,43 +266,6 @@ fn add_latencies(cell: &mut CellResult, latencies: &LatencySet) {
     cell.lower_bounds = Some(bounds);
 }
 
-fn cost(metrics: &[&TrialMetrics]) -> Cost {
-    let locks = |seen: fn(&TrialMetrics) -> Option<u64>| {
-        saturating_sum(metrics.iter().map(|f| seen(f).unwrap_or(f.grants)))
-    };
-    let (own, of_servers) = (locks(|f| f.locks), locks(|f| f.locks_seen));
-    let per = |locks: u64, field: fn(&TrialMetrics) -> Option<u64>| {
-        total(metrics, field).filter(|_| locks > 0).map(|sum| sum as f64 / locks as f64)
-    };
-    let per_grant = |field| per(of_servers, field);
-    Cost {
-        commands_per_grant: per_grant(|f| f.commands),
-        bytes_per_grant: per_grant(|f| f.bytes),
-        agent_cpu_us_per_grant: per(own, |f| {
-            f.agent_cpu_us?.checked_add(if f.driver.is_some() { f.driver_cpu_us? } else { 0 })
-        }),
-        server_cpu_us_per_grant: per_grant(|f| f.server_cpu_us),
-        syncs_per_grant: per_grant(|f| f.syncs),
-        sync_us_per_grant: per_grant(|f| f.sync_us),
-        watches_per_grant: per_grant(|f| f.watches),
-    }
-}
-
-/// Requests per acquisition. Redis and PostgreSQL clients count their own requests. For ZooKeeper
-/// and etcd, the server's command count is the request count. For a client library that runs in a
-/// driver process, the servers count the requests.
-fn round_trips(metrics: &[&TrialMetrics]) -> Option<f64> {
-    if metrics.iter().any(|f| f.driver.is_some()) {
-        let acquisitions = total(metrics, |f| f.locks_seen).filter(|sum| *sum > 0)?;
-        return Some(total(metrics, |f| f.server_requests)? as f64 / acquisitions as f64);
-    }
-    let acquisitions = total(metrics, |f| Some(f.requests?.1)).filter(|sum| *sum > 0)?;
-    match total(metrics, |f| Some(f.requests?.0))? {
-        0 => cost(metrics).commands_per_grant,
-        requests => Some(requests as f64 / acquisitions as f64),
-    }
-}
-
 fn time_split(metrics: &[&TrialMetrics]) -> Option<TimeSplit> {
     let mean = |part: fn(&TimeSplit) -> f64| {
         mean(metrics.iter().filter_map(|f| f.time_split.as_ref().map(part)))
@@ -383,14 +349,6 @@ fn slowlog(metrics: &[&TrialMetrics]) -> BTreeMap<String, Vec<SlowCommand>> {
 }
 
 /// The sum over all trials; `None` if any trial lacks the value.
-fn total(metrics: &[&TrialMetrics], field: fn(&TrialMetrics) -> Option<u64>) -> Option<u64> {
-    metrics.iter().map(|f| field(f)).reduce(|sum, more| Some(sum?.saturating_add(more?))).flatten()
-}
-
-fn saturating_sum(values: impl Iterator<Item = u64>) -> u64 {
-    values.fold(0, u64::saturating_add)
-}
-
 fn mean(values: impl Iterator<Item = f64>) -> Option<f64> {
     let values: Vec<f64> = values.collect();
     (!values.is_empty()).then(|| values.iter().sum::<f64>() / values.len() as f64)

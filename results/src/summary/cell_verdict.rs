@@ -16,7 +16,7 @@ use crate::workload::stale_writes::StaleWrites;
 /// The most violation descriptions kept per kind and cell.
 const EXAMPLES_MAX: usize = 3;
 /// The name of the resource-side protection that rejects stale holders by their fencing token.
-const FENCE: &str = "fence";
+pub(super) const FENCE: &str = "fence";
 /// If an event never occurs in `n` independent opportunities, its probability is below 3 / n with
 /// 95% confidence.
 const RULE_OF_THREE: f64 = 3.0;

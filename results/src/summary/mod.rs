@@ -3,6 +3,7 @@
 //! A cell is one combination of strategy, workload, load and fault; a trial is one repetition of
 //! it.
 
+mod cell_cost;
 pub mod cell_summary;
 pub(crate) mod cell_verdict;
 mod serving;

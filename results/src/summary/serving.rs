@@ -1,8 +1,12 @@
-//! The per-trial values for requests served, SLO attainment and utilisation.
+//! The per-trial values for requests served, SLO attainment, utilisation, deadlocks and fencing.
 
+use super::cell_verdict::FENCE;
 use crate::check::trial_result::TrialResult;
+use crate::metrics::deadlocks::Deadlocks;
+use crate::run::cell::CellHead;
 use crate::run::serving::{
-    REQUESTS, SERVED, SERVER_UTILISATION, SLO_ATTAINMENT, WORKER_UTILISATION,
+    DEADLOCK_MEDIAN_US, DEADLOCKED_SHARE, DEADLOCKS, FENCED_OFF, REQUESTS, SERVED,
+    SERVER_UTILISATION, SLO_ATTAINMENT, WORKER_UTILISATION,
 };
 
 /// The entries of one trial for `CellResult::per_trial`. Rates and utilisations need the whole
@@ -19,4 +23,27 @@ pub(super) fn of_trial(result: &TrialResult) -> [(&'static str, Option<f64>); 5]
         (WORKER_UTILISATION, complete.and_then(|it| it.worker_utilisation)),
         (SERVER_UTILISATION, complete.and_then(|it| it.server_utilisation)),
     ]
+}
+
+/// The entries of one trial for deadlocks; none if the workload of `head` locks in a fixed order.
+pub(super) fn deadlocks(head: &CellHead, result: &TrialResult) -> Vec<(&'static str, Option<f64>)> {
+    if head.options["workload"]["lock-order"] != "as-given" {
+        return Vec::new();
+    }
+    let found = result.figures.service.and_then(|it| it.deadlocks);
+    let counts = |it: Deadlocks| [it.detected, it.timed_out, it.expired, it.other];
+    let counts =
+        (0..).zip(DEADLOCKS).map(|(at, name)| (name, found.map(|it| counts(it)[at] as f64)));
+    let median = (DEADLOCK_MEDIAN_US, found.and_then(|it| it.median_us));
+    counts.chain([median, (DEADLOCKED_SHARE, found.map(|it| it.share))]).collect()
+}
+
+/// The entry of one trial for rejected tokens. A SQL store needs it, because it does not order
+/// accesses, and its cell therefore has no `stale_writes`.
+pub(super) fn fenced_off(
+    head: &CellHead,
+    result: &TrialResult,
+) -> Option<(&'static str, Option<f64>)> {
+    let in_sql = head.options["workload"]["store"].as_str().is_some_and(|it| it != "redis");
+    (in_sql && head.guard == FENCE).then_some((FENCED_OFF, Some(result.figures.turned_away as f64)))
 }

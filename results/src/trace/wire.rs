@@ -84,7 +84,8 @@ impl Wire {
             format!("The recording reached its limit of {limit} MiB at {at}, and stopped.")
         });
         let none = (found.is_empty() && cut.is_none()).then(|| {
-            "No recorded request names the key at that time. Only Redis traffic is decoded.".into()
+            "No recorded request names the key at that time. Only Redis and plain SQL are decoded."
+                .into()
         });
         let omitted = (shown.len() < found.len()).then(|| {
             let (all, path) = (quantity(found.len(), "request"), plain(&path.to_string_lossy()));

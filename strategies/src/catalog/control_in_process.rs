@@ -35,7 +35,7 @@ pub(super) const ENTRY: Entry = Entry {
     one_process: true,
     build: |block| {
         options::read::<NoOptions>(block)?;
-        Ok(Box::new(InProcess))
+        Ok(Box::new(InProcess { local: false }))
     },
     ..BASE
 };
@@ -50,7 +50,10 @@ behind. Dropping a client releases its locks. The lock never expires, so any lea
 **Limitations.** No exclusion between processes, so it runs only when one agent generates all the load.
 ";
 
-struct InProcess;
+pub(super) struct InProcess {
+    /// Whether each instance has its own locks.
+    pub(super) local: bool,
+}
 
 #[async_trait(?Send)]
 impl Strategy for InProcess {
@@ -59,7 +62,7 @@ impl Strategy for InProcess {
         setup: &InstanceSetup,
         _probe: Rc<dyn Probe>,
     ) -> Result<Box<dyn LockInstance>, LockError> {
-        Ok(Box::new(InProcessInstance { identity: Rc::clone(&setup.identity) }))
+        Ok(Box::new(InProcessInstance { identity: Rc::clone(&setup.identity), local: self.local }))
     }
 
     fn options(&self) -> Value {
@@ -79,6 +82,10 @@ impl Strategy for InProcess {
         false
     }
 
+    fn is_local(&self) -> bool {
+        self.local
+    }
+
     fn wake_bound(&self, _lease: LeasePolicy) -> Option<Duration> {
         Some(Duration::ZERO)
     }
@@ -86,13 +93,15 @@ impl Strategy for InProcess {
 
 struct InProcessInstance {
     identity: Rc<str>,
+    local: bool,
 }
 
 #[async_trait(?Send)]
 impl LockInstance for InProcessInstance {
     async fn client(&self, worker: u32) -> Result<Box<dyn LockClient>, LockError> {
         let owners = format!("{}:{worker}", self.identity);
-        Ok(Box::new(InProcessClient { owners, acquisitions: 0, held: Vec::new() }))
+        let scope = self.local.then(|| Rc::clone(&self.identity));
+        Ok(Box::new(InProcessClient { scope, owners, acquisitions: 0, held: Vec::new() }))
     }
 
     async fn close(self: Box<Self>) -> Result<(), LockError> {
@@ -102,6 +111,8 @@ impl LockInstance for InProcessInstance {
 
 /// Dropping the client releases its locks. A re-entered lock is released with its last hold.
 struct InProcessClient {
+    /// The instance to which its locks are local, if they are.
+    scope: Option<Rc<str>>,
     owners: String,
     acquisitions: u64,
     held: Vec<(Rc<str>, Rc<Held>)>,
@@ -111,12 +122,14 @@ struct InProcessClient {
 impl LockClient for InProcessClient {
     async fn acquire(&mut self, request: &AcquireRequest) -> Result<Acquisition, LockError> {
         let sent = Moment::now();
-        let own_hold = self.held.iter().find(|(_, held)| held.is_exclusive(&request.key));
+        let scoped = |scope| format!("{scope}/{}", request.key).into();
+        let key = self.scope.as_ref().map_or_else(|| Rc::clone(&request.key), scoped);
+        let own_hold = self.held.iter().find(|(_, held)| held.is_exclusive(&key));
         let own_hold =
             own_hold.filter(|_| request.mode == Mode::Exclusive).map(|(_, held)| Rc::clone(held));
         let held = match own_hold {
             Some(held) => held,
-            None => match keyed_lock::lock(&request.key, request.mode, request.patience).await {
+            None => match keyed_lock::lock(&key, request.mode, request.patience).await {
                 Some(held) => Rc::new(held),
                 None => return Ok(Acquisition::Denied),
             },

@@ -33,6 +33,7 @@ Runs `command` as a [driver](drivers.md), so it needs `--allow-exec`. `lockbench
 
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default, rename_all = "kebab-case")]
+#[allow(clippy::struct_excessive_bools, reason = "each is an option of its own")]
 struct Options {
     /// The program and its arguments, run without a shell in the current directory. Required.
     command: Vec<String>,
@@ -47,6 +48,9 @@ struct Options {
     renews: bool,
     /// Whether a release reports if it found the lock.
     verifies_release: bool,
+    /// Whether a hold is a lease that outlives its connection, as in ShedLock. Set it for such a lock on a backend that has sessions, such as `mysql`. Default: false.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    outlives_session: bool,
     /// The server objects of a lock named `KEY`, which are checked and deleted after a trial. The first is the lock itself.
     objects: Vec<String>,
     /// Passed to the driver, and saved with the results, so secrets go in `env`.
@@ -73,6 +77,7 @@ impl Default for Options {
             tokens: false,
             renews: false,
             verifies_release: true,
+            outlives_session: false,
             objects: vec!["KEY".to_owned()],
             settings: serde_json::Map::new(),
             numbers: Vec::new(),
@@ -130,6 +135,7 @@ fn build(block: &Value) -> Result<Box<dyn Strategy>, OptionError> {
     Ok(Box::new(DriverStrategy {
         modes,
         objects,
+        outlives_session: options.outlives_session,
         session: Some(("session-timeout", options.session_timeout.0)),
         ..DriverStrategy::new(driver, &super::redis_lua::ENTRY, filled)?
     }))

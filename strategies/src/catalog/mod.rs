@@ -12,11 +12,20 @@ mod go_redsync;
 mod java_curator;
 mod java_redisson;
 mod java_spring;
+mod local_mutex;
+#[cfg(feature = "mysql")]
+mod mysql_get_lock;
+#[cfg(feature = "mysql")]
+mod mysql_lease_table;
+#[cfg(feature = "mysql")]
+mod mysql_row_lock;
 mod no_lock;
 mod node_redis_semaphore;
 mod node_redlock;
 #[cfg(feature = "postgres")]
 mod postgres_advisory_lock;
+#[cfg(feature = "postgres")]
+mod postgres_row_lock;
 mod python_redis;
 mod redis_lua;
 mod redis_lua_fenced;
@@ -88,6 +97,15 @@ pub static STRATEGIES: &[&Entry] = &[
     &etcd_mutex::ENTRY,
     #[cfg(feature = "postgres")]
     &postgres_advisory_lock::ENTRY,
+    #[cfg(feature = "postgres")]
+    &postgres_row_lock::ENTRY,
+    #[cfg(feature = "mysql")]
+    &mysql_get_lock::ENTRY,
+    #[cfg(feature = "mysql")]
+    &mysql_row_lock::ENTRY,
+    #[cfg(feature = "mysql")]
+    &mysql_lease_table::ENTRY,
+    &local_mutex::ENTRY,
     &no_lock::ENTRY,
     &control_none::ENTRY,
     &control_in_process::ENTRY,
@@ -95,9 +113,20 @@ pub static STRATEGIES: &[&Entry] = &[
     &control_witness::ENTRY,
 ];
 
-/// Strategies that are built only with a Cargo feature, as (strategy, feature).
+/// Two of the strategies that need a Cargo feature, as (strategy, feature); see [`feature_of`].
 pub const OPTIONAL: [(&str, &str); 2] =
     [("etcd-mutex", "etcd"), ("postgres-advisory-lock", "postgres")];
+
+/// The Cargo feature without which the strategy `name` is left out of the build, if there is one.
+pub fn feature_of(name: &str) -> Option<&'static str> {
+    const MORE: [(&str, &str); 4] = [
+        ("postgres-row-lock", "postgres"),
+        ("mysql-get-lock", "mysql"),
+        ("mysql-row-lock", "mysql"),
+        ("mysql-lease-table", "mysql"),
+    ];
+    OPTIONAL.into_iter().chain(MORE).find(|it| it.0 == name).map(|it| it.1)
+}
 
 /// Every strategy that a scenario may name.
 pub fn all() -> impl Iterator<Item = &'static Entry> {

@@ -21,9 +21,9 @@ use crate::net::diagnosis;
 use crate::options;
 use crate::postgres::session::PostgresSession;
 use crate::probe::Probe;
-use crate::strategy::{
-    BackendKind, Claims, Entry, InstanceSetup, OptionError, ServerAddress, Strategy,
-};
+use crate::sql::names;
+use crate::sql::options::check_response_timeout;
+use crate::strategy::{BackendKind, Claims, Entry, InstanceSetup, ServerAddress, Strategy};
 use crate::units::Period;
 
 pub(super) const ENTRY: Entry = Entry {
@@ -44,10 +44,7 @@ pub(super) const ENTRY: Entry = Entry {
     schema: options::schema::<PostgresOptions>,
     build: |block| {
         let options: PostgresOptions = options::read(block)?;
-        if options.response_timeout.0.is_zero() {
-            let message = "the timeout must be greater than 0, for example 10s".to_owned();
-            return Err(OptionError { path: "response-timeout".to_owned(), message });
-        }
+        check_response_timeout(options.response_timeout)?;
         Ok(Box::new(PostgresAdvisoryLock { options }))
     },
     ..BASE
@@ -107,8 +104,7 @@ impl Default for PostgresOptions {
 
 /// The advisory lock key for a name: its 64-bit FNV-1a hash.
 fn number(name: &str) -> i64 {
-    let step = |hash: u64, byte: u8| (hash ^ u64::from(byte)).wrapping_mul(0x100_0000_01b3);
-    name.bytes().fold(0xcbf2_9ce4_8422_2325, step).cast_signed()
+    names::hash(name).cast_signed()
 }
 
 struct PostgresAdvisoryLock {
@@ -136,6 +132,10 @@ impl Strategy for PostgresAdvisoryLock {
 
     fn lapses(&self) -> bool {
         false
+    }
+
+    fn releases_together(&self) -> bool {
+        self.options.level == Level::Transaction
     }
 
     /// The server wakes the next waiter.
@@ -184,6 +184,9 @@ impl Shared {
         let (server, reason) = (self.address.to_string(), error_message(error));
         // A rejection by the server has an error code; anything else is a connection failure.
         match error.as_db_error() {
+            Some(reply) if *reply.code() == SqlState::T_R_DEADLOCK_DETECTED => {
+                LockError::Deadlock { server, reason }
+            }
             Some(_) => LockError::Refused { server, reason },
             None => LockError::Lost { server, reason },
         }
@@ -284,17 +287,5 @@ impl LockClient for PostgresClient {
         };
         let held = self.ask(session, self.shared.options.response_timeout.0, releasing).await?;
         Ok(if held { Release::Removed } else { Release::NotHeld })
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn lock_number_is_the_fnv_1a_hash_of_the_name() {
-        // Test vectors of the hash: http://www.isthe.com/chongo/tech/comp/fnv/
-        assert_eq!(number(""), 0xcbf2_9ce4_8422_2325_u64.cast_signed());
-        assert_eq!(number("foobar"), 0x8594_4171_f739_67e8_u64.cast_signed());
     }
 }

@@ -133,7 +133,11 @@ impl Open {
             first.protocol().map_err(|_| LockError::Unsupported(UnknownScheme::MESSAGE))?;
         let is_quorum = endpoints.redis_quorum.len() > 1;
         Ok(Self {
-            topology: if is_quorum { BackendKind::RedisQuorum.name() } else { protocol.topology },
+            topology: if is_quorum {
+                BackendKind::RedisQuorum.backend_name()
+            } else {
+                protocol.topology
+            },
             servers: addresses
                 .iter()
                 .flat_map(|address| address.hosts().map(move |host| Server::new(address, host)))

@@ -42,6 +42,7 @@ pub(crate) struct DriverStrategy {
     pub(crate) session: Option<(&'static str, Duration)>,
     /// The number of connections that the library opens regardless of the number of workers.
     pub(crate) idle_connections: u32,
+    pub(crate) outlives_session: bool,
     pub(crate) poll_interval: Option<Duration>,
     pub(crate) options: Value,
 }
@@ -57,6 +58,7 @@ impl DriverStrategy {
             channels: None,
             session: None,
             idle_connections: 0,
+            outlives_session: false,
             poll_interval: None,
             options,
         })
@@ -126,6 +128,10 @@ impl Strategy for DriverStrategy {
 
     fn lapses(&self) -> bool {
         self.twin.lapses()
+    }
+
+    fn outlives_session(&self) -> bool {
+        self.outlives_session
     }
 
     fn wake_bound(&self, _: LeasePolicy) -> Option<Duration> {

@@ -75,12 +75,21 @@ pub(crate) enum Framing {
     Resp,
     ZooKeeper,
     Postgres,
+    MySql,
     Grpc,
 }
 
 /// Every protocol, whether or not its client is in this build.
-pub static PROTOCOLS: &[&Protocol] =
-    &[&REDIS, &REDIS_REPLICATED, &REDIS_SENTINEL, &REDIS_CLUSTER, &ZOOKEEPER, &ETCD, &POSTGRES];
+pub static PROTOCOLS: &[&Protocol] = &[
+    &REDIS,
+    &REDIS_REPLICATED,
+    &REDIS_SENTINEL,
+    &REDIS_CLUSTER,
+    &ZOOKEEPER,
+    &ETCD,
+    &POSTGRES,
+    &MYSQL,
+];
 
 /// One Redis or Valkey server.
 pub const REDIS: Protocol = Protocol {
@@ -176,6 +185,23 @@ pub const POSTGRES: Protocol = Protocol {
     fragment: false,
     dialling_options: &["host", "port", "keepalives", "tcp_", "target_session"],
     framing: Framing::Postgres,
+};
+
+/// A MySQL or MariaDB server.
+pub const MYSQL: Protocol = Protocol {
+    product: "mysql",
+    topology: "mysql",
+    schemes: &["mysql"],
+    aliases: &[("mariadb", "mysql")],
+    default_port: 3306,
+    tls: Tls::SslMode,
+    proxy_can_encrypt: false,
+    socket: None,
+    login: Login::Encoded,
+    host_list: false,
+    fragment: true,
+    dialling_options: &[],
+    framing: Framing::MySql,
 };
 
 impl Protocol {

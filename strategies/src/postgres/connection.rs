@@ -9,9 +9,9 @@ use tokio_postgres::{Client, Config, Error};
 use tokio_postgres_rustls::MakeRustlsConnect;
 
 use crate::cryptography;
+use crate::net::address::ServerAddress;
 use crate::net::stream::{Stream, server_name};
 use crate::net::{ceiling, tls};
-use crate::strategy::ServerAddress;
 
 /// The future that drives a connection. It must be polled for the client to work, and completes
 /// when the client is dropped.

@@ -1,4 +1,5 @@
-//! Building blocks of the PostgreSQL lock.
+//! Building blocks of the PostgreSQL locks.
 
 pub mod connection;
 pub(crate) mod session;
+pub(crate) mod statements;

@@ -17,7 +17,9 @@ use strategies::lock::{
 use strategies::probe::{Probe, Silent};
 use strategies::strategy::{BackendKind, Endpoints, Entry, InstanceSetup, ServerAddress};
 use tempfile::TempDir;
-use test_servers::{EtcdCluster, PostgresServer, RedisServer, ReplicatedRedis, ZooKeeperEnsemble};
+use test_servers::{
+    EtcdCluster, MySqlServer, PostgresServer, RedisServer, ReplicatedRedis, ZooKeeperEnsemble,
+};
 use tokio::runtime::LocalOptions;
 
 /// Longer than any step takes on a busy machine, but shorter than the one-minute leases that no
@@ -65,6 +67,8 @@ pub(crate) struct World {
     etcd: OnceCell<EtcdCluster>,
     /// This test's database on the shared PostgreSQL, created on first use.
     database: OnceCell<String>,
+    /// Started when the first entry needs it.
+    mysql: OnceCell<MySqlServer>,
     opened: Cell<u32>,
 }
 
@@ -78,6 +82,7 @@ impl World {
             chroot: OnceCell::new(),
             etcd: OnceCell::new(),
             database: OnceCell::new(),
+            mysql: OnceCell::new(),
             opened: Cell::new(0),
         }
     }
@@ -104,6 +109,24 @@ impl World {
         self.etcd.get_or_init(|| EtcdCluster::start(1))
     }
 
+    pub(crate) fn mysql(&self) -> &MySqlServer {
+        self.mysql.get_or_init(|| MySqlServer::start(&[]))
+    }
+
+    /// Runs `statement` in the database of `entry`, and returns no rows if it has none.
+    pub(crate) fn sql(&self, entry: &Entry, statement: &str) -> Vec<String> {
+        match entry.backends() {
+            [BackendKind::MYSQL] => self.mysql().ask(statement),
+            [BackendKind::Postgres] => PostgresServer::shared().ask(self.database(), statement),
+            _ => Vec::new(),
+        }
+    }
+
+    fn tables(&self, entry: &Entry) -> Vec<String> {
+        let all = "SELECT table_name FROM information_schema.tables";
+        self.sql(entry, &format!("{all} WHERE table_schema IN ('shop', 'public')"))
+    }
+
     /// The Redis servers on which `entry` keeps its locks, if it is on Redis.
     pub(crate) fn servers(&self, entry: &Entry) -> Vec<&RedisServer> {
         if entry.needs.contains(&BackendKind::RedisQuorum) {
@@ -123,6 +146,8 @@ impl World {
             etcd(self.etcd())
         } else if entry.needs.contains(&BackendKind::Postgres) {
             postgres(&PostgresServer::shared().url(self.database()))
+        } else if entry.backends() == [BackendKind::MYSQL] {
+            Endpoints::of_service(BackendKind::MYSQL, self.mysql().url())
         } else {
             Endpoints::default()
         };
@@ -158,7 +183,11 @@ impl World {
             return self.etcd().keys().into_iter().map(|(key, _)| key).collect();
         }
         if entry.needs.contains(&BackendKind::Postgres) {
-            return locked_numbers(PostgresServer::shared(), self.database());
+            let numbers = locked_numbers(PostgresServer::shared(), self.database());
+            return [numbers, self.tables(entry)].concat();
+        }
+        if entry.backends() == [BackendKind::MYSQL] {
+            return [self.mysql().named_locks(), self.tables(entry)].concat();
         }
         self.servers(entry).into_iter().flat_map(RedisServer::keys).collect()
     }
@@ -171,6 +200,9 @@ impl World {
         }
         if entry.needs.contains(&BackendKind::Etcd) {
             self.etcd().clear();
+        }
+        for table in self.tables(entry) {
+            self.sql(entry, &format!("DROP TABLE {table}"));
         }
         for server in self.servers(entry) {
             server.ask::<()>(&["FLUSHALL"]);

@@ -192,7 +192,7 @@ impl CacheRebuild {
         &self,
         [key, epoch]: [i64; 2],
         held: &Held,
-        session: &Session,
+        session: &mut Session,
     ) -> Result<(), Outcome> {
         if !session.read(held, &STEPS.read, &[key, epoch]).await?.applied {
             return Ok(());
@@ -208,6 +208,6 @@ impl CacheRebuild {
         };
         let fresh = i64::try_from(self.options.expire_after.0.as_micros()).unwrap_or(i64::MAX);
         // A rejected write means that the cache has a newer value, so the request is still served.
-        session.write(held, write, &[key, epoch, fresh]).await.map(|_| ())
+        session.commit(held, write, &[key, epoch, fresh]).await.map(|_| ())
     }
 }

@@ -178,7 +178,7 @@ impl ConcurrencyLimit {
         &self,
         resource: i64,
         held: &Held,
-        session: &Session,
+        session: &mut Session,
     ) -> Result<Outcome, Outcome> {
         if session.guard() == Guard::Atomic {
             let limit = i64::from(self.options.limit.get());
@@ -198,7 +198,7 @@ impl ConcurrencyLimit {
             session.leave(held, &STEPS.leave, &[resource]).await;
             return Ok(Outcome::Granted);
         }
-        session.write(held, &STEPS.leave, &[resource]).await?;
+        session.commit(held, &STEPS.leave, &[resource]).await?;
         Ok(Outcome::Granted)
     }
 }

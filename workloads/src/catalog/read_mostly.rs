@@ -223,7 +223,7 @@ impl ReadMostly {
         &self,
         document: i64,
         held: &Held,
-        session: &Session,
+        session: &mut Session,
     ) -> Result<Outcome, Outcome> {
         let step = if session.guard() == Guard::Cas { &STEPS.cas } else { &STEPS.put };
         let deadline = Moment::now() + session.patience();
@@ -234,7 +234,7 @@ impl ReadMostly {
                 session.leave(held, &STEPS.leave, &[document]).await;
                 return Ok(Outcome::Granted);
             }
-            if session.write(held, step, &[document, seen]).await?.applied {
+            if session.commit(held, step, &[document, seen]).await?.applied {
                 return Ok(Outcome::Granted);
             }
             if Moment::now() >= deadline {
@@ -249,13 +249,13 @@ impl ReadMostly {
         document: i64,
         reads: bool,
         held: &Held,
-        session: &Session,
+        session: &mut Session,
     ) -> Result<Outcome, Outcome> {
         session.work(self.options.work.0).await;
         if reads {
             session.read(held, &STEPS.atomic_read, &[document]).await?;
         } else {
-            session.write(held, &STEPS.atomic_write, &[document]).await?;
+            session.commit(held, &STEPS.atomic_write, &[document]).await?;
         }
         Ok(Outcome::Granted)
     }

@@ -181,7 +181,7 @@ impl ScheduledJob {
         &self,
         [job, tick]: [i64; 2],
         held: &Held,
-        session: &Session,
+        session: &mut Session,
     ) -> Result<Outcome, Outcome> {
         let last_tick = session.read(held, &STEPS.read, &[job, tick]).await?.value;
         if last_tick >= tick {
@@ -196,7 +196,7 @@ impl ScheduledJob {
             Guard::Cas => &STEPS.cas,
             _ => &STEPS.put,
         };
-        let took_effect = session.write(held, write, &[job, tick, last_tick]).await?.applied;
+        let took_effect = session.commit(held, write, &[job, tick, last_tick]).await?.applied;
         Ok(if took_effect { Outcome::Granted } else { Outcome::Refused })
     }
 

@@ -164,7 +164,7 @@ impl SerialNumber {
         &self,
         series: i64,
         held: &Held,
-        session: &Session,
+        session: &mut Session,
     ) -> Result<Outcome, Outcome> {
         let last = session.read(held, &STEPS.read, &[series]).await?.value;
         session.work(self.options.work.0).await;
@@ -172,12 +172,12 @@ impl SerialNumber {
             session.leave(held, &STEPS.leave, &[series]).await;
             return Ok(Outcome::Granted);
         }
-        let number = session.write(held, &STEPS.put, &[series, last]).await?.value;
+        let number = session.commit(held, &STEPS.put, &[series, last]).await?.value;
         if session.check(held) == Standing::Gone {
             session.leave(held, &STEPS.leave, &[series]).await;
             return Ok(Outcome::Unknown);
         }
-        let used = session.write(held, &STEPS.issue, &[series, number]).await;
+        let used = session.commit(held, &STEPS.issue, &[series, number]).await;
         // The number is already allocated, so the operation has taken effect even if using the
         // number failed.
         Ok(used.map_or(Outcome::Unknown, |_| Outcome::Granted))
@@ -188,7 +188,7 @@ impl SerialNumber {
         &self,
         series: i64,
         held: &Held,
-        session: &Session,
+        session: &mut Session,
     ) -> Result<Outcome, Outcome> {
         let deadline = Moment::now() + session.patience();
         loop {
@@ -198,7 +198,7 @@ impl SerialNumber {
                 session.leave(held, &STEPS.leave, &[series]).await;
                 return Ok(Outcome::Granted);
             }
-            if session.write(held, &STEPS.cas, &[series, last]).await?.applied {
+            if session.commit(held, &STEPS.cas, &[series, last]).await?.applied {
                 return Ok(Outcome::Granted);
             }
             if Moment::now() >= deadline {
@@ -213,10 +213,10 @@ impl SerialNumber {
         &self,
         series: i64,
         held: &Held,
-        session: &Session,
+        session: &mut Session,
     ) -> Result<Outcome, Outcome> {
         session.work(self.options.work.0).await;
-        session.write(held, &STEPS.atomic, &[series]).await?;
+        session.commit(held, &STEPS.atomic, &[series]).await?;
         Ok(Outcome::Granted)
     }
 }

@@ -1,6 +1,7 @@
 //! The resource that a lock protects (the "register"), and the steps that access it. It is
 //! deliberately unsafe under concurrent access. It lives in the resource store (the "witness"), a
-//! Redis server that is separate from the lock's server.
+//! Redis server that is separate from the lock's server. A resource in SQL uses
+//! `session::transaction` instead.
 //!
 //! A step is a small Lua script. The resource store runs it atomically and gives it the next
 //! sequence number, so sequence numbers order all steps of a trial independently of client clocks.
@@ -17,6 +18,7 @@ use strategies::lock::{Certainty, LockError};
 use strategies::net::ceiling::batch_size;
 use strategies::redis::client::link::{RedisLink, Transport};
 use strategies::redis::client::script::Script;
+use strategies::sql::session::SqlError;
 use strategies::strategy::ServerAddress;
 
 /// The commands that every resource needs, to run steps, track operations in the critical section
@@ -46,10 +48,16 @@ pub struct RegisterSetup {
 /// reply, not an error.
 #[derive(Debug, Clone, thiserror::Error)]
 #[error("the resource store (witness) failed: {0}")]
-pub struct RegisterError(LockError);
+pub struct RegisterError(pub(crate) LockError);
+
+impl From<SqlError> for RegisterError {
+    fn from(error: SqlError) -> Self {
+        Self(error.error)
+    }
+}
 
 impl RegisterError {
-    /// The error of the Redis client.
+    /// The error of the store's client.
     pub const fn of_client(&self) -> &LockError {
         &self.0
     }
@@ -64,7 +72,7 @@ impl RegisterError {
         match self.0 {
             LockError::Unreachable { .. } => "register-unreachable",
             LockError::Lost { .. } => "register-lost",
-            LockError::Refused { .. } => "register-refused",
+            LockError::Refused { .. } | LockError::Deadlock { .. } => "register-refused",
             _ => "register-unexpected",
         }
     }

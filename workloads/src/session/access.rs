@@ -98,12 +98,13 @@ impl Session {
 
     /// The fencing token for an access under `held`, if fencing is on. A lease without a token
     /// counts as older than all others.
-    fn fence(&self, held: &Held) -> Option<Fence> {
+    pub(crate) fn fence(&self, held: &Held) -> Option<Fence> {
         if self.guard() != Guard::Fence {
             return None;
         }
         let lock = self.taken.iter().find(|lock| lock.key == held.key);
-        let token = lock.and_then(|lock| lock.lease.token).unwrap_or(0);
+        let early = || self.released_early.iter().find(|it| it.0 == held.key)?.1;
+        let token = lock.map_or_else(early, |lock| lock.lease.token).unwrap_or(0);
         Some(Fence { key: held.key, token })
     }
 

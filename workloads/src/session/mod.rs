@@ -2,32 +2,35 @@
 //! calls become events.
 
 mod access;
+mod database;
 pub mod interest;
 pub mod listener;
+mod mistakes;
 mod modes;
 pub mod recorder;
+mod release;
+mod transaction;
 pub mod trap;
 
 use std::rc::Rc;
 use std::time::Duration;
 
-use results::history::event::{Event, EventKind, OpId, Outcome, Released, StepOutcome, flags};
+use results::history::event::{Event, EventKind, OpId, Outcome, StepOutcome, flags};
 use strategies::clock::Moment;
 use strategies::lock::{
-    AcquireRequest, Acquisition, Lease, LeasePolicy, LockClient, LockError, Mode, Release,
+    AcquireRequest, Acquisition, Lease, LeasePolicy, LockClient, LockError, Mode,
 };
 use strategies::probe::Point;
 
 use crate::caller::Caller;
+use crate::mistake::Mistake;
 use crate::op::Op;
 use crate::register::certainty::{op_outcome, outcome};
 use crate::register::guard::Guard;
+use crate::session::database::Database;
 use crate::session::interest::{Interests, Slot};
 use crate::session::recorder::Recorder;
 use crate::surroundings::{Surroundings, Terms};
-
-/// The timeout for a cancelled operation to release its locks.
-const RELEASE_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// A handle to a held lock. An operation may have several. The session keeps the lease itself, so
 /// that it can still release the lock if the operation is cancelled.
@@ -86,6 +89,11 @@ pub struct Session {
     pub(crate) flags: u16,
     /// Where the session publishes the key that it holds or waits for.
     slot: Option<Slot>,
+    mistake: Option<Mistake>,
+    /// The keys and fencing tokens of the locks that the operation released by mistake.
+    released_early: Vec<(u32, Option<u64>)>,
+    /// The connection to a resource in SQL.
+    database: Option<Database>,
 }
 
 impl Session {
@@ -99,6 +107,9 @@ impl Session {
             in_flight: None,
             flags: 0,
             slot: None,
+            mistake: None,
+            released_early: Vec::new(),
+            database: None,
         }
     }
 
@@ -143,8 +154,8 @@ impl Session {
         self.ask(op, self.params(op.key)).await
     }
 
-    /// Acquires the lock `key` for `op`. Any locks that `op` already holds must have lower keys, to
-    /// avoid deadlock. Fails like [`Session::acquire`].
+    /// Acquires the lock `key` for `op`. It can deadlock unless all locks that `op` already holds
+    /// have lower keys. Fails like [`Session::acquire`].
     pub async fn acquire_key(&mut self, op: &Op, key: u32) -> Result<Held, Outcome> {
         self.ask(op, self.params(key)).await
     }
@@ -174,6 +185,7 @@ impl Session {
     async fn ask(&mut self, op: &Op, params: AcquireParams) -> Result<Held, Outcome> {
         let AcquireParams { key, mode, flags, patience, lease, lapses } = params;
         let held = Held { op: op.id, key, flags };
+        self.released_early.clear();
         let request = AcquireRequest { key: self.name(key), mode, patience, lease };
         self.around.recorder.set_current_key(key);
         self.in_flight = Some((key, EventKind::AcquireReturn));
@@ -197,7 +209,10 @@ impl Session {
             }
             Err(error) => {
                 let failed = self.lock_failed("acquire", &error);
-                self.record(&held, EventKind::AcquireReturn, failed, (0, 0));
+                let deadlock = matches!(error, LockError::Deadlock { .. });
+                let step =
+                    (EventKind::AcquireReturn, failed, if deadlock { flags::ABORTED } else { 0 });
+                self.record_at(Moment::now(), &held, step, (0, 0));
                 Err(op_outcome(error.certainty()))
             }
         }
@@ -236,7 +251,9 @@ impl Session {
     /// Call it before each write.
     pub fn check(&self, held: &Held) -> Standing {
         let taken = self.taken.iter().find(|taken| taken.key == held.key);
-        let Some(Taken { lease, .. }) = taken else { return Standing::Gone };
+        let Some(Taken { lease, .. }) = taken else {
+            return if self.released_early.is_empty() { Standing::Gone } else { Standing::Good };
+        };
         let caller = self.around.terms.caller;
         if caller == Caller::Naive {
             return Standing::Good;
@@ -264,87 +281,6 @@ impl Session {
     /// Simulates application work by sleeping for `duration`.
     pub async fn work(&self, duration: Duration) {
         self.around.timer.sleep(duration).await;
-    }
-
-    /// Releases the lock. An error is recorded and counted, but does not fail the operation.
-    pub async fn release(&mut self, held: Held) {
-        self.around.probe.point(Point::BeforeRelease).await;
-        self.release_held(&held).await;
-    }
-
-    /// Ends the operation without releasing the lock, which counts as held until its lease expires.
-    #[allow(clippy::needless_pass_by_value, reason = "what is let lapse is over for its holder")]
-    pub fn let_lapse(&mut self, held: Held) {
-        if let Some(Taken { lease, .. }) = self.remove_held(held.key) {
-            self.record_lapse(&held, &lease);
-        }
-    }
-
-    fn record_lapse(&self, held: &Held, lease: &Lease) {
-        self.record(held, EventKind::Lapse, StepOutcome::Ok, (lease.valid_until.0, 0));
-    }
-
-    /// Removes the most recent acquisition of `key` from the held locks.
-    fn remove_held(&mut self, key: u32) -> Option<Taken> {
-        let place = self.taken.iter().rposition(|taken| taken.key == key)?;
-        Some(self.taken.remove(place))
-    }
-
-    async fn release_held(&mut self, held: &Held) {
-        let Some(Taken { key, lease, .. }) = self.remove_held(held.key) else { return };
-        self.around.recorder.set_current_key(key);
-        self.in_flight = Some((key, EventKind::ReleaseReturn));
-        self.publish_interest(None);
-        self.record_loss(held, &lease);
-        self.record(held, EventKind::ReleaseCall, StepOutcome::Ok, (0, 0));
-        let released = self.client.release(lease).await;
-        self.in_flight = None;
-        match released {
-            Ok(release) => {
-                let code = report(release) as u64;
-                // A shared or nested release leaves the lock held by design, so it is not flagged.
-                let leftover = self.around.recorder.still_held.take()
-                    && held.flags & (flags::SHARED | flags::AGAIN) == 0;
-                let flags = if leftover { flags::STILL_HELD } else { 0 };
-                let step = (EventKind::ReleaseReturn, StepOutcome::Ok, flags);
-                self.record_at(Moment::now(), held, step, (code, 0));
-            }
-            Err(error) => {
-                let failed = self.lock_failed("release", &error);
-                self.record(held, EventKind::ReleaseReturn, failed, (0, 0));
-            }
-        }
-    }
-
-    /// Cleans up after a cancelled operation. A request in flight is recorded with an unknown
-    /// outcome. Held locks are released with a timeout of half a second, and a release that times
-    /// out is also recorded as unknown.
-    pub(crate) async fn abandon(&mut self, op: &Op) {
-        self.record_unanswered(op);
-        if self.taken.is_empty() {
-            return;
-        }
-        // A release that times out is recorded below.
-        let _ = tokio::time::timeout(RELEASE_TIMEOUT, self.release_all(op)).await;
-        self.record_unanswered(op);
-        self.taken.clear();
-    }
-
-    async fn release_all(&mut self, op: &Op) {
-        while let Some(Taken { key, flags, lapses, .. }) = self.taken.last() {
-            let (held, lapses) = (Held { op: op.id, key: *key, flags: *flags }, *lapses);
-            if lapses {
-                self.let_lapse(held);
-            } else {
-                self.release_held(&held).await;
-            }
-        }
-    }
-
-    fn record_unanswered(&mut self, op: &Op) {
-        if let Some((key, left)) = self.in_flight.take() {
-            self.record(&Held { op: op.id, key, flags: 0 }, left, StepOutcome::Info, (0, 0));
-        }
     }
 
     fn lock_failed(&self, request: &str, error: &LockError) -> StepOutcome {
@@ -379,13 +315,5 @@ impl Session {
             arg: facts.0,
             seq: facts.1,
         });
-    }
-}
-
-const fn report(release: Release) -> Released {
-    match release {
-        Release::Removed => Released::Removed,
-        Release::NotHeld => Released::NotHeld,
-        Release::Unverified => Released::Unverified,
     }
 }

@@ -50,7 +50,7 @@ pub(super) struct Contender {
     number: u32,
     /// Its index among the tasks that wait for the cancellation signal.
     slot: u32,
-    session: Session,
+    pub(super) session: Session,
     cues: ContenderInputs,
     begun: u64,
 }

@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, anyhow};
 use futures_util::future::join_all;
+use futures_util::{StreamExt as _, TryStreamExt as _, stream};
 use results::history::event::OpId;
 use results::history::session_timeout::SessionTimeout;
 use strategies::clock::Moment;
@@ -29,7 +30,7 @@ use workloads::workload::Workload;
 use crate::agent::load::comebacks::Comebacks;
 use crate::agent::load::contender::{Contender, ContenderInputs};
 use crate::agent::load::pacer::pace;
-use crate::agent::load::parts::{register, setup, terms, workload, writer};
+use crate::agent::load::parts::{equip, register, setup, terms, workload, writer};
 use crate::agent::load::queue::{CAPACITY, Due, Queue};
 use crate::agent::load::schedule::Schedule;
 use crate::agent::load::schedule::thinking::Thinking;
@@ -40,6 +41,9 @@ use crate::plan::session_length::granted;
 
 /// How long an instance may take to close its connections.
 const CLOSE_TIMEOUT: Duration = Duration::from_millis(500);
+
+/// How many clients connect to a database at once.
+const CONNECTING_MAX: usize = 16;
 
 /// The start and stop times that the controller has requested. Once set, they are never cleared.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -120,12 +124,16 @@ impl Instance {
             for session in &mut sessions {
                 session.join(&cues.interests);
             }
-            if assignment.instances.first() == Some(&number) {
+            // A contender is another instance, which a local lock is not meant to exclude.
+            if assignment.instances.first() == Some(&number) && !strategy.is_local() {
                 let (opened, lock) = Contender::open(assignment, &*strategy, &around, cues).await?;
                 contender = Some(opened);
                 locks.push(lock);
             }
         }
+        let all = sessions.iter_mut().chain(contender.iter_mut().map(|it| &mut it.session));
+        let equipping = stream::iter(all).map(|it| equip(it, assignment, &*workload));
+        equipping.buffer_unordered(CONNECTING_MAX).try_collect::<()>().await?;
         // A driver (the process of a client library) enforces its own timeouts.
         let close_timeout = strategy.driver().map_or(CLOSE_TIMEOUT, |_| Duration::MAX);
         Ok(Self {

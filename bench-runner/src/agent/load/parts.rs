@@ -7,8 +7,10 @@ use results::history::writer::HistoryWriter;
 use results::history::{Header, Origin};
 use strategies::strategy::{Endpoints, InstanceSetup, ServerAddress};
 use workloads::caller::Caller;
+use workloads::mistake::Mistake;
 use workloads::register::guard::Guard;
 use workloads::register::{Register, RegisterSetup};
+use workloads::session::Session;
 use workloads::surroundings::Terms;
 use workloads::workload::Workload;
 
@@ -34,6 +36,7 @@ pub(super) fn workload(assignment: &Assignment) -> Result<Box<dyn Workload>> {
 
 pub(super) fn terms(assignment: &Assignment) -> Result<Terms> {
     let caller = Caller::ALL.into_iter().find(|caller| caller.name() == assignment.caller);
+    let caller = caller.or_else(|| Mistake::named(&assignment.caller).map(|_| Caller::Naive));
     let guard = Guard::ALL.into_iter().find(|guard| guard.name() == assignment.guard);
     let lock = assignment.lock;
     Ok(Terms {
@@ -50,15 +53,31 @@ pub(super) async fn register(
     assignment: &Assignment,
     workload: &dyn Workload,
 ) -> Result<Option<Register>> {
-    if !workload.register() {
+    if !workload.register() || workload.database().is_some() {
         return Ok(None);
     }
+    Ok(Some(Register::connect(&store(assignment)?).await?))
+}
+
+fn store(assignment: &Assignment) -> Result<RegisterSetup> {
     let witness = assignment.witness.as_deref().with_context(|| {
         format!("{} needs a witness, but none is configured", assignment.workload)
     })?;
     let prefix = assignment.register_prefix.clone();
-    let setup = RegisterSetup { witness: ServerAddress::new(witness), prefix };
-    Ok(Some(Register::connect(&setup).await?))
+    Ok(RegisterSetup { witness: ServerAddress::new(witness), prefix })
+}
+
+/// Gives `session` the mistake of the assignment's caller, and its connection to the database.
+pub(super) async fn equip(
+    session: &mut Session,
+    assignment: &Assignment,
+    workload: &dyn Workload,
+) -> Result<()> {
+    session.set_mistake(Mistake::named(&assignment.caller));
+    if workload.database().is_some() {
+        session.connect_database(&store(assignment)?).await?;
+    }
+    Ok(())
 }
 
 pub(super) fn setup(assignment: &Assignment, instance: u32) -> InstanceSetup {

@@ -211,9 +211,15 @@ async fn keys(rig: &Rig<'_>) -> Checked {
         let hold = holder.acquires(Ask::LONG, ms(500), Code::OtherKeyDenied).await?;
         b.on(name).is_denied(&hold).await?;
     }
-    for (holder, name) in holders.iter().zip(&names) {
-        holder.release().await?;
-        b.on(name).finds_free(Code::NotFree).await?;
+    // The locks of one transaction are freed together.
+    let step = if rig.subject.cell.strategy.releases_together() { holders.len() } else { 1 };
+    for (holders, names) in holders.chunks(step).zip(names.chunks(step)) {
+        for holder in holders {
+            holder.release().await?;
+        }
+        for name in names {
+            b.on(name).finds_free(Code::NotFree).await?;
+        }
     }
     Ok(())
 }

@@ -16,7 +16,7 @@ use crate::audit::keys::Keys;
 use crate::audit::rig::ask::Expiry;
 use crate::audit::rig::client::Process;
 use crate::backends::capability::Capability;
-use crate::backends::catalog::{provider, supports};
+use crate::backends::catalog::{lock_supports, provider};
 use crate::os::wall_clock::WallClock;
 use crate::plan::Backends;
 use crate::plan::backend_spec::BackendSpec;
@@ -43,6 +43,12 @@ pub(crate) struct Subject<'t> {
     pub(super) mask: Arc<Mask>,
 }
 
+/// The backend of a lock that `needs` these. The resource store stands in if it has none, and gets
+/// no request.
+pub(crate) fn home(needs: &[BackendKind]) -> BackendKind {
+    needs.first().copied().unwrap_or(BackendKind::Witness)
+}
+
 impl<'t> Subject<'t> {
     /// Starts the processes for `cell`. `tag` is its short name in key prefixes.
     pub(crate) async fn start(
@@ -65,13 +71,15 @@ impl<'t> Subject<'t> {
             let agent = DirectedAgent::spawn(program, &log, clock)?;
             processes.push(Rc::new(Process { agent, driver, instances: Cell::new(0) }));
         }
-        let home = cell.needs[0];
-        let expires = cell.strategy.lapses() || cell.entry.refined(&*cell.strategy).claims.no_leak;
-        let expiry = match (supports(home, Capability::Sessions), expires) {
-            (true, _) => Expiry::Session,
-            (false, true) => Expiry::Lease,
-            (false, false) => Expiry::Never,
-        };
+        let home = home(&cell.needs);
+        let expires = cell.strategy.lapses()
+            || !cell.strategy.is_local() && cell.entry.refined(&*cell.strategy).claims.no_leak;
+        let expiry =
+            match (lock_supports(&*cell.strategy, &cell.needs, Capability::Sessions), expires) {
+                (true, _) => Expiry::Session,
+                (false, true) => Expiry::Lease,
+                (false, false) => Expiry::Never,
+            };
         Ok(Self {
             cell,
             backends: backends.clone(),
@@ -87,7 +95,7 @@ impl<'t> Subject<'t> {
     }
 
     pub(crate) fn can(&self, capability: Capability) -> bool {
-        supports(self.home, capability)
+        lock_supports(&*self.cell.strategy, &[self.home], capability)
     }
 
     pub(crate) fn is_on_redis(&self) -> bool {

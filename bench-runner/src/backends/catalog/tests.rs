@@ -29,7 +29,7 @@ fn expected(protocol: &Protocol) -> Expected {
         let url = url(&server);
         (Box::new(server), url)
     }
-    use test_servers::{EtcdCluster, PostgresServer, RedisServer, ZooKeeperEnsemble};
+    use test_servers::{EtcdCluster, MySqlServer, PostgresServer, RedisServer, ZooKeeperEnsemble};
     match protocol.topology {
         "redis" => Expected {
             port: 6379,
@@ -58,6 +58,12 @@ fn expected(protocol: &Protocol) -> Expected {
             password: "a%40b",
             start: || with_url(PostgresServer::start(), |it| it.url("postgres")),
         },
+        "mysql" => Expected {
+            port: 3306,
+            tls: "mysql://host?sslmode=verify%2Dfull",
+            password: "a%40b",
+            start: || with_url(MySqlServer::start(&[]), MySqlServer::url),
+        },
         other => panic!("add the address forms and a test server of {other} here"),
     }
 }
@@ -84,7 +90,7 @@ fn providers_and_protocols_are_registered_together() {
     for protocol in protocols() {
         assert!(PROTOCOLS.contains(&protocol), "add {} to PROTOCOLS", protocol.topology);
     }
-    if cfg!(all(feature = "etcd", feature = "postgres")) {
+    if cfg!(all(feature = "etcd", feature = "mysql", feature = "postgres")) {
         assert_eq!(left_out().next(), None, "add its provider to PROVIDERS");
     }
 }
@@ -93,7 +99,7 @@ fn providers_and_protocols_are_registered_together() {
 fn service_entries_agree_with_their_protocols() {
     for entry in services() {
         let protocol = provider(entry.kind).unwrap().protocol();
-        assert_eq!(entry.kind.name(), protocol.product);
+        assert_eq!(entry.kind.backend_name(), protocol.product);
         assert_eq!(entry.key, format!("backends.{}", protocol.product));
         assert_eq!(entry.schemes, protocol.schemes);
         assert!(entry.sizes.contains(&entry.size), "{}", entry.key);
@@ -127,7 +133,7 @@ fn scenario_accepts_only_the_schemes_of_the_backend() {
     for (protocol, written) in iproduct!(protocols(), all.chain(["other"]).collect_vec()) {
         let own = protocol.canonical(written);
         let is_path = own.is_some() && own == protocol.socket_scheme();
-        let url = format!("{written}://{}", if is_path { "/socket" } else { "127.0.0.1:1" });
+        let url = format!("{written}://{}", if is_path { "/socket" } else { "127.0.0.1:1/0" });
         match (read(protocol, &url), own) {
             (Ok(address), Some(own)) => assert_eq!(address.scheme(), own, "{url}"),
             (Err(errors), None) => assert!(errors.contains("must start with"), "{url}: {errors}"),

@@ -6,7 +6,6 @@ use tokio_postgres::Row;
 use crate::backends::connection_limit::{Limit, largest};
 use crate::backends::refusal::Refusal;
 use crate::plan::Plan;
-use crate::plan::resolved::ResolvedCell;
 
 /// Returns one row for each limit that applies: its name, its value, and the open connections that
 /// count towards it.
@@ -23,7 +22,7 @@ pub(super) const QUERY: &str = "WITH me AS (SELECT * FROM pg_roles WHERE rolname
 
 /// Compares `plan` with the rows of [`QUERY`], and returns the warnings.
 pub(super) fn check(limits: &[Row], plan: &Plan) -> Result<Vec<String>, Refusal> {
-    let most = largest(plan, BackendKind::Postgres, ResolvedCell::connections);
+    let most = largest(plan, BackendKind::Postgres, |it| it.connections_to(BackendKind::Postgres));
     // A pooler may share the connections of transaction-level locks, but not those of session-level
     // ones. So only session-level locks are certain to need one connection per worker.
     let least = largest(plan, BackendKind::Postgres, |cell| {

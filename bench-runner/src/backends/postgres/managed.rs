@@ -1,7 +1,6 @@
 //! Finds the PostgreSQL binaries, and initializes and starts managed servers with explicit
 //! configuration.
 
-use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -13,12 +12,12 @@ use strategies::postgres::connection::connect;
 use strategies::strategy::ServerAddress;
 use tokio::time::{sleep, timeout};
 
-use crate::backends::service::Order;
+use crate::backends::own_server::run_to_end;
+use crate::backends::service::{self, Order};
 use crate::failure::Failure;
-use crate::supervisor::client::SupervisorLink;
-use crate::supervisor::protocol::{Account, Farewell, Manners, ServerCommand};
+use crate::supervisor::protocol::{Account, Farewell, Manners};
 
-/// The timeout for each of initialization and startup.
+/// The timeout for startup.
 const STARTUP_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Settings other than the port and connection limit: full durability.
@@ -55,72 +54,32 @@ pub async fn start(order: Order<'_>) -> Result<ManagedServer, Failure> {
     launch(order, &program, account).await.map_err(Failure::environment)
 }
 
-/// The context for running the PostgreSQL binaries.
-struct Programs<'a> {
-    link: &'a mut SupervisorLink,
-    log: PathBuf,
-    account: Option<Account>,
-}
-
-impl Programs<'_> {
-    async fn start(
-        &mut self,
-        program: PathBuf,
-        arguments: Vec<String>,
-        farewell: Farewell,
-    ) -> Result<u32> {
-        let command = ServerCommand {
-            folder: "postgres".to_owned(),
-            program,
-            arguments,
-            environment: BTreeMap::new(),
-            log: self.log.clone(),
-        };
-        self.link.start_with(command, Manners { account: self.account, farewell }).await
-    }
-
-    /// Initializes the data directory.
-    async fn init_data_directory(&mut self, program: PathBuf) -> Result<()> {
-        // The data need not survive a host crash, and skipping the final sync cuts the time to a
-        // third.
-        let arguments = LAYOUT.map(str::to_owned).to_vec();
-        let pid = self.start(program, arguments, Farewell::Quit).await?;
-        let deadline = Moment::now() + STARTUP_TIMEOUT;
-        let ended = loop {
-            match self.link.status(pid).await? {
-                Some(how) => break how,
-                None if Moment::now() > deadline => bail!("initdb timed out"),
-                None => sleep(Duration::from_millis(10)).await,
-            }
-        };
-        if ended != "ended with exit code 0" {
-            bail!("initdb {ended}; see {}", self.log.display());
-        }
-        Ok(())
-    }
-}
-
 async fn launch(
     order: Order<'_>,
     program: &Path,
     account: Option<Account>,
 ) -> Result<ManagedServer> {
     let Order { link, connections, logs, .. } = order;
-    let mut programs = Programs { link, log: logs.join("postgres.log"), account };
-    programs.init_data_directory(program.with_file_name("initdb")).await?;
+    let manners = Manners { account, farewell: Farewell::Quit };
+    let command =
+        |program, arguments| service::command("postgres".to_owned(), program, arguments, logs);
+    // The data need not survive a host crash, and skipping the final sync cuts the time to a third.
+    let initdb = command(program.with_file_name("initdb"), LAYOUT.map(str::to_owned).to_vec());
+    run_to_end(link, initdb, manners).await?;
     let port = free_port()?;
     let mut settings: Vec<String> = SETTINGS.map(str::to_owned).to_vec();
     settings.push(format!("max_connections={}", connections + RESERVED_CONNECTIONS));
     if counts_statements(program) {
         settings.push(format!("shared_preload_libraries={STATISTICS_EXTENSION}"));
     }
-    let arguments = postgres::arguments(port, &settings);
-    let pid = programs.start(program.to_owned(), arguments, Farewell::Quit).await?;
+    let command = command(program.to_owned(), postgres::arguments(port, &settings));
+    let log = command.log.clone();
+    let pid = link.start_with(command, manners).await?;
     let address = ServerAddress::new(format!("postgres://lockbench@127.0.0.1:{port}/postgres"));
     let deadline = Moment::now() + STARTUP_TIMEOUT;
     while !answers(&address).await {
-        if let Some(how) = programs.link.status(pid).await? {
-            let log = programs.log.display();
+        if let Some(how) = link.status(pid).await? {
+            let log = log.display();
             bail!("PostgreSQL {how} during startup; see {log}");
         }
         if Moment::now() > deadline {

@@ -63,6 +63,10 @@ impl Service for Postgres {
         Ok(Started { pids, backend: Box::new(server) })
     }
 
+    fn table_rights(&self) -> Option<&'static str> {
+        Some("GRANT USAGE, CREATE ON SCHEMA public TO lockbench; -- in that database")
+    }
+
     async fn look_at(
         &self,
         address: &ServerAddress,

@@ -7,19 +7,20 @@ use anyhow::{Context, Result, anyhow};
 use async_trait::async_trait;
 use itertools::Itertools as _;
 use results::history::aftermath::Leftover;
-use strategies::clock::Moment;
 use strategies::postgres::connection::connect;
 use strategies::strategy::{BackendKind, Endpoints, ServerAddress};
 use tokio::task::JoinSet;
-use tokio::time::{sleep, timeout};
+use tokio::time::timeout;
 use tokio_postgres::types::ToSql;
 use tokio_postgres::{Client, Error, Row};
 
 use crate::backends::backend::{Backend, Counters, Snapshot};
 use crate::backends::lock_objects::LockObjects;
 use crate::backends::postgres::connection_limit;
+use crate::backends::refusal::Refusal;
 use crate::backends::server_info::ServerInfo;
 use crate::backends::service;
+use crate::backends::tables::{self, Tables};
 use crate::failure::Failure;
 use crate::network::links::AgentLinks;
 use crate::os::local_ports;
@@ -28,9 +29,6 @@ use crate::plan::Plan;
 
 /// The request timeout.
 pub const PATIENCE: Duration = Duration::from_secs(5);
-
-/// The polling interval while waiting for session locks to be released.
-const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// The advisory lock ids held in the current database, with their holders.
 const LOCKED: &str = "SELECT (classid::bigint << 32) | objid::bigint, pid FROM pg_locks
@@ -171,9 +169,9 @@ impl Backend for PostgresServer {
 
     async fn check_connection_limit(&mut self, plan: &Plan) -> Result<(), Failure> {
         let limits = self.connection.ask(connection_limit::QUERY, &[]).await.unwrap_or_default();
-        let checked = connection_limit::check(&limits, plan);
-        self.info.warnings.extend(checked.map_err(|it| it.at("postgres", self.address.servers()))?);
-        Ok(())
+        let refuse = |it: Refusal| it.at("postgres", self.address.servers());
+        self.info.warnings.extend(connection_limit::check(&limits, plan).map_err(refuse)?);
+        tables::check_permissions(&self.address, plan, self.kind()).await.map_err(refuse)
     }
 
     async fn company(&mut self) -> Vec<String> {
@@ -191,7 +189,8 @@ impl Backend for PostgresServer {
     }
 
     async fn count(&mut self, objects: LockObjects<'_>) -> Result<u64> {
-        Ok(self.held(objects).await?.len() as u64)
+        let rows = Tables::of(&self.address, objects)?.count().await?;
+        Ok(self.held(objects).await?.len() as u64 + rows)
     }
 
     /// A lock cannot be revoked, so this terminates its session. Only this run's sessions hold
@@ -204,7 +203,7 @@ impl Backend for PostgresServer {
                 format!("SELECT pg_terminate_backend(pid) FROM unnest(ARRAY[{sessions}]) pid");
             self.ask(&end, &[]).await?;
         }
-        Ok(held.len() as u64)
+        Ok(held.len() as u64 + Tables::of(&self.address, objects)?.drop().await?)
     }
 
     async fn leftovers(
@@ -212,15 +211,13 @@ impl Backend for PostgresServer {
         objects: LockObjects<'_>,
         patience: Duration,
     ) -> Result<Vec<Leftover>> {
-        let deadline = Moment::now() + patience;
-        loop {
-            let held = self.held(objects).await?;
-            if held.is_empty() || Moment::now() >= deadline {
-                let left = held.into_keys();
-                return Ok(left.map(|name| Leftover { name, expires_in_ms: None }).collect());
-            }
-            sleep(POLL_INTERVAL).await;
-        }
+        let tables = Tables::of(&self.address, objects)?;
+        service::wait_for_sessions(patience, async || {
+            let held = self.held(objects).await?.into_keys();
+            let held = held.map(|name| Leftover { name, expires_in_ms: None });
+            Ok(held.chain(tables.held().await?).collect())
+        })
+        .await
     }
 
     async fn counters(&mut self) -> Snapshot {

@@ -146,7 +146,7 @@ impl ExternalTopology {
         if before != self.hosts() {
             self.failovers.push(format!(
                 "{} had a failover from {before} to {}",
-                self.kind.name(),
+                self.kind.backend_name(),
                 self.hosts()
             ));
         }
@@ -244,10 +244,12 @@ impl Backend for ExternalTopology {
     }
 
     async fn silent(&mut self) -> Vec<String> {
-        Vec::from_iter(self.update_masters().await.err().map(|_| self.kind.name().to_owned()))
+        Vec::from_iter(
+            self.update_masters().await.err().map(|_| self.kind.backend_name().to_owned()),
+        )
     }
 
     fn place(&self) -> String {
-        format!("{} at {}", self.kind.name(), self.address)
+        format!("{} at {}", self.kind.backend_name(), self.address)
     }
 }

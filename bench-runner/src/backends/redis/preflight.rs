@@ -100,7 +100,7 @@ impl Candidate<'_> {
         let login = matches!(error.code(), Some("NOAUTH" | "WRONGPASS"))
             || error.kind() == ErrorKind::AuthenticationFailed;
         match error.code() {
-            _ if login && self.name.starts_with(BackendKind::RedisReplicated.name()) => {
+            _ if login && self.name.starts_with(BackendKind::RedisReplicated.backend_name()) => {
                 Refusal::login(
                     "the master rejected the login; set its `username` and `password` beside `master` (credentials in `sentinels` are for the sentinels only)",
                 )
@@ -141,7 +141,7 @@ impl Candidate<'_> {
                 retry when it has ended, or have its owner stop it with SCRIPT KILL or FUNCTION \
                 KILL"
                 .to_owned(),
-            "CLUSTERDOWN" if self.name.starts_with(BackendKind::RedisCluster.name()) => {
+            "CLUSTERDOWN" if self.name.starts_with(BackendKind::RedisCluster.backend_name()) => {
                 "the Cluster is down (CLUSTERDOWN); retry when every slot is served".to_owned()
             }
             "CLUSTERDOWN" | "MOVED" | "ASK" | "CROSSSLOT" => CLUSTER.to_owned(),
@@ -234,9 +234,9 @@ impl Candidate<'_> {
             return Err(self.refuse(REPLICA));
         }
 
-        let cluster_expected = self.name.starts_with(BackendKind::RedisCluster.name());
+        let cluster_expected = self.name.starts_with(BackendKind::RedisCluster.backend_name());
         if info.flag("cluster_enabled") && !cluster_expected {
-            let of_quorum = self.name.starts_with(BackendKind::RedisQuorum.name());
+            let of_quorum = self.name.starts_with(BackendKind::RedisQuorum.backend_name());
             return Err(self.refuse(if of_quorum { ONE_CLUSTER } else { CLUSTER }));
         }
         if info.text("redis_mode").or_else(|| info.text("server_mode")) == Some("sentinel") {

@@ -380,7 +380,7 @@ impl Backend for RedisServer {
     }
 
     fn own_server(&mut self, name: &str) -> Option<&mut dyn OwnServer> {
-        Some(self.process.as_mut().filter(|_| self.name == name && self.kind.under_test())?)
+        Some(self.process.as_mut().filter(|_| self.name == name && self.kind.is_lock_server())?)
     }
 
     fn as_any(&self) -> Option<&dyn Any> {

@@ -141,7 +141,7 @@ async fn check_connection_limit(server: &mut RedisServer, plan: &Plan) -> Result
         if cell.strategy.options()["connections"] == "per-worker" { workers(cell) } else { 0 }
     });
     let resource_cells =
-        plan.resolved().filter(|it| server.kind == BackendKind::Witness && it.workload.register());
+        plan.resolved().filter(|it| server.kind == it.store() && it.workload.register());
     let most = resource_cells
         .map(|it| workers(&it))
         .fold(largest(plan, server.kind, ResolvedCell::connections), u64::max);

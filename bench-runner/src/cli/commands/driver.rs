@@ -11,7 +11,7 @@ use tokio::runtime::Builder;
 use tokio::task::JoinSet;
 
 use crate::backends::capability::Capability;
-use crate::backends::catalog::supports;
+use crate::backends::catalog::lock_supports;
 use crate::backends::provider::Setup;
 use crate::cli::arguments::{DriverCommand, Language};
 use crate::drivers::conformance::{self, CHECKS, Check};
@@ -147,7 +147,9 @@ async fn exercise(testbed: &mut Testbed, plan: &Plan) -> Result<bool> {
     }
     let endpoints = testbed.endpoints(&cell.needs, Reach::Direct);
     for (check, name) in CHECKS {
-        if check == Check::Expiry && supports(cell.needs[0], Capability::Sessions) {
+        if check == Check::Expiry
+            && lock_supports(&*cell.strategy, &cell.needs, Capability::Sessions)
+        {
             print(&format!("skip  {name}: this backend has sessions\n"))?;
         } else {
             passed &= report(name, check.run(&*cell.strategy, &endpoints).await)?;

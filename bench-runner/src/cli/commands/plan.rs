@@ -74,7 +74,7 @@ fn acl(plan: &Plan) -> anyhow::Result<Exit> {
             let Some(rules) = provider.access_rules(plan, address) else { continue };
             note(&format!(
                 "# {}, {}\n",
-                kind.name(),
+                kind.backend_name(),
                 address.map_or("managed".into(), ToString::to_string)
             ));
             for line in rules.lines().map(|line| format!("{line}\n")) {
@@ -117,7 +117,7 @@ fn text(plan: &Plan) -> String {
             line(format!(
                 "plus up to {} to warm up {}",
                 whole_seconds(plan.server_warmup),
-                kind.name()
+                kind.backend_name()
             ));
         }
     }
@@ -131,7 +131,7 @@ fn text(plan: &Plan) -> String {
     }
     for (prefix, part) in plan.parts() {
         for (kind, spec) in part.backends.specs() {
-            let name = format!("{prefix}{}", kind.name());
+            let name = format!("{prefix}{}", kind.backend_name());
             if let BackendSpec::Managed(topology) = spec {
                 line(format!("{name}: {topology}"));
             }

@@ -66,6 +66,9 @@ fn scenario() -> String {
         push(&mut text, format_args!("\n## {heading}\n\n"));
         for word in of(kind) {
             push(&mut text, format_args!("- `{}`: {}\n", word.name, word.summary));
+            if !word.text.is_empty() {
+                push(&mut text, format_args!("  {}\n", word.text.split_whitespace().join(" ")));
+            }
         }
     }
     text.push_str(CELLS);

@@ -16,6 +16,7 @@ use crate::cli::arguments::Kind;
 use crate::cli::docs::option_lines::{OptionLine, options};
 use crate::faults::FAULTS;
 use crate::faults::fault::{self, FaultOption, Takes, Target};
+use crate::scenario::behaviour::Behaviour;
 use crate::scenario::builtin;
 use crate::scenario::faults::REST;
 use crate::text::push;
@@ -130,7 +131,7 @@ pub fn of(kind: Kind) -> Vec<Word> {
             .flat_map(|(name, text)| pairs(kind, &[(name, builtin::summary(text))]))
             .collect(),
         Kind::Loads => pairs(kind, &LOADS),
-        Kind::Callers => Caller::ALL.iter().map(|caller| of_caller(*caller)).collect(),
+        Kind::Callers => Behaviour::all().map(of_caller).collect(),
         Kind::Guards => Guard::ALL.iter().map(|guard| of_guard(*guard)).collect(),
         Kind::Faults => pairs(kind, &[("none", "no fault is injected")])
             .into_iter()
@@ -194,7 +195,11 @@ fn pairs(kind: Kind, pairs: &[(&str, &str)]) -> Vec<Word> {
         .collect()
 }
 
-fn of_caller(caller: Caller) -> Word {
+fn of_caller(Behaviour { caller, mistake }: Behaviour) -> Word {
+    if let Some(mistake) = mistake {
+        let word = pairs(Kind::Callers, &[(mistake.name(), mistake.summary())]).remove(0);
+        return Word { text: mistake.page().to_owned(), ..word };
+    }
     let summary = match caller {
         Caller::Naive => "never rechecks the lock after acquiring it",
         Caller::Deadline => "checks before each write that its lease has not expired",
@@ -286,7 +291,7 @@ pub(super) fn of_strategy(entry: &strategy::Entry) -> Word {
         Role::Control { guilty: true } => "a control: must show violations",
         Role::Control { guilty: false } => "a control: must pass",
     };
-    let needs: Vec<&str> = entry.needs.iter().map(|need| need.name()).collect();
+    let needs: Vec<&str> = entry.backends().iter().map(|need| need.backend_name()).collect();
     let needs = if needs.is_empty() { "no server".to_owned() } else { needs.join(", ") };
     let mut facts = vec![format!("role: {role}"), format!("needs: {needs}")];
     facts.push(format!("claims: {}", claims(entry)));

@@ -5,6 +5,9 @@ use anyhow::{Result, ensure};
 use async_trait::async_trait;
 use strategies::clock::Moment;
 
+use crate::backends::backend::Backend;
+use crate::backends::capability::Capability;
+use crate::backends::catalog::supports;
 use crate::faults::breakpoint::Breakpoint;
 use crate::faults::fault::{Entry, Fault, Hit, Scene, Target};
 
@@ -21,8 +24,8 @@ pub(crate) const ENTRY: Entry = Entry {
 };
 
 const PAGE: &str = "\
-Terminates all ZooKeeper, etcd or PostgreSQL sessions of one random agent on the server, as if they had expired, which frees their locks.
-The agent learns of the expiry when it reconnects, or from its next etcd keep-alive. It is paused for those few milliseconds, so that it cannot reclaim a session. With `point`, the target is the agent of the first client to reach that point. Managed servers only.
+Terminates all ZooKeeper, etcd, MySQL or PostgreSQL sessions of one random agent on the server, as if they had expired, which frees their locks.
+The agent learns of the expiry when it reconnects, from its next etcd keep-alive, or from its next MySQL statement. It is paused for those few milliseconds, so that it cannot reclaim a session. With `point`, the target is the agent of the first client to reach that point. Managed servers only.
 
 **Proof.** The servers confirm that none of the sessions exists any more.
 
@@ -58,7 +61,13 @@ impl Fault for ExpireSession {
         let (links, supervisor) = scene.testbed.links();
         let connections = links.connections(supervisor, process).await?;
         let mut ended = 0;
-        for backend in scene.testbed.backends() {
+        // The agent may also have sessions on a database that stores its resource.
+        let named = |it: &&dyn Backend| {
+            supports(it.kind(), Capability::SessionExpiry) && scene.plan.is_on(it.kind())
+        };
+        let own = scene.testbed.backends().find(named).map(Backend::kind);
+        for backend in scene.testbed.backends().filter(|it| own.is_none_or(|own| it.kind() == own))
+        {
             ended += backend.expire_sessions(process, &connections).await?;
         }
         self.breakpoint.lift(scene).await;

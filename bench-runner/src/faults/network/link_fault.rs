@@ -31,9 +31,12 @@ pub const LINK: FaultOption = FaultOption {
               resource store (resource or register)",
 };
 
-/// The value of [`LINK`] that selects the link to the resource store, the Redis that holds the data
+/// The value of [`LINK`] that selects the link to the resource store, the server that holds the data
 /// that the lock protects.
 pub const REGISTER: &str = "register";
+
+/// The server name of the Redis resource store.
+const WITNESS: &str = "witness";
 
 /// Another name for [`REGISTER`]. Plans and results do not use it.
 pub(crate) const RESOURCE: &str = "resource";
@@ -115,7 +118,10 @@ impl LinkFault {
         let chosen = if random { Some(scene.agents.one_of_them(scene.random)?.0) } else { None };
         let agents = chosen.map_or(0..scene.agents.count(), |agent| agent..agent + 1);
         let servers = if self.fault.word(LINK.name) == Some(REGISTER) {
-            vec!["witness".to_owned()]
+            match self.fault.servers.as_slice() {
+                [first, database] if first == WITNESS => vec![database.clone()],
+                _ => vec![WITNESS.to_owned()],
+            }
         } else if self.fault.strikes == self.fault.servers.len() {
             // This includes sentinels.
             scene.testbed.links().0.backend_of(&self.fault.servers[0])?

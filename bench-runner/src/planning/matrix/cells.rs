@@ -92,7 +92,7 @@ pub fn cell(
         caller: point.caller.name().to_owned(),
         guard: point.guard.name().to_owned(),
         faults: point.faults.clone(),
-        needs: entry.map_or(&[][..], |entry| entry.needs).to_vec(),
+        needs: entry.map_or(&[][..], strategies::strategy::Entry::backends).to_vec(),
         lock: point.lock,
         clients: point.clients,
         counted: Vec::new(),

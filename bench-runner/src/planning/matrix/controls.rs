@@ -41,6 +41,10 @@ pub fn controls(
     for control in CONTROLS {
         let Some(entry) = strategies::catalog::find(control) else { continue };
         let Role::Control { guilty } = entry.role else { continue };
+        // With a database, clients have no connection to the Redis resource store.
+        if built.database().is_some() && !entry.backends().is_empty() {
+            continue;
+        }
         let strategy = (entry.build)(&Value::Null).map_err(|error| {
             ValidationError::at(place, format!("{control} cannot be built: {error}"))
         })?;

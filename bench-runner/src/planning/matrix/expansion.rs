@@ -16,7 +16,7 @@ use crate::planning::loads::resolve;
 use crate::planning::matrix::cells::{Point, cell};
 use crate::planning::matrix::names::{cell_id, labels};
 use crate::planning::matrix::pairs::Pair;
-use crate::planning::sense::{endless, modeless, nonsense};
+use crate::planning::sense::{endless, impossible, modeless, nonsense};
 use crate::scenario::Scenario;
 use crate::scenario::faults::FaultAt;
 use crate::scenario::syntax::diagnostic::ValidationError;
@@ -61,7 +61,7 @@ pub fn expand(
     errors: &mut Vec<ValidationError>,
 ) -> Matrix {
     let mut fit = Fit::new(scenario);
-    let names = axis_labels(scenario);
+    let (names, behaviours) = (axis_labels(scenario), scenario.behaviours());
     let mut matrix = Matrix::default();
     for (s, row) in pairs.iter().enumerate() {
         for (w, pair) in row.iter().enumerate() {
@@ -75,16 +75,22 @@ pub fn expand(
                     let [c, g, f] = indices;
                     let labels = [&names.0[s], &names.1[w], &names.2[l]].map(String::as_str);
                     let [strategy, workload, load] = labels;
-                    let (caller, guard) = (point.caller.name(), point.guard.name());
+                    let behaviour = behaviours[c].value;
+                    let (caller, guard) = (behaviour.name(), point.guard.name());
                     let id = cell_id(&[strategy, workload, load, caller, guard, &names.3[f]]);
                     let point = Point { id, ..point };
-                    let misfit = misfit(scenario, pair, (&point, &scenario.faults[f]));
+                    let misfit = misfit(scenario, pair, (&point, &scenario.faults[f]))
+                        .or_else(|| impossible(behaviour.mistake?, pair));
                     fit.note([s, w, l, c, g, f], misfit);
                     if misfit.is_none() {
-                        matrix.needs.extend(&pair.needs);
+                        matrix
+                            .needs
+                            .extend(pair.needs.iter().copied().chain(pair.workload.database()));
                     }
                     let reason = misfit.map(|misfit| misfit.reason);
-                    matrix.cells.push(make(scenario, &point, (s, w, pair), reason));
+                    let mut cell = make(scenario, &point, (s, w, pair), reason);
+                    (cell.caller, cell.head.caller) = (caller.to_owned(), caller.to_owned());
+                    matrix.cells.push(cell);
                 }
             }
         }

@@ -21,9 +21,9 @@ pub fn needs(entry: &Entry, wanted: &Wanted) -> Result<Vec<BackendKind>, Validat
                 .remedy("set `backend: redis-quorum`")
         });
     }
-    let Some(home) = &wanted.home else { return Ok(entry.needs.to_vec()) };
+    let Some(home) = &wanted.home else { return Ok(entry.backends().to_vec()) };
     let in_cluster = home.value == BackendKind::RedisCluster;
-    let compatible = match entry.needs {
+    let compatible = match entry.backends() {
         [BackendKind::Redis] => HOMES.contains(&home.value) || entry.name == "external",
         // Many of its users give it a single client.
         [BackendKind::RedisQuorum]
@@ -38,9 +38,9 @@ pub fn needs(entry: &Entry, wanted: &Wanted) -> Result<Vec<BackendKind>, Validat
     if compatible {
         return Ok(vec![home.value]);
     }
-    let needed: Vec<&str> = entry.needs.iter().map(|kind| kind.name()).collect();
+    let needed: Vec<&str> = entry.backends().iter().map(|kind| kind.backend_name()).collect();
     let (name, needed) = (entry.name, needed.join(", "));
-    Err(if entry.needs.contains(&BackendKind::RedisQuorum) {
+    Err(if entry.backends().contains(&BackendKind::RedisQuorum) {
         let problem = if in_cluster {
             format!(
                 "in a Cluster each key belongs to one master, so all votes of {name} would come from one server"
@@ -48,7 +48,7 @@ pub fn needs(entry: &Entry, wanted: &Wanted) -> Result<Vec<BackendKind>, Validat
         } else {
             format!(
                 "{name} on {} would get all its votes from one master, a single point of failure",
-                home.value.name()
+                home.value.backend_name()
             )
         };
         ValidationError::at(home.place, problem)

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use results::audit::timeline::Kind;
 
 use super::resp::{Frame, Undecoded, decode};
-use super::{Effect, Tap};
+use super::{Effect, Tap, sql};
 use crate::proxy::condition::Direction;
 
 /// The commands that maintain a connection or discover servers. They include all that carry
@@ -76,7 +76,7 @@ impl Conversation {
         let (commands, bytes) = split(&mut self.request, piece, &mut self.opaque);
         let (mut counts, was_in_transaction) = (self.opaque, self.in_transaction);
         if self.opaque {
-            self.tap.record(Kind::Request, &format!("({} bytes)", bytes.len()));
+            self.record_opaque(Kind::Request, sql::statement(&bytes).map(str::to_owned), &bytes);
         }
         for command in &commands {
             let name = command.name();
@@ -114,10 +114,17 @@ impl Conversation {
         }
     }
 
+    /// Records `bytes` that are not RESP by their `text`, or else by their size.
+    fn record_opaque(&self, kind: Kind, text: Option<String>, bytes: &[u8]) {
+        let text = text.unwrap_or_else(|| format!("({} bytes)", bytes.len()));
+        self.tap.record(kind, &self.tap.safe_line(&text));
+    }
+
     fn pass_reply(&mut self, piece: &[u8]) -> Option<Vec<u8>> {
         let (replies, bytes) = split(&mut self.reply, piece, &mut self.opaque);
         if self.opaque {
-            self.tap.record(Kind::Reply, &format!("({} bytes)", bytes.len()));
+            let error = sql::error(&bytes).map(|it| format!("(error) {it}"));
+            self.record_opaque(Kind::Reply, error, &bytes);
         }
         let mut answered = self.opaque;
         for reply in &replies {

@@ -7,6 +7,7 @@
 
 pub(super) mod conversation;
 mod resp;
+mod sql;
 
 use std::sync::{Arc, Mutex, PoisonError};
 
@@ -114,8 +115,12 @@ impl Tap {
 
     /// One argument without secrets, on one line and shortened.
     fn safe(&self, word: &str) -> String {
-        let masked = self.mask.apply(word);
-        shortened(&masked.split_whitespace().collect::<Vec<_>>().join(" "), WORD_MAX)
+        shortened(&self.safe_line(word), WORD_MAX)
+    }
+
+    /// Like `safe`, for text that fills a line.
+    fn safe_line(&self, text: &str) -> String {
+        self.mask.apply(text).split_whitespace().collect::<Vec<_>>().join(" ")
     }
 
     fn record(&self, kind: Kind, text: &str) {

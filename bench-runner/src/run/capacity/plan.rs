@@ -135,7 +135,7 @@ fn shape(plan: &Plan, mut cell: ResolvedCell, target: Option<f64>) -> Shape {
         workers,
         pool: scarce_connections(&*cell.strategy, clients)
             .map(|pool| pool * u64::from(clients.instances)),
-        lease: lease.filter(|_| cell.needs.iter().any(|kind| kind.under_test())),
+        lease: lease.filter(|_| cell.needs.iter().any(|kind| kind.is_lock_server())),
         closed_loop: unlimited && !cell.head.options["sweep"]["clients.workers"].is_null(),
     }
 }

@@ -8,7 +8,7 @@ use results::history::injection::property::Property;
 use strategies::probe::Point;
 
 use crate::backends::capability::Capability;
-use crate::backends::catalog::supports;
+use crate::backends::catalog::lock_supports;
 use crate::faults::fault::{Entry, Target};
 use crate::faults::{CLIENT, FAULTS, OF};
 use crate::plan::{Cell, Plan};
@@ -86,7 +86,8 @@ impl Space {
 
     /// Whether the backend of the lock has `capability`.
     pub(super) fn has(&self, capability: Capability) -> bool {
-        self.cell.needs.iter().any(|kind| supports(*kind, capability))
+        let cell = self.cell.resolve();
+        cell.is_ok_and(|it| lock_supports(&*it.strategy, &it.needs, capability))
     }
 
     pub(super) fn plain(&self) -> Candidate {

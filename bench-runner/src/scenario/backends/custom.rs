@@ -24,7 +24,7 @@ pub(super) fn extract(
         .chain([BackendKind::Witness])
     {
         let Some(Node { shape: Shape::Map(pairs), .. }) =
-            child(backends, kind.name()).and_then(|it| child(it, "managed"))
+            child(backends, kind.backend_name()).and_then(|it| child(it, "managed"))
         else {
             continue;
         };

@@ -18,7 +18,7 @@ pub const HOMES: [BackendKind; 3] =
 /// Reads the value of [`KEY`] from the options of a strategy.
 pub fn read_home(pairs: &[Pair], errors: &mut Vec<ValidationError>) -> Option<Placed<BackendKind>> {
     let pair = pairs.iter().find(|pair| pair.key == KEY)?;
-    let homes: Vec<_> = catalog::under_test().map(|kind| (kind.name(), kind)).collect();
+    let homes: Vec<_> = catalog::under_test().map(|kind| (kind.backend_name(), kind)).collect();
     let value = choice(KEY, &homes, &pair.value, errors)?;
     Some(Placed { value, place: pair.value.place })
 }

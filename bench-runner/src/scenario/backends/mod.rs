@@ -57,8 +57,8 @@ pub fn read_backends(
     let mut node = node.clone();
     let custom = custom::extract(&mut node, environment, errors);
     let topologies = [BackendKind::RedisReplicated, BackendKind::RedisCluster].map(|kind| {
-        node.get(kind.name()).filter(|it| external::is_external(it))?;
-        let pair = node.remove(kind.name())?;
+        node.get(kind.backend_name()).filter(|it| external::is_external(it))?;
+        let pair = node.remove(kind.backend_name())?;
         Some((
             kind,
             Placed {
@@ -119,7 +119,7 @@ fn services(
 ) -> BTreeMap<BackendKind, Placed<ServiceBackend>> {
     let mut found = BTreeMap::new();
     for entry in catalog::services() {
-        let Some(pair) = fields.take_pair(entry.kind.name()) else { continue };
+        let Some(pair) = fields.take_pair(entry.kind.backend_name()) else { continue };
         let value = backend(entry, &pair.value, environment, errors);
         found.extend(value.map(|value| (entry.kind, Placed { value, place: pair.place })));
     }
@@ -159,7 +159,7 @@ impl WantedBackends {
                 .custom
                 .clone()
                 .into_iter()
-                .filter(|(kind, _)| needs(*kind) || !kind.under_test())
+                .filter(|(kind, _)| needs(*kind) || !kind.is_lock_server())
                 .collect(),
             witness: or(self.witness.as_ref(), redis::MANAGED),
         }

@@ -59,4 +59,7 @@ fn every_backend_passes() {
     for lock in ["redis-lua-fenced", "zookeeper-mutex", "redlock", "postgres-advisory-lock"] {
         passes(lock);
     }
+    for lock in ["mysql-get-lock", "mysql-row-lock", "mysql-lease-table", "postgres-row-lock"] {
+        passes(lock);
+    }
 }

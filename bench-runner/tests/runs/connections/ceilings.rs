@@ -1,7 +1,7 @@
 //! On every backend, lockbench's own clients stay under the ceiling: the request rate that a
 //! scenario allows on an external server.
 
-use test_servers::{EtcdCluster, PostgresServer, RedisServer, ZooKeeperEnsemble};
+use test_servers::{EtcdCluster, MySqlServer, PostgresServer, RedisServer, ZooKeeperEnsemble};
 
 use super::bench;
 use crate::support::traffic::{Traffic, redis_traffic};
@@ -62,4 +62,14 @@ fn postgres_client_stays_under_the_ceiling() {
     let backend = format!("postgres: {{ address: '{}', CEILING }}", server.url("postgres"));
     // PostgreSQL publishes its counters only once a second.
     catches_up("postgres-advisory-lock", &backend, 8, || (0, 0));
+}
+
+#[test]
+fn mysql_client_stays_under_the_ceiling() {
+    let server = MySqlServer::start(&[]);
+    let backend = format!("mysql: {{ address: '{}', CEILING }}", server.url());
+    catches_up("mysql-get-lock", &backend, 8, || {
+        let selects = server.ask("SHOW GLOBAL STATUS LIKE 'Com_select'").remove(0);
+        (selects.split('\t').next_back().unwrap().parse().unwrap(), 0)
+    });
 }

@@ -5,6 +5,7 @@ mod ceilings;
 mod credentials;
 mod limits;
 mod managed;
+mod mysql;
 mod proxies;
 mod tls;
 mod topologies;

@@ -1,5 +1,5 @@
-//! Added latency and network faults between clients and Sentinel, Cluster, ZooKeeper, etcd or
-//! PostgreSQL.
+//! Added latency and network faults between clients and Sentinel, Cluster, ZooKeeper, etcd,
+//! MySQL or PostgreSQL.
 
 use serde_json::Value;
 
@@ -63,6 +63,11 @@ fn network_faults_reach_zookeeper() {
 #[test]
 fn network_faults_reach_etcd() {
     every_network_fault_reaches("etcd-mutex");
+}
+
+#[test]
+fn network_faults_reach_mysql() {
+    every_network_fault_reaches("mysql-get-lock");
 }
 
 #[test]

@@ -1,5 +1,6 @@
 //! What a run shows, in a few sentences.
 
+mod application;
 mod drivers;
 mod gaps;
 
@@ -41,6 +42,9 @@ pub(super) fn conclusion(run: &RunResult, groups: &[Group<'_>], lang: Lang) -> V
         }
     }
     sentences.extend(preceding_faults(&faulted, lang).take(SENTENCES_MAX));
+    sentences.extend(application::mistakes(groups, lang));
+    sentences.extend(application::rejected_transactions(groups, lang));
+    sentences.extend(application::deadlocks(groups, lang));
     sentences.extend(gaps::missed_injections(groups, lang));
     sentences.extend(gaps::ended_sales(groups, lang));
     if let Some(settings) = Settings::of(&run.scenario) {
@@ -49,6 +53,7 @@ pub(super) fn conclusion(run: &RunResult, groups: &[Group<'_>], lang: Lang) -> V
         sentences.extend(gaps::unserved_load(groups, lang));
         if !run.partial {
             sentences.extend(speed(groups, lang));
+            sentences.extend(application::order_rates(groups, lang));
         }
     }
     sentences.extend(drivers::socket_cost(&healthy, lang));
@@ -75,7 +80,11 @@ fn preceding_faults(cells: &[&CellResult], lang: Lang) -> impl Iterator<Item = S
 }
 
 fn strategies(cells: &[&CellResult], lang: Lang) -> String {
-    lang.list(&cells.iter().map(|cell| cell.head.strategy_label()).unique().collect_vec())
+    // The violations of a caller's mistake are not those of its lock.
+    let name = |cell: &&CellResult| {
+        [cell.head.strategy_label()].into_iter().chain(cell.head.mistake()).join(" + ")
+    };
+    application::list(cells.iter().map(name).unique(), lang)
 }
 
 fn safety(when: &str, cells: &[&CellResult], lang: Lang) -> Option<String> {
@@ -110,7 +119,9 @@ fn safety(when: &str, cells: &[&CellResult], lang: Lang) -> Option<String> {
 }
 
 fn speed(groups: &[Group<'_>], lang: Lang) -> Vec<String> {
-    let ranked = groups.iter().filter_map(|group| Some((group, rank(&group.cells)?))).collect_vec();
+    // A sale in a database is compared by its orders instead.
+    let groups = groups.iter().filter(|it| !it.cells[0].head.has_database()).collect_vec();
+    let ranked = groups.iter().filter_map(|it| Some((*it, rank(&it.cells)?))).collect_vec();
     if ranked.is_empty() && groups.len() <= SENTENCES_MAX {
         return groups.iter().filter_map(|group| single_cell_speed(group, lang)).collect();
     }

@@ -55,7 +55,7 @@ impl RowOf<'_> {
         add("damage", count(cell.and_then(|c| c.damage)));
         let stale = cell.and_then(|c| c.stale_writes);
         add("stale_writes_accepted", count(stale.map(|stale| stale.accepted)));
-        add("stale_writes_rejected", count(stale.and_then(|stale| stale.rejected)));
+        add("stale_writes_rejected", count(cell.and_then(CellResult::fenced_off)));
         add("trials", cell.map(|c| c.trials.to_string()));
         for outcome in Outcome::ALL {
             let outcomes = cell.and_then(|c| c.outcomes.as_ref());

@@ -167,13 +167,20 @@ fn matrix(report: &Report<'_>, out: &mut dyn io::Write) -> io::Result<()> {
             lines.by_ref().take(rows.len()).try_for_each(|line| writeln!(out, "{line}"))?;
         }
     }
-    let legend = report.lang.pick(
-        "served/s includes business rejections and cache hits. \
-         Latency covers successful requests.\nRound trips are per acquisition. \
-         Counts cover all trials, with their warm-up.",
-        "处理请求/秒含业务拒绝和缓存命中。延迟只统计成功的请求。\n\
-         网络往返按每次加锁计。计数为所有轮次（含预热）之和。",
-    );
+    let legend = if report.run.cells.iter().all(|cell| cell.head.has_database()) {
+        report.lang.pick(
+            "Latency covers committed orders. Counts cover all trials, with their warm-up.",
+            "延迟只统计已提交的订单。计数为所有轮次（含预热）之和。",
+        )
+    } else {
+        report.lang.pick(
+            "served/s includes business rejections and cache hits. \
+             Latency covers successful requests.\nRound trips are per acquisition. \
+             Counts cover all trials, with their warm-up.",
+            "处理请求/秒含业务拒绝和缓存命中。延迟只统计成功的请求。\n\
+             网络往返按每次加锁计。计数为所有轮次（含预热）之和。",
+        )
+    };
     writeln!(out, "\n{legend}")?;
     if report.run.cells.iter().any(|cell| cell.head.load == "closed") {
         writeln!(

@@ -8,6 +8,8 @@ const TLS_HANDSHAKE: u8 = 22;
 const TLS_DATA: u8 = 23;
 /// The first two bytes of the codes with which a PostgreSQL client asks for encryption.
 const POSTGRES_NEGOTIATION: [u8; 2] = [0x04, 0xd2];
+/// The length and the sequence number of the packet with which a MySQL client asks for encryption.
+const MYSQL_TLS_REQUEST: (usize, u8) = (32, 1);
 /// The longest protocol line that Redis accepts.
 const LINE_MAX: usize = 64 << 10;
 
@@ -21,6 +23,8 @@ enum State {
     PostgresStartup,
     /// Counts queries and executions of statements.
     Postgres,
+    /// Counts commands, which are the packets with the sequence number 0.
+    MySql,
     /// Counts the data frames of gRPC.
     Http2,
     /// Counts TLS records, for a client that does its own encryption. Requests in the same record
@@ -43,6 +47,7 @@ impl Requests {
             Framing::Resp => (State::Redis(0), 0),
             Framing::ZooKeeper => (State::ZooKeeper, 0),
             Framing::Postgres => (State::PostgresStartup, 0),
+            Framing::MySql => (State::MySql, 0),
             Framing::Grpc => (State::Http2, HTTP2_PREFACE),
         };
         Self { state, header: Vec::new(), body }
@@ -91,6 +96,13 @@ impl State {
             (Self::Postgres, [kind, _, _, _, _]) => {
                 Some((number(&header[1..]).saturating_sub(4), b"QEF".contains(kind)))
             }
+            (Self::MySql, [low, middle, high, sequence]) => {
+                let length = number(&[*high, *middle, *low]);
+                if (length, *sequence) == MYSQL_TLS_REQUEST {
+                    *self = Self::Tls;
+                }
+                Some((length, *sequence == 0))
+            }
             (Self::Http2, [_, _, _, kind, _, _, _, _, _]) => {
                 let length = number(&header[..3]);
                 Some((length, *kind == 0 && length > 0))
@@ -137,6 +149,8 @@ mod tests {
             ("zookeepers://a", tls, 2),
             ("postgres://a", postgres, 3),
             ("postgres://a", &[&postgres[..8], tls].concat(), 2),
+            ("mysql://a", b"\x02\0\0\x01me\x04\0\0\0\x03\0\0\0\x01\0\0\0\x0e", 2),
+            ("mysql://a", &[&b"\x20\0\0\x01"[..], &[0; 32], tls].concat(), 2),
             ("etcd://a", &grpc.concat(), 1),
         ] {
             let framing = ServerAddress::new(url).protocol().unwrap().framing;

@@ -178,7 +178,7 @@ impl OrderStates {
         [file, order]: [i64; 2],
         action: Action,
         held: &Held,
-        session: &Session,
+        session: &mut Session,
     ) -> Result<Outcome, Outcome> {
         let deadline = Moment::now() + session.patience();
         let write = match session.guard() {
@@ -197,7 +197,7 @@ impl OrderStates {
                 return Ok(Outcome::Granted);
             }
             let change = [file, order, read.value, action.to()];
-            if session.write(held, write, &change).await?.applied {
+            if session.commit(held, write, &change).await?.applied {
                 return Ok(Outcome::Granted);
             }
             if Moment::now() >= deadline {
@@ -213,12 +213,12 @@ impl OrderStates {
         [file, order]: [i64; 2],
         action: Action,
         held: &Held,
-        session: &Session,
+        session: &mut Session,
     ) -> Result<Outcome, Outcome> {
         session.work(self.options.work.0).await;
         let [one, other] = action.from();
         let change = [file, order, one, other, action.to()];
-        let taken = session.write(held, &STEPS.atomic, &change).await?;
+        let taken = session.commit(held, &STEPS.atomic, &change).await?;
         Ok(if taken.applied { Outcome::Granted } else { Outcome::Refused })
     }
 }

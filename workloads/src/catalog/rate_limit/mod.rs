@@ -180,7 +180,7 @@ impl Workload for RateLimit {
 impl RateLimit {
     /// Checks, works and admits, retrying after a conflict. `Ok` and `Err` both hold the
     /// operation's outcome; `Err` means that a resource access ended it early.
-    async fn admit(&self, op: &Op, held: &Held, session: &Session) -> Result<Outcome, Outcome> {
+    async fn admit(&self, op: &Op, held: &Held, session: &mut Session) -> Result<Outcome, Outcome> {
         let deadline = Moment::now() + session.patience();
         let steps = self.steps();
         let user = self.step_args(op);
@@ -200,7 +200,7 @@ impl RateLimit {
             }
             let [user, limit, window] = user;
             let decision = [user, limit, window, seen.value, seen.round];
-            if session.write(held, write, &decision).await?.applied {
+            if session.commit(held, write, &decision).await?.applied {
                 return Ok(Outcome::Granted);
             }
             if Moment::now() >= deadline {
@@ -215,10 +215,10 @@ impl RateLimit {
         &self,
         op: &Op,
         held: &Held,
-        session: &Session,
+        session: &mut Session,
     ) -> Result<Outcome, Outcome> {
         session.work(self.options.work.0).await;
-        let decided = session.write(held, &self.steps().atomic, &self.step_args(op)).await?;
+        let decided = session.commit(held, &self.steps().atomic, &self.step_args(op)).await?;
         Ok(if decided.applied { Outcome::Granted } else { Outcome::Refused })
     }
 

@@ -67,10 +67,11 @@ impl Layout {
         self.stock / count + u32::from(segment < self.stock % count)
     }
 
-    pub(super) fn name(&self, key: u32) -> String {
+    /// The name of the stock of `key` in one round of the sale.
+    pub(super) fn name(&self, key: u32, round: u32) -> String {
         match self.locate(key) {
-            (item, _, 1) => format!("item {item}"),
-            (item, segment, _) => format!("item {item}, segment {segment}"),
+            (item, _, 1) => format!("item {item}, round {round}"),
+            (item, segment, _) => format!("item {item}, segment {segment}, round {round}"),
         }
     }
 }

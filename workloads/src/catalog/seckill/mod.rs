@@ -10,7 +10,8 @@ use results::history::trial::Check;
 use serde_json::{Value, json};
 use strategies::clock::Moment;
 use strategies::options;
-use strategies::strategy::OptionError;
+use strategies::sql::dialect::Dialect;
+use strategies::strategy::{BackendKind, OptionError};
 
 use crate::keys::{KeyPicker, random_fraction};
 use crate::op::{Attempt, Op};
@@ -21,8 +22,10 @@ use crate::session::{Held, Session, Standing};
 use crate::workload::{Entry, Pick, Workload};
 
 mod layout;
+mod purchase;
 mod sale;
 mod settings;
+mod tables;
 
 use layout::Layout;
 use sale::STEPS;
@@ -60,6 +63,18 @@ By design, the resource does not validate writes unless a guard is set:
 | `cas` | accepted only if the stock is unchanged; otherwise the buyer retries from step 3 until `acquire-timeout` (then **denied**) |
 | `atomic` | steps 3, 5 and 6 run as one script after the work; it sells a unit if one is left and the order is new, otherwise **refused** |
 
+**In a database.** With `store: mysql` or `store: postgres`, stock and orders are rows in two tables that lockbench creates for
+each trial and then drops. Each worker has its own connection. Steps 3 to 6 are one transaction, `BEGIN`, `SELECT`, `UPDATE`,
+`INSERT`, `COMMIT`, which ends before the release. A row lock on the same database shares it, and the commit releases that
+lock. A transaction that the server rejects is an **error**, and a commit without a reply is **unknown**.
+
+| guard | update in SQL |
+|---|---|
+| `none` | `SET stock = ?`, with the observed stock minus one |
+| `fence` | `… WHERE token <= ?`; before its transaction, a holder stores its token in the row |
+| `cas` | `… WHERE version = ?`; after a conflict the buyer starts a new transaction |
+| `atomic` | `SET stock = stock - 1 WHERE stock > 0`, without a read and after the work; a unique key rejects a duplicate order |
+
 **Retries and duplicates.** A denied buyer retries after `retry-pause`, up to `retries` times; each retry is a separate
 operation with its own start time. The fraction `duplicates` of buyers submit their order twice: concurrently on another
 worker under open-loop load, or back to back under closed-loop load. Both submissions use the arrival number as the order ID.
@@ -88,6 +103,8 @@ pre-check.
 | `retries` | `0` | maximum retries by a buyer who fails to acquire the lock |
 | `retry-pause` | `50ms` | delay before each retry |
 | `duplicates` | `0` | fraction of buyers who submit their order twice, from 0 to 1 |
+| `store` | `redis` | where stock and orders are kept: `redis`, `mysql` or `postgres` |
+| `isolation` | the server's | `read-committed`, `repeatable-read` or `serializable`, for a SQL store |
 ";
 
 /// A seed salt that makes the choice of duplicate submissions independent of all other random
@@ -97,13 +114,6 @@ const DUPLICATE_SALT: u64 = 0x636c_6963_6b73;
 struct Seckill {
     options: Options,
     layout: Layout,
-}
-
-/// The buyer's order number. It equals the number of the request that the load generated
-/// (`arrival`), so retries and duplicate submissions share it. That number is below 2^63, so it
-/// fits an `i64`.
-fn order_of(op: &Op) -> i64 {
-    i64::try_from(op.arrival).unwrap_or(i64::MAX)
 }
 
 fn build(block: &Value) -> Result<Box<dyn Workload>, OptionError> {
@@ -117,6 +127,10 @@ fn build(block: &Value) -> Result<Box<dyn Workload>, OptionError> {
             message: format!("{} is out of range: use a number from 0 to 1", options.duplicates),
         });
     }
+    if options.isolation.is_some() && options.store.dialect().is_none() {
+        let message = "only a SQL store has an isolation level: set store to mysql or postgres";
+        return Err(OptionError { path: "isolation".into(), message: message.into() });
+    }
     Ok(Box::new(Seckill { layout: Layout::new(&options)?, options }))
 }
 
@@ -127,7 +141,16 @@ impl Workload for Seckill {
     }
 
     fn exposed(&self) -> Value {
-        json!({ "items": 1, "stock": 20, "work": "2ms", "rounds": "unlimited", "retries": 0, "duplicates": 0.0 })
+        let mut exposed = json!({
+            "items": 1, "stock": 20, "work": "2ms", "rounds": "unlimited", "retries": 0, "duplicates": 0.0
+        });
+        if self.database().is_some() {
+            // A stricter level would protect the stock without a lock. Commits may be slow, so the
+            // stock is small enough to sell out.
+            exposed["isolation"] = json!("read-committed");
+            (exposed["store"], exposed["stock"]) = (json!(self.options.store), json!(5));
+        }
+        exposed
     }
 
     fn keys(&self, _workers: u32) -> u32 {
@@ -149,11 +172,21 @@ impl Workload for Seckill {
         self.options.work.0
     }
 
+    fn database(&self) -> Option<BackendKind> {
+        self.options.store.dialect().map(Dialect::backend)
+    }
+
     async fn prepare(&self, setup: &RegisterSetup) -> Result<(), RegisterError> {
+        if self.database().is_some() {
+            return tables::create(setup).await;
+        }
         ledger::open(setup, &STEPS.all()).await
     }
 
     async fn operate(&self, op: &Op, session: &mut Session) -> Outcome {
+        if self.database().is_some() {
+            return Box::pin(purchase::buy(&self.options, &self.layout, op, session)).await;
+        }
         let rounds = self.options.rounds.0.unwrap_or(0);
         let args = [op.key, rounds, self.layout.stock(op.key)].map(i64::from);
         let precheck = match session.look(op, &STEPS.precheck, &args).await {
@@ -167,7 +200,7 @@ impl Workload for Seckill {
             Ok(held) => held,
             Err(outcome) => return outcome,
         };
-        let pool = [i64::from(op.key), precheck.round, order_of(op)];
+        let pool = [i64::from(op.key), precheck.round, op.order()];
         let bought = match session.guard() {
             Guard::Atomic => self.buy_atomically(pool, &held, session).await,
             _ => self.buy(pool, &held, session).await,
@@ -181,12 +214,18 @@ impl Workload for Seckill {
         setup: &RegisterSetup,
         keys: &[u32],
     ) -> Result<Aftermath, RegisterError> {
-        let pools = sale::pools(setup, &self.layout, keys).await?;
+        let pools = match self.database() {
+            Some(_) => tables::pools(setup, &self.layout).await?,
+            None => sale::pools(setup, &self.layout, keys).await?,
+        };
         Ok(Aftermath { pools: Some(pools), ..Aftermath::default() })
     }
 
     async fn clear_keys(&self, setup: &RegisterSetup, keys: &[u32]) -> Result<(), RegisterError> {
-        sale::clear(setup, keys).await
+        match self.database() {
+            Some(_) => tables::drop(setup).await,
+            None => sale::clear(setup, keys).await,
+        }
     }
 
     fn doubles(&self, arrival: u64, seed: u64) -> bool {
@@ -221,7 +260,7 @@ impl Seckill {
         &self,
         pool: [i64; 3],
         held: &Held,
-        session: &Session,
+        session: &mut Session,
     ) -> Result<Outcome, Outcome> {
         let [item, round, order] = pool;
         let deadline = Moment::now() + session.patience();
@@ -239,7 +278,7 @@ impl Seckill {
                 session.leave(held, &STEPS.leave, &pool).await;
                 return Ok(Outcome::Granted);
             }
-            if session.write(held, write, &[item, round, order, seen]).await?.applied {
+            if session.commit(held, write, &[item, round, order, seen]).await?.applied {
                 return Ok(Outcome::Granted);
             }
             if Moment::now() >= deadline {
@@ -254,10 +293,10 @@ impl Seckill {
         &self,
         pool: [i64; 3],
         held: &Held,
-        session: &Session,
+        session: &mut Session,
     ) -> Result<Outcome, Outcome> {
         session.work(self.options.work.0).await;
-        let taken = session.write(held, &STEPS.atomic, &pool).await?;
+        let taken = session.commit(held, &STEPS.atomic, &pool).await?;
         Ok(if taken.applied { Outcome::Granted } else { Outcome::Refused })
     }
 }

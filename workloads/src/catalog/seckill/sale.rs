@@ -184,7 +184,7 @@ fn pool((item, round): (u32, u32), (stock, orders, notes): Replies, layout: &Lay
     let (takings, orders) = orders.iter().filter_map(|order| parse_order(order)).unzip();
     let micros = |note: &str| notes.get(note).and_then(|text| text.parse::<u64>().ok());
     Pool {
-        name: format!("{}, round {round}", layout.name(item)),
+        name: layout.name(item, round),
         key: item,
         initial: i64::from(layout.stock(item)),
         remaining: stock.unwrap_or(0),

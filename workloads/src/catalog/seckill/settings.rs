@@ -6,6 +6,7 @@ use results::workload::segments::Segments;
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::de::{self, Deserializer, Visitor};
 use serde::{Deserialize, Serialize, Serializer};
+use strategies::sql::dialect::{Dialect, Isolation};
 use strategies::units::Period;
 
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
@@ -35,6 +36,39 @@ pub(super) struct Options {
     /// Fraction of buyers who submit their order twice, from 0 to 1.
     #[schemars(range(min = 0, max = 1))]
     pub(super) duplicates: f64,
+    /// Where stock and orders are kept. Default: `redis`.
+    #[serde(skip_serializing_if = "Store::is_redis")]
+    pub(super) store: Store,
+    /// Isolation level of the transactions in a SQL store. Default: that of the server.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) isolation: Option<Isolation>,
+}
+
+/// Where stock and orders are kept.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "lowercase")]
+pub(super) enum Store {
+    /// In keys of the resource store, `backends.witness`.
+    Redis,
+    /// In tables of `backends.mysql`.
+    MySql,
+    /// In tables of `backends.postgres`.
+    Postgres,
+}
+
+impl Store {
+    #[allow(clippy::trivially_copy_pass_by_ref, reason = "serde passes a reference")]
+    fn is_redis(&self) -> bool {
+        *self == Self::Redis
+    }
+
+    pub(super) const fn dialect(self) -> Option<Dialect> {
+        match self {
+            Self::Redis => None,
+            Self::MySql => Some(Dialect::MySql),
+            Self::Postgres => Some(Dialect::Postgres),
+        }
+    }
 }
 
 /// How buyers choose an item.
@@ -59,6 +93,8 @@ impl Default for Options {
             retries: 0,
             retry_pause: Period::millis(50),
             duplicates: 0.0,
+            store: Store::Redis,
+            isolation: None,
         }
     }
 }

@@ -29,7 +29,7 @@ use order::Order;
 
 pub(super) static ENTRY: Entry = Entry {
     name: "transfer",
-    summary: "money transfers between two banks, under two locks acquired in key order",
+    summary: "money transfers between two banks, under two locks, which can deadlock",
     page: PAGE,
     schema: options::schema::<Options>,
     build,
@@ -40,7 +40,7 @@ Each operation transfers an amount from 1 to 10 between two banks, each a separa
 even-numbered accounts and the other the odd-numbered ones. The arrival determines the payer; the payee and the amount are
 fixed per operation. The account number is the lock key.
 
-1. **Lock** both accounts, lower number first to avoid deadlock, waiting up to `acquire-timeout` for each. On timeout,
+1. **Lock** both accounts, in the order `lock-order`, waiting up to `acquire-timeout` for each. On timeout,
    release any lock held: **denied**.
 2. **Read** both balances. If funds are insufficient, release both locks: **refused**.
 3. **Work** for `work`.
@@ -71,10 +71,16 @@ evaluated per lock.
 `transfers` in run.json reports the number of transfers, overwrites (`overwritten`), half-complete transfers (`torn`), and
 the amount missing from the total.
 
+**Deadlocks.** With `lock-order: as-given` the payer is locked first, so transfers in opposite directions wait for each other.
+The report counts these cycles, and says how long they lasted and what ended them: the server's detection, an acquire
+timeout, or the expiry of a lease. A deadlock is not a violation, but a client that continues after its lease has expired
+causes one.
+
 | option | default | meaning |
 |---|---|---|
 | `accounts` | `8` | number of accounts, at least 2, each with its own lock |
 | `work` | `1ms` | work time under the locks |
+| `lock-order` | `ascending` | `ascending` locks the lower account number first, which cannot deadlock; `as-given` locks the payer first |
 ";
 
 #[derive(Debug, Clone, Copy, Serialize, Deserialize, JsonSchema)]
@@ -85,11 +91,24 @@ struct Options {
     accounts: u32,
     /// Work time under the locks.
     work: Period,
+    /// The order in which the two accounts are locked. Default: `ascending`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    lock_order: Option<LockOrder>,
+}
+
+/// The order in which the two accounts are locked.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+enum LockOrder {
+    /// The lower number first, which cannot deadlock.
+    Ascending,
+    /// The payer first.
+    AsGiven,
 }
 
 impl Default for Options {
     fn default() -> Self {
-        Self { accounts: 8, work: Period::millis(1) }
+        Self { accounts: 8, work: Period::millis(1), lock_order: None }
     }
 }
 
@@ -136,12 +155,15 @@ impl Workload for Transfer {
 
     async fn operate(&self, op: &Op, session: &mut Session) -> Outcome {
         let order = Order::of(op, self.options.accounts);
-        let [lower, higher] = order.lock_order();
-        let first = match session.acquire_key(op, lower).await {
+        let keys = match self.options.lock_order {
+            Some(LockOrder::AsGiven) => [order.payer, order.receiver],
+            Some(LockOrder::Ascending) | None => order.lock_order(),
+        };
+        let first = match session.acquire_key(op, keys[0]).await {
             Ok(held) => held,
             Err(outcome) => return outcome,
         };
-        let second = match session.acquire_key(op, higher).await {
+        let second = match session.acquire_key(op, keys[1]).await {
             Ok(held) => held,
             Err(outcome) => {
                 session.release(first).await;
@@ -149,7 +171,7 @@ impl Workload for Transfer {
             }
         };
         let [payer, receiver] =
-            if lower == order.payer { [&first, &second] } else { [&second, &first] };
+            if keys[0] == order.payer { [&first, &second] } else { [&second, &first] };
         let locked = LockedTransfer { order, payer, receiver };
         let moved = match session.guard() {
             Guard::Cas => self.put_with_cas(&locked, session).await,
@@ -217,7 +239,7 @@ impl Transfer {
     async fn put(
         &self,
         locked: &LockedTransfer<'_>,
-        session: &Session,
+        session: &mut Session,
     ) -> Result<Outcome, Outcome> {
         let LockedTransfer { order, payer, receiver } = locked;
         let payer_balance = session.read(payer, &STEPS.read, &location(order.payer)).await?.value;
@@ -227,13 +249,13 @@ impl Transfer {
             return Ok(ended);
         }
         let debit = change(order.payer, payer_balance, -order.amount);
-        session.write(payer, &STEPS.put, &debit).await?;
+        session.commit(payer, &STEPS.put, &debit).await?;
         if locked.check(session) == Standing::Gone {
             session.leave(receiver, &STEPS.leave, &location(order.receiver)).await;
             return Ok(Outcome::Unknown);
         }
         let credit = change(order.receiver, receiver_balance, order.amount);
-        let written = session.write(receiver, &STEPS.put, &credit).await;
+        let written = session.commit(receiver, &STEPS.put, &credit).await;
         // The payer is already debited, so the operation has taken effect even if the credit
         // failed.
         Ok(written.map_or(Outcome::Unknown, |_| Outcome::Granted))
@@ -243,7 +265,7 @@ impl Transfer {
     async fn put_with_cas(
         &self,
         locked: &LockedTransfer<'_>,
-        session: &Session,
+        session: &mut Session,
     ) -> Result<Outcome, Outcome> {
         let LockedTransfer { order, payer, .. } = locked;
         let deadline = Moment::now() + session.patience();
@@ -254,7 +276,7 @@ impl Transfer {
                 return Ok(ended);
             }
             let debit = change(order.payer, payer_balance, -order.amount);
-            if session.write(payer, &STEPS.cas, &debit).await?.applied {
+            if session.commit(payer, &STEPS.cas, &debit).await?.applied {
                 break;
             }
             if Moment::now() >= deadline {
@@ -291,7 +313,7 @@ impl Transfer {
 /// Reads and writes the receiver's balance, retrying until there is no conflict.
 async fn credit_with_cas(
     locked: &LockedTransfer<'_>,
-    session: &Session,
+    session: &mut Session,
 ) -> Result<Outcome, Outcome> {
     let LockedTransfer { order, receiver, .. } = locked;
     loop {
@@ -302,7 +324,7 @@ async fn credit_with_cas(
             return Ok(Outcome::Unknown);
         }
         let credit = change(order.receiver, receiver_balance, order.amount);
-        if session.write(receiver, &STEPS.cas, &credit).await?.applied {
+        if session.commit(receiver, &STEPS.cas, &credit).await?.applied {
             return Ok(Outcome::Granted);
         }
     }

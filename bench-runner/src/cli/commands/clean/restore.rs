@@ -9,6 +9,7 @@ use strategies::catalog::roster;
 use strategies::strategy::{BackendKind, ServerAddress};
 
 use crate::fleet::protocol::FaultOrder;
+use crate::plan::kinds;
 use crate::plan::{Backends, Ceiling, Cell, Control, Keep, Plan, RedisBackend, ServiceBackend};
 use crate::run::cleanup::external_servers;
 use crate::scenario::Scenario;
@@ -66,8 +67,10 @@ fn cell(saved: &Value, known: &[ServerAddress]) -> Result<Cell> {
     let faults: Vec<FaultOrder> = field(saved, "faults")?;
     cell.faults = faults.into_iter().map(FaultOrder::resolve).try_collect()?;
     cell.needs = match field(&cell.head.options["strategy"], "backend")? {
-        Some(home) => vec![home],
-        None => roster::find(&cell.strategy.name).map(|it| it.needs.to_vec()).unwrap_or_default(),
+        Some(home) => vec![kinds::named(home)?],
+        None => {
+            roster::find(&cell.strategy.name).map(|it| it.backends().to_vec()).unwrap_or_default()
+        }
     };
     cell.backends = saved.get("backends").map(|it| backends(it, known)).transpose()?;
     Ok(cell)
@@ -88,7 +91,7 @@ fn backends(saved: &Value, known: &[ServerAddress]) -> Result<Backends> {
         };
         let disposable = server["disposable"] == true;
         let redis = RedisBackend::Address { address: address.clone(), disposable, ceiling };
-        match BackendKind::deserialize(Value::from(name))? {
+        match kinds::named(name)? {
             BackendKind::Redis => backends.redis = Some(redis),
             BackendKind::RedisQuorum => backends.redis_quorum.push(redis),
             BackendKind::Witness => backends.witness = redis,

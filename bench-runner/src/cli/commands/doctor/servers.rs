@@ -53,7 +53,7 @@ async fn check(variant: &str, plan: &Plan) -> Result<bool> {
                 "skipped",
                 &format!(
                     "{}: only a run with --allow-exec uses its `binary` or `config`",
-                    kind.name()
+                    kind.backend_name()
                 ),
             )?;
             continue;

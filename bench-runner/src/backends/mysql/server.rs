@@ -1,0 +1,224 @@
+//! Inspection and cleanup of a managed or external MySQL server.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use anyhow::{Context as _, Result, ensure};
+use async_trait::async_trait;
+use itertools::Itertools as _;
+use results::history::aftermath::Leftover;
+use strategies::clock::Moment;
+use strategies::lock::LockError;
+use strategies::net::address::split_host;
+use strategies::sql::connection::{ConnectionError, Reply, connect};
+use strategies::sql::names::{kind_of_table, plain};
+use strategies::sql::session::SqlSession;
+use strategies::strategy::{BackendKind, Endpoints, ServerAddress};
+use tokio::time::{sleep, timeout};
+
+use super::managed::{ManagedServer, SERVER};
+use super::preflight::{self, TIMEOUT};
+use crate::backends::backend::{Backend, Counters, ReadOverhead, Snapshot};
+use crate::backends::lock_objects::LockObjects;
+use crate::backends::own_server::OwnServer;
+use crate::backends::server_info::ServerInfo;
+use crate::backends::service;
+use crate::backends::tables::{self, Tables};
+use crate::failure::Failure;
+use crate::network::links::AgentLinks;
+use crate::os::local_ports;
+use crate::os::process::{Process, cpu_us};
+use crate::plan::Plan;
+
+const STATUS: &str = "SHOW GLOBAL STATUS WHERE Variable_name IN \
+    ('Questions', 'Bytes_received', 'Bytes_sent', 'Innodb_data_fsyncs')";
+
+/// The other sessions of a managed server, with their `host:port`.
+const SESSIONS: &str = "SELECT id, host FROM information_schema.processlist \
+    WHERE user = 'root' AND id <> CONNECTION_ID()";
+
+/// A server that passed the preflight.
+#[derive(Debug)]
+pub(super) struct MySqlServer {
+    address: ServerAddress,
+    /// Its process, if it is managed.
+    pub(super) own: Option<ManagedServer>,
+    pub(super) info: ServerInfo,
+    pub(super) session: SqlSession,
+    overhead: ReadOverhead,
+}
+
+impl MySqlServer {
+    pub(super) async fn connect(address: &ServerAddress) -> Result<Self, Failure> {
+        Ok(Self {
+            info: preflight::describe(address).await?,
+            address: address.clone(),
+            own: None,
+            session: SqlSession::new(address, TIMEOUT).map_err(Failure::environment)?,
+            overhead: ReadOverhead::NONE,
+        })
+    }
+
+    /// Runs a `statement` that may safely run twice.
+    async fn ask(&self, statement: &str) -> Result<Reply> {
+        let reply = match self.session.query(statement).await {
+            // Only a request shows that a restart or an idle timeout has closed the connection.
+            Err(error) if matches!(error.error, LockError::Lost { .. }) => {
+                self.session.query(statement).await
+            }
+            reply => reply,
+        };
+        reply.with_context(|| format!("{} failed", self.place()))
+    }
+
+    /// The named locks among `objects` that are held, and the sessions that hold them.
+    async fn held(&self, objects: LockObjects<'_>) -> Result<Vec<(String, u64)>> {
+        let mut held = Vec::new();
+        for mut names in objects.batches() {
+            names.retain(|it| kind_of_table(it).is_none() && plain(it) == *it);
+            if names.is_empty() {
+                continue;
+            }
+            let holders = names.iter().map(|it| format!("IS_USED_LOCK('{it}') AS h")).join(", ");
+            let holders = self.ask(&format!("SELECT {holders}")).await?.rows.into_iter().flatten();
+            held.extend(
+                names.into_iter().zip(holders).filter_map(|it| Some((it.0, it.1.parse().ok()?))),
+            );
+        }
+        Ok(held)
+    }
+
+    /// Asks the server to end the session `id`, which may have ended already.
+    async fn kill(&self, id: u64) {
+        let _ = self.ask(&format!("KILL {id}")).await;
+    }
+
+    /// Ends the other sessions whose client port is `selected`, and returns their number once they
+    /// are gone.
+    async fn end_sessions_from(&self, selected: impl Fn(u16) -> bool) -> Result<usize> {
+        let list = async || {
+            let rows = self.ask(SESSIONS).await?.values::<String, 2>().unwrap_or_default();
+            let own = rows.iter().filter(|[_, host]| split_host(host).1.is_some_and(&selected));
+            anyhow::Ok(own.filter_map(|[id, _]| id.parse().ok()).collect::<BTreeSet<u64>>())
+        };
+        let (ids, deadline) = (list().await?, Moment::now() + TIMEOUT);
+        for id in &ids {
+            self.kill(*id).await;
+        }
+        while !ids.is_empty() && !list().await?.is_disjoint(&ids) {
+            ensure!(Moment::now() < deadline, "{}: killed sessions do not end", self.place());
+            sleep(Duration::from_millis(2)).await;
+        }
+        Ok(ids.len())
+    }
+
+    async fn read_counters(&mut self) -> Option<Counters> {
+        let process = self.own.as_ref()?.pid();
+        let rows = self.ask(STATUS).await.ok()?.values::<String, 2>()?;
+        let value = |name: &str| rows.iter().find(|it| it[0] == name)?[1].parse::<u64>().ok();
+        let counters = Counters {
+            process,
+            commands: value("Questions")?,
+            bytes: value("Bytes_received").zip(value("Bytes_sent")).map(|it| it.0 + it.1),
+            cpu_us: cpu_us(process),
+            syncs: value("Innodb_data_fsyncs"),
+            ..Counters::default()
+        };
+        Some(self.overhead.deduct(counters, 0))
+    }
+}
+
+#[async_trait(?Send)]
+impl Backend for MySqlServer {
+    fn kind(&self) -> BackendKind {
+        BackendKind::MYSQL
+    }
+
+    fn infos(&self) -> BTreeMap<String, ServerInfo> {
+        [(SERVER.to_owned(), self.info.clone())].into()
+    }
+
+    fn enter(&self, endpoints: &mut Endpoints, links: Option<AgentLinks<'_>>) {
+        endpoints.services.insert(self.kind(), AgentLinks::route(links, &self.address));
+    }
+
+    fn nodes(&self) -> Vec<(String, ServerAddress)> {
+        service::nodes(self.kind(), &self.address)
+    }
+
+    async fn check_connection_limit(&mut self, plan: &Plan) -> Result<(), Failure> {
+        let refuse = |it| preflight::refuse(&self.address, it);
+        let warnings = preflight::check_connection_limit(&self.session, plan).await;
+        self.info.warnings.extend(warnings.map_err(refuse)?);
+        tables::check_permissions(&self.address, plan, self.kind()).await.map_err(refuse)
+    }
+
+    async fn company(&mut self) -> Vec<String> {
+        service::unknown_company(self.kind(), self.info.managed)
+    }
+
+    async fn refresh(&mut self) -> Result<()> {
+        if self.info.managed {
+            self.end_sessions_from(|_| true).await?;
+        }
+        Ok(())
+    }
+
+    async fn count(&mut self, objects: LockObjects<'_>) -> Result<u64> {
+        let rows = Tables::of(&self.address, objects)?.count().await?;
+        Ok(self.held(objects).await?.len() as u64 + rows)
+    }
+
+    /// A named lock cannot be revoked, so this ends its session. Only this run's sessions hold
+    /// these locks.
+    async fn delete(&mut self, objects: LockObjects<'_>) -> Result<u64> {
+        let held = self.held(objects).await?;
+        for id in held.iter().map(|it| it.1).unique() {
+            self.kill(id).await;
+        }
+        Ok(held.len() as u64 + Tables::of(&self.address, objects)?.drop().await?)
+    }
+
+    async fn leftovers(
+        &mut self,
+        objects: LockObjects<'_>,
+        patience: Duration,
+    ) -> Result<Vec<Leftover>> {
+        let (tables, prefix) =
+            (Tables::of(&self.address, objects)?, format!("{}:", objects.prefix));
+        service::wait_for_sessions(patience, async || {
+            let held = self.held(objects).await?.into_iter();
+            let held =
+                held.map(|it| Leftover { name: it.0.replace(&prefix, ""), expires_in_ms: None });
+            Ok(held.chain(tables.held().await?).collect())
+        })
+        .await
+    }
+
+    async fn counters(&mut self) -> Snapshot {
+        [(SERVER.to_owned(), self.read_counters().await)].into()
+    }
+
+    async fn silent(&mut self) -> Vec<String> {
+        // An error reply counts as a response.
+        match timeout(TIMEOUT, connect(&self.address)).await {
+            Ok(Ok(_) | Err(ConnectionError::Server { .. })) => Vec::new(),
+            _ => vec![SERVER.to_owned()],
+        }
+    }
+
+    fn place(&self) -> String {
+        format!("mysql at {}", self.address.hosts().join(","))
+    }
+
+    fn own_server(&mut self, name: &str) -> Option<&mut dyn OwnServer> {
+        Some(self.own.as_mut().filter(|_| name == SERVER)?)
+    }
+
+    async fn expire_sessions(&self, _: Process, own: &BTreeSet<(u16, u16)>) -> Result<usize> {
+        let port = self.address.hosts().find_map(|it| split_host(it).1);
+        let Some(port) = port.filter(|_| self.info.managed) else { return Ok(0) };
+        let ports = local_ports::select(port, own);
+        self.end_sessions_from(|it| ports.contains(&it)).await
+    }
+}

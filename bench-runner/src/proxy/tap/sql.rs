@@ -1,0 +1,52 @@
+//! Recognises the statements and errors of MySQL and PostgreSQL in traffic that is not RESP. A login
+//! is neither, so it is never shown.
+
+/// The payload of `bytes`, if they are exactly one MySQL packet with this `sequence` number.
+fn mysql(bytes: &[u8], sequence: u8) -> Option<&[u8]> {
+    let (&[low, middle, high, number], payload) = bytes.split_first_chunk()?;
+    let length = usize::try_from(u32::from_le_bytes([low, middle, high, 0])).ok()?;
+    (number == sequence && length == payload.len()).then_some(payload)
+}
+
+/// The payload of the first PostgreSQL message in `bytes`, if that is of this `kind`.
+fn postgres(bytes: &[u8], kind: u8) -> Option<&[u8]> {
+    let (length, rest) = bytes.strip_prefix(&[kind])?.split_first_chunk()?;
+    rest.get(..usize::try_from(u32::from_be_bytes(*length)).ok()?.checked_sub(4)?)
+}
+
+/// The text of a request that is one plain query.
+pub(super) fn statement(bytes: &[u8]) -> Option<&str> {
+    // A MySQL 8 client may put an empty list of attributes before the text.
+    let of_mysql = mysql(bytes, 0).and_then(|it| it.strip_prefix(&[3]));
+    let of_mysql = of_mysql.map(|it| it.strip_prefix(&[0, 1]).unwrap_or(it));
+    str::from_utf8(of_mysql.or_else(|| postgres(bytes, b'Q')?.strip_suffix(&[0]))?).ok()
+}
+
+/// The message of a reply that is an error.
+pub(super) fn error(bytes: &[u8]) -> Option<&str> {
+    // The error number and the SQLSTATE come first.
+    let of_mysql = mysql(bytes, 1).and_then(|it| it.strip_prefix(&[0xff])?.get(8..));
+    let of_postgres =
+        || postgres(bytes, b'E')?.split(|it| *it == 0).find_map(|it| it.strip_prefix(b"M"));
+    str::from_utf8(of_mysql.or_else(of_postgres)?).ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn statements_and_errors_are_recognised_and_logins_are_not() {
+        for request in
+            [&b"\x05\0\0\0\x03DO 0"[..], b"\x07\0\0\0\x03\0\x01DO 0", b"Q\0\0\0\x09DO 0\0"]
+        {
+            assert_eq!(statement(request), Some("DO 0"));
+        }
+        for other in [&b"\x05\0\0\x01\x03hush"[..], b"p\0\0\0\x09hush\0", b"Q\0\0\0\x02", b""] {
+            assert_eq!((statement(other), error(other)), (None, None));
+        }
+        for reply in [&b"\x0b\0\0\x01\xff\xb5\x04#HY000no"[..], b"E\0\0\0\x0cSx\0Mno\0\0Z"] {
+            assert_eq!(error(reply), Some("no"));
+        }
+    }
+}

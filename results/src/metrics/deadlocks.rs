@@ -1,0 +1,171 @@
+//! Deadlocks between operations that hold one lock and wait for another.
+//!
+//! A deadlock begins when a wait closes a cycle of such operations, and lasts until the first of
+//! their waits ends.
+
+use std::collections::HashMap;
+
+use serde::{Deserialize, Serialize};
+
+use crate::analysis::checker::History;
+use crate::analysis::window::Window;
+use crate::history::event::{Nanos, OpId, flags};
+use crate::history::hold::Hold;
+use crate::stats::median::median;
+
+/// The deadlocks that began in the window of one trial.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize)]
+pub(crate) struct Deadlocks {
+    /// Ended by the server, which rejected an acquire.
+    pub(crate) detected: u64,
+    /// Ended by an acquire timeout.
+    pub(crate) timed_out: u64,
+    /// Ended by the expiry of a lease.
+    pub(crate) expired: u64,
+    /// Ended by another error, or by the end of the trial.
+    pub(crate) other: u64,
+    /// Their median duration in microseconds.
+    pub(crate) median_us: Option<f64>,
+    /// The share of the window in which at least one existed.
+    pub(crate) share: f64,
+}
+
+/// How a wait ended.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum End {
+    Granted,
+    Rejected,
+    TimedOut,
+    Failed,
+}
+
+/// An operation's wait for the key `awaited` during its `hold`.
+struct NestedWait<'a> {
+    hold: &'a Hold,
+    awaited: u32,
+    from: Nanos,
+    to: Nanos,
+    end: End,
+}
+
+/// The waits of operations that already held a lock, by their start.
+fn nested_waits(history: &History) -> Vec<NestedWait<'_>> {
+    let mut first: HashMap<OpId, &Hold> = HashMap::new();
+    for hold in &history.holds {
+        let known = first.entry(hold.op).or_insert(hold);
+        if hold.start < known.start {
+            *known = hold;
+        }
+    }
+    let granted =
+        history.holds.iter().map(|it| (it.op, it.key, it.wait_start(), it.start, End::Granted));
+    let others = history.waits.iter().map(|it| {
+        let end = match it.flags {
+            flags if flags & flags::ABORTED != 0 => End::Rejected,
+            flags if it.perhaps || flags & flags::ACQUIRE_FAILED != 0 => End::Failed,
+            _ => End::TimedOut,
+        };
+        (it.op, it.key, it.from, it.to, end)
+    });
+    let nested = granted.chain(others).filter_map(|(op, awaited, from, to, end)| {
+        let hold = first.get(&op).filter(|it| it.key != awaited)?;
+        Some(NestedWait { hold, awaited, from, to, end })
+    });
+    let mut nested: Vec<_> = nested.collect();
+    nested.sort_unstable_by_key(|it| it.from);
+    nested
+}
+
+/// The cycle that `wait` closes, if any. `by_held` has the latest wait of the holder of each key.
+fn cycle<'a>(
+    wait: &'a NestedWait<'a>,
+    by_held: &HashMap<u32, &'a NestedWait<'a>>,
+) -> Option<Vec<&'a NestedWait<'a>>> {
+    let (mut members, mut key) = (vec![wait], wait.awaited);
+    while key != wait.hold.key {
+        let next = by_held.get(&key).filter(|it| it.to > wait.from)?;
+        // Waiting behind an existing deadlock does not make a new one.
+        if members.iter().any(|it| it.hold.key == key) {
+            return None;
+        }
+        members.push(next);
+        key = next.awaited;
+    }
+    Some(members)
+}
+
+impl Deadlocks {
+    pub(crate) fn of(history: &History, window: Window) -> Self {
+        let waits = nested_waits(history);
+        let (mut found, mut by_held) = (Self::default(), HashMap::new());
+        let (mut lengths, mut covered, mut covered_until) = (Vec::new(), 0, 0);
+        for wait in &waits {
+            by_held.insert(wait.hold.key, wait);
+            let Some(members) = cycle(wait, &by_held) else { continue };
+            let until = members.iter().map(|it| it.to).min().unwrap_or(wait.to);
+            let any = |end| members.iter().any(|it| it.end == end);
+            let expired = members.iter().any(|it| it.end == End::Granted && it.to == until)
+                && members.iter().any(|it| it.hold.valid_until() <= until);
+            let count = match () {
+                () if any(End::Rejected) => &mut found.detected,
+                () if expired => &mut found.expired,
+                () if any(End::TimedOut) => &mut found.timed_out,
+                () if any(End::Failed) => &mut found.other,
+                // All were granted at once, so the lock does not exclude.
+                () => continue,
+            };
+            if window.holds(wait.from) {
+                *count += 1;
+                lengths.push((until - wait.from) as f64 / 1e3);
+            }
+            covered += window.share(wait.from.max(covered_until), until.max(covered_until));
+            covered_until = covered_until.max(until);
+        }
+        let share = covered as f64 / window.length().max(1) as f64;
+        Self { median_us: median(lengths), share, ..found }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::analysis::wait::Wait;
+
+    const MS: Nanos = 1_000_000;
+
+    /// Each worker holds the key with its number, and waits for `(key, from, to, flags)` in vain.
+    fn deadlocks(waits: &[(u32, Nanos, Nanos, u16)]) -> Deadlocks {
+        let op = |worker| OpId::new(worker, 0);
+        let holds = (0..).zip(waits).map(|(worker, _)| Hold::begun(op(worker), worker, MS));
+        let waits = (0..).zip(waits).map(|(worker, &(key, from, to, flags))| Wait {
+            op: op(worker),
+            key,
+            from: from * MS,
+            to: to * MS,
+            flags,
+            perhaps: false,
+            unanswered: false,
+        });
+        let history = History::new(holds.collect(), waits.collect(), 4);
+        Deadlocks::of(&history, Window { start: 0, end: 100 * MS })
+    }
+
+    #[test]
+    fn a_cycle_lasts_from_its_last_wait_until_the_first_ends() {
+        let found = deadlocks(&[(1, 2, 52, 0), (2, 5, 55, 0), (0, 12, 62, 0), (0, 20, 70, 0)]);
+        let (median_us, share) = (Some(40_000.0), 0.4);
+        assert_eq!(found, Deadlocks { timed_out: 1, median_us, share, ..Deadlocks::default() });
+    }
+
+    #[test]
+    fn a_rejection_counts_as_detection_even_if_it_is_read_last() {
+        let found = deadlocks(&[(1, 2, 11, 0), (0, 10, 12, flags::ABORTED)]);
+        assert_eq!((found.detected, found.timed_out, found.median_us), (1, 0, Some(1_000.0)));
+    }
+
+    #[test]
+    fn chains_and_consecutive_waits_are_not_deadlocks() {
+        assert_eq!(deadlocks(&[(1, 2, 50, 0), (2, 3, 50, 0)]), Deadlocks::default());
+        assert_eq!(deadlocks(&[(1, 2, 10, 0), (0, 11, 20, 0)]), Deadlocks::default());
+    }
+}

@@ -1,0 +1,158 @@
+//! Sentences about the application around a lock: its mistakes, its deadlocks, and its database.
+
+use itertools::Itertools;
+
+use crate::history::request_errors::REJECTED_TRANSACTION;
+use crate::history::verdict::ViolationKind;
+use crate::report::business_columns::ORDERS;
+use crate::report::group::Group;
+use crate::report::ranking::eligible;
+use crate::run::cell::{RELEASE_BEFORE_COMMIT, SNAPSHOT_BEFORE_LOCK};
+use crate::run::serving::{DEADLOCK_MEDIAN_US, DEADLOCKED_SHARE};
+use crate::run::{CellResult, wording};
+use crate::text::lang::{Lang, tr};
+
+/// The most cells that one sentence names.
+const NAMES_MAX: usize = 2;
+
+pub(super) fn list(items: impl Iterator<Item = String>, lang: Lang) -> String {
+    lang.list(&items.collect_vec().iter().map(String::as_str).collect_vec())
+}
+
+/// One sentence for each distinct `finding` of the measured cells, after the names of those cells.
+fn by_finding(
+    groups: &[Group<'_>],
+    lang: Lang,
+    finding: impl Fn(&CellResult) -> Option<String>,
+) -> Vec<String> {
+    let cells = groups.iter().flat_map(|group| group.cells.iter().map(move |cell| (group, *cell)));
+    let measured = cells.filter(|(_, cell)| cell.verdict.is_some());
+    let found = measured.filter_map(|(group, cell)| Some((finding(cell)?, group.name(cell))));
+    let found = found.collect_vec();
+    let sentences = found.iter().map(|it| &it.0).unique().map(|finding| {
+        let names = found.iter().filter(|it| it.0 == *finding).map(|it| &*it.1).collect_vec();
+        let (first, more) = (names[0], names.len() - 1);
+        let names = if more < NAMES_MAX {
+            lang.list(&names)
+        } else {
+            tr!(lang, "{first} and {more} more", "{first} 及另外 {more} 个")
+        };
+        tr!(lang, "{names}: {finding}", "{names}：{finding}")
+    });
+    sentences.collect()
+}
+
+/// What went wrong around a lock that did what it promises.
+pub(super) fn mistakes(groups: &[Group<'_>], lang: Lang) -> Vec<String> {
+    by_finding(groups, lang, |cell| mistake(cell, lang).map(str::to_owned))
+}
+
+fn mistake(cell: &CellResult, lang: Lang) -> Option<&'static str> {
+    if cell.overlaps()?.count > 0 {
+        return (cell.head.strategy == "local-mutex").then_some(lang.pick(
+            "each instance has its own mutex, so the instances do not exclude each other.",
+            "每个实例各有一把互斥锁，实例之间互不排斥。",
+        ));
+    }
+    let damaged = |kind: &ViolationKind| cell.finding(*kind).is_some_and(|it| it.count > 0);
+    let damaged = ViolationKind::ALL.iter().filter(|it| it.is_damage()).any(damaged);
+    Some(match &*cell.head.caller {
+        RELEASE_BEFORE_COMMIT if damaged => lang.pick(
+            "the lock held, but the write came after its release, so the next holder read old \
+             data. Release after the commit.",
+            "锁没有失效，但写入发生在释放锁之后，下一个持锁者读到了旧数据。请在提交之后再释放锁。",
+        ),
+        SNAPSHOT_BEFORE_LOCK if damaged => lang.pick(
+            "the lock held, but the transaction took its snapshot before the acquisition, so it \
+             read old data. Acquire before the transaction begins.",
+            "锁没有失效，但事务在加锁之前就建立了快照，因此读到了旧数据。请在事务开始之前加锁。",
+        ),
+        RELEASE_BEFORE_COMMIT if cell.head.guard == "none" && rejected(cell) == 0 => lang.pick(
+            "the lock held, and no anomaly was seen, but the write came after its release. That is \
+             still unsafe.",
+            "锁没有失效，也未发现数据异常，但写入发生在释放锁之后，这仍然不安全。",
+        ),
+        _ => return None,
+    })
+}
+
+fn rejected(cell: &CellResult) -> u64 {
+    cell.errors.get(REJECTED_TRANSACTION).copied().unwrap_or(0)
+}
+
+/// The transactions that a database rejected, instead of letting them overwrite newer data.
+pub(super) fn rejected_transactions(groups: &[Group<'_>], lang: Lang) -> Vec<String> {
+    by_finding(groups, lang, |cell| {
+        if rejected(cell) == 0 {
+            return None;
+        }
+        let why = match &*cell.head.caller {
+            SNAPSHOT_BEFORE_LOCK => {
+                lang.pick("their snapshot was taken before the lock", "其快照建立于加锁之前")
+            }
+            RELEASE_BEFORE_COMMIT => lang.pick(
+                "the previous holder's write came after its release",
+                "上一个持锁者的写入发生在释放锁之后",
+            ),
+            _ => lang.pick("they conflicted with others", "它们与其他事务冲突"),
+        };
+        Some(tr!(
+            lang,
+            "the database rejected transactions because {why}; those orders failed.",
+            "数据库拒绝了部分事务，原因是{why}；这些订单失败了。"
+        ))
+    })
+}
+
+/// How the deadlocks of each lock ended, and how long they lasted.
+pub(super) fn deadlocks(groups: &[Group<'_>], lang: Lang) -> Vec<String> {
+    let ends = [
+        lang.pick("the server's detection", "服务端检测"),
+        lang.pick("an acquire timeout", "加锁超时"),
+        lang.pick("an expired lease", "租约过期"),
+        lang.pick("an error or the end of the trial", "错误或本轮结束"),
+    ];
+    by_finding(groups, lang, |cell| {
+        let counts = cell.deadlocks()?.into_iter().zip(ends).filter(|it| it.0 > 0);
+        let each =
+            counts.map(|(count, end)| tr!(lang, "{count} by {end}", "{count} 次由{end}解除"));
+        let each = list(each, lang);
+        let length = wording::duration(cell.trial_median(DEADLOCK_MEDIAN_US)?);
+        let share = wording::percentage(cell.trial_median(DEADLOCKED_SHARE)?);
+        Some(tr!(
+            lang,
+            "deadlocked {share} of the time. Deadlocks ended after a median of {length}: {each}.",
+            "{share} 的时间处于死锁。死锁持续时间的中位数为 {length}：{each}。"
+        ))
+    })
+}
+
+/// The order rates of the valid ways to sell from a database. They differ in their guard as well as
+/// their lock, so they are in different groups.
+pub(super) fn order_rates(groups: &[Group<'_>], lang: Lang) -> Vec<String> {
+    let cells = groups.iter().flat_map(|it| &it.cells).copied();
+    let cells = cells.filter(|it| it.head.has_database() && eligible(it)).collect_vec();
+    let conditions = |it: &CellResult| {
+        ["workload", "load", "clients", "network"].map(|key| it.head.options[key].to_string())
+    };
+    let sentences = cells.iter().unique_by(|it| conditions(it)).map(|first| {
+        let alike = cells.iter().filter(|it| conditions(it) == conditions(first));
+        let rate = |it: &CellResult| ORDERS.value(it).magnitude().unwrap_or(0.0);
+        let rates = alike.sorted_by(|a, b| rate(b).total_cmp(&rate(a))).map(|it| {
+            let head = &it.head;
+            let extras = [(&head.guard, "none"), (&head.caller, "naive")];
+            let extras = extras.into_iter().filter(|it| it.0 != it.1).map(|it| it.0.as_str());
+            let name = [head.strategy_label()].into_iter().chain(extras).join(" + ");
+            format!("{name} {}", ORDERS.value(it).show(lang))
+        });
+        let rates = list(rates, lang);
+        let title = [first.head.workload_label()].into_iter().chain(first.head.swept.as_deref());
+        let title = title.format(", ").to_string();
+        tr!(
+            lang,
+            "{title}: orders per second without a violation: {rates}.",
+            "{title}：无违规方案的每秒订单数：{rates}。"
+        )
+    });
+    sentences.collect()
+}

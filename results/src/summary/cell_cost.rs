@@ -1,0 +1,52 @@
+//! What an acquisition costs, over the trials of a cell.
+
+use crate::check::trial_result::TrialMetrics;
+use crate::run::Cost;
+
+pub(super) fn cost(metrics: &[&TrialMetrics]) -> Cost {
+    let locks = |seen: fn(&TrialMetrics) -> Option<u64>| {
+        saturating_sum(metrics.iter().map(|f| seen(f).unwrap_or(f.grants)))
+    };
+    let (own, of_servers) = (locks(|f| f.locks), locks(|f| f.locks_seen));
+    let per = |locks: u64, field: fn(&TrialMetrics) -> Option<u64>| {
+        total(metrics, field).filter(|_| locks > 0).map(|sum| sum as f64 / locks as f64)
+    };
+    let per_grant = |field| per(of_servers, field);
+    Cost {
+        commands_per_grant: per_grant(|f| f.commands),
+        bytes_per_grant: per_grant(|f| f.bytes),
+        agent_cpu_us_per_grant: per(own, |f| {
+            f.agent_cpu_us?.checked_add(if f.driver.is_some() { f.driver_cpu_us? } else { 0 })
+        }),
+        server_cpu_us_per_grant: per_grant(|f| f.server_cpu_us),
+        syncs_per_grant: per_grant(|f| f.syncs),
+        sync_us_per_grant: per_grant(|f| f.sync_us),
+        watches_per_grant: per_grant(|f| f.watches),
+    }
+}
+
+/// Requests per acquisition. Redis and PostgreSQL clients count their own requests. For ZooKeeper
+/// and etcd, the server's command count is the request count. For a client library that runs in a
+/// driver process, the servers count the requests.
+pub(super) fn round_trips(metrics: &[&TrialMetrics]) -> Option<f64> {
+    if metrics.iter().any(|f| f.driver.is_some()) {
+        let acquisitions = total(metrics, |f| f.locks_seen).filter(|sum| *sum > 0)?;
+        return Some(total(metrics, |f| f.server_requests)? as f64 / acquisitions as f64);
+    }
+    let acquisitions = total(metrics, |f| Some(f.requests?.1)).filter(|sum| *sum > 0)?;
+    match total(metrics, |f| Some(f.requests?.0))? {
+        0 => cost(metrics).commands_per_grant,
+        requests => Some(requests as f64 / acquisitions as f64),
+    }
+}
+
+pub(super) fn total(
+    metrics: &[&TrialMetrics],
+    field: fn(&TrialMetrics) -> Option<u64>,
+) -> Option<u64> {
+    metrics.iter().map(|f| field(f)).reduce(|sum, more| Some(sum?.saturating_add(more?))).flatten()
+}
+
+pub(super) fn saturating_sum(values: impl Iterator<Item = u64>) -> u64 {
+    values.fold(0, u64::saturating_add)
+}

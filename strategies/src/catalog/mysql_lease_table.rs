@@ -1,0 +1,241 @@
+//! `mysql-lease-table`: a row with an owner and an expiry time.
+
+use std::cell::RefCell;
+use std::collections::HashSet;
+use std::rc::Rc;
+use std::time::Duration;
+
+use async_trait::async_trait;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+use crate::clock::Moment;
+use crate::entry_base::BASE;
+use crate::lock::{
+    AcquireRequest, Acquisition, Extension, Lease, LeasePolicy, LockClient, LockError,
+    LockInstance, Modes, Release,
+};
+use crate::options;
+use crate::probe::Probe;
+use crate::redis::polling::{Owners, lease_of};
+use crate::retry::{Pauses, Retry};
+use crate::sql::connection::Cause;
+use crate::sql::names::{self, LEASES};
+use crate::sql::options::check_response_timeout;
+use crate::sql::session::{RESPONSE_TIMEOUT, SqlError, SqlSession};
+use crate::strategy::{BackendKind, Claims, Entry, InstanceSetup, ServerAddress, Strategy};
+use crate::units::Period;
+
+pub(super) const ENTRY: Entry = Entry {
+    name: "mysql-lease-table",
+    summary: "a MySQL row with an owner and an expiry, as in ShedLock; waiters poll",
+    page: PAGE,
+    claims: Claims { mutual_exclusion: true, no_leak: true, wake_up: true, ..Claims::NONE },
+    needs: &[BackendKind::MYSQL],
+    schema: options::schema::<Options>,
+    build: |block| {
+        let options: Options = options::read(block)?;
+        options.retry.validate("retry")?;
+        check_response_timeout(options.response_timeout)?;
+        Ok(Box::new(LeaseTable(options)))
+    },
+    ..BASE
+};
+
+const PAGE: &str = "\
+Each lock is a row with its owner and the time at which it expires, by the server's clock. The lock holds no connection or
+transaction, and survives a restart of the server. Waiters poll.
+
+**On the wire.** Each statement commits on its own, so every acquisition and every release waits for the disk. Acquire is
+`UPDATE … SET owner = me, expires = now + lease WHERE name = ? AND expires <= now`, preceded by `INSERT IGNORE` on the first use
+of a key in an instance. Release is `UPDATE … SET expires = now WHERE name = ? AND owner = me AND expires > now`. The rows stay
+in a table that lockbench creates for each trial.
+
+**Based on.** The scheme of ShedLock's JDBC provider with `usingDbTime()`. Spring's `JdbcLockRegistry` keeps a similar row,
+but deletes it on release. The statements are not those of either library.
+
+**Limitations.** No fencing tokens, renewal, reentrancy or order of waiters. A holder that outlasts its lease overlaps with the
+next, as does one whose lease is cut short by a forward step of the server's clock. A failover to an asynchronous replica can
+lose the row, and so can a crash unless `innodb_flush_log_at_trx_commit` is 1.
+";
+
+/// Options of the lock.
+#[derive(Debug, Clone, Copy, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, default, rename_all = "kebab-case")]
+struct Options {
+    /// Delay between the attempts of a waiter.
+    retry: Retry,
+    /// Timeout for connecting, and for a reply, after which the outcome is unknown.
+    response_timeout: Period,
+}
+
+impl Default for Options {
+    fn default() -> Self {
+        Self { retry: Retry::default(), response_timeout: Period(RESPONSE_TIMEOUT) }
+    }
+}
+
+struct LeaseTable(Options);
+
+#[async_trait(?Send)]
+impl Strategy for LeaseTable {
+    async fn open(
+        &self,
+        setup: &InstanceSetup,
+        _probe: Rc<dyn Probe>,
+    ) -> Result<Box<dyn LockInstance>, LockError> {
+        Ok(Box::new(Instance {
+            address: setup.endpoints.service(BackendKind::MYSQL)?.clone(),
+            options: self.0,
+            identity: Rc::clone(&setup.identity),
+            seed: setup.seed,
+            existing: Rc::default(),
+        }))
+    }
+
+    fn options(&self) -> Value {
+        options::filled(&self.0)
+    }
+
+    fn objects(&self, key: &str) -> Vec<String> {
+        vec![names::row(key, LEASES).0]
+    }
+
+    fn keeps(&self, key: &str) -> Vec<String> {
+        self.objects(key)
+    }
+
+    fn outlives_session(&self) -> bool {
+        true
+    }
+
+    fn wake_bound(&self, _lease: LeasePolicy) -> Option<Duration> {
+        Some(self.0.retry.longest())
+    }
+}
+
+/// The keys whose rows are known to exist.
+type Existing = Rc<RefCell<HashSet<Rc<str>>>>;
+
+struct Instance {
+    address: ServerAddress,
+    options: Options,
+    identity: Rc<str>,
+    seed: u64,
+    existing: Existing,
+}
+
+#[async_trait(?Send)]
+impl LockInstance for Instance {
+    async fn client(&self, worker: u32) -> Result<Box<dyn LockClient>, LockError> {
+        let session = SqlSession::open(&self.address, self.options.response_timeout.0).await?;
+        Ok(Box::new(Client {
+            session: session.counted(),
+            pauses: Pauses::new(self.options.retry, self.seed, worker),
+            owners: Owners::new(format!("{}:{worker}", self.identity)),
+            existing: Rc::clone(&self.existing),
+        }))
+    }
+
+    async fn close(self: Box<Self>) -> Result<(), LockError> {
+        Ok(())
+    }
+}
+
+struct Client {
+    session: SqlSession,
+    pauses: Pauses,
+    owners: Owners,
+    existing: Existing,
+}
+
+impl Client {
+    /// Makes one attempt, and returns when the successful request was sent.
+    async fn take(
+        &self,
+        key: &Rc<str>,
+        owner: &str,
+        ttl: Duration,
+    ) -> Result<Option<Moment>, SqlError> {
+        let ((table, name), dialect) = (names::row(key, LEASES), self.session.dialect());
+        let (now, owner) = (dialect.now(), names::plain(owner));
+        let expires = format!("{now} + {}", micros(ttl));
+        let won = async |statement: &str| {
+            let sent = Moment::now();
+            Ok::<_, SqlError>((self.session.query(statement).await?.matched == 1).then_some(sent))
+        };
+        if !self.existing.borrow().contains(key) {
+            let row = format!("{table} VALUES ('{name}', '{owner}', {expires})");
+            let insert = dialect.insert_if_absent(&row);
+            let inserted = match won(&insert).await {
+                Err(error) if error.cause == Cause::NoTable => {
+                    let text = dialect.name_type();
+                    let columns = format!("name {text} PRIMARY KEY, owner {text}, expires BIGINT");
+                    self.session.create_table(&table, &columns).await?;
+                    won(&insert).await?
+                }
+                inserted => inserted?,
+            };
+            self.existing.borrow_mut().insert(Rc::clone(key));
+            if inserted.is_some() {
+                return Ok(inserted);
+            }
+        }
+        won(&format!(
+            "UPDATE {table} SET owner = '{owner}', expires = {expires} \
+             WHERE name = '{name}' AND expires <= {now}"
+        ))
+        .await
+    }
+
+    /// Lets `lease` expire `ttl` from now, and returns whether it was still valid.
+    async fn expire_in(&self, lease: &Lease, ttl: Duration) -> Result<bool, SqlError> {
+        let ((table, name), now) = (names::row(&lease.key, LEASES), self.session.dialect().now());
+        let statement = format!(
+            "UPDATE {table} SET expires = {now} + {} \
+             WHERE name = '{name}' AND owner = '{}' AND expires > {now}",
+            micros(ttl),
+            names::plain(&lease.owner)
+        );
+        Ok(self.session.query(&statement).await?.matched == 1)
+    }
+}
+
+/// Rounds up, so that the server never ends a lease before the client does.
+fn micros(duration: Duration) -> u128 {
+    duration.as_nanos().div_ceil(1000)
+}
+
+#[async_trait(?Send)]
+impl LockClient for Client {
+    async fn acquire(&mut self, request: &AcquireRequest) -> Result<Acquisition, LockError> {
+        Modes::EXCLUSIVE.admit(request.mode)?;
+        let (ttl, owner, began) = (lease_of(request, true)?, self.owners.next(), Moment::now());
+        for tries in 0.. {
+            if let Some(sent) = self.take(&request.key, &owner, ttl).await? {
+                let key = Rc::clone(&request.key);
+                return Ok(Acquisition::Granted(Lease::new(key, owner, sent, ttl)));
+            }
+            match self.pauses.next(tries, began, request.patience) {
+                Some(pause) => tokio::time::sleep(pause).await,
+                None => break,
+            }
+        }
+        Ok(Acquisition::Denied)
+    }
+
+    async fn extend(&mut self, lease: &mut Lease, ttl: Duration) -> Result<Extension, LockError> {
+        let sent = Moment::now();
+        if !self.expire_in(lease, ttl).await? {
+            return Ok(Extension::Gone);
+        }
+        lease.valid_until = sent + ttl;
+        Ok(Extension::Extended)
+    }
+
+    async fn release(&mut self, lease: Lease) -> Result<Release, LockError> {
+        let held = self.expire_in(&lease, Duration::ZERO).await?;
+        Ok(if held { Release::Removed } else { Release::NotHeld })
+    }
+}

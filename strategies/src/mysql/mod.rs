@@ -1,0 +1,127 @@
+//! The connection to MySQL and MariaDB.
+//!
+//! `mysql_async` opens its own sockets, so the ceiling and the reply limit are applied to each
+//! statement here instead of in `net::stream`.
+
+mod tls;
+
+use std::io;
+use std::sync::Arc;
+
+use async_trait::async_trait;
+use mysql_async::prelude::Queryable as _;
+use mysql_async::{Conn, DriverError, Error, IoError, OptsBuilder, Value};
+
+use crate::clock::Moment;
+use crate::net::address::{ServerAddress, decode, split_host};
+use crate::net::ceiling::Meter;
+use crate::net::sql::{Cause, Connection, ConnectionError, Reply};
+use crate::net::stream::{REPLY_MAX, check_reply_size};
+
+struct MySql {
+    connection: Conn,
+    meter: Option<Arc<Meter>>,
+}
+
+pub(crate) async fn connect(
+    address: &ServerAddress,
+) -> Result<Box<dyn Connection>, ConnectionError> {
+    let (host, port) = split_host(address.hosts().next().unwrap_or_default());
+    let (user, password) = address.login();
+    let options = OptsBuilder::default()
+        .ip_or_hostname(host)
+        .tcp_port(port.unwrap_or_else(|| address.default_port()))
+        .user(user)
+        .pass(password)
+        .db_name(Some(decode(address.path())).filter(|it| !it.is_empty()))
+        .ssl_opts(address.is_encrypted().then(|| tls::options(address)))
+        // As with JDBC, an update counts the rows that it matches, changed or not.
+        .client_found_rows(true)
+        // Otherwise the client would move to the server's Unix socket, past any proxy.
+        .prefer_socket(false)
+        // With these two, the client sends no query of its own.
+        .max_allowed_packet(Some(REPLY_MAX))
+        .wait_timeout(Some(usize::MAX >> 40))
+        // A server may be configured with autocommit off.
+        .init(vec!["SET autocommit = 1"]);
+    let meter = Meter::of(address)?;
+    pace(meter.as_deref()).await;
+    Ok(Box::new(MySql { connection: Conn::new(options).await.map_err(convert)?, meter }))
+}
+
+/// Waits until the ceiling allows one more request.
+async fn pace(meter: Option<&Meter>) {
+    let wait = meter.map(|it| it.reserve(Moment::now(), !it.is_own()));
+    if let Some(wait) = wait.filter(|it| !it.is_zero()) {
+        tokio::time::sleep(wait).await;
+    }
+}
+
+#[async_trait]
+impl Connection for MySql {
+    async fn query(&mut self, statements: &str) -> Result<Reply, ConnectionError> {
+        pace(self.meter.as_deref()).await;
+        let mut result = self.connection.query_iter(statements).await.map_err(convert)?;
+        let (mut reply, mut size) = (Reply::default(), 0);
+        loop {
+            reply.matched = result.affected_rows();
+            while let Some(row) = result.next().await.map_err(convert)? {
+                let row: Vec<String> = row.unwrap().into_iter().map(text).collect();
+                size += row.iter().map(|it| it.len() + 1).sum::<usize>();
+                check_reply_size(size)?;
+                reply.rows.push(row);
+            }
+            if result.is_empty() {
+                return Ok(reply);
+            }
+        }
+    }
+}
+
+/// In the text protocol, every value is bytes or NULL.
+fn text(value: Value) -> String {
+    match value {
+        Value::Bytes(bytes) => String::from_utf8_lossy(&bytes).into_owned(),
+        _ => String::new(),
+    }
+}
+
+fn convert(error: Error) -> ConnectionError {
+    let io = match error {
+        Error::Server(error) => {
+            let (cause, code) = (cause(error.code), error.code.to_string());
+            return ConnectionError::Server { cause, code, message: error.message };
+        }
+        Error::Io(IoError::Io(error)) => error,
+        Error::Driver(DriverError::ConnectionClosed) => io::ErrorKind::UnexpectedEof.into(),
+        Error::Driver(DriverError::NoClientSslFlagFromServer) => io::Error::new(
+            io::ErrorKind::Unsupported,
+            "the server does not offer TLS; enable it there, or remove `sslmode` and `tls`",
+        ),
+        Error::Driver(DriverError::UnknownAuthPlugin { name }) => io::Error::new(
+            io::ErrorKind::Unsupported,
+            format!("the user needs {name}; use caching_sha2_password or mysql_native_password"),
+        ),
+        other => io::Error::new(io::ErrorKind::InvalidData, other.to_string()),
+    };
+    io.into()
+}
+
+const fn cause(number: u16) -> Cause {
+    match number {
+        // ER_LOCK_WAIT_TIMEOUT, MariaDB's ER_STATEMENT_TIMEOUT, ER_QUERY_TIMEOUT, ER_LOCK_NOWAIT.
+        1205 | 1969 | 3024 | 3572 => Cause::Timeout,
+        // ER_LOCK_DEADLOCK, ER_USER_LOCK_DEADLOCK.
+        1213 | 3058 => Cause::Deadlock,
+        // ER_CHECKREAD, under MariaDB's innodb_snapshot_isolation.
+        1020 => Cause::Conflict,
+        // ER_TABLE_EXISTS_ERROR, ER_DUP_ENTRY.
+        1050 | 1062 => Cause::Duplicate,
+        // ER_NO_SUCH_TABLE.
+        1146 => Cause::NoTable,
+        // ER_SERVER_SHUTDOWN, ER_ERROR_DURING_COMMIT, ER_QUERY_INTERRUPTED, ER_CONNECTION_KILLED,
+        // ER_CLIENT_INTERACTION_TIMEOUT.
+        1053 | 1180 | 1317 | 1927 | 4031 => Cause::Closing,
+        _ => Cause::Other,
+    }
+}

@@ -1,0 +1,125 @@
+//! The end of a hold: its release, its deliberate expiry, or the cancellation of its operation.
+
+use std::time::Duration;
+
+use results::history::event::{EventKind, OpId, Released, StepOutcome, flags};
+use strategies::clock::Moment;
+use strategies::lock::{Lease, LockError, Release};
+use strategies::probe::Point;
+
+use super::{Held, Session, Taken};
+use crate::op::Op;
+
+/// The timeout for a cancelled operation to release its locks.
+const RELEASE_TIMEOUT: Duration = Duration::from_millis(500);
+
+impl Session {
+    /// Releases the lock. An error is recorded and counted, but does not fail the operation.
+    pub async fn release(&mut self, held: Held) {
+        // A commit may have released it already.
+        if self.taken.iter().any(|taken| taken.key == held.key) {
+            self.around.probe.point(Point::BeforeRelease).await;
+            self.release_held(&held).await;
+        }
+    }
+
+    /// Ends the operation without releasing the lock, which counts as held until its lease expires.
+    #[allow(clippy::needless_pass_by_value, reason = "what is let lapse is over for its holder")]
+    pub fn let_lapse(&mut self, held: Held) {
+        if let Some(Taken { lease, .. }) = self.remove_held(held.key) {
+            self.record_lapse(&held, &lease);
+        }
+    }
+
+    fn record_lapse(&self, held: &Held, lease: &Lease) {
+        self.record(held, EventKind::Lapse, StepOutcome::Ok, (lease.valid_until.0, 0));
+    }
+
+    /// Removes the most recent acquisition of `key` from the held locks.
+    fn remove_held(&mut self, key: u32) -> Option<Taken> {
+        let place = self.taken.iter().rposition(|taken| taken.key == key)?;
+        Some(self.taken.remove(place))
+    }
+
+    async fn release_held(&mut self, held: &Held) {
+        if let Some(lease) = self.begin_release(held) {
+            let released = self.client.release(lease).await;
+            self.end_release(held, released);
+        }
+    }
+
+    /// Records the call of release, which ends the hold, and returns the lease to release.
+    pub(super) fn begin_release(&mut self, held: &Held) -> Option<Lease> {
+        let Taken { key, lease, .. } = self.remove_held(held.key)?;
+        self.around.recorder.set_current_key(key);
+        self.in_flight = Some((key, EventKind::ReleaseReturn));
+        self.publish_interest(None);
+        if let Some(Moment(sent)) = self.client.transaction().and_then(|it| it.aborted_at()) {
+            let aborted = (EventKind::LostSignal, StepOutcome::Ok, flags::ABORTED);
+            self.record_at(Moment::now(), held, aborted, (sent, 0));
+        }
+        self.record_loss(held, &lease);
+        self.record(held, EventKind::ReleaseCall, StepOutcome::Ok, (0, 0));
+        Some(lease)
+    }
+
+    pub(super) fn end_release(&mut self, held: &Held, released: Result<Release, LockError>) {
+        self.in_flight = None;
+        match released {
+            Ok(release) => {
+                let code = report(release) as u64;
+                // A shared or nested release leaves the lock held by design, so it is not flagged.
+                let leftover = self.around.recorder.still_held.take()
+                    && held.flags & (flags::SHARED | flags::AGAIN) == 0;
+                let flags = if leftover { flags::STILL_HELD } else { 0 };
+                let step = (EventKind::ReleaseReturn, StepOutcome::Ok, flags);
+                self.record_at(Moment::now(), held, step, (code, 0));
+            }
+            Err(error) => {
+                let failed = self.lock_failed("release", &error);
+                self.record(held, EventKind::ReleaseReturn, failed, (0, 0));
+            }
+        }
+    }
+
+    /// Cleans up after a cancelled operation. A request in flight is recorded with an unknown
+    /// outcome. Held locks are released with a timeout of half a second, and a release that times
+    /// out is also recorded as unknown.
+    pub(crate) async fn abandon(&mut self, op: &Op) {
+        self.record_unanswered(op);
+        if !self.taken.is_empty() {
+            // A release that times out is recorded below.
+            let _ = tokio::time::timeout(RELEASE_TIMEOUT, self.release_all(op.id)).await;
+            self.record_unanswered(op);
+            self.taken.clear();
+        }
+        if let Some(database) = &self.database {
+            database.session.abandon();
+        }
+    }
+
+    pub(super) async fn release_all(&mut self, op: OpId) {
+        while let Some(Taken { key, flags, lapses, .. }) = self.taken.last() {
+            let (held, lapses) = (Held { op, key: *key, flags: *flags }, *lapses);
+            if lapses {
+                self.let_lapse(held);
+            } else {
+                self.release_held(&held).await;
+            }
+        }
+    }
+
+    fn record_unanswered(&mut self, op: &Op) {
+        if let Some((key, left)) = self.in_flight.take() {
+            self.record(&Held { op: op.id, key, flags: 0 }, left, StepOutcome::Info, (0, 0));
+        }
+    }
+}
+
+const fn report(release: Release) -> Released {
+    match release {
+        Release::Removed => Released::Removed,
+        Release::NotHeld => Released::NotHeld,
+        Release::Unverified => Released::Unverified,
+    }
+}
