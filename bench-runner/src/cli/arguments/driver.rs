@@ -35,8 +35,8 @@ pub enum DriverCommand {
     },
     /// Run a driver against a managed server, and test its conformance.
     Check {
-        /// The backend that its lock uses.
-        #[arg(long, default_value = "redis")]
+        /// The backend that its lock uses; by default the one in its scenario.yaml, or redis.
+        #[arg(long, default_value = "", hide_default_value = true)]
         backend: String,
         /// A directory from `driver new`, or a command with its arguments.
         #[arg(default_value = "my-lock", trailing_var_arg = true)]

@@ -6,7 +6,7 @@ use std::path::Path;
 use anyhow::{Context as _, Result};
 use itertools::Itertools as _;
 use results::text::escape::shell;
-use serde_json::json;
+use serde_json::{Value, json};
 use tokio::runtime::Builder;
 use tokio::task::JoinSet;
 
@@ -25,6 +25,7 @@ use crate::os::terminal::print;
 use crate::plan::Plan;
 use crate::scenario::Scenario;
 use crate::scenario::syntax::diagnostic::printable;
+use crate::scenario::syntax::yaml::Shape;
 use crate::testbed::Testbed;
 
 pub(crate) fn run(command: DriverCommand, project: Option<&Path>) -> Result<Exit> {
@@ -91,14 +92,18 @@ fn create(files: &[(&str, &str)], directory: &Path) -> Result<Exit> {
 fn check(backend: &str, mut command: Vec<String>) -> Result<Exit> {
     // A command can be audited only through a scenario that names it.
     let mut target = "SCENARIO".to_owned();
-    let mut options = json!({ "backend": backend, "lease": "10s" });
+    let mut options = json!({ "backend": "redis", "lease": "10s" });
     if let [directory] = &mut command[..]
         && Path::new(directory).is_dir()
     {
         target = shell(&*directory);
+        copy_declarations(Path::new(directory), &mut options);
         directory.push_str("/run");
         // Its first start may download the dependencies of a whole project.
         options["start-timeout"] = json!("10m");
+    }
+    if !backend.is_empty() {
+        options["backend"] = json!(backend);
     }
     options["command"] = json!(command);
     let strategy = json!({ "external": options });
@@ -137,6 +142,19 @@ fn check(backend: &str, mut command: Vec<String>) -> Result<Exit> {
     }
     print(&format!("log: {}/driver-1.log\n", logs.keep().display()))?;
     Ok(Exit::Gate)
+}
+
+/// Copies into `options` what the scenario in `directory` says about the server of its driver.
+fn copy_declarations(directory: &Path, options: &mut Value) {
+    let Ok(scenario) = Scenario::open(&directory.join("scenario.yaml"), &|_| None) else { return };
+    let Some(lock) = scenario.strategies.iter().find(|it| it.name == "external") else { return };
+    if let Some(home) = &lock.home {
+        options["backend"] = json!(home.value.backend_name());
+    }
+    let outlives = lock.written.as_ref().and_then(|it| it.get("outlives-session"));
+    if outlives.is_some_and(|it| matches!(&it.shape, Shape::Scalar(it) if it.text == "true")) {
+        options["outlives-session"] = json!(true);
+    }
 }
 
 async fn exercise(testbed: &mut Testbed, plan: &Plan) -> Result<bool> {

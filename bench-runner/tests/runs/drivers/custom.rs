@@ -34,6 +34,21 @@ fn every_example_passes_its_own_gates() {
 }
 
 #[test]
+fn the_check_starts_the_backend_that_the_scenario_names() {
+    let bench = project("python");
+    let path = |name| bench.folder.path().join(name);
+    let describe =
+        "raise ValueError(request['topology'] + ' ' + request['path'])\n        # By default";
+    edit(&path("my_lock.py"), "# By default", describe);
+    edit(&path("scenario.yaml"), "kind: lock", "backend: mysql");
+    for (flags, topology) in [("", "mysql lockbench"), ("--backend postgres ", "postgres postgres")]
+    {
+        let checked = exits(&bench, 1, &format!("driver check {flags}.")).stdout;
+        assert!(checked.contains(topology), "{checked}");
+    }
+}
+
+#[test]
 fn a_release_without_an_owner_check_fails() {
     let bench = project("python");
     assert!(exits(&bench, 2, "run scenario.yaml").stderr.contains("--allow-exec"));
