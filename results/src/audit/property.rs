@@ -87,7 +87,7 @@ pub const PROPERTIES: &[Property] = &[
     required(
         "exclusion.keys",
         ["Distinct keys are independent, however long or similar, and one thread can hold several.", "不同的键互不影响，无论名称多长、多相似；一个线程可以同时持有多把锁。"],
-        ["The name is truncated, normalised or hashed, or one field or ThreadLocal stores the owner for all keys.", "锁名被截断、规范化或取了哈希，或所有键共用一个字段或 ThreadLocal 保存持有者标识。"],
+        ["The name is truncated, normalised, hashed or compared without case, as by MySQL's default collation. Or one field or ThreadLocal stores the owner for all keys.", "锁名被截断、规范化、取了哈希，或比较时不区分大小写（如 MySQL 的默认排序规则）；或所有键共用一个字段或 ThreadLocal 保存持有者标识。"],
         ["Put the whole name in the key. Keep the owner in the handle that the acquire returns, or in a map by name.", "在键中使用完整的锁名。把持有者标识保存在加锁返回的句柄里，或按锁名存入 Map。"],
     ),
     required(

@@ -123,8 +123,7 @@ impl Conversation {
     fn pass_reply(&mut self, piece: &[u8]) -> Option<Vec<u8>> {
         let (replies, bytes) = split(&mut self.reply, piece, &mut self.opaque);
         if self.opaque {
-            let error = sql::error(&bytes).map(|it| format!("(error) {it}"));
-            self.record_opaque(Kind::Reply, error, &bytes);
+            self.record_opaque(Kind::Reply, sql::reply(&bytes), &bytes);
         }
         let mut answered = self.opaque;
         for reply in &replies {

@@ -1,4 +1,4 @@
-//! Recognises the statements and errors of MySQL and PostgreSQL in traffic that is not RESP. A login
+//! Recognises the statements and replies of MySQL and PostgreSQL in traffic that is not RESP. A login
 //! is neither, so it is never shown.
 
 /// The payload of `bytes`, if they are exactly one MySQL packet with this `sequence` number.
@@ -22,13 +22,21 @@ pub(super) fn statement(bytes: &[u8]) -> Option<&str> {
     str::from_utf8(of_mysql.or_else(|| postgres(bytes, b'Q')?.strip_suffix(&[0]))?).ok()
 }
 
-/// The message of a reply that is an error.
-pub(super) fn error(bytes: &[u8]) -> Option<&str> {
-    // The error number and the SQLSTATE come first.
-    let of_mysql = mysql(bytes, 1).and_then(|it| it.strip_prefix(&[0xff])?.get(8..));
-    let of_postgres =
-        || postgres(bytes, b'E')?.split(|it| *it == 0).find_map(|it| it.strip_prefix(b"M"));
-    str::from_utf8(of_mysql.or_else(of_postgres)?).ok()
+/// A description of a reply that has no rows.
+pub(super) fn reply(bytes: &[u8]) -> Option<String> {
+    let error = |text: &[u8]| Some(format!("(error) {}", str::from_utf8(text).ok()?));
+    match mysql(bytes, 1) {
+        // A larger count takes several bytes.
+        Some(&[0, rows @ ..251, _, _, _, _, _, ..]) => Some(format!("OK, affected rows: {rows}")),
+        // The error number and the SQLSTATE come first.
+        Some([0xff, rest @ ..]) => error(rest.get(8..)?),
+        _ => match postgres(bytes, b'C') {
+            Some(tag) => Some(str::from_utf8(tag.strip_suffix(&[0])?).ok()?.to_owned()),
+            None => error(
+                postgres(bytes, b'E')?.split(|it| *it == 0).find_map(|it| it.strip_prefix(b"M"))?,
+            ),
+        },
+    }
 }
 
 #[cfg(test)]
@@ -36,17 +44,22 @@ mod tests {
     use super::*;
 
     #[test]
-    fn statements_and_errors_are_recognised_and_logins_are_not() {
+    fn statements_and_replies_are_recognised_and_logins_are_not() {
         for request in
             [&b"\x05\0\0\0\x03DO 0"[..], b"\x07\0\0\0\x03\0\x01DO 0", b"Q\0\0\0\x09DO 0\0"]
         {
             assert_eq!(statement(request), Some("DO 0"));
         }
         for other in [&b"\x05\0\0\x01\x03hush"[..], b"p\0\0\0\x09hush\0", b"Q\0\0\0\x02", b""] {
-            assert_eq!((statement(other), error(other)), (None, None));
+            assert_eq!((statement(other), reply(other)), (None, None));
         }
-        for reply in [&b"\x0b\0\0\x01\xff\xb5\x04#HY000no"[..], b"E\0\0\0\x0cSx\0Mno\0\0Z"] {
-            assert_eq!(error(reply), Some("no"));
+        for (bytes, text) in [
+            (&b"\x0b\0\0\x01\xff\xb5\x04#HY000no"[..], "(error) no"),
+            (b"E\0\0\0\x0cSx\0Mno\0\0Z", "(error) no"),
+            (b"\x07\0\0\x01\0\x03\0\x02\0\0\0", "OK, affected rows: 3"),
+            (b"C\0\0\0\x0dUPDATE 1\0Z", "UPDATE 1"),
+        ] {
+            assert_eq!(reply(bytes).as_deref(), Some(text));
         }
     }
 }
