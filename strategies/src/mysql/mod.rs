@@ -98,9 +98,13 @@ fn convert(error: Error) -> ConnectionError {
             io::ErrorKind::Unsupported,
             "the server does not offer TLS; enable it there, or remove `sslmode` and `tls`",
         ),
+        // MySQL answers for a user that does not exist with a method chosen at random.
         Error::Driver(DriverError::UnknownAuthPlugin { name }) => io::Error::new(
             io::ErrorKind::Unsupported,
-            format!("the user needs {name}; use caching_sha2_password or mysql_native_password"),
+            format!(
+                "access denied: the user does not exist, or logs in with {name}; create it with \
+                 caching_sha2_password or mysql_native_password"
+            ),
         ),
         other => io::Error::new(io::ErrorKind::InvalidData, other.to_string()),
     };

@@ -119,6 +119,7 @@ impl MySqlServer {
         let counters = Counters {
             process,
             commands: value("Questions")?,
+            requests: value("Questions"),
             bytes: value("Bytes_received").zip(value("Bytes_sent")).map(|it| it.0 + it.1),
             cpu_us: cpu_us(process),
             syncs: value("Innodb_data_fsyncs"),

@@ -2,6 +2,7 @@
 
 use bytesize::ByteSize;
 use comfy_table::{ContentArrangement, Table, presets};
+use itertools::Itertools as _;
 use results::gate::weakness::weakness;
 use results::text::escape;
 use results::text::lang::Lang;
@@ -64,14 +65,14 @@ pub(crate) fn run_with(args: &PlanArgs, hosts: Option<u32>) -> anyhow::Result<Ex
 /// Prints one ACL command per external server, or per managed server if there are no external ones.
 fn acl(plan: &Plan) -> anyhow::Result<Exit> {
     let any_external = plan.backends.specs().any(|(_, spec)| !spec.external().is_empty());
-    let welcome: Vec<String> =
-        WELCOME.iter().map(|command| format!("+{}", command.to_lowercase())).collect();
+    let mut any_redis = false;
     for (kind, spec) in plan.backends.specs() {
         let Some(provider) = catalog::provider(kind) else { continue };
         let servers = if any_external { spec.external().len() } else { spec.size() };
         for index in 0..servers {
             let address = spec.external().get(index).map(|server| &server.address);
             let Some(rules) = provider.access_rules(plan, address) else { continue };
+            any_redis |= rules.contains("ACL SETUSER");
             note(&format!(
                 "# {}, {}\n",
                 kind.backend_name(),
@@ -82,10 +83,11 @@ fn acl(plan: &Plan) -> anyhow::Result<Exit> {
             }
         }
     }
-    note(&format!(
-        "# replace PASSWORD; optional: {} (used to check versions, persistence, other clients and leaked channels)\n",
-        welcome.join(" ")
-    ));
+    let welcome = WELCOME.iter().map(|command| format!("+{}", command.to_lowercase())).join(" ");
+    let optional = format!(
+        "; optional: {welcome} (used to check versions, persistence, other clients and leaked channels)"
+    );
+    note(&format!("# replace PASSWORD{}\n", if any_redis { &optional } else { "" }));
     Ok(Exit::Pass)
 }
 
