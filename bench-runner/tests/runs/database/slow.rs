@@ -1,8 +1,9 @@
 //! Long runs: no false violation, and no missed mistake.
 
 use super::mistakes::{EARLY, REPEATABLE, SNAPSHOT};
-use super::run;
+use super::{bench, run};
 use crate::support::faulted::proved;
+use crate::support::{json, promised};
 
 /// Sells on `store` with each correct protection, in trials that kill two of their four agents,
 /// until each has sold 100,000 units.
@@ -56,17 +57,15 @@ fn each_mistake_is_detected_in_ten_of_ten_trials() {
     let redisson = "strategies: [redisson-lock]";
     let mut cells = run(3, &[stores, EARLY, redisson]);
     cells.extend(run(3, &[stores, "strategies: [local-mutex]"]));
-    cells.extend(run(2, &[REPEATABLE, SNAPSHOT, redisson]));
-    let every_trial = |cell: &serde_json::Value, metric: &str| {
-        let trials = cell["per_trial"][metric].as_array().unwrap();
-        assert_eq!(
-            trials.iter().filter(|it| it.as_f64() > Some(0.0)).count(),
-            10,
-            "{}",
-            cell["id"]
-        );
-    };
-    every_trial(&cells.pop().unwrap(), "error-share");
+    let snapshots = bench(&[REPEATABLE, SNAPSHOT, redisson, "trials: 10", "measure: 1s"]);
+    assert_eq!(snapshots.run(&[]).ends_within(promised(900)).code, Some(0));
+    let [mysql, postgres] = snapshots.cells(2).try_into().unwrap();
+    cells.push(mysql);
+    for trial in 1..=10 {
+        let path = format!("cells/{}/{trial}/result.json", postgres["id"].as_str().unwrap());
+        let errors = &json(&snapshots.latest().join(path))["figures"]["errors"];
+        assert!(errors["transaction-rejected"].as_u64() > Some(0), "trial {trial}: {errors}");
+    }
     for cell in &cells {
         assert_eq!(cell["broken_trials"]["seen"], 10, "{}", cell["id"]);
     }
@@ -79,6 +78,7 @@ fn each_mistake_is_detected_in_ten_of_ten_trials() {
             "lock: { acquire-timeout: 200ms }",
         ],
     ) {
-        every_trial(&cell, "deadlocks.share");
+        let shares = cell["per_trial"]["deadlocks.share"].as_array().unwrap();
+        assert_eq!(shares.iter().filter(|it| it.as_f64() > Some(0.0)).count(), 10, "{shares:?}");
     }
 }
