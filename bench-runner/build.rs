@@ -1,4 +1,5 @@
-//! Records the source revision in `BUILT_REVISION`, from `LOCKBENCH_REVISION` or from git.
+//! Rejects systems other than Linux, and records the source revision in `BUILT_REVISION`, from
+//! `LOCKBENCH_REVISION` or from git.
 
 use std::env;
 use std::path::Path;
@@ -16,6 +17,12 @@ const SOURCES: [&str; 7] = [
 ];
 
 fn main() {
+    if env::var("CARGO_CFG_TARGET_OS").is_ok_and(|it| it != "linux") {
+        println!(
+            "cargo::error=lockbench needs Linux; use its container or WSL 2: see docs/containers.md"
+        );
+        return;
+    }
     println!("cargo::rerun-if-env-changed=LOCKBENCH_REVISION");
     let given = env::var("LOCKBENCH_REVISION").ok().filter(|it| !it.is_empty());
     println!("cargo::rustc-env=BUILT_REVISION={}", given.or_else(checkout).unwrap_or_default());
