@@ -1,12 +1,44 @@
-# The lockbench binary, for `lockbench host` and for runs against external servers: docs/hosts.md.
-FROM rust:1.95-bookworm AS build
+# The targets `full`, `dev` and `small`, which is the default: docs/containers.md.
+FROM rust:1.95-bookworm AS rust
+
+FROM rust AS build
 WORKDIR /source
 COPY . .
 # The commit, which runs record: --build-arg LOCKBENCH_REVISION="$(git rev-parse --short=12 HEAD)".
 ARG LOCKBENCH_REVISION=""
 RUN cargo build --release --locked --bin lockbench
 
-FROM debian:bookworm-slim
+# Every managed server, and the toolchains of all drivers.
+FROM debian:bookworm-slim AS tools
+ENV LANG=C.UTF-8 XDG_DATA_HOME=/usr/local/share PATH=/usr/local/share/lockbench/go/bin:$PATH
+COPY scripts/setup scripts/fetch-zookeeper /usr/local/share/lockbench/
+RUN apt-get update \
+    && apt-get install --yes --no-install-recommends ca-certificates git \
+    && /usr/local/share/lockbench/setup redis zookeeper etcd mysql postgres maven go python node \
+    && apt-get clean && rm -rf /var/lib/apt/lists/* \
+    && useradd --uid 1000 --create-home --shell /bin/bash lockbench \
+    && install --directory --owner lockbench /work
+
+FROM tools AS full
+COPY scenarios /usr/local/share/lockbench/scenarios
+COPY --from=build /source/target/release/lockbench /usr/local/bin/
+USER 1000
+WORKDIR /work
+ENTRYPOINT ["lockbench"]
+
+# For work on lockbench itself. `make test` installs the remaining tools with sudo.
+FROM tools AS dev
+ENV RUSTUP_HOME=/usr/local/rustup CARGO_HOME=/usr/local/cargo PATH=/usr/local/cargo/bin:$PATH
+COPY --from=rust /usr/local/rustup /usr/local/rustup
+COPY --from=rust --chown=lockbench /usr/local/cargo /usr/local/cargo
+RUN apt-get update \
+    && apt-get install --yes --no-install-recommends build-essential procps sudo \
+    && rustup component add clippy rustfmt \
+    && echo 'lockbench ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers.d/lockbench
+USER lockbench
+
+# Only the binary, for `lockbench host` and for runs against external servers.
+FROM debian:bookworm-slim AS small
 # The toolchains of drivers, such as "maven default-jdk-headless" or "python3-venv".
 ARG PACKAGES=""
 RUN apt-get update \

@@ -11,7 +11,7 @@ inputs:
     description: Folder for the run and its reports (report.html, report.xml, report.md, report.prom)
     default: runs
   binary-url:
-    description: Where to download the binary lockbench; built from the source of this action if left out
+    description: Where to download the binary lockbench; by default that of this action's release, or else a build of its source
     default: ""
   binary-sha256:
     description: SHA-256 of what is downloaded; needed with binary-url
@@ -39,6 +39,16 @@ runs:
         curl --fail --silent --show-error --location --output "$RUNNER_TEMP/lockbench" "$URL"
         echo "$SHA256  $RUNNER_TEMP/lockbench" | sha256sum --check --strict
         chmod +x "$RUNNER_TEMP/lockbench"
+    - name: Download the release
+      id: release
+      if: inputs.binary-url == ''
+      shell: bash
+      env:
+        REPOSITORY: ${{ github.server_url }}/${{ github.action_repository }}
+        REF: ${{ github.action_ref }}
+      run: |
+        "$GITHUB_ACTION_PATH/scripts/fetch-release" "$REPOSITORY" "$REF" "$RUNNER_TEMP/lockbench" || exit $(($? == 3 ? 0 : 1))
+        echo "found=true" >>"$GITHUB_OUTPUT"
     - name: Compute cache keys
       id: keys
       shell: bash
@@ -53,14 +63,14 @@ runs:
         echo "LOCKBENCH=$RUNNER_TEMP/lockbench" >>"$GITHUB_ENV"
     - name: Restore lockbench
       id: binary
-      if: inputs.binary-url == ''
+      if: inputs.binary-url == '' && steps.release.outputs.found != 'true'
       uses: actions/cache/restore@v4
       with:
         path: ${{ runner.temp }}/lockbench
         key: lockbench-${{ steps.keys.outputs.sources }}
     - name: Build lockbench
       id: build
-      if: inputs.binary-url == '' && steps.binary.outputs.cache-hit != 'true'
+      if: steps.binary.outcome == 'success' && steps.binary.outputs.cache-hit != 'true'
       shell: bash
       run: |
         cd "$GITHUB_ACTION_PATH" # the toolchain and the settings of cargo are ours, not those of the caller

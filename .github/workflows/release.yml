@@ -4,22 +4,58 @@ on:
     tags: ["v*"]
 permissions:
   contents: write
+  packages: write
+env:
+  GH_TOKEN: ${{ github.token }}
+  GH_REPO: ${{ github.repository }}
 jobs:
-  archive:
-    # The binary needs at least the glibc version of this image.
-    runs-on: ubuntu-22.04
-    timeout-minutes: 45
+  release:
+    runs-on: ubuntu-24.04
+    steps:
+      - run: gh release view "$GITHUB_REF_NAME" >/dev/null || gh release create "$GITHUB_REF_NAME" --verify-tag --generate-notes
+  build:
+    needs: release
+    strategy:
+      matrix:
+        include:
+          - { architecture: amd64, runner: ubuntu-24.04 }
+          - { architecture: arm64, runner: ubuntu-24.04-arm }
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 60
     env:
       RUSTUP_TOOLCHAIN: "1.95"
+      ARCHITECTURE: ${{ matrix.architecture }}
     steps:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal
-      - run: make dist
-      - name: Attach the archive to the tag
-        env:
-          GH_TOKEN: ${{ github.token }}
+      # The binary needs at least the glibc version of the image that builds it.
+      - name: Build the archive for glibc 2.35
         run: |
-          gh release view "$GITHUB_REF_NAME" >/dev/null || gh release create "$GITHUB_REF_NAME" --verify-tag --generate-notes
-          gh release upload "$GITHUB_REF_NAME" target/archive/* --clobber
+          docker run --rm --volume "$PWD:/source" --volume "$(rustc --print sysroot):/rust:ro" --workdir /source \
+            --env LOCKBENCH_REVISION="${GITHUB_SHA:0:12}" ubuntu:22.04 sh -ec '
+              export PATH=/rust/bin:$PATH
+              apt-get update && apt-get install --yes --no-install-recommends ca-certificates
+              scripts/setup build && scripts/dist'
+      - run: gh release upload "$GITHUB_REF_NAME" target/archive/* --clobber
+      - name: Push the images
+        run: |
+          docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$GH_TOKEN"
+          for target in small full; do
+            image=ghcr.io/${GITHUB_REPOSITORY,,}:${GITHUB_REF_NAME#v}-$target-$ARCHITECTURE
+            docker build --target "$target" --build-arg LOCKBENCH_REVISION="${GITHUB_SHA:0:12}" --tag "$image" .
+            docker run --rm "$image" --version
+            docker push "$image"
+          done
+  manifests:
+    needs: build
+    runs-on: ubuntu-24.04
+    steps:
+      - name: Give both architectures one name
+        run: |
+          docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$GH_TOKEN"
+          for target in small full; do
+            image=ghcr.io/${GITHUB_REPOSITORY,,}:${GITHUB_REF_NAME#v}-$target
+            docker buildx imagetools create --tag "$image" "$image-amd64" "$image-arm64"
+          done

@@ -17,6 +17,7 @@ mod released_shapes;
 mod remedies;
 mod runs;
 mod scenario_syntax;
+mod scripts;
 mod selftest;
 mod support;
 mod tidy;
