@@ -27,15 +27,16 @@ pub(super) fn cost(metrics: &[&TrialMetrics]) -> Cost {
 
 /// Requests per acquisition. Redis and PostgreSQL clients count their own requests. For ZooKeeper
 /// and etcd, the server's command count is the request count. For a client library that runs in a
-/// driver process, the servers count the requests.
-pub(super) fn round_trips(metrics: &[&TrialMetrics]) -> Option<f64> {
+/// driver process, the servers count the requests. Their counts are of no use if they `include_store`.
+pub(super) fn round_trips(metrics: &[&TrialMetrics], include_store: bool) -> Option<f64> {
     if metrics.iter().any(|f| f.driver.is_some()) {
         let acquisitions = total(metrics, |f| f.locks_seen).filter(|sum| *sum > 0)?;
-        return Some(total(metrics, |f| f.server_requests)? as f64 / acquisitions as f64);
+        let requests = total(metrics, |f| f.server_requests).filter(|_| !include_store)?;
+        return Some(requests as f64 / acquisitions as f64);
     }
     let acquisitions = total(metrics, |f| Some(f.requests?.1)).filter(|sum| *sum > 0)?;
     match total(metrics, |f| Some(f.requests?.0))? {
-        0 => cost(metrics).commands_per_grant,
+        0 => cost(metrics).commands_per_grant.filter(|_| !include_store),
         requests => Some(requests as f64 / acquisitions as f64),
     }
 }

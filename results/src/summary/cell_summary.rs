@@ -204,9 +204,10 @@ fn measure(cell: &mut CellResult, metrics: &[&TrialMetrics]) {
     cell.leased = metrics.iter().find_map(|f| f.leased);
     let waiting = total(metrics, |f| f.waiting_ns).filter(|ns| *ns > 0);
     cell.commands_per_waiting_second = total(metrics, |f| f.commands)
+        .filter(|_| !cell.head.has_database())
         .zip(waiting)
         .map(|(commands, ns)| commands as f64 * 1e9 / ns as f64);
-    cell.round_trips_per_grant = round_trips(metrics);
+    cell.round_trips_per_grant = round_trips(metrics, cell.head.has_database());
     cell.series = metrics.iter().map(|f| f.series.clone()).collect();
     for trial in metrics {
         add_counts(&mut cell.errors, &trial.errors);

@@ -82,6 +82,9 @@ fn a_local_mutex_is_valid_with_one_instance_only() {
     let variants = "variants: { one: { clients: { instances: 1, workers: 4 } }, two: {} }";
     let (cells, report) = run(2, &[ON_POSTGRES, "strategies: [local-mutex]", variants]);
     assert_verdict(&cells[0], "valid");
+    for cost_of_lock in ["round_trips_per_grant", "commands_per_waiting_second"] {
+        assert_eq!(cells[0].get(cost_of_lock), Some(&Value::Null), "{cost_of_lock}");
+    }
     assert!(count(&cells[1], "mutual-exclusion") > 0 && count(&cells[1], "oversell") > 0);
     assert!(report.contains("each instance has its own mutex"), "{report}");
 }
