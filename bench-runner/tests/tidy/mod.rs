@@ -10,4 +10,5 @@ mod pages;
 mod products;
 mod sources;
 mod test_modules;
+mod translations;
 mod tree;

@@ -19,7 +19,7 @@ struct Outline {
 }
 
 /// Lines of `page` with whether each is inside a code block (fences included).
-fn lines(page: &str) -> impl Iterator<Item = (&str, bool)> {
+pub(super) fn lines(page: &str) -> impl Iterator<Item = (&str, bool)> {
     let mut inside = false;
     page.lines().map(move |line| {
         let fence = line.trim_start().starts_with("```");
@@ -51,7 +51,7 @@ fn outline(page: &str) -> Outline {
 }
 
 /// The targets of the inline links of `page` that lie in the tree.
-fn local_links(page: &str) -> Vec<String> {
+pub(super) fn local_links(page: &str) -> Vec<String> {
     let mut links = Vec::new();
     for (line, in_block) in lines(page) {
         if in_block {
