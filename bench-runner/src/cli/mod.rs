@@ -21,7 +21,7 @@ use crate::cli::arguments::audit::{AUDIT, AuditArgs};
 use crate::cli::arguments::{Arguments, Command, DriverCommand};
 use crate::cli::usage::Misuse;
 use crate::exit::Exit;
-use crate::os::{log, terminal};
+use crate::os::{language, log, terminal};
 use crate::{agent, supervisor};
 
 /// A command with its arguments.
@@ -54,6 +54,7 @@ pub fn run(arguments: impl IntoIterator<Item = OsString>) -> Exit {
                 return Exit::Usage;
             }
             let (quiet, view) = (matches.get_flag("quiet"), view::chosen(&matches));
+            language::choose(view.lang);
             // The panic hook has already printed the message; only the exit code remains.
             catch_unwind(|| dispatch(parsed, quiet, view, &launch)).unwrap_or(Exit::Internal)
         }

@@ -2,6 +2,7 @@
 
 pub(crate) mod cache;
 pub(crate) mod group_guard;
+pub(crate) mod language;
 pub mod local_ports;
 pub(crate) mod log;
 pub mod process;

@@ -3,10 +3,7 @@
 //! `RunResult` cannot get a field, so they are kept in its `environment`. `run.json` has them at its
 //! top level.
 
-use std::borrow::Cow;
-
-use schemars::JsonSchema;
-use serde::{Deserialize as _, Serialize};
+use serde::Deserialize as _;
 use serde_json::Value;
 
 use crate::audit::message::Code;
@@ -18,18 +15,6 @@ use crate::text::escape::shell;
 /// The key of the findings in `run.json`, and of the audit's settings in its `scenario`.
 pub const AUDIT: &str = "audit";
 
-/// The complete result of a run.
-#[derive(Serialize, JsonSchema)]
-#[schemars(rename = "RunResult")]
-pub(crate) struct SavedRun<'r> {
-    #[serde(flatten)]
-    run: Cow<'r, RunResult>,
-    /// One entry per lock and tested property; only in runs of `lockbench audit`.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schemars(with = "Vec<Finding>")]
-    audit: Option<Value>,
-}
-
 impl RunResult {
     /// Whether this is a run of `lockbench audit`.
     pub fn is_audit(&self) -> bool {
@@ -39,15 +24,6 @@ impl RunResult {
     /// The pattern of `--only`, if this is an audit of some properties.
     pub(crate) fn audited_only(&self) -> Option<&str> {
         self.scenario[AUDIT]["only"].as_str().filter(|it| *it != "*")
-    }
-
-    /// The run as `run.json` has it.
-    pub(crate) fn saved(&self) -> SavedRun<'_> {
-        let mut run = Cow::Borrowed(self);
-        let found = self.environment.get(AUDIT);
-        let audit =
-            found.and_then(|_| run.to_mut().environment.as_object_mut()?.shift_remove(AUDIT));
-        SavedRun { run, audit }
     }
 
     /// Sets the findings as they are.

@@ -1,5 +1,8 @@
 //! Reads `run.json` as untrusted input, writes it atomically, and generates its JSON Schema.
 
+mod messages;
+mod saved;
+
 use std::io;
 use std::path::{Path, PathBuf};
 
@@ -10,7 +13,8 @@ use crate::audit::Finding;
 use crate::fs::atomic_file;
 use crate::fs::regular_file;
 use crate::history::verdict::ViolationKind;
-use crate::run::audit::SavedRun;
+use crate::run::file::messages::Messages;
+use crate::run::file::saved::SavedRun;
 use crate::run::{FORMAT, RunResult};
 
 /// The largest file that is read, in bytes.
@@ -78,6 +82,13 @@ struct Audit {
     audit: Vec<Finding>,
 }
 
+/// Just the codes of the messages, for which `RunResult` has no field.
+#[derive(Deserialize)]
+struct Coded {
+    #[serde(default)]
+    messages: Messages,
+}
+
 /// Parses a run result from untrusted input, with limits on size, depth and entries. Rejects other
 /// format versions.
 pub fn parse(json: &[u8]) -> Result<RunResult, Unfit> {
@@ -93,6 +104,8 @@ pub fn parse(json: &[u8]) -> Result<RunResult, Unfit> {
         let Audit { audit } = serde_json::from_slice(json).map_err(Unfit::Malformed)?;
         run.set_audit(&audit);
     }
+    let Coded { messages } = serde_json::from_slice(json).map_err(Unfit::Malformed)?;
+    run.reword(&messages);
     let sizes =
         [(run.cells.len(), "cells"), (run.controls.len(), "controls"), (run.gates.len(), "gates")];
     if let Some((_, what)) = sizes.into_iter().find(|(size, _)| *size > ENTRIES_MAX) {

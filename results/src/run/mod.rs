@@ -46,7 +46,7 @@ use crate::run::finding_summary::FindingSummary;
 use crate::stats::percentiles::{Percentile, Percentiles};
 use crate::stats::rate::Rate;
 use crate::text::escape::shell;
-use crate::text::quantity::quantity;
+use crate::text::message::text;
 use crate::workload::admission::Admission;
 use crate::workload::business::Business;
 use crate::workload::cache::Cache;
@@ -125,13 +125,7 @@ impl RunResult {
     /// A notice about the cells whose safety was not exercised, if there are any.
     pub fn unexercised(&self) -> Option<String> {
         let cells = self.cells.iter().filter(|cell| cell.uncontended).count();
-        (cells > 0).then(|| {
-            format!(
-                "safety was not exercised in {}: too little contention; \
-                 use fewer keys or a longer hold to test it",
-                quantity(cells, "cell")
-            )
-        })
+        (cells > 0).then(|| text!("safety-not-exercised", what = text!("cells", count = cells)))
     }
 
     /// Why the run is untrusted; `None` if it is trusted.

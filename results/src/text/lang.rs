@@ -1,6 +1,6 @@
 //! The languages of reports.
 
-/// The language of a report. Messages saved in `run.json` are always in English.
+/// The language of text for people. Saved results and output for programs are always in English.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub enum Lang {
     /// English.

@@ -1,0 +1,1 @@
+### Warnings about servers, drivers and load hosts.

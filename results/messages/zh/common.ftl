@@ -1,0 +1,6 @@
+### Fragments that many messages share.
+
+joined = { $what }；{ $what2 }
+labelled = { $name }：{ $what }
+explained = { $what }：{ $why }
+cells = { $count } 个单元

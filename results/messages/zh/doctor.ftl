@@ -1,0 +1,1 @@
+### `lockbench doctor`.

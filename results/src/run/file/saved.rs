@@ -1,0 +1,38 @@
+//! A run with the fields of `run.json` that `RunResult` lacks.
+
+use std::borrow::Cow;
+
+use schemars::JsonSchema;
+use serde::Serialize;
+use serde_json::Value;
+
+use crate::audit::Finding;
+use crate::run::RunResult;
+use crate::run::audit::AUDIT;
+use crate::run::file::messages::Messages;
+
+/// The complete result of a run.
+#[derive(Serialize, JsonSchema)]
+#[schemars(rename = "RunResult")]
+pub(crate) struct SavedRun<'r> {
+    #[serde(flatten)]
+    run: Cow<'r, RunResult>,
+    /// One entry per lock and tested property; only in runs of `lockbench audit`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "Vec<Finding>")]
+    audit: Option<Value>,
+    /// The code and the values of each warning, gate reason, note and reason for a verdict, by its English text.
+    #[serde(default, skip_serializing_if = "Messages::is_empty")]
+    messages: Messages,
+}
+
+impl RunResult {
+    /// The run as `run.json` has it.
+    pub(crate) fn saved(&self) -> SavedRun<'_> {
+        let mut run = Cow::Borrowed(self);
+        let found = self.environment.get(AUDIT);
+        let audit =
+            found.and_then(|_| run.to_mut().environment.as_object_mut()?.shift_remove(AUDIT));
+        SavedRun { run, audit, messages: self.messages() }
+    }
+}

@@ -1,0 +1,111 @@
+//! Messages in English and Chinese, from the Fluent files in `results/messages`.
+//!
+//! Results, errors and the agent protocol carry a message as its English text. [`Message::of`]
+//! recovers the code and the values from that text, to save them or to show the message in another
+//! language. See `docs/decisions/0020-messages.md`.
+
+mod catalogue;
+mod recognise;
+#[cfg(test)]
+mod tests;
+
+use std::collections::BTreeMap;
+use std::fmt::Display;
+
+use itertools::Itertools as _;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::text::lang::Lang;
+
+/// Formats a message: `text!("code", name = value, other)` in English, or
+/// `text!(lang, "code", ...)` in `lang`.
+///
+/// A value whose name begins with `what` or `why` is itself a message, and is translated too. One
+/// whose name begins with `count` has no spaces.
+#[doc(hidden)]
+#[macro_export]
+macro_rules! message_text {
+    (@value $name:ident) => { $name };
+    (@value $name:ident $value:expr) => { $value };
+    ($code:literal $($values:tt)*) => {
+        $crate::message_text!($crate::text::lang::Lang::En, $code $($values)*)
+    };
+    ($lang:expr, $code:literal $(, $name:ident $(= $value:expr)?)* $(,)?) => {
+        $crate::text::message::format(
+            $lang,
+            $code,
+            &[$((stringify!($name), &$crate::message_text!(@value $name $($value)?))),*],
+        )
+    };
+}
+#[doc(inline)]
+pub use message_text as text;
+
+/// The function behind [`text!`].
+#[doc(hidden)]
+pub fn format(lang: Lang, code: &str, values: &[(&str, &dyn Display)]) -> String {
+    let values = values.iter().map(|(name, value)| {
+        let value = value.to_string();
+        (*name, if is_message(name) { lang.show(&value) } else { value })
+    });
+    let text = catalogue::render(lang, code, values);
+    debug_assert!(text.is_some(), "the message `{code}` or one of its values is missing");
+    text.unwrap_or_else(|| code.to_owned())
+}
+
+fn is_message(variable: &str) -> bool {
+    variable.starts_with("what") || variable.starts_with("why")
+}
+
+/// A message, independent of its language.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[schemars(rename = "CodedMessage")]
+pub(crate) struct Message {
+    /// Identifies the message, and stays when its wording changes.
+    code: String,
+    /// The values in the message, by name.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    values: BTreeMap<String, Value>,
+}
+
+/// A value in a message: text that is the same in every language, or another message.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(untagged)]
+#[schemars(rename = "MessageValue")]
+enum Value {
+    Text(String),
+    Message(Message),
+}
+
+impl Message {
+    /// The message whose English text is `english`, if there is one.
+    pub(crate) fn of(english: &str) -> Option<Self> {
+        recognise::message(english)
+    }
+
+    /// The text in `lang`; `None` if this build does not know the code or needs other values.
+    pub(crate) fn text(&self, lang: Lang) -> Option<String> {
+        let values = self.values.iter().map(|(name, value)| match value {
+            Value::Text(text) => Some((name.as_str(), text.clone())),
+            Value::Message(message) => Some((name.as_str(), message.text(lang)?)),
+        });
+        catalogue::render(lang, &self.code, values.collect::<Option<Vec<_>>>()?.into_iter())
+    }
+}
+
+impl Lang {
+    /// Translates the messages in `english`, line by line. Indentation stays, and so does any other
+    /// text, such as the reply of a server.
+    pub fn show(self, english: &str) -> String {
+        if self == Self::En {
+            return english.to_owned();
+        }
+        let translate = |line: &str| {
+            let text = line.trim();
+            let translated = Message::of(text).and_then(|it| it.text(self));
+            translated.map_or_else(|| line.to_owned(), |it| line.replacen(text, &it, 1))
+        };
+        english.split('\n').map(translate).join("\n")
+    }
+}
