@@ -184,6 +184,10 @@ fn program(name: &str, folder: &Path) -> Command {
     if let Some((user, group)) = postgres::account().unwrap() {
         command.uid(user).gid(group);
     }
-    command.current_dir(folder).stdout(Stdio::null()).stderr(Stdio::null());
+    command
+        .current_dir(folder)
+        .env("LC_ALL", "C.UTF-8")
+        .stdout(Stdio::null())
+        .stderr(Stdio::null());
     command
 }

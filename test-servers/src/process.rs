@@ -31,6 +31,7 @@ impl Process {
     ) -> Self {
         command
             .current_dir(&folder)
+            .env("LC_ALL", "C.UTF-8")
             .stdin(Stdio::null())
             .stdout(Stdio::null())
             .stderr(Stdio::null());

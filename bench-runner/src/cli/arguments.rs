@@ -29,7 +29,7 @@ pub use crate::host::HostArgs;
 /// real servers, and every timed acquisition is also checked for violations.
 #[derive(Debug, Parser)]
 #[command(name = "lockbench", version, propagate_version = true, max_term_width = 100)]
-#[command(arg = view::verbose())]
+#[command(args = [view::verbose(), view::lang()])]
 #[command(after_help = "Examples:
   lockbench init                       create a starter scenario
   lockbench plan scenario.yaml         preview its cells and duration
@@ -63,14 +63,14 @@ pub enum Command {
   lockbench run scenario.yaml --resume runs/flash-sale-1
   lockbench run locks.yaml --base origin/main --allow-exec
   lockbench run nightly.yaml --metrics-address 127.0.0.1:9464")]
-    #[command(args = [view::lang(), view::details(), view::allow_exec(), view::hosts()])]
+    #[command(args = [view::details(), view::allow_exec(), view::hosts()])]
     #[command(args = view::broker(), args = [view::trace_wire(), view::base()])]
     Run(RunArgs),
     /// Find the highest arrival rate that meets the SLO, its bottleneck, and what a target rate needs.
     #[command(after_help = "Examples:
   lockbench capacity scenarios/capacity.yaml
   lockbench capacity scenario.yaml --target 20000/s")]
-    #[command(args = [view::lang(), view::details(), view::allow_exec(), view::hosts()])]
+    #[command(args = [view::details(), view::allow_exec(), view::hosts()])]
     #[command(args = view::broker())]
     Capacity(CapacityArgs),
     /// Generate load on this machine for `run --hosts` or `capacity --hosts`.
@@ -126,14 +126,14 @@ pub enum Command {
     /// Re-run the checkers on the histories of a saved run.
     #[command(after_help = "Example:
   lockbench judge runs/latest")]
-    #[command(args = [view::lang(), view::details()])]
+    #[command(arg = view::details())]
     Judge(RunPath),
     /// Print the report of a saved run.
     #[command(after_help = "Examples:
   lockbench report runs/latest
   lockbench report runs/latest --format html --lang zh > report.html
   lockbench report runs/latest --format csv > run.csv")]
-    #[command(args = [view::lang(), view::details()])]
+    #[command(arg = view::details())]
     Report(ReportArgs),
     /// Print the events of a cell as JSON lines, or trace one of its violations.
     #[command(after_help = "Examples:
@@ -154,7 +154,6 @@ pub enum Command {
   lockbench compare runs/base runs/candidate --format markdown >> $GITHUB_STEP_SUMMARY
 
 Exit codes: 0 no regression detected; 1 regression or insufficient data; 2 the runs are not comparable.")]
-    #[command(arg = view::lang())]
     Compare(CompareArgs),
     /// Track a metric across runs and detect change points.
     #[command(after_help = "Examples:

@@ -42,6 +42,11 @@ impl Parsed {
             _ => Self::Released(Box::new(Arguments::from_arg_matches(matches)?.command)),
         })
     }
+
+    /// Whether this is an agent or the supervisor, whose output is read by its parent process.
+    fn is_child(&self) -> bool {
+        matches!(self, Self::Released(it) if matches!(**it, Command::Agent | Command::Supervisor))
+    }
 }
 
 /// Runs the command in `arguments`, whose first item is the program name.
@@ -54,7 +59,9 @@ pub fn run(arguments: impl IntoIterator<Item = OsString>) -> Exit {
                 return Exit::Usage;
             }
             let (quiet, view) = (matches.get_flag("quiet"), view::chosen(&matches));
-            language::choose(view.lang);
+            if !parsed.is_child() {
+                language::choose(view.lang);
+            }
             // The panic hook has already printed the message; only the exit code remains.
             catch_unwind(|| dispatch(parsed, quiet, view, &launch)).unwrap_or(Exit::Internal)
         }
@@ -78,8 +85,7 @@ pub fn run(arguments: impl IntoIterator<Item = OsString>) -> Exit {
 /// `LOCKBENCH_LOG`, but they run the measured operations and the proxies, so logging there would
 /// distort the measurements. Their parent process logs what they do instead.
 fn start_log(parsed: &Parsed, matches: &ArgMatches) -> Result<(), Misuse> {
-    if !matches!(parsed, Parsed::Released(it) if matches!(**it, Command::Agent | Command::Supervisor))
-    {
+    if !parsed.is_child() {
         log::start(matches.get_count("verbose"))?;
         let (command, pid) = (matches.subcommand_name(), std::process::id());
         tracing::info!(command, pid, "lockbench {}", env!("CARGO_PKG_VERSION"));

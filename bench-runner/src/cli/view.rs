@@ -10,6 +10,7 @@ use results::report::model::View;
 use results::text::lang::Lang;
 
 use crate::fleet::broker::BrokerArgs;
+use crate::os::language;
 
 pub(super) fn verbose() -> Arg {
     Arg::new("verbose")
@@ -24,9 +25,9 @@ pub(super) fn lang() -> Arg {
     Arg::new("lang")
         .long("lang")
         .value_name("LANG")
-        .value_parser(["en", "zh"])
-        .default_value("en")
-        .help("Language of the report")
+        .global(true)
+        .value_parser(|tag: &str| language::of_tag(tag).ok_or("expected `en` or `zh`"))
+        .help("Language of the output: en or zh. By default that of LC_ALL, LC_MESSAGES or LANG")
 }
 
 pub(super) fn details() -> Arg {
@@ -40,10 +41,9 @@ pub(super) fn chosen(matches: &ArgMatches) -> View {
     let mut view = View::default();
     if let Some((_, command)) = matches.subcommand() {
         view.details = matches!(command.try_get_one("details"), Ok(Some(true)));
-        if matches!(command.try_get_one::<String>("lang"), Ok(Some(lang)) if lang == "zh") {
-            view.lang = Lang::Zh;
-        }
     }
+    let asked = matches.get_one::<Lang>("lang").copied();
+    view.lang = asked.unwrap_or_else(|| language::of_locale(|name| std::env::var(name).ok()));
     view
 }
 

@@ -17,10 +17,10 @@ fn excerpt(text: &str) -> String {
     let is_frame = |line: &str| ["at ", "... "].iter().any(|it| line.trim_start().starts_with(it));
     let lines = text.lines().filter(|it| !it.trim().is_empty() && !is_frame(it)).collect_vec();
     // Maven, npm, pip and javac name the cause first, and then give general advice. Other programs
-    // end with it.
+    // end with it. Only javac follows the locale.
     let is_first = |line: &&str| {
         ["[ERROR]", "npm error", "npm ERR!", "ERROR:"].iter().any(|it| line.starts_with(it))
-            || line.contains(": error: ")
+            || [": error: ", ": 错误: "].iter().any(|it| line.contains(it))
     };
     let start = lines.iter().position(is_first).unwrap_or(lines.len().saturating_sub(LINES_MAX));
     let is_advice = |line: &str| line.starts_with("[INFO]") || line.trim_end() == "[ERROR]";

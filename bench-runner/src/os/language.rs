@@ -15,3 +15,54 @@ pub(crate) fn choose(lang: Lang) {
 pub(crate) fn lang() -> Lang {
     CHOSEN.get().copied().unwrap_or_default()
 }
+
+/// The language of a tag such as `zh-CN` or a locale such as `en_US.UTF-8`, if it is supported.
+pub(crate) fn of_tag(tag: &str) -> Option<Lang> {
+    match tag.split(['-', '_', '.', '@']).next()?.to_ascii_lowercase().as_str() {
+        "en" => Some(Lang::En),
+        "zh" => Some(Lang::Zh),
+        _ => None,
+    }
+}
+
+/// The language of the locale in the environment. Output is always UTF-8, which a terminal with
+/// another character set would garble, so such a locale gets English.
+pub(crate) fn of_locale(variable: impl Fn(&str) -> Option<String>) -> Lang {
+    let mut values = ["LC_ALL", "LC_MESSAGES", "LANG"].into_iter().filter_map(variable);
+    let locale = values.find(|it| !it.is_empty()).unwrap_or_default().to_ascii_lowercase();
+    let charset = locale.split('@').next().and_then(|it| it.split_once('.')).map(|it| it.1);
+    of_tag(&locale).filter(|_| matches!(charset, None | Some("utf-8" | "utf8"))).unwrap_or_default()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_tag_may_have_a_region_a_script_and_any_case() {
+        for tag in ["zh", "ZH", "zh-CN", "zh_CN", "zh_CN.UTF-8", "zh-Hans", "zh-hans-cn"] {
+            assert_eq!(of_tag(tag), Some(Lang::Zh), "{tag}");
+        }
+        assert_eq!(of_tag("en-US"), Some(Lang::En));
+        assert_eq!(["", "fr", "zha", "C"].map(of_tag), [None; 4]);
+    }
+
+    #[test]
+    fn the_first_variable_that_is_not_empty_decides() {
+        for (values, expected) in [
+            (["", "", ""], Lang::En),
+            (["", "", "zh_CN.UTF-8"], Lang::Zh),
+            (["", "zh_CN.utf8@pinyin", "en_US.UTF-8"], Lang::Zh),
+            (["zh_CN", "C", "C"], Lang::Zh),
+            (["C", "zh_CN.UTF-8", "zh_CN.UTF-8"], Lang::En),
+            (["", "fr_FR.UTF-8", "zh_CN.UTF-8"], Lang::En),
+            (["", "", "zh_CN.GBK"], Lang::En),
+        ] {
+            let variable = |name: &str| {
+                let at = ["LC_ALL", "LC_MESSAGES", "LANG"].iter().position(|it| *it == name)?;
+                Some(values[at].to_owned())
+            };
+            assert_eq!(of_locale(variable), expected, "{values:?}");
+        }
+    }
+}

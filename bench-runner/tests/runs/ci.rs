@@ -23,6 +23,7 @@ fn root() -> PathBuf {
 fn gate(bench: &Bench, arguments: &[&str]) -> Output {
     Command::new(root().join("scripts/gate.sh"))
         .env_remove("OUT")
+        .envs([crate::support::ENGLISH])
         .args(arguments)
         .current_dir(bench.folder.path())
         .env("LOCKBENCH", env!("CARGO_BIN_EXE_lockbench"))

@@ -83,6 +83,9 @@ impl Bench {
     pub(crate) fn spawn(&self, command: &mut Command) -> Running {
         let errors = fs::File::create(self.folder.path().join("stderr")).unwrap();
         let output = fs::File::create(self.folder.path().join("stdout")).unwrap();
+        if command.get_envs().all(|(name, _)| name != "LC_ALL") {
+            command.envs([ENGLISH]);
+        }
         let child = command
             .current_dir(self.folder.path())
             .env("XDG_CACHE_HOME", self.folder.path().join("cache"))
@@ -112,9 +115,14 @@ impl Bench {
     }
 }
 
+/// Makes the output of a process independent of the locale of the machine.
+pub(crate) const ENGLISH: (&str, &str) = ("LC_ALL", "C.UTF-8");
+
 /// The program under test.
 pub(crate) fn lockbench() -> Command {
-    Command::new(env!("CARGO_BIN_EXE_lockbench"))
+    let mut command = Command::new(env!("CARGO_BIN_EXE_lockbench"));
+    command.envs([ENGLISH]);
+    command
 }
 
 /// A JSON file.

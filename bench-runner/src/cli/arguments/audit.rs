@@ -39,7 +39,7 @@ pub(super) fn command() -> Command {
     AuditArgs::augment_args(Command::new(AUDIT))
         .about("Test each property of a lock, and explain its defects")
         .display_order(1)
-        .args([view::lang(), view::details(), view::allow_exec()])
+        .args([view::details(), view::allow_exec()])
         .after_help(
             "Examples:
   lockbench audit redis-set-nx
