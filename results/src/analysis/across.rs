@@ -14,6 +14,7 @@ use crate::analysis::wait::{Wait, of_key};
 use crate::history::event::{Nanos, OpId, flags};
 use crate::history::hold::Hold;
 use crate::hosts::UNBOUNDED;
+use crate::text::message::text;
 
 /// Visits the holds of a key in the order of their first access, each with the other holds that
 /// were certainly active at the sequence number of that access.
@@ -61,9 +62,7 @@ pub(crate) fn concurrent<'a>(
 pub(crate) fn unreliable_clocks_reason(history: &History) -> Option<String> {
     if let Some(host) = history.clocks.errors.iter().position(|error| *error == UNBOUNDED) {
         let name = &history.host.remote[host].name;
-        return Some(format!(
-            "the clock probes of host {name} are missing or contradict each other: a clock was suspended, or drifted by more than 1,000 ppm"
-        ));
+        return Some(text!("clock-probes-unusable", name));
     }
     let mut agree = true;
     if history.clocks.widest > 0 {
@@ -73,11 +72,7 @@ pub(crate) fn unreliable_clocks_reason(history: &History) -> Option<String> {
             });
         }
     }
-    (!agree).then(|| {
-        "the resource store's sequence numbers contradict the clock bounds; \
-         it may have lost its data"
-            .to_owned()
-    })
+    (!agree).then(|| text!("clock-bounds-contradicted"))
 }
 
 /// Clears the `contended` mark of each hold unless its contention is proved, either by operations

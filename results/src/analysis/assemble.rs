@@ -25,6 +25,7 @@ use crate::history::trial::TrialFacts;
 pub use crate::history::trial_files::events;
 use crate::history::trial_files::{Clock, open};
 use crate::hosts::{ClockMap, RemoteHost};
+use crate::text::message::text;
 
 /// Reads every history listed in `facts` once and reconstructs the operations.
 ///
@@ -164,7 +165,7 @@ impl<'a> Assembly<'a> {
                 self.dead_agents.insert(agent.agent.into());
             }
             if let Some(lost) = agent.lost.as_ref().filter(|_| agent.histories.is_empty()) {
-                let what = format!("agent {} was lost without a history: {lost}", agent.agent);
+                let what = text!("history-agent-lost", count = agent.agent, why = lost);
                 self.problems.push(what);
             }
             if let Some(lost) = facts
@@ -178,7 +179,7 @@ impl<'a> Assembly<'a> {
             for name in &agent.histories {
                 match open(directory, name, (facts, agent), &mut clock)? {
                     Some(reader) => parts.push(HistoryFile::new(agent.agent, name, reader)),
-                    None => self.problems.push(format!("{name} is missing")),
+                    None => self.problems.push(text!("history-file-missing", count_file = name)),
                 }
             }
         }
@@ -355,7 +356,7 @@ impl<'a> Assembly<'a> {
         let more = self.problems.len().saturating_sub(1);
         let truncated = self.problems.into_iter().next().map(|first| match more {
             0 => first,
-            more => format!("{first} (and {more} more)"),
+            more => text!("history-more-problems", what = first, count = more),
         });
         History {
             cut_short: self.cut_short,

@@ -10,6 +10,7 @@ use crate::history::event::{Nanos, OpId};
 use crate::history::hold::Hold;
 use crate::history::verdict::Proof;
 use crate::hosts::{RemoteHost, UNBOUNDED};
+use crate::text::message::text;
 
 /// The clock error bounds and sequence numbers that order operations of different hosts. The
 /// resource store gives a sequence number to each access to the protected resource.
@@ -85,11 +86,8 @@ impl Clocks {
     /// The reason to report when the clock errors are too large for any violation to be proved.
     pub(crate) fn unresolved(&self) -> String {
         if self.widest >= UNBOUNDED {
-            return "the clocks of the hosts cannot be compared".to_owned();
+            return text!("clocks-incomparable");
         }
-        format!(
-            "holds are too short to order across hosts, whose clocks are known to {:.3} ms; use longer holds or a workload with a resource, or run the controller closer to the hosts",
-            self.widest as f64 / 1e6
-        )
+        text!("clocks-too-coarse", count = format_args!("{:.3}", self.widest as f64 / 1e6))
     }
 }

@@ -6,6 +6,7 @@ use std::collections::HashSet;
 use crate::analysis::checker::History;
 use crate::analysis::tally::{Named, Tally, ended, granted};
 use crate::history::event::{Event, OpId};
+use crate::text::message::text;
 
 /// The maximum number of operations shown as evidence for one violation.
 const SHOWN: usize = 2;
@@ -32,11 +33,7 @@ pub(crate) fn count_lost_writes(
     // These writes are not in the log, so they have not been counted as opportunities yet.
     tally.add_opportunities(missing.len() as u64);
     tally.violation(missing.len() as u64, || {
-        let what = format!(
-            "{} of the acknowledged writes are missing, the first from {}",
-            missing.len(),
-            Named(*first)
-        );
+        let what = text!("writes-missing", count = missing.len(), what = Named(*first));
         (what, of(history, &missing))
     });
 }

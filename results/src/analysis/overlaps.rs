@@ -12,6 +12,7 @@ use crate::analysis::tally::{Millis, Named, Tally, ended, epsilon, granted};
 use crate::history::event::{Event, Nanos, flags};
 use crate::history::hold::Hold;
 use crate::history::verdict::{Finding, Proof, ViolationKind};
+use crate::text::message::text;
 
 /// Sweeps the definite holds of each key and counts each overlapping pair of operations once. An
 /// overlap must be longer than both a microsecond and the clock skew between cores.
@@ -43,7 +44,7 @@ pub(crate) fn check(kind: ViolationKind, history: &History, uncontended_reason: 
     }
     let reason = if tally.has_opportunities() { None } else { unchecked_lease_reason(history) };
     match reason {
-        Some(reason) => tally.undecided(history, reason),
+        Some(reason) => tally.undecided(history, &reason),
         None => tally.conclude(history, uncontended_reason),
     }
 }
@@ -126,12 +127,9 @@ pub(crate) fn each(history: &History, visit: &mut impl FnMut(Overlap<'_>)) -> u6
 
 /// Explains why no hold could be checked despite contention. If a client checks its lease, its hold
 /// is definite only until the last check, and these clients made no check after acquiring.
-fn unchecked_lease_reason(history: &History) -> Option<&'static str> {
+fn unchecked_lease_reason(history: &History) -> Option<String> {
     let checks_lease = |hold: &Hold| hold.contended && hold.has(flags::CHECKING_CALLER);
-    history.holds.iter().any(checks_lease).then_some(
-        "holders did not check their lease while working, and this caller's hold is definite only \
-         up to its last check",
-    )
+    history.holds.iter().any(checks_lease).then(|| text!("unknown-lease-unchecked"))
 }
 
 /// Visits the overlaps of `hold` with the earlier holds that are still `active`, and updates
@@ -255,55 +253,55 @@ fn late_writes(
 fn describe_by_sequence(history: &History, earlier: &Hold, later: &Hold) -> (String, Vec<Event>) {
     let [one, other] = [earlier, later].map(|hold| {
         let (first, last) = history.clocks.sequence_range(hold).unwrap_or_default();
-        format!("{}{} in steps {first} to {last}", Named(hold.op), role(hold))
+        text!("overlap-steps", what = with_role(hold), count_first = first, count_last = last)
     });
     (
-        format!("two hosts held key {} together: {one}, and {other}", later.key),
+        text!("overlap-across-hosts", count_key = later.key, what = one, what2 = other),
         vec![granted(earlier), granted(later), ended(earlier), ended(later)],
     )
 }
 
 fn describe_late_write(earlier: &Hold, later: &Hold) -> (String, Vec<Event>) {
-    let what = format!(
-        "{} wrote under key {} after {} had entered, having acquired it {} after the former's last successful check",
-        Named(earlier.op),
-        later.key,
-        Named(later.op),
-        Millis(later.start.saturating_sub(earlier.end()))
+    let what = text!(
+        "overlap-late-write",
+        what = Named(earlier.op),
+        count_key = later.key,
+        what2 = Named(later.op),
+        time = Millis(later.start.saturating_sub(earlier.end()))
     );
     (what, vec![granted(earlier), granted(later), ended(earlier), ended(later)])
 }
 
 fn describe(earlier: &Hold, later: &Hold, to: u64, within: Option<bool>) -> (String, Vec<Event>) {
     let lease = if within.is_none() {
-        "lease expiry is not recorded".to_owned()
+        text!("overlap-expiry-unrecorded")
     } else if later.start >= earlier.valid_until() {
         let late = Millis(later.start - earlier.valid_until());
-        format!("the first lease had expired {late} before the second acquisition")
+        text!("overlap-first-lease-expired", time = late)
     } else if later.start >= later.valid_until() {
-        "the second lease had expired before acquire returned".to_owned()
+        text!("overlap-second-lease-expired")
     } else {
-        "both leases were valid".to_owned()
+        text!("overlap-leases-valid")
     };
-    let what = format!(
-        "{}{} and {}{} held key {} together for {}; {lease}",
-        Named(earlier.op),
-        role(earlier),
-        Named(later.op),
-        role(later),
-        later.key,
-        Millis(to - later.start)
+    let what = text!(
+        "overlap-held-together",
+        what = with_role(earlier),
+        what2 = with_role(later),
+        count_key = later.key,
+        time = Millis(to - later.start),
+        why = lease
     );
     (what, vec![granted(earlier), granted(later), ended(earlier), ended(later)])
 }
 
-/// A suffix that names the client's role; empty for an ordinary client.
-const fn role(hold: &Hold) -> &'static str {
+/// Names the operation of `hold`, and the role of its client unless that is an ordinary one.
+fn with_role(hold: &Hold) -> String {
+    let what = Named(hold.op);
     if hold.has(flags::CONTENDER) {
-        " (a contender)"
+        text!("operation-contender", what)
     } else if hold.has(flags::SHARED | flags::READER) {
-        " (a reader)"
+        text!("operation-reader", what)
     } else {
-        ""
+        what.to_string()
     }
 }

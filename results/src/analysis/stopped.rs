@@ -4,6 +4,7 @@
 use crate::history::event::{Event, Nanos};
 use crate::history::injection::Injection;
 use crate::history::injection::property::Property;
+use crate::text::message::text;
 
 /// How long a process may still record events after it was seen to stop, because its threads stop
 /// one at a time.
@@ -27,8 +28,7 @@ pub(crate) fn verify_pauses(events: &[Event], injections: &mut [Injection]) {
             begun < event.at && event.at < ended && injection.concerns(event.op.worker())
         };
         if begun < last && first < ended && events.iter().any(recorded_in_pause) {
-            injection.unproved =
-                Some(format!("{} recorded events while reported as paused", injection.target));
+            injection.unproved = Some(text!("unconfirmed-pause", what = injection.target));
             injection.workers = Some(vec![(0, u32::MAX)]);
         }
     }

@@ -11,6 +11,7 @@ use crate::history::event::{Event, EventKind, Nanos, OpId, Released, StepOutcome
 use crate::history::hold::Hold;
 use crate::history::verdict::{Finding, Proof, Verdict, Violation, ViolationKind};
 use crate::text::lang::Lang;
+use crate::text::message::text;
 
 /// The minimum clock tolerance, in nanoseconds.
 const EPSILON: Nanos = 1_000;
@@ -177,13 +178,14 @@ impl Tally {
         self.0.proofs.retain(|_, _| distributed);
         for violation in &mut self.0.violations {
             violation.proof = violation.proof.filter(|_| distributed);
-            violation
-                .what
-                .extend(violation.proof.map(|it| format!("; proved by {}", it.name(Lang::En))));
+            if let Some(proof) = violation.proof {
+                violation.what =
+                    text!("violation-proved-by", what = violation.what, why = proof.name(Lang::En));
+            }
         }
         let (verdict, reason) = match &history.truncated {
             _ if self.0.count > 0 => (Verdict::Violated, None),
-            Some(why) => (Verdict::Unknown, Some(format!("the history is incomplete: {why}"))),
+            Some(why) => (Verdict::Unknown, Some(text!("history-incomplete", why))),
             None => (verdict, reason),
         };
         Finding { verdict, reason, ..self.0 }
@@ -195,7 +197,11 @@ pub(crate) struct Named(pub(crate) OpId);
 
 impl fmt::Display for Named {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "operation {} of worker {}", self.0.sequence(), self.0.worker())
+        f.write_str(&text!(
+            "operation-of-worker",
+            count = self.0.sequence(),
+            count_worker = self.0.worker()
+        ))
     }
 }
 

@@ -7,6 +7,7 @@ use itertools::Itertools as _;
 use crate::history::event::Nanos;
 use crate::history::injection::Injection;
 use crate::history::injection::property::Property;
+use crate::text::message::text;
 
 const LONGER_CUT: &str = "lengthen `for`, or use more clients per key";
 const LONGER_LOAD: &str = "increase `measure`, or use more clients per key";
@@ -37,32 +38,28 @@ fn timing_advice(fault: &str) -> &'static str {
 /// number of held locks that they affected. No operation started after `load_end`.
 pub(super) fn untested(injections: &[Injection], locks: u64, load_end: Nanos) -> String {
     if injections.iter().any(|it| it.cut.is_some()) {
-        return format!("the two sides did not compete for a key during the cut; {LONGER_CUT}");
+        return text!("untested-cut", what = LONGER_CUT);
     }
     let outage =
         |it: &Injection| Some(it.rival_can_acquire_from()?.saturating_sub(it.effective_at()?));
     if let Some(outage) = injections.iter().filter(|it| it.away).filter_map(outage).min() {
         let outage = outage.div_ceil(1_000_000);
-        return format!(
-            "holders finished before acquisitions resumed {outage} ms later, or no other client asked for their locks; make the work last longer than that, within the lease"
-        );
+        return text!("untested-outage", count = outage);
     }
     if locks > 0 && injections.iter().any(|it| it.end_after(load_end).is_some()) {
-        return format!(
-            "the fault outlasted the load, and no other client kept asking for the lock; {LONGER_LOAD}"
-        );
+        return text!("untested-outlasted", what = LONGER_LOAD);
     }
     if locks > 0 {
-        return format!(
-            "no other client sent an acquire while an affected holder was still working; {LONGER_WORK}"
-        );
+        return text!("untested-no-rival", what = LONGER_WORK);
     }
     let missed = injections.iter().find_map(|injection| injection.missed.as_deref());
-    let why = missed.map(|missed| format!(": {missed}")).unwrap_or_default();
     // Only one fault of a trial can use `point`, so a mix of faults gets general advice.
     let remedy =
         injections.iter().map(|it| &*it.fault).all_equal_value().map_or(LONGER_WORK, timing_advice);
-    format!("no fault was injected while a lock was held{why}; {remedy}")
+    match missed {
+        Some(why) => text!("untested-missed", why, what = remedy),
+        None => text!("untested-not-held", what = remedy),
+    }
 }
 
 /// The reason for `unknown` if the fault of `injection` never tested the lock, although another
@@ -70,8 +67,8 @@ pub(super) fn untested(injections: &[Injection], locks: u64, load_end: Nanos) ->
 pub(super) fn untested_in_sequence(injection: &Injection) -> String {
     let fault = &injection.fault;
     match &injection.missed {
-        Some(why) => format!("{fault} did not test the lock: {why}; {LONGER_LOAD}"),
-        None => format!("{fault} did not test the lock; {LONGER_WORK}"),
+        Some(why) => text!("untested-fault-missed", fault, why, what = LONGER_LOAD),
+        None => text!("untested-fault", fault, what = LONGER_WORK),
     }
 }
 

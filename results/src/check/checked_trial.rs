@@ -30,6 +30,7 @@ use crate::history::verdict::{Finding, Verdict};
 use crate::metrics::deadlocks::Deadlocks;
 use crate::metrics::latency::{Latencies, LatencySet};
 use crate::metrics::service::ServiceTally;
+use crate::text::message::text;
 
 #[doc(hidden)]
 pub use self::CheckError as JudgeError;
@@ -263,7 +264,7 @@ fn cap_opportunities(finding: &mut Finding, contended: u64) {
     if finding.kind.is_damage() {
         finding.exposures = finding.exposures.min(contended.max(finding.count));
         if finding.exposures == 0 {
-            finding.cast_doubt(&format!("no other client requested a held lock{UNCONTENDED}"));
+            finding.cast_doubt(&(text!("unknown-no-rival") + UNCONTENDED));
         }
     }
 }

@@ -5,6 +5,7 @@ use crate::analysis::tally::{Named, epsilon};
 use crate::history::event::{Outcome, StepOutcome};
 use crate::history::operation::Operation;
 use crate::history::trial::{AgentFacts, TrialFacts};
+use crate::text::message::text;
 
 /// Whether an operation is recorded as granted although its acquire did not succeed.
 pub(super) fn is_contradiction(operation: &Operation) -> bool {
@@ -14,9 +15,7 @@ pub(super) fn is_contradiction(operation: &Operation) -> bool {
 }
 
 pub(super) fn false_grants(count: u64) -> Option<String> {
-    (count > 0).then(|| {
-        format!("{count} operations ended as granted although their acquire did not succeed")
-    })
+    (count > 0).then(|| text!("history-false-grants", count))
 }
 
 /// Describes a mismatch between the number of operations that the agents report as finished and the
@@ -29,9 +28,8 @@ pub(super) fn imbalance(facts: &TrialFacts, history: &History, recorded: u64) ->
     let reported = facts.agents.iter().map(|agent| agent.finished);
     let reported =
         reported.reduce(|sum, finished| Some(sum?.saturating_add(finished?))).flatten()?;
-    (reported != recorded).then(|| {
-        format!("agents finished {reported} operations, but their histories contain {recorded}")
-    })
+    (reported != recorded)
+        .then(|| text!("history-imbalance", count = reported, count_recorded = recorded))
 }
 
 /// Describes concurrent accesses that the resource recorded but the histories cannot explain. Not
@@ -43,8 +41,5 @@ pub(super) fn unexplained_accesses(history: &History) -> Option<String> {
     let (count, first) = history
         .encounters
         .unexplained(&history.holds, epsilon(history).saturating_add(history.clocks.widest))?;
-    Some(format!(
-        "the resource saw concurrent access during {count} operations that the histories show as exclusive, starting with {}",
-        Named(first)
-    ))
+    Some(text!("history-unexplained-access", count, what = Named(first)))
 }

@@ -4,7 +4,7 @@ use crate::analysis::checker::History;
 use crate::analysis::tally::UNCONTENDED;
 use crate::check::trial_result::TrialMetrics;
 use crate::history::verdict::{Finding, Verdict};
-use crate::text::quantity::quantity;
+use crate::text::message::text;
 
 /// Replaces reasons such as "too little contention" if no acquire of the trial succeeded.
 pub(super) fn explain(history: &History, metrics: &TrialMetrics, findings: &mut [Finding]) {
@@ -15,18 +15,20 @@ pub(super) fn explain(history: &History, metrics: &TrialMetrics, findings: &mut 
     }
     let cause = match (failed, outcomes.denied) {
         (0, 0) => return,
-        (0, denied) => format!("{} timed out or were denied", quantity(denied, "acquire")),
+        (0, count) => text!("acquires-denied", count),
         _ => {
             let errors = metrics.request_errors.by_request();
             let worst = errors.iter().max_by_key(|it| (it.request == "acquire", it.count));
-            let reason = worst.map(|it| format!(", most often: {}", it.reason));
-            format!("{} failed{}", quantity(failed, "request"), reason.unwrap_or_default())
+            match worst {
+                Some(worst) => text!("requests-failed-mostly", count = failed, why = worst.reason),
+                None => text!("requests-failed", count = failed),
+            }
         }
     };
     for finding in findings.iter_mut().filter(|it| it.verdict == Verdict::Unknown && !it.untried) {
         let vacuous = history.holds.is_empty() && finding.exposures == 0;
         if vacuous || finding.reason.as_ref().is_some_and(|it| it.ends_with(UNCONTENDED)) {
-            finding.reason = Some(format!("no lock was acquired: {cause}"));
+            finding.reason = Some(text!("unknown-nothing-acquired", why = cause));
         }
     }
 }

@@ -17,6 +17,7 @@ use crate::history::hold::Hold;
 use crate::history::injection::property::Property;
 use crate::history::trial::TrialFacts;
 use crate::history::verdict::{Finding, Proof, Verdict, ViolationKind};
+use crate::text::message::text;
 
 /// The file of a [`FreshClient`]; present only in trials of drivers.
 pub const FRESH_CLIENT_FILE: &str = "fresh-client.json";
@@ -74,15 +75,13 @@ impl Attempt {
 
     /// Describes the denials or the error; `None` if the lock was available.
     fn obstacle(&self) -> Option<String> {
-        let what = match (&self.error, self.denied_ns) {
-            (Some(error), _) => format!("could not try the lock ({error})"),
-            (None, denied) => format!("was denied for {}", Millis(denied?)),
-        };
-        Some(format!("key {}: after the trial, a new client {what}", self.key))
+        let count_key = self.key;
+        Some(match (&self.error, self.denied_ns) {
+            (Some(why), _) => text!("new-client-failed", count_key, why),
+            (None, denied) => text!("new-client-denied", count_key, time = Millis(denied?)),
+        })
     }
 }
-
-const UNDECLARED: &str = "; list what the lock stores in `objects`, the lock itself first";
 
 impl FreshClient {
     /// Adds what the attempts show to the `findings` of `history`.
@@ -104,10 +103,10 @@ impl FreshClient {
     fn leak(&self, facts: &TrialFacts, history: &History) -> Finding {
         let mut tally = Tally::new(ViolationKind::Leak);
         let Some(leftovers) = &history.aftermath.leftovers else {
-            return tally.undecided(history, "the server was not checked for leftover lock state");
+            return tally.undecided(history, &text!("unknown-leftovers-unchecked"));
         };
         if self.attempts.is_empty() && leftovers.iter().any(|it| it.expires_in_ms.is_none()) {
-            let reason = "an object never expires, and no new client could try the lock";
+            let reason = &text!("new-client-missing");
             let untried = !facts.host.remote.is_empty() && history.truncated.is_none();
             return Finding { untried, ..tally.undecided(history, reason) };
         }
@@ -116,12 +115,12 @@ impl FreshClient {
         for attempt in self.attempts.iter().filter(|it| !it.released && !it.expires()) {
             let Some(what) = attempt.obstacle() else { continue };
             let names = attempt.permanent().map(|it| format!("`{}`", it.name)).join(", ");
-            match self.leak_doubt(attempt, history) {
+            match self.leak_doubt(attempt, &what, history) {
                 // An error alone is no sign of a leak.
                 Some(_) if attempt.error.is_some() && names.is_empty() => {}
-                Some(why) => doubt = doubt.or(Some(what + why)),
+                Some(why) => doubt = doubt.or(Some(why)),
                 None => tally.violation(1, || {
-                    let what = format!("{what}; left on the server without expiry: {names}");
+                    let what = text!("new-client-leak", what, names);
                     (what, last_user(history, attempt.key))
                 }),
             }
@@ -129,22 +128,22 @@ impl FreshClient {
         conclude(tally, history, doubt)
     }
 
-    /// Why the obstacle of `attempt` may not be permanent, as the end of a sentence.
-    fn leak_doubt(&self, attempt: &Attempt, history: &History) -> Option<&'static str> {
+    /// `what`, the obstacle of `attempt`, with the reason why it may not be permanent.
+    fn leak_doubt(&self, attempt: &Attempt, what: &str, history: &History) -> Option<String> {
         // Other objects may be a token counter, or a queue that drops dead waiters one by one.
         let explained = !history.tokens.is_empty()
             || of_key(&history.waits, attempt.key).iter().any(|it| !was_blocked(history, it));
         if attempt.error.is_some() {
-            Some("")
+            Some(what.to_owned())
         } else if attempt.marked().is_none() && (explained || attempt.objects.is_empty()) {
-            Some(UNDECLARED)
+            Some(text!("new-client-undeclared", what))
         } else if attempt.objects.iter().any(|it| it.expires_in_ms.is_some()) {
-            Some(", perhaps by an object that has yet to expire")
+            Some(text!("new-client-not-yet-expired", what))
         } else if attempt.denied_ns <= Some(self.expiry_ns) {
-            Some(", which is less than a lease; use a shorter lease")
+            Some(text!("new-client-within-lease", what))
         } else {
             let shifted = history.injections.iter().any(|it| it.has(Property::ShiftsClock));
-            shifted.then_some(", which the clock jump may explain")
+            shifted.then(|| text!("new-client-clock-jump", what))
         }
     }
 
@@ -155,18 +154,18 @@ impl FreshClient {
         for attempt in &self.attempts {
             let Some(what) = attempt.obstacle() else { continue };
             let what = if attempt.released {
-                what + ", although it had just acquired and released the lock itself"
+                text!("new-client-own-release", what)
             } else if is_all_released(facts, history, attempt.key) {
-                what + ", although every hold was released"
+                text!("new-client-all-released", what)
             } else {
                 continue;
             };
             match (attempt.marked(), &attempt.error) {
                 (None, Some(_)) => {}
-                (None, None) => doubt = doubt.or(Some(what + UNDECLARED)),
+                (None, None) => doubt = doubt.or(Some(text!("new-client-undeclared", what))),
                 (Some(marker), None) if !self.quorum => {
                     tally.by(Proof::Server).violation(1, || {
-                        let what = format!("{what}; `{}` was still on the server", marker.name);
+                        let what = text!("new-client-marker-left", what, name = marker.name);
                         (what, last_user(history, attempt.key))
                     });
                 }
@@ -192,19 +191,15 @@ impl FreshClient {
             .rfind(|it| it.op.worker() == worker && it.to > since && !was_blocked(history, it))?;
         let expired = failed.to.saturating_add(self.expiry_ns);
         let denied = waits.iter().any(|it| it.op.worker() != worker && it.to > expired);
-        (denied && last.start > expired).then(|| {
-            format!(
-                "key {key}: only worker {worker} acquired the key after its acquire had failed, \
-                 so it may re-enter a hold that the failure left"
-            )
-        })
+        (denied && last.start > expired)
+            .then(|| text!("new-client-monopoly", count_key = key, count_worker = worker))
     }
 }
 
 fn conclude(tally: Tally, history: &History, doubt: Option<String>) -> Finding {
     match doubt {
         Some(reason) => tally.undecided(history, &reason),
-        None => tally.conclude(history, "no acquisition"),
+        None => tally.conclude(history, &text!("unknown-no-acquisition")),
     }
 }
 

@@ -6,6 +6,7 @@ use crate::history::event::Nanos;
 use crate::run::NeighbourLatency;
 use crate::run::wording::{NO_DATA, duration, point};
 use crate::stats::percentiles::{Percentile, Percentiles};
+use crate::text::message::text;
 
 /// Latencies of plain GETs on the lock server, each from its scheduled start.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -24,15 +25,11 @@ pub(crate) fn remark(latency: &NeighbourLatency) -> String {
     let side = |side: Option<&Percentiles>| {
         let max = side.and_then(|side| side.max).map_or_else(|| NO_DATA.to_owned(), duration);
         let at = |percentile| point(side, percentile);
-        format!("{} (p50), {} (p99), {max} (max)", at(Percentile::P50), at(Percentile::P99))
+        text!("neighbour-latencies", p50 = at(Percentile::P50), p99 = at(Percentile::P99), max)
     };
-    let failed = match latency.failed {
-        0 => String::new(),
-        failed => format!("; {failed} had no reply"),
-    };
-    format!(
-        "a neighbour's GET took {} under this load and {} without it{failed}",
-        side(latency.loaded.as_ref()),
-        side(latency.quiet.as_ref())
-    )
+    let (what, what2) = (side(latency.loaded.as_ref()), side(latency.quiet.as_ref()));
+    match latency.failed {
+        0 => text!("neighbour-took", what, what2),
+        count => text!("neighbour-took-or-failed", what, what2, count),
+    }
 }

@@ -9,6 +9,7 @@ use crate::analysis::tally::{Named, Tally};
 use crate::history::books::Account;
 use crate::history::event::OpId;
 use crate::history::verdict::{Finding, ViolationKind};
+use crate::text::message::text;
 use crate::workload::transfers::{Overwritten, Review};
 
 /// Checks that each write of a balance was based on the previous one, and that each transfer has
@@ -27,7 +28,7 @@ impl Checker for Balance {
     fn check(&self, history: &History) -> Finding {
         let mut tally = Tally::new(self.kind());
         let Some(accounts) = &history.aftermath.accounts else {
-            return tally.undecided(history, "the protected resources could not be read");
+            return tally.undecided(history, &text!("unknown-resources-unreadable"));
         };
         let review = Review::of(accounts, history);
         for overwritten in &review.overwritten {
@@ -37,7 +38,7 @@ impl Checker for Balance {
         }
         for half in &review.halves {
             tally.violation(1, || {
-                let what = format!("the transfer of {} was only half applied", Named(*half));
+                let what = text!("transfer-half-applied", what = Named(*half));
                 (what, evidence::of(history, &[*half]))
             });
         }
@@ -46,27 +47,26 @@ impl Checker for Balance {
             let logged: HashSet<OpId> = account.moves.iter().map(|step| step.op).collect();
             evidence::count_lost_writes(history, account.key, &logged, &mut tally);
         }
-        tally.conclude(history, "nothing was transferred")
+        tally.conclude(history, &text!("unknown-no-transfer"))
     }
 }
 
 fn describe(accounts: &[Account], Overwritten { account, before, after }: &Overwritten) -> String {
     let account = &accounts[*account];
     let held = before.map_or(account.initial, |before| before.left);
-    let by = before.map(|before| format!(" after {}", Named(before.op))).unwrap_or_default();
+    let name = &account.name;
+    let what = match before {
+        Some(before) => text!("balance-after", name, count = held, what = Named(before.op)),
+        None => text!("balance-initial", name, count = held),
+    };
     match after {
-        Some(after) => format!(
-            "{} had balance {held}{by}, but {} read {} and wrote {}",
-            account.name,
-            Named(after.op),
-            after.seen,
-            after.left
+        Some(after) => text!(
+            "balance-overwritten",
+            what,
+            what2 = Named(after.op),
+            count_read = after.seen,
+            count_written = after.left
         ),
-        None => {
-            format!(
-                "{} had balance {held}{by}, but its final balance is {}",
-                account.name, account.balance
-            )
-        }
+        None => text!("balance-final", what, count = account.balance),
     }
 }

@@ -5,6 +5,7 @@ use crate::analysis::checker::{Checker, History};
 use crate::analysis::evidence;
 use crate::analysis::tally::{Named, Tally};
 use crate::history::verdict::{Finding, ViolationKind};
+use crate::text::message::text;
 use crate::workload::jobs::Review;
 
 /// Counts the runs that took effect after the first one for the same job and tick.
@@ -22,7 +23,7 @@ impl Checker for DoubleRun {
     fn check(&self, history: &History) -> Finding {
         let mut tally = Tally::new(self.kind());
         let Some(jobs) = &history.aftermath.jobs else {
-            return tally.undecided(history, "the protected resource could not be read");
+            return tally.undecided(history, &text!("unknown-resource-unreadable"));
         };
         for job in jobs {
             let review = Review::of(job, history);
@@ -30,18 +31,17 @@ impl Checker for DoubleRun {
             for doubled in &review.doubled {
                 tally.violation(1, || {
                     let (first, again) = (doubled.first, doubled.again);
-                    let how = if doubled.overlapping { "at the same time" } else { "afterwards" };
-                    let what = format!(
-                        "{} was run for tick {} by {}, and {how} by {}",
-                        job.name,
-                        first.tick,
-                        Named(first.op),
-                        Named(again.op)
-                    );
+                    let (name, count) = (&job.name, first.tick);
+                    let (what, what2) = (Named(first.op), Named(again.op));
+                    let what = if doubled.overlapping {
+                        text!("job-run-concurrently", name, count, what, what2)
+                    } else {
+                        text!("job-run-again", name, count, what, what2)
+                    };
                     (what, evidence::of(history, &[first.op, again.op]))
                 });
             }
         }
-        tally.conclude(history, "no job ran")
+        tally.conclude(history, &text!("unknown-no-job"))
     }
 }

@@ -5,6 +5,7 @@ use crate::analysis::tally::{Named, Tally, ended, granted};
 use crate::history::books::{CacheEntry, Rebuild};
 use crate::history::event::{Event, OpId};
 use crate::history::verdict::{Finding, ViolationKind};
+use crate::text::message::text;
 use crate::workload::rebuilds::{Kind, duplicates};
 
 /// Counts duplicate rebuilds of a cached value: those after the first for the same epoch (version
@@ -30,7 +31,7 @@ impl Checker for DuplicateRebuild {
     fn check(&self, history: &History) -> Finding {
         let mut tally = Tally::new(self.kind());
         let Some(entries) = &history.aftermath.cache else {
-            return tally.undecided(history, "the protected resource could not be read");
+            return tally.undecided(history, &text!("unknown-resource-unreadable"));
         };
         for entry in entries {
             let wanted = entry.rebuilds.iter().filter(|rebuild| rebuild.missed > 1);
@@ -45,17 +46,17 @@ impl Checker for DuplicateRebuild {
                 }
             }
         }
-        tally.conclude(history, "no value had cache misses from two readers")
+        tally.conclude(history, &text!("unknown-no-shared-miss"))
     }
 }
 
 fn describe(entry: &CacheEntry, (first, again): (&Rebuild, &Rebuild), kind: Kind) -> String {
-    let how = match kind {
-        Kind::Concurrent => "while it was still being rebuilt by",
-        _ => "although it had been rebuilt by",
-    };
-    let (name, epoch) = (&entry.name, again.epoch);
-    format!("{name}: {} rebuilt epoch {epoch} {how} {}", Named(again.op), Named(first.op))
+    let (name, count) = (&entry.name, again.epoch);
+    let (what, what2) = (Named(again.op), Named(first.op));
+    match kind {
+        Kind::Concurrent => text!("rebuilt-concurrently", name, what, count, what2),
+        _ => text!("rebuilt-again", name, what, count, what2),
+    }
 }
 
 fn evidence(history: &History, ops: [OpId; 2]) -> Vec<Event> {

@@ -10,6 +10,7 @@ use crate::history::event::{Released, flags};
 use crate::history::hold::Hold;
 use crate::history::trial::Handoff;
 use crate::history::verdict::{Finding, Proof, ViolationKind};
+use crate::text::message::text;
 
 /// Counts successful releases after which the client still held the lock, or which removed nothing.
 /// The opportunities for a violation are releases that returned.
@@ -36,13 +37,14 @@ impl Checker for FalseRelease {
                     hold.last_seen(),
                     || {
                         let why = owner.map_or_else(
-                            || "the server still counted a hold of this client".to_owned(),
-                            |owner| format!("{} held the key before and after it", Named(owner.op)),
+                            || text!("false-release-still-held"),
+                            |owner| text!("false-release-other-owner", what = Named(owner.op)),
                         );
-                        let what = format!(
-                            "the release of key {} by {} reported success, but {why}",
-                            hold.key,
-                            Named(hold.op)
+                        let what = text!(
+                            "false-release",
+                            count_key = hold.key,
+                            what = Named(hold.op),
+                            why
                         );
                         (
                             what,
@@ -61,9 +63,9 @@ impl Checker for FalseRelease {
         if idle::find(history, self.0).iter().any(|it| it.proved && it.after.is_some_and(success)) {
             // This does not prove a false release, because an acquire that was reported as rejected
             // but took the key would look the same. So the verdict is `unknown`.
-            return tally.undecided(history, "a key stayed locked after a successful release");
+            return tally.undecided(history, &text!("unknown-locked-after-release"));
         }
-        tally.conclude_if_tried(history, "no release returned")
+        tally.conclude_if_tried(history, &text!("unknown-no-release"))
     }
 }
 

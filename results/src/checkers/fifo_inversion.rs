@@ -6,6 +6,7 @@ use crate::analysis::tally::{Named, Tally, epsilon, granted};
 use crate::history::event::Event;
 use crate::history::hold::{Hold, UNIT};
 use crate::history::verdict::{Finding, ViolationKind};
+use crate::text::message::text;
 
 /// Counts waiters that were overtaken by an acquire which was called after their queue position had
 /// been acknowledged. Readers do not overtake each other. The opportunities for a violation are
@@ -45,7 +46,7 @@ impl Checker for FifoInversion {
                 }
             }
         }
-        tally.conclude_if_tried(history, "no queue position was acknowledged")
+        tally.conclude_if_tried(history, &text!("unknown-no-queue-position"))
     }
 }
 
@@ -63,11 +64,11 @@ fn is_faulted(history: &History, waiter: &Queued) -> bool {
 }
 
 fn describe(holds: &[Hold], waiter: &Queued, rival: &Hold) -> (String, Vec<Event>) {
-    let what = format!(
-        "{} was already queued for key {} when {} called acquire, and was served after it",
-        Named(waiter.op),
-        waiter.key,
-        Named(rival.op)
+    let what = text!(
+        "fifo-inversion",
+        what = Named(waiter.op),
+        count_key = waiter.key,
+        what2 = Named(rival.op)
     );
     let own = holds.iter().find(|hold| hold.op == waiter.op);
     (what, own.into_iter().chain([rival]).map(granted).collect())

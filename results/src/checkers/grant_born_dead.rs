@@ -5,6 +5,7 @@ use crate::analysis::tally::{Millis, Named, Tally, granted};
 use crate::history::event::Released;
 use crate::history::hold::Hold;
 use crate::history::verdict::{Finding, ViolationKind};
+use crate::text::message::text;
 
 /// Finds acquisitions whose lease had already expired when acquire returned. Every acquisition
 /// counts as an opportunity for this violation; without any, the verdict is `unknown`.
@@ -21,16 +22,16 @@ impl Checker for GrantBornDead {
         let dead = |hold: &&Hold| hold.start >= hold.valid_until() && !held_until_release(hold);
         for hold in history.holds.iter().filter(dead) {
             tally.violation_at(hold.start, || {
-                let what = format!(
-                    "the lease of {} on key {} had expired {} before acquire returned",
-                    Named(hold.op),
-                    hold.key,
-                    Millis(hold.start - hold.valid_until())
+                let what = text!(
+                    "grant-born-dead",
+                    what = Named(hold.op),
+                    count_key = hold.key,
+                    time = Millis(hold.start - hold.valid_until())
                 );
                 (what, vec![granted(hold)])
             });
         }
-        tally.conclude(history, "no acquisition")
+        tally.conclude(history, &text!("unknown-no-acquisition"))
     }
 }
 

@@ -7,6 +7,7 @@ use crate::analysis::wait::{Wait, of_key};
 use crate::history::event::{Event, Released};
 use crate::history::hold::Hold;
 use crate::history::verdict::{Finding, ViolationKind};
+use crate::text::message::text;
 
 /// Counts the lock objects that remain after the trial and never expire. An object that can only
 /// have been left by a waiter that was cancelled at the end of the trial is not counted, but makes
@@ -22,7 +23,7 @@ impl Checker for Leak {
         let mut tally = Tally::new(self.kind());
         tally.add_opportunities(history.holds.len() as u64);
         let Some(leftovers) = &history.aftermath.leftovers else {
-            return tally.undecided(history, "the server was not checked for leftover lock state");
+            return tally.undecided(history, &text!("unknown-leftovers-unchecked"));
         };
         let mut left_by_cancelled = false;
         for leftover in leftovers.iter().filter(|leftover| leftover.expires_in_ms.is_none()) {
@@ -31,15 +32,16 @@ impl Checker for Leak {
                 left_by_cancelled = true;
                 continue;
             }
-            let what = format!("`{}` was left on the server and never expires", leftover.name);
-            tally.violation(1, || (what, key.map_or_else(Vec::new, |key| last_user(history, key))));
+            tally.violation(1, || {
+                let what = text!("leak-never-expires", name = leftover.name);
+                (what, key.map_or_else(Vec::new, |key| last_user(history, key)))
+            });
         }
         if left_by_cancelled {
-            let reason = "the leftover state may belong to waiting clients that were cancelled at \
-                the end of the trial";
+            let reason = &text!("unknown-leftover-of-cancelled");
             return tally.undecided(history, reason);
         }
-        tally.conclude(history, "no acquisition")
+        tally.conclude(history, &text!("unknown-no-acquisition"))
     }
 }
 

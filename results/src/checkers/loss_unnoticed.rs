@@ -5,6 +5,7 @@ use crate::analysis::checker::{Checker, History};
 use crate::analysis::tally::{Named, Tally, granted, released, reported};
 use crate::history::event::{Released, flags};
 use crate::history::verdict::{Finding, ViolationKind};
+use crate::text::message::text;
 
 /// Counts holders that wrote, or released "successfully", after another client had taken over their
 /// lock, and whose client had signalled no loss by the time of the release. The opportunities for a
@@ -25,19 +26,19 @@ impl Checker for LossUnnoticed {
                     history.is_opportunity(hold) && hold.is_exclusive(),
                 ));
                 let Some(next) = hold.successor(&holds[index + 1..], margin) else { continue };
-                let action = match next.entered {
+                let wrote = match next.entered {
                     _ if hold.has(flags::LOSS_SIGNALLED) => continue,
-                    entered if entered != 0 && hold.wrote > entered => "wrote",
-                    _ if reported(hold, Released::Removed) => "released successfully",
+                    entered if entered != 0 && hold.wrote > entered => true,
+                    _ if reported(hold, Released::Removed) => false,
                     _ => continue,
                 };
                 tally.by(history.clocks.proof(hold.op, next.op)).violation_at(next.start, || {
-                    let what = format!(
-                        "{} lost key {} to {} and then {action}, without a loss signal",
-                        Named(hold.op),
-                        hold.key,
-                        Named(next.op)
-                    );
+                    let (what, count_key, what2) = (Named(hold.op), hold.key, Named(next.op));
+                    let what = if wrote {
+                        text!("loss-unnoticed-wrote", what, count_key, what2)
+                    } else {
+                        text!("loss-unnoticed-released", what, count_key, what2)
+                    };
                     (
                         what,
                         [granted(hold), granted(next)].into_iter().chain(released(hold)).collect(),
@@ -45,6 +46,6 @@ impl Checker for LossUnnoticed {
                 });
             }
         }
-        tally.conclude(history, "no contended acquisition")
+        tally.conclude(history, &text!("unknown-no-contended-acquisition"))
     }
 }

@@ -8,6 +8,7 @@ use crate::history::books::Pool;
 use crate::history::event::{Event, OpId};
 use crate::history::hold::Hold;
 use crate::history::verdict::{Finding, ViolationKind};
+use crate::text::message::text;
 use crate::workload::late_write;
 
 /// The maximum number of operations shown as evidence.
@@ -29,7 +30,7 @@ impl Checker for LostUpdate {
     fn check(&self, history: &History) -> Finding {
         let mut tally = Tally::new(self.kind());
         let Some(pools) = &history.aftermath.pools else {
-            return tally.undecided(history, "the protected resource could not be read");
+            return tally.undecided(history, &text!("unknown-resource-unreadable"));
         };
         let mut by_key: BTreeMap<u32, Vec<&Pool>> = BTreeMap::new();
         for pool in pools {
@@ -38,7 +39,7 @@ impl Checker for LostUpdate {
         for pools in by_key.values() {
             check_pools(history, pools, &mut tally);
         }
-        tally.conclude(history, "the counter was never decremented")
+        tally.conclude(history, &text!("unknown-no-decrement"))
     }
 }
 
@@ -56,12 +57,12 @@ fn check_pools(history: &History, pools: &[&Pool], tally: &mut Tally) {
             difference => difference.saturating_sub(late_write::max_lost_decrements(history, pool)),
         };
         if difference > 0 {
-            messages.push(format!(
-                "{}: the counter went from {} to {}, but {} were deducted",
-                pool.name,
-                pool.initial,
-                pool.remaining,
-                distinct.len()
+            messages.push(text!(
+                "counter-miscounted",
+                name = pool.name,
+                count_initial = pool.initial,
+                count_remaining = pool.remaining,
+                count = distinct.len()
             ));
         }
         miscounted += difference;
@@ -71,11 +72,7 @@ fn check_pools(history: &History, pools: &[&Pool], tally: &mut Tally) {
     let acknowledged = pools.iter().flat_map(|pool| &pool.acknowledged);
     let missing: Vec<OpId> = acknowledged.filter(|op| !taken.contains(op)).copied().collect();
     if let Some(first) = missing.first() {
-        messages.push(format!(
-            "{} of the acknowledged decrements are missing, the first from {}",
-            missing.len(),
-            Named(*first)
-        ));
+        messages.push(text!("decrements-missing", count = missing.len(), what = Named(*first)));
     }
     // These decrements are not in the log, so they have not been counted as opportunities yet.
     tally.add_opportunities(missing.len() as u64);

@@ -8,6 +8,7 @@ use crate::analysis::wait::{Wait, latest_ends};
 use crate::history::event::{Event, Nanos, OpId};
 use crate::history::hold::Hold;
 use crate::history::verdict::{Finding, ViolationKind};
+use crate::text::message::text;
 
 /// Finds gaps longer than the bound in which a lock was certainly free while a client waited for
 /// it.
@@ -65,7 +66,7 @@ impl Checker for LostWakeUp {
                 }
             }
         }
-        tally.conclude_if_tried(history, "the lock was never free while a client waited")
+        tally.conclude_if_tried(history, &text!("unknown-never-free"))
     }
 }
 
@@ -106,12 +107,12 @@ impl LostWakeUp {
 
     fn describe(&self, holds: &[Hold], gap: &Gap) -> (String, Vec<Event>) {
         let before = &holds[gap.after];
-        let what = format!(
-            "key {} was free and {} waited for it for {}, longer than {}",
-            before.key,
-            Named(gap.waiter),
-            Millis(gap.to - gap.from),
-            Millis(self.bound_ns)
+        let what = text!(
+            "lost-wake-up",
+            count_key = before.key,
+            what = Named(gap.waiter),
+            time = Millis(gap.to - gap.from),
+            limit = Millis(self.bound_ns)
         );
         let mut evidence = released(before);
         evidence.push(called(gap.waiter, before.key, gap.from));

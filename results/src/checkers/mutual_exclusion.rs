@@ -3,6 +3,7 @@
 use crate::analysis::checker::{Checker, History};
 use crate::analysis::overlaps;
 use crate::history::verdict::{Finding, ViolationKind};
+use crate::text::message::text;
 
 /// Counts the overlapping pairs of holds of an exclusive lock; see [`overlaps`].
 pub(crate) struct MutualExclusion;
@@ -13,7 +14,7 @@ impl Checker for MutualExclusion {
     }
 
     fn check(&self, history: &History) -> Finding {
-        overlaps::check(self.kind(), history, "no contended acquisition")
+        overlaps::check(self.kind(), history, &text!("unknown-no-contended-acquisition"))
     }
 }
 

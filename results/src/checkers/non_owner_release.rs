@@ -6,6 +6,7 @@ use crate::analysis::tally::{Named, Tally, granted, released, reported};
 use crate::history::event::{Event, Released};
 use crate::history::hold::Hold;
 use crate::history::verdict::{Finding, ViolationKind};
+use crate::text::message::text;
 
 /// Counts releases that reported a removal although the client's own lock had been replaced before
 /// the release was sent.
@@ -45,16 +46,16 @@ impl Checker for NonOwnerRelease {
                 }
             }
         }
-        tally.conclude(history, "no release of a contended lock reported its effect")
+        tally.conclude(history, &text!("unknown-no-release-effect"))
     }
 }
 
 fn describe(hold: &Hold, successor: &Hold) -> (String, Vec<Event>) {
-    let what = format!(
-        "the release of {} removed another client's lock on key {}: {} had acquired it in between",
-        Named(hold.op),
-        hold.key,
-        Named(successor.op)
+    let what = text!(
+        "non-owner-release",
+        what = Named(hold.op),
+        count_key = hold.key,
+        what2 = Named(successor.op)
     );
     let mut evidence = vec![granted(hold), granted(successor)];
     evidence.extend(released(hold));

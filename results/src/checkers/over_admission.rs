@@ -9,6 +9,7 @@ use crate::history::books::{Admissions, Admitted};
 use crate::history::event::{Event, OpId};
 use crate::history::hold::Hold;
 use crate::history::verdict::{Finding, Proof, ViolationKind};
+use crate::text::message::text;
 use crate::workload::allowance::{Decision, replay};
 use crate::workload::lapse::{Pair, contended_holds, too_close};
 
@@ -32,7 +33,7 @@ impl Checker for OverAdmission {
     fn check(&self, history: &History) -> Finding {
         let mut tally = Tally::new(self.kind());
         let Some(sets) = &history.aftermath.admissions else {
-            return tally.undecided(history, "the protected resource could not be read");
+            return tally.undecided(history, &text!("unknown-resource-unreadable"));
         };
         let mut set_back = false;
         for set in sets {
@@ -45,10 +46,9 @@ impl Checker for OverAdmission {
             }
         }
         if set_back {
-            return tally
-                .undecided(history, "the resource store's clock was set back during the trial");
+            return tally.undecided(history, &text!("unknown-clock-set-back"));
         }
-        tally.conclude(history, "the limit was never reached: measure longer, or with fewer users")
+        tally.conclude(history, &text!("unknown-limit-not-reached"))
     }
 }
 
@@ -70,19 +70,19 @@ fn check_counter(history: &History, set: &Admissions, tally: &mut Tally) {
 /// Describes an excess admission. That operation may have behaved correctly, so the message also
 /// names the one whose write hid an earlier admission.
 fn describe(history: &History, set: &Admissions, one: &Admitted) -> (String, Vec<Event>) {
-    let mut what = format!(
-        "{}: {} was admitted at {} µs on the resource store's clock, exceeding the limit of {}",
-        set.name,
-        Named(one.op),
-        one.stamp_us,
-        set.rule
+    let mut what = text!(
+        "admitted-over-limit",
+        name = set.name,
+        what = Named(one.op),
+        count = one.stamp_us,
+        what2 = set.rule
     );
     let Some(hold) = history.holds.iter().find(|hold| hold.op == one.op) else {
         return (what, Vec::new());
     };
     let mut evidence = vec![granted(hold), ended(hold)];
-    if let Some((culprit, how)) = culprit(history, set, (one, hold)) {
-        what = format!("{what}; {} {how}", Named(culprit.op));
+    if let Some((culprit, why)) = culprit(history, set, (one, hold)) {
+        what = format!("{what}; {why}");
         evidence.extend([granted(culprit), ended(culprit)]);
     }
     (what, evidence)
@@ -95,7 +95,7 @@ fn culprit<'a>(
     history: &'a History,
     set: &Admissions,
     (one, hold): (&Admitted, &Hold),
-) -> Option<(&'a Hold, &'static str)> {
+) -> Option<(&'a Hold, String)> {
     let stamps: HashMap<OpId, u64> = set.admitted.iter().map(|it| (it.op, it.stamp_us)).collect();
     let before = |other: &&Hold| {
         other.wrote != 0
@@ -105,24 +105,24 @@ fn culprit<'a>(
     let mut written: Vec<&Hold> = history.holds.iter().filter(before).collect();
     written.sort_unstable_by_key(|other| other.wrote);
     if let Some(late) = written.last().filter(|last| last.wrote > hold.entered) {
-        return Some((late, "was admitted earlier, but wrote only after the former had read"));
+        return Some((late, text!("admitted-wrote-late", what = Named(late.op))));
     }
     let undid = |pair: &&[&Hold]| pair[1].entered < pair[0].wrote;
     let undone = written.windows(2).rev().find(undid)?;
-    Some((undone[1], "had overwritten updates made since its read"))
+    Some((undone[1], text!("admitted-overwrote", what = Named(undone[1].op))))
 }
 
 fn check_lock_as_limiter(history: &History, set: &Admissions, tally: &mut Tally) {
     tally.add_opportunities(contended_holds(history, set));
     for Pair { earlier, later, apart } in too_close(history, set) {
         tally.by(Proof::ClockBounds).violation(1, || {
-            let what = format!(
-                "{}: {} and {} were admitted at most {} apart, but the limit is one per {} ms",
-                set.name,
-                Named(earlier.op),
-                Named(later.op),
-                Millis(apart),
-                set.rule.window_us as f64 / 1e3
+            let what = text!(
+                "admitted-too-close",
+                name = set.name,
+                what = Named(earlier.op),
+                what2 = Named(later.op),
+                time = Millis(apart),
+                count = set.rule.window_us as f64 / 1e3
             );
             (what, vec![granted(earlier), granted(later)])
         });

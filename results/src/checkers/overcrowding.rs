@@ -9,6 +9,7 @@ use crate::analysis::tally::{Named, Tally, ended, granted};
 use crate::history::event::Event;
 use crate::history::hold::Hold;
 use crate::history::verdict::{Finding, ViolationKind};
+use crate::text::message::text;
 use crate::workload::permits::{over_issue_opportunities, visit};
 
 /// Counts the clients that entered a resource that was already at its limit.
@@ -42,18 +43,18 @@ impl Checker for Overcrowding {
             return tally.undecided(history, &history.clocks.unresolved());
         };
         tally.add_opportunities(exposures);
-        tally.conclude(history, "demand never exceeded the resource's capacity")
+        tally.conclude(history, &text!("unknown-capacity-not-exceeded"))
     }
 }
 
 impl Overcrowding {
     fn describe(&self, visitor: &Hold, other: Option<&Hold>) -> (String, Vec<Event>) {
-        let what = format!(
-            "{} entered resource {} in step {}, while {} or more clients were already inside",
-            Named(visitor.op),
-            visitor.key,
-            visitor.entered,
-            self.limit
+        let what = text!(
+            "resource-overcrowded",
+            what = Named(visitor.op),
+            count_key = visitor.key,
+            count_step = visitor.entered,
+            count = self.limit
         );
         (
             what,

@@ -7,6 +7,7 @@ use crate::analysis::tally::{Tally, ended, granted};
 use crate::history::books::Pool;
 use crate::history::event::OpId;
 use crate::history::verdict::{Finding, ViolationKind};
+use crate::text::message::text;
 use crate::workload::late_write;
 
 /// The maximum number of excess sales shown as evidence.
@@ -28,7 +29,7 @@ impl Checker for Oversell {
     fn check(&self, history: &History) -> Finding {
         let mut tally = Tally::new(self.kind());
         let Some(pools) = &history.aftermath.pools else {
-            return tally.undecided(history, "the protected resource could not be read");
+            return tally.undecided(history, &text!("unknown-resource-unreadable"));
         };
         for pool in pools {
             let takings = distinct(pool);
@@ -45,15 +46,18 @@ impl Checker for Oversell {
                 continue;
             }
             tally.violation(count, || {
-                let what =
-                    format!("{}: {} sold from a stock of {}", pool.name, takings.len(), initial);
+                let what = text!(
+                    "oversold",
+                    name = pool.name,
+                    count = takings.len(),
+                    count_stock = initial
+                );
                 let late = history.holds.iter().filter(|hold| excess.contains(&hold.op));
                 let evidence = late.take(SHOWN).flat_map(|hold| [granted(hold), ended(hold)]);
                 (what, evidence.collect())
             });
         }
-        tally
-            .conclude_if_tried(history, "stock never sold out: measure longer, or reduce the stock")
+        tally.conclude_if_tried(history, &text!("unknown-not-sold-out"))
     }
 }
 

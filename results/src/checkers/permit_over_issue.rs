@@ -9,6 +9,7 @@ use crate::analysis::tally::{Named, Tally, ended, epsilon, granted};
 use crate::history::event::Event;
 use crate::history::hold::Hold;
 use crate::history::verdict::{Finding, Proof, ViolationKind};
+use crate::text::message::text;
 use crate::workload::permits::{excused, over_issue_opportunities, sweep};
 
 /// Counts the acquisitions that raised the number of clients that certainly held a key above its
@@ -38,7 +39,7 @@ impl Checker for PermitOverIssue {
             return tally.undecided(history, &history.clocks.unresolved());
         };
         tally.add_opportunities(exposures);
-        tally.conclude(history, "demand never exceeded the number of permits")
+        tally.conclude(history, &text!("unknown-permits-not-exceeded"))
     }
 }
 
@@ -90,9 +91,11 @@ impl PermitOverIssue {
             };
             let off = free.saturating_sub(limit).max(gone);
             if off > 0 {
-                let what = format!(
-                    "key {} started with {limit} permits and had {free} after all operations ended",
-                    pool.key
+                let what = text!(
+                    "permits-miscounted",
+                    count_key = pool.key,
+                    count_limit = limit,
+                    count_free = free
                 );
                 tally.violation(off, || (what, Vec::new()));
             }
@@ -100,12 +103,12 @@ impl PermitOverIssue {
     }
 
     fn describe(&self, hold: &Hold, others: &[&Hold]) -> (String, Vec<Event>) {
-        let what = format!(
-            "{} acquired a permit for key {} while {} others held one, with a limit of {}",
-            Named(hold.op),
-            hold.key,
-            others.len(),
-            self.limit
+        let what = text!(
+            "permit-over-issue",
+            what = Named(hold.op),
+            count_key = hold.key,
+            count = others.len(),
+            count_limit = self.limit
         );
         // Show the holder that ended first: had it already released, a permit would have been free.
         let first = others.iter().copied().min_by_key(|other| (other.end(), other.op));

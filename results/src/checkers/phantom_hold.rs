@@ -7,6 +7,7 @@ use crate::analysis::tally::Tally;
 use crate::history::event::flags;
 use crate::history::trial::Handoff;
 use crate::history::verdict::{Finding, Proof, ViolationKind};
+use crate::text::message::text;
 
 /// Counts the periods in which a key was provably held although every client had released it. A key
 /// that stayed unavailable without such proof makes the verdict `unknown`. The opportunities for a
@@ -37,7 +38,7 @@ impl Checker for PhantomHold {
         }
         match lockouts.iter().find(|lockout| !lockout.proved) {
             Some(stuck) => tally.undecided(history, &stuck.describe(history).0),
-            None => tally.conclude(history, "no acquisition"),
+            None => tally.conclude(history, &text!("unknown-no-acquisition")),
         }
     }
 }

@@ -4,6 +4,7 @@
 use crate::analysis::checker::{Checker, History};
 use crate::analysis::overlaps;
 use crate::history::verdict::{Finding, ViolationKind};
+use crate::text::message::text;
 
 /// Counts the overlapping pairs of holds of a read-write lock; see [`overlaps`]. Each pair includes
 /// a writer.
@@ -15,7 +16,7 @@ impl Checker for ReaderWriterOverlap {
     }
 
     fn check(&self, history: &History) -> Finding {
-        let uncontended_reason = "no contended acquisition involved a writer";
+        let uncontended_reason = &text!("unknown-no-contended-writer");
         overlaps::check(self.kind(), history, uncontended_reason)
     }
 }

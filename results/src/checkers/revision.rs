@@ -9,6 +9,7 @@ use crate::analysis::tally::{Named, Tally};
 use crate::history::books::Document;
 use crate::history::event::OpId;
 use crate::history::verdict::{Finding, ViolationKind};
+use crate::text::message::text;
 use crate::workload::reading::{LostRevision, lost_revisions};
 
 /// Checks that each revision of a document was based on the previous one.
@@ -25,7 +26,7 @@ impl Checker for Revisions {
     fn check(&self, history: &History) -> Finding {
         let mut tally = Tally::new(self.kind());
         let Some(documents) = &history.aftermath.documents else {
-            return tally.undecided(history, "the protected resource could not be read");
+            return tally.undecided(history, &text!("unknown-resource-unreadable"));
         };
         for document in documents {
             tally.add_opportunities(document.revisions.len() as u64);
@@ -39,17 +40,22 @@ impl Checker for Revisions {
             let logged: HashSet<OpId> = document.revisions.iter().map(|one| one.op).collect();
             evidence::count_lost_writes(history, document.key, &logged, &mut tally);
         }
-        tally.conclude(history, "nothing was written")
+        tally.conclude(history, &text!("unknown-no-write"))
     }
 }
 
 fn describe(document: &Document, LostRevision { revision, before }: &LostRevision) -> String {
     let current = before.map_or(0, |before| before.seen + 1);
-    let by = before.map(|before| format!(" by {}", Named(before.op))).unwrap_or_default();
-    format!(
-        "{} was overwritten by {} based on revision {}, although it was already at revision {current}{by}",
-        document.name,
-        Named(revision.op),
-        revision.seen
-    )
+    let (name, what, count_read) = (&document.name, Named(revision.op), revision.seen);
+    match before {
+        Some(before) => text!(
+            "revision-of-other-overwritten",
+            name,
+            what,
+            count_read,
+            count = current,
+            what2 = Named(before.op)
+        ),
+        None => text!("revision-overwritten", name, what, count_read, count = current),
+    }
 }

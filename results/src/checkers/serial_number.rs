@@ -9,6 +9,7 @@ use crate::analysis::tally::{Named, Tally};
 use crate::history::books::{Numbered, Series};
 use crate::history::event::OpId;
 use crate::history::verdict::{Finding, ViolationKind};
+use crate::text::message::text;
 use crate::workload::numbers::Review;
 
 /// Checks that each allocated number follows the previous one, and that numbers are used in the
@@ -28,12 +29,12 @@ impl Checker for SerialNumber {
     fn check(&self, history: &History) -> Finding {
         let mut tally = Tally::new(self.kind());
         let Some(serials) = &history.aftermath.serials else {
-            return tally.undecided(history, "the protected resource could not be read");
+            return tally.undecided(history, &text!("unknown-resource-unreadable"));
         };
         for series in serials {
             check_series(history, series, &mut tally);
         }
-        tally.conclude(history, "no number was allocated")
+        tally.conclude(history, &text!("unknown-no-number"))
     }
 }
 
@@ -43,11 +44,12 @@ fn check_series(history: &History, series: &Series, tally: &mut Tally) {
     if let Some(first) = review.out_of_order.first() {
         let count = review.out_of_order.len();
         tally.violation(count as u64, || {
-            let what = format!(
-                "{}: {count} numbers were allocated twice or used out of order, the first {} by {}",
-                series.name,
-                first.number,
-                Named(first.op)
+            let what = text!(
+                "numbers-out-of-order",
+                name = series.name,
+                count,
+                count_first = first.number,
+                what = Named(first.op)
             );
             let mut shown = vec![first.op];
             shown.extend(others_with(&series.drawn, first));
@@ -57,12 +59,12 @@ fn check_series(history: &History, series: &Series, tally: &mut Tally) {
     if let Some(first) = review.gaps.first() {
         let count = review.gaps.len();
         tally.violation(count as u64, || {
-            let what = format!(
-                "{}: {count} numbers were allocated but never used, the first {} by {}, which ran \
-                 to completion",
-                series.name,
-                first.number,
-                Named(first.op)
+            let what = text!(
+                "numbers-unused",
+                name = series.name,
+                count,
+                count_first = first.number,
+                what = Named(first.op)
             );
             (what, evidence::of(history, &[first.op]))
         });

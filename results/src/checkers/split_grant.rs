@@ -6,6 +6,7 @@ use crate::analysis::partition::{Partition, is_split, owned_until};
 use crate::analysis::tally::{Named, Tally, ended, granted};
 use crate::history::event::Nanos;
 use crate::history::verdict::{Finding, ViolationKind};
+use crate::text::message::text;
 
 /// Counts pairs of holds that two servers honoured at the same time. A holder that merely ran past
 /// its lease or session is not counted. The opportunities for a violation are the fault injections
@@ -34,11 +35,11 @@ impl Checker for SplitGrant {
                 let meanwhile = holds[index + 1..].iter().take_while(|later| later.start < until);
                 for later in meanwhile.filter(|later| is_split(history, earlier, later)) {
                     tally.violation_at(later.start, || {
-                        let what = format!(
-                            "key {} was granted to {} while {} still owned it on another server",
-                            later.key,
-                            Named(later.op),
-                            Named(earlier.op)
+                        let what = text!(
+                            "split-grant",
+                            count_key = later.key,
+                            what = Named(later.op),
+                            what2 = Named(earlier.op)
                         );
                         (what, vec![granted(earlier), granted(later), ended(earlier), ended(later)])
                     });
@@ -46,12 +47,8 @@ impl Checker for SplitGrant {
             }
         }
         if independent {
-            return tally.undecided(
-                history,
-                "the minority side granted locks, but none overlapped with the other side; \
-                 use a longer hold or fewer keys",
-            );
+            return tally.undecided(history, &text!("unknown-sides-did-not-overlap"));
         }
-        tally.conclude(history, "no partition took effect")
+        tally.conclude(history, &text!("unknown-no-partition"))
     }
 }

@@ -9,6 +9,7 @@ use crate::analysis::tally::{Named, Tally};
 use crate::history::books::OrderFile;
 use crate::history::event::OpId;
 use crate::history::verdict::{Finding, ViolationKind};
+use crate::text::message::text;
 use crate::workload::transitions::{Review, Stale};
 
 /// Checks that the first transition of each order starts in state 0, and each later one in the
@@ -26,7 +27,7 @@ impl Checker for StaleTransition {
     fn check(&self, history: &History) -> Finding {
         let mut tally = Tally::new(self.kind());
         let Some(files) = &history.aftermath.orders else {
-            return tally.undecided(history, "the protected resource could not be read");
+            return tally.undecided(history, &text!("unknown-resource-unreadable"));
         };
         for file in files {
             tally.add_opportunities(file.transitions.len() as u64);
@@ -40,7 +41,7 @@ impl Checker for StaleTransition {
             let logged: HashSet<OpId> = file.transitions.iter().map(|step| step.op).collect();
             evidence::count_lost_writes(history, file.key, &logged, &mut tally);
         }
-        tally.conclude(history, "no order made a transition")
+        tally.conclude(history, &text!("unknown-no-transition"))
     }
 }
 
@@ -51,13 +52,19 @@ fn describe(file: &OrderFile, stale: &Stale) -> String {
     };
     let Stale { step, before } = stale;
     let (to, from) = (name(step.to), name(step.from));
-    let current = before.map_or(0, |before| before.to);
-    let by = before.map(|before| format!(" by {}", Named(before.op))).unwrap_or_default();
-    format!(
-        "order {} of {} was set to {to} by {}, which had read it as {from}, although it was already {}{by}",
-        step.order,
-        file.name,
-        Named(step.op),
-        name(current)
-    )
+    let current = name(before.map_or(0, |before| before.to));
+    let (count, name, what) = (step.order, &file.name, Named(step.op));
+    match before {
+        Some(before) => text!(
+            "order-of-other-overwritten",
+            count,
+            name,
+            to,
+            what,
+            from,
+            current,
+            what2 = Named(before.op)
+        ),
+        None => text!("order-overwritten", count, name, to, what, from, current),
+    }
 }

@@ -8,6 +8,7 @@ use crate::analysis::tally::{Named, Tally, ended, granted};
 use crate::history::event::{Event, flags};
 use crate::history::hold::Hold;
 use crate::history::verdict::{Finding, ViolationKind};
+use crate::text::message::text;
 
 /// Counts the holders whose last write was applied after a later holder of the same key had
 /// accessed the resource.
@@ -52,13 +53,9 @@ impl Checker for StaleWriteAccepted {
             }
         }
         if unordered {
-            return tally.undecided(
-                history,
-                "a write followed another holder's access, and the clock bounds do not show who \
-                 acquired first",
-            );
+            return tally.undecided(history, &text!("unknown-write-unordered"));
         }
-        tally.conclude(history, "no contended acquisition accessed the resource")
+        tally.conclude(history, &text!("unknown-no-contended-access"))
     }
 }
 
@@ -81,18 +78,18 @@ fn overtaken_by<'a>(history: &History, hold: &Hold, later: &'a [Hold]) -> Option
 }
 
 fn describe(hold: &Hold, later: &Hold) -> (String, Vec<Event>) {
-    let what = format!(
-        "a write by {} under key {} was accepted as step {}, although the later holder {} had accessed the resource in step {}{}",
-        Named(hold.op),
-        hold.key,
-        hold.wrote,
-        Named(later.op),
-        later.entered,
-        if hold.has(flags::WROTE_AFTER_RELEASE) {
-            "; the write came after its release"
-        } else {
-            ""
-        }
+    let what = text!(
+        "stale-write-accepted",
+        what = Named(hold.op),
+        count_key = hold.key,
+        count_step = hold.wrote,
+        what2 = Named(later.op),
+        count_step2 = later.entered
     );
+    let what = if hold.has(flags::WROTE_AFTER_RELEASE) {
+        text!("stale-write-after-release", what)
+    } else {
+        what
+    };
     (what, vec![granted(hold), granted(later), ended(hold), ended(later)])
 }

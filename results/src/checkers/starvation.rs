@@ -7,6 +7,7 @@ use crate::analysis::tally::{Millis, Named, Tally, called, granted};
 use crate::history::event::{Event, Nanos, OpId};
 use crate::history::hold::Hold;
 use crate::history::verdict::{Finding, ViolationKind};
+use crate::text::message::text;
 
 /// A waiter must be overtaken more often than this to count as starved.
 const BYPASSES_MIN: u64 = 100;
@@ -69,7 +70,7 @@ impl Checker for Starvation {
         }
         tally.conclude_if_tried(
             history,
-            &format!("no key was acquired {} times: measure longer", GRANTS_PER_WORKER * workers),
+            &text!("unknown-too-few-acquisitions", count = GRANTS_PER_WORKER * workers),
         )
     }
 }
@@ -140,12 +141,12 @@ impl FenwickTree {
 }
 
 fn describe(holds: &[Hold], suspect: &Suspect) -> (String, Vec<Event>) {
-    let what = format!(
-        "{} waited {} for key {} while {} later operations were served",
-        Named(suspect.op),
-        Millis(suspect.to - suspect.from),
-        holds[0].key,
-        suspect.bypasses
+    let what = text!(
+        "starvation-overtaken",
+        what = Named(suspect.op),
+        time = Millis(suspect.to - suspect.from),
+        count_key = holds[0].key,
+        count = suspect.bypasses
     );
     let mut evidence = vec![called(suspect.op, holds[0].key, suspect.from)];
     evidence.push(granted(&holds[suspect.grants - 1]));

@@ -7,6 +7,7 @@ use crate::analysis::checker::{Checker, History, TokenGrant};
 use crate::analysis::tally::{Named, Tally};
 use crate::history::event::{Event, EventKind, Nanos, OpId, StepOutcome};
 use crate::history::verdict::{Finding, Proof, ViolationKind};
+use crate::text::message::text;
 
 /// Counts the acquisitions whose token is not higher than every token returned for the same key
 /// before their request was sent, and those with a duplicate token.
@@ -39,7 +40,7 @@ impl Checker for TokenNotMonotonic {
             });
             check_unique(history, grants, &mut tally);
         }
-        tally.conclude(history, "no lock was acquired twice with a token")
+        tally.conclude(history, &text!("unknown-no-second-token"))
     }
 }
 
@@ -103,13 +104,13 @@ fn check_unique(history: &History, grants: &[TokenGrant], tally: &mut Tally) {
 }
 
 fn describe(earlier: &TokenGrant, later: &TokenGrant) -> (String, Vec<Event>) {
-    let what = format!(
-        "{} acquired key {} with token {}, and {} acquired it later with token {}",
-        Named(earlier.op),
-        earlier.key,
-        earlier.token,
-        Named(later.op),
-        later.token
+    let what = text!(
+        "token-not-monotonic",
+        what = Named(earlier.op),
+        count_key = earlier.key,
+        count_token = earlier.token,
+        what2 = Named(later.op),
+        count_token2 = later.token
     );
     (what, [earlier, later].into_iter().flat_map(events).collect())
 }

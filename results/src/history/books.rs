@@ -6,6 +6,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::history::event::{Nanos, OpId};
+use crate::text::message::text;
 
 /// The stock of one item in one round of a flash sale, decremented under the lock. Each round
 /// starts with a fresh stock.
@@ -133,12 +134,12 @@ pub struct Rule {
 
 impl std::fmt::Display for Rule {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        let name = match self.algorithm {
-            Algorithm::Fixed => "in a fixed window of",
-            Algorithm::SlidingLog => "in any",
-            Algorithm::TokenBucket => "tokens, refilled in",
-        };
-        write!(f, "{} {name} {} ms", self.limit, self.window_us as f64 / 1e3)
+        let (count, count_ms) = (self.limit, self.window_us as f64 / 1e3);
+        f.write_str(&match self.algorithm {
+            Algorithm::Fixed => text!("limit-fixed-window", count, count_ms),
+            Algorithm::SlidingLog => text!("limit-sliding-log", count, count_ms),
+            Algorithm::TokenBucket => text!("limit-token-bucket", count, count_ms),
+        })
     }
 }
 

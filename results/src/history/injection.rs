@@ -9,6 +9,7 @@ use crate::history::event::{Nanos, OpId, Released, flags};
 use crate::history::hold::Hold;
 use crate::history::injection::property::Property;
 use crate::history::operation::Operation;
+use crate::text::message::text;
 
 /// One scheduled injection of a fault.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -211,8 +212,8 @@ pub(crate) fn unconfirmed_reason(injections: &[Injection]) -> Option<String> {
     let (count, due) = (unproved.len(), injections.len());
     let first = unproved.into_iter().next()?;
     Some(match due {
-        1 => format!("the scheduled fault was not confirmed: {first}"),
-        due => format!("{count} of {due} scheduled faults were not confirmed: {first}"),
+        1 => text!("unconfirmed-fault", why = first),
+        due => text!("unconfirmed-faults", count, count_due = due, why = first),
     })
 }
 

@@ -9,6 +9,7 @@ use serde::Deserialize;
 use crate::history::ending::Ending;
 use crate::history::event::Event;
 use crate::history::{Header, HistoryError};
+use crate::text::message::text;
 
 /// The maximum length of a line.
 const LINE_BYTES_MAX: u64 = 64 * 1024;
@@ -37,10 +38,16 @@ struct End {
 
 impl Lines {
     pub(super) fn step(&mut self, read: u64) -> Result<Event, Ending> {
-        let damaged = |line: u64, problem: &str| Ending::Damaged(format!("line {line}: {problem}"));
+        let damaged = |line: u64, problem: &str| {
+            Ending::Damaged(text!("history-at-line", count = line, why = problem))
+        };
         self.advance().map_err(|problem| damaged(self.number + 1, &problem))?;
         if self.line.is_empty() {
-            let what = format!("line {}: its writer never finished", self.number + 1);
+            let what = text!(
+                "history-at-line",
+                count = self.number + 1,
+                why = text!("history-unfinished")
+            );
             return Err(Ending::Unfinished(what));
         }
         let error = match serde_json::from_str(&self.line) {
@@ -50,13 +57,12 @@ impl Lines {
         match serde_json::from_str::<End>(&self.line) {
             Ok(End { end }) if end == read => Err(Ending::Complete),
             Ok(End { end }) => {
-                let problem = format!("{read} events, but the trailer declares {end}");
+                let problem = text!("history-event-count", count = read, count_declared = end);
                 Err(damaged(self.number, &problem))
             }
-            Err(_) if !self.line.ends_with('\n') => Err(Ending::Unfinished(format!(
-                "line {}: its writer stopped mid-line",
-                self.number
-            ))),
+            Err(_) if !self.line.ends_with('\n') => {
+                Err(Ending::Unfinished(text!("history-mid-line", count = self.number)))
+            }
             Err(_) => Err(damaged(self.number, &error.to_string())),
         }
     }
@@ -67,7 +73,7 @@ impl Lines {
         let mut limited = self.reader.by_ref().take(LINE_BYTES_MAX);
         limited.read_line(&mut self.line).map_err(|error| error.to_string())?;
         if self.line.len() as u64 == LINE_BYTES_MAX {
-            return Err(format!("longer than {LINE_BYTES_MAX} bytes"));
+            return Err(text!("history-long-line", count = LINE_BYTES_MAX));
         }
         self.number += u64::from(!self.line.is_empty());
         Ok(())

@@ -71,6 +71,7 @@ use serde::{Deserialize, Serialize};
 use zerocopy::TryFromBytes;
 
 use crate::history::event::{Event, EventKind};
+use crate::text::message::text;
 
 /// The version of the format that this build writes and reads.
 pub const FORMAT: u32 = 1;
@@ -295,8 +296,8 @@ pub(crate) const KIND_AT: usize = 20;
 /// Decodes a record. The error names the unknown kind or outcome.
 pub(crate) fn decode(record: &[u8]) -> Result<Event, String> {
     Event::try_read_from_bytes(record).map_err(|_| match EventKind::from_code(record[KIND_AT]) {
-        None => format!("unknown kind {}", record[KIND_AT]),
-        Some(_) => format!("unknown outcome {}", record[KIND_AT + 1]),
+        None => text!("history-unknown-kind", count = record[KIND_AT]),
+        Some(_) => text!("history-unknown-outcome", count = record[KIND_AT + 1]),
     })
 }
 

@@ -23,6 +23,7 @@ use zerocopy::IntoBytes;
 use crate::history::ending::Ending;
 use crate::history::event::Event;
 use crate::history::{HEADER_BYTES, decode, read_u32, words};
+use crate::text::message::text;
 
 pub(super) const MAGIC: [u8; 8] = *b"LBHIST03";
 pub(super) const CHUNK_EVENTS: usize = 8192;
@@ -119,8 +120,9 @@ impl Chunks {
     fn fill(&mut self, read: u64) -> Result<(), Ending> {
         if self.next == self.events.len() {
             let at = self.offset;
-            self.events =
-                self.load(read).map_err(|error| Ending::Damaged(format!("byte {at}: {error}")))?;
+            self.events = self.load(read).map_err(|error| {
+                Ending::Damaged(text!("history-at-byte", count = at, why = error))
+            })?;
             self.next = 0;
         }
         if self.events.is_empty() { Err(Ending::Complete) } else { Ok(()) }
@@ -132,7 +134,7 @@ impl Chunks {
         let mut frame = vec![0; (read_u32(&head, 0) as usize).min(CHUNK_BYTES_MAX)];
         self.file.read_exact_at(&mut frame, self.offset + 8)?;
         if checksum(read, &frame) != read_u32(&head, 4) {
-            return Err(io::Error::other("checksum mismatch"));
+            return Err(io::Error::other(text!("history-checksum")));
         }
         self.offset += 8 + frame.len() as u64;
         unpack(&zstd::bulk::decompress(&frame, CHUNK_BYTES_MAX)?)

@@ -16,6 +16,7 @@ use crate::history::{
     Header, HistoryError, KIND_AT, MAGIC, OLDER_MAGIC, OLDER_SLOT_START, RECORD_BYTES, SLOT_START,
     block_start, decode, number, read_u32,
 };
+use crate::text::message::text;
 
 /// Iterates over the events of one history file, binary or JSON lines, in recording order.
 ///
@@ -125,9 +126,9 @@ impl HistoryReader {
         match &self.ending {
             Some(Ending::Complete) => None,
             Some(Ending::Unfinished(what) | Ending::Damaged(what)) => {
-                Some(format!("truncated at {what}"))
+                Some(text!("history-truncated", what))
             }
-            None => Some("not fully read".to_owned()),
+            None => Some(text!("history-not-read")),
         }
     }
 
@@ -240,7 +241,12 @@ impl Blocks {
             return Err(self.unfinished());
         }
         decode(record).map_err(|problem| {
-            Ending::Damaged(format!("block {}, byte {at}: {problem}", self.block))
+            Ending::Damaged(text!(
+                "history-at-block-byte",
+                count = self.block,
+                count_byte = at,
+                why = problem
+            ))
         })
     }
 
@@ -263,7 +269,11 @@ impl Blocks {
         let slot = number(self.bytes(), 8);
         match found {
             Err(Ending::Unfinished(_)) if slot.checked_add(1) != Some(block) => {
-                Err(Ending::Damaged(format!("block {block}: unexpected end of file")))
+                Err(Ending::Damaged(text!(
+                    "history-at-block",
+                    count = block,
+                    why = text!("history-unexpected-end")
+                )))
             }
             _ => found,
         }
@@ -271,17 +281,23 @@ impl Blocks {
 
     /// Reads and validates block number `block` at file offset `start`.
     fn load_from(&mut self, start: u64, block: u64, read: u64) -> Result<(), Ending> {
-        let damaged = |problem: &str| Ending::Damaged(format!("block {block}: {problem}"));
+        let damaged = |problem: &str| {
+            Ending::Damaged(text!("history-at-block", count = block, why = problem))
+        };
         let length = fill(&self.file, self.words.as_mut_bytes(), start)
-            .map_err(|error| damaged(&format!("could not be read: {error}")))?;
+            .map_err(|error| damaged(&text!("history-unreadable", error)))?;
         let bytes = &self.bytes()[..length];
         if length < BLOCK_HEAD_BYTES {
-            return Err(if length == 0 { self.unfinished() } else { damaged("incomplete data") });
+            return Err(if length == 0 {
+                self.unfinished()
+            } else {
+                damaged(&text!("history-incomplete-data"))
+            });
         }
         let (size, checksum) = (read_u32(bytes, 0), read_u32(bytes, 4));
         let (found, records) = (number(bytes, 8), read_u32(bytes, 16) as usize);
         if found != block {
-            return Err(damaged(&format!("unexpected block number {found}")));
+            return Err(damaged(&text!("history-block-number", count = found)));
         }
         if size == 0 && checksum == 0 && start == self.slot_start {
             // The block is still open, so it has no checksum. Use only its complete records.
@@ -295,17 +311,17 @@ impl Blocks {
             || size != records * RECORD_BYTES
             || BLOCK_HEAD_BYTES + size > length
         {
-            return Err(damaged("invalid length"));
+            return Err(damaged(&text!("history-invalid-length")));
         }
         if crc32c::crc32c(&bytes[8..BLOCK_HEAD_BYTES + size]) != checksum {
-            return Err(damaged("checksum mismatch"));
+            return Err(damaged(&text!("history-checksum")));
         }
         if ended {
             let total = number(bytes, 24);
             return Err(if total == read {
                 Ending::Complete
             } else {
-                damaged(&format!("{read} records, but the trailer declares {total}"))
+                damaged(&text!("history-record-count", count = read, count_declared = total))
             });
         }
         self.take(block, records, false);
@@ -321,7 +337,8 @@ impl Blocks {
 
     #[cold]
     fn unfinished(&self) -> Ending {
-        Ending::Unfinished(format!("block {}: its writer never finished", self.block.max(1)))
+        let why = text!("history-unfinished");
+        Ending::Unfinished(text!("history-at-block", count = self.block.max(1), why))
     }
 }
 

@@ -5,6 +5,8 @@ use std::cmp::Reverse;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::text::message::text;
+
 /// The error class of a transaction that a SQL store rejected because it conflicted with another.
 pub const REJECTED_TRANSACTION: &str = "transaction-rejected";
 
@@ -75,7 +77,7 @@ impl RequestErrors {
     /// One line per kind of request.
     pub(crate) fn lines(&self) -> Vec<String> {
         let line = |RequestError { request, reason, count }| {
-            format!("{request} errors: {count}, most often: {reason}")
+            text!("request-errors", request, count, why = reason)
         };
         self.by_request().into_iter().map(line).collect()
     }

@@ -3,6 +3,7 @@
 use crate::analysis::window::Window;
 use crate::history::trial::{AgentFacts, TrialFacts};
 use crate::stats::percentiles::Percentiles;
+use crate::text::message::text;
 
 /// The utilisation at which a resource, such as a core or a key, counts as saturated.
 pub(crate) const SATURATED: f64 = 0.9;
@@ -26,13 +27,13 @@ pub(crate) fn generator(
 ) -> Vec<String> {
     let mut reasons: Vec<_> = facts.agents.iter().filter_map(|it| agent(it, window)).collect();
     if let Some(lag) = lag.and_then(|lag| lag.p99).filter(|lag| *lag > LAG_MAX_US) {
-        reasons.push(format!("pacer-lag p99 was {:.1}ms", lag / 1e3));
+        reasons.push(text!("saturated-pacer-lag", count = format_args!("{:.1}", lag / 1e3)));
     }
     // Operations assigned to a dead agent never start, which is not saturation.
     let all_alive = !facts.agents.iter().any(AgentFacts::gone);
     let missed = |scheduled: &u64| all_alive && (begun as f64) < BEGUN_MIN * *scheduled as f64;
     if let Some(scheduled) = facts.scheduled.filter(missed) {
-        reasons.push(format!("only {begun} of {scheduled} scheduled operations were started"));
+        reasons.push(text!("saturated-not-started", count = begun, count_scheduled = scheduled));
     }
     reasons
 }
@@ -41,8 +42,14 @@ pub(crate) fn generator(
 pub(crate) fn agent(agent: &AgentFacts, window: Window) -> Option<String> {
     let (used, threads) =
         (cores(agent.cpu_us?, window.length()), agent.histories.len().max(1) as f64);
-    (used >= SATURATED * threads)
-        .then(|| format!("agent {} used {used:.2} of {threads} cores", agent.agent))
+    (used >= SATURATED * threads).then(|| {
+        text!(
+            "saturated-agent",
+            count_agent = agent.agent,
+            count = format_args!("{used:.2}"),
+            count_cores = threads
+        )
+    })
 }
 
 /// Whether the single-threaded Redis that stores the protected resource (`witness`) was saturated;
@@ -70,5 +77,7 @@ pub(crate) fn machine(
     available: Option<f64>,
 ) -> Option<String> {
     let (used, available) = (cores(cpu_us?, window_ns), available?);
-    (used >= SATURATED * available).then(|| format!("agents used {used:.2} of {available} cores"))
+    (used >= SATURATED * available).then(|| {
+        text!("saturated-machine", count = format_args!("{used:.2}"), count_cores = available)
+    })
 }

@@ -6,6 +6,7 @@ use crate::history::event::{Event, Nanos};
 use crate::history::injection::Injection;
 use crate::history::reader::HistoryReader;
 use crate::history::trial::AgentFacts;
+use crate::text::message::text;
 
 /// The operations that are open in a file, at most one per worker.
 #[derive(Default)]
@@ -67,9 +68,11 @@ pub(super) fn verify_finished_counts(
         let read = parts.iter().filter(|part| part.agent == agent.agent);
         let read: u64 = read.map(|part| part.finished).sum();
         match agent.finished {
-            Some(said) if said != read => problems.push(format!(
-                "agent {} reported {said} finished operations, but its histories contain {read}",
-                agent.agent
+            Some(said) if said != read => problems.push(text!(
+                "history-count-differs",
+                count_agent = agent.agent,
+                count = said,
+                count_read = read
             )),
             _ => {}
         }
@@ -91,10 +94,7 @@ pub(super) fn verify_kills(
             stopped::recorded_after_death(injections, &part.workers.numbers(), part.at)
         };
         if ended || own().any(has_later_events) {
-            problems.push(format!(
-                "agent {} was reported as killed, but its history has later events",
-                agent.agent
-            ));
+            problems.push(text!("history-after-kill", count = agent.agent));
         }
     }
 }

@@ -7,6 +7,7 @@ use crate::analysis::wait::Wait;
 use crate::history::event::{Nanos, OpId, Released, flags};
 use crate::history::hold::Hold;
 use crate::history::trial::Handoff;
+use crate::text::message::text;
 
 /// The periods of all keys in which acquires failed after every known hold had been released or had
 /// expired.
@@ -109,7 +110,7 @@ impl<'a> Key<'a> {
     }
 
     fn lockout(&self, index: usize, from: Nanos, to: Nanos, proved: bool) -> Lockout<'a> {
-        let cause = "no client held the key, and no acquire succeeded".to_owned();
+        let cause = text!("lockout-idle");
         Lockout {
             key: self.waits[0].key,
             from,

@@ -6,6 +6,7 @@ use std::ops::Range;
 use super::lockout::Lockout;
 use crate::history::event::flags;
 use crate::history::hold::Hold;
+use crate::text::message::text;
 
 /// Whether `hold` re-entered a leftover hold. Normally the release reply shows this, by reporting
 /// the lock as still held. If the release failed, `hold` counts as a re-entry when the `previous`
@@ -39,12 +40,9 @@ pub(crate) fn find(holds: &[Hold]) -> impl Iterator<Item = Lockout<'_>> {
         let proved = holds[run.clone()].iter().any(|hold| hold.has(flags::STILL_HELD));
         let worker = first.op.worker();
         let cause = if proved {
-            format!(
-                "worker {worker} re-entered its own leftover hold, so its releases did not free \
-                 the key"
-            )
+            text!("lockout-leftover-reentered", count_worker = worker)
         } else {
-            format!("only worker {worker} acquired the key, and its releases failed")
+            text!("lockout-releases-failed", count_worker = worker)
         };
         (proved || run.end == holds.len()).then(|| Lockout {
             key: first.key,

@@ -7,7 +7,7 @@ use crate::analysis::tally::{Millis, called, granted, released};
 use crate::analysis::wait::{Wait, of_key};
 use crate::history::event::{Event, Nanos, OpId, flags};
 use crate::history::hold::Hold;
-use crate::text::quantity::quantity;
+use crate::text::message::text;
 
 /// Delays up to this long are attributed to a busy machine, and do not count as a lockout.
 pub(crate) const SLACK: Nanos = 250_000_000;
@@ -42,12 +42,12 @@ impl Lockout<'_> {
         let delayed = holds.filter(|hold| hold.wait_start() < self.to && hold.start > self.to);
         let ops = self.victims(history).map(|wait| wait.op).chain(delayed.map(|hold| hold.op));
         let workers: BTreeSet<u32> = ops.map(OpId::worker).collect();
-        let what = format!(
-            "key {}: {} locked out for {}: {}",
-            self.key,
-            quantity(workers.len(), "client"),
-            Millis(self.to.saturating_sub(self.from)),
-            self.cause
+        let what = text!(
+            "lockout",
+            count_key = self.key,
+            count = workers.len(),
+            time = Millis(self.to.saturating_sub(self.from)),
+            why = self.cause
         );
         let mut evidence = self.after.map(released).unwrap_or_default();
         evidence.extend(self.after.map(granted));

@@ -7,6 +7,7 @@ use crate::analysis::obstruction::is_obstructed;
 use crate::analysis::wait::Wait;
 use crate::history::event::{Nanos, flags};
 use crate::history::hold::Hold;
+use crate::text::message::text;
 
 /// The minimum number of times that a worker must skip the queue. Fewer can be explained by
 /// waiters' requests that were delayed in transit.
@@ -39,10 +40,7 @@ pub(crate) fn find<'a>(
             && history.host.running_time(from, to) > SLACK + history.clocks.widest)
             .then(|| {
                 let times = skipped.len();
-                let cause = format!(
-                    "worker {worker} released and reacquired the key {times} times ahead of \
-                     queued clients, which timed out"
-                );
+                let cause = text!("lockout-monopoly", count_worker = worker, count = times);
                 Lockout {
                     key: first.key,
                     from,
