@@ -68,31 +68,31 @@ stale-write-after-release = { $what }; the write came after its release
 
 writes-missing = { $count } of the acknowledged writes are missing, the first from { $what }
 transfer-half-applied = the transfer of { $what } was only half applied
-balance-initial = { $name } had balance { $count }
-balance-after = { $name } had balance { $count } after { $what }
+balance-initial = { $what_name } had balance { $count }
+balance-after = { $what_name } had balance { $count } after { $what }
 balance-overwritten = { $what }, but { $what2 } read { $count_read } and wrote { $count_written }
 balance-final = { $what }, but its final balance is { $count }
-job-run-concurrently = { $name } was run for tick { $count } by { $what }, and at the same time by { $what2 }
-job-run-again = { $name } was run for tick { $count } by { $what }, and afterwards by { $what2 }
-rebuilt-concurrently = { $name }: { $what } rebuilt epoch { $count } while it was still being rebuilt by { $what2 }
-rebuilt-again = { $name }: { $what } rebuilt epoch { $count } although it had been rebuilt by { $what2 }
-counter-miscounted = { $name }: the counter went from { $count_initial } to { $count_remaining }, but { $count } were deducted
+job-run-concurrently = { $what_name } was run for tick { $count } by { $what }, and at the same time by { $what2 }
+job-run-again = { $what_name } was run for tick { $count } by { $what }, and afterwards by { $what2 }
+rebuilt-concurrently = { $what_name }: { $what } rebuilt epoch { $count } while it was still being rebuilt by { $what2 }
+rebuilt-again = { $what_name }: { $what } rebuilt epoch { $count } although it had been rebuilt by { $what2 }
+counter-miscounted = { $what_name }: the counter went from { $count_initial } to { $count_remaining }, but { $count } were deducted
 decrements-missing = { $count } of the acknowledged decrements are missing, the first from { $what }
-admitted-over-limit = { $name }: { $what } was admitted at { $count } µs on the resource store's clock, exceeding the limit of { $what2 }
+admitted-over-limit = { $what_name }: { $what } was admitted at { $count } µs on the resource store's clock, exceeding the limit of { $what2 }
 admitted-wrote-late = { $what } was admitted earlier, but wrote only after the former had read
 admitted-overwrote = { $what } had overwritten updates made since its read
-admitted-too-close = { $name }: { $what } and { $what2 } were admitted at most { $time } apart, but the limit is one per { $count } ms
+admitted-too-close = { $what_name }: { $what } and { $what2 } were admitted at most { $time } apart, but the limit is one per { $count } ms
 limit-fixed-window = { $count } in a fixed window of { $count_ms } ms
 limit-sliding-log = { $count } in any { $count_ms } ms
 limit-token-bucket = { $count } tokens, refilled in { $count_ms } ms
 resource-overcrowded = { $what } entered resource { $count_key } in step { $count_step }, while { $count } or more clients were already inside
-oversold = { $name }: { $count } sold from a stock of { $count_stock }
-revision-overwritten = { $name } was overwritten by { $what } based on revision { $count_read }, although it was already at revision { $count }
-revision-of-other-overwritten = { $name } was overwritten by { $what } based on revision { $count_read }, although it was already at revision { $count } by { $what2 }
-numbers-out-of-order = { $name }: { $count } numbers were allocated twice or used out of order, the first { $count_first } by { $what }
-numbers-unused = { $name }: { $count } numbers were allocated but never used, the first { $count_first } by { $what }, which ran to completion
-order-overwritten = order { $count } of { $name } was set to { $to } by { $what }, which had read it as { $from }, although it was already { $current }
-order-of-other-overwritten = order { $count } of { $name } was set to { $to } by { $what }, which had read it as { $from }, although it was already { $current } by { $what2 }
+oversold = { $what_name }: { $count } sold from a stock of { $count_stock }
+revision-overwritten = { $what_name } was overwritten by { $what } based on revision { $count_read }, although it was already at revision { $count }
+revision-of-other-overwritten = { $what_name } was overwritten by { $what } based on revision { $count_read }, although it was already at revision { $count } by { $what2 }
+numbers-out-of-order = { $what_name }: { $count } numbers were allocated twice or used out of order, the first { $count_first } by { $what }
+numbers-unused = { $what_name }: { $count } numbers were allocated but never used, the first { $count_first } by { $what }, which ran to completion
+order-overwritten = order { $count } of { $what_name } was set to { $to } by { $what }, which had read it as { $from }, although it was already { $current }
+order-of-other-overwritten = order { $count } of { $what_name } was set to { $to } by { $what }, which had read it as { $from }, although it was already { $current } by { $what2 }
 
 ## Why a check is undecided
 
@@ -233,3 +233,24 @@ saturated-machine = agents used { $count } of { $count_cores } cores
 neighbour-latencies = { $p50 } (p50), { $p99 } (p99), { $max } (max)
 neighbour-took = a neighbour's GET took { $what } under this load and { $what2 } without it
 neighbour-took-or-failed = a neighbour's GET took { $what } under this load and { $what2 } without it; { $count } had no reply
+
+## The names that workloads give to their resources
+
+# Also a literal in the code.
+resource-entry = entry { $count }
+# Also a literal in the code.
+resource-file = file { $count }
+# Also a literal in the code.
+resource-user = user { $count }
+# Also a literal in the code.
+resource-document = document { $count }
+# Also a literal in the code.
+resource-job = job { $count }
+# Also a literal in the code.
+resource-series = series { $count }
+# Also a literal in the code.
+resource-account = account { $count }
+# Also a literal in the code.
+resource-item = item { $count }, round { $count_round }
+# Also a literal in the code.
+resource-item-segment = item { $count }, segment { $count_segment }, round { $count_round }

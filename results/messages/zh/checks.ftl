@@ -60,31 +60,31 @@ stale-write-after-release = { $what }；该写入发生在它释放锁之后
 
 writes-missing = { $count } 次已确认的写入丢失，第一次来自 { $what }
 transfer-half-applied = { $what } 的转账只完成了一半
-balance-initial = { $name } 的余额为 { $count }
-balance-after = { $name } 在 { $what } 之后的余额为 { $count }
+balance-initial = { $what_name } 的余额为 { $count }
+balance-after = { $what_name } 在 { $what } 之后的余额为 { $count }
 balance-overwritten = { $what }，但 { $what2 } 读到 { $count_read } 并写入 { $count_written }
 balance-final = { $what }，但最终余额为 { $count }
-job-run-concurrently = { $name } 的第 { $count } 次调度由 { $what } 执行，同时执行它的还有 { $what2 }
-job-run-again = { $name } 的第 { $count } 次调度由 { $what } 执行，之后再次执行它的是 { $what2 }
-rebuilt-concurrently = { $name }：{ $what } 重建了第 { $count } 代缓存，而当时仍在重建它的还有 { $what2 }
-rebuilt-again = { $name }：{ $what } 重建了第 { $count } 代缓存，而此前已重建过它的是 { $what2 }
-counter-miscounted = { $name }：计数器从 { $count_initial } 变为 { $count_remaining }，但实际扣减了 { $count } 次
+job-run-concurrently = { $what_name } 的第 { $count } 次调度由 { $what } 执行，同时执行它的还有 { $what2 }
+job-run-again = { $what_name } 的第 { $count } 次调度由 { $what } 执行，之后再次执行它的是 { $what2 }
+rebuilt-concurrently = { $what_name }：{ $what } 重建了第 { $count } 代缓存，而当时仍在重建它的还有 { $what2 }
+rebuilt-again = { $what_name }：{ $what } 重建了第 { $count } 代缓存，而此前已重建过它的是 { $what2 }
+counter-miscounted = { $what_name }：计数器从 { $count_initial } 变为 { $count_remaining }，但实际扣减了 { $count } 次
 decrements-missing = { $count } 次已确认的扣减丢失，第一次来自 { $what }
-admitted-over-limit = { $name }：{ $what } 在资源存储时钟的 { $count } µs 被放行，超出限额：{ $what2 }
+admitted-over-limit = { $what_name }：{ $what } 在资源存储时钟的 { $count } µs 被放行，超出限额：{ $what2 }
 admitted-wrote-late = { $what } 更早被放行，却在前者读取之后才写入
 admitted-overwrote = { $what } 覆盖了它读取之后发生的更新
-admitted-too-close = { $name }：{ $what } 与 { $what2 } 被放行的间隔至多为 { $time }，而限额是每 { $count } ms 一次
+admitted-too-close = { $what_name }：{ $what } 与 { $what2 } 被放行的间隔至多为 { $time }，而限额是每 { $count } ms 一次
 limit-fixed-window = 每个 { $count_ms } ms 的固定窗口内 { $count } 次
 limit-sliding-log = 任意 { $count_ms } ms 内 { $count } 次
 limit-token-bucket = { $count } 个令牌，{ $count_ms } ms 补满
 resource-overcrowded = { $what } 在第 { $count_step } 步进入资源 { $count_key }，当时其中已有至少 { $count } 个客户端
-oversold = { $name }：库存为 { $count_stock }，却售出 { $count }
-revision-overwritten = { $name } 被 { $what } 基于版本 { $count_read } 覆盖，而它当时已是版本 { $count }
-revision-of-other-overwritten = { $name } 被 { $what } 基于版本 { $count_read } 覆盖，而它当时已是版本 { $count }，该版本来自 { $what2 }
-numbers-out-of-order = { $name }：{ $count } 个编号被重复分配或乱序使用，第一个是 { $count_first }，来自 { $what }
-numbers-unused = { $name }：{ $count } 个编号已分配却从未使用，第一个是 { $count_first }，来自已正常结束的 { $what }
-order-overwritten = { $name } 的订单 { $count } 被 { $what } 置为 { $to }；它读到的状态是 { $from }，而订单当时已是 { $current }
-order-of-other-overwritten = { $name } 的订单 { $count } 被 { $what } 置为 { $to }；它读到的状态是 { $from }，而订单当时已是 { $current }，该状态来自 { $what2 }
+oversold = { $what_name }：库存为 { $count_stock }，却售出 { $count }
+revision-overwritten = { $what_name } 被 { $what } 基于版本 { $count_read } 覆盖，而它当时已是版本 { $count }
+revision-of-other-overwritten = { $what_name } 被 { $what } 基于版本 { $count_read } 覆盖，而它当时已是版本 { $count }，该版本来自 { $what2 }
+numbers-out-of-order = { $what_name }：{ $count } 个编号被重复分配或乱序使用，第一个是 { $count_first }，来自 { $what }
+numbers-unused = { $what_name }：{ $count } 个编号已分配却从未使用，第一个是 { $count_first }，来自已正常结束的 { $what }
+order-overwritten = { $what_name } 的订单 { $count } 被 { $what } 置为 { $to }；它读到的状态是 { $from }，而订单当时已是 { $current }
+order-of-other-overwritten = { $what_name } 的订单 { $count } 被 { $what } 置为 { $to }；它读到的状态是 { $from }，而订单当时已是 { $current }，该状态来自 { $what2 }
 
 ## Why a check is undecided
 
@@ -208,3 +208,15 @@ saturated-machine = 各 agent 共占用了 { $count_cores } 个核中的 { $coun
 neighbour-latencies = { $p50 }（p50）、{ $p99 }（p99）、{ $max }（最大）
 neighbour-took = 同一服务器上其他客户端的 GET 耗时：此负载下为 { $what }，无负载时为 { $what2 }
 neighbour-took-or-failed = 同一服务器上其他客户端的 GET 耗时：此负载下为 { $what }，无负载时为 { $what2 }；{ $count } 次没有响应
+
+## The names that workloads give to their resources
+
+resource-entry = 缓存项 { $count }
+resource-file = 文件 { $count }
+resource-user = 用户 { $count }
+resource-document = 文档 { $count }
+resource-job = 任务 { $count }
+resource-series = 编号序列 { $count }
+resource-account = 账户 { $count }
+resource-item = 商品 { $count }，批次 { $count_round }
+resource-item-segment = 商品 { $count }，分段 { $count_segment }，批次 { $count_round }

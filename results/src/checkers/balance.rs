@@ -56,8 +56,10 @@ fn describe(accounts: &[Account], Overwritten { account, before, after }: &Overw
     let held = before.map_or(account.initial, |before| before.left);
     let name = &account.name;
     let what = match before {
-        Some(before) => text!("balance-after", name, count = held, what = Named(before.op)),
-        None => text!("balance-initial", name, count = held),
+        Some(before) => {
+            text!("balance-after", what_name = name, count = held, what = Named(before.op))
+        }
+        None => text!("balance-initial", what_name = name, count = held),
     };
     match after {
         Some(after) => text!(

@@ -34,9 +34,9 @@ impl Checker for DoubleRun {
                     let (name, count) = (&job.name, first.tick);
                     let (what, what2) = (Named(first.op), Named(again.op));
                     let what = if doubled.overlapping {
-                        text!("job-run-concurrently", name, count, what, what2)
+                        text!("job-run-concurrently", what_name = name, count, what, what2)
                     } else {
-                        text!("job-run-again", name, count, what, what2)
+                        text!("job-run-again", what_name = name, count, what, what2)
                     };
                     (what, evidence::of(history, &[first.op, again.op]))
                 });

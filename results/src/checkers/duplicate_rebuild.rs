@@ -54,8 +54,8 @@ fn describe(entry: &CacheEntry, (first, again): (&Rebuild, &Rebuild), kind: Kind
     let (name, count) = (&entry.name, again.epoch);
     let (what, what2) = (Named(again.op), Named(first.op));
     match kind {
-        Kind::Concurrent => text!("rebuilt-concurrently", name, what, count, what2),
-        _ => text!("rebuilt-again", name, what, count, what2),
+        Kind::Concurrent => text!("rebuilt-concurrently", what_name = name, what, count, what2),
+        _ => text!("rebuilt-again", what_name = name, what, count, what2),
     }
 }
 

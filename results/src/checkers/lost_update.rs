@@ -59,7 +59,7 @@ fn check_pools(history: &History, pools: &[&Pool], tally: &mut Tally) {
         if difference > 0 {
             messages.push(text!(
                 "counter-miscounted",
-                name = pool.name,
+                what_name = pool.name,
                 count_initial = pool.initial,
                 count_remaining = pool.remaining,
                 count = distinct.len()

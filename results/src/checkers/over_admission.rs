@@ -72,7 +72,7 @@ fn check_counter(history: &History, set: &Admissions, tally: &mut Tally) {
 fn describe(history: &History, set: &Admissions, one: &Admitted) -> (String, Vec<Event>) {
     let mut what = text!(
         "admitted-over-limit",
-        name = set.name,
+        what_name = set.name,
         what = Named(one.op),
         count = one.stamp_us,
         what2 = set.rule
@@ -118,7 +118,7 @@ fn check_lock_as_limiter(history: &History, set: &Admissions, tally: &mut Tally)
         tally.by(Proof::ClockBounds).violation(1, || {
             let what = text!(
                 "admitted-too-close",
-                name = set.name,
+                what_name = set.name,
                 what = Named(earlier.op),
                 what2 = Named(later.op),
                 time = Millis(apart),

@@ -48,7 +48,7 @@ impl Checker for Oversell {
             tally.violation(count, || {
                 let what = text!(
                     "oversold",
-                    name = pool.name,
+                    what_name = pool.name,
                     count = takings.len(),
                     count_stock = initial
                 );

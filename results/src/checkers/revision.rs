@@ -50,12 +50,12 @@ fn describe(document: &Document, LostRevision { revision, before }: &LostRevisio
     match before {
         Some(before) => text!(
             "revision-of-other-overwritten",
-            name,
+            what_name = name,
             what,
             count_read,
             count = current,
             what2 = Named(before.op)
         ),
-        None => text!("revision-overwritten", name, what, count_read, count = current),
+        None => text!("revision-overwritten", what_name = name, what, count_read, count = current),
     }
 }

@@ -46,7 +46,7 @@ fn check_series(history: &History, series: &Series, tally: &mut Tally) {
         tally.violation(count as u64, || {
             let what = text!(
                 "numbers-out-of-order",
-                name = series.name,
+                what_name = series.name,
                 count,
                 count_first = first.number,
                 what = Named(first.op)
@@ -61,7 +61,7 @@ fn check_series(history: &History, series: &Series, tally: &mut Tally) {
         tally.violation(count as u64, || {
             let what = text!(
                 "numbers-unused",
-                name = series.name,
+                what_name = series.name,
                 count,
                 count_first = first.number,
                 what = Named(first.op)

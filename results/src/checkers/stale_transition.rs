@@ -58,13 +58,13 @@ fn describe(file: &OrderFile, stale: &Stale) -> String {
         Some(before) => text!(
             "order-of-other-overwritten",
             count,
-            name,
+            what_name = name,
             to,
             what,
             from,
             current,
             what2 = Named(before.op)
         ),
-        None => text!("order-overwritten", count, name, to, what, from, current),
+        None => text!("order-overwritten", count, what_name = name, to, what, from, current),
     }
 }
