@@ -19,6 +19,8 @@ use serde::Deserialize;
 
 use crate::facts;
 
+mod chinese;
+
 /// Markup, a Unicode line separator, a bidirectional override and a terminal escape sequence.
 const HOSTILE: &str = "<img src=x onerror=alert(1)>\u{2028}\u{202e}`\u{1b}[31m\"'&]]>";
 

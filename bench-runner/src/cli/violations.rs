@@ -8,6 +8,8 @@ use results::check::checked_trial::{self, RESULT_FILE};
 use results::check::trial_result::TrialResult;
 use results::fs::atomic_file;
 use results::text::escape::shell;
+use results::text::lang::Lang;
+use results::text::message::text;
 use results::trace::Trace;
 use results::trace::swim_lanes;
 use results::trace::text as trace_text;
@@ -15,6 +17,7 @@ use results::trace::text as trace_text;
 use crate::cli::arguments::HistoryArgs;
 use crate::cli::usage::Misuse;
 use crate::cli::which_violation::WhichViolation;
+use crate::os::language::lang;
 use crate::os::terminal;
 use crate::store::saved_run::{SavedRun, SavedTrial};
 use crate::text::push;
@@ -45,10 +48,10 @@ pub fn show(
         Some(WhichViolation::Number(number)) => show_one(run, args, first, number),
         None if !several => show_one(run, args, first, 1),
         _ if args.svg.is_some() => {
-            let list = list(args, &with_violations);
+            let list = list(args, &with_violations, Lang::En);
             Err(Misuse(format!("select the violation to draw with --violation N:\n{list}")).into())
         }
-        _ => Ok(terminal::print(&list(args, &with_violations))?),
+        _ => Ok(terminal::print(&list(args, &with_violations, lang()))?),
     }
 }
 
@@ -102,30 +105,32 @@ fn none_found(run: &SavedRun, args: &HistoryArgs) -> Misuse {
 }
 
 /// The violations of `trials` that have saved details, one per line.
-fn list(args: &HistoryArgs, trials: &[&SavedResult]) -> String {
-    let mut text = format!("violations of {}\n", args.cell);
+fn list(args: &HistoryArgs, trials: &[&SavedResult], lang: Lang) -> String {
+    let mut text = text!(lang, "violations-of-cell", cell = args.cell) + "\n";
     for saved in trials {
         let found = saved.result.findings.iter().filter(|finding| finding.count > 0);
         let counts: Vec<String> = found
             .map(|finding| {
                 let counted = saved.trial.facts.counted.contains(&finding.kind);
-                let aside = if counted { "" } else { " (not counted)" };
-                format!("{} {}{aside}", finding.count, finding.kind.name())
+                let aside =
+                    if counted { "" } else { lang.pick(" (not counted)", "（不计入）") };
+                format!("{}{}{}{aside}", finding.count, lang.pick(" ", " 次 "), finding.kind.name())
             })
             .collect();
-        push(&mut text, format_args!("trial {}: {}\n", saved.result.trial, counts.join(", ")));
+        let (trial, counts) = (saved.result.trial, counts.join(lang.pick(", ", "，")));
+        match lang {
+            Lang::En => push(&mut text, format_args!("trial {trial}: {counts}\n")),
+            Lang::Zh => push(&mut text, format_args!("第 {trial} 轮：{counts}\n")),
+        }
         for (number, violation) in saved.result.violations() {
-            let words = trace_text::headline(violation);
+            let words = trace_text::headline_in(violation, lang);
             push(&mut text, format_args!("  --violation {number:<2}  {words}\n"));
         }
     }
     let trial = if trials.len() > 1 { " --trial T" } else { "" };
     let (run, cell) = (shell(args.run.display()), shell(&args.cell));
-    push(
-        &mut text,
-        format_args!("trace one: lockbench history {run} {cell}{trial} --violation N\n"),
-    );
-    text
+    let command = format!("lockbench history {run} {cell}{trial} --violation N");
+    text + &text!(lang, "violations-trace-one", command) + "\n"
 }
 
 /// Prints or draws violation `number` of a trial.
@@ -162,6 +167,6 @@ fn draw(trace: &Trace<'_>, path: &Path) -> anyhow::Result<()> {
     }
     atomic_file::write(path, picture.as_bytes())
         .with_context(|| format!("could not write {}", path.display()))?;
-    terminal::note(&format!("wrote {}\n", path.display()));
+    terminal::note(&format!("{} {}\n", lang().pick("wrote", "已写入"), path.display()));
     Ok(())
 }

@@ -9,11 +9,13 @@ use results::history::verdict::Violation;
 use results::report::commands;
 use results::report::model::{Picture, Report};
 use results::run::finding_summary::Place;
+use results::text::message::text;
 use results::trace::wire::{WIRE_FILE, Wire};
 use results::trace::{LeaseTerm, Subject, Trace};
 
 use crate::backends::capability::Capability;
 use crate::backends::catalog::lock_supports;
+use crate::os::language::lang;
 use crate::plan::Cell;
 use crate::plan::session_length::asked;
 use crate::store::saved_run::{SavedRun, SavedTrial};
@@ -41,7 +43,7 @@ impl SavedRun {
             replay: replay.as_deref(),
         };
         let term = self.lease_term(&trial.facts).unwrap_or_default();
-        Ok(show(&Trace::read(subject, &trial.folder, &trial.facts, term)?))
+        Ok(show(&Trace::read_in(subject, &trial.folder, &trial.facts, term, lang())?))
     }
 
     /// How the locks of a trial expire; `None` if this build does not know its cell.
@@ -76,7 +78,7 @@ impl SavedRun {
     /// Adds a timeline for each kind of violation to `report`, or the reason why there is none.
     pub(crate) fn add_timelines(&self, report: &mut Report<'_>) {
         report.add_timelines(|cell, place| {
-            self.timeline(cell, place).map_err(|error| format!("{error:#}"))
+            self.timeline(cell, place).map_err(|error| lang().show(&format!("{error:#}")))
         });
     }
 
@@ -84,7 +86,7 @@ impl SavedRun {
         let trial = self.trial(cell, place.trial)?;
         let result = checked_trial::load_result(&trial.folder)?;
         let found = result.violations().find(|(number, _)| *number == place.violation);
-        let (number, violation) = found.context("the trial has no such violation")?;
+        let (number, violation) = found.with_context(|| text!("violation-missing"))?;
         self.trace(&trial, number, violation, |trace| {
             Ok(Picture::from(trace).with_wire(trial.wire(trace)?))
         })?
@@ -112,5 +114,5 @@ fn replay(run: &SavedRun, cell: &str, trial: u32) -> Option<String> {
     cells.iter().find(|known| known.pointer("/head/id").is_some_and(|id| id == cell))?;
     let (folder, seed) = (run.path().display().to_string(), run.plan().get("seed")?);
     let command = commands::reproduce(&run.plan()["effective"], &folder, cell, Some(trial));
-    Some(format!("{command}  # seed {seed}"))
+    Some(format!("{command}  # {} {seed}", lang().pick("seed", "随机种子")))
 }

@@ -4,6 +4,8 @@
 use crate::history::event::Nanos;
 use crate::history::hold::Hold;
 use crate::text::escape::plain;
+use crate::text::lang::Lang;
+use crate::text::message::text;
 use crate::trace::fault_window::FaultWindow;
 use crate::trace::lane::{Lane, letter};
 use crate::trace::lease_term::LeaseTerm;
@@ -27,41 +29,37 @@ pub(super) fn late_replies(
         let during = |it: &&FaultWindow| it.affected(moment.lane, asked, hold.start);
         let Some(fault) = faults.iter().rfind(during) else { continue };
         let took = hold.start.saturating_sub(asked);
-        let Some(effect) = effect(hold, took, term) else { continue };
+        let Some(effect) = effect(hold, took, term, ruler.lang()) else { continue };
         let (took, who) = (ruler.length(took), letter(moment.lane));
-        moment.words = format!("late reply after {took}: {}", moment.words);
-        moment.label = format!("late reply: {}", moment.label);
+        moment.words = text!(ruler.lang(), "trace-late-reply", took, words = moment.words);
+        moment.label = text!(ruler.lang(), "trace-late-reply-label", label = moment.label);
         sentence.get_or_insert_with(|| {
             let fault = plain(&fault.fault);
-            format!(
-                " The fault {fault} hit {who} while it waited, and the reply came {took} after \
-                 the request: {effect}."
-            )
+            text!(ruler.lang(), "trace-delayed-by-fault", fault, who, took, effect)
         });
     }
     sentence
 }
 
-fn effect(hold: &Hold, took: Nanos, term: LeaseTerm) -> Option<String> {
+fn effect(hold: &Hold, took: Nanos, term: LeaseTerm, lang: Lang) -> Option<String> {
     match hold.valid_until() {
         Nanos::MAX => term
             .can_expire_within(took)
-            .then(|| format!("with {}, the lock may have expired on the way", term.words())),
-        until => (until <= hold.start).then(|| "its lease expired on the way".to_owned()),
+            .then(|| text!(lang, "trace-may-have-expired", term = term.words(lang))),
+        until => (until <= hold.start).then(|| text!(lang, "trace-expired-on-the-way")),
     }
 }
 
-/// A sentence for an overlap at `at` of two holds whose expiry is not recorded, if the length of
-/// the lease shows that neither can have expired.
-pub(super) fn double_grant(lanes: &[Lane], at: Nanos, term: LeaseTerm) -> Option<&'static str> {
-    let (LeaseTerm::Fixed(_) | LeaseTerm::Renewed(_)) = term else { return None };
+/// Whether the length of the lease shows that neither of two holds, whose expiry is not recorded,
+/// can have expired when they overlapped at `at`.
+pub(super) fn is_double_grant(lanes: &[Lane], at: Nanos, term: LeaseTerm) -> bool {
+    let (LeaseTerm::Fixed(_) | LeaseTerm::Renewed(_)) = term else { return false };
     let holds = lanes.iter().filter(|it| it.named).flat_map(|it| &it.holds);
-    let requested = holds.map(Hold::request_sent).min()?;
-    (!term.can_expire_within(at.saturating_sub(requested)))
-        .then_some(" This is a double grant: both requested the lock less than one lease earlier.")
+    let requested = holds.map(Hold::request_sent).min();
+    requested.is_some_and(|it| !term.can_expire_within(at.saturating_sub(it)))
 }
 
 /// A sentence about `fault`, which ended before the operations of the trace.
-pub(super) fn earlier(fault: &FaultWindow) -> String {
-    format!(" The last fault before it was {} on {}.", plain(&fault.fault), plain(&fault.target))
+pub(super) fn earlier(fault: &FaultWindow, lang: Lang) -> String {
+    text!(lang, "trace-earlier-fault", fault = plain(&fault.fault), what = plain(&fault.target))
 }

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use crate::history::event::Nanos;
+use crate::text::lang::{Lang, tr};
 
 /// How a lock expires if it is not released.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -22,15 +23,19 @@ pub enum LeaseTerm {
 }
 
 impl LeaseTerm {
-    /// A noun phrase that follows "with" in a sentence.
-    pub(super) fn words(self) -> String {
+    /// A noun phrase that follows "with" in English, and a clause in Chinese.
+    pub(super) fn words(self, lang: Lang) -> String {
         match self {
-            Self::Unknown => "an unrecorded lease".to_owned(),
-            Self::Endless => "no expiry".to_owned(),
-            Self::Fixed(length) => format!("a {length:?} lease"),
-            Self::Renewed(length) => format!("a renewed {length:?} lease"),
-            Self::Session(Some(length)) => format!("a {length:?} session timeout"),
-            Self::Session(None) => "a session".to_owned(),
+            Self::Unknown => lang.pick("an unrecorded lease", "租约未记录").to_owned(),
+            Self::Endless => lang.pick("no expiry", "永不过期").to_owned(),
+            Self::Fixed(length) => tr!(lang, "a {length:?} lease", "租约 {length:?}"),
+            Self::Renewed(length) => {
+                tr!(lang, "a renewed {length:?} lease", "租约 {length:?} 且自动续期")
+            }
+            Self::Session(Some(length)) => {
+                tr!(lang, "a {length:?} session timeout", "会话超时 {length:?}")
+            }
+            Self::Session(None) => lang.pick("a session", "随会话过期").to_owned(),
         }
     }
 

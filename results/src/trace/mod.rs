@@ -23,6 +23,8 @@ use crate::history::injection::Injection;
 use crate::history::trial::TrialFacts;
 use crate::history::verdict::{Violation, ViolationKind};
 use crate::text::escape::{plain, shell};
+use crate::text::lang::{Lang, tr};
+use crate::text::message::text;
 use crate::trace::explanation::{explain, overcrowded};
 use crate::trace::fault_window::FaultWindow;
 use crate::trace::lane::Lane;
@@ -71,7 +73,7 @@ pub struct Trace<'a> {
     pub breach: Option<Breach>,
     /// The time range to display.
     pub span: (Nanos, Nanos),
-    /// Formats times relative to the first acquisition.
+    /// Formats times relative to the first acquisition, and has the language of the trace.
     pub ruler: Ruler,
     /// Why it is a violation of its kind.
     pub why: String,
@@ -80,7 +82,7 @@ pub struct Trace<'a> {
 impl<'a> Trace<'a> {
     /// Builds the trace of `subject` from its operations and the `injections` of its trial.
     pub fn of(subject: Subject<'a>, lanes: Vec<Lane>, injections: &[Injection]) -> Self {
-        Self::with(subject, lanes, injections, LeaseTerm::Unknown, None)
+        Self::with(subject, lanes, injections, (LeaseTerm::Unknown, None), Lang::En)
     }
 
     /// Builds the trace of `subject` from the histories in `directory`, and fails if they cannot be
@@ -91,9 +93,20 @@ impl<'a> Trace<'a> {
         facts: &TrialFacts,
         term: LeaseTerm,
     ) -> Result<Self, HistoryError> {
+        Self::read_in(subject, directory, facts, term, Lang::En)
+    }
+
+    /// Like [`Self::read`], for a trace that is described, printed and drawn in `lang`.
+    pub fn read_in(
+        subject: Subject<'a>,
+        directory: &Path,
+        facts: &TrialFacts,
+        term: LeaseTerm,
+        lang: Lang,
+    ) -> Result<Self, HistoryError> {
         let (lanes, omitted) = testimony::involved(directory, facts, subject.violation)?;
         let limit = testimony::resource_limit(facts, subject.violation);
-        let mut trace = Self::with(subject, lanes, &facts.injections, term, limit);
+        let mut trace = Self::with(subject, lanes, &facts.injections, (term, limit), lang);
         // Times of different hosts are only estimates.
         let Violation { kind, within_lease, .. } = subject.violation;
         if *kind == ViolationKind::MutualExclusion
@@ -101,12 +114,12 @@ impl<'a> Trace<'a> {
             && facts.host.remote.is_empty()
         {
             let overlap = trace.breach.filter(|it| it.to > it.from);
-            trace
-                .why
-                .extend(overlap.and_then(|it| causes::double_grant(&trace.lanes, it.from, term)));
+            if overlap.is_some_and(|it| causes::is_double_grant(&trace.lanes, it.from, term)) {
+                trace.add_sentence(&text!(lang, "trace-double-grant"));
+            }
         }
         if omitted > 0 {
-            trace.why = format!("{} Holders not shown: {omitted}.", trace.why);
+            trace.add_sentence(&text!(lang, "trace-holders-omitted", count = omitted));
         }
         Ok(trace)
     }
@@ -117,8 +130,8 @@ impl<'a> Trace<'a> {
         subject: Subject<'a>,
         lanes: Vec<Lane>,
         injections: &[Injection],
-        term: LeaseTerm,
-        limit: Option<u32>,
+        (term, limit): (LeaseTerm, Option<u32>),
+        lang: Lang,
     ) -> Self {
         let breach = match limit {
             Some(_) => Breach::of_overcrowding(&lanes),
@@ -129,55 +142,74 @@ impl<'a> Trace<'a> {
         let mut faults =
             FaultWindow::of(injections, &lanes, (requests.fold(span.0, Nanos::min), span.1));
         let zero = lanes.iter().map(Lane::begin).min().unwrap_or(span.0);
-        let ruler = Ruler::new(zero, span.1 - span.0);
+        let ruler = Ruler::new(zero, span.1 - span.0).with_lang(lang);
         let mut moments = moments(&lanes, &ruler, span.1, term);
         if let Some(unmarked) =
             breach.filter(|breach| moments.iter().all(|moment| !breach.is(moment.at, moment.lane)))
         {
-            moments.push(Moment::of_violation(&unmarked, subject.violation));
+            moments.push(Moment::of_violation(&unmarked, subject.violation, lang));
             moments.sort_by_key(|moment| (moment.at, moment.lane));
         }
-        let mut why = match limit {
-            Some(limit) => overcrowded(limit, &lanes, breach.as_ref()),
+        let why = match limit {
+            Some(limit) => overcrowded(limit, &lanes, breach.as_ref(), lang),
             None => explain(subject.violation, &lanes, breach.as_ref(), &ruler),
         };
         let at = breach.map_or(if lanes.is_empty() { Nanos::MAX } else { span.1 }, |it| it.to);
+        let mut sentences = vec![why];
         if faults.iter().all(|fault| fault.from > at)
             && let Some(last) = FaultWindow::last(injections, &lanes, at)
         {
-            why += &causes::earlier(&last);
+            sentences.push(causes::earlier(&last, lang));
             faults.insert(0, last);
         }
-        why.extend(causes::late_replies(&mut moments, &lanes, &faults, &ruler, term));
+        sentences.extend(causes::late_replies(&mut moments, &lanes, &faults, &ruler, term));
+        let why = sentences.join(lang.pick(" ", ""));
         Self { subject, lanes, faults, moments, breach, span, ruler, why }
+    }
+
+    const fn lang(&self) -> Lang {
+        self.ruler.lang()
+    }
+
+    fn add_sentence(&mut self, sentence: &str) {
+        self.why.extend([self.lang().pick(" ", ""), sentence]);
     }
 
     /// Why `lane` is shown although the violation does not name it.
     fn role(&self, lane: &Lane) -> Option<&'static str> {
         let holder = self.subject.violation.kind.is_overlap()
             || self.breach.is_some_and(|it| it.words == breach::OVERCROWDED);
-        (!lane.named).then_some(if holder { "also held the lock" } else { "intervened" })
+        let (english, chinese) = if holder {
+            ("also held the lock", "也持有该锁")
+        } else {
+            ("intervened", "在其间写入")
+        };
+        (!lane.named).then_some(self.lang().pick(english, chinese))
     }
 
     /// The title, such as `violation 3: leak`.
     pub fn title(&self) -> String {
         let Subject { number, violation, counted, .. } = self.subject;
-        let aside = if counted { "" } else { " (observed, but not counted for this lock)" };
-        format!("violation {number}: {}{aside}", violation.kind.name())
+        let (lang, kind) = (self.lang(), violation.kind.name());
+        if counted {
+            text!(lang, "trace-title", count = number, kind)
+        } else {
+            text!(lang, "trace-title-not-counted", count = number, kind)
+        }
     }
 
     /// The location: cell, trial, and time relative to the measurement window.
     pub fn place(&self) -> String {
         let Subject { cell, trial, window_start, .. } = self.subject;
-        let seconds = |length: Nanos| length as f64 / 1e9;
-        let when = match self.ruler.zero() {
-            _ if self.lanes.is_empty() => String::new(),
-            at if at < window_start => {
-                format!(", {:.3} s before the measured window", seconds(window_start - at))
-            }
-            at => format!(", {:.3} s into the measured window", seconds(at - window_start)),
-        };
-        format!("{}, trial {trial}{when}", plain(cell))
+        let (lang, cell, at) = (self.lang(), plain(cell), self.ruler.zero());
+        let seconds = format!("{:.3}", at.abs_diff(window_start) as f64 / 1e9);
+        if self.lanes.is_empty() {
+            tr!(lang, "{cell}, trial {trial}", "{cell}，第 {trial} 轮")
+        } else if at < window_start {
+            text!(lang, "trace-before-window", cell, count = trial, seconds)
+        } else {
+            text!(lang, "trace-in-window", cell, count = trial, seconds)
+        }
     }
 
     /// The command that prints this trace.

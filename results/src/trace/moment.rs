@@ -4,6 +4,8 @@
 
 use crate::history::event::{Event, EventKind, Nanos, Outcome, Released, StepOutcome, flags};
 use crate::history::verdict::{Violation, ViolationKind};
+use crate::text::lang::{Lang, tr};
+use crate::text::message::text;
 use crate::trace::breach::Breach;
 use crate::trace::lane::Lane;
 use crate::trace::lease_term::LeaseTerm;
@@ -53,15 +55,15 @@ pub struct Moment {
 
 impl Moment {
     /// An entry for the violation itself, used if no event was recorded at that time.
-    pub(crate) fn of_violation(breach: &Breach, violation: &Violation) -> Self {
+    pub(crate) fn of_violation(breach: &Breach, violation: &Violation, lang: Lang) -> Self {
         Self {
             at: breach.from,
             lane: breach.lane,
             key: violation.evidence.first().map_or(0, |event| event.key),
             sign: Sign::Other,
             words: match violation.kind {
-                ViolationKind::LostWakeUp => "still waiting".to_owned(),
-                _ => "from here on".to_owned(),
+                ViolationKind::LostWakeUp => lang.pick("still waiting", "仍在等待").to_owned(),
+                _ => lang.pick("from here on", "从此刻起").to_owned(),
             },
             label: String::new(),
             weight: 10,
@@ -78,14 +80,19 @@ pub(crate) fn moments(lanes: &[Lane], ruler: &Ruler, last: Nanos, term: LeaseTer
             let context = EventContext { event, before, after: &rest[1..], ruler, term };
             moments.extend(context.moment(index));
         }
-        moments.extend(lease_ends(lane, index, last));
+        moments.extend(lease_ends(lane, index, last, *ruler));
     }
     moments.sort_by_key(|moment| (moment.at, moment.lane));
     moments
 }
 
 /// The expiries of a lane's leases that came before both `last` and the release.
-fn lease_ends(lane: &Lane, index: usize, last: Nanos) -> impl Iterator<Item = Moment> {
+fn lease_ends(
+    lane: &Lane,
+    index: usize,
+    last: Nanos,
+    ruler: Ruler,
+) -> impl Iterator<Item = Moment> {
     let released_at = |key| {
         let removed = |event: &&Event| event.kind == EventKind::ReleaseReturn && event.key == key;
         lane.events.iter().find(removed).map(|event| event.at)
@@ -99,8 +106,8 @@ fn lease_ends(lane: &Lane, index: usize, last: Nanos) -> impl Iterator<Item = Mo
         lane: index,
         key: hold.key,
         sign: Sign::LeaseEnd,
-        words: "lease expires".to_owned(),
-        label: "expired".to_owned(),
+        words: ruler.lang().pick("lease expires", "租约过期").to_owned(),
+        label: ruler.lang().pick("expired", "已过期").to_owned(),
         weight: 9,
     })
 }
@@ -132,7 +139,8 @@ impl EventContext<'_> {
         // If the lease expiry was not recorded (`seq` is 0), the diagram cannot draw it, so the
         // label describes the lease instead.
         let label = if sign == Sign::Granted && self.event.seq == 0 {
-            format!("{label} with {}", self.term.words())
+            let term = self.term.words(self.ruler.lang());
+            tr!(self.ruler.lang(), "{label} with {term}", "{label}（{term}）")
         } else {
             label.to_owned()
         };
@@ -140,81 +148,100 @@ impl EventContext<'_> {
     }
 
     fn of_lock(&self) -> Option<(Sign, u8, &'static str, String)> {
-        let (event, key) = (self.event, self.event.key);
+        let (event, key, lang) = (self.event, self.event.key, self.ruler.lang());
         Some(match (event.kind, event.outcome) {
-            (EventKind::AcquireCall, _) => {
-                (Sign::Asked, 6, "requests", format!("requests key {key}"))
-            }
+            (EventKind::AcquireCall, _) => (
+                Sign::Asked,
+                6,
+                lang.pick("requests", "请求加锁"),
+                text!(lang, "trace-requests", count = key),
+            ),
             (EventKind::AcquireReturn, StepOutcome::Ok) => {
-                (Sign::Granted, 10, "acquired", self.granted())
+                (Sign::Granted, 10, lang.pick("acquired", "加锁成功"), self.granted())
             }
-            (EventKind::AcquireReturn, StepOutcome::Fail) => {
-                (Sign::Refused, 8, "denied", format!("is denied key {key}"))
-            }
+            (EventKind::AcquireReturn, StepOutcome::Fail) => (
+                Sign::Refused,
+                8,
+                lang.pick("denied", "被拒绝"),
+                text!(lang, "trace-denied", count = key),
+            ),
             (EventKind::AcquireReturn, StepOutcome::Info) => {
-                let words = format!("gets no reply: may have acquired key {key}");
-                (Sign::Refused, 8, "no answer", words)
+                let words = text!(lang, "trace-acquire-unanswered", count = key);
+                (Sign::Refused, 8, lang.pick("no answer", "无响应"), words)
             }
             (EventKind::Renew, StepOutcome::Info) => {
-                (Sign::Look, 3, "renews", "sends a lease renewal".to_owned())
+                (Sign::Look, 3, lang.pick("renews", "续期"), text!(lang, "trace-renews"))
             }
             (EventKind::Renew, StepOutcome::Ok) => {
-                (Sign::Look, 4, "renewed", "its lease was renewed".to_owned())
+                (Sign::Look, 4, lang.pick("renewed", "已续期"), text!(lang, "trace-renewed"))
             }
-            (EventKind::Renew, StepOutcome::Fail) => {
-                (Sign::Refused, 8, "not renewed", "its lease was not renewed".to_owned())
-            }
+            (EventKind::Renew, StepOutcome::Fail) => (
+                Sign::Refused,
+                8,
+                lang.pick("not renewed", "续期失败"),
+                text!(lang, "trace-not-renewed"),
+            ),
             _ => return None,
         })
     }
 
     fn granted(&self) -> String {
         let Event { at, key, seq: until, .. } = *self.event;
+        let lang = self.ruler.lang();
         let lease = match until {
-            0 => format!("with {}", self.term.words()),
+            0 => lang.pick("with ", "").to_owned() + &self.term.words(lang),
             until if until > at => {
-                format!("with {} of its lease left", self.ruler.length(until - at))
+                text!(lang, "trace-lease-left", time = self.ruler.length(until - at))
             }
-            until => format!("{} after its lease had expired", self.ruler.length(at - until)),
+            until => text!(lang, "trace-lease-over", time = self.ruler.length(at - until)),
         };
         match self.event.flags {
-            mode if mode & flags::PERMIT != 0 => format!("acquires a permit of key {key}, {lease}"),
-            mode if mode & flags::SHARED != 0 => format!("acquires key {key} as a reader, {lease}"),
-            _ => format!("acquires key {key}, {lease}"),
+            mode if mode & flags::PERMIT != 0 => {
+                text!(lang, "trace-acquires-permit", count = key, lease)
+            }
+            mode if mode & flags::SHARED != 0 => {
+                text!(lang, "trace-acquires-shared", count = key, lease)
+            }
+            _ => text!(lang, "trace-acquires", count = key, lease),
         }
     }
 
     fn of_resource(&self) -> Option<(Sign, u8, &'static str, String)> {
-        let event = self.event;
-        let step = match event.seq {
-            0 => String::new(),
-            step => format!(" (resource step {step})"),
+        let (event, lang) = (self.event, self.ruler.lang());
+        let step = |words: String| match event.seq {
+            0 => words,
+            count => text!(lang, "trace-resource-step", words, count),
         };
         Some(match (event.kind, event.outcome) {
             (EventKind::Enter, StepOutcome::Ok) if self.next_is(EventKind::Read) => return None,
             (EventKind::Enter, StepOutcome::Ok) => {
-                let words = format!("enters{}{step}", inside(event.arg));
-                (Sign::Read, 6, "enters", words)
+                (Sign::Read, 6, lang.pick("enters", "进入"), step(enters(event.arg, lang)))
             }
             (EventKind::Read, StepOutcome::Ok) => {
                 let entered = self
                     .before
                     .last()
                     .filter(|last| last.kind == EventKind::Enter && last.seq == event.seq);
-                let entry =
-                    entered.map_or_else(String::new, |e| format!("enters{}, and ", inside(e.arg)));
-                (Sign::Read, 7, "reads", format!("{entry}reads {}{step}", event.arg))
+                let value = event.arg;
+                let words = match entered.map(|it| enters(it.arg, lang)) {
+                    Some(entry) => tr!(lang, "{entry}, and reads {value}", "{entry}，读到 {value}"),
+                    None => tr!(lang, "reads {value}", "读到 {value}"),
+                };
+                (Sign::Read, 7, lang.pick("reads", "读取"), step(words))
             }
-            (EventKind::Write, StepOutcome::Ok) => {
-                (Sign::Write, 10, "writes", format!("write accepted{step}"))
-            }
+            (EventKind::Write, StepOutcome::Ok) => (
+                Sign::Write,
+                10,
+                lang.pick("writes", "写入"),
+                step(text!(lang, "trace-write-accepted")),
+            ),
             (EventKind::Write, StepOutcome::Fail) => {
-                let words = format!("write rejected{step}");
-                (Sign::Refused, 9, "write rejected", words)
+                let label = lang.pick("write rejected", "写入被拒绝");
+                (Sign::Refused, 9, label, step(label.to_owned()))
             }
             (EventKind::Write, StepOutcome::Info) => {
-                let words = "write gets no reply: may have been applied".to_owned();
-                (Sign::Refused, 9, "write unanswered", words)
+                let words = text!(lang, "trace-write-unanswered");
+                (Sign::Refused, 9, lang.pick("write unanswered", "写入无响应"), words)
             }
             (EventKind::Exit, StepOutcome::Ok)
                 if self.before.last().is_some_and(|last| last.seq == event.seq) =>
@@ -222,13 +249,17 @@ impl EventContext<'_> {
                 return None;
             }
             (EventKind::Exit, StepOutcome::Ok) => {
-                (Sign::Other, 3, "leaves", format!("leaves{step}"))
+                let label = lang.pick("leaves", "离开");
+                (Sign::Other, 3, label, step(label.to_owned()))
             }
             _ if event.flags & flags::STALE != 0 => {
-                let words = format!("is rejected by the resource, which saw a newer token{step}");
-                (Sign::Refused, 9, "rejected", words)
+                let words = step(text!(lang, "trace-stale-token"));
+                (Sign::Refused, 9, lang.pick("rejected", "被资源拒绝"), words)
             }
-            _ => (Sign::Refused, 7, "no answer", "gets no reply from the resource".to_owned()),
+            _ => {
+                let words = text!(lang, "trace-resource-unanswered");
+                (Sign::Refused, 7, lang.pick("no answer", "无响应"), words)
+            }
         })
     }
 
@@ -237,62 +268,98 @@ impl EventContext<'_> {
     }
 
     fn of_release(&self) -> (Sign, u8, &'static str, String) {
-        let event = self.event;
+        let (event, lang) = (self.event, self.ruler.lang());
         let (label, words) = match (event.kind, event.outcome) {
-            (EventKind::ReleaseCall, _) => ("releases", "sends its release"),
+            (EventKind::ReleaseCall, _) => {
+                (lang.pick("releases", "释放锁"), text!(lang, "trace-releases"))
+            }
             (EventKind::Lapse, _) => {
-                ("left to expire", "finishes and deliberately lets its lease expire")
+                (lang.pick("left to expire", "任其过期"), text!(lang, "trace-lets-expire"))
             }
-            (_, StepOutcome::Info) => {
-                ("release unanswered", "release gets no reply: may have taken effect")
+            (_, StepOutcome::Info) => (
+                lang.pick("release unanswered", "释放无响应"),
+                text!(lang, "trace-release-unanswered"),
+            ),
+            (_, StepOutcome::Fail) => {
+                (lang.pick("release failed", "释放失败"), text!(lang, "trace-release-failed"))
             }
-            (_, StepOutcome::Fail) => ("release failed", "release fails with no effect"),
             (_, StepOutcome::Ok) => match Released::from_code(event.arg) {
-                Some(Released::Removed) => ("removed", "release returns: a lock was removed"),
-                Some(Released::NotHeld) => ("not held", "release returns: lock not held"),
-                _ => ("answered", "release returns without reporting its effect"),
+                Some(Released::Removed) => {
+                    (lang.pick("removed", "已删除"), text!(lang, "trace-release-removed"))
+                }
+                Some(Released::NotHeld) => {
+                    (lang.pick("not held", "未持有"), text!(lang, "trace-release-not-held"))
+                }
+                _ => (lang.pick("answered", "已响应"), text!(lang, "trace-release-unverified")),
             },
         };
-        (Sign::Release, 8, label, words.to_owned())
+        (Sign::Release, 8, label, words)
     }
 
     fn of_others(&self) -> Option<(Sign, u8, &'static str, String)> {
-        let event = self.event;
+        let (event, lang) = (self.event, self.ruler.lang());
         Some(match event.kind {
-            EventKind::Start => (Sign::Other, 1, "", "starts its operation".to_owned()),
+            EventKind::Start => (Sign::Other, 1, "", text!(lang, "trace-starts")),
             EventKind::Token => {
-                (Sign::Other, 5, "token", format!("has fencing token {}", event.arg))
+                (Sign::Other, 5, "token", text!(lang, "trace-token", count = event.arg))
             }
-            EventKind::Check if event.outcome == StepOutcome::Ok => {
-                (Sign::Look, 7, "check: valid", "checks its lease: valid".to_owned())
-            }
-            EventKind::Check => (Sign::Look, 9, "check: lost", "checks its lease: lost".to_owned()),
-            EventKind::LostSignal => {
-                (Sign::Look, 9, "loss signal", "is notified that its lock is lost".to_owned())
-            }
+            EventKind::Check if event.outcome == StepOutcome::Ok => (
+                Sign::Look,
+                7,
+                lang.pick("check: valid", "检查：有效"),
+                text!(lang, "trace-check-valid"),
+            ),
+            EventKind::Check => (
+                Sign::Look,
+                9,
+                lang.pick("check: lost", "检查：已丢失"),
+                text!(lang, "trace-check-lost"),
+            ),
+            EventKind::LostSignal => (
+                Sign::Look,
+                9,
+                lang.pick("loss signal", "锁丢失通知"),
+                text!(lang, "trace-loss-signal"),
+            ),
             EventKind::Finish => {
-                let outcome =
-                    Outcome::from_code(event.arg).map_or("unrecognized outcome", Outcome::name);
-                (Sign::Other, 2, "", format!("ends: {outcome}"))
+                let outcome = outcome(event.arg, lang);
+                (Sign::Other, 2, "", tr!(lang, "ends: {outcome}", "结束：{outcome}"))
             }
-            EventKind::Enqueued => {
-                (Sign::Other, 4, "queued", format!("is queued at position {}", event.arg))
-            }
+            EventKind::Enqueued => (
+                Sign::Other,
+                4,
+                lang.pick("queued", "已排队"),
+                text!(lang, "trace-queued", count = event.arg),
+            ),
             EventKind::PoolWait => {
-                let words = format!("waited {} for a connection", self.ruler.length(event.arg));
+                let words = text!(lang, "trace-pool-wait", time = self.ruler.length(event.arg));
                 (Sign::Other, 2, "", words)
             }
-            EventKind::Point => (Sign::Other, 1, "", format!("passes point {}", event.arg)),
+            EventKind::Point => (Sign::Other, 1, "", text!(lang, "trace-point", count = event.arg)),
             _ => return None,
         })
     }
 }
 
-/// A clause that says how many other clients are in the critical section.
-fn inside(others: u64) -> String {
-    match others {
-        0 => String::new(),
-        1 => " while 1 other is inside".to_owned(),
-        others => format!(" while {others} others are inside"),
+/// Describes an entry into the critical section while `count` other clients are in it.
+fn enters(count: u64, lang: Lang) -> String {
+    match count {
+        0 => lang.pick("enters", "进入").to_owned(),
+        count => text!(lang, "trace-enters-occupied", count),
     }
+}
+
+fn outcome(code: u64, lang: Lang) -> &'static str {
+    let Some(outcome) = Outcome::from_code(code) else {
+        return lang.pick("unrecognized outcome", "无法识别的结果");
+    };
+    let chinese = match outcome {
+        Outcome::Granted => "成功",
+        Outcome::Denied => "未获得锁",
+        Outcome::Refused => "被拒绝",
+        Outcome::Error => "出错",
+        Outcome::Unknown => "结果未知",
+        Outcome::Cancelled => "已取消",
+    };
+    lang.pick(outcome.name(), chinese)
 }

@@ -1,15 +1,17 @@
 //! Formats the times and durations of a trace, and places the ticks of its axis.
 
 use crate::history::event::Nanos;
+use crate::text::lang::Lang;
 
 /// The most tick intervals on an axis.
 const MARKS_MAX: u64 = 12;
 
-/// The time origin and display unit of a trace.
+/// The time origin, display unit and language of a trace.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Ruler {
     zero: Nanos,
     unit: Unit,
+    lang: Lang,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -45,7 +47,16 @@ impl Ruler {
             1_000_000..20_000_000_000 => Unit::Millis,
             _ => Unit::Seconds,
         };
-        Self { zero, unit }
+        Self { zero, unit, lang: Lang::En }
+    }
+
+    /// The same ruler, for a trace in `lang`.
+    pub(super) const fn with_lang(self, lang: Lang) -> Self {
+        Self { lang, ..self }
+    }
+
+    pub(super) const fn lang(&self) -> Lang {
+        self.lang
     }
 
     /// The time origin.

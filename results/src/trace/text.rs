@@ -3,9 +3,12 @@
 
 use itertools::Itertools;
 
+use crate::analysis::tally::Named;
 use crate::history::event::Nanos;
 use crate::history::verdict::Violation;
 use crate::text::escape::plain;
+use crate::text::lang::{Lang, tr};
+use crate::text::message::text;
 use crate::trace::lane::letter;
 use crate::trace::{Moment, Sign, Trace};
 
@@ -17,13 +20,14 @@ const FAULTS_MAX: usize = 3;
 
 /// Renders the trace as text: the operations, the timeline, and why it is a violation.
 pub fn text(trace: &Trace<'_>) -> String {
-    let subject = &trace.subject;
-    let mut lines =
-        vec![trace.title(), trace.place(), plain(&subject.violation.what), String::new()];
+    let (subject, lang) = (&trace.subject, trace.lang());
+    let what = plain(&lang.show(&subject.violation.what));
+    let mut lines = vec![trace.title(), trace.place(), what, String::new()];
     lines.extend(participants(trace));
-    let replay = subject.replay.map(|command| format!("replay: {}", plain(command)));
+    let replay = subject.replay.map(plain).map(|it| tr!(lang, "replay: {it}", "重放：{it}"));
+    let why = &trace.why;
     let closing: Vec<String> =
-        [String::new(), format!("why: {}", trace.why)].into_iter().chain(replay).collect();
+        [String::new(), tr!(lang, "why: {why}", "原因：{why}")].into_iter().chain(replay).collect();
     let most = LINES_MAX + LINES_PER_LANE * trace.lanes.len().saturating_sub(2);
     let room = most - lines.len() - closing.len() - 2;
     lines.extend(timeline(trace, room));
@@ -33,27 +37,34 @@ pub fn text(trace: &Trace<'_>) -> String {
 
 /// A violation in one line, for a list.
 pub fn headline(violation: &Violation) -> String {
-    format!("{}: {}", violation.kind.name(), plain(&violation.what))
+    headline_in(violation, Lang::En)
+}
+
+/// Like [`headline`], in `lang`.
+pub fn headline_in(violation: &Violation, lang: Lang) -> String {
+    let (kind, what) = (violation.kind.name(), plain(&lang.show(&violation.what)));
+    tr!(lang, "{kind}: {what}", "{kind}：{what}")
 }
 
 /// One line for each operation involved.
 fn participants(trace: &Trace<'_>) -> Vec<String> {
+    let lang = trace.lang();
     let mut lines: Vec<String> = (0..)
         .zip(&trace.lanes)
         .map(|(place, lane)| {
-            format!(
-                "{}  operation {} of worker {} (agent {}, instance {}){}",
-                letter(place),
-                lane.op.sequence(),
-                lane.op.worker(),
-                lane.agent,
-                lane.instance,
-                trace.role(lane).map(|role| format!(", which {role}")).unwrap_or_default()
-            )
+            let who = text!(
+                lang,
+                "trace-participant",
+                what = Named(lane.op),
+                count_agent = lane.agent,
+                count_instance = lane.instance
+            );
+            let role = trace.role(lane).map(|role| tr!(lang, ", which {role}", "，{role}"));
+            format!("{}  {who}{}", letter(place), role.unwrap_or_default())
         })
         .collect();
     if lines.is_empty() {
-        lines.push("not attributable to a specific operation".to_owned());
+        lines.push(text!(lang, "trace-no-operation"));
     }
     lines
 }
@@ -70,13 +81,14 @@ fn timeline(trace: &Trace<'_>, room: usize) -> Vec<String> {
     if trace.moments.is_empty() {
         return Vec::new();
     }
+    let lang = trace.lang();
     let mut rows = faults(trace);
     let shown = most_relevant(trace, room - 1 - rows.len());
     let left = trace.moments.len() - shown.len();
     let broken = shown.iter().position(|moment| is_violation(trace, moment));
     rows.extend(shown.iter().enumerate().map(|(place, moment)| {
         let mark = match trace.breach {
-            Some(breach) if broken == Some(place) => format!("   <-- {}", breach.words),
+            Some(breach) if broken == Some(place) => format!("   <-- {}", lang.show(breach.words)),
             _ => String::new(),
         };
         let words = format!("{}{mark}", moment.words);
@@ -89,7 +101,7 @@ fn timeline(trace: &Trace<'_>, room: usize) -> Vec<String> {
     let lines = lines.map(|(line, at)| format!("  {at:>width$}  {}  {}", line.who, line.words));
     let mut lines: Vec<String> = std::iter::once(String::new()).chain(lines).collect();
     if left > 0 {
-        lines.push(format!("  ({left} less relevant events omitted)"));
+        lines.push(format!("  {}", text!(lang, "trace-events-omitted", count = left)));
     }
     lines
 }
@@ -101,9 +113,11 @@ fn faults(trace: &Trace<'_>) -> Vec<TimelineRow> {
     let nearest = trace.faults.iter().sorted_by_key(|it| (it.from > at, it.from.abs_diff(at)));
     let rows = nearest.take(FAULTS_MAX).flat_map(|window| {
         let line = |at, words| TimelineRow { at, who: "!".to_owned(), words };
+        let (lang, fault) = (trace.lang(), &window.fault);
         let undone = window.to.filter(|_| !window.is_instant());
-        let over = undone.map(|at| line(at, format!("{} ends", window.fault)));
-        let words = format!("{} affects {}", window.fault, plain(&window.target));
+        let over = undone.map(|at| line(at, tr!(lang, "{fault} ends", "{fault} 结束")));
+        let target = plain(&lang.show(&window.target));
+        let words = tr!(lang, "{fault} affects {target}", "{fault} 命中：{target}");
         std::iter::once(line(window.from, words)).chain(over)
     });
     rows.collect()

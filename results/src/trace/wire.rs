@@ -12,7 +12,7 @@ use crate::audit::timeline::{Kind, Step};
 use crate::fs::regular_file;
 use crate::text::escape::plain;
 use crate::text::lang::Lang;
-use crate::text::quantity::quantity;
+use crate::text::message::text;
 use crate::trace::lane::letter;
 use crate::trace::{Sign, Trace};
 
@@ -49,6 +49,7 @@ pub struct Wire {
     pub(crate) rows: Vec<Row>,
     /// What is missing from the rows, and why.
     pub(crate) notes: Vec<String>,
+    lang: Lang,
 }
 
 impl Wire {
@@ -78,27 +79,25 @@ impl Wire {
         let (found, full) = lines.process_results(|lines| {
             exchanges(lines.filter_map(|line| serde_json::from_slice(&line).ok()), wanted)
         })?;
-        let shown = telling(&found, &marks);
+        let (shown, lang) = (telling(&found, &marks), trace.lang());
         let cut = full.filter(|at| at <= window.end()).map(|at| {
             let (limit, at) = (WIRE_MAX >> 20, trace.ruler.instant(at.saturating_mul(1_000)));
-            format!("The recording reached its limit of {limit} MiB at {at}, and stopped.")
+            text!(lang, "wire-full", count = limit, at)
         });
-        let none = (found.is_empty() && cut.is_none()).then(|| {
-            "No recorded request names the key at that time. Only Redis and plain SQL are decoded."
-                .into()
-        });
+        let none = (found.is_empty() && cut.is_none()).then(|| text!(lang, "wire-empty"));
         let omitted = (shown.len() < found.len()).then(|| {
-            let (all, path) = (quantity(found.len(), "request"), plain(&path.to_string_lossy()));
-            format!("Shown: {} of {all} for this key. All are in {path}.", shown.len())
+            let path = plain(&path.to_string_lossy());
+            text!(lang, "wire-omitted", count_shown = shown.len(), count = found.len(), path)
         });
         let notes = [cut, none, omitted].into_iter().flatten().collect();
-        Ok(Some(Self { rows: rows(trace, &shown), notes }))
+        Ok(Some(Self { rows: rows(trace, &shown), notes, lang }))
     }
 
     /// The timeline and its notes, for a terminal.
     pub fn text(&self) -> String {
         let notes = self.notes.iter().map(|note| format!("  {note}\n")).join("");
-        format!("on the wire:\n{}{notes}", layout::text(&self.rows, usize::MAX))
+        let title = self.lang.pick("on the wire:", "网络上的命令与响应：");
+        format!("{title}\n{}{notes}", layout::text(&self.rows, usize::MAX))
     }
 }
 
@@ -186,7 +185,7 @@ fn rows(trace: &Trace<'_>, exchanges: &[&Exchange]) -> Vec<Row> {
         time: trace.ruler.instant(step.at_us.saturating_mul(1_000)),
         ..row
     };
-    layout::rows(&steps, Lang::En).into_iter().zip(&steps).map(timed).collect()
+    layout::rows(&steps, trace.lang()).into_iter().zip(&steps).map(timed).collect()
 }
 
 /// The client of the steps of `agent`.

@@ -5,6 +5,7 @@
 
 use crate::history::event::Nanos;
 use crate::history::hold::Hold;
+use crate::text::message::text;
 use crate::text::svg::Svg;
 use crate::trace::lane::Lane;
 use crate::trace::ruler::Ruler;
@@ -42,7 +43,7 @@ impl Bars<'_> {
         if to - from >= 1.0 {
             self.svg.line("wait", (from, level), (to, level));
         }
-        let words = format!("waiting since {}", self.ruler.instant(asked));
+        let words = text!(self.ruler.lang(), "trace-waiting-since", at = self.ruler.instant(asked));
         if !self.frame.shows(asked) && width_of(&words) < to - from {
             // Without a recorded lease expiry, as with an external client library, the bar of the
             // possible hold covers the whole wait, so draw the label below it.
@@ -69,7 +70,7 @@ impl Bars<'_> {
         if ends {
             self.svg.line("lease-end", (to, level - 6.0), (to, level + 6.0));
         }
-        let words = format!("lease until {}", self.ruler.instant(over));
+        let words = text!(self.ruler.lang(), "trace-lease-until", at = self.ruler.instant(over));
         if ends && to + 6.0 + width_of(&words) <= RIGHT {
             self.svg.text("lease-word", (to + 6.0, level + 4.0), &words);
         } else {

@@ -1,5 +1,6 @@
 //! Draws faults: one row with a bar for each, and shading over the lanes that it affected.
 
+use crate::text::lang::tr;
 use crate::text::svg::Svg;
 use crate::trace::Trace;
 use crate::trace::fault_window::FaultWindow;
@@ -27,7 +28,7 @@ pub(super) fn background(svg: &mut Svg, trace: &Trace<'_>, top: f64) {
     let height = height(trace);
     if height > 0.0 {
         svg.rect("lane", (MARGIN - 8.0, top), (WIDTH - 2.0 * MARGIN + 16.0, height), 6);
-        svg.text("strong", (MARGIN, top + 19.0), "faults");
+        svg.text("strong", (MARGIN, top + 19.0), trace.lang().pick("faults", "故障"));
     }
 }
 
@@ -42,14 +43,17 @@ pub(super) fn rows(svg: &mut Svg, trace: &Trace<'_>, frame: &Frame, mut top: f64
 fn row(svg: &mut Svg, window: &FaultWindow, (frame, ruler): (&Frame, &Ruler), level: f64) {
     let (from, width) = extent(window, frame);
     svg.rect("fault", (from, level - BAR + 4.0), (width, BAR), 2);
+    let (lang, begun) = (ruler.lang(), ruler.instant(window.from));
     let when = match window.to {
         _ if frame.span().0 <= window.from => String::new(),
         Some(to) if !window.is_instant() => {
-            format!(", from {} to {}", ruler.instant(window.from), ruler.instant(to))
+            let ended = ruler.instant(to);
+            tr!(lang, ", from {begun} to {ended}", "，从 {begun} 到 {ended}")
         }
-        _ => format!(", at {}", ruler.instant(window.from)),
+        _ => tr!(lang, ", at {begun}", "，发生于 {begun}"),
     };
-    let words = format!("{}: {}{when}", window.fault, window.target);
+    let (fault, target) = (&window.fault, lang.show(&window.target));
+    let words = tr!(lang, "{fault}: {target}{when}", "{fault}：{target}{when}");
     let room = width_of(&words) * 1.1;
     let after = from + width + 8.0;
     if after + room <= RIGHT {

@@ -1,5 +1,6 @@
 //! The legend of the diagram.
 
+use crate::text::lang::Lang;
 use crate::text::svg::Svg;
 use crate::trace::Sign;
 
@@ -15,21 +16,22 @@ enum Shape {
     Sign(Sign),
 }
 
-const SHAPES: [(Shape, &str); 8] = [
-    (Shape::Line("wait"), "waits"),
-    (Shape::Bar("perhaps"), "possible hold"),
-    (Shape::Bar("certain"), "definite hold"),
-    (Shape::Line("lease"), "lease valid"),
-    (Shape::Sign(Sign::Read), "reads, or checks its lease"),
-    (Shape::Sign(Sign::Write), "writes"),
-    (Shape::Sign(Sign::Refused), "rejected, or no reply"),
-    (Shape::Bar("breach"), "violation"),
+const SHAPES: [(Shape, &str, &str); 8] = [
+    (Shape::Line("wait"), "waits", "等待"),
+    (Shape::Bar("perhaps"), "possible hold", "可能持锁"),
+    (Shape::Bar("certain"), "definite hold", "确定持锁"),
+    (Shape::Line("lease"), "lease valid", "租约有效"),
+    (Shape::Sign(Sign::Read), "reads, or checks its lease", "读取或检查租约"),
+    (Shape::Sign(Sign::Write), "writes", "写入"),
+    (Shape::Sign(Sign::Refused), "rejected, or no reply", "被拒绝或无响应"),
+    (Shape::Bar("breach"), "violation", "违规"),
 ];
 
 /// Draws the legend with its baseline at `y`.
-pub(super) fn draw(svg: &mut Svg, y: f64) {
+pub(super) fn draw(svg: &mut Svg, y: f64, lang: Lang) {
     let mut x = MARGIN;
-    for (shown, words) in &SHAPES {
+    for (shown, english, chinese) in &SHAPES {
+        let words = lang.pick(english, chinese);
         match shown {
             Shape::Line(class) => svg.line(class, (x, y - 4.0), (x + SHAPE, y - 4.0)),
             Shape::Bar(class) => svg.rect(class, (x, y - 10.0), (SHAPE, 12.0), 2),

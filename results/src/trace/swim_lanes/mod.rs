@@ -5,6 +5,9 @@
 //! gives the same bytes.
 
 use crate::text::escape::plain;
+use crate::text::grid::hanging;
+use crate::text::lang::{Lang, tr};
+use crate::text::message::text;
 use crate::text::svg::{Attributes, Px, Svg};
 use crate::trace::Trace;
 
@@ -58,6 +61,7 @@ fn page(trace: &Trace<'_>, height: f64, drawn: &str, style: &str) -> String {
     let (width, height) = (Px(WIDTH), Px(height));
     let view = format!("0 0 {width} {height}");
     let space = "http://www.w3.org/2000/svg";
+    let lang = trace.lang();
     let attributes: Attributes<'_> = &[
         ("xmlns", &space),
         ("viewBox", &view),
@@ -65,9 +69,11 @@ fn page(trace: &Trace<'_>, height: f64, drawn: &str, style: &str) -> String {
         ("height", &height),
         ("role", &"img"),
     ];
-    svg.group("svg", attributes, |svg| {
+    // The language selects the Chinese forms of characters that Japanese shares.
+    let chinese: Attributes<'_> = if lang == Lang::Zh { &[("xml:lang", &"zh-CN")] } else { &[] };
+    svg.group("svg", &[attributes, chinese].concat(), |svg| {
         svg.words("title", &[], &trace.title());
-        svg.words("desc", &[], &trace.subject.violation.what);
+        svg.words("desc", &[], &lang.show(&trace.subject.violation.what));
         svg.verbatim(style);
         svg.empty("rect", &[("class", &"page"), ("width", &width), ("height", &height)]);
         svg.verbatim(drawn);
@@ -79,21 +85,31 @@ fn page(trace: &Trace<'_>, height: f64, drawn: &str, style: &str) -> String {
 fn head(svg: &mut Svg, trace: &Trace<'_>, y: f64) -> f64 {
     svg.text("title", (MARGIN, y), &trace.title());
     let y = lines(svg, "faint", (y + 4.0, SMALL_LINE), &trace.place());
-    let y = lines(svg, "what", (y + 8.0, LINE), &trace.subject.violation.what);
+    let what = trace.lang().show(&trace.subject.violation.what);
+    let y = prose(svg, "what", y + 8.0, &what, trace.lang());
     y + 18.0
 }
 
 /// Draws the explanation and the commands that show the trace and replay its trial. Returns the
 /// height of the diagram.
 fn foot(svg: &mut Svg, trace: &Trace<'_>, y: f64) -> f64 {
-    svg.text("why strong", (MARGIN, y), "Why this is a violation");
-    let sentences = trace.why.split_inclusive(". ");
-    let y = sentences.fold(y + 2.0, |y, words| lines(svg, "why", (y, LINE), words.trim_end()));
+    let lang = trace.lang();
+    svg.text("why strong", (MARGIN, y), &text!(lang, "trace-why"));
+    let sentences = trace.why.split_inclusive(lang.pick(". ", "。"));
+    let y = sentences.fold(y + 2.0, |y, words| prose(svg, "why", y, words.trim_end(), lang));
     let mut y = lines(svg, "command", (y + 6.0, SMALL_LINE), &trace.command());
     if let Some(replay) = trace.subject.replay {
         y = lines(svg, "command", (y, SMALL_LINE), replay);
     }
     y + MARGIN - 6.0
+}
+
+/// Like [`lines`], for sentences in `lang`. Chinese also breaks between characters.
+fn prose(svg: &mut Svg, class: &str, y: f64, words: &str, lang: Lang) -> f64 {
+    if lang == Lang::En {
+        return lines(svg, class, (y, LINE), words);
+    }
+    hanging("", &plain(words), LINE).lines().fold(y, |y, line| lines(svg, class, (y, LINE), line))
 }
 
 /// Draws `words` below `y`, wrapped at `columns` characters. Returns the baseline of the last line.
@@ -131,7 +147,7 @@ fn body(svg: &mut Svg, trace: &Trace<'_>, top: f64) -> f64 {
         strip.draw(svg, trace, &frame, *top);
     }
     mark_violation(svg, trace, &frame, (top, bottom));
-    legend::draw(svg, bottom + 54.0);
+    legend::draw(svg, bottom + 54.0, trace.lang());
     bottom + 54.0
 }
 
@@ -142,7 +158,7 @@ fn axis(svg: &mut Svg, trace: &Trace<'_>, frame: &Frame, (top, bottom): (f64, f6
         svg.line("grid", (x, top), (x, bottom + 6.0));
         svg.text("mark middle", (x, bottom + 20.0), &words);
     }
-    svg.text("faint", (MARGIN, bottom + 20.0), "since first acquisition");
+    svg.text("faint", (MARGIN, bottom + 20.0), &text!(trace.lang(), "trace-axis"));
 }
 
 /// Marks the start and duration of the violation.
@@ -154,9 +170,11 @@ fn mark_violation(svg: &mut Svg, trace: &Trace<'_>, frame: &Frame, (top, bottom)
         svg.rect("breach", (from, top), (to - from, bottom - top), 0);
     }
     svg.line("breach-line", (from, top), (from, bottom));
-    let mut words = format!("{}: {}", trace.ruler.instant(breach.from), breach.words);
+    let lang = trace.lang();
+    let (at, what) = (trace.ruler.instant(breach.from), lang.show(breach.words));
+    let mut words = tr!(lang, "{at}: {what}", "{at}：{what}");
     if breach.to > breach.from {
-        words += ", for ";
+        words += lang.pick(", for ", "，持续 ");
         words += &trace.ruler.length(breach.to - breach.from);
     }
     let beyond = from + width_of(&words) * 1.3 > RIGHT;

@@ -1,5 +1,6 @@
 //! The event markers on a lane's bars, and the labels above them.
 
+use crate::text::lang::Lang;
 use crate::text::svg::{Px, Svg};
 use crate::trace::ruler::Ruler;
 use crate::trace::{Moment, Sign};
@@ -30,6 +31,7 @@ impl<'t> Signs<'t> {
         frame: &Frame,
         moments: impl Iterator<Item = &'t Moment>,
         line: Option<f64>,
+        lang: Lang,
     ) -> Self {
         let mut clusters: Vec<Cluster<'t>> = Vec::new();
         let drawn = moments.filter(|moment| {
@@ -44,7 +46,7 @@ impl<'t> Signs<'t> {
                 None => clusters.push(Cluster { x, moments: vec![moment] }),
             }
         }
-        let labels = place(clusters.iter().map(Cluster::label).collect(), line);
+        let labels = place(clusters.iter().map(|it| it.label(lang)).collect(), line);
         Self { clusters, labels }
     }
 
@@ -77,12 +79,12 @@ impl Cluster<'_> {
         self.moments.iter().copied().max_by(heavier).expect("a cluster has a moment")
     }
 
-    fn label(&self) -> Label {
+    fn label(&self, lang: Lang) -> Label {
         let mut words: Vec<&str> = self.moments.iter().map(|moment| &*moment.label).collect();
         words.dedup();
-        let more = if words.len() > JOINED_MAX { ", …" } else { "" };
+        let more = if words.len() > JOINED_MAX { lang.pick(", …", "，…") } else { "" };
         words.truncate(JOINED_MAX);
-        let text = words.join(", ") + more;
+        let text = words.join(lang.pick(", ", "，")) + more;
         Label { x: self.x, text, weight: self.heaviest().weight }
     }
 
@@ -92,7 +94,7 @@ impl Cluster<'_> {
         let lines: Vec<String> =
             lines.map(|moment| format!("{} {}", ruler.instant(moment.at), moment.words)).collect();
         svg.group("g", &[], |svg| {
-            svg.words("title", &[], &lines.join("; "));
+            svg.words("title", &[], &lines.join(ruler.lang().pick("; ", "；")));
             shape(svg, self.heaviest().sign, (self.x, y));
         });
     }

@@ -1,5 +1,6 @@
 //! One lane of the diagram: its caption, bars and markers.
 
+use crate::text::lang::tr;
 use crate::text::svg::Svg;
 use crate::trace::Trace;
 use crate::trace::lane::{Lane, letter};
@@ -32,7 +33,12 @@ impl<'t> Strip<'t> {
     ) -> Self {
         let lane = &trace.lanes[place];
         let moments = trace.moments.iter().filter(|moment| moment.lane == place);
-        Self { place, lane, signs: Signs::of(frame, moments, avoid), name: name(trace, lane) }
+        Self {
+            place,
+            lane,
+            signs: Signs::of(frame, moments, avoid, trace.lang()),
+            name: name(trace, lane),
+        }
     }
 
     /// The offset of its first bar from its top.
@@ -87,14 +93,23 @@ impl<'t> Strip<'t> {
 
 /// The caption of a lane: its worker, operation, agent and keys.
 fn name(trace: &Trace<'_>, lane: &Lane) -> Vec<(&'static str, String)> {
+    let (operation, agent, instance) = (lane.op.sequence(), lane.agent, lane.instance);
     let mut lines = vec![
         ("strong", format!("worker {}", lane.op.worker())),
-        ("plain", format!("operation {}", lane.op.sequence())),
-        ("faint", format!("agent {}, instance {}", lane.agent, lane.instance)),
+        ("plain", tr!(trace.lang(), "operation {operation}", "操作 {operation}")),
+        (
+            "faint",
+            tr!(
+                trace.lang(),
+                "agent {agent}, instance {instance}",
+                "agent {agent}，实例 {instance}"
+            ),
+        ),
     ];
     let keys: Vec<String> = lane.holds.iter().map(|hold| hold.key.to_string()).collect();
     if !keys.is_empty() {
-        lines.push(("faint", format!("key {}", keys.join(", "))));
+        let keys = keys.join(trace.lang().pick(", ", "、"));
+        lines.push(("faint", tr!(trace.lang(), "key {keys}", "键 {keys}")));
     }
     lines.extend(trace.role(lane).map(|role| ("faint", role.to_owned())));
     lines
