@@ -22,6 +22,7 @@ use anyhow::{Context, Result, anyhow};
 use nix::sys::resource::{Resource, getrlimit, setrlimit};
 use results::history::event::Outcome;
 use results::history::session_timeout::SessionTimeout;
+use results::text::message::text;
 use strategies::clock::Moment;
 use strategies::probe::Point;
 use tokio::runtime::{Builder, LocalOptions};
@@ -346,8 +347,12 @@ fn start_instance(
         let body = || run_instance(&assignment, instance, (&events, wish));
         let last = match catch_unwind(AssertUnwindSafe(body)) {
             Ok(Ok(ended)) => InstanceEvent::Ended(Box::new(ended)),
-            Ok(Err(error)) => InstanceEvent::Failed(error.context(format!("instance {number}"))),
-            Err(_) => InstanceEvent::Failed(anyhow!("instance {number} panicked")),
+            Ok(Err(error)) => {
+                InstanceEvent::Failed(error.context(text!("agent-instance", count = number)))
+            }
+            Err(_) => {
+                InstanceEvent::Failed(anyhow!(text!("agent-instance-panicked", count = number)))
+            }
         };
         // The receiver is dropped only when the process exits.
         let _ = events.send(last);

@@ -12,6 +12,7 @@ use nix::sys::signal::{Signal, killpg};
 use nix::unistd::Pid;
 use rand::Rng;
 use rand::seq::IteratorRandom;
+use results::text::message::text;
 use strategies::clock::Moment;
 use tokio::io::{AsyncBufReadExt, BufReader};
 use tokio::process::ChildStdout;
@@ -147,14 +148,18 @@ impl Agents {
         while let Some(late) = self.all.iter().position(|agent| !agent.ready) {
             if let Some(agent) = self.all.iter().find(|agent| agent.is_lost()) {
                 let number = agent.assignment.agent;
-                return Err(anyhow!("agent {number} is not ready: {}", agent.loss_reason()));
+                return Err(anyhow!(text!(
+                    "agent-not-ready",
+                    count = number,
+                    why = agent.loss_reason()
+                )));
             }
             let Some(news) = self.news_until(give_up).await else {
-                return Err(anyhow!(
-                    "agent {} is not ready after {} s",
-                    self.id(late),
-                    within.as_secs()
-                ));
+                return Err(anyhow!(text!(
+                    "agent-not-ready-in-time",
+                    count = self.id(late),
+                    count_seconds = within.as_secs()
+                )));
             };
             self.note(news).await;
         }
@@ -207,7 +212,7 @@ impl Agents {
                 info!(agent = id, "agent failed: {reason}");
                 agent.failed = Some(reason);
             }
-            Output::Invalid(line) => agent.failed = Some(format!("unexpected output `{line}`")),
+            Output::Invalid(line) => agent.failed = Some(text!("agent-unexpected-output", line)),
             Output::Closed => {
                 agent.wait().await;
                 debug!(agent = id, "agent {}", agent.ended.as_deref().unwrap_or("ended"));
@@ -229,7 +234,7 @@ impl Agents {
     /// Picks a random running agent that is not scheduled to be killed, and returns its number and
     /// process. Fails if there is none.
     pub fn one_of_them(&self, random: &mut impl Rng) -> Result<(usize, Process)> {
-        self.living().choose(random).context("no agent is left")
+        self.living().choose(random).with_context(|| text!("fault-no-agent-left"))
     }
 
     /// The inclusive ranges of worker numbers in agent `number`: one per instance, and one for its

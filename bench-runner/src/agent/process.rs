@@ -9,6 +9,7 @@ use std::time::Duration;
 use anyhow::{Context, Result};
 use nix::sys::signal::Signal;
 use results::history::trial::AgentFacts;
+use results::text::message::text;
 use server_setup::tether::tie;
 use tokio::io::AsyncWriteExt;
 use tokio::process::{Child, ChildStdin, ChildStdout, Command};
@@ -121,7 +122,7 @@ impl AgentProcess {
     pub(crate) async fn wait(&mut self) {
         match timeout(EXIT_TIMEOUT, self.child.wait()).await {
             Ok(Ok(status)) => self.ended = Some(in_words(status)),
-            Ok(Err(error)) => self.ended = Some(format!("cannot be waited for: {error}")),
+            Ok(Err(error)) => self.ended = Some(text!("agent-cannot-be-awaited", error)),
             Err(_) => self.kill().await,
         }
     }
@@ -130,10 +131,10 @@ impl AgentProcess {
         // Fails only if it has already exited, which the wait below detects.
         let _ = self.child.start_kill();
         let words = match timeout(EXIT_TIMEOUT, self.child.wait()).await {
-            Ok(Ok(_)) if self.done.is_some() => "had to be killed after its report".to_owned(),
-            Ok(Ok(_)) => "did not exit in time and was killed".to_owned(),
-            Ok(Err(error)) => format!("cannot be waited for: {error}"),
-            Err(_) => "did not exit after being killed".to_owned(),
+            Ok(Ok(_)) if self.done.is_some() => text!("agent-killed-after-report"),
+            Ok(Ok(_)) => text!("agent-killed-late"),
+            Ok(Err(error)) => text!("agent-cannot-be-awaited", error),
+            Err(_) => text!("agent-survived-kill"),
         };
         self.ended = Some(words);
     }
@@ -153,7 +154,7 @@ impl AgentProcess {
         match (&self.failed, &self.ended) {
             (Some(reason), _) => reason.clone(),
             (None, Some(ended)) => ended.clone(),
-            (None, None) => "no response".to_owned(),
+            (None, None) => text!("agent-no-response"),
         }
     }
 

@@ -1,5 +1,6 @@
 //! Compares the connections that a run opens with what an external server admits.
 
+use results::text::message::text;
 use strategies::strategy::BackendKind;
 
 use crate::backends::refusal::Refusal;
@@ -24,21 +25,14 @@ impl Limit<'_> {
     /// Checks a run that opens between `least` and `most` connections. Fails if `least` would not
     /// fit even on an idle server, and returns a warning if `most` does not fit now.
     pub(super) fn admits(&self, least: u64, most: u64) -> Result<Option<String>, Refusal> {
-        let Self { setting, value, used } = *self;
-        let remedy = "raise the limit, or lower `clients`";
-        if least >= value {
-            let needed = least + 1;
-            return Err(format!(
-                "this run needs {needed} connections, but {setting} allows {value}; {remedy}"
-            )
-            .into());
+        let Self { setting: what, value: count_allowed, used } = *self;
+        if least >= count_allowed {
+            let count = least + 1;
+            return Err(text!("server-connections-exceeded", count, what, count_allowed).into());
         }
-        let free = value.saturating_sub(used);
-        Ok((most > free).then(|| {
-            format!(
-                "this run may open {most} connections, but {setting} leaves {free} of {value} \
-                 free; {remedy}"
-            )
+        let count_free = count_allowed.saturating_sub(used);
+        Ok((most > count_free).then(|| {
+            text!("server-connections-scarce", count = most, what, count_free, count_allowed)
         }))
     }
 }

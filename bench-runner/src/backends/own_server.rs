@@ -7,6 +7,7 @@ use std::time::Duration;
 use anyhow::Result;
 use anyhow::bail;
 use async_trait::async_trait;
+use results::text::message::text;
 use tokio::time::{Instant, sleep};
 
 use crate::supervisor::client::SupervisorLink;
@@ -42,12 +43,10 @@ pub(crate) async fn wait_until_ready(
     for (number, server) in (1..).zip(servers) {
         while !server.serves().await {
             if let Some(how) = link.status(server.pid()).await? {
-                bail!("{backend}-{number} {how} during startup; see its log in the run directory");
+                bail!(text!("server-ended-at-startup", backend, count = number, what = how));
             }
             if Instant::now() > deadline {
-                bail!(
-                    "{backend}-{number} is not ready after {SECONDS} s; see its log in the run directory"
-                );
+                bail!(text!("server-not-ready", backend, count = number, count_seconds = SECONDS));
             }
             sleep(Duration::from_millis(20)).await;
         }

@@ -2,6 +2,7 @@
 
 use std::io;
 
+use results::text::message::text;
 use strategies::lock::LockError;
 use strategies::net::diagnosis;
 use workloads::register::RegisterError;
@@ -37,7 +38,7 @@ impl Refusal {
     /// Converts this into an environment failure whose message names the server and its address,
     /// `place`.
     pub(crate) fn at(self, name: &str, place: impl std::fmt::Display) -> Failure {
-        let message = format!("{name} at {place}: {}", self.message);
+        let message = text!("server-refusal", name, address = place, why = self.message);
         Failure::environment(Self { message, ..self })
     }
 }
@@ -104,40 +105,31 @@ impl Expected {
         match error.kind() {
             // `NotFound` means that the path of a Unix socket does not exist.
             io::ErrorKind::ConnectionRefused | io::ErrorKind::NotFound => {
-                Refusal::down("connection refused; start the server, or correct its address")
+                Refusal::down(text!("server-connection-refused"))
             }
             io::ErrorKind::TimedOut | io::ErrorKind::WouldBlock => self.silent(),
             _ if diagnosis::is_closed(error) => self.closed(),
             io::ErrorKind::InvalidData | io::ErrorKind::InvalidInput | io::ErrorKind::Other => {
-                format!("{} ({error})", self.foreign()).into()
+                text!("server-with-reply", what = self.foreign(), reply = error).into()
             }
-            _ => Refusal::down(format!("cannot connect: {error}; correct its address")),
+            _ => Refusal::down(text!("server-cannot-connect", error)),
         }
     }
 
     pub(crate) fn silent(self) -> Refusal {
-        self.down(&format!(
-            "no answer within 5 s; check that {} is listening and no firewall blocks it",
-            self.product
-        ))
+        self.down(&text!("server-silent", product = self.product))
     }
 
     pub(crate) fn closed(self) -> Refusal {
-        self.down(&format!(
-            "the server closed the connection without a reply: it is at its connection limit \
-             ({}), is a proxy whose server is down, or does not speak the {} protocol; \
-             check the server and its address",
-            self.limit, self.product
-        ))
+        self.down(&text!("server-closed", what = self.limit, product = self.product))
     }
 
     pub(crate) fn foreign(self) -> Refusal {
-        format!("the server does not speak the {} protocol; correct the address", self.product)
-            .into()
+        text!("server-foreign", product = self.product).into()
     }
 
     fn down(self, message: &str) -> Refusal {
-        let hint = "; if this port does not use TLS, remove TLS from the address";
-        Refusal::down(format!("{message}{}", if self.encrypted { hint } else { "" }))
+        let hint = self.encrypted.then(|| format!("; {}", text!("server-port-without-tls")));
+        Refusal::down(format!("{message}{}", hint.unwrap_or_default()))
     }
 }

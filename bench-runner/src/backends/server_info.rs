@@ -2,6 +2,7 @@
 
 use std::collections::HashMap;
 
+use results::text::message::text;
 use serde::Serialize;
 use strategies::clock::Moment;
 
@@ -127,17 +128,13 @@ impl ServerInfo {
         if let Some(policy) = self.maxmemory_policy.as_deref()
             && policy != "noeviction"
         {
-            warnings.push(format!(
-                "{name}: maxmemory-policy is {policy}: locks may be evicted when memory runs out"
-            ));
+            warnings.push(text!("redis-may-evict", name, policy));
         }
         if self.persistence.as_deref() == Some("none") {
-            warnings.push(format!("{name}: persistence is off: a restart loses all locks"));
+            warnings.push(text!("redis-no-persistence", name));
         }
         if let Some(good) = self.min_replicas {
-            warnings.push(format!(
-                "{name}: writes require a minimum number of healthy replicas ({good} healthy now)"
-            ));
+            warnings.push(text!("redis-needs-replicas", name, count = good));
         }
         warnings
     }

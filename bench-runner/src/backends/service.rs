@@ -9,6 +9,7 @@ use std::time::Duration;
 use async_trait::async_trait;
 use itertools::Itertools as _;
 use results::history::aftermath::Leftover;
+use results::text::message::text;
 use strategies::clock::Moment;
 use strategies::strategy::{BackendKind, ServerAddress};
 use tokio::time::sleep;
@@ -169,15 +170,17 @@ pub(crate) async fn check_each<T>(
 /// writes, and the servers with `failures`.
 pub(crate) fn unchecked(kind: BackendKind, failures: &[Failure]) -> Vec<String> {
     let name = kind.backend_name();
-    let fsync = format!("{name}: could not check whether servers fsync each write before replying");
-    [fsync].into_iter().chain(failures.iter().map(|it| format!("could not check {it}"))).collect()
+    let fsync = text!("server-fsync-unchecked", name);
+    [fsync]
+        .into_iter()
+        .chain(failures.iter().map(|it| text!("could-not-check", what = it)))
+        .collect()
 }
 
 /// Implements [`Backend::company`] for a service that cannot list its clients: returns a warning
 /// that other clients may have gone unnoticed, unless the service is `managed`.
 pub(crate) fn unknown_company(kind: BackendKind, managed: bool) -> Vec<String> {
-    let warning =
-        format!("{}: could not check for other clients during the run", kind.backend_name());
+    let warning = text!("server-clients-unchecked", name = kind.backend_name());
     (!managed).then_some(warning).into_iter().collect()
 }
 

@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 use anyhow::Result;
 use itertools::Itertools as _;
 use results::history::aftermath::Leftover;
+use results::text::message::text;
 use strategies::sql::connection::{Cause, Reply};
 use strategies::sql::names::{self, LEASES, kind_of_table};
 use strategies::sql::session::{RESPONSE_TIMEOUT, SqlError, SqlSession};
@@ -107,9 +108,5 @@ pub(super) async fn check_permissions(
     );
     let Err(error) = session.query(&statements).await else { return Ok(()) };
     let _ = session.query(&removal).await;
-    Err(format!(
-        "this run needs tables of its own; `lockbench plan --acl SCENARIO` prints the required \
-         permissions ({error})"
-    )
-    .into())
+    Err(text!("server-needs-tables", error).into())
 }

@@ -10,7 +10,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result};
-use results::text::quantity::quantity;
+use results::text::message::text;
 use serde::{Deserialize, Serialize};
 use strategies::clock::Moment;
 use strategies::net::address::split_host;
@@ -212,15 +212,15 @@ impl Deployment {
         let Allowance { place, ceiling, share, .. } = self.meter.allowance();
         let seconds = time.as_secs_f64().max(0.001);
         let rate = commands as f64 / seconds;
-        let limit =
-            limit(&format!("{}/s", ceiling.0), &format!("{:.0}/s", share.0), ceiling != share);
-        Some(Exceeded {
-            cause: format!(
-                "{place}: the driver sent {commands} commands within {seconds:.2} s \
-                 ({rate:.0}/s), above {limit}"
-            ),
-            remedy: "use fewer clients or a lower rate, make the lock retry less often".to_owned(),
-        })
+        let what = text!("ceiling-of-rate", count = ceiling.0);
+        let sent = text!(
+            "ceiling-commands-exceeded",
+            count = commands,
+            seconds = format_args!("{seconds:.2}"),
+            rate = format_args!("{rate:.0}"),
+            what = limit(what, &format!("{:.0}/s", share.0), ceiling != share),
+        );
+        Some(Exceeded { cause: format!("{place}: {sent}"), remedy: text!("ceiling-send-less") })
     }
 
     fn too_many_connections(&mut self, open: &[(SocketAddr, Owner)]) -> Option<Exceeded> {
@@ -233,36 +233,28 @@ impl Deployment {
         self.bypassed |= self.proxy.is_some() && direct > 0;
         let Allowance { place, ceiling, share, .. } = self.meter.allowance();
         (opened > share.1).then(|| {
-            let limit =
-                limit(&quantity(ceiling.1, "connection"), &share.1.to_string(), ceiling != share);
-            Exceeded {
-                cause: format!("{place}: the run opened {opened} connections, above {limit}"),
-                remedy: "use fewer clients or smaller connection pools".to_owned(),
-            }
+            let what = text!("ceiling-of-connections", count = ceiling.1);
+            let what = limit(what, &share.1.to_string(), ceiling != share);
+            let opened = text!("ceiling-connections-exceeded", count = opened, what);
+            Exceeded { cause: format!("{place}: {opened}"), remedy: text!("ceiling-connect-less") }
         })
     }
 
     fn warning(&self, load_started: bool) -> Option<String> {
         let Allowance { place, ceiling, .. } = self.meter.allowance();
         if self.bypassed {
-            return Some(format!(
-                "{place}: the commands of the driver cannot be counted, because it connects to the server directly; only its connections are checked against the ceiling until it uses the `servers` of `open`"
-            ));
+            return Some(format!("{place}: {}", text!("ceiling-bypassed")));
         }
         let Delays { requests, longest, .. } =
             self.meter.delays().filter(|_| load_started && self.proxy.is_none())?;
-        Some(format!(
-            "{place}: the ceiling of {}/s delayed {} by up to {} ms, so throughput and latency show the ceiling as well as the lock",
-            ceiling.0,
-            quantity(requests, "command"),
-            longest.as_micros().div_ceil(1000)
-        ))
+        let millis = longest.as_micros().div_ceil(1000);
+        let delayed = text!("ceiling-delayed", rate = ceiling.0, count = requests, millis);
+        Some(format!("{place}: {delayed}"))
     }
 }
 
-fn limit(ceiling: &str, share: &str, shared: bool) -> String {
-    let ceiling = format!("the ceiling of {ceiling}");
-    if shared { format!("this host's share ({share}) of {ceiling}") } else { ceiling }
+fn limit(ceiling: String, share: &str, shared: bool) -> String {
+    if shared { text!("ceiling-share", share, what = ceiling) } else { ceiling }
 }
 
 fn count<T>(items: impl Iterator<Item = T>) -> u32 {

@@ -13,6 +13,7 @@ mod sockets;
 
 use anyhow::{Context as _, Result};
 use itertools::Itertools as _;
+use results::text::message::text;
 use strategies::net::ceiling::{Allowance, Meter};
 use strategies::strategy::{BackendKind, ServerAddress};
 
@@ -68,21 +69,13 @@ pub(crate) fn warnings(plan: &Plan) -> Vec<String> {
                 let (name, lock) = (kind.backend_name(), &cell.saved.strategy.name);
                 let driver = cell.strategy.driver().is_some() && cell.needs.contains(&kind);
                 warnings.extend(match why_uncountable(address, driver) {
-                    Some(why) => Some(format!(
-                        "{name} at {address}: the commands of `{lock}` cannot be counted, because \
-                         {why}; only the estimate and the number of connections are checked \
-                         against the ceiling"
-                    )),
+                    Some(why) => Some(text!("ceiling-uncountable", name, address, lock, why)),
                     None => driver.then(|| {
-                        let tls = if address.is_encrypted() {
-                            ", and performs the TLS instead of the library"
+                        if address.is_encrypted() {
+                            text!("ceiling-proxied-with-tls", name, lock)
                         } else {
-                            ""
-                        };
-                        format!(
-                            "{name}: the driver of `{lock}` connects through a local proxy that \
-                             enforces the ceiling; it adds about 0.1 ms to each round trip{tls}"
-                        )
+                            text!("ceiling-proxied", name, lock)
+                        }
                     }),
                 });
             }

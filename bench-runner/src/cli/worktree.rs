@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 use anyhow::{Context as _, Result, anyhow, ensure};
+use results::text::message::text;
 
 use crate::failure::Misuse;
 use crate::os::terminal;
@@ -46,7 +47,11 @@ impl Worktree {
 impl Drop for Worktree {
     fn drop(&mut self) {
         if let Err(error) = remove() {
-            terminal::note(&format!("warning: could not remove ./{BASE}: {error:#}\n"));
+            terminal::warn(&text!(
+                "worktree-not-removed",
+                path = BASE,
+                error = format!("{error:#}")
+            ));
         }
     }
 }

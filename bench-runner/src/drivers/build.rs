@@ -9,6 +9,7 @@ use std::time::Duration;
 use anyhow::{Context as _, Result, bail};
 use nix::sys::signal::Signal;
 use nix::unistd::{User, geteuid};
+use results::text::message::text;
 use server_setup::tether::tie;
 use strategies::clock::Moment;
 use strategies::program::{Driver, Package};
@@ -55,13 +56,17 @@ pub(crate) async fn command(
     };
     let (began, mut ticks) = (Moment::now(), interval(Duration::from_secs(1)));
     let mut building = std::pin::pin!(cached(library, version, &directory));
-    let what = format!("the driver for {} {version}", library.name());
+    let name = format!("{} {version}", library.name());
+    let what = format!("the driver for {name}");
     info!(log = %directory.join("build.log").display(), "building {what}");
     while Moment::now() < began + BUILD_TIMEOUT {
         tokio::select! {
             biased;
             built = &mut building => return built.with_context(|| format!("could not build {what}")),
-            _ = ticks.tick() => progress(format!("building {what} | {}s", Moment::now().since(began).as_secs())),
+            _ = ticks.tick() => {
+                let count = Moment::now().since(began).as_secs();
+                progress(text!("progress-building", name, count));
+            }
         }
     }
     bail!("building {what} timed out; see {}/build.log", directory.display())

@@ -12,6 +12,7 @@ use nix::unistd::Pid;
 use results::history::injection::property::Property;
 use results::history::trial::AgentFacts;
 use results::history::trial::DriverFacts;
+use results::text::message::text;
 use strategies::program::Driver;
 
 use crate::drivers::build;
@@ -180,9 +181,8 @@ fn failure(process: &DriverProcess, agent: &AgentFacts) -> Option<String> {
     let crashed = process
         .ended()
         .filter(|how| agent.obituary.is_none() || *how != DriverExit::Signal(Signal::SIGKILL));
-    let reported = agent
-        .errors
-        .contains_key("driver")
-        .then(|| agent.request_errors.reason("close").unwrap_or("the driver failed").to_owned());
-    crashed.map(|how| format!("the driver {how}")).or(reported)
+    let reported = agent.errors.contains_key("driver").then(|| {
+        agent.request_errors.reason("close").map_or_else(|| text!("driver-failed"), str::to_owned)
+    });
+    crashed.map(|how| text!("driver-ended", what = how)).or(reported)
 }

@@ -17,6 +17,7 @@ use nix::sys::signal::Signal;
 use nix::sys::wait::{Id, WaitPidFlag, WaitStatus, waitid};
 use nix::unistd::{Pid, getpgid};
 use results::history::trial::DriverFacts;
+use results::text::message::text;
 use server_setup::tether::tie;
 use strategies::clock::Moment;
 use strategies::driver::channel::{Channel, SOCKET};
@@ -87,9 +88,8 @@ impl DriverProcess {
             .env("PYTHONUNBUFFERED", "1");
         process.stdin(Stdio::piped()).stdout(input.try_clone()?).stderr(input).process_group(0);
         tie(&mut process, Signal::SIGKILL);
-        let child = process.spawn().with_context(|| {
-            format!("could not start the driver `{}`; check its path and permissions", command[0])
-        })?;
+        let child =
+            process.spawn().with_context(|| text!("driver-not-started", command = command[0]))?;
         info!(program = %command[0], pid = child.id(), log = %log.display(), "driver started");
         Ok(Self {
             pid: child.id(),
@@ -135,23 +135,18 @@ impl DriverProcess {
         let pid = channel
             .pid()
             .filter(|pid| getpgid(Some(Pid::from_raw(*pid))) == Ok(Pid::from_raw(self.group())));
-        self.pid = pid
-            .context(
-                "the driver left its process group, so faults cannot reach it; \
-                 do not start it through a daemon or setsid",
-            )?
-            .unsigned_abs();
+        self.pid = pid.with_context(|| text!("driver-left-group"))?.unsigned_abs();
         debug!(pid = self.pid, "driver listens; sending hello");
         let mut times = [Duration::ZERO; 101];
         for time in &mut times {
             let sent = Moment::now();
             (self.facts.library, self.facts.version) = timeout(GRACE, channel.hello())
                 .await
-                .context("the driver did not answer hello")??;
+                .with_context(|| text!("driver-no-hello"))??;
             *time = Moment::now().since(sent);
         }
         self.digest =
-            timeout(GRACE, channel.digest()).await.context("the driver did not answer hello")??;
+            timeout(GRACE, channel.digest()).await.with_context(|| text!("driver-no-hello"))??;
         times.sort_unstable();
         self.facts.call_us = times[times.len() / 2].as_micros().try_into()?;
         let DriverFacts { library, version, call_us, .. } = &self.facts;
@@ -163,7 +158,7 @@ impl DriverProcess {
     /// `None` if the driver does not report its clock.
     pub(crate) async fn clock_ahead(&self) -> Result<Option<i64>> {
         let asking = async { Channel::connect(&self.directory()).await?.clock_ms().await };
-        let shown = timeout(GRACE, asking).await.context("the driver did not answer hello")??;
+        let shown = timeout(GRACE, asking).await.with_context(|| text!("driver-no-hello"))??;
         let now = i64::try_from(Moment::now().0)?;
         Ok(shown.map(|ms| ms.saturating_mul(1_000_000).saturating_sub(now)))
     }

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result, bail, ensure};
 use async_trait::async_trait;
+use results::text::message::text;
 use strategies::clock::Moment;
 use tokio::time::timeout;
 
@@ -118,7 +119,11 @@ impl ClockJump {
             Way::Backward => -self.by.as_secs_f64(),
         };
         if (step - wanted).abs() > wanted.abs() * STEP_TOLERANCE {
-            bail!("the clock jumped by {step:.3} s instead of {wanted:.3} s");
+            bail!(text!(
+                "fault-clock-jumped-wrongly",
+                step = format_args!("{step:.3}"),
+                wanted = format_args!("{wanted:.3}")
+            ));
         }
         Ok(Some(format!("the clock jumped by {step:.3} s")))
     }
@@ -146,7 +151,7 @@ impl Fault for ClockJump {
                 Victim::Driver { number, before: None }
             });
             return Ok(Hit {
-                target: format!("clock of agent {}", scene.agents.id(number)),
+                target: text!("fault-target-agent-clock", count = scene.agents.id(number)),
                 ..Hit::agent(scene.agents, number)
             });
         }
@@ -159,7 +164,7 @@ impl Fault for ClockJump {
             scene.testbed.clock(name)?.jump(self.by, self.way)?;
         }
         self.victim = Some(Victim::Servers { before });
-        let target = format!("clock of {}", names.join(", "));
+        let target = text!("fault-target-server-clock", names = names.join(", "));
         Ok(Hit { target, workers: None })
     }
 
@@ -204,9 +209,7 @@ impl Fault for ClockJump {
                 if let Some(before) = *before {
                     ensure!(
                         Duration::from_nanos(ahead.abs_diff(before)) >= self.by / 2,
-                        "the driver's clock did not move, because it is not read through libc (as \
-                         in Go or a static binary) or LD_PRELOAD does not reach it; pass on the \
-                         environment, or use `of: server`"
+                        text!("fault-driver-clock-unmoved")
                     );
                     return self.step(before, ahead);
                 }

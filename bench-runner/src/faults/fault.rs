@@ -10,6 +10,7 @@ use async_trait::async_trait;
 use rand::seq::IteratorRandom;
 use rand_xoshiro::Xoshiro256PlusPlus;
 use results::history::injection::Injection;
+use results::text::message::text;
 use strategies::clock::Moment;
 use strategies::strategy::BackendKind;
 
@@ -153,7 +154,7 @@ impl Hit {
     /// The target is agent `number`.
     pub fn agent(agents: &Agents, number: usize) -> Self {
         Self {
-            target: format!("agent {}", agents.id(number)),
+            target: text!("fault-target-agent", count = agents.id(number)),
             workers: Some(agents.workers(number)),
         }
     }

@@ -8,6 +8,7 @@ use anyhow::{Result, anyhow};
 use rand::SeedableRng;
 use rand_xoshiro::Xoshiro256PlusPlus;
 use results::history::injection::Injection;
+use results::text::message::text;
 use strategies::clock::Moment;
 use tracing::{debug, info};
 
@@ -172,7 +173,7 @@ impl Injector {
     /// Records all remaining injections as missed.
     fn mark_remaining_missed(&mut self) {
         while let Some(planned) = self.due.pop_front() {
-            let why = "the measured window ended before the injection".to_owned();
+            let why = text!("fault-missed-window-ended");
             let injection = Injection { missed: Some(why), ..self.blank(planned) };
             self.account.injections.push(injection);
         }
@@ -230,7 +231,7 @@ impl Injector {
             && agents.race_is_lost()
             && self.plan.word(AGENTS.name).is_none_or(|it| it == ONE)
         {
-            injection.missed = Some("a client of another host reached the point first".to_owned());
+            injection.missed = Some(text!("fault-missed-other-host"));
             self.busy_until = asked + self.plan.lasts;
             return self.heal(agents, testbed).await;
         }
@@ -261,7 +262,7 @@ impl Injector {
             Ok(None) if *awaiting_point => return self.heal(agents, testbed).await,
             Ok(None) => {
                 let limit = self.fault.patience().as_secs();
-                injection.unproved = Some(format!("no effect was seen within {limit} s"));
+                injection.unproved = Some(text!("fault-no-effect", count = limit));
                 Duration::ZERO
             }
             Err(error) => {
@@ -290,8 +291,8 @@ impl Injector {
         let untouched = self.fault.is_waiting() || self.fault.is_connecting();
         if matches!(phase, Phase::Proving(_)) && (untouched || *awaiting_point) {
             injection.missed.get_or_insert_with(|| match &self.plan.point {
-                Some(point) if *awaiting_point => format!("no client reached {point}"),
-                _ => "the trial ended before the servers were ready for it".to_owned(),
+                Some(point) if *awaiting_point => text!("fault-missed-point", point),
+                _ => text!("fault-missed-servers-not-ready"),
             });
         }
         *phase = Phase::Healing(Moment::now() + RECOVERY_TIMEOUT);
@@ -320,7 +321,7 @@ impl Injector {
             Ok(false) if Moment::now() < deadline => {}
             Ok(false) => {
                 let limit = RECOVERY_TIMEOUT.as_secs();
-                self.close(Err(anyhow!("the target did not recover within {limit} s")));
+                self.close(Err(anyhow!(text!("fault-no-recovery", count = limit))));
             }
             Ok(true) => {
                 if let Some(active) = &self.active {
@@ -339,13 +340,14 @@ impl Injector {
         match undone {
             Ok(over) => injection.ended = Some(over.0),
             Err(error) => {
-                let why = format!("{} could not be undone: {error:#}", injection.fault);
+                let why =
+                    text!("fault-not-undone", fault = injection.fault, why = format!("{error:#}"));
                 self.account.broken.get_or_insert(why);
             }
         }
         if [&injection.proof, &injection.unproved, &injection.missed].iter().all(|it| it.is_none())
         {
-            injection.unproved = Some("the trial ended before the fault took effect".to_owned());
+            injection.unproved = Some(text!("fault-trial-ended"));
         }
         let Injection { fault, target, unproved, missed, .. } = &injection;
         info!(%fault, target, healed, unproved, missed, "injection ended");

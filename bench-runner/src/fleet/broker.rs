@@ -8,6 +8,7 @@ use async_nats::{
     Client, ConnectErrorKind, ConnectOptions, Event, ServerAddr, ServerError, jetstream,
 };
 use itertools::Itertools;
+use results::text::message::text;
 use strategies::clock::Moment;
 use strategies::net::address::{ServerAddress, decode};
 use strategies::net::tls;
@@ -192,9 +193,11 @@ impl BrokerArgs {
             let remedy = match error.kind() {
                 Dns | Io | TimedOut if Moment::now().since(began) < *self.wait => {
                     if !std::mem::replace(&mut noted, true) {
-                        terminal::note(&format!(
-                            "waiting up to {} for NATS at {url}: {error}\n",
-                            self.wait
+                        terminal::tell(&text!(
+                            "host-waiting-for-nats",
+                            time = self.wait,
+                            url,
+                            error
                         ));
                     }
                     sleep(RECONNECT).await;
@@ -270,12 +273,9 @@ impl Broker {
         denials.mark_unchanged();
         async move {
             if denials.changed().await.is_err() {
-                return anyhow!("the connection to NATS was closed");
+                return anyhow!(text!("host-connection-closed"));
             }
-            anyhow!(
-                "NATS denied a request ({}); allow this user the subjects listed in docs/hosts.md",
-                *denials.borrow()
-            )
+            anyhow!(text!("host-request-denied", error = *denials.borrow()))
         }
     }
 

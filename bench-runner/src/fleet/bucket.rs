@@ -14,6 +14,7 @@ use async_nats::jetstream::context::{
 use async_nats::jetstream::object_store::{Config, ObjectMetadata};
 use bytesize::ByteSize;
 use itertools::Itertools;
+use results::text::message::text;
 use strategies::clock::Moment;
 use tokio::fs::File;
 use tokio::io::{AsyncRead, AsyncWriteExt};
@@ -70,11 +71,8 @@ pub(super) async fn choose(broker: &Broker, need: u64) -> Result<String> {
     };
     let (bucket, size) = Box::pin(with_retries(broker, is_cluster(broker), first_online)).await?;
     if (1..need).contains(&size) {
-        terminal::note(&format!(
-            "warning: the object store {bucket} holds {}, and a trial may need {}; raise its max_bytes\n",
-            ByteSize(size),
-            ByteSize(need)
-        ));
+        let (size, need) = (ByteSize(size), ByteSize(need));
+        terminal::warn(&text!("host-store-too-small", bucket, size, need));
     }
     Ok(bucket)
 }
@@ -158,9 +156,11 @@ pub(crate) async fn upload<R: AsyncRead + Unpin>(
         let store = broker.jetstream.get_object_store(bucket).await;
         let store = store.map_err(|error| unavailable(broker, &error))?;
         let object = ObjectMetadata { name: name.to_owned(), chunk_size, ..Default::default() };
-        store.put(object, &mut open().await?).await.map(drop).map_err(|error| {
-            anyhow!("could not upload to {bucket}: {error}; check the storage limits of JetStream")
-        })
+        store
+            .put(object, &mut open().await?)
+            .await
+            .map(drop)
+            .map_err(|error| anyhow!(text!("host-upload-failed", bucket, error)))
     };
     with_retries(broker, is_cluster(broker), put).await
 }

@@ -9,6 +9,7 @@ use std::time::Duration;
 use anyhow::{Context as _, Result, anyhow, bail};
 use async_nats::{Client, RequestErrorKind, connection};
 use results::hosts::Probe;
+use results::text::message::text;
 use serde::de::DeserializeOwned;
 use strategies::clock::Moment;
 use tokio::sync::watch;
@@ -79,11 +80,12 @@ impl Channel {
             debug!(subject = %self.subject, "no reply; repeating the request");
         }
         let connected = self.client.connection_state() == connection::State::Connected;
-        bail!(
-            "{} for {} s",
-            if connected { "no reply through NATS" } else { "no connection to NATS" },
-            HOST_TIMEOUT.as_secs()
-        )
+        let count = HOST_TIMEOUT.as_secs();
+        bail!(if connected {
+            text!("host-no-reply", count)
+        } else {
+            text!("host-no-connection", count)
+        })
     }
 
     async fn heartbeats(&self) -> Result<std::convert::Infallible> {
@@ -142,10 +144,10 @@ impl HostLink {
 
     /// Why the host is lost, if it is.
     pub(crate) fn lost(&self) -> Option<String> {
-        Some(format!(
-            "host {} was lost: {}",
-            self.identity.name,
-            self.channel.state.borrow().lost.as_ref()?
+        Some(text!(
+            "host-lost",
+            name = self.identity.name,
+            why = self.channel.state.borrow().lost.as_ref()?
         ))
     }
 

@@ -15,6 +15,7 @@ use anyhow::{Result, bail, ensure};
 use futures_util::StreamExt;
 use futures_util::future::{join_all, try_join_all};
 use itertools::Itertools;
+use results::text::message::text;
 use strategies::clock::Moment;
 use strategies::net::tls;
 use tokio::time::timeout;
@@ -151,14 +152,14 @@ async fn discover(broker: &Broker, args: &BrokerArgs, wanted: usize) -> Result<V
         }
         let names = found
             .values()
-            .map(|it| format!("{}{}", it.name, if it.busy { " (busy)" } else { "" }))
+            .map(|it| if it.busy { text!("host-busy", name = it.name) } else { it.name.clone() })
             .join(", ");
-        let state = format!(
-            "{} of {wanted} hosts are free in group {} (found: {})",
-            free.len(),
-            args.group,
-            if names.is_empty() { "none" } else { &names }
-        );
+        let (count_wanted, group) = (wanted, &args.group);
+        let state = if names.is_empty() {
+            text!("host-none-found", count_wanted, group)
+        } else {
+            text!("host-too-few", count = free.len(), count_wanted, group, what = names)
+        };
         tracing::debug!("{state}");
         ensure!(
             Moment::now().since(began) < *args.wait,
@@ -166,7 +167,7 @@ async fn discover(broker: &Broker, args: &BrokerArgs, wanted: usize) -> Result<V
             args.wait
         );
         if !std::mem::replace(&mut noted, true) {
-            terminal::note(&format!("waiting up to {}: {state}\n", args.wait));
+            terminal::tell(&text!("host-waiting", time = args.wait, what = state));
         }
     }
 }

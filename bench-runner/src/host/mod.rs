@@ -10,6 +10,7 @@ use std::fs::read_link;
 use anyhow::{Context as _, Result, bail, ensure};
 use itertools::Itertools;
 use nix::sys::resource::{Resource, getrlimit, setrlimit};
+use results::text::message::text;
 use strategies::net::address::decode;
 use tokio::sync::mpsc::unbounded_channel;
 use tokio::task::JoinSet;
@@ -90,7 +91,7 @@ async fn serve(args: &HostArgs, quiet: bool) -> Result<Exit> {
     let secrets = login.into_iter().flat_map(|it| [decode(&it), it]).collect_vec();
     loop {
         if !quiet {
-            terminal::note(&format!("host {name} is ready in group {}\n", args.broker.group));
+            terminal::tell(&text!("host-ready", name, group = args.broker.group));
         }
         // Exit if NATS denies this host a subscription or a reply. Otherwise the host would look
         // ready, but no controller could reach it.
@@ -111,9 +112,7 @@ async fn serve(args: &HostArgs, quiet: bool) -> Result<Exit> {
         let exit = session.serve(claim.jobs).await;
         denial = broker.denial();
         if exit != Exit::Pass {
-            terminal::note(
-                "warning: the controller was lost; faults are healed and the load is stopped\n",
-            );
+            terminal::warn(&text!("host-controller-lost"));
         }
         if args.once {
             return Ok(exit);

@@ -4,6 +4,7 @@
 use anyhow::{Context as _, Result, ensure};
 use clap::builder::PossibleValuesParser;
 use results::text::escape::shell;
+use results::text::message::text;
 use strategies::catalog::{DRIVERS, roster};
 use strategies::program::Driver;
 
@@ -58,8 +59,7 @@ impl Policy {
         missing.extend(variables.map(|it| format!("--allow-env {it}")));
         ensure!(
             missing.is_empty(),
-            "the driver of {name} is not allowed here; if you trust it, restart the host with {}",
-            missing.join(" ")
+            text!("host-driver-not-allowed", name, flags = missing.join(" "))
         );
         Ok(Some(driver))
     }

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use async_nats::{Client, Message, Subject};
 use futures_util::{Stream, StreamExt};
+use results::text::message::text;
 use serde_json::{Value, json};
 use strategies::clock::Moment;
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
@@ -103,7 +104,7 @@ impl Responder {
     async fn finished(&mut self) -> Option<(Subject, Value)> {
         let progress = &mut self.controller.as_mut()?.order.1;
         let Progress::Running(result, subject) = progress else { return None };
-        let result = result.await.unwrap_or_else(|_| Err("it is shutting down".to_owned()));
+        let result = result.await.unwrap_or_else(|_| Err(text!("host-shutting-down")));
         let reply = (subject.clone(), json!(page(&self.client, &result, 0)));
         *progress = Progress::Done(result);
         Some(reply)
@@ -129,9 +130,7 @@ impl Responder {
     fn handle(&mut self, id: String, request: Request, subject: &Subject) -> Option<Reply> {
         let Some(controller) = &mut self.controller else {
             if !matches!(request, Request::Claim) {
-                return Some(Err(
-                    "it was restarted, or gave up waiting for the controller".to_owned()
-                ));
+                return Some(Err(text!("host-restarted")));
             }
             let ((sender, jobs), (wish, signals)) = (unbounded_channel(), Signals::channel());
             let relay = Relay::default();
@@ -144,7 +143,7 @@ impl Responder {
         };
         if controller.id != id {
             info!(controller = %id, "rejecting a second controller");
-            return Some(Err("another controller has claimed it".to_owned()));
+            return Some(Err(text!("host-claimed")));
         }
         controller.heard = Moment::now();
         match request {

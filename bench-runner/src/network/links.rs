@@ -9,6 +9,7 @@ use std::fmt;
 
 use anyhow::{Context, Result};
 use itertools::Itertools as _;
+use results::text::message::text;
 use serde::Serialize;
 use server_setup::port::free_port;
 use strategies::strategy::ServerAddress;
@@ -92,9 +93,11 @@ impl NetworkFacts {
         let links = self.links.iter().filter(move |(_, link)| asked > 0.0 && off(link));
         links.map(move |(server, link)| {
             let seen = link.round_trip_us;
-            format!(
-                "network: a round trip to {server} took {seen:.0} µs before the run, not \
-                 {asked:.0}: the host is busy or slow, or the real latency exceeds the target"
+            text!(
+                "run-latency-off",
+                server,
+                seen = format_args!("{seen:.0}"),
+                asked = format_args!("{asked:.0}")
             )
         })
     }

@@ -6,6 +6,9 @@ use std::sync::{Mutex, PoisonError};
 
 use indicatif::{ProgressBar, WeakProgressBar};
 use results::text::escape::for_terminal;
+use results::text::message::text;
+
+use crate::os::language::lang;
 
 /// The progress bar that is on standard error, if any.
 static BAR: Mutex<Option<WeakProgressBar>> = Mutex::new(None);
@@ -32,6 +35,16 @@ pub fn print(text: &str) -> std::io::Result<()> {
 /// Writes a note to standard error, ignoring write errors.
 pub fn note(text: &str) {
     styled_note(&for_terminal(text));
+}
+
+/// Writes the message `english` to standard error as a line in the chosen language.
+pub(crate) fn tell(english: &str) {
+    note(&(lang().show(english) + "\n"));
+}
+
+/// Like [`tell`], for a warning.
+pub(crate) fn warn(english: &str) {
+    note(&(text!(lang(), "progress-warning", what = english) + "\n"));
 }
 
 fn styled_note(text: &str) {

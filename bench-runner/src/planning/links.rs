@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use results::history::injection::property::Property;
 use results::report::commands::TRACE_WIRE;
+use results::text::message::text;
 use serde_json::{Value, json};
 
 use crate::backends::capability::Capability;
@@ -172,16 +173,13 @@ pub fn warning(plan: &Plan) -> Option<String> {
     let slowest = networks.last()?;
     if slowest.rtt.is_zero() {
         let traced = plan.effective[TRACE_WIRE] == true;
-        let needer = if traced { "--trace-wire" } else { "a network fault or peer-rtt" };
-        return Some(format!(
-            "network: all cells use proxies because {needer} needs them; \
-             do not compare with unproxied cells"
-        ));
+        return Some(if traced {
+            text!("plan-proxies-for-wire")
+        } else {
+            text!("plan-proxies-for-faults")
+        });
     }
-    Some(format!(
-        "network: all cells use a proxy so that a round trip takes {}; do not compare with unproxied cells",
-        lengths.join(" or ")
-    ))
+    Some(text!("plan-proxies-for-latency", what = lengths.join(" or ")))
 }
 
 /// Warnings for locks whose node timeout is no longer than the round trip.
@@ -193,10 +191,7 @@ pub fn too_far(plan: &Plan) -> BTreeSet<String> {
             && patience <= network.rtt
         {
             let (patience, rtt) = (show(patience), show(network.rtt));
-            found.insert(format!(
-                "{name}: the node timeout is {patience}, but a round trip takes {rtt}: every \
-                 acquire will fail; increase `node-timeout`"
-            ));
+            found.insert(text!("plan-node-timeout-too-short", name, patience, rtt));
         }
     }
     found

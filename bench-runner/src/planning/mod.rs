@@ -30,6 +30,7 @@ pub use crate::planning::matrix::{
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use results::text::message::text;
 use serde_json::Value;
 use strategies::strategy::BackendKind;
 
@@ -65,10 +66,7 @@ impl Plan {
             clocks::provide(scenario, plan);
             for kind in scenario.backends.named() {
                 if !plan.resolved().any(|cell| cell.uses(kind)) {
-                    plan.warnings.push(format!(
-                        "backends.{} is configured, but no cell needs it",
-                        kind.backend_name()
-                    ));
+                    plan.warnings.push(text!("plan-unused-backend", name = kind.backend_name()));
                 }
             }
             links::mark_traced(scenario, plan);
@@ -314,10 +312,11 @@ fn unchecked_wake_ups(pair: &Pair, clients: Clients) -> Option<String> {
     let pooled = scarce_connections(&*pair.strategy, clients)?;
     let claimed = pair.strategy_entry.claims.wake_up;
     claimed.then(|| {
-        format!(
-            "{}: {} workers of an instance share a pool of {pooled}: a release cannot wake a \
-             worker that is waiting for a connection, so lost-wake-up is not checked",
-            pair.strategy_entry.name, clients.workers
+        text!(
+            "plan-wake-ups-unchecked",
+            name = pair.strategy_entry.name,
+            count = clients.workers,
+            count_pooled = pooled
         )
     })
 }
@@ -328,11 +327,10 @@ fn warnings(scenario: &Scenario, pairs: &[Vec<Option<Pair>>], matrix: &Matrix) -
         warnings.extend(pair.warning.clone());
         warnings.extend(unchecked_wake_ups(pair, scenario.clients));
         if pair.lock.patience > scenario.measure {
-            warnings.push(format!(
-                "an acquire timeout of {} is longer than the window of {}: clients still waiting \
-                 at the end are cancelled, not denied",
-                show(pair.lock.patience),
-                show(scenario.measure)
+            warnings.push(text!(
+                "plan-timeout-beyond-window",
+                timeout = show(pair.lock.patience),
+                window = show(scenario.measure)
             ));
         }
     }
@@ -341,17 +339,11 @@ fn warnings(scenario: &Scenario, pairs: &[Vec<Option<Pair>>], matrix: &Matrix) -
         let missed =
             |kind: &&BackendKind| kind.is_lock_server() && !supports(**kind, Capability::Neighbour);
         for kind in matrix.needs.iter().filter(missed) {
-            warnings.push(format!(
-                "`neighbour` does not probe {}: it supports only standalone Redis",
-                kind.backend_name()
-            ));
+            warnings.push(text!("plan-neighbour-unsupported", name = kind.backend_name()));
         }
     }
     if !scenario.controls {
-        warnings.push(
-            "controls are off: this run does not verify that a broken lock would be detected"
-                .into(),
-        );
+        warnings.push(text!("plan-controls-off"));
     }
     warnings.extend(matrix.cells.iter().flat_map(|cell| digits::warnings(&cell.strategy.options)));
     warnings.sort();

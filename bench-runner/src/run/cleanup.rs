@@ -12,6 +12,7 @@ use anyhow::{Context, Result};
 use itertools::Itertools as _;
 use results::capacity::Settings;
 use results::text::escape::shell;
+use results::text::message::text;
 use serde_json::Value;
 use strategies::strategy::BackendKind;
 use workloads::workload::RegisterSetup;
@@ -21,6 +22,7 @@ use crate::backends::catalog;
 use crate::backends::lock_objects::{BATCH, LockObjects, Locks};
 use crate::backends::login::either;
 use crate::ceilings;
+use crate::os::language::lang;
 use crate::os::signals::Signals;
 use crate::plan::backend_spec::{BackendSpec, External};
 use crate::plan::resolved::ResolvedCell;
@@ -217,20 +219,21 @@ pub fn hint(out: &Path) -> Option<String> {
     let files = fs::read_dir(&run).ok()?.flatten().map(|it| it.file_name()).collect_vec();
     let marked = |prefix| files.iter().any(|it| it.to_string_lossy().starts_with(prefix));
     let phase = match trials {
-        0 if marked(WARMUP) => "a warm-up".to_owned(),
-        0 if marked(keys::MARKER) => "its checks".to_owned(),
+        0 if marked(WARMUP) => text!("run-aborted-in-warm-up"),
+        0 if marked(keys::MARKER) => text!("run-aborted-in-checks"),
         0 => return None,
-        _ => format!("{trials} trial(s)"),
+        _ => text!("run-aborted-in-trials", count = trials),
     };
     // A run that is still in progress cleans up after itself.
     if servers.is_empty() || RunDirectory::is_busy(&run) {
         return None;
     }
-    Some(format!(
-        "the run {} was aborted in {phase} and may have left keys on {} with the prefix {}; `lockbench clean {}` deletes only those keys",
-        journal.run,
-        servers.join(" and "),
-        journal.prefix,
-        shell(out.join(&journal.run).display())
+    Some(text!(
+        "run-aborted-earlier",
+        run = journal.run,
+        what = phase,
+        servers = servers.join(lang().pick(" and ", "、")),
+        prefix = journal.prefix,
+        path = shell(out.join(&journal.run).display())
     ))
 }

@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use bytesize::ByteSize;
 use nix::sys::statvfs::statvfs;
 use results::history::trial::TrialFacts;
+use results::text::message::text;
 
 use crate::plan::{Keep, Plan};
 use crate::planning::matrix::cells::{MOST_PER_SECOND, history_bytes_at_full_speed};
@@ -36,17 +37,17 @@ fn shortage(plan: &Plan, free: u64) -> Option<String> {
     let (needed, remedy) = match plan.keep {
         Keep::All => (
             plan.history_bytes().saturating_add(uncompressed_peak(plan)),
-            "shorten the run, or set `keep: violations`",
+            text!("run-disk-shorten-run"),
         ),
         // Only one trial's histories exist at a time, unless there are violations.
-        Keep::Violations => (uncompressed_peak(plan), "measure for a shorter time"),
+        Keep::Violations => (uncompressed_peak(plan), text!("run-disk-shorten-window")),
     };
     (needed > free).then(|| {
-        format!(
-            "histories may take {}, and {} are free; the run stops if the disk fills up: \
-             {remedy}, or choose another directory with --out",
-            ByteSize(needed).display().iec(),
-            ByteSize(free).display().iec()
+        text!(
+            "run-disk-short",
+            needed = ByteSize(needed).display().iec(),
+            free = ByteSize(free).display().iec(),
+            what = remedy
         )
     })
 }

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result, anyhow};
 use futures_util::future::try_join_all;
+use results::text::message::text;
 use strategies::clock::Moment;
 use strategies::strategy::{BackendKind, Endpoints};
 use tokio::task::LocalSet;
@@ -34,7 +35,7 @@ const ROUND_TIMEOUT: Duration = Duration::from_mins(1);
 
 pub(super) async fn build(plan: &Plan, display: &mut Display, fleet: Option<&Fleet>) -> Result<()> {
     if let Some(fleet) = fleet {
-        display.status("preparing the hosts".to_owned());
+        display.status(text!("progress-preparing-hosts"));
         return fleet.build(plan).await;
     }
     for driver in plan.resolved().filter_map(|cell| cell.strategy.driver().cloned()) {
@@ -71,11 +72,11 @@ pub(super) async fn prepare(
     tracing::info!(strategy = %cell.head.strategy, limit = ?plan.server_warmup, "warming up drivers");
     let (began, mut idle) = (Moment::now(), 0);
     while idle < IDLE_ROUNDS && Moment::now().since(began) < plan.server_warmup {
-        context.display.status(format!(
-            "warming up the JVMs of {} | {}s of at most {}s",
-            cell.head.strategy,
-            Moment::now().since(began).as_secs(),
-            plan.server_warmup.as_secs()
+        context.display.status(text!(
+            "progress-warming-jvms",
+            name = cell.head.strategy,
+            count = Moment::now().since(began).as_secs(),
+            count_most = plan.server_warmup.as_secs()
         ));
         footprint::mark(&marker)?;
         let rounds = context
@@ -110,7 +111,7 @@ pub(super) async fn clean_warmup(context: &mut TrialContext<'_>, job: &TrialSpec
     let deleted =
         context.testbed.delete_locks(&job.cell.needs, locks.objects(), context.signals).await;
     if let Err(error) = deleted.and_then(|()| footprint::unmark(&marker)) {
-        context.warn_of_keys(&format!("the warm-up of {}", job.cell.head.strategy), &error);
+        context.warn_of_keys(&text!("run-warm-up-of", name = job.cell.head.strategy), &error);
     }
 }
 
@@ -138,10 +139,10 @@ pub(super) async fn warm_remote(
     };
     tracing::info!(strategy = %job.cell.head.strategy, "warming up drivers on the hosts");
     let deadline = Moment::now() + plan.server_warmup;
-    let label = context.display.relabel(format!(
-        "warming up {}, for at most {}s",
-        job.cell.head.strategy,
-        plan.server_warmup.as_secs()
+    let label = context.display.relabel(text!(
+        "progress-warming-on-hosts",
+        name = job.cell.head.strategy,
+        count = plan.server_warmup.as_secs()
     ));
     while Moment::now() < deadline && context.signals.exit().is_none() {
         let Taken { facts, hopeless, .. } = run_spec(context, &round, Some(fleet)).await?;
@@ -149,7 +150,7 @@ pub(super) async fn warm_remote(
         if let Some(why) = hopeless.or(driver.failure) {
             return Err(Failure {
                 exit: Exit::Partial,
-                error: anyhow!("stopped while warming up: {why}"),
+                error: anyhow!(text!("stopped-in-warm-up", why)),
             });
         }
         if driver.warm != Some(false) {
@@ -195,14 +196,15 @@ async fn round(
         warmup::load::round(&*cell.strategy, prefix, endpoints, CLIENTS, JVM_ROUND),
     )
     .await
-    .context("the driver hung")
+    .with_context(|| text!("driver-hung"))
     .flatten();
     done.map_err(|error| {
-        anyhow!(
-            "{} failed while warming up: {error:#}; see {}",
-            cell.head.strategy,
-            process.log.display()
-        )
+        anyhow!(text!(
+            "driver-failed-in-warm-up",
+            name = cell.head.strategy,
+            why = format!("{error:#}"),
+            path = process.log.display()
+        ))
     })?;
     let compiled = jit::compile_time(process.pid)
         .zip(before)

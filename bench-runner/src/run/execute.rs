@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Context;
 use results::report::model::View;
+use results::text::message::text;
 use serde_json::Value;
 
 use crate::ceilings;
@@ -95,7 +96,7 @@ async fn execute_on(
     plan.warnings.extend(warnings);
     let order = Order { plan: &plan, ..order };
     if let Some(warning) = disk::warning(order.plan, directory.path()) {
-        terminal::note(&format!("warning: {warning}\n"));
+        terminal::warn(&warning);
     }
     let reserve = Reserve::new(directory.path());
     let starting = async {
@@ -155,7 +156,7 @@ async fn serve_metrics(
     let Some(address) = order.metrics else { return Ok(None) };
     let server = MetricsServer::start(address, display.outlook()).await?;
     if order.loudness == Loudness::Normal {
-        display.note(&format!("metrics at http://{}/metrics", server.address()));
+        display.note(&text!("progress-metrics", address = server.address()));
     }
     Ok(Some(server))
 }
@@ -168,7 +169,7 @@ fn open(order: &Order<'_>) -> Result<RunDirectory, Failure> {
         return Ok(directory);
     }
     if let Some(hint) = cleanup::hint(order.out.unwrap_or(Path::new(DEFAULT_OUT))) {
-        terminal::note(&format!("warning: {hint}\n"));
+        terminal::warn(&hint);
     }
     let directory = RunDirectory::create(order.out, &order.plan.slug, &order.plan.prefix)?;
     directory.write(SCENARIO_FILE, order.scenario.as_bytes())?;

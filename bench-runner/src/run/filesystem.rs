@@ -4,6 +4,8 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::path::Path;
 
+use results::text::message::text;
+
 use crate::backends::capability::Capability;
 use crate::backends::catalog::product_supports;
 use crate::backends::server_info::ServerInfo;
@@ -33,13 +35,8 @@ pub(crate) fn warning(filesystem: &str, servers: &BTreeMap<String, ServerInfo>) 
     };
     let durable = servers.iter().filter(|(_, server)| server.managed && syncs(server));
     let names: Vec<&str> = durable.map(|(name, _)| name.as_str()).collect();
-    (["tmpfs", "ramfs"].contains(&filesystem) && !names.is_empty()).then(|| {
-        format!(
-            "server data is on {filesystem}, where fsync costs nothing, so results are better \
-             than on a disk; set TMPDIR to a directory on a disk (affects {})",
-            names.join(", ")
-        )
-    })
+    (["tmpfs", "ramfs"].contains(&filesystem) && !names.is_empty())
+        .then(|| text!("run-data-in-memory", filesystem, names = names.join(", ")))
 }
 
 #[cfg(test)]

@@ -18,6 +18,7 @@ use results::run::digests::{self, DIGESTS_FILE};
 use results::run::file as run_file;
 use results::run::{CellResult, ControlResult, FORMAT, GateOutcome, RunResult};
 use results::summary::cell_summary::CellSummary;
+use results::text::message::text;
 use results::text::quantity::quantity;
 use results::trace::wire::WIRE_FILE;
 use serde_json::Value;
@@ -52,15 +53,12 @@ pub fn finished(folder: &Path, cell: Option<&Cell>) -> Result<Option<CheckedTria
     let checked = match checked_trial::load(folder) {
         Ok(saved) if recorded && saved.result.is_outdated() => judge(folder)?,
         Err(error) if !matches!(error, checked_trial::CheckError::Format { .. }) => {
-            let remedy = if recorded {
-                "rebuilding it from the history"
+            let path = folder.display();
+            crate::os::terminal::warn(&if recorded {
+                text!("run-result-rebuilt", path)
             } else {
-                "repeating the trial, whose history was not kept"
-            };
-            crate::os::terminal::note(&format!(
-                "warning: the result in {} is damaged; {remedy}\n",
-                folder.display()
-            ));
+                text!("run-result-repeated", path)
+            });
             if !recorded {
                 fs::remove_file(folder.join(RESULT_FILE))?;
                 return Ok(None);
@@ -78,9 +76,9 @@ pub fn finished(folder: &Path, cell: Option<&Cell>) -> Result<Option<CheckedTria
 /// Checks the trial saved in `folder`, and writes the result there.
 pub fn judge(folder: &Path) -> Result<CheckedTrial> {
     let checked = checked_trial::check_trial(folder)
-        .with_context(|| format!("could not check {}", folder.display()))?;
+        .with_context(|| text!("could-not-check", what = folder.display()))?;
     checked_trial::save(folder, &checked)
-        .with_context(|| format!("could not save the result of {}", folder.display()))?;
+        .with_context(|| text!("run-cannot-save-trial", path = folder.display()))?;
     Ok(checked)
 }
 
@@ -187,7 +185,7 @@ impl<'a> Ledger<'a> {
 
     /// Like [`Ledger::add`], but leaves the merge to a later checkpoint.
     pub(crate) fn record(&mut self, cell: &Cell, folder: &Path, result: &TrialResult) {
-        let name = format!("{}, trial {}", result.cell, result.trial);
+        let name = text!("trial-name", cell = result.cell, count = result.trial);
         self.partial_reasons.extend(result.partial.iter().map(|why| format!("{name}: {why}")));
         if self.imbalance.is_none() {
             self.imbalance = result.imbalance.as_ref().map(|what| format!("{name}: {what}"));
@@ -277,7 +275,7 @@ impl<'a> Ledger<'a> {
             self.plan.controls.iter().map(|control| self.control(control)).collect();
         let mut warnings = self.warnings.clone();
         warnings.extend(self.partial_reasons.iter().cloned());
-        warnings.extend(self.imbalance.iter().map(|what| format!("internal error: {what}")));
+        warnings.extend(self.imbalance.iter().map(|what| text!("run-internal-error", what)));
         let mut run = RunResult {
             format: FORMAT,
             run: self.run.clone(),
@@ -299,7 +297,7 @@ impl<'a> Ledger<'a> {
             self.search.as_ref().map(|directory| capacity::attach(&mut run, directory))
         {
             run.partial = true;
-            run.warnings.push(format!("could not read the probes: {error}"));
+            run.warnings.push(text!("run-probes-unreadable", error));
         }
         run.gates = self.gates.evaluate(&run);
         decision::attach(&mut run);
@@ -328,7 +326,7 @@ fn calibrations(plan: &Plan) -> BTreeMap<String, String> {
 }
 
 fn write(path: &Path, run: &RunResult) -> Result<(), Failure> {
-    let saved = run_file::save(path, run).context("could not save the result of the run");
+    let saved = run_file::save(path, run).with_context(|| text!("run-cannot-save"));
     saved.map_err(Failure::from)
 }
 

@@ -7,6 +7,7 @@ use std::iter::repeat;
 
 use anyhow::anyhow;
 use nix::sys::resource::{Resource, getrlimit, setrlimit};
+use results::text::message::text;
 use strategies::strategy::BackendKind;
 
 use crate::backends::capability::Capability;
@@ -94,9 +95,8 @@ fn raise(needed: u64) -> Result<(), Failure> {
 
 /// Soft and hard limit of open files.
 pub fn open_files() -> Result<(u64, u64), Failure> {
-    getrlimit(Resource::RLIMIT_NOFILE).map_err(|error| {
-        Failure::environment(anyhow!("cannot read the limit of open files: {error}"))
-    })
+    getrlimit(Resource::RLIMIT_NOFILE)
+        .map_err(|error| Failure::environment(anyhow!(text!("doctor-files-unknown", error))))
 }
 
 /// Rejects a plan that exceeds the ceiling of an external server, and points to the location in

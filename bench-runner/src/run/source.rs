@@ -6,7 +6,7 @@ use std::rc::Rc;
 
 use anyhow::anyhow;
 use results::capacity::Settings;
-use results::text::quantity::quantity;
+use results::text::message::text;
 
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -80,7 +80,7 @@ impl TrialSource for Search<'_> {
         if self.last.replace(label.clone()).is_some_and(|last| last == label) {
             return Err(Failure {
                 exit: Exit::Partial,
-                error: anyhow!("stopped: {label} was cut short"),
+                error: anyhow!(text!("stopped-cut-short", what = label)),
             });
         }
         Ok(Some(Batch { trials: vec![trial], reason: None }))
@@ -104,10 +104,7 @@ impl TrialSource for Confirmation<'_> {
     fn next(&mut self, done: &Ledger<'_>) -> Result<Option<Batch>, Failure> {
         let Some(plan) = self.0.take() else { return Ok(None) };
         let suspects = done.suspects();
-        let cells = quantity(suspects.len(), "cell");
-        Batch::of(
-            again(plan, &suspects),
-            Some(format!("re-ran {cells} to confirm a suspected regression")),
-        )
+        let reason = text!("progress-confirming-regression", count = suspects.len());
+        Batch::of(again(plan, &suspects), Some(reason))
     }
 }

@@ -1,5 +1,6 @@
 //! The connection settings that strategies do not control. They are recorded with every result.
 
+use results::text::message::text;
 use serde::Serialize;
 use strategies::redis::client::link::Transport as Connection;
 use strategies::strategy::{Endpoints, ServerAddress};
@@ -37,7 +38,7 @@ impl Transport {
             (encrypted, _) => {
                 let names: Vec<&str> =
                     encrypted.iter().map(|backend| backend.kind().backend_name()).collect();
-                format!("tls to {}, tcp to the others", names.join(", "))
+                text!("run-transport-mixed", names = names.join(", "))
             }
         };
         Self { protocol, ..Self::plain() }

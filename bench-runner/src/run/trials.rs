@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use anyhow::anyhow;
 use results::capacity::PROBE_FILE;
+use results::text::message::text;
 use strategies::strategy::Role;
 use tracing::debug;
 
@@ -136,7 +137,7 @@ pub(super) async fn interruptible<T>(
     tokio::select! {
         biased;
         done = Box::pin(work) => done,
-        exit = signals.stop() => Err(Failure { exit, error: anyhow!("interrupted before {before}") }),
+        exit = signals.stop() => Err(Failure { exit, error: anyhow!(text!("stopped-before", what = before)) }),
     }
 }
 
@@ -178,7 +179,7 @@ async fn run_trial(
             .testbed
             .take_failovers()
             .iter()
-            .map(|it| format!("{it}, during or just before {}", job.label())),
+            .map(|it| text!("run-during-trial", what = it, what_trial = job.label())),
     );
     ledger.warn(Vec::from_iter(warmup::restart_warning(context.testbed, processes, &job.cell)));
     debug!("checking the histories");
@@ -198,7 +199,9 @@ async fn run_trial(
     }
     match hopeless {
         // With the disk full or a server gone, further trials would measure nothing.
-        Some(why) => Err(Failure { exit: Exit::Partial, error: anyhow!("stopped: {why}") }),
+        Some(why) => {
+            Err(Failure { exit: Exit::Partial, error: anyhow!(text!("stopped-because", why)) })
+        }
         None => Ok(()),
     }
 }

@@ -10,6 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use anyhow::{Context, Result};
+use results::text::message::text;
 use serde::Serialize;
 use strategies::catalog::STRATEGIES;
 use strategies::clock::Moment;
@@ -57,14 +58,14 @@ impl Warmup {
     /// A warning if the backend is measured without being fully warmed up.
     pub(crate) fn warning(&self, kind: BackendKind) -> Option<String> {
         let why = match &self.error {
-            Some(error) => format!("its warm-up failed: {error}"),
+            Some(error) => text!("run-warm-up-failed", why = error),
             None if self.warm || !runs_on_jvm(kind) => return None,
-            None if self.rounds.is_empty() => "server-warmup is off".to_owned(),
+            None if self.rounds.is_empty() => text!("run-warm-up-off"),
             None => {
-                format!("it was still warming up after {:.0} s; raise server-warmup", self.seconds)
+                text!("run-warm-up-unfinished", count = format_args!("{:.0}", self.seconds))
             }
         };
-        Some(format!("{} may be slower than in its steady state: {why}", kind.backend_name()))
+        Some(text!("run-server-cold", name = kind.backend_name(), why))
     }
 }
 
@@ -121,7 +122,9 @@ async fn rounds(
         let endpoints = testbed.endpoints(&[kind], Reach::Direct);
         let strategy = builtin_strategy(cell, kind)?;
         let round = load::round(&*strategy, "warmup", endpoints, clients, length);
-        let acquisitions = timeout(length + GRACE, round).await.context("timed out")??;
+        let acquisitions = timeout(length + GRACE, round)
+            .await
+            .with_context(|| text!("run-warm-up-timed-out"))??;
         // Also warm up the server code for the requests that the controller sends between trials.
         testbed.snapshot().await;
         testbed.refresh(cell.network).await.map_err(|failure| failure.error)?;
@@ -144,11 +147,12 @@ async fn rounds(
         warmup.warm =
             warmup.rounds.len() >= cells.len() && (!runs_on_jvm(kind) || idle >= IDLE_ROUNDS);
         if runs_on_jvm(kind) {
-            display.status(format!(
-                "warming up {} | {:.0}s of at most {}s | {rate} acquisitions/s",
-                kind.backend_name(),
-                warmup.seconds,
-                plan.server_warmup.as_secs()
+            display.status(text!(
+                "progress-warming",
+                name = kind.backend_name(),
+                count = format_args!("{:.0}", warmup.seconds),
+                count_most = plan.server_warmup.as_secs(),
+                rate
             ));
         }
     }
@@ -198,11 +202,5 @@ pub(crate) fn restart_warning(
         .pids()
         .iter()
         .any(|(name, pid)| name.starts_with(kind) && warmed.get(name) != Some(pid));
-    restarted.then(|| {
-        format!(
-            "a {kind} server was cold again after a restart by a fault, which lowers the \
-             throughput of {}",
-            cell.head.id
-        )
-    })
+    restarted.then(|| text!("run-server-cold-again", kind, cell = cell.head.id))
 }

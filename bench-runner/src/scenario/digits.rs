@@ -1,6 +1,7 @@
 //! Preserves the exact digits of decimals in the free-form `options` of a driver (an external
 //! process that runs a lock). `3.20` may be a version number, which a float would turn into `3.2`.
 
+use results::text::message::text;
 use serde_json::Value;
 
 use crate::scenario::syntax::yaml::{Node, Scalar, Shape};
@@ -26,12 +27,8 @@ pub(crate) fn warnings(json: &Value) -> impl Iterator<Item = String> {
     json["numbers"].as_array().into_iter().flatten().filter_map(|pointer| {
         let pointer = pointer.as_str()?;
         let text = json["options"].pointer(pointer)?.as_str()?;
-        Some(format!(
-            "the driver option `{}` is sent as the number {text}, which a driver may read as {}; \
-             if it is text, write \"{text}\"",
-            pointer.get(1..)?,
-            text.parse::<f64>().ok()?
-        ))
+        let (name, number) = (pointer.get(1..)?, text.parse::<f64>().ok()?);
+        Some(text!("driver-option-loses-digits", name, text, number))
     })
 }
 

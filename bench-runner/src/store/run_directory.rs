@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, anyhow};
 use results::fs::{atomic_file, regular_file};
 use results::report::commands::INVOCATION;
+use results::text::message::text;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -124,9 +125,7 @@ impl RunDirectory {
         plan.effective = saved["effective"].clone();
         let current = env!("CARGO_PKG_VERSION");
         if let Some(first) = plan.effective["lockbench"].as_str().filter(|it| *it != current) {
-            let note = format!(
-                "this run was started by lockbench {first} and resumed by {current}; use a new run as a baseline"
-            );
+            let note = text!("run-resumed-by-other-version", first, current);
             plan.warnings.insert(0, note);
         }
         for (index, cell) in plan.cells.iter_mut().enumerate() {

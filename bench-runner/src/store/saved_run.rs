@@ -11,6 +11,7 @@ use results::report::commands;
 use results::run::file::{self as run_file, RunFileError, Unfit};
 use results::run::{FORMAT, RunResult};
 use results::text::escape::shell;
+use results::text::message::text;
 use results::text::nearest::nearest;
 use serde_json::{Value, json};
 
@@ -143,9 +144,9 @@ impl SavedRun {
     /// machine details.
     pub fn result_or_frame(&self) -> anyhow::Result<RunResult> {
         let file = self.path.join(RUN_FILE);
-        let state = match run_file::load(&file) {
-            _ if !file.exists() => "missing",
-            Err(error) if is_corrupt(&error) => "truncated or damaged",
+        let rebuilt = match run_file::load(&file) {
+            _ if !file.exists() => text!("run-file-missing", file = RUN_FILE),
+            Err(error) if is_corrupt(&error) => text!("run-file-damaged", file = RUN_FILE),
             _ => return self.result(),
         };
         if !self.has_trials()? {
@@ -153,10 +154,7 @@ impl SavedRun {
         }
         let part = |name: &str| self.plan.get(name).cloned().unwrap_or_default();
         let mut warnings: Vec<String> = serde_json::from_value(part("warnings"))?;
-        warnings.push(format!(
-            "{RUN_FILE} was {state} and has been rebuilt from the trials: host details, server \
-             details and earlier warnings are lost"
-        ));
+        warnings.push(rebuilt);
         Ok(RunResult {
             format: FORMAT,
             run: self.journal()?.run.clone(),

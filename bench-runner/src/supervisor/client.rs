@@ -6,6 +6,7 @@ use std::process::Stdio;
 use std::time::Duration;
 
 use anyhow::{Context, Result, bail};
+use results::text::message::text;
 use serde::Serialize;
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader, Lines};
 use tokio::process::{Child, ChildStdin, ChildStdout, Command};
@@ -127,7 +128,7 @@ impl SupervisorLink {
     pub(crate) async fn record(&mut self, request: &WireRequest) -> Result<()> {
         match self.ask(request).await? {
             Reply::Done => Ok(()),
-            Reply::Failed(why) => bail!("--trace-wire could not record all traffic: {why}"),
+            Reply::Failed(why) => bail!(text!("stopped-recording-incomplete", why)),
             other => bail!("the supervisor answered {other:?} about a recording"),
         }
     }
@@ -189,7 +190,7 @@ impl SupervisorLink {
     async fn ask(&mut self, request: &(impl Serialize + Sync)) -> Result<Reply> {
         let mut line = serde_json::to_vec(request)?;
         line.push(b'\n');
-        self.input.write_all(&line).await.context("the supervisor has exited")?;
+        self.input.write_all(&line).await.with_context(|| text!("stopped-supervisor-exited"))?;
         self.reply().await
     }
 
@@ -197,11 +198,11 @@ impl SupervisorLink {
         let Ok(line) = timeout(REPLY_TIMEOUT, self.output.next_line()).await else {
             // Kill it, so that later requests do not wait for the timeout again.
             self.child.start_kill()?;
-            bail!("the supervisor does not answer");
+            bail!(text!("stopped-supervisor-silent"));
         };
         let line = line
             .context("could not read from the supervisor")?
-            .context("the supervisor has exited")?;
+            .with_context(|| text!("stopped-supervisor-exited"))?;
         serde_json::from_str(&line).context("invalid reply from the supervisor")
     }
 }

@@ -20,6 +20,7 @@ use std::time::Duration;
 
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::{Pid, getpid, setsid};
+use results::text::message::text;
 use results::trace::wire::WIRE_MAX;
 use server_setup::tether::tie;
 use strategies::clock::Moment;
@@ -340,8 +341,8 @@ fn unknown(pid: u32) -> io::Error {
 /// Describes how a process exited.
 pub(crate) fn in_words(status: ExitStatus) -> String {
     match (status.code(), status.signal().and_then(|signal| Signal::try_from(signal).ok())) {
-        (Some(code), _) => format!("ended with exit code {code}"),
-        (None, Some(signal)) => format!("was killed by {signal}"),
-        (None, None) => "ended with an unknown status".to_owned(),
+        (Some(code), _) => text!("process-exited", count = code),
+        (None, Some(signal)) => text!("process-killed", signal),
+        (None, None) => text!("process-ended"),
     }
 }

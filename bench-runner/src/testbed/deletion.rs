@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use anyhow::{Context as _, Result};
+use results::text::message::text;
 use strategies::strategy::BackendKind;
 
 use super::Testbed;
@@ -56,6 +57,6 @@ impl Testbed {
             return deletion(server).await;
         }
         let deleted = signals.spare(deletion(server)).await;
-        deleted.with_context(|| format!("{} does not answer", server.place()))?
+        deleted.with_context(|| text!("server-does-not-answer", name = server.place()))?
     }
 }

@@ -18,6 +18,7 @@ use anyhow::{Context, anyhow};
 use clock_shim::Shim;
 use results::history::aftermath::Leftover;
 use results::history::trial::ServerFacts;
+use results::text::message::text;
 use strategies::net::address::ServerAddress;
 use strategies::strategy::{BackendKind, Endpoints};
 
@@ -294,11 +295,12 @@ impl Testbed {
         if taken == 0 {
             return Ok(());
         }
-        Err(Failure::environment(anyhow!(
-            "{}: {taken} of this run's keys already exist, such as {}; lockbench will not delete them: set another `prefix`",
-            server.place(),
-            objects.example()
-        )))
+        Err(Failure::environment(anyhow!(text!(
+            "server-keys-taken",
+            name = server.place(),
+            count = taken,
+            key = objects.example()
+        ))))
     }
 
     /// Reads the counters of all servers. While a server is paused, only the resource store is

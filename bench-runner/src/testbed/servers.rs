@@ -2,6 +2,7 @@
 
 use anyhow::Context;
 use nix::sys::signal::Signal;
+use results::text::message::text;
 use strategies::strategy::{BackendKind, ServerAddress};
 
 use super::Testbed;
@@ -42,13 +43,13 @@ impl Testbed {
     /// nanoseconds, accurate to one round trip. Fails if the server is unknown or does not respond.
     pub async fn clock_ahead(&self, name: &str) -> anyhow::Result<i64> {
         let (_, address) = self.node(name)?;
-        clock_ahead(&address).await.with_context(|| format!("{name} did not report its time"))
+        clock_ahead(&address).await.with_context(|| text!("fault-no-time", name))
     }
 
     /// Pauses the process `pid` (SIGSTOP). It is resumed at shutdown at the latest, however the run
     /// ends.
     pub async fn make_stand_still(&mut self, pid: u32) -> anyhow::Result<Process> {
-        let process = Process::now(pid).context("the server is down")?;
+        let process = Process::now(pid).with_context(|| text!("fault-server-down"))?;
         // Tell the supervisor first, so that it resumes the process even if the controller dies.
         self.link.note_stopped(pid).await?;
         process.signal(Signal::SIGSTOP)?;

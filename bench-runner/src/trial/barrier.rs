@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use anyhow::{Context, anyhow};
+use results::text::message::text;
 use tokio::time::sleep;
 
 use crate::agent::pool::Agents;
@@ -32,7 +33,7 @@ pub async fn ready(
         }
         exit = signals.stop() => exit,
     };
-    Err(Failure { exit, error: anyhow!("{trial}: interrupted before it began") })
+    Err(Failure { exit, error: anyhow!(text!("stopped-before-trial", what = trial)) })
 }
 
 /// Like `ready`, but also fails as soon as the clients exceed a connection limit of `guard`.
@@ -57,7 +58,7 @@ pub(crate) async fn ready_within_ceilings(
         ended = exceeded => ended,
     };
     if let Some(why) = guard.check_now() {
-        return Err(Failure { exit: Exit::Partial, error: anyhow!("stopped: {why}") });
+        return Err(Failure { exit: Exit::Partial, error: anyhow!(text!("stopped-because", why)) });
     }
     outcome.map_err(|Failure { exit, error }| {
         let message = testbed.in_real_names(&guard.in_real_names(&format!("{error:#}")));

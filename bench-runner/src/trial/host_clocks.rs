@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use nix::time::{ClockId, clock_gettime};
 use results::history::host::HostFacts;
+use results::text::message::text;
 use strategies::clock::Moment;
 
 /// A clock that keeps counting while the host is suspended.
@@ -160,25 +161,18 @@ fn detect(before: Reading, now: Reading) -> Option<Anomaly> {
     let slept = now.with_sleep - before.with_sleep - passed;
     let set = now.wall - before.wall - passed - slept;
     if slept > SLEEP {
-        return Some(Anomaly::Clocks(format!(
-            "the host was suspended for {}: leases kept expiring, and the metrics exclude that time",
-            seconds(slept)
-        )));
+        return Some(Anomaly::Clocks(text!("run-host-suspended", time = seconds(slept))));
     }
     if set.abs() > STEP {
-        let way = if set > 0 { "forward" } else { "back" };
-        return Some(Anomaly::Clocks(format!(
-            "the wall clock of the host was set {way} by {}: this affects lease expiry on the servers",
-            seconds(set.abs())
-        )));
+        let time = seconds(set.abs());
+        return Some(Anomaly::Clocks(if set > 0 {
+            text!("run-clock-set-forward", time)
+        } else {
+            text!("run-clock-set-back", time)
+        }));
     }
-    (passed > STALL).then(|| {
-        Anomaly::Controller(format!(
-            "the controller stalled for {}: faults and server counter samples were delayed by as \
-             much",
-            seconds(passed)
-        ))
-    })
+    (passed > STALL)
+        .then(|| Anomaly::Controller(text!("run-controller-stalled", time = seconds(passed))))
 }
 
 fn seconds(nanos: i128) -> String {

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 use results::history::trial::{DriverFacts, TrialFacts};
+use results::text::message::text;
 use tracing::debug;
 
 use crate::agent::pool::Agents;
@@ -79,7 +80,7 @@ impl Load<'_> {
         testbed.start_recording(&job.cell, self.folder).await?;
         let mut agents =
             Agents::spawn_in(program, &assignments, self.folder, shim.as_ref(), extras).await?;
-        let trial = format!("{}, trial {}", job.cell.head.id, job.trial);
+        let trial = text!("trial-name", cell = job.cell.head.id, count = job.trial);
         ready_within_ceilings(&trial, &mut agents, (testbed, signals), &mut guard).await?;
         display.warn_once(guard.warnings());
         self.save_outline()?;

@@ -30,6 +30,7 @@ use results::check::checked_trial::{NEIGHBOUR_FILE, TRIAL_FILE};
 use results::history::host::HostFacts;
 use results::history::trial::{AgentFacts, TrialFacts};
 use results::run::digests::DIGESTS_FILE;
+use results::text::message::text;
 use strategies::strategy::Endpoints;
 use tracing::{debug, info};
 use workloads::register::RegisterSetup;
@@ -143,10 +144,11 @@ async fn measure(
     used: &mut Option<Vec<u32>>,
 ) -> Result<Taken, Failure> {
     job.cell.workload.prepare(&names.register).await.map_err(|error| {
-        Failure::environment(anyhow!(
-            "could not initialize the protected resource of {}: {error}",
-            id(job)
-        ))
+        Failure::environment(anyhow!(text!(
+            "stopped-resource-not-initialized",
+            cell = id(job),
+            why = error
+        )))
     })?;
     let visitor = visitor(context, job);
     let quiet = neighbour::quiet(visitor.as_ref(), context.signals).await?;
@@ -194,8 +196,7 @@ async fn measure(
     let cause = cause.or(driver.as_ref().and_then(|it| it.failure.as_ref()));
     let partial = partial::reasons(&watched, &ends, cause.map(String::as_str));
     let hopeless = exceeded.map(|it| it.to_string()).or(hopeless);
-    let partial =
-        partial.or_else(|| job.rehearsal.then(|| "only the warm-up of its drivers ran".to_owned()));
+    let partial = partial.or_else(|| job.rehearsal.then(|| text!("partial-only-warm-up")));
     let known =
         TrialFacts { partial, driver, driver_cpu_us, ..outline(context, job, names, timetable) };
     let facts = facts(context, job, known, &watched, &ends).await?;
@@ -206,7 +207,7 @@ async fn measure(
 }
 
 fn id(job: &TrialSpec) -> String {
-    format!("{}, trial {}", job.cell.head.id, job.trial)
+    text!("trial-name", cell = job.cell.head.id, count = job.trial)
 }
 
 impl Names {
@@ -316,6 +317,6 @@ async fn hopeless(
     // from a fault.
     let stopping = context.signals.exit().is_some();
     let silent = if stopping { Vec::new() } else { context.testbed.silent().await };
-    let gone = silent.first().map(|server| format!("{server} stopped responding"));
+    let gone = silent.first().map(|server| text!("partial-server-silent", server));
     watched.harm.broken.clone().or(stopped).or(gone)
 }

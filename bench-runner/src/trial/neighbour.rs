@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, anyhow};
 use results::check::neighbour::NeighbourFacts;
+use results::text::message::text;
 use strategies::clock::Moment;
 use strategies::redis::client::link::{RedisLink, Transport};
 use strategies::strategy::ServerAddress;
@@ -119,7 +120,7 @@ pub async fn quiet(
     tokio::select! {
         samples = probe.samples() => Ok(Some(samples)),
         exit = signals.stop() => {
-            Err(Failure { exit, error: anyhow!("interrupted before the load began") })
+            Err(Failure { exit, error: anyhow!(text!("stopped-before-load")) })
         }
     }
 }

@@ -7,7 +7,7 @@ use anyhow::Result;
 use results::check::checked_trial::{AFTERMATH_FILE, TRIAL_FILE};
 use results::history::aftermath::Aftermath;
 use results::history::trial::{AgentFacts, TrialFacts};
-use results::text::quantity::quantity;
+use results::text::message::text;
 
 use crate::agent::process::AgentEnd;
 use crate::agent::protocol::Assignment;
@@ -33,7 +33,7 @@ pub(super) fn placeholder_facts(assignment: &Assignment) -> AgentFacts {
     AgentFacts {
         agent: assignment.agent,
         histories: assignment.histories().collect(),
-        lost: Some("never reported".to_owned()),
+        lost: Some(text!("agent-never-reported")),
         ..AgentFacts::default()
     }
 }
@@ -43,13 +43,18 @@ pub(super) fn placeholder_facts(assignment: &Assignment) -> AgentFacts {
 pub fn reasons(watched: &Watched, ends: &[AgentEnd], hopeless: Option<&str>) -> Option<String> {
     let mut reasons: Vec<String> = hopeless.map(str::to_owned).into_iter().collect();
     if watched.interrupted {
-        reasons.push("interrupted".to_owned());
+        reasons.push(text!("partial-interrupted"));
     }
     for AgentEnd { facts, .. } in ends {
-        reasons.extend(facts.lost.iter().map(|how| format!("agent {} {how}", facts.agent)));
+        reasons.extend(
+            facts
+                .lost
+                .iter()
+                .map(|how| text!("partial-agent-lost", count = facts.agent, what = how)),
+        );
         let panics = facts.errors.get("panic");
         reasons.extend(
-            panics.map(|n| format!("{} of agent {} panicked", quantity(n, "worker"), facts.agent)),
+            panics.map(|n| text!("partial-workers-panicked", count = n, count_agent = facts.agent)),
         );
     }
     (!reasons.is_empty()).then(|| reasons.join("; "))

@@ -5,11 +5,14 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use indicatif::{ProgressBar, ProgressStyle};
+use itertools::Itertools as _;
 use results::run::RunResult;
-use results::text::quantity::quantity;
+use results::text::lang::Lang;
+use results::text::message::text;
 use strategies::clock::Moment;
 use tokio::sync::watch;
 
+use crate::os::language::lang;
 use crate::os::terminal;
 use crate::trial::status::Standing;
 
@@ -126,11 +129,16 @@ impl Display {
             standing.fault = fault;
         });
         let text = line(&self.standing.borrow());
-        self.status(text);
+        self.replace_line(text);
     }
 
-    /// Replaces the progress line. Without a terminal, prints it periodically.
-    pub(crate) fn status(&mut self, text: String) {
+    /// Replaces the progress line with the message `english`.
+    pub(crate) fn status(&mut self, english: impl AsRef<str>) {
+        self.replace_line(lang().show(english.as_ref()));
+    }
+
+    /// Without a terminal, prints the line periodically.
+    fn replace_line(&mut self, text: String) {
         let now = Moment::now();
         if let (Output::Lines, Some(last)) = (&self.output, self.last)
             && now.since(last) < BETWEEN_LINES
@@ -140,21 +148,21 @@ impl Display {
         self.last = Some(now);
         match &self.output {
             Output::Bar(bar) => bar.set_message(text),
-            Output::Lines => self.note(&text),
+            Output::Lines => terminal::note(&(text + "\n")),
             Output::Silence => {}
         }
     }
 
     /// Shows a message immediately.
     pub fn note(&self, text: &str) {
-        terminal::note(&format!("{text}\n"));
+        terminal::tell(text);
     }
 
     /// Shows those of `warnings` that it has not shown yet.
     pub(crate) fn warn_once(&mut self, warnings: Vec<String>) {
         for warning in warnings {
             if !self.warned.contains(&warning) {
-                self.note(&format!("warning: {warning}"));
+                terminal::warn(&warning);
                 self.warned.push(warning);
             }
         }
@@ -172,15 +180,30 @@ impl Display {
 /// the changing metrics matter more.
 fn line(standing: &Standing) -> String {
     let rate = standing.granted as f64 / standing.since.as_secs_f64().max(0.001);
-    let fault = standing.fault.as_ref().map(|fault| format!(" | {fault}")).unwrap_or_default();
-    format!(
-        "trial {}/{} | {} left | {rate:.0} acq/s | {}{fault} | {}",
-        standing.current,
-        standing.trials,
-        humantime::format_duration(Duration::from_secs(standing.remaining().as_secs())),
-        quantity(standing.violations, "violation"),
-        standing.label,
-    )
+    let metrics = text!(
+        lang(),
+        "progress",
+        count = standing.current,
+        count_all = standing.trials,
+        time = humantime::format_duration(Duration::from_secs(standing.remaining().as_secs())),
+        rate = format_args!("{rate:.0}"),
+        violations = standing.violations,
+    );
+    let faults = standing.fault.as_deref().map(|it| injections(it, lang()));
+    [metrics].into_iter().chain(faults).chain([lang().show(&standing.label)]).join(" | ")
+}
+
+/// Translates the targets in `english`, a list of faults that are each followed by their target.
+fn injections(english: &str, lang: Lang) -> String {
+    // An item without a space is a further server of the previous target.
+    let each = english.split(", ").map(str::to_owned).coalesce(|first, next| {
+        if next.contains(' ') { Err((first, next)) } else { Ok(format!("{first}, {next}")) }
+    });
+    each.map(|it| match it.split_once(' ') {
+        Some((fault, target)) => format!("{fault} {}", lang.show(target)),
+        None => it,
+    })
+    .join(", ")
 }
 
 fn bar(trials: usize) -> ProgressBar {
@@ -231,6 +254,14 @@ mod tests {
         fn flush(&self) -> io::Result<()> {
             Ok(())
         }
+    }
+
+    #[test]
+    fn the_target_of_each_fault_is_translated() {
+        let english = "delay all links to a, b, pause-client agent 1, kill-server a";
+        assert_eq!(injections(english, Lang::En), english);
+        let chinese = "delay 到 a, b 的所有链路, pause-client 1 号 agent, kill-server a";
+        assert_eq!(injections(english, Lang::Zh), chinese);
     }
 
     #[test]

@@ -5,7 +5,8 @@
 use std::rc::Rc;
 use std::time::Duration;
 
-use results::run::capacity::ProbeSpec;
+use results::run::capacity::{ProbeSpec, Stage};
+use results::text::message::text;
 
 use crate::plan::resolved::ResolvedCell;
 use crate::trial::schedule::Job;
@@ -34,8 +35,17 @@ impl TrialSpec {
 
     /// The label of the trial in the progress display.
     pub(crate) fn label(&self) -> String {
-        let load = self.probe.map(|it| format!(" ({:?}, {}/s)", it.stage, it.rate).to_lowercase());
-        format!("{} trial {}{}", self.cell.head.id, self.trial, load.unwrap_or_default())
+        let (cell, count) = (&self.cell.head.id, self.trial);
+        let Some(ProbeSpec { stage, rate, .. }) = self.probe else {
+            return text!("trial-label", cell, count);
+        };
+        match stage {
+            Stage::Confirm => text!("trial-label-confirm", cell, count, rate),
+            Stage::Target => text!("trial-label-target", cell, count, rate),
+            Stage::ShorterHold => text!("trial-label-shorter-hold", cell, count, rate),
+            Stage::ClosedLoop => text!("trial-label-closed-loop", cell, count, rate),
+            _ => text!("trial-label-search", cell, count, rate),
+        }
     }
 
     pub(crate) fn job(&self) -> Job<'_> {

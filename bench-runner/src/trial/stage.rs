@@ -4,8 +4,10 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use results::text::escape::shell;
+use results::text::message::text;
 
 use crate::os::signals::Signals;
+use crate::os::terminal;
 use crate::store::run_directory::RunDirectory;
 use crate::testbed::Testbed;
 use crate::trial::neighbour::Neighbour;
@@ -64,9 +66,7 @@ impl Stage<'_> {
 impl TrialContext<'_> {
     /// Tells the user that the keys of `what` could not be deleted.
     pub(crate) fn warn_of_keys(&self, what: &str, error: &anyhow::Error) {
-        self.display.note(&format!(
-            "warning: {what} may have left keys: {error:#}; delete them with `lockbench clean {}`",
-            shell(self.directory.path().display())
-        ));
+        let (why, path) = (format!("{error:#}"), shell(self.directory.path().display()));
+        terminal::warn(&text!("run-keys-left", what, why, path));
     }
 }

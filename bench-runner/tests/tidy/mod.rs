@@ -5,6 +5,7 @@ mod crates;
 mod debug_log;
 mod folders;
 mod import_cycles;
+mod messages;
 mod open_types;
 mod pages;
 mod products;

@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result};
 use nix::sys::signal::Signal;
+use results::text::message::text;
 use strategies::clock::Moment;
 use tokio::time::sleep;
 use workloads::session::trap::claim_of;
@@ -59,7 +60,13 @@ impl Agents {
 
     /// Starts a race: the first client to reach `point` pauses its agent.
     pub(crate) async fn start_race(&mut self, point: &str) -> Result<()> {
-        let token = self.all.first().context("no agent is left")?.assignment.directory.join("trap");
+        let token = self
+            .all
+            .first()
+            .with_context(|| text!("fault-no-agent-left"))?
+            .assignment
+            .directory
+            .join("trap");
         fs::write(&token, "").context("could not set the trap")?;
         self.race.token = Some(token.clone());
         self.cue(&Cue::Race { point: point.to_owned(), token }, &[]).await;

@@ -1,6 +1,7 @@
 //! The failures of lockbench's own administrative requests to etcd, with their causes and remedies.
 
 use etcd_client::Error;
+use results::text::message::text;
 use strategies::etcd::errors::{io_cause, is_auth_failure, words};
 use strategies::strategy::ServerAddress;
 
@@ -44,11 +45,9 @@ pub(super) fn diagnose_status_error(expected: Expected, error: &anyhow::Error) -
     match (io_cause(error), error) {
         (Some(io), _) => expected.io(io),
         // A status with a source comes from the transport, not from a server.
-        (_, Error::GRpcStatus(status)) if std::error::Error::source(status).is_none() => format!(
-            "the server replied `{}`; check its state, and that this is the client port of etcd",
-            status.message()
-        )
-        .into(),
+        (_, Error::GRpcStatus(status)) if std::error::Error::source(status).is_none() => {
+            text!("etcd-other-reply", reply = status.message()).into()
+        }
         _ => expected.closed(),
     }
 }
@@ -64,24 +63,14 @@ pub(super) fn diagnose_write_error(error: &anyhow::Error) -> Refusal {
     // Several errors share a code. etcd's own client tells them apart by these fixed messages.
     match (code, message.trim_start_matches("etcdserver: ")) {
         (DEADLINE_EXCEEDED, _) => timed_out.into(),
-        (PERMISSION_DENIED, _) => "the user has no write permission; \
-            `lockbench plan --acl SCENARIO` prints the required permissions"
-            .into(),
-        (_, "user name is empty") => "authentication required; \
-            add credentials to the address: etcd://user:${PASSWORD}@host:2379"
-            .into(),
+        (PERMISSION_DENIED, _) => text!("etcd-write-denied").into(),
+        (_, "user name is empty") => text!("etcd-authentication-required").into(),
         (_, "authentication failed, invalid user ID or password") => {
-            Refusal::login("wrong user or password; correct them in the address")
+            Refusal::login(text!("server-wrong-password"))
         }
-        (_, "authentication is not enabled") => {
-            "authentication is disabled; remove the user and password from the address".into()
-        }
-        (_, "mvcc: database space exceeded") => "writes are rejected: the database is full; \
-            compact and defragment it, then disarm the alarm"
-            .into(),
-        (_, "rpc not supported for learner") => "the member is a learner and does not serve \
-            clients; use the addresses of voting members"
-            .into(),
-        _ => format!("a key could not be written and deleted: {error:#}").into(),
+        (_, "authentication is not enabled") => text!("etcd-authentication-disabled").into(),
+        (_, "mvcc: database space exceeded") => text!("etcd-database-full").into(),
+        (_, "rpc not supported for learner") => text!("etcd-learner").into(),
+        _ => text!("etcd-write-failed", why = format!("{error:#}")).into(),
     }
 }

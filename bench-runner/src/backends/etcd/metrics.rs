@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use anyhow::{Context, Result, bail};
+use results::text::message::text;
 use strategies::net::stream::{REPLY_MAX, check_reply_size};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
@@ -26,7 +27,7 @@ pub async fn fetch(address: &str, path: &str) -> Result<String> {
     };
     match timeout(REQUEST_TIMEOUT, asking).await {
         Ok(answer) => answer,
-        Err(_) => bail!("no answer within {} s", REQUEST_TIMEOUT.as_secs()),
+        Err(_) => bail!(text!("server-no-answer-within", count = REQUEST_TIMEOUT.as_secs())),
     }
 }
 

@@ -2,6 +2,7 @@
 
 use anyhow::Result;
 use etcd_client::{Client, Compare, CompareOp, Txn, TxnOp};
+use results::text::message::text;
 use strategies::etcd::connection::{connect, members};
 use strategies::net::diagnosis;
 use strategies::strategy::{BackendKind, ServerAddress};
@@ -49,13 +50,15 @@ pub async fn check(address: ServerAddress, probe: &str) -> Result<EtcdCluster, F
     let warnings = &mut found[0].info.warnings;
     warnings.extend(unchecked(BackendKind::Etcd, &refusals));
     if !address.path().is_empty() {
-        warnings.push("etcd: the path in the address is ignored; set `prefix` instead".to_owned());
+        warnings.push(text!("etcd-path-ignored"));
     }
     let leaderless =
         found.iter().all(|member| member.info.role.is_none() && member.info.version.is_some());
     if leaderless || found.len() <= refusals.len() {
-        let cause = refusals.first().map(|it| format!(" ({it})")).unwrap_or_default();
-        let what = format!("no quorum: too few members respond; start more members{cause}");
+        let what = match refusals.first() {
+            Some(why) => text!("etcd-no-quorum-because", why),
+            None => text!("etcd-no-quorum"),
+        };
         return Err(refuse(&address, what));
     }
     let connected = answered_by_any(async || connect(&address, PATIENCE).await).await;

@@ -3,6 +3,7 @@
 use std::io::ErrorKind;
 use std::time::Duration;
 
+use results::text::message::text;
 use strategies::sql::connection::{self, ConnectionError};
 use strategies::sql::names;
 use strategies::sql::session::SqlSession;
@@ -34,7 +35,7 @@ pub(super) async fn try_lock(session: &SqlSession, probe: &str) -> Result<(), St
     tracing::debug!(lock = probe, "preflight: acquiring a lock");
     let name = names::plain(probe);
     let tried = session.query(&format!("DO GET_LOCK('{name}', 0), RELEASE_LOCK('{name}')")).await;
-    tried.map(drop).map_err(|it| format!("could not acquire and release a lock: {it}"))
+    tried.map(drop).map_err(|it| text!("sql-lock-failed", why = it))
 }
 
 /// Connects to `address`, and describes the server if it is suitable.
@@ -54,8 +55,7 @@ pub(super) async fn describe(address: &ServerAddress) -> Result<ServerInfo, Fail
         return Err(refuse(address, expected.foreign()));
     };
     if !["0", "OFF"].contains(&read_only.as_str()) {
-        let why = "the server is read-only and does not share locks with its primary; use the \
-            address of the primary";
+        let why = text!("mysql-read-only");
         return Err(refuse(address, why));
     }
     Ok(ServerInfo {
@@ -104,7 +104,7 @@ fn diagnose(expected: Expected, error: &ConnectionError) -> Refusal {
         ConnectionError::Io(io) if io.kind() != ErrorKind::Unsupported => return expected.io(io),
         _ => return error.to_string().into(),
     };
-    let with = |remedy: &str| format!("{remedy} ({error})");
+    let with = |remedy: &str| text!("server-with-reply", what = remedy, reply = error);
     match code {
         "1045" | "1698" => Refusal::login(with(if expected.encrypted {
             "access denied; correct the user and the password, or add a client certificate \
@@ -113,16 +113,10 @@ fn diagnose(expected: Expected, error: &ConnectionError) -> Refusal {
             "access denied; correct the user and the password, or add ?sslmode=verify-full if \
              TLS is required"
         })),
-        "3159" => with("the server requires TLS; add ?sslmode=verify-full").into(),
-        "1049" => with("end the address with the name of an existing database").into(),
-        "1044" | "1130" => {
-            with("`lockbench plan --acl SCENARIO` prints the required permissions").into()
-        }
-        "1040" | "1203" | "1226" => with(
-            "the server is full; raise max_connections or max_user_connections, or retry when \
-             other clients have disconnected",
-        )
-        .into(),
-        _ => format!("server error: {error}").into(),
+        "3159" => with(&text!("mysql-requires-tls")).into(),
+        "1049" => with(&text!("sql-unknown-database")).into(),
+        "1044" | "1130" => with(&text!("sql-permissions")).into(),
+        "1040" | "1203" | "1226" => with(&text!("mysql-full")).into(),
+        _ => text!("sql-server-error", error).into(),
     }
 }

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::{Result, bail};
+use results::text::message::text;
 use server_setup::port::free_port;
 use server_setup::postgres::{self, LAYOUT};
 use strategies::clock::Moment;
@@ -80,10 +81,10 @@ async fn launch(
     while !answers(&address).await {
         if let Some(how) = link.status(pid).await? {
             let log = log.display();
-            bail!("PostgreSQL {how} during startup; see {log}");
+            bail!(text!("postgres-ended-at-startup", what = how, log));
         }
         if Moment::now() > deadline {
-            bail!("PostgreSQL is not ready after {} s", STARTUP_TIMEOUT.as_secs());
+            bail!(text!("postgres-not-started", count = STARTUP_TIMEOUT.as_secs()));
         }
         sleep(Duration::from_millis(20)).await;
     }

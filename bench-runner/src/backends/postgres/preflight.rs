@@ -1,5 +1,6 @@
 //! Preflight checks for PostgreSQL: connectivity, permissions and server suitability.
 
+use results::text::message::text;
 use strategies::net::diagnosis;
 use strategies::strategy::ServerAddress;
 use tokio::time::timeout;
@@ -30,7 +31,7 @@ pub async fn check_ours(started: ManagedServer) -> Result<PostgresServer, Failur
         Err(error) => server
             .info
             .warnings
-            .push(format!("postgres: no cost metrics without pg_stat_statements: {error:#}")),
+            .push(text!("postgres-no-cost-metrics", error = format!("{error:#}"))),
     }
     server.processes = Some(Family::of(pid));
     server.info.managed = true;
@@ -47,9 +48,7 @@ pub async fn check(address: &ServerAddress, probe: &str) -> Result<PostgresServe
         .connection
         .ask(&TEST_LOCK_QUERY.replace("$1", &format!("'{}'", probe.replace(['\'', '\\'], ""))), &[])
         .await;
-    tried.map_err(|error| {
-        refuse(address, format!("could not acquire and release a lock: {error:#}"))
-    })?;
+    tried.map_err(|error| refuse(address, text!("sql-lock-failed", why = format!("{error:#}"))))?;
     server.info.address = Some(address.to_string());
     Ok(server)
 }
@@ -69,10 +68,7 @@ async fn connect_and_check(address: &ServerAddress) -> Result<PostgresServer, Fa
         .map_err(|error| refuse(address, format!("{error:#}")))?;
     let [row] = rows.as_slice() else { return Err(refuse(address, expected.foreign())) };
     if row.get(0) {
-        return Err(refuse(
-            address,
-            "the server is a standby and does not share locks with its primary; use the address of the primary",
-        ));
+        return Err(refuse(address, text!("postgres-standby")));
     }
     let setting = |column: usize, name: &str| format!("{name}={}", row.get::<_, &str>(column));
     let info = ServerInfo {
@@ -98,11 +94,9 @@ fn refuse(address: &ServerAddress, why: impl Into<Refusal>) -> Failure {
 /// The cause of a connection failure and its remedy.
 fn diagnose_connect_error(expected: Expected, error: &Error) -> Refusal {
     let Some(reply) = error.as_db_error() else { return diagnose_transport_error(expected, error) };
-    let with = |remedy: &str| format!("{remedy} ({})", reply.message());
+    let with = |remedy: &str| text!("server-with-reply", what = remedy, reply = reply.message());
     match *reply.code() {
-        SqlState::INVALID_PASSWORD => {
-            Refusal::login(with("wrong user or password; correct them in the address"))
-        }
+        SqlState::INVALID_PASSWORD => Refusal::login(with(&text!("server-wrong-password"))),
         // LDAP and PAM reject passwords with this code too.
         SqlState::INVALID_AUTHORIZATION_SPECIFICATION => {
             Refusal::login(with(if expected.encrypted {
@@ -114,22 +108,12 @@ fn diagnose_connect_error(expected: Expected, error: &Error) -> Refusal {
             }))
         }
         // PgBouncer has no other code, whether for a wrong password or for max_client_conn.
-        SqlState::PROTOCOL_VIOLATION => {
-            Refusal::login(with("the server or its pooler rejected the connection"))
-        }
-        SqlState::INVALID_CATALOG_NAME => {
-            with("end the address with the name of an existing database").into()
-        }
-        SqlState::INSUFFICIENT_PRIVILEGE => {
-            with("`lockbench plan --acl SCENARIO` prints the required permissions").into()
-        }
-        SqlState::TOO_MANY_CONNECTIONS => with(
-            "the server is full; raise max_connections or the CONNECTION LIMIT, or retry when \
-             other clients have disconnected",
-        )
-        .into(),
-        SqlState::CANNOT_CONNECT_NOW => with("retry when the server is ready").into(),
-        _ => format!("server error: {}", reply.message()).into(),
+        SqlState::PROTOCOL_VIOLATION => Refusal::login(with(&text!("postgres-rejected"))),
+        SqlState::INVALID_CATALOG_NAME => with(&text!("sql-unknown-database")).into(),
+        SqlState::INSUFFICIENT_PRIVILEGE => with(&text!("sql-permissions")).into(),
+        SqlState::TOO_MANY_CONNECTIONS => with(&text!("postgres-full")).into(),
+        SqlState::CANNOT_CONNECT_NOW => with(&text!("postgres-not-ready")).into(),
+        _ => text!("sql-server-error", error = reply.message()).into(),
     }
 }
 
@@ -141,13 +125,9 @@ fn diagnose_transport_error(expected: Expected, error: &Error) -> Refusal {
     // `tokio_postgres` does not expose the kinds of its own errors, so match on their messages.
     match std::error::Error::source(error).map(ToString::to_string).as_deref() {
         _ if error.is_closed() => expected.closed(),
-        Some("server does not support TLS") => {
-            "the server does not offer TLS; enable it there, or remove `sslmode` and `tls`".into()
-        }
-        Some("password missing") => "password required; \
-            add it to the address: postgres://user:${PASSWORD}@host:5432/database"
-            .into(),
-        Some(cause) => format!("{error}: {cause}; correct the address").into(),
+        Some("server does not support TLS") => text!("sql-no-tls").into(),
+        Some("password missing") => text!("postgres-password-required").into(),
+        Some(cause) => text!("postgres-wrong-address", error, cause).into(),
         None => expected.foreign(),
     }
 }

@@ -8,6 +8,7 @@ use anyhow::{Result, bail};
 use async_trait::async_trait;
 use results::history::aftermath::Leftover;
 use results::history::trial::ServerFacts;
+use results::text::message::text;
 use strategies::clock::Moment;
 use strategies::redis::client::slot::SLOTS;
 use strategies::strategy::{BackendKind, CLUSTER, Endpoints, ServerAddress};
@@ -98,7 +99,7 @@ impl RedisCluster {
         for node in self.parts.iter_mut().flat_map(RedisReplicated::members) {
             let info = Info::parse(&node.server.ask::<String>(&["CLUSTER", "INFO"]).await?);
             if info.text("cluster_state") != Some("ok") {
-                return Ok(Some(format!("{} reports that the cluster is down", node.server.name)));
+                return Ok(Some(text!("redis-reports-cluster-down", name = node.server.name)));
             }
         }
         Ok(None)

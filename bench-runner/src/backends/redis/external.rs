@@ -12,6 +12,7 @@ use async_trait::async_trait;
 use itertools::Itertools;
 use redis::Value;
 use results::history::aftermath::Leftover;
+use results::text::message::text;
 use strategies::clock::Moment;
 use strategies::redis::client::slot::slot_of;
 use strategies::strategy::{BackendKind, Endpoints, ServerAddress};
@@ -77,10 +78,11 @@ impl ExternalTopology {
         for (number, (host, slots)) in (1..).zip(discovery::masters(address).await?) {
             let node = address.node(&host);
             if !has_ceiling && !node.is_local() {
-                return Err(Failure::environment(anyhow!(
-                    "{}: its master {host} is not on loopback; add the `ceiling` that its owner allows",
-                    topology.place()
-                )));
+                return Err(Failure::environment(anyhow!(text!(
+                    "redis-master-needs-ceiling",
+                    place = topology.place(),
+                    host
+                ))));
             }
             let mut needs = Needs::of_locks(cx.setup.plan, kind, server_name(kind, number));
             let mut suffixes = (0..1_000_000).map(|it| format!("-{it}"));
@@ -125,7 +127,7 @@ impl ExternalTopology {
             let role: Vec<Value> = server.ask(&["ROLE"]).await?;
             ensure!(
                 role.first() == Some(&Value::BulkString("master".into())),
-                "{host} is no longer a master"
+                text!("redis-no-longer-master", host)
             );
             masters.push(Master { server, slots });
         }
@@ -144,10 +146,11 @@ impl ExternalTopology {
         };
         self.patience = FAILOVER_TIMEOUT;
         if before != self.hosts() {
-            self.failovers.push(format!(
-                "{} had a failover from {before} to {}",
-                self.kind.backend_name(),
-                self.hosts()
+            self.failovers.push(text!(
+                "redis-had-failover",
+                name = self.kind.backend_name(),
+                before,
+                after = self.hosts()
             ));
         }
         Ok(())

@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use anyhow::{Result, anyhow, bail};
 use async_trait::async_trait;
+use results::text::message::text;
 use server_setup::port::free_port;
 pub use server_setup::redis::{PROGRAMS, REMEDY};
 use strategies::clock::Moment;
@@ -119,11 +120,12 @@ pub(super) async fn start_custom(
             return Ok(ManagedRedis { pid, address, command, announced: None });
         }
     }
-    Err(Failure::environment(anyhow!(
-        "could not start {} after {ATTEMPTS} attempts; see {}",
-        program.display(),
-        order.log.display()
-    )))
+    Err(Failure::environment(anyhow!(text!(
+        "redis-not-started",
+        name = program.display(),
+        count = ATTEMPTS,
+        path = order.log.display()
+    ))))
 }
 
 impl ManagedRedis {
@@ -252,7 +254,7 @@ async fn wait_until_ready(
             return Ok(true);
         }
         if Moment::now() > deadline {
-            bail!("the server at {address} did not respond within {} s", STARTUP_TIMEOUT.as_secs());
+            bail!(text!("redis-did-not-respond", address, count = STARTUP_TIMEOUT.as_secs()));
         }
         sleep(Duration::from_millis(10)).await;
     }

@@ -6,6 +6,7 @@ mod samples;
 
 use redis::aio::MultiplexedConnection;
 use redis::{ErrorKind, RedisError, Value};
+use results::text::message::text;
 use strategies::net::address::mask;
 use strategies::net::diagnosis;
 use strategies::redis::client::dial;
@@ -63,24 +64,15 @@ pub async fn check(
         info.map(|info| ServerInfo::from_info(&info, save.as_deref())).unwrap_or_default();
     server.warnings = server.precondition_warnings(candidate.name);
     if server.version.is_none() {
-        server.warnings.push(format!(
-            "{}: INFO is not allowed: could not check version, role and persistence",
-            candidate.name
-        ));
+        server.warnings.push(text!("redis-info-denied", name = candidate.name));
     } else if save.is_none() {
-        server.warnings.push(format!(
-            "{}: CONFIG is not allowed: could not check persistence",
-            candidate.name
-        ));
+        server.warnings.push(text!("redis-config-denied", name = candidate.name));
     }
-    let unchecked = [
-        (&server.run_id, "that it is distinct from the other servers", "run_id"),
-        (&server.maxmemory_policy, "whether it may evict locks", "maxmemory_policy"),
-    ];
-    for (_, what, field) in unchecked.into_iter().filter(|(value, ..)| value.is_none()) {
-        server
-            .warnings
-            .push(format!("{}: could not check {what}: {field} is not reported", candidate.name));
+    if server.run_id.is_none() {
+        server.warnings.push(text!("redis-no-run-id", name = candidate.name));
+    }
+    if server.maxmemory_policy.is_none() {
+        server.warnings.push(text!("redis-no-policy", name = candidate.name));
     }
     Ok((connection, server))
 }
@@ -101,22 +93,14 @@ impl Candidate<'_> {
             || error.kind() == ErrorKind::AuthenticationFailed;
         match error.code() {
             _ if login && self.name.starts_with(BackendKind::RedisReplicated.backend_name()) => {
-                Refusal::login(
-                    "the master rejected the login; set its `username` and `password` beside `master` (credentials in `sentinels` are for the sentinels only)",
-                )
+                Refusal::login(text!("redis-master-login"))
             }
-            Some("NOAUTH") => Refusal::login(
-                "password required (NOAUTH); add it to the address: redis://user:${PASSWORD}@host:port",
-            ),
-            Some("WRONGPASS") => {
-                Refusal::login("wrong user or password (WRONGPASS); correct them in the address")
-            }
-            _ if login => Refusal::login(
-                "wrong user or password, or the server takes none; correct them in the address",
-            ),
+            Some("NOAUTH") => Refusal::login(text!("redis-password-required")),
+            Some("WRONGPASS") => Refusal::login(text!("redis-wrong-password")),
+            _ if login => Refusal::login(text!("redis-wrong-or-no-password")),
             Some(code) => self.reply(code, error).into(),
             None if error.kind() == ErrorKind::InvalidClientConfig => {
-                "invalid address; use redis://host:port or rediss://host:port".into()
+                text!("redis-invalid-address").into()
             }
             None if error.is_connection_dropped() => expected.closed(),
             None => expected.foreign(),
@@ -126,39 +110,26 @@ impl Candidate<'_> {
     fn reply(&self, code: &str, error: &RedisError) -> String {
         let details = self.details(error);
         match code {
-            "NOPERM" => format!(
-                "permission denied (NOPERM): {details}; `lockbench plan --acl SCENARIO` prints \
-                 the required permissions"
-            ),
+            "NOPERM" => text!("redis-permission-denied", details),
             "READONLY" => REPLICA.to_owned(),
-            "MASTERDOWN" => "the server is a replica whose master is down (MASTERDOWN); \
-                use the address of a running master"
-                .to_owned(),
+            "MASTERDOWN" => text!("redis-master-down"),
             "LOADING" => {
-                "the server is still loading its data (LOADING); retry when it is ready".to_owned()
+                text!("redis-loading")
             }
-            "BUSY" => "a script, function or module blocks the server (BUSY); \
-                retry when it has ended, or have its owner stop it with SCRIPT KILL or FUNCTION \
-                KILL"
-                .to_owned(),
+            "BUSY" => text!("redis-busy"),
             "CLUSTERDOWN" if self.name.starts_with(BackendKind::RedisCluster.backend_name()) => {
-                "the Cluster is down (CLUSTERDOWN); retry when every slot is served".to_owned()
+                text!("redis-cluster-down")
             }
             "CLUSTERDOWN" | "MOVED" | "ASK" | "CROSSSLOT" => CLUSTER.to_owned(),
-            "DENIED" => "the server is in protected mode and accepts only local clients (DENIED); \
-                set a password on it"
-                .to_owned(),
+            "DENIED" => text!("redis-protected-mode"),
             "OOM" | "MISCONF" | "NOREPLICAS" => {
-                format!("writes are rejected ({code}): {details}; repair the server first")
+                text!("redis-writes-rejected", code, details)
             }
-            _ if dial::is_full(error) => format!(
-                "the server is full ({details}); raise its maxclients, or retry when other \
-                 clients have disconnected"
-            ),
-            _ => format!(
-                "the server replied {} {details}; check its state, and the address",
-                self.without_secrets(code)
-            ),
+            _ if dial::is_full(error) => text!("redis-full", details),
+            _ => {
+                let reply = format!("{} {details}", self.without_secrets(code));
+                text!("redis-other-reply", reply)
+            }
         }
     }
 
@@ -227,8 +198,7 @@ impl Candidate<'_> {
 
     fn check_suitability(&self, info: &Info) -> Result<(), Failure> {
         if info.flag("loading") {
-            return Err(self
-                .refuse("the server is still loading its data (LOADING); retry when it is ready"));
+            return Err(self.refuse(text!("redis-loading")));
         }
         if info.text("role") == Some("slave") {
             return Err(self.refuse(REPLICA));
@@ -240,17 +210,11 @@ impl Candidate<'_> {
             return Err(self.refuse(if of_quorum { ONE_CLUSTER } else { CLUSTER }));
         }
         if info.text("redis_mode").or_else(|| info.text("server_mode")) == Some("sentinel") {
-            return Err(self.refuse(
-                "the server is a sentinel and holds no data; \
-                 use the address of a master, or backends.redis-replicated: { sentinels: [URL], \
-                 master: NAME }",
-            ));
+            return Err(self.refuse(text!("redis-is-sentinel")));
         }
         let version = info.text("redis_version").unwrap_or_default();
         if version_of(version).is_some_and(|version| version < OLDEST) {
-            return Err(self.refuse(format!(
-                "version {version} is too old: locks need Redis 2.6.12 or newer"
-            )));
+            return Err(self.refuse(text!("redis-too-old", version)));
         }
         Ok(())
     }
@@ -292,25 +256,13 @@ impl Candidate<'_> {
         }
         let _ = ask::<Value>(connection, &[REMOVE, self.probe_key]).await;
         if !unknown.is_empty() {
-            return Err(self.refuse(format!(
-                "the server does not support {}, which this run needs: the server is too old, or \
-                 the command is disabled or not forwarded by a proxy",
-                unknown.join(", ")
-            )));
+            return Err(self.refuse(text!("redis-commands-unknown", commands = unknown.join(", "))));
         }
         if !missing.is_empty() {
-            return Err(self.refuse(format!(
-                "the user may not run {}, which this run needs (NOPERM); \
-                 `lockbench plan --acl SCENARIO` prints the minimal ACL",
-                missing.join(", ")
-            )));
+            return Err(self.refuse(text!("redis-commands-denied", commands = missing.join(", "))));
         }
         if keys {
-            return Err(self.refuse(format!(
-                "the user has no access to the keys of this run, such as {} (NOPERM); \
-                 `lockbench plan --acl SCENARIO` prints the minimal ACL",
-                self.probe_key
-            )));
+            return Err(self.refuse(text!("redis-keys-denied", key = self.probe_key)));
         }
         Ok(())
     }

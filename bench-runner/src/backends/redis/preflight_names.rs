@@ -2,11 +2,12 @@
 
 use std::collections::BTreeSet;
 
-use anyhow::anyhow;
 use redis::Value;
+use results::text::message::text;
 
 use crate::backends::redis::permissions::locks_on;
 use crate::backends::redis::server::RedisServer;
+use crate::backends::refusal::Refusal;
 use crate::failure::Failure;
 use crate::plan::Plan;
 
@@ -37,20 +38,23 @@ pub(crate) async fn check(server: &mut RedisServer, plan: &Plan, key: &str) -> R
             Some("NOSCRIPT") => {}
             Some("NOPERM") => {
                 let lack = match error.detail() {
-                    Some(it) if it.contains("to run") => format!("may not run {}", command[0]),
-                    _ => format!("has no access to the {kind} {name}"),
+                    Some(it) if it.contains("to run") => {
+                        text!("redis-command-denied", command = command[0])
+                    }
+                    _ if kind == "key" => text!("redis-key-denied", name),
+                    _ => text!("redis-channel-denied", name),
                 };
-                return Err(Failure::environment(anyhow!(
-                    "{} at {}: the user {lack} (NOPERM); `lockbench plan --acl SCENARIO` prints the minimal ACL",
-                    server.name,
-                    server.address
-                )));
+                return Err(Refusal::from(lack).at(&server.name, &server.address));
             }
-            code => server.info.warnings.push(format!(
-                "{}: could not check access to the {kind} {name} ({})",
-                server.name,
-                code.unwrap_or("no reply")
-            )),
+            code => {
+                let why = code.map_or_else(|| text!("redis-no-reply"), str::to_owned);
+                let unchecked = if kind == "key" {
+                    text!("redis-key-unchecked", name, why)
+                } else {
+                    text!("redis-channel-unchecked", name, why)
+                };
+                server.info.warnings.push(format!("{}: {unchecked}", server.name));
+            }
         }
     }
     Ok(())

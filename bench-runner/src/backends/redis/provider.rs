@@ -6,6 +6,7 @@ mod url;
 
 use anyhow::Context;
 use async_trait::async_trait;
+use results::text::message::text;
 use strategies::net::protocol::{Protocol, REDIS};
 use strategies::strategy::{BackendKind, ServerAddress};
 
@@ -84,10 +85,7 @@ impl Redis {
                             failure.error.context("a majority of the quorum is down"),
                         ));
                     }
-                    warnings.push(format!(
-                        "the quorum runs with a node down, which is neither checked nor cleaned: \
-                         {failure}"
-                    ));
+                    warnings.push(text!("redis-quorum-node-down", why = failure));
                 }
                 (opened, _) => up.push(opened?),
             }

@@ -7,6 +7,7 @@ use anyhow::{Result, anyhow};
 use async_trait::async_trait;
 use results::history::aftermath::Leftover;
 use results::history::trial::ServerFacts;
+use results::text::message::text;
 use strategies::strategy::ServerAddress;
 use strategies::strategy::{BackendKind, Endpoints};
 
@@ -35,11 +36,11 @@ impl RedisQuorum {
         for (place, node) in nodes.iter().enumerate() {
             let same = |other: &&RedisServer| node.info.is_same(&other.info);
             if let Some(other) = nodes[..place].iter().find(same) {
-                return Err(Failure::environment(anyhow!(
-                    "{} and {} are the same server: quorum nodes must be independent; use a separate server for each node",
-                    other.place(),
-                    node.place()
-                )));
+                return Err(Failure::environment(anyhow!(text!(
+                    "redis-quorum-same-server",
+                    name = other.place(),
+                    other = node.place()
+                ))));
             }
         }
         Ok(Self { nodes, down: Vec::new() })

@@ -6,6 +6,7 @@ mod backend;
 use std::time::Duration;
 
 use anyhow::{Context, Result, bail};
+use results::text::message::text;
 use strategies::clock::Moment;
 use strategies::strategy::{REPLICATED, SENTINEL, ServerAddress};
 use tokio::time::sleep;
@@ -194,7 +195,7 @@ impl RedisReplicated {
             self.has_successor().await?;
         }
         if !self.is_announced().await? {
-            return Ok(Some("the sentinels do not report the new master".to_owned()));
+            return Ok(Some(text!("redis-master-unannounced")));
         }
         let port = self.master().port()?;
         let followers = self.members.len() - 1;
@@ -204,15 +205,16 @@ impl RedisReplicated {
                 replica.follow(Some(port)).await?;
             }
             if follows != Some(port) || !connected {
-                return Ok(Some(format!(
-                    "{} is not replicating from its master",
-                    replica.server.name
-                )));
+                return Ok(Some(text!("redis-not-replicating", name = replica.server.name)));
             }
         }
         let online = self.master().replication().await?.followers;
         if online != followers as u64 {
-            return Ok(Some(format!("the master has {online} of {followers} replicas")));
+            return Ok(Some(text!(
+                "redis-replicas-missing",
+                count = online,
+                count_all = followers
+            )));
         }
         let others = self.sentinels().len().saturating_sub(1);
         let agreed = Opinion { master: Some(port), replicas: Some(followers), others };
@@ -251,7 +253,7 @@ pub async fn settled(mut check: impl AsyncFnMut() -> Result<Option<String>>) -> 
     let deadline = Moment::now() + SETTLED_WITHIN;
     while let Some(why) = check().await? {
         if Moment::now() > deadline {
-            bail!("{why} after {} s", SETTLED_WITHIN.as_secs());
+            bail!(text!("redis-unsettled", why, count = SETTLED_WITHIN.as_secs()));
         }
         sleep(LOOK_AGAIN).await;
     }

@@ -12,6 +12,7 @@ use redis::aio::MultiplexedConnection;
 use redis::{FromRedisValue, Pipeline, RedisError, RedisResult, Value};
 use results::history::aftermath::Leftover;
 use results::history::trial::{ServerFacts, SlowCommand};
+use results::text::message::text;
 use strategies::clock::Moment;
 use strategies::net::ceiling::batch_size;
 use strategies::strategy::{BackendKind, Endpoints, ServerAddress};
@@ -290,17 +291,12 @@ impl Backend for RedisServer {
         }
         let others = match self.other_clients().await {
             Some(0) => None,
-            Some(_) => Some(
-                "other clients were connected during the run: the metrics include their activity",
-            ),
-            None => {
-                Some("CLIENT LIST is not allowed: could not check for other clients during the run")
-            }
+            Some(_) => Some(text!("redis-other-clients")),
+            None => Some(text!("redis-client-list-denied")),
         };
         let denied =
             self.kind != BackendKind::Witness && !tells_channels(&mut self.connection).await;
-        let channels =
-            denied.then_some("PUBSUB is not allowed: could not check for leaked channels");
+        let channels = denied.then(|| text!("redis-pubsub-denied"));
         let warnings = others.into_iter().chain(channels);
         warnings.map(|warning| format!("{}: {warning}", self.name)).collect()
     }

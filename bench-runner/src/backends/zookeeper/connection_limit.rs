@@ -3,6 +3,7 @@
 
 use std::io::ErrorKind;
 
+use results::text::message::text;
 use strategies::strategy::{BackendKind, ServerAddress};
 use tokio::net::TcpStream;
 use tokio::time::timeout;
@@ -37,12 +38,7 @@ pub(super) async fn check<'a>(
             _ => return Ok(()),
         }
     }
-    Err(format!(
-        "other sessions connected, but the servers do not admit all {needed} that this run opens \
-         from this host; raise maxClientCnxns (60 per client host by default), or lower \
-         `clients.instances`"
-    )
-    .into())
+    Err(text!("zookeeper-connection-limit", count = needed).into())
 }
 
 /// How many of `wanted` idle connections `server` keeps open; `None` if that is unknown.

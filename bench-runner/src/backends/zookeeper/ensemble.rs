@@ -8,6 +8,7 @@ use std::time::Duration;
 use anyhow::{Context, Result, anyhow};
 use async_trait::async_trait;
 use results::history::aftermath::Leftover;
+use results::text::message::text;
 use strategies::strategy::{BackendKind, Endpoints, ServerAddress};
 use strategies::zookeeper::connection::{self as zookeeper_connection, is_encrypted};
 use tokio::time::timeout;
@@ -57,7 +58,7 @@ pub struct ZooKeeperEnsemble {
 pub async fn connect(address: &ServerAddress) -> Result<Client> {
     match timeout(PATIENCE, zookeeper_connection::connect(address, Client::connector())).await {
         Ok(connected) => Ok(connected?),
-        Err(_) => Err(anyhow!("no session within {} s", PATIENCE.as_secs())),
+        Err(_) => Err(anyhow!(text!("zookeeper-no-session", count = PATIENCE.as_secs()))),
     }
 }
 

@@ -4,6 +4,7 @@
 use std::collections::BTreeSet;
 
 use anyhow::{Result, ensure};
+use results::text::message::text;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 use tokio::time::timeout;
@@ -29,11 +30,17 @@ pub fn sessions(answer: &str, ports: &BTreeSet<u16>) -> Vec<i64> {
 pub async fn evict(address: &str, session: i64) -> Result<()> {
     let evicting = async {
         let (mut stream, alive) = take_over(address, session).await?;
-        ensure!(alive, "the server at {address} has no session {session:#x}");
+        ensure!(
+            alive,
+            text!("zookeeper-unknown-session", address, session = format_args!("{session:#x}"))
+        );
         stream.write_all(&CLOSE).await?;
         frame(&mut stream).await?;
         let (_, alive) = take_over(address, session).await?;
-        ensure!(!alive, "session {session:#x} was closed, but still exists on the server");
+        ensure!(
+            !alive,
+            text!("zookeeper-session-survived", session = format_args!("{session:#x}"))
+        );
         Ok(())
     };
     timeout(PATIENCE, evicting).await?

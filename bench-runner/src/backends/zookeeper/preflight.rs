@@ -1,6 +1,7 @@
 //! Preflight checks for ZooKeeper: connectivity, permissions and ensemble identity.
 
 use anyhow::Error;
+use results::text::message::text;
 use strategies::net::diagnosis;
 use strategies::net::protocol::ZOOKEEPER;
 use strategies::strategy::{BackendKind, ServerAddress};
@@ -105,9 +106,7 @@ async fn check_server(
             (info.version, info.role) = (Some(version.clone()), Some(mode.clone()));
         }
         Srvr::Waits => {}
-        Srvr::Withheld => info.warnings.push(format!(
-            "{name}: could not check version and role: the server does not answer `srvr`"
-        )),
+        Srvr::Withheld => info.warnings.push(text!("zookeeper-no-srvr", name)),
     }
     Ok((ZooKeeperServer { name, address, process: None, info }, said))
 }
@@ -136,23 +135,14 @@ fn refuse(address: &ServerAddress, why: impl Into<Refusal>) -> Failure {
 async fn diagnose_session_error(address: &ServerAddress, server: &str, error: &Error) -> Refusal {
     let server = address.at(address.scheme(), server);
     match error.downcast_ref::<ZooKeeperError>() {
-        Some(ZooKeeperError::AuthFailed) => {
-            Refusal::login("wrong user or password; correct them in the address")
-        }
-        Some(ZooKeeperError::NoNode) => {
-            "the chroot path in the address does not exist; create it".into()
-        }
+        Some(ZooKeeperError::AuthFailed) => Refusal::login(text!("server-wrong-password")),
+        Some(ZooKeeperError::NoNode) => text!("zookeeper-no-chroot").into(),
         _ if diagnosis::closes_at_once(&server).await => expected(address).closed(),
         _ if is_encrypted(address) => diagnosis::probe(&server)
             .await
-            .unwrap_or_else(|| {
-                format!(
-                    "{error:#}; check that the ensemble has a quorum, that this port uses TLS, \
-                     and whether it requires a client certificate in `tls`"
-                )
-            })
+            .unwrap_or_else(|| text!("zookeeper-check-quorum-and-tls", why = format!("{error:#}")))
             .into(),
-        _ => format!("{error:#}; check that the ensemble has a quorum").into(),
+        _ => text!("zookeeper-check-quorum", why = format!("{error:#}")).into(),
     }
 }
 
@@ -171,11 +161,9 @@ async fn check_write_access(client: &Client, probe: &str) -> Result<(), ZooKeepe
 fn diagnose_write_error(error: &ZooKeeperError) -> Refusal {
     match error {
         // Digest authentication accepts any password, so a wrong one shows only here.
-        ZooKeeperError::NoAuth => Refusal::login(
-            "the user may not create nodes; correct the credentials in the address; `lockbench plan --acl SCENARIO` prints the required permissions",
-        ),
-        ZooKeeperError::NoNode => "the chroot path in the address does not exist; create it".into(),
-        error => format!("a node could not be created and deleted: {error}").into(),
+        ZooKeeperError::NoAuth => Refusal::login(text!("zookeeper-create-denied")),
+        ZooKeeperError::NoNode => text!("zookeeper-no-chroot").into(),
+        error => text!("zookeeper-write-failed", error).into(),
     }
 }
 

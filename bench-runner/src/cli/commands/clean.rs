@@ -3,13 +3,14 @@
 mod restore;
 
 use results::capacity::Settings;
-use results::text::quantity::quantity;
+use results::text::message::text;
 use tokio::runtime::Builder;
 
 use crate::audit;
 use crate::cli::arguments::CleanArgs;
 use crate::cli::usage::{Misuse, open, planned, traced_like, variable};
 use crate::exit::Exit;
+use crate::os::language::lang;
 use crate::os::terminal;
 use crate::plan::Plan;
 use crate::planning::selection::select;
@@ -60,11 +61,8 @@ pub fn run(args: &CleanArgs) -> anyhow::Result<Exit> {
     };
     let runtime = Builder::new_current_thread().enable_all().build()?;
     let cleaned = runtime.block_on(clean(&directory, &plan))?;
-    terminal::print(&format!(
-        "aborted: {}; deleted with their resources: {}\n",
-        quantity(cleaned.trials, "trial"),
-        quantity(cleaned.locks, "lock")
-    ))?;
+    let done = text!(lang(), "clean-done", count = cleaned.trials, count_locks = cleaned.locks);
+    terminal::print(&(done + "\n"))?;
     Ok(Exit::Pass)
 }
 

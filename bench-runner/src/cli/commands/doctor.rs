@@ -7,11 +7,13 @@ use std::process::Command;
 use std::thread;
 
 use bytesize::ByteSize;
+use results::text::message::text;
 
 use crate::backends::catalog::services;
 use crate::backends::redis::managed::{self as managed_redis, REMEDY};
 use crate::backends::service::Entry;
 use crate::exit::Exit;
+use crate::os::language::lang;
 use crate::os::terminal::print;
 use crate::run::disk::{free, usual_folder};
 use crate::run::environment::clock_step_back;
@@ -43,6 +45,23 @@ enum State {
     MissingRequired,
     /// Missing, but only some strategies need it.
     MissingOptional,
+    /// A server of the scenario that was not checked.
+    Skipped,
+    /// A server of the scenario that is not usable.
+    Failed,
+}
+
+/// The line that reports `text`. The marks of one language are equally wide.
+fn line(state: State, text: &str) -> String {
+    let (english, chinese) = match state {
+        State::Good => ("ok     ", "正常"),
+        State::Warning => ("warning", "警告"),
+        State::MissingRequired => ("lacking", "缺少"),
+        State::MissingOptional => ("absent ", "可选"),
+        State::Skipped => ("skipped", "跳过"),
+        State::Failed => ("failed ", "失败"),
+    };
+    format!("{}  {text}\n", lang().pick(english, chinese))
 }
 
 /// Prints the result of each check. Passes if the quickstart can run.
@@ -51,21 +70,15 @@ pub fn run() -> anyhow::Result<Exit> {
     findings.extend(services().map(service));
     let mut text = String::new();
     for finding in &findings {
-        let mark = match finding.state {
-            State::Good => "ok     ",
-            State::Warning => "warning",
-            State::MissingRequired => "lacking",
-            State::MissingOptional => "absent ",
-        };
-        text.extend([mark, "  ", &finding.what, "\n"]);
+        text.push_str(&line(finding.state, &lang().show(&finding.what)));
     }
     let blocked = findings.iter().any(|finding| finding.state == State::MissingRequired);
-    text.push_str(if blocked {
-        "\nthe quickstart cannot run yet\n"
+    let conclusion = if blocked {
+        text!(lang(), "doctor-quickstart-blocked")
     } else {
-        "\nthe quickstart can run: lockbench init --from quickstart quickstart.yaml && lockbench \
-         run quickstart.yaml\n"
-    });
+        text!(lang(), "doctor-quickstart-ready")
+    };
+    text.extend(["\n", &conclusion, "\n"]);
     print(&text)?;
     Ok(if blocked { Exit::Environment } else { Exit::Pass })
 }
@@ -78,16 +91,13 @@ impl Finding {
 
 fn redis() -> Finding {
     let Ok(program) = managed_redis::find() else {
-        return Finding::new(
-            State::MissingRequired,
-            format!("neither redis-server nor valkey-server is on PATH; {REMEDY}"),
-        );
+        return Finding::new(State::MissingRequired, text!("doctor-no-redis", what = REMEDY));
     };
     match version(&program) {
         Some(version) => Finding::new(State::Good, format!("{}: {version}", program.display())),
         None => Finding::new(
             State::MissingRequired,
-            format!("{} does not report its version; {REMEDY}", program.display()),
+            text!("doctor-no-version", path = program.display(), what = REMEDY),
         ),
     }
 }
@@ -100,15 +110,12 @@ fn version(program: &Path) -> Option<String> {
 
 fn files() -> Finding {
     match open_files() {
-        Ok((soft, hard)) if hard >= FILES_NEEDED => Finding::new(
-            State::Good,
-            format!("open files: {soft}, may be raised to {hard} (one or two per worker)"),
-        ),
+        Ok((soft, hard)) if hard >= FILES_NEEDED => {
+            Finding::new(State::Good, text!("doctor-open-files", count = soft, count_most = hard))
+        }
         Ok((_, hard)) => Finding::new(
             State::MissingRequired,
-            format!(
-                "open files: {hard} at most, {FILES_NEEDED} needed; `ulimit -Hn {FILES_NEEDED}` as root, or LimitNOFILE="
-            ),
+            text!("doctor-too-few-files", count_most = hard, count = FILES_NEEDED),
         ),
         Err(failure) => Finding::new(State::Warning, failure.to_string()),
     }
@@ -119,49 +126,27 @@ fn disk() -> Finding {
         Ok(free) => {
             let state = if free < DISK_NEEDED { State::Warning } else { State::Good };
             let shown = ByteSize(free).display().iec();
-            Finding::new(
-                state,
-                format!(
-                    "disk for runs: {shown} free (`lockbench plan` estimates what a scenario needs)"
-                ),
-            )
+            Finding::new(state, text!("doctor-disk", size = shown))
         }
-        Err(error) => Finding::new(
-            State::Warning,
-            format!("disk for runs: could not check free space: {error}"),
-        ),
+        Err(error) => Finding::new(State::Warning, text!("doctor-disk-unknown", error)),
     }
 }
 
 fn cores() -> Finding {
     match thread::available_parallelism().map(usize::from) {
-        Ok(1) => Finding::new(
-            State::Warning,
-            "one core: servers and load generator share it, so latencies include waiting for the CPU",
-        ),
-        Ok(cores) => Finding::new(
-            State::Good,
-            format!(
-                "{cores} cores (servers and generator share them: compare within one run only)"
-            ),
-        ),
-        Err(error) => Finding::new(State::Warning, format!("could not count cores: {error}")),
+        Ok(1) => Finding::new(State::Warning, text!("doctor-one-core")),
+        Ok(cores) => Finding::new(State::Good, text!("doctor-cores", count = cores)),
+        Err(error) => Finding::new(State::Warning, text!("doctor-cores-unknown", error)),
     }
 }
 
 fn clock() -> Finding {
     match clock_step_back() {
-        Some(step) if step > CLOCK_BOUND_NS => Finding::new(
-            State::Warning,
-            format!(
-                "the monotonic clock steps back by {step} ns between cores: shorter overlaps are inconclusive"
-            ),
-        ),
-        Some(step) => Finding::new(
-            State::Good,
-            format!("one monotonic clock on all cores (largest step back: {step} ns)"),
-        ),
-        None => Finding::new(State::Good, "one monotonic clock (one core, or not pinned)"),
+        Some(step) if step > CLOCK_BOUND_NS => {
+            Finding::new(State::Warning, text!("doctor-clock-steps-back", count = step))
+        }
+        Some(step) => Finding::new(State::Good, text!("doctor-clock", count = step)),
+        None => Finding::new(State::Good, text!("doctor-clock-unmeasured")),
     }
 }
 
@@ -172,7 +157,7 @@ fn service(entry: &Entry) -> Finding {
     match (entry.program)() {
         Ok(program) => Finding::new(State::Good, format!("{name}: {}", program.display())),
         Err(failure) => {
-            let why = format!("{name} is unavailable (needed only for its strategies)");
+            let why = text!("doctor-service-missing", name);
             Finding::new(State::MissingOptional, format!("{why}: {failure}"))
         }
     }

@@ -5,11 +5,12 @@ use std::io::{ErrorKind, Write as _};
 
 use anyhow::Context as _;
 use results::text::escape::shell;
+use results::text::message::text;
 
 use crate::cli::arguments::InitArgs;
 use crate::cli::usage::Misuse;
 use crate::exit::Exit;
-use crate::os::terminal::note;
+use crate::os::terminal::tell;
 use crate::scenario::builtin;
 
 /// The default starter scenario, which documents every key in comments.
@@ -28,7 +29,7 @@ pub fn run(args: &InitArgs, quiet: bool) -> anyhow::Result<Exit> {
     };
     file.write_all(text.as_bytes()).with_context(|| format!("could not write {path}"))?;
     if !quiet {
-        note(&format!("wrote {path}; try: lockbench plan {path}\n"));
+        tell(&text!("init-wrote", path));
     }
     Ok(Exit::Pass)
 }

@@ -3,6 +3,7 @@
 
 use anyhow::{Result, ensure};
 use async_trait::async_trait;
+use results::text::message::text;
 use strategies::clock::Moment;
 
 use crate::backends::backend::Backend;
@@ -71,7 +72,7 @@ impl Fault for ExpireSession {
             ended += backend.expire_sessions(process, &connections).await?;
         }
         self.breakpoint.lift(scene).await;
-        ensure!(ended > 0, "agent {number} had no session");
+        ensure!(ended > 0, text!("fault-no-session", count = number));
         Ok(Some(format!(
             "{ended} sessions of agent {number} were terminated and no longer exist on any server"
         )))

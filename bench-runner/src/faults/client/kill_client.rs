@@ -2,6 +2,7 @@
 
 use anyhow::{Result, ensure};
 use async_trait::async_trait;
+use results::text::message::text;
 
 use crate::faults::breakpoint::Breakpoint;
 use crate::faults::fault::{Entry, Fault, Hit, Scene, Target};
@@ -55,7 +56,10 @@ impl Fault for KillClient {
         }
         let Some(how) = scene.agents.obituary(number)? else { return Ok(None) };
         let number = scene.agents.id(number);
-        ensure!(how.ends_with(KILLED), "agent {number} {how} independently of the fault");
+        ensure!(
+            how.ends_with(KILLED),
+            text!("fault-agent-ended-by-itself", count = number, what = how)
+        );
         Ok(Some(format!("agent {number} terminated: {how}")))
     }
 

@@ -2,6 +2,7 @@
 
 use anyhow::{Result, ensure};
 use async_trait::async_trait;
+use results::text::message::text;
 
 use crate::faults::breakpoint::Breakpoint;
 use crate::faults::fault::{Entry, Fault, Hit, Scene, Target};
@@ -48,7 +49,7 @@ impl Fault for PauseClient {
     }
 
     async fn lasted(&mut self, _: &mut Scene<'_>) -> Result<Option<String>> {
-        ensure!(self.breakpoint.has_come(), "the agent resumed before the fault ended");
+        ensure!(self.breakpoint.has_come(), text!("fault-agent-resumed"));
         Ok(None)
     }
 

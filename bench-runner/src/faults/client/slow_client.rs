@@ -7,6 +7,7 @@ use std::time::Duration;
 use anyhow::{Result, bail};
 use async_trait::async_trait;
 use nix::sys::signal::Signal;
+use results::text::message::text;
 use strategies::clock::Moment;
 use tokio::task::JoinSet;
 use tokio::time::sleep;
@@ -111,7 +112,11 @@ impl Fault for SlowClient {
         let intended =
             all.mul_f64(self.still.as_secs_f64() / (self.still + self.runs).as_secs_f64());
         if paused < intended / 4 {
-            bail!("paused for only {paused:?} of {all:?}");
+            bail!(text!(
+                "fault-paused-too-little",
+                paused = format_args!("{paused:?}"),
+                all = format_args!("{all:?}")
+            ));
         }
         Ok(Some(format!("paused for {paused:?} of {all:?}")))
     }

@@ -4,6 +4,7 @@
 use std::collections::BTreeSet;
 
 use anyhow::{Result, ensure};
+use results::text::message::text;
 
 use crate::faults::fault::Scene;
 use crate::network::address::port;
@@ -101,12 +102,15 @@ pub(super) fn check_no_bypass(scene: &mut Scene<'_>) -> Result<()> {
         for (port, _) in connections.into_iter().flatten() {
             ensure!(
                 port == 0 || !forbidden.contains(&port),
-                "{who} bypassed its proxy to port {port}"
+                text!("fault-proxy-bypassed", what = who, count = port)
             );
         }
         Ok(())
     };
-    scene.agents.processes().try_for_each(|it| check("an agent", Some(it), &from_agents))?;
+    scene
+        .agents
+        .processes()
+        .try_for_each(|it| check(&text!("fault-an-agent"), Some(it), &from_agents))?;
     scene.plan.servers.iter().try_for_each(|name| {
         check(name, Process::now(scene.testbed.pid_of(name)?), &between_servers)
     })

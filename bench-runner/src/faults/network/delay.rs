@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use anyhow::{Result, bail};
 use async_trait::async_trait;
+use results::text::message::text;
 use strategies::clock::Moment;
 
 use crate::faults::fault::{Entry, Fault, FaultOption, Hit, Scene, Takes, Target, WHICH};
@@ -120,12 +121,12 @@ impl Fault for Delay {
             let (since, answer) = link.echo.outcome();
             evidence = Some(match answer {
                 Some(Answer::Heard(after)) if after < self.by => {
-                    bail!("a PING returned after only {after:?}")
+                    bail!(text!("fault-ping-too-fast", after = format_args!("{after:?}")))
                 }
                 Some(Answer::Heard(after)) => {
                     format!("a PING (normally {usual:?}) took {after:?}")
                 }
-                Some(Answer::Broken) => bail!("the PING connection was lost"),
+                Some(Answer::Broken) => bail!(text!("fault-ping-connection-lost")),
                 None => format!("a PING (normally {usual:?}) was still pending after {since:?}"),
             });
         }

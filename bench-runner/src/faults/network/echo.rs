@@ -4,6 +4,7 @@
 use std::time::Duration;
 
 use anyhow::{Context, Result, anyhow};
+use results::text::message::text;
 use strategies::clock::Moment;
 use strategies::strategy::ServerAddress;
 use tokio::task::JoinSet;
@@ -51,7 +52,7 @@ impl Echo {
     /// Whether the connection is open, so that a PING can be sent. Fails if it could not be opened.
     pub fn ready(&mut self) -> Result<bool> {
         if let Some(opened) = self.connecting.try_join_next() {
-            self.line = Some(opened.context("the controller's own connection")??);
+            self.line = Some(opened.with_context(|| text!("fault-own-connection"))??);
         }
         Ok(self.line.is_some())
     }
@@ -86,7 +87,7 @@ impl ProbeConnection {
         let mut pinger = Pinger::open(catalog::ping, address).await?;
         match timeout(PATIENCE, ping(&mut pinger, Moment::now())).await {
             Ok(Answer::Heard(usual)) => Ok(Self { pinger: Some(pinger), usual }),
-            Ok(Answer::Broken) | Err(_) => Err(anyhow!("no answer")),
+            Ok(Answer::Broken) | Err(_) => Err(anyhow!(text!("fault-no-answer"))),
         }
     }
 }

@@ -7,6 +7,7 @@ use anyhow::{Context as _, Result, ensure};
 use async_trait::async_trait;
 use itertools::Itertools as _;
 use results::history::injection::{Cut, Injection};
+use results::text::message::text;
 use strategies::clock::Moment;
 use tokio::time::timeout;
 
@@ -172,7 +173,7 @@ impl Isolation {
 impl Fault for IsolateLeader {
     async fn inject(&mut self, _: &mut Scene<'_>) -> Result<Hit> {
         (self.armed, self.isolation) = (false, None);
-        Ok(Hit { target: "the leader".to_owned(), workers: None })
+        Ok(Hit { target: text!("fault-target-leader"), workers: None })
     }
 
     /// Long enough for several elections: sentinels retry a split vote only after twelve seconds.
@@ -217,7 +218,7 @@ impl Fault for IsolateLeader {
         else {
             return Ok(None);
         };
-        ensure!(Some(links.state(scene).await?.1) == *forwarded, "data crossed the cut");
+        ensure!(Some(links.state(scene).await?.1) == *forwarded, text!("fault-cut-crossed"));
         check_no_bypass(scene)?;
         let sealed =
             format!("{} links forwarded nothing, and none was bypassed", links.all().count());
@@ -225,8 +226,8 @@ impl Fault for IsolateLeader {
         let (backend, node) = scene.testbed.node(&servers[0])?;
         let leaked = timeout(PATIENCE, backend.has_marker(&node, marker))
             .await
-            .context("the old leader did not answer")??;
-        ensure!(!leaked, "{} received a write of {name} during the cut", servers[0]);
+            .with_context(|| text!("fault-old-leader-silent"))??;
+        ensure!(!leaked, text!("fault-write-leaked", server = servers[0], name));
         let after = since.since(*began).as_millis();
         Ok(Some(format!(
             "{sealed}; {name} led after {after} ms and committed a write that the old leader did not serve"

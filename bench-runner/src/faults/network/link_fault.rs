@@ -7,6 +7,7 @@
 use std::time::Duration;
 
 use anyhow::{Context, Result, bail};
+use results::text::message::text;
 use strategies::clock::Moment;
 use tokio::time::timeout;
 
@@ -141,11 +142,11 @@ impl LinkFault {
         let servers = &self.servers;
         match agent {
             Some(agent) => Hit {
-                target: format!("link of agent {} to {servers}", scene.agents.id(agent)),
+                target: text!("fault-target-link", count = scene.agents.id(agent), servers),
                 ..Hit::agent(scene.agents, agent)
             },
             None if self.one => Hit::pending(),
-            None => Hit { target: format!("all links to {servers}"), workers: None },
+            None => Hit { target: text!("fault-target-all-links", servers), workers: None },
         }
     }
 
@@ -199,7 +200,7 @@ impl LinkFault {
         }
         for link in &mut self.links {
             let ready = link.echo.ready();
-            if !ready.with_context(|| format!("{} was already down before the fault", link.id))? {
+            if !ready.with_context(|| text!("fault-link-already-down", what = link.id))? {
                 return Ok(false);
             }
         }
@@ -258,7 +259,7 @@ impl LinkFault {
             if answers(through.server(), SERVER_TIMEOUT).await
                 && !answers(through.address(), PATIENCE).await
             {
-                bail!("{} no longer responds, although its server does", link.id);
+                bail!(text!("fault-link-silent", what = link.id));
             }
         }
         Ok(())

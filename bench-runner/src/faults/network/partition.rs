@@ -2,6 +2,7 @@
 
 use anyhow::{Result, bail};
 use async_trait::async_trait;
+use results::text::message::text;
 use results::text::quantity::quantity;
 use strategies::clock::Moment;
 
@@ -138,7 +139,7 @@ impl Fault for Partition {
             let (since, answer) = link.echo.outcome();
             match answer {
                 Some(Answer::Heard(after)) => {
-                    bail!("a PING returned after {after:?} during the partition")
+                    bail!(text!("fault-ping-crossed", after = format_args!("{after:?}")))
                 }
                 Some(Answer::Broken) => {
                     evidence = Some(format!("a PING (normally {usual:?}) failed"));

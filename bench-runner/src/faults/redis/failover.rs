@@ -5,6 +5,7 @@ use std::time::Duration;
 use anyhow::{Result, bail};
 use async_trait::async_trait;
 use results::history::injection::Injection;
+use results::text::message::text;
 use strategies::clock::Moment;
 
 use crate::backends::own_server::OwnServer;
@@ -195,7 +196,7 @@ impl Failover {
         let lost = written.saturating_sub(replicated.heard().await?);
         self.stage = Stage::Killed { lost };
         if lost == 0 && !self.is_healthy() {
-            bail!("the replicas were fully caught up when the master died");
+            bail!(text!("fault-replicas-caught-up"));
         }
         if !replicated.heals_itself() {
             replicated.promote().await?;
@@ -209,7 +210,7 @@ impl Fault for Failover {
     async fn inject(&mut self, _: &mut Scene<'_>) -> Result<Hit> {
         (self.died, self.promoted_at) = (None, None);
         self.stage = Stage::Settling;
-        Ok(Hit { target: "the master".to_owned(), workers: None })
+        Ok(Hit { target: text!("fault-target-master"), workers: None })
     }
 
     fn patience(&self) -> Duration {

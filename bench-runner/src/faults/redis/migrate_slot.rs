@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use anyhow::Result;
 use async_trait::async_trait;
+use results::text::message::text;
 use strategies::clock::Moment;
 use strategies::redis::client::slot::slot_of;
 
@@ -55,7 +56,7 @@ impl MigrateSlot {
 #[async_trait(?Send)]
 impl Fault for MigrateSlot {
     async fn inject(&mut self, _: &mut Scene<'_>) -> Result<Hit> {
-        Ok(Hit { target: "the slot of a held lock".to_owned(), workers: None })
+        Ok(Hit { target: text!("fault-target-slot"), workers: None })
     }
 
     fn patience(&self) -> Duration {

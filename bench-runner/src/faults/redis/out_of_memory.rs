@@ -2,6 +2,7 @@
 
 use anyhow::{Result, bail};
 use async_trait::async_trait;
+use results::text::message::text;
 
 use crate::backends::redis::memory::Memory;
 use crate::faults::fault::{Entry, Fault, Hit, Scene, Target};
@@ -52,7 +53,7 @@ impl Fault for OutOfMemory {
     async fn lasted(&mut self, scene: &mut Scene<'_>) -> Result<Option<String>> {
         let redis = scene.testbed.victim()?;
         if redis.takes_a_key().await? {
-            bail!("the server accepted a SET during the fault");
+            bail!(text!("fault-set-accepted"));
         }
         let before = self.before.as_ref().map_or(0, |(_, refused)| *refused);
         let refused = redis.refused_for_memory().await?.saturating_sub(before);
@@ -64,7 +65,7 @@ impl Fault for OutOfMemory {
         let redis = scene.testbed.victim()?;
         redis.set_memory(&memory).await?;
         if !redis.takes_a_key().await? {
-            bail!("the server still rejects a SET with OOM");
+            bail!(text!("fault-set-still-rejected"));
         }
         Ok(())
     }

@@ -5,6 +5,7 @@ use std::time::Duration;
 use anyhow::{Result, bail};
 use async_trait::async_trait;
 use results::history::injection::Injection;
+use results::text::message::text;
 use strategies::clock::Moment;
 
 use crate::faults::fault::{Entry, Fault, Hit, Scene, Target};
@@ -53,7 +54,7 @@ impl PartitionServers {
 #[async_trait(?Send)]
 impl Fault for PartitionServers {
     async fn inject(&mut self, _: &mut Scene<'_>) -> Result<Hit> {
-        Ok(Hit { target: "links of the master to its replicas".to_owned(), workers: None })
+        Ok(Hit { target: text!("fault-target-replication"), workers: None })
     }
 
     fn patience(&self) -> Duration {
@@ -80,7 +81,7 @@ impl Fault for PartitionServers {
 
     async fn lasted(&mut self, scene: &mut Scene<'_>) -> Result<Option<String>> {
         match scene.replicated()?.0.unreplicated().await? {
-            0 => bail!("a replica caught up before the fault ended"),
+            0 => bail!(text!("fault-replica-caught-up")),
             bytes => Ok(Some(format!("{bytes} bytes at the end"))),
         }
     }

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use anyhow::{Context, Result};
 use async_trait::async_trait;
+use results::text::message::text;
 use results::text::quantity::quantity;
 use strategies::clock::Moment;
 
@@ -52,7 +53,7 @@ impl SplitBrain {
         let (name, pid) = (master.server.name.clone(), master.process.pid());
         self.began = Some(Moment::now());
         let stopped = scene.testbed.make_stand_still(pid).await;
-        self.stopped = Some(stopped.with_context(|| format!("could not pause {name}"))?);
+        self.stopped = Some(stopped.with_context(|| text!("fault-cannot-pause", name))?);
         Ok(())
     }
 
@@ -60,7 +61,7 @@ impl SplitBrain {
     async fn resume_master(&mut self, scene: &mut Scene<'_>) -> Result<()> {
         if let Some(process) = self.stopped.take() {
             let resumed = scene.testbed.let_go_on(process).await;
-            resumed.context("could not resume the master")?;
+            resumed.with_context(|| text!("fault-cannot-resume-master"))?;
         }
         Ok(())
     }
@@ -70,7 +71,7 @@ impl SplitBrain {
 impl Fault for SplitBrain {
     async fn inject(&mut self, _: &mut Scene<'_>) -> Result<Hit> {
         self.began = None;
-        Ok(Hit { target: "the master".to_owned(), workers: None })
+        Ok(Hit { target: text!("fault-target-master"), workers: None })
     }
 
     fn patience(&self) -> Duration {
@@ -104,7 +105,7 @@ impl Fault for SplitBrain {
             return Ok(None);
         }
         let new_master = replicated.master().server.name.clone();
-        let former = replicated.former().context("no replica was promoted")?;
+        let former = replicated.former().with_context(|| text!("audit-no-promotion"))?;
         let both = former.replication().await?.follows.is_none();
         self.split = Some(Moment::now());
         let left = former.server.break_connections(2).await?;

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use anyhow::Result;
 use async_trait::async_trait;
+use results::text::message::text;
 use strategies::strategy::BackendKind;
 
 use crate::faults::breakpoint::Breakpoint;
@@ -65,7 +66,7 @@ impl KillLeader {
 impl Fault for KillLeader {
     async fn inject(&mut self, scene: &mut Scene<'_>) -> Result<Hit> {
         self.breakpoint.arm(scene).await?;
-        Ok(Hit { target: "the leader".to_owned(), workers: None })
+        Ok(Hit { target: text!("fault-target-leader"), workers: None })
     }
 
     fn patience(&self) -> Duration {

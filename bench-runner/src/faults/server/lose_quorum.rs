@@ -3,6 +3,7 @@
 use anyhow::{Result, bail};
 use async_trait::async_trait;
 use results::history::injection::Injection;
+use results::text::message::text;
 use strategies::clock::Moment;
 
 use crate::faults::breakpoint::Breakpoint;
@@ -66,7 +67,7 @@ impl LoseQuorum {
 impl Fault for LoseQuorum {
     async fn inject(&mut self, scene: &mut Scene<'_>) -> Result<Hit> {
         self.breakpoint.arm(scene).await?;
-        Ok(Hit { target: "a majority".to_owned(), workers: None })
+        Ok(Hit { target: text!("fault-target-majority"), workers: None })
     }
 
     async fn proof(&mut self, scene: &mut Scene<'_>) -> Result<Option<String>> {
@@ -87,7 +88,7 @@ impl Fault for LoseQuorum {
     async fn lasted(&mut self, scene: &mut Scene<'_>) -> Result<Option<String>> {
         self.outage.lasts(scene.testbed)?;
         match self.serving(scene).await.first() {
-            Some(name) => bail!("{name} served requests during the fault"),
+            Some(name) => bail!(text!("fault-still-serving", name)),
             None => Ok(None),
         }
     }

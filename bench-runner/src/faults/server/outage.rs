@@ -1,6 +1,7 @@
 //! Tracks the managed servers that a fault killed, until they serve requests again.
 
 use anyhow::{Result, bail};
+use results::text::message::text;
 
 use crate::os::process::Process;
 use crate::testbed::Testbed;
@@ -32,7 +33,7 @@ impl Outage {
     pub fn lasts(&self, testbed: &mut Testbed) -> Result<()> {
         for name in &self.down {
             if testbed.pid_of(name).ok().and_then(Process::now).is_some() {
-                bail!("{name} was restarted unexpectedly");
+                bail!(text!("fault-restarted-unexpectedly", name));
             }
         }
         Ok(())
@@ -54,7 +55,7 @@ impl Outage {
         while let Some(name) = self.restarting.last() {
             let (server, link) = testbed.own(name)?;
             if let Some(how) = link.status(server.pid()).await? {
-                bail!("{name} {how} on restart");
+                bail!(text!("fault-ended-on-restart", name, what = how));
             }
             if !server.serves().await {
                 return Ok(false);

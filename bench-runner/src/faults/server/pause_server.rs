@@ -2,6 +2,7 @@
 
 use anyhow::{Context, Result, ensure};
 use async_trait::async_trait;
+use results::text::message::text;
 
 use crate::faults::fault::{Entry, Fault, Hit, NODES, Scene, Target, WHICH};
 use crate::os::process::Process;
@@ -42,7 +43,7 @@ impl Fault for PauseServer {
         for name in &names {
             let pid = scene.testbed.pid_of(name)?;
             let stopped = scene.testbed.make_stand_still(pid).await;
-            let process = stopped.with_context(|| format!("could not pause {name}"))?;
+            let process = stopped.with_context(|| text!("fault-cannot-pause", name))?;
             self.stopped.push((name.clone(), process));
         }
         Ok(Hit::servers(&names))
@@ -60,7 +61,7 @@ impl Fault for PauseServer {
 
     async fn lasted(&mut self, _: &mut Scene<'_>) -> Result<Option<String>> {
         for (name, process) in &self.stopped {
-            ensure!(process.stands_still(), "{name} resumed before the fault ended");
+            ensure!(process.stands_still(), text!("fault-server-resumed", name));
         }
         Ok(None)
     }
@@ -68,7 +69,7 @@ impl Fault for PauseServer {
     async fn heal(&mut self, scene: &mut Scene<'_>) -> Result<()> {
         while let Some((name, process)) = self.stopped.pop() {
             let resumed = scene.testbed.let_go_on(process).await;
-            resumed.with_context(|| format!("could not resume {name}"))?;
+            resumed.with_context(|| text!("fault-cannot-resume", name))?;
         }
         Ok(())
     }

@@ -3,6 +3,7 @@
 
 use std::time::Duration;
 
+use results::text::message::text;
 use serde_json::{Value, json};
 use strategies::strategy::{self, BackendKind, Role, Strategy};
 use workloads::workload::{self, Workload};
@@ -186,15 +187,14 @@ fn short_lease(
     if entry.role != Role::Lock || lock.renewed || lock.lease > work {
         return None;
     }
-    let compared = if lock.lease < work { "shorter" } else { "no longer" };
-    let words = format!(
-        "a fixed lease of {} is {compared} than the work of {} in {}",
-        show(lock.lease),
-        show(work),
-        workload.name
-    );
+    let (is_shorter, lease, work) = (lock.lease < work, show(lock.lease), show(work));
+    let words = if is_shorter {
+        text!("plan-lease-shorter", lease, work, workload = workload.name)
+    } else {
+        text!("plan-lease-no-longer", lease, work, workload = workload.name)
+    };
     if asked.allow_short_lease == Some(true) {
-        return Some(format!("{}: {words}, as the scenario allows", entry.name));
+        return Some(text!("plan-short-lease-allowed", name = entry.name, what = words));
     }
     errors.push(
         ValidationError::at(place(asked.lease.as_ref().map(|lease| lease.place), workload), words)

@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use anyhow::Result;
 use results::capacity::{Lease, Settings, Shape, WORKERS_MAX};
 use results::gate::Gate;
-use results::text::quantity::quantity;
+use results::text::message::text;
 use serde_json::json;
 use workloads::workload::Pick;
 
@@ -26,10 +26,7 @@ pub(crate) fn convert(plan: &mut Plan, mut settings: Settings) -> Result<()> {
     let (cells, faulted): (Vec<_>, Vec<_>) =
         plan.cells.drain(..).partition(|cell| cell.faults.is_empty());
     if !faulted.is_empty() {
-        plan.warnings.push(format!(
-            "capacity is measured without faults: skipped {}",
-            quantity(faulted.len(), "cell")
-        ));
+        plan.warnings.push(text!("plan-capacity-without-faults", count = faulted.len()));
     }
     let mut ids = BTreeSet::new();
     settings.cells.clear();
@@ -41,8 +38,7 @@ pub(crate) fn convert(plan: &mut Plan, mut settings: Settings) -> Result<()> {
         let resolved = cell.resolve().map_err(|failure| failure.error)?;
         if resolved.workload.lapses() {
             cell.head.applicable = false;
-            cell.head.reason =
-                Some("the lease sets the rate of this workload, so it has no capacity".into());
+            cell.head.reason = Some(text!("skipped-no-capacity"));
         }
         if cell.head.applicable {
             let shape = shape(plan, resolved, settings.target);
@@ -66,8 +62,7 @@ pub(crate) fn convert(plan: &mut Plan, mut settings: Settings) -> Result<()> {
         {
             plan.gates.push(rule);
         } else {
-            plan.warnings
-                .push(format!("skipped a gate that does not apply to a capacity search: {rule}"));
+            plan.warnings.push(text!("plan-capacity-skipped-gate", rule));
         }
     }
     (plan.trials, plan.repeat) = (1, None);

@@ -7,6 +7,7 @@ use std::time::Duration;
 use anyhow::{Context, anyhow};
 use results::capacity::{NextProbe, Settings, next_trial};
 use results::run::capacity::{ProbeSpec, Stage};
+use results::text::message::text;
 use serde_json::Value;
 
 use crate::failure::Failure;
@@ -37,10 +38,10 @@ pub(crate) fn next(
         let work = cell.resolve()?.workload.work();
         let cell = with_load(cell, probe, option)?;
         if !allows(plan, &cell) {
-            return Err(Failure::usage(anyhow!(
-                "a probe of {} would exceed a ceiling",
-                cell.head.id
-            )));
+            return Err(Failure::usage(anyhow!(text!(
+                "stopped-probe-above-ceiling",
+                cell = cell.head.id
+            ))));
         }
         let unit = (settings.probe_us / 1e6).max(10.0 * work.as_secs_f64());
         // At a low rate, measure up to four times as long, to collect the samples that the

@@ -17,6 +17,7 @@ use itertools::Itertools as _;
 use results::audit::message::{Code, Message};
 use results::audit::{EXPLORE, Finding, Outcome};
 use results::text::escape::{plain, shell};
+use results::text::message::text;
 use strategies::clock::Moment;
 
 use crate::audit::settings::{Exploration, Settings};
@@ -55,7 +56,12 @@ pub(super) async fn run(audit: &mut Trials<'_>, ledger: &mut Ledger<'_>) -> Resu
         runner.end().await;
         let lock = cell.head.strategy_label();
         ledger.warn(
-            search.troubles.iter().take(3).map(|it| format!("exploring {lock}, {it}")).collect(),
+            search
+                .troubles
+                .iter()
+                .take(3)
+                .map(|it| text!("explore-trouble", lock, what = it))
+                .collect(),
         );
         if search.schedules > 0 {
             let exec = plan.executes().is_some();

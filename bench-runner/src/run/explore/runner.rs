@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use anyhow::{Context as _, anyhow};
 use results::check::trial_result::TrialResult;
+use results::text::message::text;
 use strategies::clock::Moment;
 
 use crate::exit::Exit;
@@ -90,10 +91,11 @@ impl<'a, 'b> Runner<'a, 'b> {
             fs::remove_dir_all(&folder)
                 .with_context(|| format!("could not remove {}", folder.display()))?;
         }
-        match hopeless.or_else(|| signals.exit().map(|_| "interrupted".to_owned())) {
-            Some(why) => {
-                Err(Failure { exit: Exit::Partial, error: anyhow!("stopped exploring: {why}") })
-            }
+        match hopeless.or_else(|| signals.exit().map(|_| text!("partial-interrupted"))) {
+            Some(why) => Err(Failure {
+                exit: Exit::Partial,
+                error: anyhow!(text!("stopped-exploring", why)),
+            }),
             None => Ok(checked.result),
         }
     }

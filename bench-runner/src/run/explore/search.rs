@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use itertools::Itertools as _;
 use results::check::trial_result::TrialResult;
+use results::text::message::text;
 use strategies::clock::Moment;
 
 use crate::failure::Failure;
@@ -68,7 +69,8 @@ impl Search {
         let (mut generator, deadline) = (Generator::new(space, seed), Moment::now() + time);
         while self.schedules == 0 || Moment::now() < deadline {
             let candidate = generator.draw();
-            let result = run(&candidate, 1, &format!("schedule {}", self.schedules + 1)).await?;
+            let result =
+                run(&candidate, 1, &text!("explore-schedule", count = self.schedules + 1)).await?;
             self.count(&result);
             let shown = |it: &&Symptom| it.counts_for(space, &candidate) && it.is_in(&result);
             for group in GROUPS {
@@ -102,7 +104,10 @@ impl Search {
         let injections = result.figures.injections.unwrap_or_default();
         self.proved += injections.proved;
         match result.partial.as_ref().or(result.imbalance.as_ref()) {
-            Some(why) => self.troubles.push(format!("schedule {}: {why}", self.schedules)),
+            Some(why) => {
+                let schedule = text!("explore-schedule", count = self.schedules);
+                self.troubles.push(format!("{schedule}: {why}"));
+            }
             None => self.hit += injections.hit,
         }
     }
@@ -116,16 +121,16 @@ impl Search {
         run: &mut impl Run,
     ) -> Result<(), Failure> {
         let (schedule, injections) = (self.schedules, failing.injections.len());
-        let candidate = failing.clone();
+        let (candidate, label) = (failing.clone(), text!("explore-confirming", count = schedule));
         let defect = Defect { symptom, schedule, injections, candidate, runs: 0, failed: 0 };
         for _ in (0..CONFIRMATIONS).filter(|_| symptom.is_timed()) {
-            if !defect.is_in(failing, 1, "confirming", run).await? {
+            if !defect.is_in(failing, 1, &label, run).await? {
                 return Ok(());
             }
         }
         let index = self.all.len();
         self.all.push(defect);
-        if symptom.is_timed() || self.all[index].is_in(failing, 1, "confirming", run).await? {
+        if symptom.is_timed() || self.all[index].is_in(failing, 1, &label, run).await? {
             self.all[index].reduce(run).await?;
         }
         Ok(())
@@ -136,14 +141,16 @@ impl Defect {
     /// Finds the smallest schedule that shows the defect, and measures how often it does.
     async fn reduce(&mut self, run: &mut impl Run) -> Result<(), Failure> {
         let (failing, deadline) = (self.candidate.clone(), Moment::now() + REDUCTION);
+        let label = text!("explore-reducing", count = self.schedule);
         for candidate in smaller(&failing).take_while(|_| Moment::now() < deadline) {
-            if self.is_in(&candidate, 1, "reducing", run).await? {
+            if self.is_in(&candidate, 1, &label, run).await? {
                 self.candidate = candidate;
                 break;
             }
         }
+        let label = text!("explore-repeating", count = self.schedule);
         for trial in 1..=RUNS {
-            self.failed += u32::from(self.is_in(&self.candidate, trial, "repeating", run).await?);
+            self.failed += u32::from(self.is_in(&self.candidate, trial, &label, run).await?);
             self.runs += 1;
         }
         Ok(())
@@ -153,10 +160,10 @@ impl Defect {
         &self,
         candidate: &Candidate,
         trial: u32,
-        doing: &str,
+        label: &str,
         run: &mut impl Run,
     ) -> Result<bool, Failure> {
-        let result = run(candidate, trial, &format!("{doing} schedule {}", self.schedule)).await?;
+        let result = run(candidate, trial, label).await?;
         Ok(self.symptom.is_in(&result))
     }
 }

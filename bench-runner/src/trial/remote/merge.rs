@@ -7,6 +7,7 @@ use itertools::Itertools;
 use results::history::injection::Injection;
 use results::hosts::{ClockMap, RemoteHost};
 use results::stats::intervals::union;
+use results::text::message::text;
 
 use crate::agent::load::schedule::due_in_window;
 use crate::agent::process::AgentEnd;
@@ -29,7 +30,7 @@ pub(super) fn merge(
         (BTreeMap::<_, Vec<_>>::new(), Vec::new(), Vec::new());
     for (index, (mut host, report)) in (0..).zip(hosts) {
         host.lost = report.as_ref().err().map(|error| format!("{error:#}"));
-        let named = |text: String| format!("host {}: {text}", host.name);
+        let named = |text: String| text!("host-says", name = host.name, what = text);
         if let Ok(report) = report {
             let clock = host.clock();
             let killed = report.ends.iter().all(|it| it.facts.obituary.is_some());
@@ -54,7 +55,7 @@ pub(super) fn merge(
             digests.extend(report.digests);
             watched.troubles.extend(report.warnings.into_iter().map(named));
             let late = (report.late_ns > 0)
-                .then(|| format!("it started {} ms late", report.late_ns.div_ceil(1_000_000)));
+                .then(|| text!("host-started-late", count = report.late_ns.div_ceil(1_000_000)));
             watched.troubles.extend(late.map(named));
             all.anomaly = all.anomaly.take().or(report.host.anomaly.map(named));
             harm.broken = harm.broken.take().or(report.broken.map(named));
@@ -105,17 +106,17 @@ fn converted(mut injection: Injection, clock: &ClockMap, host: &str) -> Injectio
         *time = clock.convert(*time);
     }
     if injection.workers.is_some() {
-        injection.target = format!("{} on host {host}", injection.target);
+        injection.target = text!("fault-target-on-host", what = injection.target, host);
     }
-    injection.unproved = injection.unproved.map(|why| format!("host {host}: {why}"));
+    injection.unproved = injection.unproved.map(|why| text!("host-says", name = host, what = why));
     injection
 }
 
 /// Merges two hosts' records of the same fault injection. It spans from the earlier start to the
 /// later end, and its effect counts as confirmed only if both hosts confirmed it.
 fn merge_injections(one: Injection, other: Injection) -> Injection {
-    let partly = (one.missed.is_some() != other.missed.is_some())
-        .then(|| "not every host injected it in time".to_owned());
+    let partly =
+        (one.missed.is_some() != other.missed.is_some()).then(|| text!("fault-missed-by-a-host"));
     Injection {
         planned: one.planned.min(other.planned),
         begun: one.begun.into_iter().chain(other.begun).min(),

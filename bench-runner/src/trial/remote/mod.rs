@@ -13,6 +13,7 @@ use anyhow::{Context as _, Result, anyhow};
 use futures_util::future::join_all;
 use itertools::Itertools;
 use results::hosts::RemoteHost;
+use results::text::message::text;
 use strategies::clock::Moment;
 use tokio::sync::Semaphore;
 
@@ -155,7 +156,7 @@ async fn prepare(
             assignments,
             place: (index, count),
         };
-        let named = |text: &String| format!("host {}: {text}", share.facts.name);
+        let named = |text: &String| text!("host-says", name = share.facts.name, what = text);
         let (exit, error) = match share.link.order(Command::Prepare(order.into())).await {
             Ok(Prepared::Ready(warnings)) => return Ok(warnings.iter().map(named).collect()),
             Ok(Prepared::Stopped(why)) => (Exit::Partial, anyhow!("{}", named(&why))),
@@ -167,7 +168,7 @@ async fn prepare(
     }));
     let ready: Vec<Result<Vec<String>, Failure>> = tokio::select! {
         ready = ready => ready,
-        exit = view.signals.stop() => return Err(Failure { exit, error: anyhow!("interrupted before the hosts were ready") }),
+        exit = view.signals.stop() => return Err(Failure { exit, error: anyhow!(text!("host-interrupted")) }),
     };
     view.display.warn_once(ready.into_iter().flatten_ok().try_collect()?);
     Ok(())
@@ -198,7 +199,7 @@ impl<'a> Share<'a> {
         };
         let name = link.identity.name.clone();
         let facts = RemoteHost {
-            lost: Some(format!("the results of host {name} were not collected")),
+            lost: Some(text!("host-results-missing", name)),
             name,
             agents: assignments.iter().map(|it| it.agent).collect(),
             workers: assignments.iter().flat_map(ranges).collect(),
@@ -220,7 +221,7 @@ impl<'a> Share<'a> {
                 .await;
             copied
                 .inspect_err(|_| drop(fs::remove_file(&path)))
-                .with_context(|| format!("could not download {name}"))?;
+                .with_context(|| text!("host-download-failed", name))?;
         }
         Ok(())
     }

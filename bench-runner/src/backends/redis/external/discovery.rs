@@ -5,6 +5,7 @@ use std::ops::RangeInclusive;
 
 use futures_util::stream::{FuturesUnordered, StreamExt};
 use redis::Value;
+use results::text::message::text;
 use strategies::redis::client::slot::{SLOTS, read_slots};
 use strategies::strategy::ServerAddress;
 
@@ -61,13 +62,8 @@ async fn of_sentinel(sentinel: Candidate<'_>, name: &str) -> Result<Masters, Fai
         Ok(Some((host, port))) => {
             return Ok([(format!("{host}:{port}"), Vec::from([0..=SLOTS - 1]))].into());
         }
-        Ok(None) => format!(
-            "it monitors no master named `{name}`; set `master` to a name from SENTINEL MASTERS"
-        )
-        .into(),
-        Err(error) if error.code() == Some("ERR") => {
-            "the server is not a sentinel; use a sentinel's port, usually 26379".into()
-        }
+        Ok(None) => text!("redis-unknown-master", name).into(),
+        Err(error) if error.code() == Some("ERR") => text!("redis-not-sentinel").into(),
         Err(error) => sentinel.answer(&error),
     }))
 }
@@ -76,28 +72,21 @@ async fn of_cluster(node: Candidate<'_>) -> Result<Masters, Failure> {
     let reply =
         ask::<Value>(&mut node.connect().await?, &["CLUSTER", "SLOTS"]).await.map_err(|error| {
             match error.code() {
-                Some("ERR") => node
-                    .refuse("the server is not a Cluster node; give its address as backends.redis"),
+                Some("ERR") => node.refuse(text!("redis-not-cluster")),
                 _ => node.refuse(node.answer(&error)),
             }
         })?;
     let mut masters = Masters::new();
     for (slots, host) in read_slots(&reply).unwrap_or_default() {
         if host.starts_with("?:") {
-            return Err(node.refuse(
-                "a master announces no host name; set its cluster-announce-hostname, or change \
-                 cluster-preferred-endpoint-type",
-            ));
+            return Err(node.refuse(text!("redis-no-host-name")));
         }
         masters.entry(node.address.resolve(&host)).or_default().push(slots);
     }
     if masters.values().flatten().map(ExactSizeIterator::len).sum::<usize>() < SLOTS.into()
         || masters.values().flatten().any(|it| it.is_empty() || *it.end() >= SLOTS)
     {
-        return Err(node.refuse(
-            "not every slot has a master with a known address; \
-             check the Cluster with `redis-cli --cluster check`",
-        ));
+        return Err(node.refuse(text!("redis-slots-uncovered")));
     }
     Ok(masters)
 }

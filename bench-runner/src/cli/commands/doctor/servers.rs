@@ -6,13 +6,16 @@ use std::path::Path;
 
 use anyhow::{Context, Result};
 use itertools::Itertools;
+use results::text::message::text;
 use tokio::runtime::Builder;
 
 use crate::backends::catalog;
 use crate::backends::provider::{Provision, Setup};
 use crate::ceilings;
+use crate::cli::commands::doctor::{State, line};
 use crate::cli::usage::read;
 use crate::exit::Exit;
+use crate::os::language::lang;
 use crate::os::terminal::print;
 use crate::plan::Plan;
 use crate::run::distribute::distribute;
@@ -36,7 +39,9 @@ pub(crate) fn run(path: &Path, hosts: Option<u32>) -> Result<Exit> {
 
 /// Prints a line for each server, and returns whether all are usable.
 async fn check(variant: &str, plan: &Plan) -> Result<bool> {
-    let line = |mark: &str, text: &str| print(&format!("{mark:7}  {variant}{}\n", printable(text)));
+    let report = |state, text: &str| {
+        print(&line(state, &format!("{variant}{}", printable(&lang().show(text)))))
+    };
     let (program, logs) = (std::env::current_exe()?, tempfile::tempdir()?);
     let prefix = format!("{}:doctor-{}", plan.prefix, strategies::clock::Moment::now().0);
     let setup = Setup {
@@ -49,13 +54,7 @@ async fn check(variant: &str, plan: &Plan) -> Result<bool> {
     let (mut supervisor, mut usable) = (SupervisorLink::start(&program).await?, true);
     for (kind, spec) in plan.backends.specs() {
         if plan.backends.custom.contains_key(&kind) {
-            line(
-                "skipped",
-                &format!(
-                    "{}: only a run with --allow-exec uses its `binary` or `config`",
-                    kind.backend_name()
-                ),
-            )?;
+            report(State::Skipped, &text!("doctor-custom-server", name = kind.backend_name()))?;
             continue;
         }
         let cx = Provision {
@@ -68,22 +67,23 @@ async fn check(variant: &str, plan: &Plan) -> Result<bool> {
         match catalog::provider(kind).context("not in this build")?.open(&spec, cx).await {
             Ok(backend) => {
                 for (name, info) in backend.infos() {
-                    let place = info
-                        .address
-                        .map_or_else(|| "(managed)".to_owned(), |it| format!("at {it}"));
-                    line(
-                        "ok",
+                    let place = info.address.map_or_else(
+                        || lang().pick("(managed)", "(托管)").to_owned(),
+                        |it| format!("{} {it}", lang().pick("at", "位于")),
+                    );
+                    report(
+                        State::Good,
                         &format!(
                             "{name}: {}",
                             [info.product, info.version, Some(place)].iter().flatten().join(" ")
                         ),
                     )?;
-                    info.warnings.iter().try_for_each(|it| line("warning", it))?;
+                    info.warnings.iter().try_for_each(|it| report(State::Warning, it))?;
                 }
             }
             Err(failure) => {
                 usable = false;
-                line("failed", &failure.to_string())?;
+                report(State::Failed, &failure.to_string())?;
             }
         }
     }

@@ -1,0 +1,111 @@
+//! The `text!` calls and the English messages agree. `results` tests the translations.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use regex::Regex;
+
+use super::tree::{File, expect_none, files};
+
+const FOLDER: &str = "results/messages/en/";
+
+/// Marks a message whose English text is also written in the code.
+const LITERAL: &str = "# Also a literal in the code.\n";
+
+/// A string, with its escapes.
+const STRING: &str = r#"(?s)"(?:\\.|[^"\\])*""#;
+
+struct Message<'a> {
+    path: &'a str,
+    text: &'a str,
+    is_literal: bool,
+}
+
+fn messages(files: &[File]) -> BTreeMap<&str, Message<'_>> {
+    let entry =
+        Regex::new(&format!(r"(?m)^({LITERAL})?([a-z][\w-]*) =(.*(?:\n[ }}].*)*)")).unwrap();
+    let mut all = BTreeMap::new();
+    for File { path, text } in files.iter().filter(|it| it.path.starts_with(FOLDER)) {
+        for found in entry.captures_iter(text) {
+            let [code, text] = [2, 3].map(|group| found.get(group).unwrap().as_str());
+            all.insert(code, Message { path, text, is_literal: found.get(1).is_some() });
+        }
+    }
+    all
+}
+
+/// The code and the names of the values of each `text!` call in `source`.
+fn calls(source: &str) -> Vec<(String, BTreeSet<String>)> {
+    if !source.contains("text!") {
+        return Vec::new();
+    }
+    let start = Regex::new(r#"\btext!\((?:[^";]+?,)?\s*"([\w-]+)""#).unwrap();
+    let token = Regex::new(&format!(r"{STRING}|'.'|,\s*(\w+)|[(\[{{}}\])]")).unwrap();
+    let call = |found: regex::Captures<'_>| {
+        let (mut depth, mut names) = (0, BTreeSet::new());
+        for token in token.captures_iter(&source[found.get(0).unwrap().end()..]) {
+            match &token[0] {
+                "(" | "[" | "{" => depth += 1,
+                ")" if depth == 0 => break,
+                ")" | "]" | "}" => depth -= 1,
+                _ if depth == 0 => names.extend(token.get(1).map(|it| it.as_str().to_owned())),
+                _ => {}
+            }
+        }
+        (found[1].to_owned(), names)
+    };
+    start.captures_iter(source).map(call).collect()
+}
+
+fn is_code(file: &File) -> bool {
+    // The documentation of the macro has examples.
+    file.has_extension(&["rs"]) && file.path != "results/src/text/message/mod.rs"
+}
+
+#[test]
+fn every_call_names_a_message_and_exactly_its_values() {
+    let (files, variable) = (files(), Regex::new(r"\$(\w+)").unwrap());
+    let (messages, mut problems) = (messages(&files), Vec::new());
+    for File { path, text } in files.iter().filter(|it| is_code(it)) {
+        for (code, given) in calls(text) {
+            let Some(message) = messages.get(&*code) else {
+                problems.push(format!("{path}: add the message `{code}` to {FOLDER}"));
+                continue;
+            };
+            let wanted = variable.captures_iter(message.text).map(|it| it[1].to_owned()).collect();
+            if given != wanted {
+                problems
+                    .push(format!("{path}: give `{code}` the values {wanted:?}, not {given:?}"));
+            }
+        }
+    }
+    expect_none(&problems);
+}
+
+#[test]
+fn every_message_is_used() {
+    let files = files();
+    let sources = || files.iter().filter(|it| is_code(it) && !it.is_test()).map(|it| &*it.text);
+    let called: BTreeSet<String> = sources().flat_map(calls).map(|it| it.0).collect();
+    let (continuation, all) = (Regex::new(r"\\\n\s*").unwrap(), sources().collect::<String>());
+    let all = continuation.replace_all(&all, "").replace("\\\"", "\"");
+    let syntax = Regex::new(r#"\{"."\}|\{ \$\w+ (\}|->)|\n *\*?\[\w+\]|\n *\}"#).unwrap();
+    let mut problems = Vec::new();
+    for (code, Message { path, text, is_literal }) in messages(&files) {
+        let longest = syntax.split(text).map(str::trim).max_by_key(|it| it.len()).unwrap();
+        if is_literal && !all.contains(longest) {
+            problems.push(format!("{path}: no source has {longest:?}; update `{code}` to match"));
+        } else if !is_literal && !called.contains(code) && !path.ends_with("/common.ftl") {
+            problems.push(format!("{path}: no `text!` call uses `{code}`; remove it"));
+        }
+    }
+    expect_none(&problems);
+}
+
+#[test]
+fn only_the_names_of_values_are_read_from_a_call() {
+    let source = r#"f(CALL(lang(), "a-b", one, two = g(x, ", y)"), three = CALL("c", four),), z)"#;
+    let names = |all: &[&str]| all.iter().map(|it| (*it).to_owned()).collect();
+    let expected = [("a-b", names(&["one", "two", "three"])), ("c", names(&["four"]))];
+    let found = calls(&source.replace("CALL", "text!"));
+    assert_eq!(found, expected.map(|(code, names)| (code.to_owned(), names)));
+}
