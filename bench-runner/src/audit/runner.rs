@@ -7,6 +7,7 @@ use futures_util::{StreamExt as _, stream};
 use itertools::Itertools as _;
 use results::audit::message::Code;
 use results::audit::{Finding, Outcome};
+use results::text::message::text;
 
 use crate::audit::checks;
 use crate::audit::checks::check::{Check, Phase};
@@ -42,7 +43,7 @@ pub(crate) async fn audit(
     let resolve = || cell.resolve().map_err(|failure| failure.error);
     let mut signals = context.signals.clone();
     let checking = async {
-        context.display.status(format!("auditing {} | starting", cell.head.strategy_label()));
+        context.display.status(text!("audit-starting", lock = cell.head.strategy_label()));
         let subject = Subject::start(
             context.testbed,
             (context.directory, context.program),
@@ -52,8 +53,8 @@ pub(crate) async fn audit(
         let (subject, mut done) = (Rc::new(subject.await?), 0);
         run_all(&subject, &selected, &mut |finding| {
             done += 1;
-            let (label, all) = (&finding.strategy, selected.len());
-            context.display.status(format!("auditing {label} | {done} of {all} properties"));
+            let (lock, all) = (&finding.strategy, selected.len());
+            context.display.status(text!("audit-progress", lock, done, all));
             tracing::info!(property = finding.property, result = ?finding.result, "check ended");
             found(finding);
         })
@@ -69,7 +70,7 @@ pub(crate) async fn audit(
         context.testbed.delete_locks(&cell.needs, locks.objects(), &signals).await
     });
     if let Err(error) = deleting.await {
-        context.warn_of_keys(&format!("the audit of {}", cell.head.strategy_label()), &error);
+        context.warn_of_keys(&text!("audit-of-lock", lock = cell.head.strategy_label()), &error);
     }
     checked
 }

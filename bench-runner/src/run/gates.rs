@@ -8,6 +8,7 @@ use anyhow::Context;
 use results::gate::Gate;
 use results::gate::versus::{Base, Baselines};
 use results::run::{GateResult, RunResult};
+use results::text::message::text;
 use serde_json::Value;
 
 use crate::failure::Misuse;
@@ -111,5 +112,5 @@ impl Gates {
 
 fn baseline(name: &str) -> Result<RunResult, String> {
     let run = SavedRun::open(Path::new(name)).and_then(|run| run.result());
-    run.map_err(|error| format!("the baseline {name} cannot be read: {error:#}"))
+    run.map_err(|error| text!("gate-baseline-unreadable", name, why = format_args!("{error:#}")))
 }

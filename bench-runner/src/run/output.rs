@@ -10,6 +10,7 @@ use results::report::model::{Report, View};
 use results::report::reporters::REPORTERS;
 use results::run::RunResult;
 use results::text::escape::{plain, shell};
+use results::text::message::text;
 
 use crate::os::terminal;
 use crate::store::saved_run::SavedRun;
@@ -33,7 +34,8 @@ pub(crate) fn present(run: &RunResult, folder: &Path, view: View) -> Result<()> 
         // The report can be regenerated from the saved results, so this error does not change the
         // exit code.
         Err(error) => {
-            terminal::note(&format!("warning: could not write {}: {error:#}\n", page.display()));
+            let (path, why) = (page.display(), format!("{error:#}"));
+            terminal::note(&(text!(view.lang, "report-not-written", path, why) + "\n"));
         }
     }
     if !view.details {

@@ -7,3 +7,10 @@ cells = { $count ->
     [one] { $count } cell
    *[other] { $count } cells
 }
+listed = { $what }, { $what2 }
+# Also a literal in the code.
+no-data = no data
+# Also a literal in the code.
+too-few-samples = too few samples
+# Only in runs that 0.1.0 saved.
+released-lease-validity-unknown = lease validity is unknown

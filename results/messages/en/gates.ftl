@@ -1,1 +1,81 @@
 ### Gate results and comparisons.
+
+## Thresholds
+
+gate-capacity-not-measured = not measured; it needs a finished `lockbench capacity`
+gate-limited-by-setup = at least { $rate }; the test set-up was the limit
+gate-value-in-doubt = { $count }, but { $why }
+gate-not-measured = not measured
+gate-lower-bound = at least { $count }
+gate-too-few-exposures = { $count ->
+    [one] { $count } exposure of at least { $count_min }
+   *[other] { $count } exposures of at least { $count_min }
+}
+
+## Why a metric cannot decide
+
+metric-keys-not-recovered = keys that never recovered: { $count }
+metric-holders-not-notified = holders that were never notified: { $count }
+metric-operations-unfinished = operations unfinished when the trial ended: { $count }
+metric-too-few-samples = too few samples for { $percentile }, which needs { $count }
+metric-lower-bound = only a lower bound: { $percent }% of the operations were unfinished
+metric-generator-saturated = the load generator was saturated
+metric-outage-unfinished = the lock was still unavailable when the trial ended
+metric-overlap-unattributed = holds overlapped, and the history does not show whether a lease had expired
+metric-no-trial-checked = no trial was checked
+metric-kind-not-checked = { $kind } was not checked
+metric-kind-unknown = { $kind } is unknown: { $why }
+history-inconclusive = the history is inconclusive
+metric-kind-partly-unknown = { $kind } was inconclusive in some trials
+metric-no-kind-counted = no violation kind is counted
+
+## Rules against a base
+
+gate-not-a-count = it is not a count
+gate-workloads-differ = the workloads differ
+gate-count-contended = a side had contention, faults or errors; use `pick: own`
+gate-count-too-short = a side had under 50 acquisitions per worker and trial; measure longer
+gate-count-not-measured = a side did not measure it
+gate-count-changed = uncontended { $metric } { $count_base } -> { $count }
+gate-trials-unknown = the run does not record how many trials were planned
+gate-baseline-not-read = the baseline { $name } was not read
+gate-baseline-is-current = the baseline { $name } is the current run; specify another run directory
+gate-baseline-differs = the baseline is not comparable: { $why }
+gate-more-differences = { $what }; and { $count } more
+gate-baseline-unreadable = the baseline { $name } cannot be read: { $why }
+gate-count-and-baseline-differs = { $why }, and the baseline is not comparable: { $what }
+gate-cell-missing = { $what } has no such cell
+gate-no-more-than-base = no more than the base
+gate-neither-side-measured = neither side measured it
+gate-regression-unconfirmed = { $change }; not confirmed by a second measurement, which `lockbench run` makes for rules under `gates`
+gate-regression-confirmed = { $change }; again { $again }
+gate-repeat-inconclusive = { $change }; measured again: { $why }
+
+## Comparisons
+
+comparison-cell-unpaired = { $cell } has no counterpart in { $what }
+comparison-base = the base
+comparison-run-untrusted = { $what } { $name } is untrusted: { $why }
+comparison-run-partial = { $what } { $name } has only partial results
+comparison-base-reason = base: { $why }
+comparison-candidate = the candidate
+comparison-candidate-reason = candidate: { $why }
+comparison-violations-grew = { $kind } { $count_before } in { $count_base ->
+    [one] { $count_base } trial
+   *[other] { $count_base } trials
+} -> { $count_after } in { $count_candidate ->
+    [one] { $count_candidate } trial
+   *[other] { $count_candidate } trials
+}
+comparison-not-checked = not checked
+comparison-both-zero = 0 on both sides: no decrease is possible
+comparison-base-not-measured = the base did not measure it
+comparison-candidate-not-measured = the candidate did not measure it
+comparison-in-each-trial = in each trial { $why }
+comparison-too-few-trials = too few trials ({ $base } and { $candidate }) to detect a difference in { $what }; each side needs { $count }
+# Also a literal in the code.
+comparison-separate-runs = the runs were measured at different times, so the host may be the cause; confirm with interleaved variants in one run
+comparison-not-tested = measured over all trials together, so the change is not tested
+comparison-differs = { $path }: { $base } in the base, { $candidate } in the candidate
+comparison-only-in-base = { $path }: { $base } in the base, nothing in the candidate
+comparison-only-in-candidate = { $path }: nothing in the base, { $candidate } in the candidate

@@ -32,7 +32,15 @@ pub(crate) fn rows(steps: &[Step], lang: Lang) -> Vec<Row> {
             Kind::Event => ("!", "event"),
             Kind::State => (lang.pick("state", "状态"), "state"),
         };
-        let text = step.message.as_ref().map_or_else(|| step.text.clone(), |it| it.text(lang));
+        let text = match (&step.message, step.kind) {
+            (Some(message), _) => message.text(lang),
+            (None, Kind::Return) => answer(&step.text, lang),
+            // Traffic stays as it was sent, unless only its size was recorded.
+            (None, Kind::Request | Kind::Reply) if !step.text.ends_with(" bytes)") => {
+                step.text.clone()
+            }
+            (None, _) => lang.show(&step.text),
+        };
         Row {
             time: format!("{:.1}ms", step.at_us as f64 / 1e3),
             client: plain(&step.client),
@@ -43,6 +51,23 @@ pub(crate) fn rows(steps: &[Step], lang: Lang) -> Vec<Row> {
         }
     };
     steps.iter().map(row).collect()
+}
+
+/// What a call returned, in `lang`. Single words are not in the catalogue, where they would also
+/// match the replies of servers.
+fn answer(english: &str, lang: Lang) -> String {
+    if let Some(error) = english.strip_prefix("error: ") {
+        return lang.pick("error: ", "错误：").to_owned() + &lang.show(error);
+    }
+    let chinese = match english {
+        "granted" => "加锁成功",
+        "denied" => "被拒绝",
+        "removed" => "已删除",
+        "not-held" => "未持有",
+        "unverified" => "结果未确认",
+        _ => return lang.show(english),
+    };
+    lang.pick(english, chinese).to_owned()
 }
 
 /// `rows` in indented columns, wrapped at `width`. Every line ends with a line break.

@@ -269,8 +269,12 @@ impl Message {
         let (en, zh) = TEXTS[self.code as usize];
         // Odd parts are the numbers between braces. Values are not searched for braces.
         let parts = lang.pick(en, zh).split(['{', '}']).enumerate();
-        let value = |part: &str| self.values.get(part.parse::<usize>().ok()?).map(String::as_str);
-        parts.map(|(n, part)| if n % 2 == 0 { part } else { value(part).unwrap_or("?") }).collect()
+        let value =
+            |part: &str| self.values.get(part.parse::<usize>().ok()?).map(|it| lang.show(it));
+        let filled = |(n, part): (usize, &str)| {
+            if n % 2 == 0 { part.to_owned() } else { value(part).unwrap_or_else(|| "?".to_owned()) }
+        };
+        parts.map(filled).collect()
     }
 }
 

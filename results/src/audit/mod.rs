@@ -79,4 +79,13 @@ impl Finding {
             timeline: Vec::new(),
         }
     }
+
+    /// `detail` in `lang`.
+    pub fn detail_in(&self, lang: Lang) -> String {
+        if lang == Lang::En {
+            self.detail.clone()
+        } else {
+            message::sentences(&self.messages, lang)
+        }
+    }
 }

@@ -9,6 +9,7 @@ use std::array::from_fn;
 use statrs::distribution::{ContinuousCDF, StudentsT};
 
 use crate::run::capacity::Scalability;
+use crate::text::message::text;
 
 const POINTS_MIN: usize = 5;
 /// The largest relative error of a point in a good fit.
@@ -35,9 +36,10 @@ pub(super) fn fit(points: &[(f64, f64)]) -> Scalability {
     let Some(student) =
         StudentsT::new(0.0, 1.0, freedom).ok().filter(|_| points.len() >= POINTS_MIN)
     else {
-        return Scalability::Refused(format!(
-            "it needs {POINTS_MIN} worker counts without violations, a ceiling or a saturated generator, and has {}",
-            points.len()
+        return Scalability::Refused(text!(
+            "fit-too-few-points",
+            count_min = POINTS_MIN,
+            count = points.len()
         ));
     };
     let rows: Vec<Vector> = points
@@ -49,7 +51,8 @@ pub(super) fn fit(points: &[(f64, f64)]) -> Scalability {
     let errors = rows.iter().map(|row| (dot(*row, fitted) - 1.0).abs());
     let worst = errors.clone().fold(0.0, f64::max);
     if worst > ERROR_MAX {
-        return Scalability::Refused(format!("a point is {:.0}% off the curve", worst * 100.0));
+        let percent = format!("{:.0}", worst * 100.0);
+        return Scalability::Refused(text!("fit-point-off-curve", percent));
     }
     let variance = errors.map(|error| error * error).sum::<f64>() / freedom;
     // `fitted` is [1/λ, σ/λ, κ/λ], so λ, σ and κ are 1, `fitted[1]` and `fitted[2]`, each divided
@@ -65,9 +68,7 @@ pub(super) fn fit(points: &[(f64, f64)]) -> Scalability {
     let (sigma, kappa) =
         (interval(fitted[1] / fitted[0], 1.0, 0.0), interval(fitted[2] / fitted[0], 0.0, 1.0));
     if !(lambda[1] > 0.0 && sigma[2] >= 0.0 && kappa[2] >= 0.0) {
-        return Scalability::Refused(
-            "a coefficient is negative, so the law does not describe this curve".into(),
-        );
+        return Scalability::Refused(text!("fit-negative-coefficient"));
     }
     let peak_workers = (kappa[1] > 0.0).then(|| ((1.0 - sigma[0]) / kappa[0]).max(1.0).sqrt());
     let [sigma, kappa] = [sigma, kappa].map(|it| it.map(|value| value.max(0.0)));

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde_json::Value;
 
 use crate::run::RunResult;
+use crate::text::message::text;
 
 /// The parts of the environment that must match. Volatile ones, such as process ids and the load
 /// average before the run, are excluded.
@@ -89,11 +90,15 @@ struct Difference {
 
 impl Difference {
     fn describe(&self) -> String {
-        let [base, candidate] = self
-            .sides
-            .each_ref()
-            .map(|value| value.as_ref().map_or_else(|| "nothing".to_owned(), Value::to_string));
-        format!("{}: {base} in the base, {candidate} in the candidate", self.path)
+        let path = &self.path;
+        match self.sides.each_ref().map(Option::as_ref) {
+            [Some(base), Some(candidate)] => text!("comparison-differs", path, base, candidate),
+            [Some(base), None] => text!("comparison-only-in-base", path, base),
+            [None, candidate] => {
+                let candidate = candidate.unwrap_or(&Value::Null);
+                text!("comparison-only-in-candidate", path, candidate)
+            }
+        }
     }
 }
 

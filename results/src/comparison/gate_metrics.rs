@@ -6,6 +6,7 @@ use itertools::Itertools;
 use crate::comparison::column::{Change, gated};
 use crate::run::measure::Measure;
 use crate::run::{CellResult, RunResult};
+use crate::text::message::text;
 
 /// The change of each such metric that a gate of either run uses. Both arrays hold the base first,
 /// then the candidate.
@@ -17,11 +18,11 @@ pub(super) fn changes(runs: [&RunResult; 2], cells: [&CellResult; 2]) -> Vec<Cha
             let value = metric.measure_in(runs[side], cells[side]);
             value.filter(|_| metric.doubt(cells[side]).is_none())
         });
-        let why = "measured over all trials together, so the change is not tested";
+
         Change {
             trials: cells.map(|cell| cell.trials as usize),
             ratio: after.zip(before).map(|(a, b)| a / b).filter(|it| it.is_finite()),
-            why: before.or(after).map(|_| why.to_owned()),
+            why: before.or(after).map(|_| text!("comparison-not-tested")),
             ..Change::untested(name, before, after)
         }
     };

@@ -21,7 +21,7 @@ use serde::Serialize;
 use crate::run::metric::Metric;
 use crate::run::serving::SLO_ATTAINMENT;
 use crate::run::{CellResult, RunResult};
-use crate::text::quantity::quantity;
+use crate::text::message::text;
 
 pub use column::{
     Better, Change, FIGURES, Figure, LEVEL, Outcome, Trials, column, gated, trials_needed,
@@ -130,9 +130,9 @@ pub fn compare(
     let whole = base_variant.is_none() && candidate_variant.is_none();
     let Paired { pairs, unpaired } =
         paired(of(base, base_variant), of(candidate, candidate_variant), whole);
-    let unpaired = unpaired
-        .into_iter()
-        .map(|(cell, side)| format!("{} has no counterpart in the {side}", cell.head.id));
+    let unpaired = unpaired.into_iter().map(|(cell, side)| {
+        text!("comparison-cell-unpaired", cell = cell.head.id, what = side_name(side))
+    });
     let side = |run: &RunResult, variant: Option<&str>| Side {
         run: run.run.clone(),
         variant: variant.map(str::to_owned),
@@ -190,12 +190,20 @@ pub fn paired<'r>(
 
 /// A warning if `run` is untrusted or partial.
 pub fn doubt((side, run): (&str, &RunResult)) -> Option<String> {
-    let what = match run.distrust() {
-        Some(why) => format!("is untrusted: {why}"),
-        None if run.partial => "has only partial results".to_owned(),
-        None => return None,
-    };
-    Some(format!("the {side} {} {what}", run.run))
+    let (what, name) = (side_name(side), &run.run);
+    match run.distrust() {
+        Some(why) => Some(text!("comparison-run-untrusted", what, name, why)),
+        None => run.partial.then(|| text!("comparison-run-partial", what, name)),
+    }
+}
+
+/// The message that names `side`.
+pub(crate) fn side_name(side: &str) -> String {
+    match side {
+        "base" => text!("comparison-base"),
+        "candidate" => text!("comparison-candidate"),
+        other => format!("the {other}"),
+    }
 }
 
 /// The applicable cells of `variant`, or of the whole run for `None`.
@@ -254,16 +262,22 @@ pub fn safety(base: &CellResult, candidate: &CellResult) -> SafetyChange {
 /// Lists the kinds that increased: `oversell 0 -> 1`.
 fn grown(base: &CellResult, candidate: &CellResult) -> Option<String> {
     let count = |cell: &CellResult, kind| cell.finding(kind).map_or(0, |finding| finding.count);
-    let shown = |count: u64, cell: &CellResult| {
-        if base.trials == candidate.trials {
-            return count.to_string();
-        }
-        format!("{count} in {}", quantity(cell.trials, "trial"))
-    };
+    let (count_base, count_candidate) = (base.trials, candidate.trials);
     let kinds = candidate.counted.iter().filter_map(|kind| {
         let (before, after) = (count(base, *kind), count(candidate, *kind));
         is_more((Some(after), candidate), (Some(before), base)).then(|| {
-            format!("{} {} -> {}", kind.name(), shown(before, base), shown(after, candidate))
+            let kind = kind.name();
+            if count_base == count_candidate {
+                return format!("{kind} {before} -> {after}");
+            }
+            text!(
+                "comparison-violations-grew",
+                kind,
+                count_before = before,
+                count_base,
+                count_after = after,
+                count_candidate
+            )
         })
     });
     let kinds: Vec<String> = kinds.collect();
@@ -284,10 +298,10 @@ fn is_more(
 
 fn undecided(side: &str, cell: &CellResult) -> Option<String> {
     let why = match Metric::Violations.measure(cell) {
-        None => "not checked".to_owned(),
+        None => text!("comparison-not-checked"),
         Some(_) => Metric::Violations.doubt(cell)?,
     };
-    Some(format!("{side}: {why}"))
+    Some(column::of_side(side, &why))
 }
 
 #[cfg(test)]

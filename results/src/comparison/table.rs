@@ -7,7 +7,7 @@ use itertools::Itertools;
 use crate::comparison::{Better, CellChange, Change, Comparison, Outcome, Side, gated};
 use crate::run::measure::Measure;
 use crate::run::serving::{SERVED, SLO_ATTAINMENT};
-use crate::run::wording::{DASH, NO_DATA};
+use crate::run::wording::{DASH, no_data};
 use crate::text::escape::{markdown, plain};
 use crate::text::grid::{grid, markdown_grid};
 use crate::text::lang::{Lang, tr};
@@ -58,7 +58,7 @@ pub fn text_in(comparison: &Comparison, lang: Lang, out: &mut dyn io::Write) -> 
             plain(&title(cell)),
             grid(&columns(lang), &rows(cell, lang), 1)
         )?;
-        for note in notes(cell) {
+        for note in notes(cell, lang) {
             writeln!(out, "{}", plain(&note))?;
         }
     }
@@ -95,7 +95,7 @@ pub fn markdown_text_in(
             markdown(&title(cell)),
             markdown_grid(&columns(lang), &rows(cell, lang))
         )?;
-        for note in notes(cell) {
+        for note in notes(cell, lang) {
             writeln!(out, "- {}", markdown(&note))?;
         }
     }
@@ -109,7 +109,10 @@ pub fn markdown_text_in(
 /// The title, followed by the warnings and caveats.
 pub(crate) fn head(comparison: &Comparison, lang: Lang) -> Vec<String> {
     let side = |side: &Side| match &side.variant {
-        Some(variant) => format!("{variant} of {}", side.run),
+        Some(variant) => {
+            let run = &side.run;
+            tr!(lang, "{variant} of {run}", "{run} 的 {variant}")
+        }
         None => side.run.clone(),
     };
     let (candidate, base) = (side(&comparison.candidate), side(&comparison.base));
@@ -118,16 +121,18 @@ pub(crate) fn head(comparison: &Comparison, lang: Lang) -> Vec<String> {
         comparison
             .warnings
             .iter()
+            .map(|warning| lang.show(warning))
             .map(|warning| tr!(lang, "DO NOT TRUST: {warning}", "不可信：{warning}")),
     );
     lines.extend(
         comparison
             .differences
             .iter()
+            .map(|difference| lang.show(difference))
             .map(|difference| tr!(lang, "not comparable: {difference}", "不可比：{difference}")),
     );
     lines.extend(comparison.controls.map(|(least, greatest)| machine(least, greatest, lang)));
-    lines.extend(comparison.unpaired.iter().cloned());
+    lines.extend(comparison.unpaired.iter().map(|it| lang.show(it)));
     lines
 }
 
@@ -150,7 +155,8 @@ pub(crate) fn title(cell: &CellChange) -> String {
 }
 
 pub(crate) fn rows(cell: &CellChange, lang: Lang) -> Vec<Vec<String>> {
-    let count = |count: Option<u64>| count.map_or_else(|| NO_DATA.to_owned(), |c| c.to_string());
+    let count =
+        |count: Option<u64>| count.map_or_else(|| no_data(lang).to_owned(), |c| c.to_string());
     let safety = &cell.violations;
     let mut rows = vec![vec![
         "violations".to_owned(),
@@ -174,7 +180,7 @@ fn row(change: &Change, lang: Lang) -> Vec<String> {
     let value = |value: Option<f64>| match (value, change.outcome) {
         (Some(value), _) => metric.map_or_else(|| value.to_string(), |it| it.show(value)),
         (None, Outcome::NotMeasured) => DASH.to_owned(),
-        (None, _) => NO_DATA.to_owned(),
+        (None, _) => no_data(lang).to_owned(),
     };
     vec![
         change.figure.to_owned(),
@@ -213,16 +219,16 @@ fn format_p_value(p: f64) -> String {
 }
 
 /// Deduplicated notes on inconclusive results and on violation kinds that increased.
-pub(crate) fn notes(cell: &CellChange) -> Vec<String> {
-    let mut notes: Vec<String> =
-        cell.violations.why.iter().map(|why| format!("violations: {why}")).collect();
+pub(crate) fn notes(cell: &CellChange, lang: Lang) -> Vec<String> {
+    let note = |names: &str, why: &str| [names, &lang.show(why)].join(lang.colon());
+    let mut notes = cell.violations.why.iter().map(|why| note("violations", why)).collect_vec();
     let mut reasons: Vec<&str> =
         cell.figures.iter().filter_map(|change| change.why.as_deref()).collect();
     reasons.dedup();
     for reason in reasons {
         let of = cell.figures.iter().filter(|change| change.why.as_deref() == Some(reason));
         let names: Vec<&str> = of.map(|change| change.figure).collect();
-        let note = format!("{}: {reason}", names.join(", "));
+        let note = note(&names.join(", "), reason);
         if !notes.contains(&note) {
             notes.push(note);
         }
@@ -230,7 +236,11 @@ pub(crate) fn notes(cell: &CellChange) -> Vec<String> {
     let outcome = |name| cell.figures.iter().find(|it| it.figure == name).map(|it| it.outcome);
     if cell.decisive().count() < cell.figures.len() && outcome("goodput") != outcome(SLO_ATTAINMENT)
     {
-        notes.push("goodput: counts rejected requests as failures; slo-attainment decides".into());
+        notes.push(tr!(
+            lang,
+            "goodput: counts rejected requests as failures; slo-attainment decides",
+            "goodput：被拒绝的请求也算作失败；以 slo-attainment 为准"
+        ));
     }
     notes
 }

@@ -14,7 +14,7 @@ use crate::run::finding_summary::Place;
 use crate::run::metric::Metric;
 use crate::run::metric::Unit;
 use crate::run::{CellResult, GateDetail, GateOutcome, GateResult, RunResult};
-use crate::text::quantity::quantity;
+use crate::text::message::text;
 
 pub use crate::gate::metric_words::{
     MetricWord, explained_as, is_metric, metric_names, metric_words,
@@ -200,23 +200,17 @@ impl Limit {
 
     fn capacity(&self, run: &RunResult, cell: &CellResult) -> Option<(GateOutcome, String)> {
         let Some(found) = run.capacity.iter().find(|it| it.cell == cell.head.id) else {
-            return Some((
-                GateOutcome::NoData,
-                "not measured; it needs a finished `lockbench capacity`".to_owned(),
-            ));
+            return Some((GateOutcome::NoData, text!("gate-capacity-not-measured")));
         };
         let shown = Metric::Capacity.show(found.rate);
         if found.at_least && self.higher_value_could_change_outcome(found.rate) {
-            return Some((
-                GateOutcome::NoData,
-                format!("at least {shown}; the test set-up was the limit"),
-            ));
+            return Some((GateOutcome::NoData, text!("gate-limited-by-setup", rate = shown)));
         }
         if !self.rule.comparison.holds(found.rate, self.rule.value) {
             return Some((GateOutcome::Fail, shown));
         }
         let doubt = Metric::Violations.doubt(cell).filter(|_| !cell.uncontended)?;
-        Some((GateOutcome::NoData, format!("{shown}, but {doubt}")))
+        Some((GateOutcome::NoData, text!("gate-value-in-doubt", count = shown, why = doubt)))
     }
 
     fn check(&self, cell: &CellResult) -> Option<(GateOutcome, String)> {
@@ -229,15 +223,16 @@ impl Limit {
                 metric
                     .scarcity(cell)
                     .or_else(unfinished)
-                    .unwrap_or_else(|| "not measured".to_owned()),
+                    .unwrap_or_else(|| text!("gate-not-measured")),
             );
         };
         if let Some(why) = metric.saturation(cell) {
-            return no_data(format!("{}, but {why}", metric.show(measured)));
+            return no_data(text!("gate-value-in-doubt", count = metric.show(measured), why));
         }
         let doubt = metric.doubt(cell);
         let bound = doubt.is_some() && metric.unit() == Unit::Micros;
-        let shown = format!("{}{}", if bound { "at least " } else { "" }, metric.show(measured));
+        let shown = metric.show(measured);
+        let shown = if bound { text!("gate-lower-bound", count = shown) } else { shown };
         if let Some(why) = doubt.filter(|_| self.higher_value_could_change_outcome(measured)) {
             if self.implicit && cell.uncontended {
                 return None;
@@ -252,7 +247,7 @@ impl Limit {
         (exposures < least).then(|| {
             (
                 GateOutcome::NoData,
-                format!("{} of at least {least}", quantity(exposures, "exposure")),
+                text!("gate-too-few-exposures", count = exposures, count_min = least),
             )
         })
     }

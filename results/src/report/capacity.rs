@@ -43,12 +43,10 @@ pub(super) fn conclusion(
             lines.extend(sizing::advice(sizing, shape, lang));
         }
         let (strategy, family) = (cell.head.strategy_label(), &group.family);
-        lines.extend(
-            found
-                .scalability
-                .iter()
-                .map(|fit| format!("{strategy} ({family}): {}", scalability(fit, lang))),
-        );
+        lines.extend(found.scalability.iter().map(|fit| {
+            tr!(lang, "{strategy} ({family}): ", "{strategy}（{family}）：")
+                + &scalability(fit, lang)
+        }));
         if let Some(lease) = found.lease.as_ref().map(|it| duration(it.lease_us)) {
             match leases.iter_mut().find(|(known, _)| *known == lease) {
                 Some((_, names)) if names.contains(&strategy) => {}
@@ -107,6 +105,7 @@ fn answer(found: &Capacity, lang: Lang) -> String {
 fn scalability(fit: &Scalability, lang: Lang) -> String {
     match fit {
         Scalability::Refused(why) => {
+            let why = lang.show(why);
             tr!(lang, "no scalability fit: {why}.", "未拟合扩展性模型：{why}。")
         }
         Scalability::Fitted { lambda, sigma, kappa, peak_workers } => {

@@ -17,24 +17,15 @@ pub(super) fn facts(run: &RunResult, lang: Lang) -> Vec<(&'static str, String)> 
     let saved = &run.environment;
     let text = |key: &str| saved[key].as_str().map(str::to_owned);
     let entries = |key: &str| saved[key].as_object().into_iter().flatten();
-    let host = [
-        saved["cpu_count"].as_u64().map(|cores| tr!(lang, "{cores} cores", "{cores} 核")),
-        text("cpu_model"),
-        text("kernel"),
-        saved["load_before"]
-            .as_f64()
-            .map(|load| tr!(lang, "load {load:.2} before the run", "运行前负载 {load:.2}")),
-        (saved["shared_cores"] == true)
-            .then(|| lang.pick("shared by clients and servers", "客户端与服务端共用").to_owned()),
-    ];
     let servers = entries("servers").map(|(name, facts)| {
-        server(name.trim_end_matches(|c: char| c == '-' || c.is_ascii_digit()), facts)
+        server(name.trim_end_matches(|c: char| c == '-' || c.is_ascii_digit()), facts, lang)
     });
     let mut servers = servers
         .dedup_with_count()
         .map(|(count, it)| if count > 1 { format!("{count} x {it}") } else { it });
     let mut warmups = entries("server_warmup")
         .filter_map(|(name, it)| Some(format!("{name} {:.1}s", it["seconds"].as_f64()?)));
+    let comma = lang.pick(", ", "，");
     let mut facts = vec![
         ("lockbench", [text("lockbench"), text("revision")].into_iter().flatten().join(", ")),
         (
@@ -43,21 +34,28 @@ pub(super) fn facts(run: &RunResult, lang: Lang) -> Vec<(&'static str, String)> 
             } else {
                 lang.pick("Controller", "控制端")
             },
-            host.into_iter().flatten().join(", "),
+            host(saved, lang),
         ),
-        (lang.pick("Servers", "服务器"), servers.join(", ")),
-        (lang.pick("File system", "文件系统"), text("filesystem").unwrap_or_default()),
-        (lang.pick("Server warm-up", "服务端预热"), warmups.join(", ")),
+        (lang.pick("Servers", "服务器"), servers.join(comma)),
+        (lang.pick("File system", "文件系统"), lang.show(&text("filesystem").unwrap_or_default())),
+        (lang.pick("Server warm-up", "服务端预热"), warmups.join(comma)),
     ];
     let machines =
         entries("hosts").filter_map(|(name, it)| Some((it.as_str()?, &**name))).into_group_map();
     facts.extend(machines.into_iter().sorted().map(|(machine, names)| {
-        (lang.pick("Load hosts", "施压主机"), format!("{}: {machine}", lang.list(&names)))
+        (
+            lang.pick("Load hosts", "施压主机"),
+            [lang.list(&names), lang.show(machine)].join(lang.colon()),
+        )
     }));
-    let networks = saved["networks"].as_array().into_iter().flatten().filter_map(network);
+    let networks =
+        saved["networks"].as_array().into_iter().flatten().filter_map(|it| network(it, lang));
     facts.extend(networks.map(|it| (lang.pick("Network", "网络"), it)));
     facts.extend(run.calibrations.iter().map(|(name, it)| {
-        (lang.pick("Upstream library", "原版客户端库"), format!("{name}: {it}"))
+        (
+            lang.pick("Upstream library", "原版客户端库"),
+            [name.as_str(), &lang.show(it)].join(lang.colon()),
+        )
     }));
     let drivers = run
         .cells
@@ -83,6 +81,22 @@ pub(super) fn facts(run: &RunResult, lang: Lang) -> Vec<(&'static str, String)> 
     facts
 }
 
+/// Describes the machine of the controller.
+fn host(saved: &Value, lang: Lang) -> String {
+    let text = |key: &str| saved[key].as_str().map(str::to_owned);
+    let host = [
+        saved["cpu_count"].as_u64().map(|cores| tr!(lang, "{cores} cores", "{cores} 核")),
+        text("cpu_model"),
+        text("kernel"),
+        saved["load_before"]
+            .as_f64()
+            .map(|load| tr!(lang, "load {load:.2} before the run", "运行前负载 {load:.2}")),
+        (saved["shared_cores"] == true)
+            .then(|| lang.pick("shared by clients and servers", "客户端与服务端共用").to_owned()),
+    ];
+    host.into_iter().flatten().join(lang.pick(", ", "，"))
+}
+
 /// The start of each digest of a user's own driver, with its command.
 fn loaded_code(run: &RunResult) -> impl Iterator<Item = String> {
     let lines = run.cells.iter().filter_map(|cell| {
@@ -96,36 +110,48 @@ fn loaded_code(run: &RunResult) -> impl Iterator<Item = String> {
 
 /// Describes a server's version and persistence, which determines how durable its locks are.
 /// Persistence is omitted for the resource store, which holds no locks.
-fn server(name: &str, facts: &Value) -> String {
+fn server(name: &str, facts: &Value, lang: Lang) -> String {
     let text = |field: &str| facts.get(field).and_then(Value::as_str);
-    let version = text("version").unwrap_or("unknown version");
+    let version = text("version").unwrap_or(lang.pick("unknown version", "版本未知"));
     let version = if text("product") == Some("valkey") {
         format!("(Valkey) {version}")
     } else {
         version.to_owned()
     };
     match text("persistence").filter(|_| name != "witness") {
-        Some("none") => format!("{name} {version} without persistence"),
-        Some(persistence) => format!("{name} {version} with persistence {persistence}"),
+        Some("none") => {
+            tr!(lang, "{name} {version} without persistence", "{name} {version}（无持久化）")
+        }
+        Some(persistence) => tr!(
+            lang,
+            "{name} {version} with persistence {persistence}",
+            "{name} {version}（持久化：{persistence}）"
+        ),
         None => format!("{name} {version}"),
     }
 }
 
 /// Describes the added latency between clients and servers, including the proxy's own overhead.
-fn network(network: &Value) -> Option<String> {
+fn network(network: &Value, lang: Lang) -> Option<String> {
     let rtt = network.get("rtt_us").and_then(Value::as_f64)?;
     let links = network.get("links").and_then(Value::as_object)?.iter().map(|(name, link)| {
         let micros = |field: &str| link.get(field).and_then(Value::as_f64);
         match (micros("round_trip_us"), micros("own_cost_us")) {
-            (Some(seen), Some(own)) => {
-                format!("{name} {seen:.0} µs, of which the proxy itself costs {own:.0} µs")
-            }
-            _ => format!("{name} not measured"),
+            (Some(seen), Some(own)) => tr!(
+                lang,
+                "{name} {seen:.0} µs, of which the proxy itself costs {own:.0} µs",
+                "{name} {seen:.0} µs，其中代理自身占 {own:.0} µs"
+            ),
+            _ => tr!(lang, "{name} not measured", "{name} 未测量"),
         }
     });
-    let links: Vec<String> = links.collect();
-    let asked = if rtt > 0.0 { format!("round trips of {rtt:.0} µs ") } else { String::new() };
-    Some(format!("{asked}through proxies ({})", links.join("; ")))
+    let links = links.collect_vec().join(lang.pick("; ", "；"));
+    let asked = if rtt > 0.0 {
+        tr!(lang, "round trips of {rtt:.0} µs ", "往返延迟 {rtt:.0} µs，")
+    } else {
+        String::new()
+    };
+    Some(tr!(lang, "{asked}through proxies ({links})", "{asked}经过代理（{links}）"))
 }
 
 fn selftest(score: &Value, lang: Lang) -> String {
@@ -166,12 +192,16 @@ fn controls(run: &RunResult, lang: Lang) -> Vec<String> {
 pub(super) fn failed_controls(run: &RunResult, lang: Lang) -> impl Iterator<Item = String> {
     run.controls.iter().filter(|it| !it.right() && it.verdict.is_some()).map(move |result| {
         let ControlResult { control, workload, reason, .. } = result;
-        let [found, expected] = [result.verdict, Some(result.expected)].map(wording::verdict);
-        let reason = reason.as_deref().map(|why| format!(": {why}")).unwrap_or_default();
+        let [found, expected] =
+            [result.verdict, Some(result.expected)].map(|it| wording::verdict_in(it, lang));
+        let reason = reason
+            .as_deref()
+            .map(|why| [lang.colon(), &lang.show(why)].concat())
+            .unwrap_or_default();
         tr!(
             lang,
             "{control} on {workload} is {found}, expected {expected}{reason}",
-            "{control}（{workload}）结果为 {found}，预期为 {expected}{reason}"
+            "{control}（{workload}）的结果为“{found}”，预期为“{expected}”{reason}"
         )
     })
 }

@@ -5,6 +5,7 @@ use crate::history::verdict::{Promise, Verdict, ViolationKind};
 use crate::run::finding_summary::FindingSummary;
 use crate::run::{CellResult, wording};
 use crate::text::lang::{Lang, tr};
+use crate::text::message::text;
 use crate::text::quantity::quantity;
 
 pub(super) fn findings(cell: &CellResult, lang: Lang) -> Vec<String> {
@@ -29,11 +30,13 @@ pub(super) fn findings(cell: &CellResult, lang: Lang) -> Vec<String> {
             finding
                 .examples
                 .first()
+                .map(|example| lang.show(example))
                 .map(|example| tr!(lang, "for example: {example}", "例如：{example}")),
         );
     }
     let open = found(cell, Verdict::Unknown, true).map(|(kind, finding)| {
-        (kind, finding.reason.as_deref().unwrap_or("the history is inconclusive").to_owned())
+        let why = finding.reason.as_deref();
+        (kind, why.map_or_else(|| text!(lang, "history-inconclusive"), |it| lang.show(it)))
     });
     notes.extend(
         wording::by_reason(open)

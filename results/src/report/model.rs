@@ -149,7 +149,8 @@ impl<'r> Report<'r> {
             if let Some((id, place)) =
                 cells.find_map(|cell| Some((&cell.head.id, *cell.finding(kind)?.places.first()?)))
             {
-                self.timelines.push(Timeline { kind, cell: id.clone(), picture: draw(id, place) });
+                let picture = draw(id, place).map_err(|why| self.lang.show(&why));
+                self.timelines.push(Timeline { kind, cell: id.clone(), picture });
             }
         }
     }
@@ -222,6 +223,7 @@ impl<'r> Report<'r> {
                 .head
                 .reason
                 .iter()
+                .map(|why| lang.show(why))
                 .map(|why| tr!(lang, "not applicable: {why}", "不适用：{why}").into())
                 .collect();
         }
@@ -234,7 +236,7 @@ impl<'r> Report<'r> {
             caveats,
             findings(cell, lang),
             remarks(cell, lang),
-            cell.notes.clone(),
+            cell.notes.iter().map(|it| lang.show(it)).collect(),
             probes,
             hosts::notes(cell, lang),
         ]
@@ -279,13 +281,16 @@ impl<'r> Report<'r> {
 }
 
 fn gate<'r>(run: &RunResult, result: &'r GateResult, lang: Lang) -> Gate<'r> {
-    let note = |GateDetail { cell, measured, allowed, command, .. }: &GateDetail| Note {
-        text: tr!(
-            lang,
-            "{cell}: {measured}, allowed {allowed}",
-            "{cell}：{measured}，要求 {allowed}"
-        ),
-        command: (!command.is_empty()).then(|| run.command_here(command)),
+    let note = |GateDetail { cell, measured, allowed, command, .. }: &GateDetail| {
+        let (measured, allowed) = (lang.show(measured), lang.show(allowed));
+        Note {
+            text: tr!(
+                lang,
+                "{cell}: {measured}, allowed {allowed}",
+                "{cell}：{measured}，要求 {allowed}"
+            ),
+            command: (!command.is_empty()).then(|| run.command_here(command)),
+        }
     };
     let mut notes = result.details.iter().take(GATE_CELLS_MAX).map(note).collect_vec();
     let more = result.details.len() - notes.len();

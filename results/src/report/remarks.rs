@@ -17,7 +17,7 @@ use crate::text::quantity::quantity;
 
 /// Lines below the table about `cell`.
 pub(crate) fn remarks(cell: &CellResult, lang: Lang) -> Vec<String> {
-    let neighbour = cell.neighbour_us.iter().map(neighbour::remark);
+    let neighbour = cell.neighbour_us.iter().map(|it| lang.show(&neighbour::remark(it)));
     neighbour
         .chain(unavoidable_anomalies(cell, lang))
         .chain(wake_ups(cell, lang))
@@ -28,7 +28,7 @@ pub(crate) fn remarks(cell: &CellResult, lang: Lang) -> Vec<String> {
         .chain(loss_notice(cell, lang))
         .chain(fencing_after_token_reset(cell, lang))
         .chain(errors(cell, lang))
-        .chain(cell.request_errors.lines())
+        .chain(cell.request_errors.lines().iter().map(|it| lang.show(it)))
         .collect()
 }
 
@@ -106,7 +106,8 @@ fn availability(cell: &CellResult, lang: Lang) -> Option<String> {
         let length = wording::duration(phase.ns as f64 / 1e3);
         let long_enough = usual * phase.ns as f64 / 1e9 >= ACQUISITIONS_EXPECTED_MIN;
         Some(if long_enough {
-            format!("{} {name} ({length})", wording::number(rate))
+            let rate = wording::number(rate);
+            tr!(lang, "{rate} {name} ({length})", "{name} {rate}（{length}）")
         } else {
             tr!(lang, "{name} too short to tell ({length})", "{name}时间过短（{length}）")
         })
@@ -114,14 +115,14 @@ fn availability(cell: &CellResult, lang: Lang) -> Option<String> {
     Some(format!(
         "{}{}",
         lang.pick("acquisitions/s around the faults: ", "故障前后每秒加锁次数："),
-        shown.collect::<Vec<_>>().join(", ")
+        shown.collect::<Vec<_>>().join(lang.pick(", ", "，"))
     ))
 }
 
 /// How long holders kept working before they were notified that their lock was lost.
 fn loss_notice(cell: &CellResult, lang: Lang) -> Option<String> {
     let noted = cell.loss_notice_us.as_ref()?;
-    let longest = wording::point(Some(noted), Percentile::Max);
+    let longest = lang.show(&wording::point(Some(noted), Percentile::Max));
     let (count, holders) = (noted.count, quantity(noted.count, "holder"));
     Some(tr!(
         lang,

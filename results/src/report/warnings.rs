@@ -16,7 +16,7 @@ use crate::text::quantity::quantity;
 
 /// Alerts that concern the whole run: it failed its self-checks, or is incomplete.
 pub(super) fn alerts(run: &RunResult, lang: Lang) -> Vec<String> {
-    let untrusted = run.distrust().map(|why| {
+    let untrusted = run.distrust().map(|why| lang.show(why)).map(|why| {
         tr!(
             lang,
             "UNTRUSTED: {why}. Do not rely on these results.",
@@ -87,7 +87,7 @@ pub(super) fn warnings(run: &RunResult, groups: &[Group<'_>], lang: Lang) -> Vec
     let mut all = unknown(cells(), lang);
     let idle = cells().filter(|it| it.1.uncontended).map(|it| it.0.name(it.1)).collect_vec();
     let idle = lang.list(&idle.iter().map(String::as_str).collect_vec());
-    all.extend(run.unexercised().map(|notice| format!("{notice}: {idle}")));
+    all.extend(run.unexercised().map(|notice| lang.show(&notice) + lang.colon() + &idle));
     all.extend(run.gates.iter().filter_map(|gate| weakness(&gate.rule, &run.scenario, lang)));
     all.extend(ungated(run, lang));
     all.extend(misleading_gates(run, lang));
@@ -97,8 +97,8 @@ pub(super) fn warnings(run: &RunResult, groups: &[Group<'_>], lang: Lang) -> Vec
         let cells = quantity(count, "cell");
         tr!(lang, "{caveat} in {cells} (marked *)", "{caveat}：{count} 个单元（标有 *）")
     }));
-    all.extend(run.warnings.iter().cloned());
-    all.extend(run.left_out.iter().map(crate::run::LeftOut::words));
+    all.extend(run.warnings.iter().map(|it| lang.show(it)));
+    all.extend(run.left_out.iter().map(|it| it.words_in(lang)));
     let drivers = run.cells.iter().filter_map(|cell| cell.driver.as_ref()).map(|it| {
         let (library, version, kinds) =
             (&it.library, &it.version, it.unchecked.iter().map(|kind| kind.name()).join(", "));
@@ -119,8 +119,8 @@ pub(super) fn warnings(run: &RunResult, groups: &[Group<'_>], lang: Lang) -> Vec
     }
     // Skip cells with faults, where failed requests are expected.
     for (group, cell) in cells().filter(|(_, cell)| cell.injections.is_none()) {
-        let name = group.name(cell);
-        all.extend(cell.request_errors.lines().iter().map(|line| format!("{name}: {line}")));
+        let name = group.name(cell) + lang.colon();
+        all.extend(cell.request_errors.lines().iter().map(|it| name.clone() + &lang.show(it)));
     }
     all
 }
@@ -136,12 +136,15 @@ fn unknown<'a>(
     let reasons = open
         .map(|(group, cell)| {
             let why = cell.counted.iter().find_map(|kind| cell.finding(*kind)?.reason.as_deref());
-            (why.unwrap_or("not every kind of violation was checked"), group.name(cell))
+            let unchecked =
+                lang.pick("not every kind of violation was checked", "部分违规类型未经校验");
+            (why.unwrap_or(unchecked), group.name(cell))
         })
         .collect_vec();
     let line = |why: &str| {
         let names = reasons.iter().filter(|it| it.0 == why).map(|it| it.1.as_str()).collect_vec();
         let (are, names) = (if names.len() > 1 { "are" } else { "is" }, lang.list(&names));
+        let why = lang.show(why);
         tr!(lang, "{names} {are} unknown: {why}", "{names} 无法判定：{why}")
     };
     reasons.iter().map(|it| it.0).unique().map(line).collect()

@@ -3,7 +3,8 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::text::quantity::quantity;
+use crate::text::lang::{Lang, tr};
+use crate::text::message::text;
 
 /// The cells (combinations of strategy, workload and fault) and gates (pass/fail rules) that a
 /// filter skipped. They do not count as missing data.
@@ -20,10 +21,20 @@ pub struct LeftOut {
 impl LeftOut {
     /// A one-line description.
     pub fn words(&self) -> String {
+        self.words_in(Lang::En)
+    }
+
+    /// [`Self::words`] in `lang`.
+    pub fn words_in(&self, lang: Lang) -> String {
         let Self { only, cells, gates } = self;
-        let cells = quantity(cells.len(), "cell");
-        let gates: Vec<String> = gates.iter().map(|rule| format!("; gate {rule}")).collect();
-        format!("skipped by the filter `{only}`: {cells}{}", gates.concat())
+        let cells = text!(lang, "cells", count = cells.len());
+        let gates: String =
+            gates.iter().map(|rule| tr!(lang, "; gate {rule}", "；门禁 {rule}")).collect();
+        tr!(
+            lang,
+            "skipped by the filter `{only}`: {cells}{gates}",
+            "被筛选条件 `{only}` 跳过：{cells}{gates}"
+        )
     }
 }
 

@@ -6,6 +6,7 @@ use crate::run::CellResult;
 use crate::run::censoring::PER_TRIAL;
 use crate::run::finding_summary::{FindingSummary, Place};
 use crate::stats::percentiles::{Percentile, Percentiles};
+use crate::text::message::text;
 
 /// A quantity that a gate compares.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -113,15 +114,17 @@ impl Latency {
     /// bound: keys that had not recovered, holders not yet notified of a lost lock, or unfinished
     /// operations.
     pub(crate) fn unfinished(self, percentile: Percentile, cell: &CellResult) -> Option<String> {
-        let (what, count) = match self {
-            Self::Recovery => ("keys that never recovered", cell.injections?.stuck),
-            Self::LossNotice => ("holders that were never notified", cell.injections?.untold),
-            _ if cell.is_lower_bound(self.name(), percentile) => {
-                ("operations unfinished when the trial ended", cell.outcomes?.cancelled)
-            }
+        let count = match self {
+            Self::Recovery => cell.injections?.stuck,
+            Self::LossNotice => cell.injections?.untold,
+            _ if cell.is_lower_bound(self.name(), percentile) => cell.outcomes?.cancelled,
             _ => return None,
         };
-        (count > 0).then(|| format!("{what}: {count}"))
+        (count > 0).then(|| match self {
+            Self::Recovery => text!("metric-keys-not-recovered", count),
+            Self::LossNotice => text!("metric-holders-not-notified", count),
+            _ => text!("metric-operations-unfinished", count),
+        })
     }
 }
 
@@ -265,7 +268,7 @@ impl Metric {
         let (name, needed) = (percentile.name(), percentile.samples_needed());
         let seen = latency.of(cell)?.count;
         let scarce = seen > 0 && seen < needed * u64::from(cell.trials.max(1));
-        scarce.then(|| format!("too few samples for {name}, which needs {needed}"))
+        scarce.then(|| text!("metric-too-few-samples", percentile = name, count = needed))
     }
 
     /// Explains why a latency of `cell` may not be what clients experienced: the load generator was
@@ -277,7 +280,7 @@ impl Metric {
         self.saturation(cell).or_else(|| {
             bound.then(|| {
                 let share = 100.0 * cell.unanswered();
-                format!("only a lower bound: {share:.1}% of the operations were unfinished")
+                text!("metric-lower-bound", percent = format_args!("{share:.1}"))
             })
         })
     }
@@ -285,7 +288,7 @@ impl Metric {
     /// A warning if this is a latency and the load generator was saturated, which distorts it.
     pub(crate) fn saturation(self, cell: &CellResult) -> Option<String> {
         let saturated = matches!(self, Self::Latency(..)) && cell.saturated?.generator?;
-        saturated.then(|| "the load generator was saturated".to_owned())
+        saturated.then(|| text!("metric-generator-saturated"))
     }
 
     /// Explains why the value in `cell` is only a lower bound, or returns `None` if it is exact.
@@ -296,7 +299,7 @@ impl Metric {
             return latency.unfinished(percentile, cell);
         }
         if self == Self::Outage && cell.impact?.outage?.at_least {
-            return Some("the lock was still unavailable when the trial ended".to_owned());
+            return Some(text!("metric-outage-unfinished"));
         }
         if self == Self::Outage
             && let Some(why) = Latency::Recovery.unfinished(Percentile::Max, cell)
@@ -304,30 +307,26 @@ impl Metric {
             return Some(why);
         }
         if self == Self::DoubleGrants && cell.causes().is_some_and(|it| it.unattributed.count > 0) {
-            return Some(
-                "holds overlapped, and the history does not show whether a lease had expired"
-                    .to_owned(),
-            );
+            return Some(text!("metric-overlap-unattributed"));
         }
         if cell.trials == 0 {
-            return Some("no trial was checked".to_owned());
+            return Some(text!("metric-no-trial-checked"));
         }
         let undecided = self.kinds(cell).into_iter().find_map(|kind| match cell.finding(kind) {
             None if self == Self::Damage => None,
-            None => Some(format!("{} was not checked", kind.name())),
-            Some(FindingSummary { verdict: Verdict::Unknown, reason, .. }) => Some(format!(
-                "{} is unknown: {}",
-                kind.name(),
-                reason.as_deref().unwrap_or("the history is inconclusive")
-            )),
+            None => Some(text!("metric-kind-not-checked", kind = kind.name())),
+            Some(FindingSummary { verdict: Verdict::Unknown, reason, .. }) => {
+                let why = reason.clone().unwrap_or_else(|| text!("history-inconclusive"));
+                Some(text!("metric-kind-unknown", kind = kind.name(), why))
+            }
             Some(FindingSummary { incomplete: true, .. }) => {
-                Some(format!("{} was inconclusive in some trials", kind.name()))
+                Some(text!("metric-kind-partly-unknown", kind = kind.name()))
             }
             Some(_) => None,
         });
         undecided.or_else(|| match self {
             Self::Violations | Self::BrokenTrials(None) if cell.counted.is_empty() => {
-                Some("no violation kind is counted".to_owned())
+                Some(text!("metric-no-kind-counted"))
             }
             _ => None,
         })

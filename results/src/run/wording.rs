@@ -3,6 +3,7 @@
 use crate::history::verdict::{Verdict, ViolationKind};
 use crate::run::GateOutcome;
 use crate::stats::percentiles::{Percentile, Percentiles};
+use crate::text::lang::Lang;
 
 /// Shown for a value that was not measured.
 pub(crate) const NO_DATA: &str = "no data";
@@ -79,6 +80,22 @@ pub(crate) const fn verdict(verdict: Option<Verdict>) -> &'static str {
         Some(Verdict::Violated) => "violated",
         None => NO_DATA,
     }
+}
+
+/// The word for a verdict in `lang`.
+pub(crate) const fn verdict_in(found: Option<Verdict>, lang: Lang) -> &'static str {
+    let chinese = match found {
+        Some(Verdict::Valid) => "通过",
+        Some(Verdict::Unknown) => "无法判定",
+        Some(Verdict::Violated) => "违规",
+        None => return no_data(lang),
+    };
+    lang.pick(verdict(found), chinese)
+}
+
+/// [`NO_DATA`] in `lang`.
+pub(crate) const fn no_data(lang: Lang) -> &'static str {
+    lang.pick(NO_DATA, "无数据")
 }
 
 pub(crate) const fn gate(outcome: GateOutcome) -> &'static str {

@@ -28,7 +28,7 @@ use crate::summary::cell_verdict;
 use crate::summary::serving;
 use crate::summary::steadiness;
 use crate::summary::trial_costs::add_counts;
-use crate::text::quantity::quantity;
+use crate::text::message::text;
 use crate::workload::admission::Admission;
 use crate::workload::business::Business;
 use crate::workload::cache::Cache;
@@ -299,27 +299,25 @@ fn annotate(cell: &mut CellResult, trials: &[CheckedTrial], cores: Option<f64>) 
         let metrics = &result.figures;
         let trial = result.trial;
         if let Some(partial) = &result.partial {
-            cell.notes.push(format!("trial {trial} is partial: {partial}"));
+            cell.notes.push(text!("note-trial-partial", trial, why = partial));
         }
         if let Some(imbalance) = &result.imbalance {
-            cell.notes.push(format!("trial {trial} has an internal error: {imbalance}"));
+            cell.notes.push(text!("note-internal-error", trial, why = imbalance));
         }
         let machine = saturation::machine(metrics.agent_cpu_us, metrics.window_ns, cores);
         for reason in metrics.generator_saturated.iter().chain(&machine) {
-            cell.notes.push(format!("trial {trial}: generator saturated: {reason}"));
+            cell.notes.push(text!("note-generator-saturated", trial, why = reason));
         }
         if metrics.scripts_reloaded > 0 {
-            let times = quantity(metrics.scripts_reloaded, "time");
-            cell.notes.push(format!(
-                "trial {trial}: a script missing from a server's cache was loaded {times}"
+            cell.notes.push(text!(
+                "note-scripts-reloaded",
+                trial,
+                count = metrics.scripts_reloaded
             ));
         }
         if let Some(channel) = metrics.channels_left.first() {
             let count = metrics.channels_left.len();
-            cell.notes.push(format!(
-                "trial {trial}: {count} lock channels still had subscribers after all clients \
-                 exited, such as {channel}"
-            ));
+            cell.notes.push(text!("note-channels-left", trial, count, channel));
         }
     }
     cell.notes.extend(cell.session_timeout.and_then(session_timeout_note));
@@ -329,12 +327,7 @@ fn annotate(cell: &mut CellResult, trials: &[CheckedTrial], cores: Option<f64>) 
 fn session_timeout_note(timeout: SessionTimeout) -> Option<String> {
     let SessionTimeout { granted_us, asked_us } = timeout;
     let [granted, asked] = [granted_us, asked_us].map(|us| wording::duration(us as f64));
-    (granted_us != asked_us).then(|| {
-        format!(
-            "the servers set a session timeout of {granted} instead of the requested {asked}: a \
-             dead client keeps its locks that long"
-        )
-    })
+    (granted_us != asked_us).then(|| text!("note-session-timeout", granted, asked))
 }
 
 fn slowlog(metrics: &[&TrialMetrics]) -> BTreeMap<String, Vec<SlowCommand>> {

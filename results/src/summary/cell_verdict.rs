@@ -10,7 +10,7 @@ use crate::run::CellResult;
 use crate::run::finding_summary::{FindingSummary, Place};
 use crate::run::wording;
 use crate::stats::rate::Rate;
-use crate::text::quantity::quantity;
+use crate::text::message::text;
 use crate::workload::stale_writes::StaleWrites;
 
 /// The most violation descriptions kept per kind and cell.
@@ -32,8 +32,11 @@ pub(crate) fn merge_findings(cell: &mut CellResult, trials: &[CheckedTrial]) {
     cell.counted.retain(|kind| !never.iter().any(|(untried, _)| untried == kind));
     let never = wording::by_reason(never.into_iter());
     cell.notes.extend(never.map(|(kinds, why)| {
-        let were = if kinds.contains(',') { "were" } else { "was" };
-        format!("{kinds} {were} not exercised: {why}")
+        if kinds.contains(',') {
+            text!("note-kinds-not-exercised", kinds, why)
+        } else {
+            text!("note-kind-not-exercised", kind = kinds, why)
+        }
     }));
     let verdicts: Vec<Verdict> = trials.iter().map(|trial| verdict(&cell.counted, trial)).collect();
     cell.verdict = verdicts.iter().copied().max();
@@ -96,12 +99,13 @@ fn summary(kind: ViolationKind, trials: &[CheckedTrial]) -> Option<FindingSummar
     let mut reason = undecided.clone().find_map(|finding| finding.reason.clone());
     let how_many = undecided.clone().count();
     if how_many < found.len() {
-        reason = reason
-            .map(|reason| format!("in {how_many} of {}, {reason}", quantity(found.len(), "trial")));
+        reason = reason.map(|why| {
+            text!("verdict-in-some-trials", count = how_many, count_all = found.len(), why)
+        });
     }
     if missing > 0 {
         verdict = verdict.max(Verdict::Unknown);
-        reason = reason.or_else(|| Some("not every trial was checked".to_owned()));
+        reason = reason.or_else(|| Some(text!("verdict-trials-unchecked")));
     }
     let (count, exposures) = (all(|f| f.count), all(|f| f.exposures));
     let trials_broken = violated_trials(found.iter().map(|finding| finding.verdict));

@@ -6,6 +6,7 @@ use crate::check::trial_result::TrialMetrics;
 use crate::run::cell::CellHead;
 use crate::run::wording;
 use crate::stats::median::median;
+use crate::text::message::text;
 
 /// Loads whose rate is meant to be constant.
 const STEADY_LOADS: [&str; 2] = ["closed", "constant"];
@@ -38,12 +39,7 @@ pub(crate) fn remark(head: &CellHead, trials: &[&TrialMetrics]) -> Option<String
     let apart = (early - late).abs();
     let noise = ERRORS_MIN * early_error.hypot(late_error);
     (apart > noise && apart > CHANGE_MIN * early.max(late)).then(|| {
-        format!(
-            "not steady: {} acquisitions/s in the first third of the windows, {} in the last; \
-             increase warmup, unless a resource is being depleted",
-            wording::number(early),
-            wording::number(late)
-        )
+        text!("note-not-steady", early = wording::number(early), late = wording::number(late))
     })
 }
 
@@ -73,12 +69,7 @@ pub(crate) fn drift(head: &CellHead, trials: &[&TrialMetrics]) -> Option<String>
     let trend = apart && ahead(early, median(middle.to_vec())?);
     let threshold = if first.len() == 1 { DRIFT_MIN_SINGLE } else { DRIFT_MIN };
     (trend && (early - late).abs() > threshold * early.max(late)).then(|| {
-        format!(
-            "throughput drifted from {}/s in the first trials to {}/s in the last; \
-             raise server-warmup, or check for other load on the host",
-            wording::number(early),
-            wording::number(late)
-        )
+        text!("note-drifted", early = wording::number(early), late = wording::number(late))
     })
 }
 

@@ -19,6 +19,11 @@ impl Lang {
         }
     }
 
+    /// What separates a label from its text.
+    pub const fn colon(self) -> &'static str {
+        self.pick(": ", "：")
+    }
+
     /// Joins at most five of `names`, followed by the number of the rest.
     pub(crate) fn list(self, names: &[&str]) -> String {
         let (shown, rest) = names.split_at(names.len().min(5));

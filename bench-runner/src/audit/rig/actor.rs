@@ -9,6 +9,7 @@ use std::time::Duration;
 use results::audit::Outcome;
 use results::audit::message::{Code, Message};
 use results::audit::timeline::{Kind, Step};
+use results::text::message::text;
 use strategies::clock::Moment;
 use strategies::driver::secrets::Mask;
 use strategies::units::Period;
@@ -83,14 +84,17 @@ impl Actor {
     pub(crate) async fn acquire(&self, ask: Ask) -> Checked<Reply> {
         let (worker, key) = (self.worker, self.key());
         let call = Call::Acquire { worker, key: key.clone(), mode: ask.mode, lock: ask.lock };
-        let mode = match ask.mode {
-            Mode::Exclusive => String::new(),
-            Mode::Shared => "shared, ".to_owned(),
-            Mode::Permit(of) => format!("1 of {of} permits, "),
-        };
         let (lease, timeout) = (Period(ask.lock.lease), Period(ask.lock.patience));
-        let renewed = if ask.lock.renewed { " renewed" } else { "" };
-        let text = format!("acquire({mode}lease {lease}{renewed}, timeout {timeout})");
+        let what = if ask.lock.renewed {
+            text!("audit-renewed-lease", lease, timeout)
+        } else {
+            text!("audit-fixed-lease", lease, timeout)
+        };
+        let text = match ask.mode {
+            Mode::Exclusive => text!("audit-acquire", what),
+            Mode::Shared => text!("audit-acquire-shared", what),
+            Mode::Permit(count) => text!("audit-acquire-permit", count, what),
+        };
         let reply = self.record(text, call, ask.lock.patience + ask.grace).await?;
         if let Answer::Granted(_) = reply.answer {
             self.holds.borrow_mut().push((worker, key));
@@ -111,17 +115,17 @@ impl Actor {
 
     async fn record(&self, mut text: String, call: Call, limit: Duration) -> Checked<Reply> {
         if !self.suffix.is_empty() {
-            text = format!("{text} on …{}", shortened(&self.suffix, 30));
+            text = text!("audit-call-on-key", what = text, suffix = shortened(&self.suffix, 30));
         }
         self.journal.push(Step::new(now_us(), Kind::Call, &self.name(), text));
         let reply = self.call(call, limit).await?;
         self.disturbed.set(self.disturbed.get() || reply.answer == Answer::Silent);
         let text = match &reply.answer {
-            Answer::Granted(Some(token)) => format!("granted, token {token}"),
+            Answer::Granted(Some(token)) => text!("audit-granted-token", token),
             Answer::Granted(None) => "granted".to_owned(),
             Answer::NotHeld => "not-held".to_owned(),
             Answer::Failed(error) => format!("error: {}", self.case.mask.apply(error)),
-            Answer::Silent => "(no answer)".to_owned(),
+            Answer::Silent => text!("audit-no-answer"),
             other => format!("{other:?}").to_lowercase(),
         };
         self.journal.push(Step::new(reply.returned.0 / 1_000, Kind::Return, &self.name(), text));

@@ -9,6 +9,7 @@ use std::time::Duration;
 use anyhow::{Result, bail};
 use itertools::Itertools as _;
 use results::audit::message::{Code, Message};
+use results::text::message::text;
 use strategies::clock::Moment;
 use strategies::driver::secrets::Mask;
 use strategies::strategy::{Endpoints, ServerAddress};
@@ -99,8 +100,8 @@ impl Client {
         let open = Call::Open { strategy, servers, workers: WORKERS };
         let session = match process.agent.call(instance, open, OPENS_WITHIN).await?.answer {
             Answer::Opened(session) => session,
-            Answer::Failed(error) => bail!("{name} could not connect: {error}"),
-            _ => bail!("{name} did not connect within {} s", OPENS_WITHIN.as_secs()),
+            Answer::Failed(error) => bail!(text!("audit-connect-failed", name, why = error)),
+            _ => bail!(text!("audit-connect-timeout", name, count = OPENS_WITHIN.as_secs())),
         };
         let (holds, disturbed) = Default::default();
         Ok(Self { name, journal, process, instance, links, session, holds, disturbed })

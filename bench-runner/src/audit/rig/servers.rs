@@ -8,6 +8,7 @@ use anyhow::{Context as _, Result, bail};
 use rand::SeedableRng as _;
 use rand_xoshiro::Xoshiro256PlusPlus;
 use results::audit::message::Code;
+use results::text::message::text;
 use strategies::strategy::ServerAddress;
 use tokio::time::timeout;
 
@@ -47,7 +48,7 @@ impl Rig<'_> {
             flushed.push(ask_once::<()>(&address, &["SCRIPT", "FLUSH"]).await);
         }
         // Sentinels have no scripts, and reject the command.
-        flushed.into_iter().reduce(Result::or).context("the backend has no servers")?
+        flushed.into_iter().reduce(Result::or).with_context(|| text!("audit-no-servers"))?
     }
 
     /// Kills all servers, or only their leader, and waits until they serve again.
@@ -55,14 +56,14 @@ impl Rig<'_> {
         let mut names: Vec<String> = self.nodes().await.into_iter().map(|it| it.0).collect();
         let (mut testbed, mut outage) = (self.subject.testbed.lock().await, Outage::default());
         if only_leader {
-            names = vec![testbed.leader(&names).await.context("no server is the leader")?];
+            names = vec![testbed.leader(&names).await.with_context(|| text!("audit-no-leader"))?];
         }
         self.journal.note("", Code::Restarted.with([names.join(", ")]));
         for name in &names {
             outage.kill(&mut testbed, name).await?;
         }
         outage.end(&mut testbed).await?;
-        until("the servers are not back", async || outage.is_over(&mut testbed).await).await
+        until(&text!("audit-servers-not-back"), async || outage.is_over(&mut testbed).await).await
     }
 
     /// Runs `steps` on the replicated Redis.
@@ -94,7 +95,7 @@ impl Rig<'_> {
         let mut links = ReplicationLinks::default();
         self.in_scene(async |scene| {
             scene.replicated()?.0.settle().await?;
-            until("the replicas do not reconnect", async || links.cut(scene, how).await).await
+            until(&text!("audit-replicas-not-back"), async || links.cut(scene, how).await).await
         })
         .await?;
         self.journal
@@ -107,7 +108,7 @@ impl Rig<'_> {
                 let (replicated, supervisor) = scene.replicated()?;
                 supervisor.stop_server(replicated.master().pid()).await?;
                 let rejoined = async || replicated.raise_former(supervisor).await;
-                until("no replica was promoted", rejoined).await?;
+                until(&text!("audit-no-promotion"), rejoined).await?;
             }
             links.mend(scene).await?;
             scene.replicated()?.0.settle().await
@@ -119,7 +120,7 @@ impl Rig<'_> {
     /// Sets the wall clock of the process of `A` to an hour ahead or behind. Returns whether the
     /// process that runs the lock shows that.
     pub(crate) async fn set_clock(&self, way: Way) -> Result<bool> {
-        let clock = self.subject.clock.as_ref().context("the clock cannot be set")?;
+        let clock = self.subject.clock.as_ref().with_context(|| text!("audit-clock-fixed"))?;
         clock.borrow_mut().set_right()?;
         let before = self.clock_offset().await?;
         clock.borrow_mut().jump(JUMP, way)?;
@@ -135,7 +136,7 @@ impl Rig<'_> {
         }
         match process.agent.call(0, Call::Clock, Duration::from_secs(10)).await?.answer {
             Answer::Clock(offset) => Ok(Some(offset)),
-            other => bail!("the agent did not report its clock: {other:?}"),
+            other => bail!(text!("audit-clock-unreported", answer = format!("{other:?}"))),
         }
     }
 }

@@ -8,6 +8,7 @@ use redis::aio::MultiplexedConnection;
 use redis::{RedisResult, Value};
 use results::audit::message::Code;
 use results::audit::timeline::{Kind, Step};
+use results::text::message::text;
 use strategies::driver::secrets::Mask;
 use strategies::strategy::ServerAddress;
 use tokio::time::timeout;
@@ -97,11 +98,11 @@ async fn describe(
         _ => return Ok(None),
     };
     let value = shortened(&mask.apply(&text(&ask(connection, read).await?)), VALUE_MAX);
-    let expiry = match ask::<i64>(connection, &["PTTL", name]).await? {
-        -1 => "no TTL".to_owned(),
-        ms => format!("TTL {} ms", ms.max(0)),
-    };
-    Ok(Some(format!("{} = {value} ({expiry})", shortened(name, VALUE_MAX))))
+    let key = shortened(name, VALUE_MAX);
+    Ok(Some(match ask::<i64>(connection, &["PTTL", name]).await? {
+        -1 => text!("audit-key-without-ttl", key, value),
+        ms => format!("{key} = {value} (TTL {} ms)", ms.max(0)),
+    }))
 }
 
 fn text(value: &Value) -> String {

@@ -11,6 +11,7 @@ use serde_json::Value;
 use crate::cli::arguments::GateArgs;
 use crate::cli::usage::Misuse;
 use crate::exit::Exit;
+use crate::os::language::lang;
 use crate::os::terminal::print;
 use crate::run::gates::Gates;
 use crate::run::judging;
@@ -36,22 +37,28 @@ pub fn run(args: &GateArgs) -> anyhow::Result<Exit> {
     }
     result.gates = gates.evaluate(&result);
 
-    let mut text = String::new();
+    let (mut text, lang) = (String::new(), lang());
     if let Some(why) = result.distrust() {
-        push(&mut text, format_args!("untrusted: {why}\n"));
+        push(
+            &mut text,
+            format_args!("{}{}\n", lang.pick("untrusted: ", "不可信："), lang.show(why)),
+        );
     }
-    describe_audit(&result, &mut text);
+    describe_audit(&result, lang, &mut text);
     for gate in &result.gates {
-        describe(&result, gate, &mut text);
-        if let Some(warning) = weakness(&gate.rule, &result.scenario, Lang::En) {
-            push(&mut text, format_args!("warning: {}\n", plain(&warning)));
+        describe(&result, gate, lang, &mut text);
+        if let Some(warning) = weakness(&gate.rule, &result.scenario, lang) {
+            push(
+                &mut text,
+                format_args!("{}{}\n", lang.pick("warning: ", "警告："), plain(&warning)),
+            );
         }
     }
     if let Some(left_out) = left_out {
-        push(&mut text, format_args!("{}\n", plain(&left_out.words())));
+        push(&mut text, format_args!("{}\n", plain(&left_out.words_in(lang))));
     }
     if let Some(notice) = result.unexercised() {
-        push(&mut text, format_args!("{notice}\n"));
+        push(&mut text, format_args!("{}\n", lang.show(&notice)));
     }
     print(&text)?;
     Ok(judging::exit(&result))
@@ -74,42 +81,42 @@ fn ensure_same_run(run: &SavedRun, result: &RunResult) -> Result<(), Misuse> {
 }
 
 /// The conclusion of an audit, and the findings that fail it.
-fn describe_audit(run: &RunResult, text: &mut String) {
-    for sentence in conclusion(run, Lang::En) {
+fn describe_audit(run: &RunResult, lang: Lang, text: &mut String) {
+    for sentence in conclusion(run, lang) {
         push(text, format_args!("{}\n", plain(&sentence)));
     }
     for finding in run.audit().iter().filter(|it| it.result.fails()) {
-        let label = if finding.result == Outcome::Defect { "defect" } else { "inconclusive" };
+        let label = if finding.result == Outcome::Defect {
+            lang.pick("defect", "缺陷")
+        } else {
+            lang.pick("inconclusive", "无法判定")
+        };
         let [property, lock, detail] =
-            [&finding.property, &finding.strategy, &finding.detail].map(|it| plain(it));
-        push(text, format_args!("{label} {property} ({lock}): {detail}\n"));
+            [&finding.property, &finding.strategy, &finding.detail_in(lang)].map(|it| plain(it));
+        push(text, format_args!("{label} {property} ({lock}){}{detail}\n", lang.colon()));
         if let Some(command) = &finding.command {
             push(text, format_args!("  {}\n", plain(command)));
         }
     }
 }
 
-fn describe(run: &RunResult, gate: &GateResult, text: &mut String) {
-    push(text, format_args!("{:<8} {}\n", outcome_label(gate.outcome), plain(&gate.rule)));
+fn describe(run: &RunResult, gate: &GateResult, lang: Lang, text: &mut String) {
+    push(text, format_args!("{} {}\n", outcome_label(gate.outcome, lang), plain(&gate.rule)));
+    let (colon, allows) = (lang.colon(), lang.pick(", allowed ", "，要求 "));
     for detail in &gate.details {
-        push(
-            text,
-            format_args!(
-                "  {:<8} {}: {}, allowed {}\n           {}\n",
-                outcome_label(detail.outcome),
-                plain(&detail.cell),
-                plain(&detail.measured),
-                plain(&detail.allowed),
-                plain(&run.command_here(&detail.command))
-            ),
-        );
+        let (label, cell) = (outcome_label(detail.outcome, lang), plain(&detail.cell));
+        let [measured, allowed] =
+            [&detail.measured, &detail.allowed].map(|it| plain(&lang.show(it)));
+        push(text, format_args!("  {label} {cell}{colon}{measured}{allows}{allowed}\n"));
+        push(text, format_args!("           {}\n", plain(&run.command_here(&detail.command))));
     }
 }
 
-const fn outcome_label(outcome: GateOutcome) -> &'static str {
+/// The outcome, eight columns wide.
+const fn outcome_label(outcome: GateOutcome, lang: Lang) -> &'static str {
     match outcome {
-        GateOutcome::Pass => "pass",
-        GateOutcome::NoData => "no data",
-        GateOutcome::Fail => "fail",
+        GateOutcome::Pass => lang.pick("pass    ", "通过    "),
+        GateOutcome::NoData => lang.pick("no data ", "无数据  "),
+        GateOutcome::Fail => lang.pick("fail    ", "失败    "),
     }
 }

@@ -1,7 +1,7 @@
 //! `lockbench trend`: one metric over a series of runs.
 
-use results::comparison::trend::picture::svg;
-use results::comparison::trend::story::text;
+use results::comparison::trend::picture::svg_in;
+use results::comparison::trend::story::text_in;
 use results::comparison::trend::trend;
 use results::gate::{is_metric, metric_names};
 use results::text::nearest::nearest;
@@ -9,6 +9,7 @@ use results::text::nearest::nearest;
 use crate::cli::arguments::{TrendArgs, TrendFormat};
 use crate::cli::usage::Misuse;
 use crate::exit::Exit;
+use crate::os::language::lang;
 use crate::os::terminal::print;
 use crate::store::saved_run::SavedRun;
 
@@ -22,8 +23,8 @@ pub fn run(args: &TrendArgs) -> anyhow::Result<Exit> {
         args.runs.iter().map(|path| SavedRun::open(path)?.result()).collect();
     let trend = trend(&args.metric, &runs?).ok_or_else(|| unknown(&args.metric))?;
     let shown = match args.format {
-        TrendFormat::Text => text(&trend),
-        TrendFormat::Svg => svg(&trend),
+        TrendFormat::Text => text_in(&trend, lang()),
+        TrendFormat::Svg => svg_in(&trend, lang()),
         TrendFormat::Json => {
             results::text::escape::json(&serde_json::to_string_pretty(&trend)?) + "\n"
         }

@@ -18,7 +18,7 @@ use crate::run::metric::{Latency, Metric};
 use crate::run::serving::{SERVED, SLO_ATTAINMENT};
 use crate::stats::median::median;
 use crate::stats::percentiles::Percentile;
-use crate::text::quantity::quantity;
+use crate::text::message::text;
 
 /// The significance level: the accepted false-positive rate for each metric over all its cells.
 pub const LEVEL: f64 = 0.05;
@@ -215,7 +215,7 @@ fn change(figure: &Figure, [base, candidate]: &[Trials<'_>; 2]) -> Change {
         return change;
     }
     if figure.better == Better::More && [change.base, change.candidate] == [Some(0.0); 2] {
-        change.why = Some("0 on both sides: no decrease is possible".to_owned());
+        change.why = Some(text!("comparison-both-zero"));
         return change;
     }
     let ratio = change.candidate.zip(change.base).map(|(candidate, base)| candidate / base);
@@ -236,12 +236,22 @@ struct PerTrial {
 impl PerTrial {
     fn why_not(&self, side: &str) -> Option<String> {
         if let Some(why) = &self.distrust {
-            return Some(format!("{side}: {why}"));
+            return Some(of_side(side, why));
         }
         self.values.is_empty().then(|| match &self.scarcity {
-            Some(why) => format!("{side}: {why}"),
-            None => format!("the {side} did not measure it"),
+            Some(why) => of_side(side, why),
+            None if side == "base" => text!("comparison-base-not-measured"),
+            None => text!("comparison-candidate-not-measured"),
         })
+    }
+}
+
+/// Says that `why` concerns `side`, which is `base` or `candidate`.
+pub(super) fn of_side(side: &str, why: &str) -> String {
+    if side == "base" {
+        text!("comparison-base-reason", why)
+    } else {
+        text!("comparison-candidate-reason", why)
     }
 }
 
@@ -254,7 +264,7 @@ fn per_trial(figure: &Figure, Trials { cell, which }: &Trials<'_>) -> PerTrial {
             .copied()
             .filter(|value| value.is_finite() && *value >= 0.0)
             .collect(),
-        scarcity: figure.metric.scarcity(cell).map(|why| format!("in each trial {why}")),
+        scarcity: figure.metric.scarcity(cell).map(|why| text!("comparison-in-each-trial", why)),
         distrust: figure.metric.distrust(cell),
     }
 }
@@ -285,9 +295,12 @@ fn conclude(column: &mut [Change], better: Better) {
 
 fn too_few([base, candidate]: [usize; 2], cells: usize) -> String {
     let needed = trials_needed(cells);
-    let cells = quantity(cells, "cell");
-    format!(
-        "too few trials ({base} and {candidate}) to detect a difference in {cells}; each side needs {needed}"
+    text!(
+        "comparison-too-few-trials",
+        base,
+        candidate,
+        what = text!("cells", count = cells),
+        count = needed
     )
 }
 

@@ -11,6 +11,7 @@ use crate::run::measure::Measure;
 use crate::run::metric::Metric;
 use crate::run::{CellResult, RunResult};
 use crate::stats::change_points::change_points;
+use crate::text::lang::{Lang, tr};
 use crate::text::quantity::quantity;
 
 /// A metric over a series of runs.
@@ -90,8 +91,10 @@ pub fn trend(metric: &str, runs: &[RunResult]) -> Option<Trend> {
 }
 
 impl Trend {
-    fn title(&self) -> String {
-        format!("{} over {}", self.metric, quantity(self.runs.len(), "run"))
+    fn title(&self, lang: Lang) -> String {
+        let (metric, count) = (&self.metric, self.runs.len());
+        let runs = quantity(count, "run");
+        tr!(lang, "{metric} over {runs}", "{metric} 在 {count} 次运行中的趋势")
     }
 
     /// Formats a value of its metric.
@@ -139,10 +142,14 @@ impl Shift {
     }
 
     /// Describes the shift: direction, both levels, size and p-value.
-    fn describe(&self, trend: &Trend) -> String {
-        let direction = if self.worse { "worse" } else { "better" };
+    fn describe(&self, trend: &Trend, lang: Lang) -> String {
+        let direction = if self.worse {
+            lang.pick("worse: ", "变差：")
+        } else {
+            lang.pick("better: ", "变好：")
+        };
         let (before, after) = (trend.show(self.before), trend.show(self.after));
-        format!("{direction}: {before} -> {after} ({}p {:.2e})", self.percent(), self.p)
+        format!("{direction}{before} -> {after} ({}p {:.2e})", self.percent(), self.p)
     }
 }
 

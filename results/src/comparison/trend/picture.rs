@@ -3,6 +3,7 @@
 use super::story::range;
 use super::{Series, Trend};
 use crate::text::escape::plain;
+use crate::text::lang::{Lang, tr};
 use crate::text::svg::{Attributes, Px, Svg};
 
 const WIDTH: f64 = 1000.0;
@@ -40,6 +41,11 @@ text { font: 12px system-ui, -apple-system, 'Segoe UI', 'DejaVu Sans', sans-seri
 
 /// Draws `trend`; the same trend always gives the same bytes.
 pub fn svg(trend: &Trend) -> String {
+    svg_in(trend, Lang::En)
+}
+
+/// [`svg()`] in `lang`.
+pub fn svg_in(trend: &Trend, lang: Lang) -> String {
     let height = TITLE + trend.cells.len() as f64 * ROW + MARGIN;
     let (w, h) = (Px(WIDTH), Px(height));
     let view = format!("0 0 {w} {h}");
@@ -50,7 +56,7 @@ pub fn svg(trend: &Trend) -> String {
         ("height", &h),
         ("role", &"img"),
     ];
-    let title = trend.title();
+    let title = trend.title(lang);
     let mut svg = Svg::default();
     svg.group("svg", attributes, |svg| {
         svg.words("title", &[], &title);
@@ -59,25 +65,31 @@ pub fn svg(trend: &Trend) -> String {
         svg.text("title", (MARGIN, 38.0), &title);
         let mut top = TITLE;
         for series in &trend.cells {
-            row(svg, trend, series, top);
+            row(svg, trend, series, top, lang);
             top += ROW;
         }
         let span = [trend.runs.first(), trend.runs.last()];
         let span: Vec<String> = span.into_iter().flatten().map(|run| plain(run)).collect();
-        let words =
-            format!("{}; dashed line: not comparable with the previous run", span.join(" to "));
+        let span = span.join(lang.pick(" to ", " 至 "));
+        let words = tr!(
+            lang,
+            "{span}; dashed line: not comparable with the previous run",
+            "{span}；虚线：与上一次运行不可比"
+        );
         svg.text("faint", (MARGIN, height - 14.0), &words);
     });
     svg.finish()
 }
 
-fn row(svg: &mut Svg, trend: &Trend, series: &Series, top: f64) {
+fn row(svg: &mut Svg, trend: &Trend, series: &Series, top: f64, lang: Lang) {
     svg.text("strong", (MARGIN, top + 12.0), &plain(&series.cell));
     let top = top + 22.0;
     svg.rect("chart", (LEFT, top), (RIGHT - LEFT, CHART), 4);
     let known: Vec<f64> = series.values.iter().flatten().copied().collect();
     let Some((least, greatest)) = range(&known) else {
-        svg.text("faint", (LEFT + 8.0, top + 20.0), "no data: no run measured it");
+        let words =
+            lang.pick("no data: no run measured it", "无数据：没有任何一次运行测量过该指标");
+        svg.text("faint", (LEFT + 8.0, top + 20.0), words);
         return;
     };
     svg.text("faint end", (LEFT - 8.0, top + 12.0), &trend.show(greatest));
@@ -93,7 +105,7 @@ fn row(svg: &mut Svg, trend: &Trend, series: &Series, top: f64) {
             svg.circle("value", (frame.x(run), frame.y(*value)), 3);
         }
     }
-    changes(svg, trend, series, &frame);
+    changes(svg, trend, series, &frame, lang);
 }
 
 /// Draws the mean levels between change points.
@@ -110,7 +122,7 @@ fn levels(svg: &mut Svg, series: &Series, frame: &Frame) {
     }
 }
 
-fn changes(svg: &mut Svg, trend: &Trend, series: &Series, frame: &Frame) {
+fn changes(svg: &mut Svg, trend: &Trend, series: &Series, frame: &Frame, lang: Lang) {
     for shift in &series.changes {
         let x = frame.between(shift.run);
         let class = if shift.worse { "worse" } else { "better" };
@@ -119,12 +131,12 @@ fn changes(svg: &mut Svg, trend: &Trend, series: &Series, frame: &Frame) {
     let descriptions: Vec<String> = series
         .changes
         .iter()
-        .map(|shift| format!("{} {}", plain(&trend.runs[shift.run]), shift.describe(trend)))
+        .map(|shift| format!("{} {}", plain(&trend.runs[shift.run]), shift.describe(trend, lang)))
         .collect();
     let words = if descriptions.is_empty() {
-        "no change detected".to_owned()
+        tr!(lang, "no change detected", "未检出变化")
     } else {
-        descriptions.join("; ")
+        descriptions.join(lang.pick("; ", "；"))
     };
     svg.text("faint", (LEFT, frame.top + CHART + 16.0), &words);
 }

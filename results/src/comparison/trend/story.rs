@@ -3,6 +3,7 @@
 use super::{Series, Trend};
 use crate::stats::change_points::P_MAX;
 use crate::text::escape::plain;
+use crate::text::lang::{Lang, tr};
 use crate::text::quantity::quantity;
 
 /// Sparkline characters, from the minimum to the maximum of a series.
@@ -11,42 +12,61 @@ const HEIGHTS: [char; 8] = ['▁', '▂', '▃', '▄', '▅', '▆', '▇', '�
 /// Renders the trend as text: a sparkline and the change points of each cell, then the changes of
 /// set-up.
 pub fn text(trend: &Trend) -> String {
-    let mut lines = vec![trend.title()];
+    text_in(trend, Lang::En)
+}
+
+/// [`text()`] in `lang`.
+pub fn text_in(trend: &Trend, lang: Lang) -> String {
+    let mut lines = vec![trend.title(lang)];
     for series in &trend.cells {
         lines.extend([String::new(), plain(&series.cell)]);
-        lines.extend(cell(trend, series));
+        lines.extend(cell(trend, series, lang));
     }
     if !trend.breaks.is_empty() {
-        lines.extend([String::new(), "runs not comparable with the previous run:".to_owned()]);
+        let head =
+            tr!(lang, "runs not comparable with the previous run:", "与上一次运行不可比的运行：");
+        lines.extend([String::new(), head]);
     }
     for change in &trend.breaks {
         lines.push(format!("  {}", plain(&trend.runs[change.run])));
-        lines.extend(change.differences.iter().map(|one| format!("    {}", plain(one))));
+        lines
+            .extend(change.differences.iter().map(|one| format!("    {}", plain(&lang.show(one)))));
     }
     lines.push(String::new());
-    lines.push(format!(
+    lines.push(tr!(
+        lang,
         "a change is a level shift with p < {P_MAX} in a t-test (E-divisive means); \
-         if the run is not comparable with the previous one, the different setup may be the cause"
+         if the run is not comparable with the previous one, the different setup may be the cause",
+        "变化指 t 检验中 p < {P_MAX} 的水平跃变（E-divisive means）；\
+         若该次运行与上一次不可比，变化可能来自配置差异"
     ));
     lines.join("\n") + "\n"
 }
 
-fn cell(trend: &Trend, series: &Series) -> Vec<String> {
+fn cell(trend: &Trend, series: &Series, lang: Lang) -> Vec<String> {
     let known: Vec<f64> = series.values.iter().flatten().copied().collect();
     let Some((least, greatest)) = range(&known) else {
-        return vec!["  no data: no run measured it".to_owned()];
+        return vec![tr!(
+            lang,
+            "  no data: no run measured it",
+            "  无数据：没有任何一次运行测量过该指标"
+        )];
     };
     let heights: String =
         series.values.iter().map(|value| height(*value, least, greatest)).collect();
     let (low, high) = (trend.show(least), trend.show(greatest));
-    let mut lines =
-        vec![format!("  {heights}  {low} to {high}, {}", quantity(known.len(), "value"))];
+    let (count, values) = (known.len(), quantity(known.len(), "value"));
+    let mut lines = vec![tr!(
+        lang,
+        "  {heights}  {low} to {high}, {values}",
+        "  {heights}  {low} 至 {high}，共 {count} 个值"
+    )];
     if series.changes.is_empty() {
-        lines.push("  no change detected".to_owned());
+        lines.push(tr!(lang, "  no change detected", "  未检出变化"));
     }
     for shift in &series.changes {
-        let run = plain(&trend.runs[shift.run]);
-        lines.push(format!("  from {run} on {}", shift.describe(trend)));
+        let (run, change) = (plain(&trend.runs[shift.run]), shift.describe(trend, lang));
+        lines.push(tr!(lang, "  from {run} on {change}", "  自 {run} 起{change}"));
     }
     lines
 }

@@ -3,6 +3,7 @@
 
 use crate::comparison::Figure;
 use crate::gate::versus::sides::Pair;
+use crate::text::message::text;
 
 use crate::run::{CellResult, GateOutcome};
 
@@ -19,24 +20,24 @@ pub(super) fn decide(
     figure: &Figure,
     allowance: f64,
     pair: &Pair<'_>,
-) -> Result<(GateOutcome, String), &'static str> {
+) -> Result<(GateOutcome, String), String> {
     if !figure.is_count() {
-        return Err("it is not a count");
+        return Err(text!("gate-not-a-count"));
     }
     if pair.base.head.options["workload"] != pair.candidate.head.options["workload"] {
-        return Err("the workloads differ");
+        return Err(text!("gate-workloads-differ"));
     }
     let (base, candidate) = (count(figure, pair.base)?, count(figure, pair.candidate)?);
     let worse = candidate > base * (1.0 + allowance.max(RESOLUTION) / 100.0);
-    Ok((
-        if worse { GateOutcome::Fail } else { GateOutcome::Pass },
-        format!("uncontended {} {base:.2} -> {candidate:.2}", figure.name),
-    ))
+    let [base, candidate] = [base, candidate].map(|it| format!("{it:.2}"));
+    let why =
+        text!("gate-count-changed", metric = figure.name, count_base = base, count = candidate);
+    Ok((if worse { GateOutcome::Fail } else { GateOutcome::Pass }, why))
 }
 
-fn count(figure: &Figure, cell: &CellResult) -> Result<f64, &'static str> {
-    let unmeasured = "a side did not measure it";
-    let (outcomes, handoffs) = cell.outcomes.zip(cell.hand_overs).ok_or(unmeasured)?;
+fn count(figure: &Figure, cell: &CellResult) -> Result<f64, String> {
+    let unmeasured = || text!("gate-count-not-measured");
+    let (outcomes, handoffs) = cell.outcomes.zip(cell.hand_overs).ok_or_else(unmeasured)?;
     if cell.head.fault != "none"
         || [
             handoffs.to_waiter,
@@ -47,14 +48,14 @@ fn count(figure: &Figure, cell: &CellResult) -> Result<f64, &'static str> {
             outcomes.unknown,
         ] != [0; 6]
     {
-        return Err("a side had contention, faults or errors; use `pick: own`");
+        return Err(text!("gate-count-contended"));
     }
     let workers: f64 = ["instances", "workers"]
         .iter()
         .map(|key| cell.head.options["clients"][key].as_f64().unwrap_or(1.0))
         .product();
     if (outcomes.granted as f64) < PER_WORKER * workers * f64::from(cell.trials) {
-        return Err("a side had under 50 acquisitions per worker and trial; measure longer");
+        return Err(text!("gate-count-too-short"));
     }
-    figure.metric.measure(cell).ok_or(unmeasured)
+    figure.metric.measure(cell).ok_or_else(unmeasured)
 }

@@ -15,11 +15,12 @@ mod sides;
 mod syntax;
 
 use crate::comparison::{
-    APART, Better, Change, Figure, Outcome, SafetyChange, column, differences, safety,
+    APART, Better, Change, Figure, Outcome, SafetyChange, column, differences, safety, side_name,
 };
 use crate::run::cell::CellHead;
 use crate::run::{GateDetail, GateOutcome, RunResult};
 use crate::text::escape::shell;
+use crate::text::message::text;
 use sides::Sides;
 
 pub use sides::Baselines;
@@ -83,9 +84,9 @@ impl Versus {
                     })
                     .map(|head| head.id.clone())
                     .collect();
-                let details = cells.iter().map(|cell| {
-                    self.detail(run, cell, None, (GateOutcome::NoData, why.to_string()))
-                });
+                let details = cells
+                    .iter()
+                    .map(|cell| self.detail(run, cell, None, (GateOutcome::NoData, why.clone())));
                 let details = details.collect();
                 (cells, details)
             }
@@ -105,7 +106,9 @@ impl Versus {
                     match (counts::decide(figure, allowance, pair), &sides.incomparable) {
                         (Ok(counted), _) => Some(counted).filter(|it| it.0 != GateOutcome::Pass),
                         (Err(why), Some(differences)) => {
-                            Some((GateOutcome::NoData, format!("{why}, and {differences}")))
+                            let why =
+                                text!("gate-count-and-baseline-differs", why, what = differences);
+                            Some((GateOutcome::NoData, why))
                         }
                         (Err(_), None) => answer.map(|answer| self.downgrade_for_baseline(answer)),
                     }
@@ -118,7 +121,7 @@ impl Versus {
             Some(self.detail(run, &head.id, head.variant.as_deref(), answer?))
         });
         let unpaired = sides.unpaired.iter().map(|(cell, side)| {
-            let why = format!("the {side} has no such cell");
+            let why = text!("gate-cell-missing", what = side_name(side));
             self.detail(run, &cell.head.id, None, (GateOutcome::NoData, why))
         });
         pairs.chain(unpaired).collect()
@@ -146,7 +149,7 @@ impl Versus {
         (outcome, measured): (GateOutcome, String),
     ) -> GateDetail {
         let allowed = match self.subject {
-            Subject::Violations => "no more than the base".to_owned(),
+            Subject::Violations => text!("gate-no-more-than-base"),
             Subject::Figure { allowance, .. } => format!("{allowance:+} %"),
         };
         let command = match (&self.base, variant) {
@@ -193,7 +196,7 @@ fn regressed(better: Better, allowance: f64, change: &Change) -> bool {
 fn inconclusive(figure: &Figure, change: &Change) -> Option<(GateOutcome, String)> {
     let why = match change.outcome {
         Outcome::NotMeasured => {
-            change.why.clone().unwrap_or_else(|| "neither side measured it".to_owned())
+            change.why.clone().unwrap_or_else(|| text!("gate-neither-side-measured"))
         }
         Outcome::NoData => change.why.clone().unwrap_or_else(|| describe(figure, change)),
         Outcome::Same | Outcome::Better | Outcome::Worse => return None,
@@ -211,18 +214,17 @@ fn confirmed(
 ) -> Option<(GateOutcome, String)> {
     let before = describe(figure, first);
     if !rerun_complete {
-        return Some((
-            GateOutcome::NoData,
-            format!(
-                "{before}; not confirmed by a second measurement, which `lockbench run` makes for rules under `gates`"
-            ),
-        ));
+        return Some((GateOutcome::NoData, text!("gate-regression-unconfirmed", change = before)));
     }
     if regressed(figure.better, allowance, again) {
-        return Some((GateOutcome::Fail, format!("{before}; again {}", describe(figure, again))));
+        let again = describe(figure, again);
+        return Some((
+            GateOutcome::Fail,
+            text!("gate-regression-confirmed", change = before, again),
+        ));
     }
     let (outcome, why) = inconclusive(figure, again)?;
-    Some((outcome, format!("{before}; measured again: {why}")))
+    Some((outcome, text!("gate-repeat-inconclusive", change = before, why)))
 }
 
 /// Describes a change, such as `throughput 402.5/s -> 350.1/s (-13.0 %, p 0.008)`.

@@ -7,29 +7,13 @@ use std::collections::BTreeMap;
 use super::syntax::{Base, Subject, Versus};
 use crate::comparison::{Paired, Trials, differences, doubt, of, paired};
 use crate::run::{CellResult, RunResult};
+use crate::text::message::text;
 
 /// Saved runs by the name used in rules, or the error message if one cannot be read.
 pub type Baselines = BTreeMap<String, Result<RunResult, String>>;
 
 /// The most differences between two runs that a message lists.
 const DIFFERENCES_SHOWN: usize = 3;
-
-/// Why the two sides of a rule cannot be compared.
-#[derive(Debug, thiserror::Error)]
-pub(super) enum SidesError {
-    #[error("the run does not record how many trials were planned")]
-    TrialsUnknown,
-    #[error("the baseline {0} was not read")]
-    NotRead(String),
-    #[error("the baseline {0} is the current run; specify another run directory")]
-    SameRun(String),
-    /// A run is unreadable, untrusted or incomplete.
-    #[error("{0}")]
-    Unusable(String),
-    /// The baseline has these differences in its scenario or environment.
-    #[error("the baseline is not comparable: {}", summarise(.0))]
-    Differs(Vec<String>),
-}
 
 /// The cell under test (the candidate) and the reference cell that it is compared with (the base).
 #[derive(Debug, Clone, Copy)]
@@ -51,7 +35,7 @@ pub(super) struct Sides<'r> {
     together: bool,
     /// How the baseline's scenario or environment differs from this run, if it does. Only request
     /// and command counts can then be compared.
-    pub(super) incomparable: Option<SidesError>,
+    pub(super) incomparable: Option<String>,
 }
 
 impl<'r> Sides<'r> {
@@ -60,11 +44,11 @@ impl<'r> Sides<'r> {
         rule: &Versus,
         run: &'r RunResult,
         baselines: &'r Baselines,
-    ) -> Result<Self, SidesError> {
+    ) -> Result<Self, String> {
         ensure_trusted("candidate", run)?;
         let planned = run.scenario.get("trials").and_then(serde_json::Value::as_u64);
         let planned = planned.and_then(|trials| usize::try_from(trials).ok());
-        let planned = planned.ok_or(SidesError::TrialsUnknown)?;
+        let planned = planned.ok_or_else(|| text!("gate-trials-unknown"))?;
         let (mut pairs, mut unpaired) = (Vec::new(), Vec::new());
         let mut add = |base, candidate, whole| {
             let Paired { pairs: both, unpaired: one } = paired(base, candidate, whole);
@@ -84,7 +68,7 @@ impl<'r> Sides<'r> {
                     (Err(why), Subject::Figure { figure, .. }) if figure.is_count() => {
                         incomparable = Some(why);
                     }
-                    (other, _) => other?,
+                    (other, _) => other.map_err(|why| text!("gate-baseline-differs", why))?,
                 }
                 let mut base = of(base, None);
                 if let Some(left_out) = &run.left_out {
@@ -140,31 +124,33 @@ fn baseline<'r>(
     name: &str,
     run: &RunResult,
     baselines: &'r Baselines,
-) -> Result<&'r RunResult, SidesError> {
+) -> Result<&'r RunResult, String> {
     let base = match baselines.get(name) {
         Some(Ok(base)) => base,
-        Some(Err(why)) => return Err(SidesError::Unusable(why.clone())),
-        None => return Err(SidesError::NotRead(name.to_owned())),
+        Some(Err(why)) => return Err(why.clone()),
+        None => return Err(text!("gate-baseline-not-read", name)),
     };
     if base.run == run.run {
-        return Err(SidesError::SameRun(name.to_owned()));
+        return Err(text!("gate-baseline-is-current", name));
     }
     ensure_trusted("base", base)?;
     Ok(base)
 }
 
-fn ensure_comparable(base: &RunResult, run: &RunResult) -> Result<(), SidesError> {
+fn ensure_comparable(base: &RunResult, run: &RunResult) -> Result<(), String> {
     let found = differences(base, run);
-    if found.is_empty() { Ok(()) } else { Err(SidesError::Differs(found)) }
+    if found.is_empty() { Ok(()) } else { Err(summarise(&found)) }
 }
 
 fn summarise(differences: &[String]) -> String {
     match differences.split_at(differences.len().min(DIFFERENCES_SHOWN)) {
         (shown, []) => shown.join("; "),
-        (shown, more) => format!("{}; and {} more", shown.join("; "), more.len()),
+        (shown, more) => {
+            text!("gate-more-differences", what = shown.join("; "), count = more.len())
+        }
     }
 }
 
-fn ensure_trusted(side: &str, run: &RunResult) -> Result<(), SidesError> {
-    doubt((side, run)).map_or(Ok(()), |why| Err(SidesError::Unusable(why)))
+fn ensure_trusted(side: &str, run: &RunResult) -> Result<(), String> {
+    doubt((side, run)).map_or(Ok(()), Err)
 }

@@ -45,7 +45,7 @@ pub(in crate::report) fn terminal(
     let untested = untested(locks).collect_vec();
     if details && !untested.is_empty() {
         writeln!(out, "\n{}", rule(untested[0].label, WIDTH))?;
-        untested.iter().try_for_each(|it| writeln!(out, "{}", reason(it, plain)))?;
+        untested.iter().try_for_each(|it| writeln!(out, "{}", reason(it, plain, lang)))?;
     } else if hidden + untested.len() > 0 {
         let all = hidden + shown;
         let more = [
@@ -98,7 +98,8 @@ pub(in crate::report) fn document(
     }
     let untested = untested(locks).collect_vec();
     if let Some(first) = untested.first() {
-        let reasons = untested.iter().map(|it| format!("- {}", reason(it, markdown))).join("\n");
+        let reasons =
+            untested.iter().map(|it| format!("- {}", reason(it, markdown, lang))).join("\n");
         writeln!(out, "## {}\n\n{reasons}\n", first.label)?;
     }
     Ok(())
@@ -109,9 +110,10 @@ fn untested(locks: &[Lock]) -> impl Iterator<Item = &Entry> {
 }
 
 /// Why the property of `entry` was not tested.
-fn reason(entry: &Entry, escape: fn(&str) -> String) -> String {
-    let name = format!("{} ({}):", entry.finding.property, entry.finding.strategy);
-    [&name].into_iter().chain(entry.sentences()).map(|it| escape(it)).join(" ")
+fn reason(entry: &Entry, escape: fn(&str) -> String, lang: Lang) -> String {
+    let (property, lock) = (&entry.finding.property, &entry.finding.strategy);
+    let name = tr!(lang, "{property} ({lock}):", "{property}（{lock}）：");
+    [&name].into_iter().chain(entry.sentences()).map(|it| escape(it)).join(lang.pick(" ", ""))
 }
 
 /// `label` as the first column.

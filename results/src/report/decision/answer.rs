@@ -82,8 +82,11 @@ impl Decision {
             let name = &candidate.strategy;
             let decisive =
                 candidate.unmet.iter().filter(|it| Some(it.outcome) == candidate.requirements);
-            let why =
-                decisive.map(|Unmet { rule, reason, .. }| format!("{rule} ({reason})")).join("; ");
+            let why = decisive
+                .map(|Unmet { rule, reason, .. }| {
+                    tr!(lang, "{rule} ({reason})", "{rule}（{reason}）")
+                })
+                .join(lang.pick("; ", "；"));
             Some(match candidate.requirements {
                 Some(GateOutcome::Pass) => return None,
                 Some(GateOutcome::Fail) => {

@@ -44,7 +44,7 @@ pub(super) fn evaluate(
             let why = own
                 .iter()
                 .filter(|(_, cell)| matches(&cell.head))
-                .find_map(|(_, cell)| cell.head.reason.clone());
+                .find_map(|(_, cell)| Some(lang.show(cell.head.reason.as_ref()?)));
             Some((
                 GateOutcome::NoData,
                 why.unwrap_or_else(|| lang.pick("not tested", "未测试").to_owned()),
@@ -102,7 +102,7 @@ fn worst(
     let reasons = worst
         .iter()
         .map(|(name, detail)| {
-            let measured = &detail.measured;
+            let measured = lang.show(&detail.measured);
             tr!(lang, "{name}: {measured}", "{name}：{measured}")
         })
         .collect_vec();

@@ -20,7 +20,7 @@ pub(super) const ENTRY: Entry = Entry {
 };
 
 fn render(report: &Report<'_>, out: &mut dyn io::Write) -> io::Result<()> {
-    let lang = report.lang;
+    let (lang, colon) = (report.lang, report.lang.colon());
     writeln!(out, "# {} ({})\n", markdown(report.name), markdown(&report.run.run))?;
     for alert in &report.alerts {
         writeln!(out, "**{}**\n", markdown(alert))?;
@@ -43,7 +43,7 @@ fn render(report: &Report<'_>, out: &mut dyn io::Write) -> io::Result<()> {
     for gate in &report.gates {
         writeln!(
             out,
-            "- {} **{}**: {}",
+            "- {} **{}**{colon}{}",
             lang.pick("Gate", "门禁"),
             gate.outcome,
             markdown(gate.rule)
@@ -69,10 +69,10 @@ fn render(report: &Report<'_>, out: &mut dyn io::Write) -> io::Result<()> {
     }
     writeln!(out, "\n## {}\n", lang.pick("Environment", "环境"))?;
     for (label, fact) in &report.environment {
-        writeln!(out, "- {label}: {}", markdown(fact))?;
+        writeln!(out, "- {label}{colon}{}", markdown(fact))?;
     }
     writeln!(out, "\n## {}\n", lang.pick("Definitions", "指标定义"))?;
-    report.legend().iter().try_for_each(|(name, meaning)| writeln!(out, "- {name}: {meaning}"))
+    report.legend().iter().try_for_each(|(name, meaning)| writeln!(out, "- {name}{colon}{meaning}"))
 }
 
 fn decision(report: &Report<'_>, decision: &Decision, out: &mut dyn io::Write) -> io::Result<()> {

@@ -1,5 +1,6 @@
 //! `text`: a summary for a terminal, and the details on request.
 
+use std::fmt::Display;
 use std::io;
 
 use itertools::Itertools;
@@ -47,7 +48,7 @@ fn render(report: &Report<'_>, out: &mut dyn io::Write) -> io::Result<()> {
     writeln!(out, "\n{}", if all == 0 { lang.pick("Gates: none", "门禁：无") } else { &gates })?;
     let mut hidden = report.warnings.len().saturating_sub(limit(WARNINGS_MAX));
     for gate in report.gates.iter().filter(|gate| report.details || !gate.passed) {
-        paragraph(report, &format!("{}: {}", gate.outcome, gate.rule), out)?;
+        paragraph(report, &[gate.outcome, gate.rule].join(lang.colon()), out)?;
         gate.notes.iter().take(limit(GATE_CELLS_MAX)).try_for_each(|it| note(report, it, out))?;
         hidden += gate.notes.len().saturating_sub(limit(GATE_CELLS_MAX));
     }
@@ -72,7 +73,7 @@ fn render(report: &Report<'_>, out: &mut dyn io::Write) -> io::Result<()> {
 /// The findings of an audit. Its contended load is among the details.
 fn audit(report: &Report<'_>, out: &mut dyn io::Write) -> io::Result<()> {
     if !report.details {
-        warnings(report, audit::warnings(report.run), out)?;
+        warnings(report, audit::warnings(report.run).map(|it| report.lang.show(it)), out)?;
     }
     audit::text::terminal(&report.locks, report.lang, report.details, out)?;
     if report.details {
@@ -83,9 +84,9 @@ fn audit(report: &Report<'_>, out: &mut dyn io::Write) -> io::Result<()> {
     Ok(())
 }
 
-fn warnings<'w>(
+fn warnings(
     report: &Report<'_>,
-    mut all: impl Iterator<Item = &'w String>,
+    mut all: impl Iterator<Item = impl Display>,
     out: &mut dyn io::Write,
 ) -> io::Result<()> {
     all.try_for_each(|it| paragraph(report, &tr!(report.lang, "warning: {it}", "警告：{it}"), out))
@@ -210,9 +211,10 @@ fn details(report: &Report<'_>, out: &mut dyn io::Write) -> io::Result<()> {
         }
     }
     writeln!(out)?;
+    let colon = report.lang.colon();
     for (label, fact) in &report.environment {
-        writeln!(out, "{label}: {}", plain(fact))?;
+        writeln!(out, "{label}{colon}{}", plain(fact))?;
     }
     writeln!(out)?;
-    report.legend().iter().try_for_each(|(name, meaning)| writeln!(out, "{name}: {meaning}"))
+    report.legend().iter().try_for_each(|(name, meaning)| writeln!(out, "{name}{colon}{meaning}"))
 }

@@ -2,7 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use serde_json::Value;
+
 use crate::run::RunResult;
+use crate::run::capacity::Scalability;
 use crate::text::lang::Lang;
 use crate::text::message::Message;
 
@@ -14,18 +17,27 @@ macro_rules! texts {
     ($run:expr, $iter:ident, $values:ident $(, $mutable:tt)?) => {{
         let details = $run.gates.$iter().flat_map(|gate| gate.details.$iter());
         let cells = $run.cells.$iter().flat_map(|cell| {
-            let reasons = cell.violations.$values().flatten().flat_map(|it| it.reason.$iter());
-            cell.notes.$iter().chain(reasons)
+            // Reports show only the first example.
+            let findings = cell.violations.$values().flatten();
+            let findings = findings.flat_map(|it| it.reason.$iter().chain(it.examples.$iter().take(1)));
+            cell.notes.$iter().chain(cell.head.reason.$iter()).chain(findings)
+        });
+        let fits = $run.capacity.$iter().filter_map(|it| match &$($mutable)? it.scalability {
+            Some(Scalability::Refused(why)) => Some(why),
+            _ => None,
         });
         $run.warnings
             .$iter()
             .chain(details.flat_map(|it| [&$($mutable)? it.measured, &$($mutable)? it.allowed]))
             .chain(cells)
+            .chain($run.controls.$iter().flat_map(|it| it.reason.$iter()))
+            .chain($run.calibrations.$values())
+            .chain(fits)
     }};
 }
 
 impl RunResult {
-    /// The warnings, gate reasons, notes and reasons for verdicts.
+    /// The messages that reports show: warnings, notes, calibrations and all reasons.
     pub(super) fn messages(&self) -> Messages {
         let distinct: BTreeSet<_> = texts!(self, iter, values).collect();
         distinct.into_iter().filter_map(|it| Some((it.clone(), Message::of(it)?))).collect()
@@ -33,9 +45,17 @@ impl RunResult {
 
     /// Gives the `saved` messages the wording of this build, by which they can be translated.
     pub(super) fn reword(&mut self, saved: &Messages) {
-        for text in texts!(self, iter_mut, values_mut, mut) {
+        let reword = |text: &mut String| {
             if let Some(current) = saved.get(text).and_then(|it| it.text(Lang::En)) {
                 *text = current;
+            }
+        };
+        texts!(self, iter_mut, values_mut, mut).for_each(reword);
+        // These repeat some of the run's warnings, and an audit's report matches the two.
+        let of_machine = self.environment.get_mut("warnings").and_then(Value::as_array_mut);
+        for warning in of_machine.into_iter().flatten() {
+            if let Value::String(text) = warning {
+                reword(text);
             }
         }
     }

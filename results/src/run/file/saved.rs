@@ -21,7 +21,7 @@ pub(crate) struct SavedRun<'r> {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(with = "Vec<Finding>")]
     audit: Option<Value>,
-    /// The code and the values of each warning, gate reason, note and reason for a verdict, by its English text.
+    /// The code and the values of each warning, gate reason, note and other message, by its English text.
     #[serde(default, skip_serializing_if = "Messages::is_empty")]
     messages: Messages,
 }

@@ -4,6 +4,8 @@ use serde_json::{Value, json};
 use super::*;
 use crate::run::sample;
 use crate::stats::percentiles::Percentiles;
+use crate::text::lang::Lang;
+use crate::text::message::text;
 
 fn sample_value() -> Value {
     serde_json::to_value(sample::run()).unwrap()
@@ -128,6 +130,51 @@ fn an_older_file_without_a_newer_kind_is_read() {
     old["cells"][0]["added-later"] = json!(1);
     let run = parse(old.to_string().as_bytes()).unwrap();
     assert_eq!(run.cells[0].violations.get(&ViolationKind::SplitGrant), Some(&None));
+}
+
+/// The sample with a warning and a gate reason from the catalogue, as `run.json` has it.
+fn with_messages() -> Value {
+    let mut run = sample::run();
+    run.warnings = vec![text!("note-trial-partial", trial = 2, why = text!("gate-not-measured"))];
+    run.gates[0].details[0].measured = text!("gate-too-few-exposures", count = 1, count_min = 50);
+    serde_json::to_value(run.saved()).unwrap()
+}
+
+#[test]
+fn a_warning_and_a_gate_reason_are_saved_with_code_and_values() {
+    let saved = with_messages();
+    let coded = |text: &Value| &saved["messages"][text.as_str().unwrap()];
+    let values = json!({ "trial": "2", "why": { "code": "gate-not-measured" } });
+    assert_eq!(saved["warnings"][0], "trial 2 is partial: not measured");
+    assert_eq!(
+        *coded(&saved["warnings"][0]),
+        json!({ "code": "note-trial-partial", "values": values })
+    );
+    let values = json!({ "count": "1", "count_min": "50" });
+    let reason = &saved["gates"][0]["details"][0]["measured"];
+    assert_eq!(reason, "1 exposure of at least 50");
+    assert_eq!(*coded(reason), json!({ "code": "gate-too-few-exposures", "values": values }));
+    assert!(jsonschema::validator_for(&schema()).unwrap().is_valid(&saved));
+}
+
+#[test]
+fn a_message_saved_in_an_earlier_wording_is_translated() {
+    let mut saved = with_messages();
+    saved["environment"]["warnings"] = saved["warnings"].clone();
+    let run = parse(saved.to_string().replace("is partial", "was cut short").as_bytes()).unwrap();
+    assert_eq!(Lang::Zh.show(&run.warnings[0]), "第 2 轮不完整：未测量");
+    assert_eq!(run.environment["warnings"], json!(run.warnings));
+}
+
+#[test]
+fn a_message_with_an_unknown_code_or_other_values_keeps_its_text() {
+    let saved = with_messages().to_string().replace("is partial", "was cut short");
+    for (old, new) in
+        [("note-trial-partial", "later"), ("gate-not-measured", "later"), ("\"why\"", "\"later\"")]
+    {
+        let run = parse(saved.replace(old, new).as_bytes()).unwrap();
+        assert_eq!(run.warnings, ["trial 2 was cut short: not measured"], "{old}");
+    }
 }
 
 fn number() -> impl Strategy<Value = Option<f64>> {

@@ -5,18 +5,18 @@
 //! language. See `docs/decisions/0020-messages.md`.
 
 mod catalogue;
+mod coded;
 mod recognise;
 #[cfg(test)]
 mod tests;
 
-use std::collections::BTreeMap;
 use std::fmt::Display;
 
 use itertools::Itertools as _;
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
 
 use crate::text::lang::Lang;
+pub(crate) use coded::Message;
+use coded::{Value, is_message};
 
 /// Formats a message: `text!("code", name = value, other)` in English, or
 /// `text!(lang, "code", ...)` in `lang`.
@@ -52,30 +52,6 @@ pub fn format(lang: Lang, code: &str, values: &[(&str, &dyn Display)]) -> String
     let text = catalogue::render(lang, code, values);
     debug_assert!(text.is_some(), "the message `{code}` or one of its values is missing");
     text.unwrap_or_else(|| code.to_owned())
-}
-
-fn is_message(variable: &str) -> bool {
-    variable.starts_with("what") || variable.starts_with("why")
-}
-
-/// A message, independent of its language.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[schemars(rename = "CodedMessage")]
-pub(crate) struct Message {
-    /// Identifies the message, and stays when its wording changes.
-    code: String,
-    /// The values in the message, by name.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    values: BTreeMap<String, Value>,
-}
-
-/// A value in a message: text that is the same in every language, or another message.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[serde(untagged)]
-#[schemars(rename = "MessageValue")]
-enum Value {
-    Text(String),
-    Message(Message),
 }
 
 impl Message {

@@ -7,7 +7,8 @@ use fluent_bundle::FluentResource;
 use fluent_syntax::ast::{Entry, Expression, InlineExpression, Pattern, PatternElement};
 use itertools::Itertools as _;
 
-use crate::text::message::{Message, Value, catalogue, is_message};
+use crate::text::message::catalogue;
+use crate::text::message::coded::{Message, Value, is_message};
 
 /// The longest text that is recognised, in bytes.
 const LENGTH_MAX: usize = 4096;
