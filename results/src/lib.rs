@@ -18,6 +18,7 @@ pub mod gate;
 pub mod history;
 pub mod hosts;
 pub mod metrics;
+mod paging;
 pub mod report;
 pub mod run;
 pub mod stats;

@@ -3,8 +3,11 @@
 //! Two kinds of proof are used: the sequence numbers that the resource store gives to each access
 //! to the protected resource, and timestamps that differ by more than the clock error bounds.
 
+use std::collections::BTreeMap;
+
 use itertools::Itertools;
 
+use crate::analysis::arrays::Arrays;
 use crate::analysis::by_key::{by_key, each_key};
 use crate::analysis::checker::History;
 use crate::analysis::clocks::Clocks;
@@ -14,18 +17,16 @@ use crate::analysis::wait::{Wait, of_key};
 use crate::history::event::{Nanos, OpId, flags};
 use crate::history::hold::Hold;
 use crate::hosts::UNBOUNDED;
+use crate::paging::array::Paged;
+use crate::paging::cursor::Cursor;
 use crate::text::message::text;
 
 /// Visits the holds of a key in the order of their first access, each with the other holds that
 /// were certainly active at the sequence number of that access.
-fn in_sequence<'a>(
-    clocks: &Clocks,
-    holds: &'a [Hold],
-    mut visit: impl FnMut(&'a Hold, &[(u32, &'a Hold)]),
-) {
-    let ranges = holds.iter().filter_map(|hold| Some((clocks.sequence_range(hold)?, hold)));
+fn in_sequence<'a>(holds: &'a [Hold], mut visit: impl FnMut(&'a Hold, &[(u32, &'a Hold)])) {
+    let ranges: Paged<_> = holds.iter().filter_map(|it| Some((it.sequence_range()?, it))).collect();
     let mut inside = Vec::new();
-    for ((first, last), hold) in ranges.sorted_by_key(|(sequence_range, _)| *sequence_range) {
+    for &((first, last), hold) in &*ranges.sorted_by_key(|(sequence_range, _)| *sequence_range) {
         inside.retain(|(until, _)| *until > first);
         visit(hold, &inside);
         inside.push((last, hold));
@@ -50,7 +51,7 @@ pub(crate) fn concurrent<'a>(
     mut visit: impl FnMut(&'a Hold, &[&'a Hold]),
 ) {
     if history.clocks.widest > 0 {
-        in_sequence(&history.clocks, holds, |hold, inside| {
+        in_sequence(holds, |hold, inside| {
             let others = inside.iter().map(|it| it.1).filter(|it| may_overlap(history, hold, it));
             visit(hold, &others.collect_vec());
         });
@@ -66,8 +67,8 @@ pub(crate) fn unreliable_clocks_reason(history: &History) -> Option<String> {
     }
     let mut agree = true;
     if history.clocks.widest > 0 {
-        for (holds, _) in by_key(&history.holds, &history.waits) {
-            in_sequence(&history.clocks, holds, |hold, inside| {
+        for (holds, _) in by_key(history.holds(), history.waits()) {
+            in_sequence(holds, |hold, inside| {
                 agree &= inside.iter().all(|it| may_overlap(history, hold, it.1));
             });
         }
@@ -82,22 +83,38 @@ pub(crate) fn confirm_contention(history: &mut History) {
         return;
     }
     let clocks = &history.clocks;
-    each_key(&mut history.holds, |holds| {
-        let waits = of_key(&history.waits, holds[0].key);
-        let own_waits = waits.iter().copied().into_group_map_by(|wait| clocks.host(wait.op));
-        let competitors =
-            [0, flags::SHARED].map(|except| Competitors::new(clocks, holds, waits, except));
-        for (host, own) in holds.iter_mut().into_group_map_by(|hold| clocks.host(hold.op)) {
-            let mut local = own.iter().map(|hold| **hold).collect_vec();
-            contention::mark(&mut local, own_waits.get(&host).map_or(&[], Vec::as_slice));
-            for (hold, local) in own.into_iter().zip(local) {
-                let competitors = &competitors[usize::from(hold.has(flags::SHARED))];
-                hold.contended &=
-                    local.contended || competitors.contend_with(hold, clocks.error(hold.op));
-            }
+    let Some(Arrays { holds, waits, .. }) = &mut history.encounters.arrays else { return };
+    each_key(holds, |holds| {
+        let waits = of_key(waits, holds[0].key);
+        let local = contended_on_own_host(clocks, holds, waits);
+        let any = Competitors::new(clocks, holds, waits, 0);
+        let exclusive = (holds.iter().any(|hold| hold.has(flags::SHARED)))
+            .then(|| Competitors::new(clocks, holds, waits, flags::SHARED));
+        let mut cursors = [Cursor::default(), Cursor::default()];
+        for (hold, _) in holds.iter_mut().zip(&*local).filter(|(_, local)| !**local) {
+            let competitors =
+                exclusive.as_ref().filter(|_| hold.has(flags::SHARED)).unwrap_or(&any);
+            let cursor = &mut cursors[usize::from(hold.has(flags::SHARED))];
+            hold.contended &= competitors.contend_with(hold, clocks.error(hold.op), cursor);
         }
     });
     history.clocks.hides_contention = !history.is_contended();
+}
+
+/// For each of the `holds` of a key, whether an operation on the same host competed with it.
+fn contended_on_own_host(clocks: &Clocks, holds: &[Hold], waits: &[Wait]) -> Paged<bool> {
+    let mut grouped =
+        holds.iter().copied().collect::<Paged<_>>().sorted_by_key(|it| clocks.host(it.op));
+    let waits = waits.iter().copied().collect::<Paged<_>>().sorted_by_key(|it| clocks.host(it.op));
+    let mut by_host = BTreeMap::new();
+    for own in grouped.chunk_by_mut(|one, next| clocks.host(one.op) == clocks.host(next.op)) {
+        let host = clocks.host(own[0].op);
+        let waits = &waits[waits.partition_point(|it| clocks.host(it.op) < host)..];
+        contention::mark(own, &waits[..waits.partition_point(|it| clocks.host(it.op) == host)]);
+        by_host.insert(host, own.iter());
+    }
+    let marked = holds.iter().filter_map(|it| by_host.get_mut(&clocks.host(it.op))?.next());
+    marked.map(|hold| hold.contended).collect()
 }
 
 /// An index for finding out whether another operation wanted or held a key during a hold.
@@ -107,7 +124,7 @@ pub(crate) fn confirm_contention(history: &mut History) {
 /// operations, among this entry and all earlier ones. An end time is the time until which an
 /// operation certainly wanted or held the key. Two are kept because one may belong to the hold
 /// being tested.
-struct Competitors(Vec<(Nanos, [(Nanos, OpId); 2])>);
+struct Competitors(Paged<(Nanos, [(Nanos, OpId); 2])>);
 
 impl Competitors {
     fn new(clocks: &Clocks, holds: &[Hold], waits: &[Wait], except: u16) -> Self {
@@ -118,7 +135,8 @@ impl Competitors {
             (from.saturating_add(error), (to.saturating_sub(error), op))
         });
         let mut ends = [(0, OpId(0)); 2];
-        let running = certain.sorted_unstable().map(|(from, end)| {
+        let certain = certain.collect::<Paged<_>>().sorted_by_key(|it| *it);
+        let running = certain.iter().map(|&(from, end)| {
             ends = [ends[0].max(end), ends[0].min(end).max(ends[1])];
             (from, ends)
         });
@@ -127,9 +145,9 @@ impl Competitors {
 
     /// Whether another operation certainly wanted or held the key during `hold`, whose clock is off
     /// by up to `error`.
-    fn contend_with(&self, hold: &Hold, error: Nanos) -> bool {
-        let begun =
-            self.0.partition_point(|(from, _)| from.saturating_add(error) < hold.last_seen());
+    fn contend_with(&self, hold: &Hold, error: Nanos, cursor: &mut Cursor) -> bool {
+        let begun = cursor
+            .partition_point(&self.0, |(from, _)| from.saturating_add(error) < hold.last_seen());
         let mut ends = self.0[..begun].last().into_iter().flat_map(|(_, ends)| ends);
         ends.any(|(end, op)| *op != hold.op && end.saturating_sub(error) > hold.request_sent())
     }

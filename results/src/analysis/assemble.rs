@@ -2,29 +2,30 @@
 //! processes (agents) recorded.
 
 mod part;
+mod reading;
 
 use std::collections::{BTreeSet, HashMap};
 use std::path::Path;
+use std::sync::mpsc::{SyncSender, sync_channel};
 
 use self::part::{HistoryFile, Workers, verify_finished_counts, verify_kills};
+use self::reading::{Block, Corrected};
 use crate::analysis::across;
-use crate::analysis::checker::{History, Queued, Wait};
+use crate::analysis::arrays::Arrays;
+use crate::analysis::checker::{History, Wait};
 use crate::analysis::clocks::Clocks;
 use crate::analysis::encounters::Encounters;
 use crate::analysis::open_operation::OpenOperation;
-use crate::analysis::sort::Sorter;
-use crate::analysis::stopped;
 use crate::analysis::token_grant::TokenGrant;
 use crate::history::HistoryError;
 use crate::history::aftermath::Aftermath;
-use crate::history::event::{Event, EventKind, Nanos, OpId, Outcome, StepOutcome, flags};
-use crate::history::host::HostFacts;
-use crate::history::injection::Injection;
+use crate::history::event::{Event, EventKind, OpId, Outcome, StepOutcome, flags};
 use crate::history::operation::Operation;
 use crate::history::trial::TrialFacts;
 pub use crate::history::trial_files::events;
 use crate::history::trial_files::{Clock, open};
 use crate::hosts::{ClockMap, RemoteHost};
+use crate::paging::parallel;
 use crate::text::message::text;
 
 /// Reads every history listed in `facts` once and reconstructs the operations.
@@ -49,52 +50,38 @@ pub fn assemble(
     each: &mut dyn FnMut(&Operation),
 ) -> Result<History, HistoryError> {
     assemble_by_host(directory, facts, aftermath, &mut |operation, _| each(operation))
+        .map(History::in_memory)
 }
 
-/// A callback that receives an operation and the index of its load host.
-type Each<'a> = &'a mut dyn FnMut(&Operation, Option<usize>);
+/// An operation and the index of its load host.
+type Closed = (Operation, Option<usize>);
 
+/// How many batches a thread may be ahead of the next.
+const BATCHES_AHEAD: usize = 4;
+
+/// Like [`assemble`], but large arrays stay in scratch files. One thread reads the files, one
+/// reconstructs the operations, and this one calls `each`.
 pub(crate) fn assemble_by_host(
     directory: &Path,
     facts: &TrialFacts,
     aftermath: Aftermath,
-    each: Each<'_>,
+    each: &mut dyn FnMut(&Operation, Option<usize>),
 ) -> Result<History, HistoryError> {
-    let mut assembly = Assembly::new(facts, aftermath, each);
-    if let Some(partial) = &facts.partial {
-        assembly.problems.push(partial.clone());
-    }
-    let mut files = assembly.open(directory, facts)?;
-    // Always read the next block from the file that is furthest behind. Holds then arrive nearly in
-    // time order, which makes sorting them cheap.
-    while let Some(file) = files.iter_mut().filter(|file| !file.ended).min_by_key(|file| file.at) {
-        assembly.batch(file);
-    }
-    for file in &mut files {
-        assembly.end(file);
-    }
-    let cut = !assembly.problems.is_empty() || !assembly.unfinished.is_empty();
-    verify_finished_counts(&mut assembly.problems, &facts.agents, &files);
-    verify_kills(&assembly.injections, &mut assembly.problems, &facts.agents, &files);
-    let reported = files.iter().map(|file| file.reader.header().epsilon_ns);
-    let step = reported.fold(facts.host.clock_step_back_ns, Nanos::max);
-    assembly.host.clock_step_back_ns = step;
-    assembly.clocks.bound(&facts.host.remote, assembly.span);
-    let mut history = History { cut, ..assembly.history(facts.workers) };
-    across::confirm_contention(&mut history);
-    Ok(history)
+    let (sender, closed) = sync_channel(BATCHES_AHEAD);
+    let assembly = Assembly::new(facts, aftermath);
+    let deliver = || closed.into_iter().flatten().for_each(|(it, host): Closed| each(&it, host));
+    parallel::join(move || assembly.run(directory, &sender), deliver).0
 }
 
 struct Assembly<'a> {
-    each: Each<'a>,
+    facts: &'a TrialFacts,
+    /// The operations that have not been passed on yet.
+    closed: Vec<Closed>,
     aftermath: Aftermath,
     /// For each key of a flash sale, the index of its first pool (the stock and orders of one sale
     /// round). That pool collects the key's acknowledged stock decrements of all rounds.
     first_pool: HashMap<u32, usize>,
-    holds: Sorter,
-    waits: Vec<Wait>,
-    tokens: Vec<TokenGrant>,
-    queued: Vec<Queued>,
+    arrays: Arrays,
     /// Operations that acquired a lock and were cancelled or have an unknown outcome.
     cut_short: Vec<OpId>,
     /// Operations that were cancelled while they waited.
@@ -106,58 +93,77 @@ struct Assembly<'a> {
     unfinished: Vec<(u32, String)>,
     /// Agents confirmed dead.
     dead_agents: BTreeSet<u64>,
-    /// The fault injections, corrected where the histories contradict them.
-    injections: Vec<Injection>,
-    /// Whether any injection paused clients.
-    pauses: bool,
     encounters: Encounters,
-    /// The host observations, corrected where the histories contradict them.
-    host: HostFacts,
     /// For each load host, the conversion of its times to the controller's clock.
     maps: Vec<ClockMap>,
     /// The load host of the file that is being read.
     current: Option<usize>,
-    /// The times of the first and the last event over all load hosts.
-    span: (Nanos, Nanos),
     clocks: Clocks,
 }
 
 impl<'a> Assembly<'a> {
-    fn new(facts: &TrialFacts, mut aftermath: Aftermath, each: Each<'a>) -> Self {
+    fn new(facts: &'a TrialFacts, mut aftermath: Aftermath) -> Self {
         let mut first_pool = HashMap::new();
         for (index, pool) in aftermath.pools.iter_mut().flatten().enumerate() {
             pool.acknowledged.clear();
             first_pool.entry(pool.key).or_insert(index);
         }
         Self {
-            each,
+            facts,
+            closed: Vec::new(),
             aftermath,
             first_pool,
-            holds: Sorter::default(),
-            waits: Vec::new(),
-            tokens: Vec::new(),
-            queued: Vec::new(),
+            arrays: Arrays::default(),
             cut_short: Vec::new(),
             called_off: Vec::new(),
-            problems: Vec::new(),
+            problems: facts.partial.iter().cloned().collect(),
             unfinished: Vec::new(),
             dead_agents: BTreeSet::new(),
-            injections: facts.injections.clone(),
-            pauses: stopped::any_pause(&facts.injections),
             encounters: Encounters::default(),
-            host: facts.host.clone(),
             maps: facts.host.remote.iter().map(RemoteHost::clock).collect(),
             current: None,
-            span: (Nanos::MAX, 0),
             clocks: Clocks::default(),
         }
     }
 
-    fn open<'f>(
-        &mut self,
+    fn run(
+        mut self,
         directory: &Path,
-        facts: &'f TrialFacts,
-    ) -> Result<Vec<HistoryFile<'f>>, HistoryError> {
+        out: &SyncSender<Vec<Closed>>,
+    ) -> Result<History, HistoryError> {
+        let (facts, maps) = (self.facts, self.maps.clone());
+        let mut files = self.open(directory)?;
+        let (sources, mut workers): (Vec<_>, Vec<_>) =
+            files.iter_mut().map(|it| (&mut it.source, &mut it.workers)).unzip();
+        // Sending fails only after a panic of the receiver, which `join` reports.
+        let (sender, batches) = sync_channel(BATCHES_AHEAD);
+        let read =
+            move || reading::read(sources, (facts, &maps), |blocks| drop(sender.send(blocks)));
+        let (mut corrected, ()) = parallel::join(read, || {
+            for blocks in batches {
+                for block in blocks {
+                    self.block(workers[block.file], &block);
+                }
+                drop(out.send(self.closed.drain(..).collect()));
+            }
+        });
+        for file in &mut files {
+            self.end(file);
+        }
+        drop(out.send(std::mem::take(&mut self.closed)));
+        let cut = !self.problems.is_empty() || !self.unfinished.is_empty();
+        verify_finished_counts(&mut self.problems, &facts.agents, &files);
+        verify_kills(&corrected.injections, &mut self.problems, &facts.agents, &files);
+        let reported = files.iter().map(|file| file.source.reader.header().epsilon_ns);
+        corrected.host.clock_step_back_ns = reported.fold(facts.host.clock_step_back_ns, Ord::max);
+        self.clocks.bound(&facts.host.remote, corrected.span);
+        let mut history = History { cut, ..self.history(corrected) };
+        across::confirm_contention(&mut history);
+        Ok(history)
+    }
+
+    fn open(&mut self, directory: &Path) -> Result<Vec<HistoryFile<'a>>, HistoryError> {
+        let facts = self.facts;
         let mut clock = Clock::default();
         let mut parts = Vec::new();
         for agent in &facts.agents {
@@ -168,17 +174,14 @@ impl<'a> Assembly<'a> {
                 let what = text!("history-agent-lost", count = agent.agent, why = lost);
                 self.problems.push(what);
             }
-            if let Some(lost) = facts
-                .host
-                .of_agent(agent.agent)
-                .and_then(|host| facts.host.remote[host].lost.clone())
-            {
+            let host = facts.host.of_agent(agent.agent);
+            if let Some(lost) = host.and_then(|host| facts.host.remote[host].lost.clone()) {
                 self.problems.push(lost);
                 continue;
             }
             for name in &agent.histories {
                 match open(directory, name, (facts, agent), &mut clock)? {
-                    Some(reader) => parts.push(HistoryFile::new(agent.agent, name, reader)),
+                    Some(reader) => parts.push(HistoryFile::new(agent.agent, name, reader, host)),
                     None => self.problems.push(text!("history-file-missing", count_file = name)),
                 }
             }
@@ -186,44 +189,23 @@ impl<'a> Assembly<'a> {
         Ok(parts)
     }
 
-    /// Processes the next block of `part`.
-    fn batch(&mut self, part: &mut HistoryFile<'_>) {
-        let Some(events) = part.reader.batch() else {
-            part.ended = true;
-            return;
-        };
-        self.current = self.host.of_agent(part.agent);
-        let converted: Option<Vec<Event>> = self
-            .current
-            .map(|host| events.iter().map(|it| it.converted(&self.maps[host])).collect());
-        match &converted {
-            Some(events) => {
-                self.span = events
-                    .iter()
-                    .fold(self.span, |(from, to), it| (from.min(it.at), to.max(it.at)));
-            }
-            None => stopped::trim_stalls(events, &mut self.host.standstills),
-        }
-        let timed = converted.as_deref().unwrap_or(events);
-        if self.pauses {
-            stopped::verify_pauses(timed, &mut self.injections);
-        }
+    fn block(&mut self, workers: &mut Workers, block: &Block) {
+        self.current = block.host;
         let together = |one: &Event, next: &Event| one.op == next.op && !next.kind.is_news();
-        for steps in events.chunk_by(together) {
-            part.finished += u64::from(self.process_events(&mut part.workers, steps));
+        for steps in block.events.chunk_by(together) {
+            workers.finished += u64::from(self.process_events(workers, steps));
         }
-        part.at = timed.last().map_or(part.at, |event| event.at);
     }
 
     /// Closes the operations still open at the end of a file, and records why the file is
     /// incomplete, if it is.
     fn end(&mut self, part: &mut HistoryFile<'_>) {
-        self.current = self.host.of_agent(part.agent);
+        self.current = part.source.host;
         for open in &mut part.workers.open {
             self.close(open);
         }
-        match part.reader.truncated() {
-            Some(what) if part.reader.unfinished() => {
+        match part.source.reader.truncated() {
+            Some(what) if part.source.reader.unfinished() => {
                 self.unfinished.push((part.agent, format!("{}: {what}", part.name)));
             }
             Some(what) => self.problems.push(format!("{}: {what}", part.name)),
@@ -273,18 +255,13 @@ impl<'a> Assembly<'a> {
         if let Some(host) = self.current {
             // For metrics, shift all times by one constant offset instead of correcting for drift.
             // This keeps latencies and the measurement window exactly as the host saw them.
-            let (map, offset) = (&self.maps[host], self.host.remote[host].offset_ns);
+            let (map, offset) = (&self.maps[host], self.facts.host.remote[host].offset_ns);
             let shifted = whole.converted(|at| ClockMap::shift(at, offset));
-            (self.each)(
-                &Operation { told_of_loss: map.convert(whole.told_of_loss), ..shifted },
-                Some(host),
-            );
+            let told_of_loss = map.convert(whole.told_of_loss);
+            self.closed.push((Operation { told_of_loss, ..shifted }, Some(host)));
             open.convert(map);
-            let steps =
-                open.parts().filter_map(|it| Some(((it.own().key, it.op()), it.last_sequence()?)));
-            self.clocks.last_sequences.extend(steps);
         } else {
-            (self.each)(whole, None);
+            self.closed.push((*whole, None));
         }
         let outcome = open.own().outcome;
         for part in open.parts() {
@@ -295,11 +272,14 @@ impl<'a> Assembly<'a> {
     /// Records the hold or wait on one lock of an operation that ended with `outcome`.
     fn record_lock(&mut self, part: &OpenOperation, outcome: Outcome) {
         let own = part.own();
+        let last_sequence = self.current.and_then(|_| part.last_sequence());
+        self.clocks.sequenced |= last_sequence.is_some();
         match part.hold() {
-            Some(hold) => {
-                self.holds.push(hold);
-                self.tokens.extend(TokenGrant::of(own));
-                self.queued.extend(part.queued());
+            Some(mut hold) => {
+                hold.last_sequence = last_sequence.unwrap_or(0);
+                self.arrays.holds.push(hold);
+                self.arrays.tokens.extend(TokenGrant::of(own));
+                self.arrays.queued.extend(part.queued());
                 let cut_short = matches!(outcome, Outcome::Cancelled | Outcome::Unknown);
                 if cut_short {
                     self.cut_short.push(own.op);
@@ -318,7 +298,7 @@ impl<'a> Assembly<'a> {
                     self.called_off.push(own.op);
                 }
                 let failed = matches!(outcome, Outcome::Error | Outcome::Unknown);
-                self.waits.push(Wait {
+                self.arrays.waits.push(Wait {
                     op: own.op,
                     key: own.key,
                     from: own.acquire_call,
@@ -345,10 +325,10 @@ impl<'a> Assembly<'a> {
         }
     }
 
-    fn history(mut self, workers: u32) -> History {
+    fn history(mut self, Corrected { injections, host, .. }: Corrected) -> History {
         self.cut_short.sort_unstable();
         self.called_off.sort_unstable();
-        self.queued.sort_unstable_by_key(|queued| (queued.key, queued.request_sent));
+        self.encounters.arrays = Some(self.arrays.prepared());
         let dead = self.dead_agents;
         let unexplained =
             self.unfinished.into_iter().filter(|(agent, _)| !dead.contains(&u64::from(*agent)));
@@ -361,15 +341,14 @@ impl<'a> Assembly<'a> {
         History {
             cut_short: self.cut_short,
             called_off: self.called_off,
-            tokens: self.tokens,
-            queued: self.queued,
-            injections: self.injections,
+            injections,
             encounters: self.encounters,
-            host: self.host,
+            host,
             clocks: self.clocks,
             aftermath: self.aftermath,
             truncated,
-            ..History::of(self.holds, self.waits, workers)
+            workers: self.facts.workers,
+            ..History::default()
         }
     }
 }

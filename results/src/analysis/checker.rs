@@ -1,9 +1,9 @@
 //! A checker is a pure function from a history to a finding.
 
+use crate::analysis::arrays::Arrays;
+pub use crate::analysis::arrays::Queued;
 use crate::analysis::clocks::Clocks;
-use crate::analysis::contention;
 use crate::analysis::encounters::Encounters;
-use crate::analysis::sort::Sorter;
 pub use crate::analysis::token_grant::TokenGrant;
 pub use crate::analysis::wait::Wait;
 use crate::history::aftermath::Aftermath;
@@ -53,37 +53,48 @@ pub struct History {
     pub workers: u32,
 }
 
-/// An acquisition whose position in the lock's queue was acknowledged.
-#[derive(Debug, Clone, Copy)]
-pub struct Queued {
-    pub(crate) op: OpId,
-    pub(crate) key: u32,
-    pub(crate) acknowledged: Nanos,
-    /// When the request that won the lock was sent.
-    pub(crate) request_sent: Nanos,
-    pub(crate) shared: bool,
-}
-
 impl History {
     /// Builds a complete history from unsorted holds and waits. `workers` is the number of workers
     /// that could compete.
     pub fn new(holds: Vec<Hold>, waits: Vec<Wait>, workers: u32) -> Self {
-        Self::of(holds.into(), waits, workers)
+        let mut history = Self { workers, ..Self::default() };
+        let arrays = Arrays { holds: holds.into(), waits: waits.into(), ..Arrays::default() };
+        history.encounters.arrays = Some(arrays.prepared());
+        history.in_memory()
     }
 
-    /// Like [`Self::new`], for holds that were collected in a [`Sorter`].
-    pub(crate) fn of(holds: Sorter, mut waits: Vec<Wait>, workers: u32) -> Self {
-        let mut holds = holds.finish();
-        waits.sort_by_key(|wait| (wait.key, wait.from, wait.op));
-        contention::mark(&mut holds, &waits);
-        Self { holds, waits, workers, ..Self::default() }
+    /// Moves the arrays of an assembled history to the public fields.
+    pub(crate) fn in_memory(mut self) -> Self {
+        let Some(Arrays { holds, waits, tokens, queued }) = self.encounters.arrays.take() else {
+            return self;
+        };
+        let (holds, waits) = (holds.into_vec(), waits.into_vec());
+        Self { holds, waits, tokens: tokens.into_vec(), queued: queued.into_vec(), ..self }
+    }
+
+    /// The holds, wherever they are stored. Checkers must use this and the next three methods: the
+    /// fields are empty while a saved trial is checked.
+    pub(crate) fn holds(&self) -> &[Hold] {
+        self.encounters.arrays.as_ref().map_or(&self.holds, |it| &it.holds)
+    }
+
+    pub(crate) fn waits(&self) -> &[Wait] {
+        self.encounters.arrays.as_ref().map_or(&self.waits, |it| &it.waits)
+    }
+
+    pub(crate) fn tokens(&self) -> &[TokenGrant] {
+        self.encounters.arrays.as_ref().map_or(&self.tokens, |it| &it.tokens)
+    }
+
+    pub(crate) fn queued(&self) -> &[Queued] {
+        self.encounters.arrays.as_ref().map_or(&self.queued, |it| &it.queued)
     }
 
     /// The holds of one key, sorted by start.
     pub(crate) fn holds_of(&self, key: u32) -> &[Hold] {
-        let from = self.holds.partition_point(|hold| hold.key < key);
-        let to = self.holds.partition_point(|hold| hold.key <= key);
-        &self.holds[from..to]
+        let from = self.holds().partition_point(|hold| hold.key < key);
+        let to = self.holds().partition_point(|hold| hold.key <= key);
+        &self.holds()[from..to]
     }
 
     /// How far the clocks of two operations may differ, between cores and between hosts.
@@ -106,7 +117,7 @@ impl History {
 
     /// Whether any acquisition was contended.
     pub(crate) fn is_contended(&self) -> bool {
-        self.holds.iter().any(|hold| hold.contended)
+        self.holds().iter().any(|hold| hold.contended)
     }
 
     /// Whether `op` was interrupted. Its half-finished work does not count against the lock.

@@ -4,7 +4,7 @@
 //! of one host keep their order. Times of two hosts are ordered only if they are further apart than
 //! the sum of both hosts' errors, called the margin. In a local trial, every margin is 0.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::BTreeMap;
 
 use crate::history::event::{Nanos, OpId};
 use crate::history::hold::Hold;
@@ -22,9 +22,8 @@ pub struct Clocks {
     pub(crate) errors: Vec<Nanos>,
     /// The largest margin between two hosts.
     pub(crate) widest: Nanos,
-    /// By key and operation, the sequence number of the last resource access made while the lock
-    /// was certainly held.
-    pub(crate) last_sequences: HashMap<(u32, OpId), u32>,
+    /// Whether any hold has the sequence number of its last resource access.
+    pub(crate) sequenced: bool,
     /// Whether the estimated times show contention that the error bounds cannot prove.
     pub(crate) hides_contention: bool,
 }
@@ -69,18 +68,12 @@ impl Clocks {
         if self.margin(one, other) == 0 { Proof::SameClock } else { Proof::ClockBounds }
     }
 
-    /// The first and last sequence number at which `hold` certainly held its lock.
-    pub(crate) fn sequence_range(&self, hold: &Hold) -> Option<(u32, u32)> {
-        let last = *self.last_sequences.get(&(hold.key, hold.op))?;
-        (1..=last).contains(&hold.entered).then_some((hold.entered, last))
-    }
-
     /// Whether an overlap of `hold` with a hold on another host could be proved: `hold` is longer
     /// than `epsilon` plus the largest margin, or it spans several sequence numbers.
     #[inline]
     pub(crate) fn resolves(&self, hold: &Hold, epsilon: Nanos) -> bool {
         hold.end() - hold.start > epsilon.saturating_add(self.widest)
-            || self.sequence_range(hold).is_some_and(|(first, last)| first < last)
+            || hold.sequence_range().is_some_and(|(first, last)| first < last)
     }
 
     /// The reason to report when the clock errors are too large for any violation to be proved.

@@ -4,6 +4,8 @@ use crate::analysis::by_key::each_key;
 use crate::analysis::wait::{Wait, latest_ends, of_key};
 use crate::history::event::{Nanos, flags};
 use crate::history::hold::{Hold, UNIT};
+use crate::paging::array::Paged;
+use crate::paging::cursor::Cursor;
 
 /// A hold stores its request and release times with an error of up to one [`UNIT`] each, so two
 /// operations must overlap by more than twice that. Otherwise a worker's back-to-back operations
@@ -27,7 +29,7 @@ pub(crate) fn mark(holds: &mut [Hold], waits: &[Wait]) {
         mark_by_waits(holds, waits, |hold| !hold.has(flags::SHARED));
         if holds.iter().any(|hold| hold.has(flags::SHARED)) {
             let exclusive = waits.iter().filter(|wait| wait.flags & flags::SHARED == 0);
-            mark_by_waits(holds, &exclusive.copied().collect::<Vec<_>>(), |hold| {
+            mark_by_waits(holds, &exclusive.copied().collect::<Paged<_>>(), |hold| {
                 hold.has(flags::SHARED)
             });
         }
@@ -80,10 +82,11 @@ fn mark_by_earlier(holds: &mut [Hold]) {
 
 /// Marks the `selected` holds that overlap one of `waits`.
 fn mark_by_waits(holds: &mut [Hold], waits: &[Wait], selected: impl Fn(&Hold) -> bool) {
-    let ends = latest_ends(waits);
+    let (ends, mut cursor) = (latest_ends(waits), Cursor::default());
     for hold in holds.iter_mut().filter(|hold| selected(hold)) {
         let (sent, last) = (hold.request_sent() + ROUNDING_MARGIN, hold.last_seen());
-        let before = waits.partition_point(|wait| wait.from.saturating_add(ROUNDING_MARGIN) < last);
+        let before =
+            cursor.partition_point(waits, |wait| wait.from.saturating_add(ROUNDING_MARGIN) < last);
         hold.contended |= before > 0 && ends[before - 1] > sent;
     }
 }

@@ -6,6 +6,7 @@
 
 use std::collections::{HashMap, HashSet};
 
+use crate::analysis::arrays::Arrays;
 use crate::history::event::{Nanos, OpId};
 use crate::history::hold::Hold;
 
@@ -24,6 +25,9 @@ pub struct Encounters {
     sellers: HashMap<(u32, (u64, u64)), OpId>,
     /// For each key, the first two operations that sold from the same observed stock.
     same_stock: HashMap<u32, [OpId; 2]>,
+    /// The arrays of the history that this belongs to. They are here because the released `History`
+    /// cannot get a field.
+    pub(crate) arrays: Option<Arrays>,
 }
 
 impl Encounters {

@@ -14,7 +14,7 @@ const SHOWN: usize = 2;
 /// The start and end events of the holds of the first few `ops`.
 pub(crate) fn of(history: &History, ops: &[OpId]) -> Vec<Event> {
     let ops = &ops[..ops.len().min(SHOWN)];
-    let holds = history.holds.iter().filter(|hold| ops.contains(&hold.op));
+    let holds = history.holds().iter().filter(|hold| ops.contains(&hold.op));
     holds.take(SHOWN).flat_map(|hold| [granted(hold), ended(hold)]).collect()
 }
 

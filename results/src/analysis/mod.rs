@@ -1,6 +1,7 @@
 //! Reconstructs operations from events, and provides the analyses that the checkers share.
 
 pub(crate) mod across;
+pub(crate) mod arrays;
 pub mod assemble;
 pub(crate) mod by_key;
 pub mod checker;
@@ -13,8 +14,6 @@ pub(crate) mod obstruction;
 pub(crate) mod open_operation;
 pub(crate) mod overlaps;
 pub(crate) mod partition;
-pub(crate) mod populate;
-pub(crate) mod sort;
 pub(crate) mod stopped;
 pub(crate) mod tally;
 pub mod token_grant;

@@ -33,7 +33,7 @@ pub(crate) fn check(kind: ViolationKind, history: &History, uncontended_reason: 
     let exposures = each(history, &mut |Overlap { earlier, later, at, until, proof }| {
         let within = within_leases(history, earlier, later);
         tally.by(proof).overlap(at, within, || match until {
-            _ if proof == Proof::Sequence => describe_by_sequence(history, earlier, later),
+            _ if proof == Proof::Sequence => describe_by_sequence(earlier, later),
             Some(to) => describe(earlier, later, to, within),
             None => describe_late_write(earlier, later),
         });
@@ -59,13 +59,13 @@ fn is_unresolved(history: &History, exposures: u64) -> bool {
     if history.clocks.widest == 0 {
         return false;
     }
-    let contended = history.holds.iter().filter(|hold| hold.contended);
+    let contended = history.holds().iter().filter(|hold| hold.contended);
     let wanted = contended
         .filter(|hold| {
             hold.end() - hold.start > epsilon(history) || !hold.has(flags::CHECKING_CALLER)
         })
         .count() as u64;
-    let only_clocks = history.clocks.last_sequences.is_empty() && history.injections.is_empty();
+    let only_clocks = !history.clocks.sequenced && history.injections.is_empty();
     exposures < if only_clocks { wanted.div_ceil(2) } else { wanted.min(1) }
 }
 
@@ -85,7 +85,7 @@ pub(crate) struct Overlap<'a> {
 pub(crate) fn each(history: &History, visit: &mut impl FnMut(Overlap<'_>)) -> u64 {
     let mut exposures = 0;
     let epsilon = epsilon(history);
-    for (holds, _) in by_key(&history.holds, &history.waits) {
+    for (holds, _) in by_key(history.holds(), history.waits()) {
         if holds.iter().all(|hold| hold.has(flags::SHARED | flags::PERMIT)) {
             continue;
         }
@@ -129,7 +129,7 @@ pub(crate) fn each(history: &History, visit: &mut impl FnMut(Overlap<'_>)) -> u6
 /// is definite only until the last check, and these clients made no check after acquiring.
 fn unchecked_lease_reason(history: &History) -> Option<String> {
     let checks_lease = |hold: &Hold| hold.contended && hold.has(flags::CHECKING_CALLER);
-    history.holds.iter().any(checks_lease).then(|| text!("unknown-lease-unchecked"))
+    history.holds().iter().any(checks_lease).then(|| text!("unknown-lease-unchecked"))
 }
 
 /// Visits the overlaps of `hold` with the earlier holds that are still `active`, and updates
@@ -250,9 +250,9 @@ fn late_writes(
     }
 }
 
-fn describe_by_sequence(history: &History, earlier: &Hold, later: &Hold) -> (String, Vec<Event>) {
+fn describe_by_sequence(earlier: &Hold, later: &Hold) -> (String, Vec<Event>) {
     let [one, other] = [earlier, later].map(|hold| {
-        let (first, last) = history.clocks.sequence_range(hold).unwrap_or_default();
+        let (first, last) = hold.sequence_range().unwrap_or_default();
         text!("overlap-steps", what = with_role(hold), count_first = first, count_last = last)
     });
     (

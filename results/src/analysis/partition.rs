@@ -60,7 +60,7 @@ impl<'a> Partition<'a> {
     /// Whether the majority side acquired a key that the minority side held, or asked for during
     /// the cut.
     pub(crate) fn is_contested(self, history: &History) -> bool {
-        by_key(&history.holds, &history.waits).any(|(holds, waits)| {
+        by_key(history.holds(), history.waits()).any(|(holds, waits)| {
             self.granted(holds, false)
                 && (self.held(holds, true) || self.asked((holds, waits), true, self.from))
         })
@@ -69,7 +69,7 @@ impl<'a> Partition<'a> {
     /// Whether both sides sent acquires and none succeeded, although no client of the majority side
     /// was using a lock.
     fn is_refused(self, history: &History) -> bool {
-        let all = (&history.holds[..], &history.waits[..]);
+        let all = (history.holds(), history.waits());
         !self.granted(all.0, true)
             && !self.granted(all.0, false)
             && !self.held(all.0, false)
@@ -100,8 +100,8 @@ pub(crate) fn refused(injection: &Injection, history: &History) -> bool {
         let unaffected = !injection.concerns(hold.op.worker()) && hold.last_seen() > from;
         hold.start < to && (hold.request_sent() >= from || unaffected)
     };
-    !history.holds.iter().any(served)
-        && by_key(&history.holds, &history.waits).any(|(holds, waits)| {
+    !history.holds().iter().any(served)
+        && by_key(history.holds(), history.waits()).any(|(holds, waits)| {
             waits.iter().any(|wait| failed_within(wait, from, to))
                 || withheld(holds, waits, from, to)
         })

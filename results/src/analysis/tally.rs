@@ -140,7 +140,7 @@ impl Tally {
     pub(crate) fn conclude(self, history: &History, vacuous: &str) -> Finding {
         if self.0.exposures == 0 {
             let unordered = history.is_contended()
-                && !history.holds.iter().any(|it| history.is_opportunity(it));
+                && !history.holds().iter().any(|it| history.is_opportunity(it));
             if unordered || history.clocks.hides_contention {
                 return self.undecided(history, &history.clocks.unresolved());
             }
@@ -150,7 +150,7 @@ impl Tally {
                     ViolationKind::DuplicateRebuild | ViolationKind::OverAdmission
                 );
             let uncontended =
-                !history.holds.is_empty() && (needs_contention || !history.is_contended());
+                !history.holds().is_empty() && (needs_contention || !history.is_contended());
             let cause = if uncontended { UNCONTENDED } else { "" };
             return self.undecided(history, &format!("{vacuous}{cause}"));
         }

@@ -1,6 +1,7 @@
 //! Unsuccessful waits for a lock.
 
 use crate::history::event::{Nanos, OpId};
+use crate::paging::array::Paged;
 
 /// A wait for a lock that did not end in an acquisition.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -38,7 +39,7 @@ pub(crate) fn of_key(waits: &[Wait], key: u32) -> &[Wait] {
 }
 
 /// The running maximum of the end times of `waits`, which must be sorted by start.
-pub(crate) fn latest_ends(waits: &[Wait]) -> Vec<Nanos> {
+pub(crate) fn latest_ends(waits: &[Wait]) -> Paged<Nanos> {
     let mut latest = 0;
     let ends = waits.iter().map(|wait| {
         latest = wait.to.max(latest);

@@ -30,6 +30,7 @@ use crate::history::verdict::{Finding, Verdict};
 use crate::metrics::deadlocks::Deadlocks;
 use crate::metrics::latency::{Latencies, LatencySet};
 use crate::metrics::service::ServiceTally;
+use crate::paging::scratch::Scratch;
 use crate::text::message::text;
 
 #[doc(hidden)]
@@ -124,11 +125,16 @@ pub struct CheckedTrial {
     pub latencies: LatencySet,
 }
 
-/// Checks and measures the trial saved in `directory`. Writes nothing.
+/// Checks and measures the trial saved in `directory`. A long trial needs scratch files there,
+/// which are gone afterwards.
 ///
 /// Fails if a file is missing or invalid. Violations and truncated histories are reported in the
 /// result, not as errors.
 pub fn check_trial(directory: &Path) -> Result<CheckedTrial, CheckError> {
+    Scratch::enter(Some(Scratch::new(directory)), || check(directory))
+}
+
+fn check(directory: &Path) -> Result<CheckedTrial, CheckError> {
     let facts = read_facts(directory)?;
     let aftermath: Aftermath = read(directory.join(AFTERMATH_FILE))?;
     let mut figures = MetricsCollector::new(&facts)?;
@@ -170,7 +176,7 @@ pub fn check_trial(directory: &Path) -> Result<CheckedTrial, CheckError> {
         .or_else(|| false_grants(contradictions))
         .or_else(|| unexplained_accesses(&history));
     figures.findings(&findings);
-    let contended = history.holds.iter().filter(|hold| hold.contended).count() as u64;
+    let contended = history.holds().iter().filter(|hold| hold.contended).count() as u64;
     for finding in &mut findings {
         cap_opportunities(finding, contended);
     }
@@ -213,9 +219,9 @@ fn add_usage(figures: &mut TrialMetrics, facts: &TrialFacts, history: &History) 
     }
     let requests =
         facts.agents.iter().try_fold(0, |sum: u64, agent| sum.checked_add(agent.requests?));
-    figures.requests = requests.map(|requests| (requests, history.holds.len() as u64));
+    figures.requests = requests.map(|requests| (requests, history.holds().len() as u64));
     figures.leased = history
-        .holds
+        .holds()
         .first()
         .map(|hold| hold.valid_until() != Nanos::MAX || facts.renewed_lease_ns.is_some());
     figures.waiting_ns = facts.servers_seen.map(|seen| impact::waiting_time(history, seen));
@@ -233,14 +239,14 @@ fn read_facts(directory: &Path) -> Result<TrialFacts, CheckError> {
 /// Calls `measure` on `history` without the unsuccessful acquires of contenders. These are extra
 /// clients that try a lock when a fault may have freed it, and are not part of the load.
 fn without_contenders<T>(history: &mut History, measure: impl FnOnce(&History) -> T) -> T {
-    if history.injections.is_empty() {
-        return measure(history);
-    }
-    let load =
-        history.waits.iter().filter(|it| it.flags & flags::CONTENDER == 0).copied().collect();
-    let all = std::mem::replace(&mut history.waits, load);
+    let arrays = history.encounters.arrays.as_mut().filter(|_| !history.injections.is_empty());
+    let Some(arrays) = arrays else { return measure(history) };
+    let load = arrays.waits.iter().filter(|it| it.flags & flags::CONTENDER == 0).copied().collect();
+    let all = std::mem::replace(&mut arrays.waits, load);
     let measured = measure(history);
-    history.waits = all;
+    if let Some(arrays) = &mut history.encounters.arrays {
+        arrays.waits = all;
+    }
     measured
 }
 

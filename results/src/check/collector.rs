@@ -19,6 +19,7 @@ use crate::history::verdict::Finding;
 use crate::metrics::availability::Phases;
 use crate::metrics::latency::{LatencyKind, LatencySet, Tag};
 use crate::metrics::saturation;
+use crate::paging::parallel;
 use crate::run::{HandOvers, PerOutcome};
 use crate::workload::admission::admission;
 use crate::workload::business::Business;
@@ -244,7 +245,10 @@ impl<'a> MetricsCollector<'a> {
     /// Returns the metrics and their latency histograms.
     pub fn finish(mut self, history: &History) -> (TrialMetrics, LatencySet) {
         let begun = self.outcomes.total();
-        let (hand_overs, busiest) = self.handoffs(history);
+        let (keys, window) = (by_key(history.holds(), history.waits()), self.window);
+        let overtakes = || keys.map(|(holds, waits)| overtakes(holds, waits, window)).sum();
+        let (overtakes, (hand_overs, busiest)) =
+            parallel::join(overtakes, || self.handoffs(history));
         let per_instance = self.facts.workers_per_instance();
         let (injections, recoveries) =
             measure_recovery(&history.injections, history, per_instance, self.window.end);
@@ -268,6 +272,7 @@ impl<'a> MetricsCollector<'a> {
             host_cpu_percent: self.facts.host.cpu_percent,
             longest_wait_ns: self.longest_wait,
             hand_overs,
+            overtakes,
             time_split: busiest.as_ref().map(|flow| flow.time_split(self.window)),
             ceiling: busiest.as_ref().and_then(|flow| flow.ceiling(self.window)),
             sale: sale(&history.aftermath).map(|sale| Sale {
@@ -288,9 +293,6 @@ impl<'a> MetricsCollector<'a> {
             neighbour_failed: self.neighbour.map(|neighbour| neighbour.failed),
             ..TrialMetrics::default()
         };
-        metrics.overtakes = by_key(&history.holds, &history.waits)
-            .map(|(holds, waits)| overtakes(holds, waits, self.window))
-            .sum();
         metrics.add_costs(self.facts);
         // Exclude the neighbour probe's commands from the cost of the lock.
         let probes = self.neighbour.map_or(0, |neighbour| neighbour.loaded_ns.len() as u64);
@@ -319,7 +321,7 @@ impl<'a> MetricsCollector<'a> {
             return self.shares.jain(self.facts.workers);
         }
         let jain = self.shares.jain(0)?;
-        let unopposed = history.waits.is_empty() && !history.is_contended();
+        let unopposed = history.waits().is_empty() && !history.is_contended();
         Some(if unopposed { 1.0 } else { jain })
     }
 
@@ -328,7 +330,7 @@ impl<'a> MetricsCollector<'a> {
     fn handoffs(&mut self, history: &History) -> (HandOvers, Option<KeyHandoffs>) {
         let mut sum = HandOvers::default();
         let mut busiest: Option<KeyHandoffs> = None;
-        for (holds, waits) in by_key(&history.holds, &history.waits) {
+        for (holds, waits) in by_key(history.holds(), history.waits()) {
             let mut flow = flow(holds, waits, self.window, history.clocks.widest);
             sum.to_waiter += flow.counts.to_waiter;
             sum.barged += flow.counts.barged;
@@ -351,14 +353,14 @@ impl<'a> MetricsCollector<'a> {
         for (kind, waits) in
             [(LatencyKind::ReaderWait, waits.readers), (LatencyKind::WriterWait, waits.writers)]
         {
-            for wait in waits {
-                self.latencies.record(Tag::whole(kind), wait);
+            for wait in &*waits {
+                self.latencies.record(Tag::whole(kind), *wait);
             }
         }
         if reading.is_some() || history.aftermath.cache.is_some() {
             let cancelled =
                 |wait: &&Wait| self.window.holds(wait.from) && history.was_cancelled(wait);
-            for wait in history.waits.iter().filter(cancelled) {
+            for wait in history.waits().iter().filter(cancelled) {
                 let writes = reading.is_some() && wait.flags & flags::READER == 0;
                 let kind = if writes { LatencyKind::WriterWait } else { LatencyKind::ReaderWait };
                 self.latencies.record(Tag::unfinished(kind), wait.to - wait.from);
@@ -369,8 +371,8 @@ impl<'a> MetricsCollector<'a> {
 
     fn cache(&mut self, history: &History) -> Option<Cache> {
         let (cache, waits) = cache(history, self.reads, self.window)?;
-        for wait in waits {
-            self.latencies.record(Tag::whole(LatencyKind::ReaderWait), wait);
+        for wait in &*waits {
+            self.latencies.record(Tag::whole(LatencyKind::ReaderWait), *wait);
         }
         Some(cache)
     }

@@ -40,6 +40,6 @@ pub(super) fn unexplained_accesses(history: &History) -> Option<String> {
     }
     let (count, first) = history
         .encounters
-        .unexplained(&history.holds, epsilon(history).saturating_add(history.clocks.widest))?;
+        .unexplained(history.holds(), epsilon(history).saturating_add(history.clocks.widest))?;
     Some(text!("history-unexplained-access", count, what = Named(first)))
 }

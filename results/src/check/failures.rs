@@ -26,7 +26,7 @@ pub(super) fn explain(history: &History, metrics: &TrialMetrics, findings: &mut 
         }
     };
     for finding in findings.iter_mut().filter(|it| it.verdict == Verdict::Unknown && !it.untried) {
-        let vacuous = history.holds.is_empty() && finding.exposures == 0;
+        let vacuous = history.holds().is_empty() && finding.exposures == 0;
         if vacuous || finding.reason.as_ref().is_some_and(|it| it.ends_with(UNCONTENDED)) {
             finding.reason = Some(text!("unknown-nothing-acquired", why = cause));
         }

@@ -7,6 +7,7 @@ use crate::analysis::wait::latest_ends;
 use crate::analysis::window::Window;
 use crate::history::event::Nanos;
 use crate::history::hold::Hold;
+use crate::paging::cursor::Cursor;
 
 /// Acquisitions per worker.
 #[derive(Default)]
@@ -36,11 +37,11 @@ impl WorkerShares {
 /// Counts the acquisitions within `window` that overtook at least one earlier, still waiting
 /// acquire. `holds` and `waits` belong to one key and are sorted by time.
 pub(crate) fn overtakes(holds: &[Hold], waits: &[Wait], window: Window) -> u64 {
-    let ends = latest_ends(waits);
+    let (ends, mut cursor) = (latest_ends(waits), Cursor::default());
     let mut earliest_later = Nanos::MAX;
     let mut overtakes = 0;
     for hold in holds.iter().rev() {
-        let before = waits.partition_point(|wait| wait.from < hold.wait_start());
+        let before = cursor.partition_point(waits, |wait| wait.from < hold.wait_start());
         let passed_denied = before > 0 && ends[before - 1] > hold.start;
         let passed = earliest_later < hold.wait_start() || passed_denied;
         overtakes += u64::from(passed && window.holds(hold.start));

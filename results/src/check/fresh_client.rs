@@ -110,7 +110,7 @@ impl FreshClient {
             let untried = !facts.host.remote.is_empty() && history.truncated.is_none();
             return Finding { untried, ..tally.undecided(history, reason) };
         }
-        tally.add_opportunities(history.holds.len() as u64);
+        tally.add_opportunities(history.holds().len() as u64);
         let mut doubt = None;
         for attempt in self.attempts.iter().filter(|it| !it.released && !it.expires()) {
             let Some(what) = attempt.obstacle() else { continue };
@@ -131,8 +131,8 @@ impl FreshClient {
     /// `what`, the obstacle of `attempt`, with the reason why it may not be permanent.
     fn leak_doubt(&self, attempt: &Attempt, what: &str, history: &History) -> Option<String> {
         // Other objects may be a token counter, or a queue that drops dead waiters one by one.
-        let explained = !history.tokens.is_empty()
-            || of_key(&history.waits, attempt.key).iter().any(|it| !was_blocked(history, it));
+        let explained = !history.tokens().is_empty()
+            || of_key(history.waits(), attempt.key).iter().any(|it| !was_blocked(history, it));
         if attempt.error.is_some() {
             Some(what.to_owned())
         } else if attempt.marked().is_none() && (explained || attempt.objects.is_empty()) {
@@ -149,7 +149,7 @@ impl FreshClient {
 
     fn phantom_hold(&self, facts: &TrialFacts, history: &History) -> Finding {
         let mut tally = Tally::new(ViolationKind::PhantomHold);
-        tally.add_opportunities(history.holds.len() as u64);
+        tally.add_opportunities(history.holds().len() as u64);
         let mut doubt = None;
         for attempt in &self.attempts {
             let Some(what) = attempt.obstacle() else { continue };
@@ -172,7 +172,7 @@ impl FreshClient {
                 (Some(_), _) => doubt = doubt.or(Some(what)),
             }
         }
-        let mut keys = history.holds.chunk_by(|one, next| one.key == next.key);
+        let mut keys = history.holds().chunk_by(|one, next| one.key == next.key);
         let doubt = doubt.or_else(|| keys.find_map(|it| self.monopoly(facts, history, it)));
         conclude(tally, history, doubt)
     }
@@ -185,7 +185,7 @@ impl FreshClient {
         let last = holds.last()?;
         let (key, worker) = (last.key, last.op.worker());
         let since = holds.iter().rfind(|it| it.op.worker() != worker).map_or(0, |it| it.start);
-        let waits = of_key(&history.waits, key);
+        let waits = of_key(history.waits(), key);
         let failed = waits
             .iter()
             .rfind(|it| it.op.worker() == worker && it.to > since && !was_blocked(history, it))?;
@@ -211,5 +211,5 @@ fn is_all_released(facts: &TrialFacts, history: &History, key: u32) -> bool {
         && history.injections.is_empty()
         && facts.agents.iter().all(|it| !it.gone() && it.request_errors.reason("close").is_none())
         && history.holds_of(key).iter().all(|hold| replies.iter().any(|it| reported(hold, *it)))
-        && of_key(&history.waits, key).iter().all(|wait| was_blocked(history, wait))
+        && of_key(history.waits(), key).iter().all(|wait| was_blocked(history, wait))
 }

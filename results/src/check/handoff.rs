@@ -7,6 +7,8 @@ use crate::analysis::window::Window;
 use crate::history::event::{Nanos, flags};
 use crate::history::hold::Hold;
 use crate::metrics::latency::Latencies;
+use crate::paging::array::Paged;
+use crate::paging::cursor::Cursor;
 use crate::run::{HandOvers, TimeSplit};
 
 /// Handoff statistics of one key.
@@ -40,19 +42,18 @@ pub(crate) fn flow(holds: &[Hold], waits: &[Wait], window: Window, margin: Nanos
     if holds.iter().any(|hold| hold.has(flags::SHARED | flags::PERMIT)) {
         return KeyHandoffs::default();
     }
-    let exclusive: Vec<&Hold> = holds.iter().collect();
-    let wanted = wanted_since(&exclusive);
-    let ends = latest_ends(waits);
+    let wanted = wanted_since(holds);
+    let (ends, mut cursor) = (latest_ends(waits), Cursor::default());
     let mut flow = KeyHandoffs::default();
     // When the latest hold ended, and whether it ended with a release.
     let mut last_end: Option<(Nanos, bool)> = None;
-    for (index, hold) in exclusive.iter().enumerate() {
+    for (index, hold) in holds.iter().enumerate() {
         let over = hold.release_call().unwrap_or(hold.end()).max(hold.end());
         flow.held(hold.start.max(last_end.map_or(0, |(at, _)| at)), over, hold, window);
         if let Some((free_from, released)) = last_end {
             let unproved = margin > 0 && free_from.min(over) <= hold.start.saturating_add(margin);
             let free_from = if unproved { free_from.min(hold.start) } else { free_from };
-            let denied = waits.partition_point(|wait| wait.from <= free_from);
+            let denied = cursor.partition_point(waits, |wait| wait.from <= free_from);
             let others = wanted.get(index + 1).is_some_and(|since| *since <= free_from)
                 || denied > 0 && ends[denied - 1] > hold.start;
             if released || hold.start < free_from {
@@ -66,17 +67,13 @@ pub(crate) fn flow(holds: &[Hold], waits: &[Wait], window: Window, margin: Nanos
 }
 
 /// For each hold, the earliest acquire call among it and all later holds.
-fn wanted_since(holds: &[&Hold]) -> Vec<Nanos> {
+fn wanted_since(holds: &[Hold]) -> Paged<Nanos> {
+    let mut wanted: Paged<Nanos> = holds.iter().map(Hold::wait_start).collect();
     let mut earliest = Nanos::MAX;
-    let mut wanted: Vec<Nanos> = holds
-        .iter()
-        .rev()
-        .map(|hold| {
-            earliest = earliest.min(hold.wait_start());
-            earliest
-        })
-        .collect();
-    wanted.reverse();
+    for called in wanted.iter_mut().rev() {
+        earliest = earliest.min(*called);
+        *called = earliest;
+    }
     wanted
 }
 

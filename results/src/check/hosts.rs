@@ -14,6 +14,7 @@ use crate::history::verdict::Finding;
 use crate::hosts::UNBOUNDED;
 use crate::metrics::host_load::HostLoad;
 use crate::metrics::saturation;
+use crate::paging::parallel;
 
 /// Runs the checks of a trial. If a host was lost, its missing operations could explain an idle
 /// lock, leftover lock state or a half-applied write. Only violations that the remaining histories
@@ -35,7 +36,7 @@ pub(super) fn findings(facts: &TrialFacts, history: &mut History) -> Vec<Finding
         | Check::TokenNotMonotonic => &*history,
         _ => &nothing,
     };
-    facts.checks.iter().map(|check| checker(check).check(evidence(check))).collect()
+    parallel::map(facts.checks.iter(), |check| checker(check).check(evidence(check)))
 }
 
 pub(super) struct HostTally<'a> {

@@ -12,6 +12,7 @@ use crate::history::event::{Nanos, OpId, flags};
 use crate::history::hold::Hold;
 use crate::history::injection::Injection;
 use crate::history::injection::property::Property;
+use crate::paging::array::Paged;
 
 /// The assumed transit time of a request. An unanswered acquire counts only if it was called at
 /// least this long before the release; otherwise it may have reached the server after the release.
@@ -49,6 +50,7 @@ impl Effect {
 }
 
 /// One call of acquire.
+#[derive(Clone, Copy)]
 struct Acquire {
     key: u32,
     called: Nanos,
@@ -62,7 +64,7 @@ struct Acquire {
 /// The acquires of a history, sorted by key, then by call time.
 struct Acquires<'a> {
     history: &'a History,
-    all: Vec<Acquire>,
+    all: Paged<Acquire>,
     /// The length of a renewed lease or session.
     lease: Option<Nanos>,
 }
@@ -98,7 +100,7 @@ pub(super) fn tested<'a>(
 
 impl<'a> Acquires<'a> {
     fn of(history: &'a History, lease: Option<Nanos>) -> Self {
-        let granted = history.holds.iter().map(|hold| Acquire {
+        let granted = history.holds().iter().map(|hold| Acquire {
             key: hold.key,
             called: hold.wait_start(),
             returned: hold.start,
@@ -106,7 +108,7 @@ impl<'a> Acquires<'a> {
             op: hold.op,
             shared: hold.has(flags::SHARED),
         });
-        let others = history.waits.iter().map(|wait| Acquire {
+        let others = history.waits().iter().map(|wait| Acquire {
             key: wait.key,
             called: wait.from,
             returned: wait.to,
@@ -114,8 +116,8 @@ impl<'a> Acquires<'a> {
             op: wait.op,
             shared: wait.flags & flags::SHARED != 0,
         });
-        let mut all: Vec<_> = granted.chain(others).collect();
-        all.sort_unstable_by_key(|it| (it.key, it.called));
+        let all =
+            granted.chain(others).collect::<Paged<_>>().sorted_by_key(|it| (it.key, it.called));
         Self { history, all, lease }
     }
 
@@ -140,7 +142,7 @@ impl<'a> Acquires<'a> {
             Effect::Disruption => hold.start < ended,
             _ => effect == Effect::Persistent,
         };
-        by_key(&self.history.holds, &[]).any(|(holds, _)| {
+        by_key(self.history.holds(), &[]).any(|(holds, _)| {
             let later = &holds[holds.partition_point(|hold| hold.start <= at)..];
             let later = later
                 .iter()

@@ -34,7 +34,7 @@ pub(crate) fn measure_recovery(
         let Some(at) = confirmed_at else { continue };
         counts.proved += 1;
         let (mut locks, mut instances) = (0, BTreeSet::new());
-        for (holds, waits) in by_key(&history.holds, &history.waits) {
+        for (holds, waits) in by_key(history.holds(), history.waits()) {
             // Holds are sorted by start, so all holders at `at` come before `next`.
             let next = holds.partition_point(|hold| hold.start <= at);
             let before = locks;

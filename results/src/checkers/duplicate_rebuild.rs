@@ -60,6 +60,6 @@ fn describe(entry: &CacheEntry, (first, again): (&Rebuild, &Rebuild), kind: Kind
 }
 
 fn evidence(history: &History, ops: [OpId; 2]) -> Vec<Event> {
-    let holds = history.holds.iter().filter(|hold| ops.contains(&hold.op));
+    let holds = history.holds().iter().filter(|hold| ops.contains(&hold.op));
     holds.flat_map(|hold| [granted(hold), ended(hold)]).collect()
 }

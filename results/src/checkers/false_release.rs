@@ -23,7 +23,7 @@ impl Checker for FalseRelease {
 
     fn check(&self, history: &History) -> Finding {
         let mut tally = Tally::new(self.kind());
-        for (holds, waits) in by_key(&history.holds, &history.waits) {
+        for (holds, waits) in by_key(history.holds(), history.waits()) {
             for (index, hold) in holds.iter().enumerate() {
                 tally.add_opportunities(u64::from(hold.release_return().is_some()));
                 if !reported(hold, Released::Removed) {

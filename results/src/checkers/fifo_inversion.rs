@@ -21,7 +21,7 @@ impl Checker for FifoInversion {
     fn check(&self, history: &History) -> Finding {
         let mut tally = Tally::new(self.kind());
         let tolerance = epsilon(history).saturating_add(UNIT + history.clocks.widest);
-        for queue in history.queued.chunk_by(|one, next| one.key == next.key) {
+        for queue in history.queued().chunk_by(|one, next| one.key == next.key) {
             let holds = history.holds_of(queue[0].key);
             let mut served = holds.iter().peekable();
             // Of the holds served so far, the one that called acquire last, and the same among

@@ -21,7 +21,7 @@ impl Checker for Leak {
 
     fn check(&self, history: &History) -> Finding {
         let mut tally = Tally::new(self.kind());
-        tally.add_opportunities(history.holds.len() as u64);
+        tally.add_opportunities(history.holds().len() as u64);
         let Some(leftovers) = &history.aftermath.leftovers else {
             return tally.undecided(history, &text!("unknown-leftovers-unchecked"));
         };
@@ -50,7 +50,7 @@ impl Checker for Leak {
 fn only_cancelled_waiters_explain(history: &History, key: u32) -> bool {
     let was_released =
         |hold: &Hold| reported(hold, Released::Removed) || reported(hold, Released::NotHeld);
-    of_key(&history.waits, key).iter().any(|wait| wait.perhaps)
+    of_key(history.waits(), key).iter().any(|wait| wait.perhaps)
         && last_unknown_acquire(history, key).is_none()
         && history.holds_of(key).iter().all(was_released)
 }
@@ -58,7 +58,7 @@ fn only_cancelled_waiters_explain(history: &History, key: u32) -> bool {
 /// The last acquire of `key` with an unknown outcome, excluding those cancelled at the end of the
 /// trial.
 fn last_unknown_acquire(history: &History, key: u32) -> Option<&Wait> {
-    of_key(&history.waits, key)
+    of_key(history.waits(), key)
         .iter()
         .rev()
         .find(|wait| wait.perhaps && !history.was_cancelled(wait))

@@ -20,7 +20,7 @@ impl Checker for LossUnnoticed {
     fn check(&self, history: &History) -> Finding {
         let mut tally = Tally::new(self.kind());
         let margin = |one, other| history.margin(one, other);
-        for (holds, _) in by_key(&history.holds, &history.waits) {
+        for (holds, _) in by_key(history.holds(), history.waits()) {
             for (index, hold) in holds.iter().enumerate() {
                 tally.add_opportunities(u64::from(
                     history.is_opportunity(hold) && hold.is_exclusive(),

@@ -91,7 +91,8 @@ fn collision(history: &History, pools: &[&Pool]) -> Vec<OpId> {
         return pair.to_vec();
     }
     let takings: HashSet<OpId> = pools.iter().flat_map(|pool| &pool.takings).copied().collect();
-    let written = history.holds.iter().filter(|hold| hold.wrote != 0 && takings.contains(&hold.op));
+    let written =
+        history.holds().iter().filter(|hold| hold.wrote != 0 && takings.contains(&hold.op));
     let mut written: Vec<&Hold> = written.collect();
     written.sort_unstable_by_key(|hold| hold.wrote);
     let collide = |pair: &&[&Hold]| pair[1].entered < pair[0].wrote && pair[0].op != pair[1].op;
@@ -100,6 +101,6 @@ fn collision(history: &History, pools: &[&Pool]) -> Vec<OpId> {
 
 fn evidence(history: &History, missing: &[OpId]) -> Vec<Event> {
     let missing = &missing[..missing.len().min(SHOWN)];
-    let holds = history.holds.iter().filter(|hold| missing.contains(&hold.op));
+    let holds = history.holds().iter().filter(|hold| missing.contains(&hold.op));
     holds.take(SHOWN).flat_map(|hold| [granted(hold), ended(hold)]).collect()
 }

@@ -50,7 +50,7 @@ impl Checker for LostWakeUp {
         let margin = history.clocks.widest;
         // Across hosts both ends of a gap are estimates, so allow for the clock error at each end.
         let bound = self.bound_ns.saturating_add(2 * margin);
-        for (holds, waits) in by_key(&history.holds, &history.waits) {
+        for (holds, waits) in by_key(history.holds(), history.waits()) {
             let mut gaps = self.gaps(holds, waits, margin, &mut tally);
             gaps.reverse();
             for gap in &mut gaps {

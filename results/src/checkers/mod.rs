@@ -3,6 +3,7 @@
 use crate::analysis::checker::{Checker, History};
 use crate::history::trial::Check;
 use crate::history::verdict::Finding;
+use crate::paging::parallel;
 
 mod balance;
 mod double_run;
@@ -65,7 +66,7 @@ pub fn checker(check: &Check) -> Box<dyn Checker> {
     }
 }
 
-/// Runs each of `checks` on `history`, and returns the findings in the same order.
+/// Runs each of `checks` on `history`, on all cores, and returns the findings in the same order.
 pub fn all_findings(checks: &[Check], history: &History) -> Vec<Finding> {
-    checks.iter().map(|check| checker(check).check(history)).collect()
+    parallel::map(checks.iter(), |check| checker(check).check(history))
 }

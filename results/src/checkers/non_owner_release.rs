@@ -29,7 +29,7 @@ impl Checker for NonOwnerRelease {
     fn check(&self, history: &History) -> Finding {
         let mut tally = Tally::new(self.kind());
         let margin = |one, other| history.margin(one, other);
-        for (holds, _) in by_key(&history.holds, &history.waits) {
+        for (holds, _) in by_key(history.holds(), history.waits()) {
             for (index, hold) in holds.iter().enumerate() {
                 let told = reported(hold, Released::Removed) || reported(hold, Released::NotHeld);
                 tally.add_opportunities(u64::from(

@@ -77,7 +77,7 @@ fn describe(history: &History, set: &Admissions, one: &Admitted) -> (String, Vec
         count = one.stamp_us,
         what2 = set.rule
     );
-    let Some(hold) = history.holds.iter().find(|hold| hold.op == one.op) else {
+    let Some(hold) = history.holds().iter().find(|hold| hold.op == one.op) else {
         return (what, Vec::new());
     };
     let mut evidence = vec![granted(hold), ended(hold)];
@@ -102,7 +102,7 @@ fn culprit<'a>(
             && other.op != one.op
             && stamps.get(&other.op).is_some_and(|stamp| *stamp <= one.stamp_us)
     };
-    let mut written: Vec<&Hold> = history.holds.iter().filter(before).collect();
+    let mut written: Vec<&Hold> = history.holds().iter().filter(before).collect();
     written.sort_unstable_by_key(|other| other.wrote);
     if let Some(late) = written.last().filter(|last| last.wrote > hold.entered) {
         return Some((late, text!("admitted-wrote-late", what = Named(late.op))));

@@ -29,7 +29,7 @@ impl Checker for Overcrowding {
 
     fn check(&self, history: &History) -> Finding {
         let mut tally = Tally::new(self.kind());
-        for (holds, _) in by_key(&history.holds, &history.waits) {
+        for (holds, _) in by_key(history.holds(), history.waits()) {
             visit(holds, |visitor, others| {
                 if others.len() >= self.limit as usize {
                     tally.violation_at(visitor.start, || {

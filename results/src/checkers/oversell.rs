@@ -52,7 +52,7 @@ impl Checker for Oversell {
                     count = takings.len(),
                     count_stock = initial
                 );
-                let late = history.holds.iter().filter(|hold| excess.contains(&hold.op));
+                let late = history.holds().iter().filter(|hold| excess.contains(&hold.op));
                 let evidence = late.take(SHOWN).flat_map(|hold| [granted(hold), ended(hold)]);
                 (what, evidence.collect())
             });

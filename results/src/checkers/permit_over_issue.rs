@@ -31,7 +31,7 @@ impl Checker for PermitOverIssue {
 
     fn check(&self, history: &History) -> Finding {
         let mut tally = Tally::new(self.kind());
-        for (holds, _) in by_key(&history.holds, &history.waits) {
+        for (holds, _) in by_key(history.holds(), history.waits()) {
             self.excess(history, holds, &mut tally);
         }
         self.check_final_count(history, tally.by(Proof::Server));

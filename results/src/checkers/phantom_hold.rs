@@ -21,9 +21,9 @@ impl Checker for PhantomHold {
 
     fn check(&self, history: &History) -> Finding {
         let mut tally = Tally::new(self.kind());
-        tally.add_opportunities(history.holds.len() as u64);
+        tally.add_opportunities(history.holds().len() as u64);
         let mut lockouts = idle::find(history, self.0);
-        for (holds, waits) in by_key(&history.holds, &history.waits) {
+        for (holds, waits) in by_key(history.holds(), history.waits()) {
             lockouts.extend(leftover::find(holds));
             if let Some(timeout) = self.0.fifo_timeout_ns {
                 lockouts.extend(monopoly::find(history, holds, waits, timeout));

@@ -24,7 +24,7 @@ impl Checker for SplitGrant {
             history.injections.iter().filter(|it| it.effective_at().is_some()).count() as u64,
         );
         let mut independent = false;
-        for (holds, _) in by_key(&history.holds, &history.waits) {
+        for (holds, _) in by_key(history.holds(), history.waits()) {
             independent |= history
                 .injections
                 .iter()

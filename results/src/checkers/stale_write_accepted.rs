@@ -29,7 +29,7 @@ impl Checker for StaleWriteAccepted {
         let mut tally = Tally::new(self.kind());
 
         let mut unordered = false;
-        for (holds, _) in by_key(&history.holds, &history.waits) {
+        for (holds, _) in by_key(history.holds(), history.waits()) {
             across::concurrent(history, holds, |later, others| {
                 unordered |= others.iter().any(|hold| {
                     let margin = history.clocks.margin(hold.op, later.op);

@@ -7,6 +7,7 @@ use crate::analysis::tally::{Millis, Named, Tally, called, granted};
 use crate::history::event::{Event, Nanos, OpId};
 use crate::history::hold::Hold;
 use crate::history::verdict::{Finding, ViolationKind};
+use crate::paging::array::Paged;
 use crate::text::message::text;
 
 /// A waiter must be overtaken more often than this to count as starved.
@@ -28,6 +29,7 @@ const GRANTS_PER_WORKER: u64 = 20;
 pub(crate) struct Starvation;
 
 /// A wait during which other operations acquired the key many times.
+#[derive(Clone, Copy)]
 struct Suspect {
     op: OpId,
     from: Nanos,
@@ -46,25 +48,24 @@ impl Checker for Starvation {
         let mut tally = Tally::new(self.kind());
         let workers = u64::from(history.workers.max(1));
         let limit = BYPASSES_MIN.max(BYPASSES_PER_WORKER * workers);
-        for (holds, waits) in by_key(&history.holds, &history.waits) {
+        for (holds, waits) in by_key(history.holds(), history.waits()) {
             if (holds.len() as u64) < GRANTS_PER_WORKER * workers {
                 continue;
             }
             tally.add_opportunities((holds.len() + waits.len()) as u64);
-            let mut suspects = suspects(holds, waits, limit);
             let margin = history.clocks.widest;
+            let suspects =
+                suspects(holds, waits, limit).filter(|Suspect { op, from, to, .. }| {
+                    to - from > WAITED_MIN + margin
+                        && !is_obstructed(&history.injections, *op, *from, *to)
+                });
+            let mut suspects = suspects.collect::<Paged<_>>().sorted_by_key(|it| (it.from, it.op));
             for suspect in suspects.iter_mut().filter(|_| margin > 0) {
                 suspect.grants =
                     holds.partition_point(|hold| hold.start.saturating_add(margin) < suspect.to);
             }
             count_bypasses(holds, &mut suspects, margin);
-            suspects.retain(|Suspect { op, from, to, bypasses, .. }| {
-                *bypasses > limit
-                    && to - from > WAITED_MIN + margin
-                    && !is_obstructed(&history.injections, *op, *from, *to)
-            });
-            suspects.sort_by_key(|suspect| (suspect.from, suspect.op));
-            for suspect in &suspects {
+            for suspect in suspects.iter().filter(|it| it.bypasses > limit) {
                 tally.violation_at(suspect.from, || describe(holds, suspect));
             }
         }
@@ -77,49 +78,54 @@ impl Checker for Starvation {
 
 /// The waits that span more than `limit` acquisitions. No other wait can have been overtaken that
 /// often.
-fn suspects(holds: &[Hold], waits: &[Wait], limit: u64) -> Vec<Suspect> {
+fn suspects(holds: &[Hold], waits: &[Wait], limit: u64) -> impl Iterator<Item = Suspect> {
     let limit = usize::try_from(limit).unwrap_or(usize::MAX);
-    let mut suspects = Vec::new();
-    for (grants, hold) in holds.iter().enumerate().skip(limit.saturating_add(1)) {
+    let granted = holds.iter().enumerate().skip(limit.saturating_add(1));
+    let granted = granted.filter_map(move |(grants, hold)| {
         let from = hold.wait_start();
-        if holds[grants - limit - 1].start > from {
-            suspects.push(Suspect { op: hold.op, from, to: hold.start, grants, bypasses: 0 });
-        }
-    }
-    for wait in waits {
-        let before = holds.partition_point(|hold| hold.start <= wait.from);
-        let grants = holds.partition_point(|hold| hold.start < wait.to);
-        if grants.saturating_sub(before) > limit {
-            let (op, from, to) = (wait.op, wait.from, wait.to);
-            suspects.push(Suspect { op, from, to, grants, bypasses: 0 });
-        }
-    }
-    suspects
+        (holds[grants - limit - 1].start > from).then_some(Suspect {
+            op: hold.op,
+            from,
+            to: hold.start,
+            grants,
+            bypasses: 0,
+        })
+    });
+    granted.chain(waits.iter().filter_map(move |&Wait { op, from, to, .. }| {
+        let before = holds.partition_point(|hold| hold.start <= from);
+        let grants = holds.partition_point(|hold| hold.start < to);
+        (grants.saturating_sub(before) > limit).then_some(Suspect {
+            op,
+            from,
+            to,
+            grants,
+            bypasses: 0,
+        })
+    }))
 }
 
 /// Counts, for each suspect, the later arrivals that acquired the key before its wait ended, in
-/// O((n + s) log n).
+/// O((n + s) log n). The suspects must be sorted by the start of their wait.
 fn count_bypasses(holds: &[Hold], suspects: &mut [Suspect], margin: Nanos) {
     if suspects.is_empty() {
         return;
     }
-    let mut latest_first: Vec<usize> = (0..holds.len()).collect();
-    latest_first.sort_by_key(|&index| std::cmp::Reverse(holds[index].wait_start()));
-    suspects.sort_by_key(|suspect| std::cmp::Reverse(suspect.from));
-    let mut counts = FenwickTree(vec![0; holds.len() + 1]);
-    let mut arrivals = latest_first.into_iter().peekable();
-    for suspect in suspects {
-        while let Some(index) = arrivals
-            .next_if(|&index| holds[index].wait_start() > suspect.from.saturating_add(margin))
+    let arrivals: Paged<_> = holds.iter().map(Hold::wait_start).enumerate().collect();
+    let arrivals = arrivals.sorted_by_key(|it| it.1);
+    let mut latest_first = arrivals.iter().rev().peekable();
+    let mut counts = FenwickTree(std::iter::repeat_n(0, holds.len() + 1).collect());
+    for suspect in suspects.iter_mut().rev() {
+        while let Some((index, _)) =
+            latest_first.next_if(|(_, called)| *called > suspect.from.saturating_add(margin))
         {
-            counts.add(index);
+            counts.add(*index);
         }
         suspect.bypasses = counts.before(suspect.grants);
     }
 }
 
 /// A Fenwick tree that counts the marked indices below a given index.
-struct FenwickTree(Vec<u64>);
+struct FenwickTree(Paged<u64>);
 
 impl FenwickTree {
     fn add(&mut self, index: usize) {

@@ -7,6 +7,7 @@ use crate::analysis::checker::{Checker, History, TokenGrant};
 use crate::analysis::tally::{Named, Tally};
 use crate::history::event::{Event, EventKind, Nanos, OpId, StepOutcome};
 use crate::history::verdict::{Finding, Proof, ViolationKind};
+use crate::paging::array::Paged;
 use crate::text::message::text;
 
 /// Counts the acquisitions whose token is not higher than every token returned for the same key
@@ -29,8 +30,8 @@ impl Checker for TokenNotMonotonic {
     fn check(&self, history: &History) -> Finding {
         let mut tally = Tally::new(self.kind());
 
-        let mut grants = history.tokens.clone();
-        grants.sort_unstable_by_key(|grant| (grant.key, grant.asked, grant.op));
+        let grants: Paged<_> = history.tokens().iter().copied().collect();
+        let grants = grants.sorted_by_key(|grant| (grant.key, grant.asked, grant.op));
         for grants in grants.chunk_by(|one, other| one.key == other.key) {
             let ordered = check_increasing(history, grants, &mut tally);
             tally.add_opportunities(if history.clocks.widest == 0 {
@@ -54,8 +55,8 @@ const fn precedes(one: &TokenGrant, other: &TokenGrant, step: Nanos) -> bool {
 /// Returns how many had such a predecessor.
 fn check_increasing(history: &History, grants: &[TokenGrant], tally: &mut Tally) -> u64 {
     let (step, clocks) = (history.host.clock_step_back_ns, &history.clocks);
-    let mut returned: Vec<&TokenGrant> = grants.iter().collect();
-    returned.sort_unstable_by_key(|grant| (grant.granted, grant.op));
+    let returned: Paged<&TokenGrant> = grants.iter().collect();
+    let returned = returned.sorted_by_key(|grant| (grant.granted, grant.op));
     let mut anywhere = returned.iter().copied().peekable();
     let mut locally = anywhere.clone();
     let (mut highest, mut by_host, mut ordered) = (None, BTreeMap::new(), 0);
@@ -87,8 +88,8 @@ fn check_increasing(history: &History, grants: &[TokenGrant], tally: &mut Tally)
 /// Counts duplicate tokens among acquisitions whose order is uncertain. `check_increasing` has
 /// already counted the ordered ones.
 fn check_unique(history: &History, grants: &[TokenGrant], tally: &mut Tally) {
-    let mut by_token: Vec<&TokenGrant> = grants.iter().collect();
-    by_token.sort_unstable_by_key(|grant| (grant.token, grant.granted, grant.op));
+    let by_token: Paged<&TokenGrant> = grants.iter().collect();
+    let by_token = by_token.sorted_by_key(|grant| (grant.token, grant.granted, grant.op));
     for pair in by_token.windows(2) {
         let apart = history.clocks.margin(pair[0].op, pair[1].op) > 0;
         let step = history.host.clock_step_back_ns.saturating_add(if apart {

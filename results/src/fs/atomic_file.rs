@@ -7,6 +7,14 @@ use std::path::Path;
 /// Writes and syncs a temporary file in the same directory, then renames it to `path`. A crash or
 /// an error leaves either the old file or the new one.
 pub fn write(path: &Path, contents: &[u8]) -> io::Result<()> {
+    write_with(path, |file| file.write_all(contents).map(|()| true))
+}
+
+/// Like [`write`], for contents that `produce` writes. If it returns `false`, the old file stays.
+pub(crate) fn write_with(
+    path: &Path,
+    produce: impl FnOnce(&mut File) -> io::Result<bool>,
+) -> io::Result<()> {
     let directory = path.parent().filter(|it| !it.as_os_str().is_empty()).unwrap_or(Path::new("."));
     let name = path.file_name().ok_or(io::ErrorKind::InvalidInput)?.display();
     let name = format!(".{name}.{}.tmp", std::process::id());
@@ -16,7 +24,9 @@ pub fn write(path: &Path, contents: &[u8]) -> io::Result<()> {
         .prefix(&name)
         .rand_bytes(0)
         .make_in(directory, |path| File::create(path))?;
-    file.as_file_mut().write_all(contents)?;
+    if !produce(file.as_file_mut())? {
+        return Ok(());
+    }
     file.as_file().sync_all()?;
     file.persist(path)?;
     // Makes the new name durable.

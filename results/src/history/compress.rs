@@ -1,6 +1,6 @@
 //! Compresses a finished history in place.
 
-use std::io::{self, Read};
+use std::io::{self, Read, Write};
 use std::path::Path;
 
 use crate::fs::{atomic_file, regular_file};
@@ -20,13 +20,16 @@ pub fn compress(path: &Path) -> io::Result<()> {
     out[..MAGIC.len()].copy_from_slice(&packed::MAGIC);
     let mut reader = HistoryReader::open(path).map_err(io::Error::other)?;
     let mut written = 0;
-    loop {
-        let events: Vec<_> = reader.by_ref().take(packed::CHUNK_EVENTS).collect();
-        packed::append(&events, written, &mut out)?;
-        written += events.len() as u64;
-        if events.is_empty() {
-            break;
+    atomic_file::write_with(path, |file| {
+        loop {
+            let events: Vec<_> = reader.by_ref().take(packed::CHUNK_EVENTS).collect();
+            packed::append(&events, written, &mut out)?;
+            file.write_all(&out)?;
+            out.clear();
+            written += events.len() as u64;
+            if events.is_empty() {
+                return Ok(reader.truncated().is_none());
+            }
         }
-    }
-    if reader.truncated().is_some() { Ok(()) } else { atomic_file::write(path, &out) }
+    })
 }

@@ -1,7 +1,5 @@
 //! The interval in which one operation certainly held its lock.
 
-use zerocopy::FromZeros;
-
 use crate::history::event::{Nanos, OpId, StepOutcome, flags};
 use crate::history::operation::Operation;
 
@@ -30,7 +28,7 @@ pub const NO_RELEASE: u8 = 255;
 ///
 /// The times that methods return are accurate to about a microsecond, and are rounded so that they
 /// cannot cause a false violation.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, FromZeros)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Hold {
     /// The operation that held the lock.
     pub op: OpId,
@@ -58,6 +56,9 @@ pub struct Hold {
     pub entered: u32,
     /// Sequence number of the last acknowledged write; 0 if there is none or it does not fit.
     pub wrote: u32,
+    /// The sequence number of the last access within the definite hold; 0 if there is none, or if
+    /// the trial is local.
+    pub(crate) last_sequence: u32,
     /// Bits of [`flags`].
     pub flags: u16,
     /// A [`Released`](crate::history::event::Released) code, or [`NO_RELEASE`].
@@ -85,6 +86,7 @@ impl Hold {
             lease_left: lease_left(start, operation.valid_until),
             entered: 0,
             wrote: 0,
+            last_sequence: 0,
             key: operation.key,
             waited: rounded_down(start.saturating_sub(operation.acquire_call)),
             since_request: rounded_up(start.saturating_sub(operation.request_sent)),
@@ -120,6 +122,7 @@ impl Hold {
             lease_left: i32::MAX,
             entered: 0,
             wrote: 0,
+            last_sequence: 0,
             key,
             waited: 0,
             since_request: 0,
@@ -184,6 +187,13 @@ impl Hold {
         self.release_return().or(self.release_call()).unwrap_or(self.end())
     }
 
+    /// The first and last sequence number at which it certainly held its lock.
+    pub(crate) fn sequence_range(&self) -> Option<(u32, u32)> {
+        (1..=self.last_sequence)
+            .contains(&self.entered)
+            .then_some((self.entered, self.last_sequence))
+    }
+
     /// Whether it excludes all other holders.
     #[inline]
     pub(crate) const fn is_exclusive(&self) -> bool {
@@ -243,8 +253,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn hold_takes_56_bytes() {
-        assert_eq!(size_of::<Hold>(), 56);
+    fn hold_takes_64_bytes() {
+        assert_eq!(size_of::<Hold>(), 64);
     }
 
     #[test]

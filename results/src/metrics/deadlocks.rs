@@ -51,15 +51,15 @@ struct NestedWait<'a> {
 /// The waits of operations that already held a lock, by their start.
 fn nested_waits(history: &History) -> Vec<NestedWait<'_>> {
     let mut first: HashMap<OpId, &Hold> = HashMap::new();
-    for hold in &history.holds {
+    for hold in history.holds() {
         let known = first.entry(hold.op).or_insert(hold);
         if hold.start < known.start {
             *known = hold;
         }
     }
     let granted =
-        history.holds.iter().map(|it| (it.op, it.key, it.wait_start(), it.start, End::Granted));
-    let others = history.waits.iter().map(|it| {
+        history.holds().iter().map(|it| (it.op, it.key, it.wait_start(), it.start, End::Granted));
+    let others = history.waits().iter().map(|it| {
         let end = match it.flags {
             flags if flags & flags::ABORTED != 0 => End::Rejected,
             flags if it.perhaps || flags & flags::ACQUIRE_FAILED != 0 => End::Failed,

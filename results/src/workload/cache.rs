@@ -9,6 +9,7 @@ use crate::analysis::checker::History;
 use crate::analysis::window::Window;
 use crate::history::event::{Nanos, OpId, Outcome};
 use crate::history::operation::Operation;
+use crate::paging::array::Paged;
 use crate::stats::percentiles::Percentiles;
 use crate::workload::rebuilds::{Kind, duplicates};
 
@@ -68,12 +69,12 @@ pub(crate) fn cache(
     history: &History,
     reads: Reads,
     window: Window,
-) -> Option<(Cache, Vec<Nanos>)> {
+) -> Option<(Cache, Paged<Nanos>)> {
     let entries = history.aftermath.cache.as_ref()?;
     let rebuilds = || entries.iter().flat_map(|entry| &entry.rebuilds);
     let rebuilders: HashSet<OpId> = rebuilds().map(|rebuild| rebuild.op).collect();
-    let readers = history.holds.iter().filter(|hold| !rebuilders.contains(&hold.op));
-    let waits: Vec<Nanos> = readers
+    let readers = history.holds().iter().filter(|hold| !rebuilders.contains(&hold.op));
+    let waits: Paged<Nanos> = readers
         .filter(|hold| window.holds(hold.wait_start()))
         .map(|hold| hold.start - hold.wait_start())
         .collect();

@@ -41,7 +41,7 @@ pub(crate) fn max_lost_decrements(history: &History, pool: &Pool) -> u64 {
     if late().next().is_none() {
         return 0;
     }
-    let holds: HashMap<OpId, &Hold> = history.holds.iter().map(|hold| (hold.op, hold)).collect();
+    let holds: HashMap<OpId, &Hold> = history.holds().iter().map(|hold| (hold.op, hold)).collect();
     let undone = |(index, op): (usize, &OpId)| {
         let read = holds.get(op).map_or(0, |hold| hold.entered);
         let since = |other: &&OpId| holds.get(other).is_some_and(|hold| hold.wrote > read);

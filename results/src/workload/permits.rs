@@ -2,7 +2,6 @@
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
-use std::collections::HashSet;
 use std::ops::RangeInclusive;
 
 use schemars::JsonSchema;
@@ -13,6 +12,7 @@ use crate::analysis::by_key::by_key;
 use crate::analysis::checker::{History, Wait};
 use crate::history::event::{Nanos, OpId};
 use crate::history::hold::{Hold, NO_RELEASE};
+use crate::paging::array::Paged;
 
 /// Semaphore permit results.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -44,7 +44,7 @@ impl Permits {
 pub(crate) fn permits(history: &History) -> Option<Permits> {
     let pools = history.aftermath.permits.as_ref()?;
     let mut most = 0;
-    for (holds, _) in by_key(&history.holds, &history.waits) {
+    for (holds, _) in by_key(history.holds(), history.waits()) {
         visit(holds, |_, others| most = most.max(others.len() as u64 + 1));
     }
     let sum = Permits::sum(pools.iter().map(|pool| {
@@ -121,11 +121,10 @@ pub(crate) type Occupants = BinaryHeap<Reverse<(u32, OpId)>>;
 /// Sweeps over the resource accesses of `holds` in the resource store's sequence order. Calls `see`
 /// with each one and the operations already inside. Accesses that never finished are ignored.
 pub(crate) fn visit<'a>(holds: &'a [Hold], mut see: impl FnMut(&'a Hold, &Occupants)) {
-    let mut visits: Vec<&Hold> =
+    let visits: Paged<&Hold> =
         holds.iter().filter(|hold| hold.entered != 0 && hold.wrote > hold.entered).collect();
-    visits.sort_unstable_by_key(|visit| visit.entered);
     let mut others = Occupants::new();
-    for visit in visits {
+    for &visit in &*visits.sorted_by_key(|visit| visit.entered) {
         while others.peek().is_some_and(|Reverse((gone, _))| *gone < visit.entered) {
             others.pop();
         }
@@ -140,7 +139,7 @@ pub(crate) fn visit<'a>(holds: &'a [Hold], mut see: impl FnMut(&'a Hold, &Occupa
 pub(crate) fn over_issue_opportunities(history: &History, limit: u32) -> Option<u64> {
     let (clocks, limit) = (&history.clocks, limit as usize);
     let (mut estimated, mut resolved) = (0, 0);
-    for (holds, waits) in by_key(&history.holds, &history.waits) {
+    for (holds, waits) in by_key(history.holds(), history.waits()) {
         let (rivals, certain) = (
             rivals(holds, waits, 0),
             (clocks.widest > 0).then(|| rivals(holds, waits, clocks.widest)),
@@ -148,14 +147,16 @@ pub(crate) fn over_issue_opportunities(history: &History, limit: u32) -> Option<
         // If the resource store's sequence numbers show every permit in use, they could also have
         // shown one holder too many. Such an acquisition is an opportunity whatever the clock
         // error.
-        let mut last = HashSet::new();
+        let mut last = Paged::default();
         across::concurrent(history, holds, |hold, others| {
-            last.extend((others.len() + 1 >= limit).then_some(hold.op));
+            last.extend((others.len() + 1 >= limit).then_some((hold.start, hold.op)));
         });
+        let last = last.sorted_by_key(|it| *it);
         for hold in holds.iter().filter(|hold| rivals(hold) >= limit) {
             estimated += 1;
             resolved += u64::from(certain.as_ref().is_none_or(|rivals| {
-                history.is_opportunity(hold) && (rivals(hold) >= limit || last.contains(&hold.op))
+                history.is_opportunity(hold)
+                    && (rivals(hold) >= limit || last.binary_search(&(hold.start, hold.op)).is_ok())
             }));
         }
     }
@@ -169,10 +170,9 @@ fn rivals(holds: &[Hold], waits: &[Wait], margin: Nanos) -> impl Fn(&Hold) -> us
         move |from: Nanos, to: Nanos| from.saturating_add(margin)..=to.saturating_sub(margin);
     let of = move |hold: &Hold| certain(hold.wait_start(), hold.last_seen());
     let all = holds.iter().map(of).chain(waits.iter().map(|wait| certain(wait.from, wait.to)));
-    let (mut begun, mut over): (Vec<_>, Vec<_>) =
+    let (begun, over): (Paged<_>, Paged<_>) =
         all.filter(|it| !it.is_empty()).map(RangeInclusive::into_inner).unzip();
-    begun.sort_unstable();
-    over.sort_unstable();
+    let [begun, over] = [begun, over].map(|times| times.sorted_by_key(|at| *at));
     move |hold| {
         begun.partition_point(|from| *from <= hold.start)
             - over.partition_point(|to| *to < hold.start)
@@ -183,8 +183,8 @@ fn rivals(holds: &[Hold], waits: &[Wait], margin: Nanos) -> impl Fn(&Hold) -> us
 /// How many permits of `key` may be missing without a defect in the lock. A client that died, was
 /// cancelled or got no reply may still hold one.
 pub(crate) fn excused(history: &History, key: u32) -> u64 {
-    let holds = history.holds.iter().filter(|hold| hold.key == key);
+    let holds = history.holds().iter().filter(|hold| hold.key == key);
     let kept = holds.filter(|hold| hold.release == NO_RELEASE || history.interrupted(hold.op));
-    let perhaps = history.waits.iter().filter(|wait| wait.key == key && wait.perhaps);
+    let perhaps = history.waits().iter().filter(|wait| wait.key == key && wait.perhaps);
     (kept.count() + perhaps.count()) as u64
 }

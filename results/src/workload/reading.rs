@@ -7,6 +7,7 @@ use crate::analysis::checker::History;
 use crate::analysis::window::Window;
 use crate::history::books::{Document, Revision};
 use crate::history::event::{Nanos, flags};
+use crate::paging::array::Paged;
 use crate::stats::percentiles::Percentiles;
 use crate::workload::late_write::ReadableValues;
 
@@ -49,8 +50,8 @@ impl Reading {
 /// Wait times of readers and writers, whether or not they acquired the lock.
 #[derive(Debug, Default)]
 pub(crate) struct Waits {
-    pub(crate) readers: Vec<Nanos>,
-    pub(crate) writers: Vec<Nanos>,
+    pub(crate) readers: Paged<Nanos>,
+    pub(crate) writers: Paged<Nanos>,
 }
 
 impl Waits {
@@ -64,17 +65,19 @@ impl Waits {
 /// could not be read.
 pub(crate) fn reading(history: &History, window: Window) -> Option<(Reading, Waits)> {
     let documents = history.aftermath.documents.as_ref()?;
-    let granted = || history.holds.iter().filter(|hold| window.holds(hold.start));
+    let granted = || history.holds().iter().filter(|hold| window.holds(hold.start));
     let rate = |reads: bool| {
         let count = granted().filter(|hold| hold.has(flags::READER) == reads).count();
         count as f64 / window.seconds()
     };
     let mut waits = Waits::default();
-    for hold in history.holds.iter().filter(|hold| window.holds(hold.wait_start())) {
+    for hold in history.holds().iter().filter(|hold| window.holds(hold.wait_start())) {
         waits.note(hold.flags, hold.start - hold.wait_start());
     }
-    for wait in
-        history.waits.iter().filter(|wait| window.holds(wait.from) && !history.was_cancelled(wait))
+    for wait in history
+        .waits()
+        .iter()
+        .filter(|wait| window.holds(wait.from) && !history.was_cancelled(wait))
     {
         waits.note(wait.flags, wait.to.saturating_sub(wait.from));
     }

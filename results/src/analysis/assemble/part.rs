@@ -14,6 +14,8 @@ pub(super) struct Workers {
     /// For each worker, its index in `open` plus one; 0 if it has none.
     indices: Vec<u32>,
     pub(super) open: Vec<OpenOperation>,
+    /// The number of operations that they have finished.
+    pub(super) finished: u64,
 }
 
 impl Workers {
@@ -37,23 +39,31 @@ impl Workers {
     }
 }
 
-/// A file that is being read.
+/// A file that is being read, in two parts that different threads use.
 pub(super) struct HistoryFile<'a> {
     pub(super) agent: u32,
     pub(super) name: &'a str,
-    pub(super) reader: HistoryReader,
+    pub(super) source: Source,
     pub(super) workers: Workers,
+}
+
+/// The events of a file.
+pub(super) struct Source {
+    pub(super) reader: HistoryReader,
+    /// The load host that recorded them.
+    pub(super) host: Option<usize>,
     /// Time of the last event that was read.
     pub(super) at: Nanos,
-    /// The number of finished operations read so far.
-    pub(super) finished: u64,
-    pub(super) ended: bool,
 }
 
 impl<'a> HistoryFile<'a> {
-    pub(super) fn new(agent: u32, name: &'a str, reader: HistoryReader) -> Self {
-        let workers = Workers::default();
-        Self { agent, name, reader, workers, at: 0, finished: 0, ended: false }
+    pub(super) fn new(
+        agent: u32,
+        name: &'a str,
+        reader: HistoryReader,
+        host: Option<usize>,
+    ) -> Self {
+        Self { agent, name, source: Source { reader, host, at: 0 }, workers: Workers::default() }
     }
 }
 
@@ -66,7 +76,7 @@ pub(super) fn verify_finished_counts(
 ) {
     for agent in agents {
         let read = parts.iter().filter(|part| part.agent == agent.agent);
-        let read: u64 = read.map(|part| part.finished).sum();
+        let read: u64 = read.map(|part| part.workers.finished).sum();
         match agent.finished {
             Some(said) if said != read => problems.push(text!(
                 "history-count-differs",
@@ -89,9 +99,9 @@ pub(super) fn verify_kills(
 ) {
     for agent in agents.iter().filter(|agent| agent.obituary.is_some()) {
         let own = || parts.iter().filter(|part| part.agent == agent.agent);
-        let ended = own().count() > 0 && own().all(|part| part.reader.truncated().is_none());
+        let ended = own().count() > 0 && own().all(|part| part.source.reader.truncated().is_none());
         let has_later_events = |part: &HistoryFile<'_>| {
-            stopped::recorded_after_death(injections, &part.workers.numbers(), part.at)
+            stopped::recorded_after_death(injections, &part.workers.numbers(), part.source.at)
         };
         if ended || own().any(has_later_events) {
             problems.push(text!("history-after-kill", count = agent.agent));

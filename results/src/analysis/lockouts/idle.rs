@@ -13,7 +13,7 @@ use crate::text::message::text;
 /// expired.
 pub(crate) fn find(history: &History, handoff: Handoff) -> Vec<Lockout<'_>> {
     let mut found = Vec::new();
-    for waits in history.waits.chunk_by(|one, next| one.key == next.key) {
+    for waits in history.waits().chunk_by(|one, next| one.key == next.key) {
         let key = Key { history, handoff, holds: history.holds_of(waits[0].key), waits };
         let mut free_from = 0;
         for (index, hold) in key.holds.iter().enumerate() {

@@ -30,7 +30,7 @@ pub(crate) struct Lockout<'a> {
 impl Lockout<'_> {
     /// The unsuccessful acquires of other workers in this period.
     pub(crate) fn victims<'h>(&self, history: &'h History) -> impl Iterator<Item = &'h Wait> {
-        let waits = of_key(&history.waits, self.key).iter();
+        let waits = of_key(history.waits(), self.key).iter();
         waits.filter(|wait| {
             wait.from < self.to && wait.to > self.from && Some(wait.op.worker()) != self.owner
         })

@@ -1,3 +1,5 @@
+mod paging;
+
 use super::*;
 use crate::history::event::{Event, EventKind, OpId, Outcome, Released, StepOutcome};
 use crate::history::host::HostFacts;

@@ -68,7 +68,8 @@ fn side(history: &History, partition: Partition<'_>, minority: bool, losses: &[L
     let acquires = Acquires::of(history, here);
     let (requests, served) = acquires.served(from, cut.healed);
     let new_acquisitions =
-        history.holds.iter().filter(|hold| here(hold.op) && partition.is_new(hold)).count() as u64;
+        history.holds().iter().filter(|hold| here(hold.op) && partition.is_new(hold)).count()
+            as u64;
     let losses =
         losses.iter().filter(|loss| here(loss.op) && (loss.acquired..loss.learned).contains(&from));
     Side {
@@ -84,8 +85,8 @@ fn side(history: &History, partition: Partition<'_>, minority: bool, losses: &[L
 
 /// The time that all clients together spent in acquire between `from` and `to`.
 pub(super) fn waiting_time(history: &History, (from, to): (Nanos, Nanos)) -> Nanos {
-    let granted = history.holds.iter().map(|hold| (hold.wait_start(), hold.start));
-    let all = granted.chain(history.waits.iter().map(|wait| (wait.from, wait.to)));
+    let granted = history.holds().iter().map(|hold| (hold.wait_start(), hold.start));
+    let all = granted.chain(history.waits().iter().map(|wait| (wait.from, wait.to)));
     all.map(|(called, returned)| returned.min(to).saturating_sub(called.max(from)))
         .fold(0, Nanos::saturating_add)
 }

@@ -1,15 +1,15 @@
 //! Periods in which clients requested locks and acquired none.
 
-use std::cmp::Reverse;
-
 use crate::analysis::by_key::by_key;
 use crate::analysis::checker::History;
 use crate::history::event::{Nanos, OpId, flags};
 use crate::metrics::impact::Span;
+use crate::paging::array::Paged;
 
 /// The acquires of some clients, over all keys, in the order in which they returned.
-pub(super) struct Acquires(Vec<Acquire>);
+pub(super) struct Acquires(Paged<Acquire>);
 
+#[derive(Clone, Copy)]
 struct Acquire {
     called: Nanos,
     returned: Nanos,
@@ -21,18 +21,18 @@ struct Acquire {
 
 impl Acquires {
     pub(super) fn of(history: &History, include: impl Fn(OpId) -> bool) -> Self {
-        let mut all = Vec::new();
-        for (holds, waits) in by_key(&history.holds, &history.waits) {
-            let holds: Vec<_> = holds.iter().filter(|hold| include(hold.op)).collect();
+        let mut all = Paged::default();
+        for (holds, waits) in by_key(history.holds(), history.waits()) {
+            let holds: Paged<_> = holds.iter().filter(|hold| include(hold.op)).collect();
             let granted = holds.iter().map(|hold| (hold.wait_start(), hold.start, true));
             let others = waits
                 .iter()
                 .filter(|wait| include(wait.op) && wait.flags & flags::CONTENDER == 0)
                 .map(|wait| (wait.from, wait.to, false));
-            let mut of_key: Vec<_> = granted.chain(others).collect();
-            of_key.sort_unstable_by_key(|(_, returned, _)| Reverse(*returned));
+            let of_key: Paged<_> = granted.chain(others).collect();
+            let of_key = of_key.sorted_by_key(|(_, returned, _)| *returned);
             let mut first_call = Nanos::MAX;
-            all.extend(of_key.into_iter().map(|(called, returned, granted)| {
+            all.extend(of_key.iter().rev().map(|&(called, returned, granted)| {
                 // An acquisition also ends the outage of the waiters that it overtakes.
                 first_call = first_call.min(called);
                 let wanted = if granted { first_call } else { called };
@@ -47,7 +47,7 @@ impl Acquires {
                 Acquire { called, returned, granted, waiting_since }
             }));
         }
-        all.sort_unstable_by_key(|it| it.returned);
+        let mut all = all.sorted_by_key(|it| it.returned);
         let mut waiting_since = Nanos::MAX;
         for acquire in all.iter_mut().rev() {
             waiting_since = waiting_since.min(acquire.waiting_since);

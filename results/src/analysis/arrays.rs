@@ -1,0 +1,39 @@
+//! The parts of a history that have an item per operation.
+
+use crate::analysis::contention;
+use crate::analysis::token_grant::TokenGrant;
+use crate::analysis::wait::Wait;
+use crate::history::event::{Nanos, OpId};
+use crate::history::hold::Hold;
+use crate::paging::array::Paged;
+
+/// An acquisition whose position in the lock's queue was acknowledged.
+#[derive(Debug, Clone, Copy)]
+pub struct Queued {
+    pub(crate) op: OpId,
+    pub(crate) key: u32,
+    pub(crate) acknowledged: Nanos,
+    /// When the request that won the lock was sent.
+    pub(crate) request_sent: Nanos,
+    pub(crate) shared: bool,
+}
+
+/// The fields of the same names in `History`, in scratch files if they are large.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Arrays {
+    pub(crate) holds: Paged<Hold>,
+    pub(crate) waits: Paged<Wait>,
+    pub(crate) tokens: Paged<TokenGrant>,
+    pub(crate) queued: Paged<Queued>,
+}
+
+impl Arrays {
+    /// Sorts the arrays, and marks the contended holds.
+    pub(crate) fn prepared(self) -> Self {
+        let mut holds = self.holds.sorted_by_key(|hold| (hold.key, hold.start, hold.op));
+        let waits = self.waits.sorted_by_key(|wait| (wait.key, wait.from, wait.op));
+        let queued = self.queued.sorted_by_key(|queued| (queued.key, queued.request_sent));
+        contention::mark(&mut holds, &waits);
+        Self { holds, waits, tokens: self.tokens, queued }
+    }
+}

@@ -1,0 +1,103 @@
+//! The scratch files of one check, and the limit on how much of them is resident.
+
+use std::cell::RefCell;
+use std::fs::File;
+use std::io;
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex, Once, PoisonError, Weak};
+use std::thread;
+use std::time::Duration;
+
+use memmap2::{MmapRaw, UncheckedAdvice};
+use nix::fcntl::posix_fallocate;
+
+/// The size up to which an array stays in memory, and by which its file grows.
+const BATCH_BYTES: usize = 16 << 20;
+/// How many pages of the files may become resident before all are returned to the kernel.
+const RESIDENT_PAGES: u64 = 16 << 10;
+const POLL_INTERVAL: Duration = Duration::from_millis(2);
+
+thread_local! {
+    static CURRENT: RefCell<Option<Arc<Scratch>>> = const { RefCell::new(None) };
+}
+
+/// A place for scratch files. They have no name, so they vanish however the process ends.
+pub(crate) struct Scratch {
+    directory: PathBuf,
+    pub(super) batch_bytes: usize,
+    maps: Mutex<Vec<Weak<MmapRaw>>>,
+    evicting: Once,
+}
+
+impl Scratch {
+    pub(crate) fn new(directory: &Path) -> Arc<Self> {
+        Self::with_batch(directory, BATCH_BYTES)
+    }
+
+    pub(crate) fn with_batch(directory: &Path, batch_bytes: usize) -> Arc<Self> {
+        let directory = directory.to_owned();
+        Arc::new(Self { directory, batch_bytes, maps: Mutex::default(), evicting: Once::new() })
+    }
+
+    /// Where the arrays of this thread go; `None` if they stay in memory.
+    pub(super) fn current() -> Option<Arc<Self>> {
+        CURRENT.with_borrow(Clone::clone)
+    }
+
+    /// Runs `work` with `scratch` as the place for the arrays of this thread.
+    pub(crate) fn enter<T>(scratch: Option<Arc<Self>>, work: impl FnOnce() -> T) -> T {
+        let outer = CURRENT.replace(scratch);
+        let result = work();
+        CURRENT.set(outer);
+        result
+    }
+
+    /// Creates an empty file. A run on a read-only file system uses the temporary directory.
+    pub(super) fn file(&self) -> io::Result<File> {
+        tempfile::tempfile_in(&self.directory).or_else(|_| tempfile::tempfile())
+    }
+
+    /// Grows `file` from `from` to `to` bytes and maps it. The space is reserved, because a write
+    /// to the map of a full disk would kill the process.
+    pub(super) fn map(
+        self: &Arc<Self>,
+        file: &File,
+        (from, to): (usize, usize),
+    ) -> io::Result<Arc<MmapRaw>> {
+        let offset = |bytes: usize| bytes.try_into().map_err(io::Error::other);
+        posix_fallocate(file, offset(from)?, offset(to - from)?)?;
+        let map = Arc::new(MmapRaw::map_raw(file)?);
+        let mut maps = self.maps.lock().unwrap_or_else(PoisonError::into_inner);
+        maps.retain(|it| it.strong_count() > 0);
+        maps.push(Arc::downgrade(&map));
+        let scratch = Arc::downgrade(self);
+        self.evicting.call_once(|| drop(thread::spawn(move || evict_while_in_use(&scratch))));
+        Ok(map)
+    }
+
+    /// Removes all pages of the files from this process. The kernel keeps them in its cache while
+    /// it has memory to spare.
+    #[allow(unsafe_code, reason = "a shared map of a file has the same contents after the advice")]
+    fn evict(&self) {
+        let maps = self.maps.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        for map in maps.iter().filter_map(Weak::upgrade) {
+            let _ = unsafe { map.unchecked_advise(UncheckedAdvice::DontNeed) };
+        }
+    }
+}
+
+/// Checkers read arrays in order, so they seldom return to an evicted page.
+fn evict_while_in_use(scratch: &Weak<Scratch>) {
+    let mut least = u64::MAX;
+    while let Some((scratch, resident)) = scratch.upgrade().zip(resident_file_pages()) {
+        least = least.min(resident);
+        if resident - least > RESIDENT_PAGES {
+            scratch.evict();
+        }
+        thread::park_timeout(POLL_INTERVAL);
+    }
+}
+
+fn resident_file_pages() -> Option<u64> {
+    std::fs::read_to_string("/proc/self/statm").ok()?.split(' ').nth(2)?.parse().ok()
+}
