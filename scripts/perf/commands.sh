@@ -1,14 +1,10 @@
 #!/usr/bin/env bash
-# Commands per second of `redis-lua` (lock-only, own keys, 16 workers in one instance, history on) against
-# redis-benchmark with 16 clients and against a bare loop over the same client, in alternating rounds on one server.
+# Commands per second of `redis-lua` (lock-only, own keys, 16 workers in one instance, history on) against redis-benchmark
+# and against a bare loop over the same client, in alternating rounds on one server. All three use 16 connections, and
+# then one connection with 16 commands in flight.
 #
-# redis-benchmark sends one kind of command in a tight C loop; lockbench sends the pair SET NX PX + EVALSHA, with an
-# owner value of its own for each, and records six events. The harmonic mean of redis-benchmark's two rates is the
-# rate at which it would send the same mixture.
-#
-# Twice, because the connections decide: once the 16 workers share one connection, as the threads of a process share a
-# multiplexing client, and commands of several workers travel in one packet; once each worker has its own, and the
-# server pays for every packet, as it does for redis-benchmark.
+# redis-benchmark sends one kind of command at a time, and lockbench the pair SET NX PX + EVALSHA. The harmonic mean of
+# redis-benchmark's two rates is the rate at which it would send the same mixture.
 . "$(dirname "$0")/lib.sh"
 rounds=${1:-7}
 build --bin lockbench --example bare_loop
@@ -38,9 +34,12 @@ YAML
 scenario '{ shared: 1 }' >"$work/shared.yaml"
 scenario 'per-worker' >"$work/per-worker.yaml"
 
-# requests_per_second COMMAND...: what redis-benchmark reports for one command with 16 connections.
-requests_per_second() {
-  redis-benchmark -p "$port" -c 16 -n 300000 --csv "$@" | tail -1 | cut -d, -f2 | tr -d '"'
+# benchmark OPTION...: commands per second of redis-benchmark with these options.
+benchmark() {
+  {
+    redis-benchmark -p "$port" "$@" --csv SET perf:lock owner NX PX 10000 | tail -1
+    redis-benchmark -p "$port" "$@" --csv EVALSHA "$sha" 1 perf:none owner | tail -1
+  } | awk -F '"' '{ seconds += 1 / $4 } END { print NR / seconds }'
 }
 
 # bare CONNECTIONS: commands per second of the bare loop.
@@ -56,22 +55,19 @@ ours() {
   figure '2 * cell["throughput"]["median"]'
 }
 
-echo "round  redis-benchmark |    shared: lockbench  bare loop | per worker: lockbench  bare loop   (commands/s)"
+# compare NAME BENCHMARK LOCKBENCH BARE: prints a row, and saves the ratios.
+compare() {
+  printf '%5d  %-10s  %15.0f  %9.0f  %9.0f\n' "$round" "$@"
+  echo "$3 $2" >>"$work/$1-benchmark"
+  echo "$3 $4" >>"$work/$1-bare"
+}
+
+echo "round  connection  redis-benchmark  lockbench  bare loop   (commands/s)"
 for round in $(seq "$rounds"); do
-  set_rate=$(requests_per_second SET perf:__rand_int__ owner NX PX 10000)
-  eval_rate=$(requests_per_second EVALSHA "$sha" 1 perf:none owner)
-  reference=$(python3 -c "print(2 / (1 / $set_rate + 1 / $eval_rate))")
-  shared=$(ours shared)
-  bare_shared=$(bare 1)
-  own=$(ours per-worker)
-  bare_own=$(bare 16)
-  printf '%5d  %15.0f | %20.0f  %9.0f | %21.0f  %9.0f\n' "$round" "$reference" "$shared" "$bare_shared" "$own" "$bare_own"
-  echo "$shared $reference" >>"$work/shared-benchmark"
-  echo "$shared $bare_shared" >>"$work/shared-bare"
-  echo "$own $reference" >>"$work/own-benchmark"
-  echo "$own $bare_own" >>"$work/own-bare"
+  compare per-worker "$(benchmark -c 16 -n 200000)" "$(ours per-worker)" "$(bare 16)"
+  compare shared "$(benchmark -c 1 -P 16 -n 800000)" "$(ours shared)" "$(bare 1)"
 done
-echo "one shared connection: lockbench / redis-benchmark (at least 1.2):  $(ratios <"$work/shared-benchmark")"
-echo "one shared connection: lockbench / bare loop (at least 0.95):       $(ratios <"$work/shared-bare")"
-echo "a connection per worker: lockbench / redis-benchmark:               $(ratios <"$work/own-benchmark")"
-echo "a connection per worker: lockbench / bare loop (at least 0.95):     $(ratios <"$work/own-bare")"
+for name in per-worker shared; do
+  echo "$name: lockbench / redis-benchmark: $(ratios <"$work/$name-benchmark")"
+  echo "$name: lockbench / bare loop:       $(ratios <"$work/$name-bare")"
+done
