@@ -6,13 +6,15 @@ use std::path::Path;
 use std::process::Command;
 
 /// What the binary is built from, relative to the workspace.
-const SOURCES: [&str; 7] = [
+const SOURCES: [&str; 9] = [
     "Cargo.lock",
     "bench-runner/src",
+    "results/messages",
     "results/src",
     "results/templates",
     "server-setup/src",
     "strategies/src",
+    "traffic/src",
     "workloads/src",
 ];
 

@@ -17,7 +17,6 @@ mod network;
 mod os;
 pub mod plan;
 pub mod planning;
-pub mod proxy;
 mod run;
 pub mod scenario;
 pub mod selftest;
@@ -26,6 +25,11 @@ pub mod supervisor;
 pub mod testbed;
 pub mod text;
 pub mod trial;
+
+/// A TCP proxy between clients and one server, whose traffic can be delayed, blocked or reset.
+pub mod proxy {
+    pub use traffic::proxy::{Order, Proxy, condition, counts};
+}
 
 #[doc(hidden)]
 pub use compat::*;

@@ -4,11 +4,15 @@
 
 mod cpu;
 pub(crate) mod directed;
-pub mod load;
 pub mod pool;
 pub(crate) mod process;
 pub mod protocol;
 pub(crate) mod relay;
+
+/// The load loop of an agent: the arrival schedule, the workers, and the life cycle of an instance.
+pub mod load {
+    pub use traffic::generator::{comebacks, instance, pacer, queue, schedule, worker};
+}
 
 #[doc(hidden)]
 pub use load as driver;
@@ -30,14 +34,13 @@ use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 use tokio::sync::watch;
 use tokio::time::{MissedTickBehavior, interval};
-use workloads::session::interest::Interests;
+use traffic::generator::instance::{Ended, Wish};
+use traffic::generator::launcher::Launcher;
 use workloads::session::recorder::Gauge;
 use workloads::session::trap::Trap;
 
 use crate::agent::cpu::{CpuWindow, cpu_us};
 use crate::agent::directed::protocol::GREETING;
-use crate::agent::load::contender::ContenderInputs;
-use crate::agent::load::instance::{Ended, Instance, Wish};
 use crate::agent::protocol::{
     Assignment, Cue, Done, FirstLine, Keys, Line, Order, Progress, Report,
 };
@@ -50,10 +53,6 @@ const STOP_WITHIN: Duration = Duration::from_secs(1);
 
 /// How often progress is reported.
 const PROGRESS_EVERY: Duration = Duration::from_millis(250);
-
-/// Poll timers and I/O after this many task polls, so that the pacer runs promptly. Tokio's default
-/// is 61.
-const EVENT_INTERVAL: u32 = 8;
 
 /// The version of the protocol that this agent speaks.
 const FORMAT: u32 = 1;
@@ -151,11 +150,11 @@ async fn run_assignment(assignment: Arc<Assignment>, contender: bool) -> Result<
     let wish = watch::Sender::new(Wish::default());
     let trap = Arc::<Trap>::default();
     let rounds = watch::Sender::new(Keys::Held);
-    let cues = contender
-        .then(|| ContenderInputs { interests: Interests::default(), rounds: rounds.subscribe() });
+    let cues = contender.then(|| rounds.subscribe());
+    let launcher =
+        Launcher::new(Arc::clone(&assignment), Arc::clone(&trap), wish.subscribe(), cues);
     for &number in &assignment.instances {
-        let instance = InstanceArgs { number, trap: Arc::clone(&trap), cues: cues.clone() };
-        start_instance(&assignment, instance, (sender.clone(), wish.subscribe()))?;
+        start_instance(launcher.clone(), number, sender.clone())?;
     }
     let mut agent = Agent {
         assignment,
@@ -326,25 +325,17 @@ fn point_named(name: &str) -> Result<Point> {
     known.ok_or_else(|| anyhow!("unknown injection point `{name}`"))
 }
 
-/// The arguments for starting one instance in this process.
-struct InstanceArgs {
-    number: u32,
-    trap: Arc<Trap>,
-    /// Set if the agent runs a contender: an extra client that tries to acquire held locks during
-    /// faults.
-    cues: Option<ContenderInputs>,
-}
-
 /// Starts an instance on its own thread.
 fn start_instance(
-    assignment: &Arc<Assignment>,
-    instance: InstanceArgs,
-    (events, wish): (UnboundedSender<InstanceEvent>, watch::Receiver<Wish>),
+    launcher: Launcher,
+    number: u32,
+    events: UnboundedSender<InstanceEvent>,
 ) -> Result<()> {
-    let assignment = Arc::clone(assignment);
-    let number = instance.number;
     std::thread::Builder::new().name(format!("instance-{number}")).spawn(move || {
-        let body = || run_instance(&assignment, instance, (&events, wish));
+        // The receiver is dropped only when the process exits.
+        let send = |event| drop(events.send(event));
+        let body =
+            || launcher.run(number, &|gauge, timeout| send(InstanceEvent::Ready(gauge, timeout)));
         let last = match catch_unwind(AssertUnwindSafe(body)) {
             Ok(Ok(ended)) => InstanceEvent::Ended(Box::new(ended)),
             Ok(Err(error)) => {
@@ -354,27 +345,7 @@ fn start_instance(
                 InstanceEvent::Failed(anyhow!(text!("agent-instance-panicked", count = number)))
             }
         };
-        // The receiver is dropped only when the process exits.
-        let _ = events.send(last);
+        send(last);
     })?;
     Ok(())
-}
-
-fn run_instance(
-    assignment: &Assignment,
-    instance: InstanceArgs,
-    (events, wish): (&UnboundedSender<InstanceEvent>, watch::Receiver<Wish>),
-) -> Result<Ended> {
-    let mut builder = Builder::new_current_thread();
-    if assignment.load.arrivals().is_some() {
-        builder.event_interval(EVENT_INTERVAL);
-    }
-    let runtime = builder.enable_all().build_local(LocalOptions::default())?;
-    runtime.block_on(async {
-        let InstanceArgs { number, trap, cues } = instance;
-        let instance = Box::pin(Instance::open_with(assignment, number, trap, cues)).await?;
-        // The receiver is dropped only when the process exits.
-        let _ = events.send(InstanceEvent::Ready(instance.gauge(), instance.session_timeout()));
-        Box::pin(instance.run(assignment, wish)).await
-    })
 }

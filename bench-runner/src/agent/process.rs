@@ -14,8 +14,8 @@ use server_setup::tether::tie;
 use tokio::io::AsyncWriteExt;
 use tokio::process::{Child, ChildStdin, ChildStdout, Command};
 use tokio::time::timeout;
+use traffic::generator::schedule::due_in_window;
 
-use crate::agent::load::schedule::due_in_window;
 use crate::agent::protocol::{Assignment, Done, Progress};
 use crate::os::process::Process;
 use crate::os::wall_clock::WallClock;

@@ -7,6 +7,7 @@ use results::run::audit::AUDIT;
 use serde_json::json;
 use strategies::lock::Modes;
 use strategies::strategy::{BackendKind, Role};
+use traffic::address::host_and_port;
 
 use crate::audit::checks;
 use crate::audit::rig::subject::home;
@@ -14,7 +15,6 @@ use crate::audit::settings::Settings;
 use crate::backends::capability::Capability;
 use crate::backends::catalog::supports;
 use crate::failure::Misuse;
-use crate::network::address::host_and_port;
 use crate::plan::backend_spec::BackendSpec;
 use crate::plan::{Cell, Persistence, Plan, RedisBackend, ReplicatedBackend};
 

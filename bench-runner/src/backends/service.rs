@@ -13,12 +13,12 @@ use results::text::message::text;
 use strategies::clock::Moment;
 use strategies::strategy::{BackendKind, ServerAddress};
 use tokio::time::sleep;
+use traffic::address::with_hosts;
 
 use crate::backends::backend::Backend;
 use crate::backends::own_server::OwnServer;
 use crate::backends::server_info::{ServerInfo, millis_since};
 use crate::failure::Failure;
-use crate::network::address::with_hosts;
 use crate::network::peers::PeerLinks;
 use crate::plan::server_name;
 use crate::supervisor::client::SupervisorLink;

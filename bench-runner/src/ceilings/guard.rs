@@ -18,9 +18,9 @@ use strategies::net::ceiling::{Allowance, Delays, Meter};
 use strategies::strategy::{Endpoints, ServerAddress};
 use tokio::net::lookup_host;
 use tokio::time::sleep;
+use traffic::counting_proxy::{self, CountingProxy};
 
 use crate::agent::protocol::Assignment;
-use crate::ceilings::counting_proxy::{self, CountingProxy};
 use crate::ceilings::sockets::{Owner, Sockets, canonical};
 
 /// How often to count connections. Reading the kernel's TCP table takes several milliseconds, so it

@@ -6,8 +6,6 @@
 //! wait. Drivers (processes of real client libraries) connect through a proxy that waits at the
 //! meter for them.
 
-mod announcements;
-mod counting_proxy;
 pub(crate) mod guard;
 mod sockets;
 
@@ -88,7 +86,7 @@ pub(crate) fn warnings(plan: &Plan) -> Vec<String> {
 /// driver or a built-in client sends them.
 fn why_uncountable(address: &ServerAddress, driver: bool) -> Option<&'static str> {
     if driver {
-        return counting_proxy::why_unsupported(address);
+        return traffic::counting_proxy::why_unsupported(address);
     }
     address.is_dialled_by_client().then_some("the address has several hosts or connection options")
 }

@@ -10,12 +10,12 @@ use serde::Serialize;
 use strategies::clock::Moment;
 use strategies::strategy::ServerAddress;
 use tokio::time::timeout;
+use traffic::proxy::condition::Condition;
 
 use crate::network::ping::{Connect, Pinger};
 use crate::network::redis_connection::PATIENCE;
 use crate::network::through::Through;
 use crate::plan::Network;
-use crate::proxy::condition::Condition;
 use crate::supervisor::client::SupervisorLink;
 
 /// The maximum and minimum number of round trips per measurement.

@@ -13,15 +13,15 @@ use results::text::message::text;
 use serde::Serialize;
 use server_setup::port::free_port;
 use strategies::strategy::ServerAddress;
+use traffic::address::{host_and_port, port, with_hosts};
+use traffic::proxy::adapter::{Adapter, Rewrite};
 
-use crate::network::address::{host_and_port, port, with_hosts};
 use crate::network::calibration::{Calibrated, calibrate, micros};
 use crate::network::peers::PeerLinks;
 use crate::network::ping::Connect;
 use crate::os::local_ports;
 use crate::os::process::Process;
 use crate::plan::{Network, Plan};
-use crate::proxy::adapter::{Adapter, Rewrite};
 use crate::supervisor::client::SupervisorLink;
 
 pub use crate::network::calibration::LinkFacts;
@@ -164,10 +164,7 @@ impl Links {
                 self.peers.all.iter().filter(|link| link.to == *name).map(|link| (link.port, *own)),
             );
         }
-        let adapter = |own| Adapter {
-            rewrite: Some(Rewrite::Redirects(ports.clone())),
-            ..Adapter::on_port(own)
-        };
+        let adapter = |own| Adapter::on_port(own).rewriting(Rewrite::Redirects(ports.clone()));
         Ok(own.into_iter().map(adapter).collect())
     }
 
@@ -317,7 +314,7 @@ fn host(link: &Through) -> Option<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::proxy::condition::Condition;
+    use traffic::proxy::condition::Condition;
 
     #[test]
     fn errors_name_the_real_server() {

@@ -1,6 +1,5 @@
 //! Routes from clients to servers.
 
-pub(crate) mod address;
 mod calibration;
 pub mod links;
 pub(crate) mod peers;

@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use anyhow::Result;
+use traffic::proxy::adapter::Adapter;
+use traffic::proxy::condition::Condition;
 
-use crate::proxy::adapter::Adapter;
-use crate::proxy::condition::Condition;
 use crate::supervisor::client::SupervisorLink;
 use crate::supervisor::protocol::LinkOrder;
 

@@ -2,10 +2,10 @@
 
 use anyhow::Result;
 use strategies::strategy::ServerAddress;
+use traffic::address::{host_and_port, with_hosts};
+use traffic::proxy::adapter::Adapter;
+use traffic::proxy::condition::Condition;
 
-use crate::network::address::{host_and_port, with_hosts};
-use crate::proxy::adapter::Adapter;
-use crate::proxy::condition::Condition;
 use crate::supervisor::client::SupervisorLink;
 use crate::supervisor::protocol::LinkOrder;
 

@@ -8,8 +8,6 @@ pub(crate) mod backend_spec;
 mod backends;
 pub(crate) mod checks;
 pub mod demand;
-pub(crate) mod kinds;
-pub mod load;
 pub(crate) mod neighbour;
 mod parts;
 pub mod redis;
@@ -24,8 +22,10 @@ use results::run::cell::CellHead;
 use results::run::left_out::LeftOut;
 use serde::Serialize;
 use serde_json::Value;
-use strategies::lock::LeasePolicy;
 use strategies::strategy::BackendKind;
+pub use traffic::assignment::clients::{Clients, Lock};
+pub(crate) use traffic::assignment::kinds;
+pub use traffic::assignment::load;
 
 pub use crate::plan::backends::{
     Backends, Ceiling, CustomServer, RedisBackend, ServiceBackend, server_name,
@@ -257,41 +257,5 @@ impl Fault {
             .take_while(|at| at.saturating_add(self.lasts) < window)
             .take(Self::INJECTIONS_MAX + 1)
             .collect()
-    }
-}
-
-/// The settings for acquiring the lock.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, serde::Deserialize)]
-pub struct Lock {
-    /// Length of the lease.
-    pub lease: Duration,
-    /// Whether the client renews the lease.
-    pub renewed: bool,
-    /// The acquire timeout.
-    pub patience: Duration,
-}
-
-impl Lock {
-    /// The lease policy that clients request.
-    pub const fn policy(self) -> LeasePolicy {
-        if self.renewed { LeasePolicy::Renewed(self.lease) } else { LeasePolicy::Fixed(self.lease) }
-    }
-}
-
-/// The clients that contend for the lock.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, serde::Deserialize)]
-pub struct Clients {
-    /// Operating-system processes; instances are assigned to them round-robin.
-    pub agents: u32,
-    /// Application instances.
-    pub instances: u32,
-    /// Concurrent clients per instance.
-    pub workers: u32,
-}
-
-impl Clients {
-    /// The number of clients over all instances.
-    pub const fn total(self) -> u32 {
-        self.instances * self.workers
     }
 }

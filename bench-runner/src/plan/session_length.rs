@@ -2,27 +2,13 @@
 
 use std::time::Duration;
 
-use results::history::session_timeout::SessionTimeout;
 use results::history::trial::AgentFacts;
 use serde_json::Value;
-use strategies::lock::LockInstance;
-use strategies::strategy::Strategy;
 use strategies::units::Period;
+pub(crate) use traffic::assignment::session::asked;
+pub use traffic::assignment::session::granted;
 
 use crate::plan::Cell;
-
-/// The requested and granted session timeout of an `instance` of `strategy`; `None` for a lock without sessions.
-pub fn granted(strategy: &dyn Strategy, instance: &dyn LockInstance) -> Option<SessionTimeout> {
-    let micros = |length: Duration| u64::try_from(length.as_micros()).unwrap_or(u64::MAX);
-    let granted_us = micros(instance.session_timeout()?);
-    Some(SessionTimeout { granted_us, asked_us: micros(asked(strategy)?) })
-}
-
-/// The session timeout that `strategy` requests.
-pub(crate) fn asked(strategy: &dyn Strategy) -> Option<Duration> {
-    let option = strategy.options().get(strategy.session_option()?)?.clone();
-    Some(serde_json::from_value::<Period>(option).ok()?.0)
-}
 
 /// `cell` with its session timeout replaced by the longest that the servers granted to `agents`. The granted timeout,
 /// not the requested one, determines how long clients wait for a crashed holder.
@@ -40,6 +26,7 @@ pub fn as_granted(cell: &Cell, agents: &[AgentFacts]) -> Cell {
 
 #[cfg(test)]
 mod tests {
+    use results::history::session_timeout::SessionTimeout;
     use results::history::trial::Check;
 
     use super::*;

@@ -12,10 +12,10 @@ use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader, Lines};
 use tokio::process::{Child, ChildStdin, ChildStdout, Command};
 use tokio::time::timeout;
 use tracing::{debug, info, trace};
+use traffic::proxy::adapter::Adapter;
+use traffic::proxy::condition::Condition;
+use traffic::proxy::counts::Counts;
 
-use crate::proxy::adapter::Adapter;
-use crate::proxy::condition::Condition;
-use crate::proxy::counts::Counts;
 use crate::supervisor::protocol::{
     LinkOrder, LinkSetting, Manners, Reply, Request, ServerCommand, WireRequest,
 };

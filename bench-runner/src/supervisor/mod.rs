@@ -26,11 +26,11 @@ use server_setup::tether::tie;
 use strategies::clock::Moment;
 use tokio::runtime::Builder;
 use tokio::signal::unix::{SignalKind, signal};
+use traffic::proxy::adapter::Adapter;
+use traffic::proxy::recording::{Recording, Track};
+use traffic::proxy::{self, Proxy};
 
 use crate::exit::Exit;
-use crate::proxy::adapter::Adapter;
-use crate::proxy::recording::{Recording, Track};
-use crate::proxy::{self, Proxy};
 use crate::supervisor::protocol::{
     Account, Farewell, LinkOrder, LinkSetting, Manners, RecordedLink, Reply, Request,
     ServerCommand, WireRequest,
@@ -255,7 +255,7 @@ impl Supervisor {
         let recording = Recording::create(&path, &secrets, WIRE_MAX)?;
         for RecordedLink { name, client, server } in links {
             let recording = Arc::clone(&recording);
-            self.link(&name)?.record(Some(Track { recording, client, server }));
+            self.link(&name)?.record(Some(Track::new(recording, client, server)));
         }
         self.recording = Some(recording);
         Ok(())

@@ -5,10 +5,9 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use serde::{Deserialize, Serialize};
-
-use crate::proxy::adapter::Adapter;
-use crate::proxy::condition::Condition;
-use crate::proxy::counts::Counts;
+use traffic::proxy::adapter::Adapter;
+use traffic::proxy::condition::Condition;
+use traffic::proxy::counts::Counts;
 
 /// A line to the supervisor.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

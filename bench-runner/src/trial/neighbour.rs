@@ -70,9 +70,8 @@ impl Visitor {
                 // If a slow response delayed this request, measure from its scheduled start. Any
                 // other delay is caused by lockbench, and is excluded.
                 let begun = if answered > due { due } else { Moment::now() };
-                let done = link.as_ref().map_err(Clone::clone).and_then(|link| {
-                    runtime.block_on(link.query::<()>(redis::cmd("GET").arg(&key)))
-                });
+                let get = |link| traffic::neighbour::get(&runtime, link, &key);
+                let done = link.as_ref().map_err(Clone::clone).and_then(get);
                 answered = Moment::now();
                 match done {
                     Ok(()) => samples.nanos.push(answered.0.saturating_sub(begun.0)),

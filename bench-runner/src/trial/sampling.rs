@@ -2,8 +2,8 @@
 //! only partly counted, which distorts the cost per operation at low rates.
 
 use strategies::clock::Moment;
+use traffic::generator::schedule::Schedule;
 
-use crate::agent::load::schedule::Schedule;
 use crate::agent::protocol::Assignment;
 use crate::trial::monitor::Timetable;
 

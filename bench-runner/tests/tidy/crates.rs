@@ -27,11 +27,12 @@ const ASYNC_OR_NETWORK: [&str; 20] = [
 ];
 
 /// The workspace crates that each crate must not depend on.
-const FORBIDDEN_DEPENDENCIES: [(&str, &[&str]); 7] = [
+const FORBIDDEN_DEPENDENCIES: [(&str, &[&str]); 8] = [
     ("server-setup", &["results", "strategies", "workloads", "bench-runner", "test-servers"]),
     ("results", &["strategies", "workloads", "bench-runner", "clock-shim", "test-servers"]),
     ("strategies", &["results", "workloads", "bench-runner", "clock-shim", "test-servers"]),
     ("workloads", &["bench-runner", "clock-shim", "test-servers"]),
+    ("traffic", &["bench-runner", "clock-shim", "test-servers"]),
     ("bench-runner", &["test-servers"]),
     ("clock-shim", &["results", "strategies", "workloads", "bench-runner", "test-servers"]),
     ("test-servers", &["results", "strategies", "workloads", "bench-runner", "clock-shim"]),
@@ -108,7 +109,7 @@ fn results_has_no_async_and_no_network() {
 #[test]
 fn libraries_print_nothing() {
     let mut all = Vec::new();
-    for package in ["results", "strategies", "workloads"] {
+    for package in ["results", "strategies", "workloads", "traffic"] {
         for file in sources(package) {
             let code = code(&file.text);
             for word in ["println!", "eprintln!", "print!", "eprint!"] {

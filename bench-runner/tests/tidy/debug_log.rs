@@ -3,8 +3,7 @@
 use super::tree::{CRATES, File, code, expect_none, lines_with_word, read, sources};
 
 /// The code of `bench-runner` that runs for each operation or request.
-const OPERATION_PATH: [&str; 5] =
-    ["agent/load/", "agent/mod.rs", "ceilings/counting_proxy.rs", "proxy/", "run/warmup/load.rs"];
+const OPERATION_PATH: [&str; 2] = ["agent/mod.rs", "run/warmup/load.rs"];
 
 /// The files that use `tracing`.
 fn logging() -> Vec<File> {

@@ -33,13 +33,16 @@ fn released_names(package: &str) -> HashMap<String, String> {
 fn no_open_type_is_added() {
     let released = read(SHAPES);
     let mut errors = Vec::new();
-    for package in CRATES.into_iter().chain(["server-setup", "test-servers", "clock-shim"]) {
+    let packages = CRATES.into_iter().filter(|it| *it != "traffic");
+    for package in packages.chain(["server-setup", "test-servers", "clock-shim"]) {
         let prefix = format!("shape!({}::", package.replace('-', "_"));
         let paths = released.lines().filter_map(|line| Some(line.split_once(&prefix)?.1));
         let mut names: Vec<_> =
             paths.filter_map(|it| it.split([' ', '<']).next()?.rsplit("::").next()).collect();
         let renamed = released_names(package);
-        for file in sources(package) {
+        // The released types of `traffic` have paths in `bench-runner`.
+        let moved = (package == "bench-runner").then(|| sources("traffic"));
+        for file in sources(package).into_iter().chain(moved.into_iter().flatten()) {
             for name in open_types(&file.text) {
                 let name = renamed.get(&name).cloned().unwrap_or(name);
                 match names.iter().position(|it| *it == name) {

@@ -4,7 +4,8 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 /// The crates of the product, dependencies first.
-pub(crate) const CRATES: [&str; 4] = ["results", "strategies", "workloads", "bench-runner"];
+pub(crate) const CRATES: [&str; 5] =
+    ["results", "strategies", "workloads", "traffic", "bench-runner"];
 
 /// Folders that hold no sources of this project, at any depth.
 const FOREIGN: [&str; 4] = ["target", ".git", "node_modules", "vendor"];

@@ -6,6 +6,7 @@ use itertools::iproduct;
 use results::audit::message::Code;
 use strategies::clock::Moment;
 use tokio::time::sleep;
+use traffic::proxy::tap::Effect;
 
 use crate::agent::directed::handle::Reply;
 use crate::agent::directed::protocol::Answer;
@@ -15,7 +16,6 @@ use crate::audit::rig::Rig;
 use crate::audit::rig::actor::Actor;
 use crate::audit::rig::ask::{Ask, Expiry, Hold};
 use crate::audit::rig::stop::{Checked, Stop};
-use crate::proxy::tap::Effect;
 
 pub(super) const CHECKS: &[Check] = &[
     Check::new("acquire.timeout", &[], |rig| Box::pin(timeout(rig))).slow(),

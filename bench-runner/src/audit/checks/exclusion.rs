@@ -4,6 +4,7 @@ use std::num::NonZeroU32;
 use std::time::Duration;
 
 use results::audit::message::Code;
+use traffic::proxy::tap::Effect;
 
 use crate::agent::directed::protocol::{Answer, Mode};
 use crate::audit::checks::check::{Check, Need};
@@ -12,7 +13,6 @@ use crate::audit::rig::Rig;
 use crate::audit::rig::actor::Actor;
 use crate::audit::rig::ask::{Ask, Expiry};
 use crate::audit::rig::stop::{Checked, Stop};
-use crate::proxy::tap::Effect;
 
 pub(super) const CHECKS: &[Check] = &[
     Check::new("exclusion.processes", &[], |rig| Box::pin(processes(rig))).essential(),

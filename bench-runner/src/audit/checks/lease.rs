@@ -7,6 +7,7 @@ use results::audit::message::Code;
 use strategies::clock::Moment;
 use strategies::lock::LeasePolicy;
 use tokio::time::sleep;
+use traffic::proxy::tap::Effect;
 
 use crate::agent::directed::handle::Reply;
 use crate::agent::directed::protocol::Answer;
@@ -19,7 +20,6 @@ use crate::audit::rig::actor::Actor;
 use crate::audit::rig::ask::{Ask, Expiry, Hold};
 use crate::audit::rig::stop::{Checked, Stop};
 use crate::os::wall_clock::Way;
-use crate::proxy::tap::Effect;
 
 pub(super) const CHECKS: &[Check] = &[
     Check::new("lease.lasts", &[Need::Lease], |rig| Box::pin(lasts(rig))),

@@ -3,6 +3,8 @@
 use results::audit::Outcome;
 use results::audit::message::Code;
 use tokio::time::sleep;
+use traffic::proxy::condition::Condition;
+use traffic::proxy::tap::Effect;
 
 use crate::audit::checks::check::{Check, Need};
 use crate::audit::checks::steps::{REQUESTS_MAX, each_request, ms};
@@ -10,8 +12,6 @@ use crate::audit::rig::Rig;
 use crate::audit::rig::actor::Actor;
 use crate::audit::rig::ask::{Ask, Hold};
 use crate::audit::rig::stop::{Checked, Stop};
-use crate::proxy::condition::Condition;
-use crate::proxy::tap::Effect;
 
 const SPARE: &[Need] = &[Need::Quorum, Need::SpareNodes];
 

@@ -4,6 +4,7 @@ use itertools::{Itertools as _, iproduct};
 use results::audit::Outcome;
 use results::audit::message::{Code, Message};
 use strategies::clock::Moment;
+use traffic::proxy::tap::Effect;
 
 use crate::agent::directed::protocol::{Answer, Mode};
 use crate::audit::checks::check::{Check, Need, Phase};
@@ -12,7 +13,6 @@ use crate::audit::rig::Rig;
 use crate::audit::rig::actor::Actor;
 use crate::audit::rig::ask::{Ask, Expiry, Hold};
 use crate::audit::rig::stop::{Checked, Stop};
-use crate::proxy::tap::Effect;
 
 pub(super) const CHECKS: &[Check] = &[
     Check::new("release.late", &[Need::LeaseOrSession], |rig| Box::pin(late(rig)))

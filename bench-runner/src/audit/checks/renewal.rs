@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use results::audit::message::Code;
 use tokio::time::sleep;
+use traffic::proxy::tap::Effect;
 
 use crate::agent::directed::protocol::Answer;
 use crate::audit::checks::check::{Check, Need};
@@ -12,7 +13,6 @@ use crate::audit::rig::Rig;
 use crate::audit::rig::actor::Actor;
 use crate::audit::rig::ask::{Ask, Expiry, Hold};
 use crate::audit::rig::stop::{Checked, Stop};
-use crate::proxy::tap::Effect;
 
 const LEASE: &[Need] = &[Need::Renewal, Need::Lease];
 

@@ -5,6 +5,7 @@ use std::time::Duration;
 use results::audit::message::Code;
 use strategies::clock::Moment;
 use tokio::time::sleep;
+use traffic::proxy::tap::Effect;
 
 use crate::audit::checks::check::{Check, Need};
 use crate::audit::checks::steps::{REQUESTS_MAX, each_request};
@@ -12,7 +13,6 @@ use crate::audit::rig::Rig;
 use crate::audit::rig::actor::Actor;
 use crate::audit::rig::ask::{Ask, Expiry, Hold};
 use crate::audit::rig::stop::Checked;
-use crate::proxy::tap::Effect;
 
 pub(super) const CHECKS: &[Check] = &[
     Check::new("tokens.increase", &[Need::Tokens], |rig| Box::pin(increase(rig))),

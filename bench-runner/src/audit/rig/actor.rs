@@ -14,6 +14,7 @@ use strategies::clock::Moment;
 use strategies::driver::secrets::Mask;
 use strategies::units::Period;
 use tokio::time::sleep;
+use traffic::proxy::tap::{Effect, now_us, shortened};
 
 use crate::agent::directed::handle::Reply;
 use crate::agent::directed::protocol::{Answer, Call, Mode};
@@ -21,7 +22,6 @@ use crate::audit::rig::ask::{Ask, Expiry, Hold};
 use crate::audit::rig::client::Client;
 use crate::audit::rig::state::Objects;
 use crate::audit::rig::stop::{Checked, Stop};
-use crate::proxy::tap::{Effect, now_us, shortened};
 
 /// The pause between the attempts of [`Actor::poll`].
 const POLL: Duration = Duration::from_millis(100);

@@ -14,18 +14,18 @@ use strategies::clock::Moment;
 use strategies::driver::secrets::Mask;
 use strategies::strategy::{Endpoints, ServerAddress};
 use tokio::time::sleep;
+use traffic::address::{host_and_port, with_hosts};
+use traffic::proxy::adapter::Adapter;
+use traffic::proxy::condition::{Condition, Door};
+use traffic::proxy::tap::{Effect, Tap};
+use traffic::proxy::{Order, Proxy};
 
 use crate::agent::directed::handle::{DirectedAgent, Reply};
 use crate::agent::directed::protocol::{Answer, Call, Servers};
 use crate::audit::rig::journal::Journal;
 use crate::drivers::process::DriverProcess;
-use crate::network::address::{host_and_port, with_hosts};
 use crate::network::links::Links;
 use crate::plan::Chosen;
-use crate::proxy::adapter::Adapter;
-use crate::proxy::condition::{Condition, Door};
-use crate::proxy::tap::{Effect, Tap};
-use crate::proxy::{Order, Proxy};
 
 /// The threads of each client.
 const WORKERS: u32 = 2;

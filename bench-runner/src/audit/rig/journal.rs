@@ -5,8 +5,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use results::audit::message::Message;
 use results::audit::timeline::{Kind, Step};
 use strategies::clock::Moment;
-
-use crate::proxy::tap::{Sink, now_us};
+use traffic::proxy::tap::{Sink, now_us};
 
 /// At this number of steps, which only a client without pauses reaches, the middle half is dropped.
 const STEPS_MAX: usize = 20_000;

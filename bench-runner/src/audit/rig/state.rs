@@ -12,10 +12,10 @@ use results::text::message::text;
 use strategies::driver::secrets::Mask;
 use strategies::strategy::ServerAddress;
 use tokio::time::timeout;
+use traffic::proxy::tap::{now_us, shortened};
 
 use crate::audit::rig::journal::Journal;
 use crate::network::redis_connection::{ask, connect};
-use crate::proxy::tap::{now_us, shortened};
 
 /// How long a server may take to show the state. It may be the target of a fault.
 const PATIENCE: Duration = Duration::from_secs(1);

@@ -5,9 +5,9 @@ use std::any::Any;
 use futures_util::future::join_all;
 use itertools::{Itertools as _, iproduct};
 use strategies::net::protocol::Protocol;
+use traffic::address::with_hosts;
 
 use super::*;
-use crate::network::address::with_hosts;
 use crate::network::ping::Pinger;
 use crate::plan::backend_spec::BackendSpec;
 use crate::scenario::backends::read_backends;

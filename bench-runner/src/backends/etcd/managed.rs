@@ -7,13 +7,13 @@ use async_trait::async_trait;
 use itertools::iproduct;
 use server_setup::etcd::{Member, PRE_VOTE};
 pub use server_setup::etcd::{REMEDY, settings};
+use traffic::proxy::adapter::Adapter;
 
 use crate::backends::etcd::metrics::fetch;
 use crate::backends::own_server::{OwnServer, wait_until_ready};
 use crate::backends::service::{self, Order};
 use crate::failure::Failure;
 use crate::network::peers::PeerLinks;
-use crate::proxy::adapter::{Adapter, Listen};
 use crate::supervisor::client::SupervisorLink;
 use crate::supervisor::protocol::ServerCommand;
 
@@ -74,19 +74,9 @@ pub(super) async fn launch(
         // a link.
         for (from, to) in iproduct!(1..=servers, 1..=servers).filter(|(from, to)| from != to) {
             let (from, port) = (format!("etcd-{from}"), cluster[to - 1].peer_port);
-            let listen = Listen::Unix {
-                directory: link.folder().join(&from),
-                name: format!("127.0.0.1:{port}"),
-            };
-            peers
-                .open(
-                    link,
-                    Some(from),
-                    format!("etcd-{to}"),
-                    port,
-                    Adapter { listen, ..Adapter::default() },
-                )
-                .await?;
+            let adapter =
+                Adapter::on_socket(link.folder().join(&from), format!("127.0.0.1:{port}"));
+            peers.open(link, Some(from), format!("etcd-{to}"), port, adapter).await?;
         }
     }
     let mut members = Vec::new();

@@ -2,12 +2,12 @@
 
 use anyhow::Result;
 use async_trait::async_trait;
+use traffic::address;
 
 use crate::backends::own_server::OwnServer;
 use crate::backends::redis::managed::ManagedRedis;
 use crate::backends::redis::server::RedisServer;
 use crate::backends::server_info::Info;
-use crate::network::address;
 use crate::supervisor::client::SupervisorLink;
 
 /// A server that is master or replica, and may change from one to the other.

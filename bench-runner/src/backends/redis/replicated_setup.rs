@@ -4,6 +4,7 @@ use anyhow::{Context, Result};
 use server_setup::port::free_port;
 use strategies::clock::Moment;
 use strategies::strategy::BackendKind;
+use traffic::proxy::adapter::Adapter;
 
 use crate::backends::provider::Setup;
 use crate::backends::redis::cluster::RedisCluster;
@@ -16,7 +17,6 @@ use crate::failure::Failure;
 use crate::network::peers::PeerLinks;
 pub use crate::plan::backend_spec::CLUSTER_NODES as NODES;
 use crate::plan::{ClusterBackend, ReplicatedBackend, server_name};
-use crate::proxy::adapter::Adapter;
 use crate::supervisor::client::SupervisorLink;
 
 /// Starts the plan's replicated Redis, if any, and waits until it is healthy.

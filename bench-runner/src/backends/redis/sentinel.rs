@@ -12,11 +12,11 @@ use server_setup::port::free_port;
 use strategies::clock::Moment;
 use strategies::strategy::ServerAddress;
 use tokio::time::sleep;
+use traffic::proxy::adapter::Adapter;
 
 use crate::backends::redis::managed;
 use crate::network::peers::PeerLinks;
 use crate::network::redis_connection::{ask, ask_once, connect};
-use crate::proxy::adapter::Adapter;
 use crate::supervisor::client::SupervisorLink;
 use crate::supervisor::protocol::ServerCommand;
 

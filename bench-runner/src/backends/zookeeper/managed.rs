@@ -8,13 +8,13 @@ use async_trait::async_trait;
 use itertools::iproduct;
 pub use server_setup::zookeeper::REMEDY;
 use server_setup::zookeeper::{Config, JVM, class_path, java, peer_ports};
+use traffic::proxy::adapter::{Adapter, Rewrite};
 
 use crate::backends::own_server::{OwnServer, wait_until_ready};
 use crate::backends::service;
 use crate::backends::zookeeper::four_letter_words::role;
 use crate::failure::Failure;
 use crate::network::peers::PeerLinks;
-use crate::proxy::adapter::{Adapter, Rewrite};
 use crate::supervisor::client::SupervisorLink;
 use crate::supervisor::protocol::ServerCommand;
 
@@ -121,11 +121,11 @@ async fn route(
     for (from, to) in iproduct!(0..size, 0..size).filter(|(from, to)| from != to) {
         let (real, proxy) = (routes[to][to], routes[from][to]);
         // The proxy retries, because a follower may connect before the new leader listens.
-        let quorum = Adapter { retry: true, ..Adapter::on_port(proxy.0) };
+        let quorum = Adapter::on_port(proxy.0).retrying();
         // A server with a higher id closes the connection and connects back to the address in the
         // greeting, so that address is rewritten to lead through a proxy too.
-        let rewrite = Some(Rewrite::Greeting(routes[from][from].1, routes[to][from].1));
-        let election = Adapter { rewrite, ..Adapter::on_port(proxy.1) };
+        let rewrite = Rewrite::Greeting(routes[from][from].1, routes[to][from].1);
+        let election = Adapter::on_port(proxy.1).rewriting(rewrite);
         for (port, adapter) in [(real.0, quorum), (real.1, election)] {
             peers.open(link, Some(name(from)), name(to), port, adapter).await?;
         }

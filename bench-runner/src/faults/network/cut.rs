@@ -5,13 +5,13 @@ use std::collections::BTreeSet;
 
 use anyhow::{Result, ensure};
 use results::text::message::text;
+use traffic::address::port;
+use traffic::proxy::condition::{Condition, Door};
 
 use crate::faults::fault::Scene;
-use crate::network::address::port;
 use crate::network::links::LinkId;
 use crate::os::local_ports;
 use crate::os::process::Process;
-use crate::proxy::condition::{Condition, Door};
 
 pub(super) struct CutLinks {
     /// The name of each server-to-server link, with its proxy settings outside a fault. `clients`

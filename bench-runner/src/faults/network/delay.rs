@@ -6,13 +6,13 @@ use anyhow::{Result, bail};
 use async_trait::async_trait;
 use results::text::message::text;
 use strategies::clock::Moment;
+use traffic::proxy::condition::Condition;
+use traffic::proxy::counts::Traffic;
 
 use crate::faults::fault::{Entry, Fault, FaultOption, Hit, Scene, Takes, Target, WHICH};
 use crate::faults::network::echo::Answer;
 use crate::faults::network::link_fault::{AGENTS, LINK, LinkFault, SERVERS};
 use crate::plan;
-use crate::proxy::condition::Condition;
-use crate::proxy::counts::Traffic;
 
 pub(crate) const ENTRY: Entry = Entry {
     name: "delay",

@@ -3,10 +3,10 @@
 
 use anyhow::Result;
 use async_trait::async_trait;
+use traffic::proxy::condition::{Condition, Flow};
 
 use crate::faults::fault::{Entry, Fault, Hit, Scene, Target};
 use crate::faults::network::link_fault::{AGENTS, LinkFault};
-use crate::proxy::condition::{Condition, Flow};
 
 pub(crate) const ENTRY: Entry = Entry {
     name: "drop-subscriptions",

@@ -10,6 +10,8 @@ use anyhow::{Context, Result, bail};
 use results::text::message::text;
 use strategies::clock::Moment;
 use tokio::time::timeout;
+use traffic::proxy::condition::Condition;
+use traffic::proxy::counts::Counts;
 
 use crate::backends::catalog;
 use crate::faults::breakpoint::Breakpoint;
@@ -19,8 +21,6 @@ use crate::network::links::LinkId;
 use crate::network::ping::Pinger;
 use crate::network::redis_connection::PATIENCE;
 use crate::plan;
-use crate::proxy::condition::Condition;
-use crate::proxy::counts::Counts;
 
 /// The option that selects the destination of the affected links.
 pub const LINK: FaultOption = FaultOption {

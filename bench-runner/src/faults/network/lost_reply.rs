@@ -4,11 +4,11 @@ use anyhow::Result;
 use async_trait::async_trait;
 use results::text::quantity::quantity;
 use strategies::clock::Moment;
+use traffic::proxy::condition::{Condition, Flow};
 
 use crate::faults::fault::{Entry, Fault, FaultOption, Hit, Scene, Takes, Target, WHICH};
 use crate::faults::network::link_fault::{AGENTS, LINK, LinkFault, SERVERS};
 use crate::plan;
-use crate::proxy::condition::{Condition, Flow};
 
 pub(crate) const ENTRY: Entry = Entry {
     name: "lost-reply",

@@ -5,12 +5,12 @@ use async_trait::async_trait;
 use results::text::message::text;
 use results::text::quantity::quantity;
 use strategies::clock::Moment;
+use traffic::proxy::condition::{Condition, Door, Flow};
 
 use crate::faults::fault::{Entry, Fault, FaultOption, Hit, Scene, Takes, Target, WHICH};
 use crate::faults::network::echo::Answer;
 use crate::faults::network::link_fault::{AGENTS, LINK, LinkFault, SERVERS};
 use crate::plan;
-use crate::proxy::condition::{Condition, Door, Flow};
 
 pub(crate) const ENTRY: Entry = Entry {
     name: "partition",

@@ -7,9 +7,9 @@
 use std::time::Duration;
 
 use anyhow::Result;
+use traffic::proxy::condition::{Condition, Door, Flow};
 
 use crate::faults::fault::{FaultOption, Scene, Takes};
-use crate::proxy::condition::{Condition, Door, Flow};
 use crate::supervisor::protocol::LinkOrder;
 
 /// The timeout for replicas to reconnect to their master through a new route.

@@ -8,8 +8,8 @@ use results::history::injection::Injection;
 use results::hosts::{ClockMap, RemoteHost};
 use results::stats::intervals::union;
 use results::text::message::text;
+use traffic::generator::schedule::due_in_window;
 
-use crate::agent::load::schedule::due_in_window;
 use crate::agent::process::AgentEnd;
 use crate::agent::protocol::Assignment;
 use crate::ceilings::guard::Exceeded;

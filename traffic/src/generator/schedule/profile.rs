@@ -1,6 +1,6 @@
 //! The rate of a schedule over time, and the inverse of its cumulative operation count.
 
-use crate::plan::load::Leg;
+use crate::assignment::load::Leg;
 
 /// A piecewise linear rate that stays constant after the last segment.
 #[derive(Debug, Clone, PartialEq)]
@@ -76,7 +76,7 @@ mod tests {
     use std::time::Duration;
 
     use super::Profile;
-    use crate::plan::load::Leg;
+    use crate::assignment::load::Leg;
 
     const SECOND: Duration = Duration::from_secs(1);
 

@@ -6,7 +6,7 @@ use rand::{RngExt, SeedableRng};
 use rand_distr::{Distribution, Exp1};
 use rand_xoshiro::Xoshiro256PlusPlus;
 
-use crate::plan::load::Spread;
+use crate::assignment::load::Spread;
 
 /// The cap on think time, as a multiple of the mean. One exponential draw in 500 million exceeds
 /// it.

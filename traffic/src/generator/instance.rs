@@ -27,17 +27,17 @@ use workloads::surroundings::{Surroundings, Terms};
 use workloads::timer::{Alarm, Timer};
 use workloads::workload::Workload;
 
-use crate::agent::load::comebacks::Comebacks;
-use crate::agent::load::contender::{Contender, ContenderInputs};
-use crate::agent::load::pacer::pace;
-use crate::agent::load::parts::{equip, register, setup, terms, workload, writer};
-use crate::agent::load::queue::{CAPACITY, Due, Queue};
-use crate::agent::load::schedule::Schedule;
-use crate::agent::load::schedule::thinking::Thinking;
-use crate::agent::load::worker::{self, Shift, Worker};
-use crate::agent::protocol::Assignment;
-use crate::plan::load::Load;
-use crate::plan::session_length::granted;
+use crate::assignment::Assignment;
+use crate::assignment::load::Load;
+use crate::assignment::session::granted;
+use crate::generator::comebacks::Comebacks;
+use crate::generator::contender::{Contender, ContenderInputs};
+use crate::generator::pacer::pace;
+use crate::generator::parts::{equip, register, setup, terms, workload, writer};
+use crate::generator::queue::{CAPACITY, Due, Queue};
+use crate::generator::schedule::Schedule;
+use crate::generator::schedule::thinking::Thinking;
+use crate::generator::worker::{self, Shift, Worker};
 
 /// How long an instance may take to close its connections.
 const CLOSE_TIMEOUT: Duration = Duration::from_millis(500);

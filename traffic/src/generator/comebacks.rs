@@ -7,7 +7,7 @@ use strategies::clock::Moment;
 use tokio::sync::Notify;
 use workloads::timer::Timer;
 
-use crate::agent::load::queue::Due;
+use crate::generator::queue::Due;
 
 /// The pending retries of one instance. Used only on its thread.
 #[derive(Debug, Default)]

@@ -10,8 +10,8 @@ use rand::SeedableRng;
 use rand_distr::{Distribution, Exp1};
 use rand_xoshiro::Xoshiro256PlusPlus;
 
-use crate::agent::protocol::Assignment;
-use crate::plan::load::Arrivals;
+use crate::assignment::Assignment;
+use crate::assignment::load::Arrivals;
 use profile::Profile;
 
 /// One scheduled operation.

@@ -14,7 +14,7 @@ use workloads::session::Session;
 use workloads::surroundings::Terms;
 use workloads::workload::Workload;
 
-use crate::agent::protocol::Assignment;
+use crate::assignment::Assignment;
 
 pub(super) fn writer(assignment: &Assignment, instance: u32, name: &str) -> Result<HistoryWriter> {
     let header = Header::of_this_process(&Origin {

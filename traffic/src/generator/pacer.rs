@@ -7,8 +7,8 @@ use strategies::clock::Moment;
 use workloads::op::Attempt;
 use workloads::timer::Alarm;
 
-use crate::agent::load::queue::{Due, Queue};
-use crate::agent::load::schedule::Arrival;
+use crate::generator::queue::{Due, Queue};
+use crate::generator::schedule::Arrival;
 
 /// Yield to the workers after this many consecutive overdue operations.
 const BURST: u32 = 64;

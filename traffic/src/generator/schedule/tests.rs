@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use super::profile::Profile;
 use super::{Arrival, Rhythm, Schedule, Share};
-use crate::plan::load::{Arrivals, Leg, Load};
+use crate::assignment::load::{Arrivals, Leg, Load};
 
 const SECOND: u64 = 1_000_000_000;
 

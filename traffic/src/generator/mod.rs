@@ -1,8 +1,9 @@
 //! The load loop of an agent: the arrival schedule, the workers, and the life cycle of an instance.
 
 pub mod comebacks;
-pub(crate) mod contender;
+mod contender;
 pub mod instance;
+pub mod launcher;
 pub mod pacer;
 mod parts;
 pub mod queue;

@@ -4,12 +4,12 @@
 //! Each proxy has its own thread and runtime. It modifies no data except advertised addresses, and
 //! a request that its tap rejects.
 
-pub(crate) mod adapter;
+pub mod adapter;
 pub mod condition;
 pub mod counts;
-pub(crate) mod recording;
+pub mod recording;
 mod rewrite;
-pub(crate) mod tap;
+pub mod tap;
 
 mod connection;
 mod delays;
@@ -65,16 +65,14 @@ impl Proxy {
         Self::adapted(order, Adapter::default())
     }
 
-    pub(crate) fn adapted(order: Order, adapter: Adapter) -> io::Result<Self> {
+    #[doc(hidden)]
+    pub fn adapted(order: Order, adapter: Adapter) -> io::Result<Self> {
         Self::tapped(order, adapter, None)
     }
 
     /// Starts a proxy whose traffic passes through `tap`.
-    pub(crate) fn tapped(
-        order: Order,
-        adapter: Adapter,
-        tap: Option<Arc<Tap>>,
-    ) -> io::Result<Self> {
+    #[doc(hidden)]
+    pub fn tapped(order: Order, adapter: Adapter, tap: Option<Arc<Tap>>) -> io::Result<Self> {
         let doorway = ReservedAddress::reserve(&adapter.listen)?;
         let port = doorway.port();
         let meters = Arc::new(Meters::default());
@@ -102,7 +100,8 @@ impl Proxy {
     }
 
     /// Refuses new connections, or accepts them again, without changing the condition.
-    pub(crate) fn refuse(&self, refuse: bool) {
+    #[doc(hidden)]
+    pub fn refuse(&self, refuse: bool) {
         self.meters.refusing.store(refuse, Ordering::Relaxed);
         if let Some(sender) = &self.condition {
             sender.send_modify(|_| {});
@@ -110,12 +109,14 @@ impl Proxy {
     }
 
     /// Records the connections that are opened from now on in `track`.
-    pub(crate) fn record(&self, track: Option<Track>) {
+    #[doc(hidden)]
+    pub fn record(&self, track: Option<Track>) {
         *self.meters.track() = track;
     }
 
     /// The source port of each client, with the source port that the server sees for it.
-    pub(crate) fn source_ports(&self) -> Vec<(u16, u16)> {
+    #[doc(hidden)]
+    pub fn source_ports(&self) -> Vec<(u16, u16)> {
         self.meters.source_ports().clone().into_iter().collect()
     }
 

@@ -4,7 +4,7 @@ use anyhow::{Context as _, Result, ensure};
 use strategies::strategy::ServerAddress;
 
 /// Returns `address` with its hosts replaced by `hosts`, keeping the credentials, path and options.
-pub(crate) fn with_hosts(address: &ServerAddress, hosts: &str) -> ServerAddress {
+pub fn with_hosts(address: &ServerAddress, hosts: &str) -> ServerAddress {
     let (before, _, after) = split(address);
     ServerAddress::new(format!("{before}{hosts}{after}"))
 }
@@ -19,7 +19,7 @@ fn split(address: &ServerAddress) -> (&str, &str, &str) {
 }
 
 /// The `host:port` that a proxy connects to for the single server of `address`.
-pub(crate) fn host_and_port(address: &ServerAddress) -> Result<String> {
+pub fn host_and_port(address: &ServerAddress) -> Result<String> {
     let (_, host, _) = split(address);
     ensure!(
         !host.is_empty() && !address.is_encrypted(),
@@ -32,7 +32,8 @@ pub(crate) fn host_and_port(address: &ServerAddress) -> Result<String> {
     Ok(format!("{host}:{port}"))
 }
 
-pub(crate) fn port(address: &ServerAddress) -> Result<u16> {
+/// The port of the single server of `address`.
+pub fn port(address: &ServerAddress) -> Result<u16> {
     let port = host_and_port(address)?.rsplit(':').next().and_then(|port| port.parse().ok());
     port.with_context(|| format!("{address} has no port"))
 }

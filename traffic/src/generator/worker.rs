@@ -14,9 +14,9 @@ use workloads::stop::Stop;
 use workloads::timer::Timer;
 use workloads::workload::Workload;
 
-use crate::agent::load::comebacks::Comebacks;
-use crate::agent::load::queue::{Due, Queue};
-use crate::agent::load::schedule::thinking::Thinking;
+use crate::generator::comebacks::Comebacks;
+use crate::generator::queue::{Due, Queue};
+use crate::generator::schedule::thinking::Thinking;
 
 /// The state shared by all workers of an instance.
 pub struct Shift {

@@ -80,7 +80,9 @@ impl Condition {
     }
 
     /// The same link with both directions blocked.
-    pub(crate) fn silenced(mut self) -> Self {
+    #[doc(hidden)]
+    #[must_use]
+    pub fn silenced(mut self) -> Self {
         self.to_server.flow = Flow::BlackHole;
         self.to_client.flow = Flow::BlackHole;
         self

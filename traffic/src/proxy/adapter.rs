@@ -28,7 +28,8 @@ pub(crate) enum Listen {
 /// A rule that replaces the ports that servers announce with those of their proxies. Managed
 /// servers and proxies all have five-digit ports, so message lengths do not change.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) enum Rewrite {
+#[non_exhaustive]
+pub enum Rewrite {
     /// In Redis replies, replaces the first port of each pair (the real one) with the second (the
     /// proxy's).
     Redirects(Vec<(u16, u16)>),
@@ -38,7 +39,25 @@ pub(crate) enum Rewrite {
 }
 
 impl Adapter {
-    pub(crate) fn on_port(port: u16) -> Self {
+    /// A plain proxy on `port`.
+    pub fn on_port(port: u16) -> Self {
         Self { listen: Listen::Port(port), ..Self::default() }
+    }
+
+    /// A plain proxy on the Unix socket `name` in `directory`.
+    pub fn on_socket(directory: PathBuf, name: String) -> Self {
+        Self { listen: Listen::Unix { directory, name }, ..Self::default() }
+    }
+
+    /// Makes it apply `rule`.
+    #[must_use]
+    pub fn rewriting(self, rule: Rewrite) -> Self {
+        Self { rewrite: Some(rule), ..self }
+    }
+
+    /// Makes it retry a refused upstream connection.
+    #[must_use]
+    pub fn retrying(self) -> Self {
+        Self { retry: true, ..self }
     }
 }

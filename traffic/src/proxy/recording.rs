@@ -12,8 +12,9 @@ use strategies::driver::secrets::Mask;
 
 use crate::proxy::tap::Tap;
 
+/// The file that the proxies of a trial write their traffic to.
 #[derive(Debug)]
-pub(crate) struct Recording {
+pub struct Recording {
     mask: Arc<Mask>,
     connections: AtomicU64,
     /// The most bytes that are written, besides the record that says so.
@@ -24,14 +25,15 @@ pub(crate) struct Recording {
 
 /// The part of a recording that one proxy contributes.
 #[derive(Debug, Clone)]
-pub(crate) struct Track {
-    pub(crate) recording: Arc<Recording>,
-    pub(crate) client: String,
-    pub(crate) server: String,
+pub struct Track {
+    recording: Arc<Recording>,
+    client: String,
+    server: String,
 }
 
 impl Recording {
-    pub(crate) fn create(path: &Path, secrets: &[String], limit: u64) -> io::Result<Arc<Self>> {
+    /// Starts a recording of at most `limit` bytes, in which `secrets` are masked.
+    pub fn create(path: &Path, secrets: &[String], limit: u64) -> io::Result<Arc<Self>> {
         let file = Mutex::new(Ok((BufWriter::new(File::create(path)?), 0)));
         let (mask, connections) = (Arc::new(Mask::new(secrets)), AtomicU64::new(0));
         Ok(Arc::new(Self { mask, connections, limit, file }))
@@ -60,13 +62,18 @@ impl Recording {
     }
 
     /// Closes the file, even if connections remain. Fails if some traffic was not written.
-    pub(crate) fn end(&self) -> io::Result<()> {
+    pub fn end(&self) -> io::Result<()> {
         let mut file = self.file.lock().unwrap_or_else(PoisonError::into_inner);
         std::mem::replace(&mut *file, Err(io::Error::other("it has ended")))?.0.flush()
     }
 }
 
 impl Track {
+    /// The track of the proxy between `client` and `server`.
+    pub const fn new(recording: Arc<Recording>, client: String, server: String) -> Self {
+        Self { recording, client, server }
+    }
+
     /// The tap of a new connection. Each has a number, by which replies are matched to commands.
     pub(super) fn tap(&self) -> Arc<Tap> {
         let recording = Arc::clone(&self.recording);

@@ -4,10 +4,10 @@ use strategies::clock::Moment;
 use workloads::timer::Alarm;
 
 use super::pace;
-use crate::agent::load::queue::{Due, Queue};
-use crate::agent::load::schedule::profile::Profile;
-use crate::agent::load::schedule::{Arrival, Rhythm, Schedule, Share};
-use crate::plan::Arrivals;
+use crate::assignment::load::Arrivals;
+use crate::generator::queue::{Due, Queue};
+use crate::generator::schedule::profile::Profile;
+use crate::generator::schedule::{Arrival, Rhythm, Schedule, Share};
 
 async fn paced(schedule: Vec<Arrival>, start: Moment, capacity: usize) -> (Vec<Due>, Vec<Due>) {
     let queue = Queue::new(capacity);

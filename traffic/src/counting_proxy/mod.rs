@@ -2,6 +2,8 @@
 //! has a ceiling: a limit on commands per second and on connections. It passes the commands through
 //! the deployment's rate limiter (its meter), and caps the number of upstream connections.
 
+mod announcements;
+
 use std::collections::BTreeMap;
 use std::io;
 use std::net::Ipv4Addr;
@@ -20,12 +22,12 @@ use tokio::runtime::{Builder, Handle};
 use tokio::sync::{Semaphore, oneshot};
 use tokio::time::sleep;
 
-use crate::ceilings::announcements::{LOOPBACK, Node, Reply, Role};
-use crate::network::address::with_hosts;
+use crate::address::with_hosts;
+use crate::counting_proxy::announcements::{LOOPBACK, Node, Reply, Role};
 
 /// Why the proxy cannot count the commands to `address`; `None` if it can. It must see them in
 /// plain text, so it opens any TLS connection itself.
-pub(super) fn why_unsupported(address: &ServerAddress) -> Option<&'static str> {
+pub fn why_unsupported(address: &ServerAddress) -> Option<&'static str> {
     if address.socket().is_some() {
         return Some("the counting proxy does not support Unix sockets");
     }
@@ -35,7 +37,7 @@ pub(super) fn why_unsupported(address: &ServerAddress) -> Option<&'static str> {
 
 /// A proxy that runs on its own thread. Dropping it closes every connection.
 #[derive(Debug)]
-pub(super) struct CountingProxy {
+pub struct CountingProxy {
     shared: Arc<Shared>,
     thread: Option<(oneshot::Sender<()>, JoinHandle<()>)>,
 }
@@ -56,7 +58,7 @@ struct Shared {
 impl CountingProxy {
     /// Starts a proxy that opens at most `connections` connections, summed over all nodes of
     /// `deployment`.
-    pub(super) fn start(deployment: &ServerAddress, connections: u32) -> io::Result<Self> {
+    pub fn start(deployment: &ServerAddress, connections: u32) -> io::Result<Self> {
         let (stop, stopped) = oneshot::channel::<()>();
         let (send, receive) = std::sync::mpsc::channel();
         let thread = thread::Builder::new().name("counting-proxy".to_owned()).spawn(move || {
@@ -82,7 +84,7 @@ impl CountingProxy {
 
     /// Returns the address that a driver should use instead of `address`: it has this proxy's
     /// ports, no TLS and no meter.
-    pub(super) fn route(&self, address: &ServerAddress) -> io::Result<ServerAddress> {
+    pub fn route(&self, address: &ServerAddress) -> io::Result<ServerAddress> {
         let role = match (address.is_cluster(), address.is_sentinel()) {
             (true, _) => Role::Cluster,
             (_, true) => Role::Sentinel,
@@ -97,11 +99,13 @@ impl CountingProxy {
         Ok(with_hosts(address, &hosts.join(",")).with_option(OPTION, None).without_tls())
     }
 
-    pub(super) fn connections(&self) -> u32 {
+    /// The number of open client connections.
+    pub fn connections(&self) -> u32 {
         self.shared.connections.load(Relaxed)
     }
 
-    pub(super) fn in_real_names(&self, text: &str) -> String {
+    /// Replaces the proxy's addresses in `text` with those of the servers.
+    pub fn in_real_names(&self, text: &str) -> String {
         self.shared.ports().iter().fold(text.to_owned(), |text, ((host, port), local)| {
             text.replace(&format!("{LOOPBACK}:{local}"), &format!("{host}:{port}"))
         })

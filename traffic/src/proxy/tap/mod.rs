@@ -23,7 +23,8 @@ const LINE_MAX: usize = 400;
 
 /// What a tap does to the request that triggers its trap.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Effect {
+#[non_exhaustive]
+pub enum Effect {
     /// It and all later requests of the client are held back until [`Tap::disarm`].
     HoldRequest,
     /// It is delivered, and the replies on its connection are held back until [`Tap::disarm`].
@@ -53,9 +54,10 @@ impl Effect {
 }
 
 /// Receives the steps that a tap records, with times of `CLOCK_MONOTONIC`.
-pub(crate) type Sink = Arc<dyn Fn(Step) + Send + Sync>;
+pub type Sink = Arc<dyn Fn(Step) + Send + Sync>;
 
-pub(crate) struct Tap {
+/// Records the requests and replies between a client and a server, and can interfere with one.
+pub struct Tap {
     client: String,
     server: String,
     sink: Sink,
@@ -74,23 +76,24 @@ impl std::fmt::Debug for Tap {
 
 impl Tap {
     /// A tap whose steps name `client` and `server`.
-    pub(crate) fn new(client: &str, server: &str, sink: Sink, mask: Arc<Mask>) -> Arc<Self> {
+    pub fn new(client: &str, server: &str, sink: Sink, mask: Arc<Mask>) -> Arc<Self> {
         let (client, server) = (client.to_owned(), server.to_owned());
         let (trap, triggered) = (Mutex::default(), watch::Sender::new(None));
         Arc::new(Self { client, server, sink, mask, trap, triggered })
     }
 
     /// Applies `effect` to the `nth` request from now, counted from 1.
-    pub(crate) fn arm(&self, effect: Effect, nth: usize) {
+    pub fn arm(&self, effect: Effect, nth: usize) {
         *self.trap.lock().unwrap_or_else(PoisonError::into_inner) = Some((effect, nth));
     }
 
-    pub(crate) fn triggered(&self) -> Option<Effect> {
+    /// The effect of the trap, if it has triggered.
+    pub fn triggered(&self) -> Option<Effect> {
         *self.triggered.borrow()
     }
 
     /// Removes the trap, and delivers whatever it holds back. Returns its effect if it triggered.
-    pub(crate) fn disarm(&self) -> Option<Effect> {
+    pub fn disarm(&self) -> Option<Effect> {
         let mut trap = self.trap.lock().unwrap_or_else(PoisonError::into_inner);
         *trap = None;
         self.triggered.send_replace(None)
@@ -138,12 +141,12 @@ impl Tap {
 }
 
 /// The time of a step that happens now.
-pub(crate) fn now_us() -> u64 {
+pub fn now_us() -> u64 {
     Moment::now().0 / 1_000
 }
 
 /// `text` with at most `most` characters. The end is kept too, because names differ there.
-pub(crate) fn shortened(text: &str, most: usize) -> String {
+pub fn shortened(text: &str, most: usize) -> String {
     let characters: Vec<char> = text.chars().collect();
     if characters.len() <= most {
         return text.to_owned();

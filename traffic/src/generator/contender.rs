@@ -24,9 +24,9 @@ use workloads::session::interest::{Interest, Interests};
 use workloads::session::listener::Listener;
 use workloads::surroundings::Surroundings;
 
-use crate::agent::load::parts::setup;
-use crate::agent::load::worker::Shift;
-use crate::agent::protocol::{Assignment, Keys};
+use crate::assignment::{Assignment, Keys};
+use crate::generator::parts::setup;
+use crate::generator::worker::Shift;
 
 /// The pauses before the attempts of a round, in milliseconds. A client may need a while to
 /// reconnect.

@@ -8,21 +8,23 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use strategies::strategy::BackendKind;
 
 /// The kind of the backend `name`.
-pub(crate) fn named(name: &str) -> Result<BackendKind, Error> {
+pub fn named(name: &str) -> Result<BackendKind, Error> {
     if name == BackendKind::MYSQL.backend_name() {
         return Ok(BackendKind::MYSQL);
     }
     BackendKind::deserialize(StrDeserializer::new(name))
 }
 
-pub(crate) fn serialize<T: Serialize, S: Serializer>(
+/// Writes `map` with the names of its kinds.
+pub fn serialize<T: Serialize, S: Serializer>(
     map: &BTreeMap<BackendKind, T>,
     serializer: S,
 ) -> Result<S::Ok, S::Error> {
     serializer.collect_map(map.iter().map(|(kind, value)| (kind.backend_name(), value)))
 }
 
-pub(crate) fn deserialize<'de, T: Deserialize<'de>, D: Deserializer<'de>>(
+/// Reads what [`serialize`] wrote.
+pub fn deserialize<'de, T: Deserialize<'de>, D: Deserializer<'de>>(
     deserializer: D,
 ) -> Result<BTreeMap<BackendKind, T>, D::Error> {
     let map = BTreeMap::<String, T>::deserialize(deserializer)?.into_iter();

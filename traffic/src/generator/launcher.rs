@@ -1,0 +1,60 @@
+//! Runs instances, each with a runtime of its own.
+
+use std::sync::Arc;
+
+use anyhow::Result;
+use results::history::session_timeout::SessionTimeout;
+use tokio::runtime::{Builder, LocalOptions};
+use tokio::sync::watch;
+use workloads::session::interest::Interests;
+use workloads::session::recorder::Gauge;
+use workloads::session::trap::Trap;
+
+use crate::assignment::{Assignment, Keys};
+use crate::generator::contender::ContenderInputs;
+use crate::generator::instance::{Ended, Instance, Wish};
+
+/// Poll timers and I/O after this many task polls, so that the pacer runs promptly. Tokio's default
+/// is 61.
+const EVENT_INTERVAL: u32 = 8;
+
+/// What the instances of an agent share.
+#[derive(Clone)]
+pub struct Launcher {
+    assignment: Arc<Assignment>,
+    trap: Arc<Trap>,
+    wish: watch::Receiver<Wish>,
+    cues: Option<ContenderInputs>,
+}
+
+impl Launcher {
+    /// With `rounds`, the agent has a contender, which tries the keys whenever they change.
+    pub fn new(
+        assignment: Arc<Assignment>,
+        trap: Arc<Trap>,
+        wish: watch::Receiver<Wish>,
+        rounds: Option<watch::Receiver<Keys>>,
+    ) -> Self {
+        let cues = rounds.map(|rounds| ContenderInputs { interests: Interests::default(), rounds });
+        Self { assignment, trap, wish, cues }
+    }
+
+    /// Runs the instance `number` to its end on this thread. Calls `ready` once it has connected.
+    pub fn run(
+        self,
+        number: u32,
+        ready: &dyn Fn(Arc<Gauge>, Option<SessionTimeout>),
+    ) -> Result<Ended> {
+        let Self { assignment, trap, wish, cues } = self;
+        let mut builder = Builder::new_current_thread();
+        if assignment.load.arrivals().is_some() {
+            builder.event_interval(EVENT_INTERVAL);
+        }
+        let runtime = builder.enable_all().build_local(LocalOptions::default())?;
+        runtime.block_on(async {
+            let instance = Box::pin(Instance::open_with(&assignment, number, trap, cues)).await?;
+            ready(instance.gauge(), instance.session_timeout());
+            Box::pin(instance.run(&assignment, wish)).await
+        })
+    }
+}
