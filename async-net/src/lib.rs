@@ -4,17 +4,20 @@
 //! The crates.io version does its I/O on a separate thread, so each reply wakes that thread before
 //! the waiting one. It also delays requests until earlier ones are acknowledged. The workspace
 //! substitutes this crate (`[patch.crates-io]`), which implements what `zookeeper-client` uses and
-//! adds a reply limit, host aliases and throttles.
+//! adds a reply limit, TLS and throttles.
 
 use std::collections::BTreeMap;
 use std::fmt::Debug;
 use std::io::{IoSlice, Result};
 use std::pin::Pin;
-use std::sync::{Mutex, PoisonError};
+use std::sync::{Arc, Mutex, PoisonError};
 use std::task::{Context, Poll, ready};
 
 use futures_io::{AsyncRead, AsyncWrite};
 use tokio::io::{AsyncRead as _, AsyncWrite as _, ReadBuf};
+use tokio_rustls::TlsConnector;
+use tokio_rustls::rustls::ClientConfig;
+use tokio_rustls::rustls::pki_types::ServerName;
 
 /// The maximum size of a reply from any server, in bytes.
 pub const REPLY_MAX: usize = 16 << 20;
@@ -30,22 +33,43 @@ pub fn check_reply_size(bytes: usize) -> Result<()> {
     Ok(())
 }
 
-/// The name, real host and real port of each alias. The alias at index `i` has the port
-/// `65535 - i`.
-static ALIASES: Mutex<Vec<(String, String, u16)>> = Mutex::new(Vec::new());
+/// A name that the client dials instead of a real host and port.
+#[derive(Clone)]
+struct Alias {
+    route: (String, String, u16),
+    tls: Option<(Arc<ClientConfig>, ServerName<'static>)>,
+}
 
-/// Returns an address with the host name `name` that connects to `host` and `port` instead. This is
-/// needed because the client verifies a certificate only against the host name that it dials.
+/// The alias at index `i` has the port `65535 - i`.
+static ALIASES: Mutex<Vec<Alias>> = Mutex::new(Vec::new());
+
+impl Alias {
+    /// Replaces any earlier alias with the same route, and returns the address to dial.
+    fn register(self) -> String {
+        let mut all = ALIASES.lock().unwrap_or_else(PoisonError::into_inner);
+        let index = all.iter().position(|it| it.route == self.route).unwrap_or(all.len());
+        let address = format!("{}:{}", self.route.0, usize::from(u16::MAX) - index);
+        match all.get_mut(index) {
+            Some(known) => *known = self,
+            None => all.push(self),
+        }
+        address
+    }
+}
+
+/// Returns an address with the host name `name` that connects to `host` and `port` instead.
 pub fn alias(name: &str, host: &str, port: u16) -> String {
-    let (mut all, new) = (
-        ALIASES.lock().unwrap_or_else(PoisonError::into_inner),
-        (name.to_owned(), host.to_owned(), port),
-    );
-    let index = all.iter().position(|it| *it == new).unwrap_or_else(|| {
-        all.push(new);
-        all.len() - 1
-    });
-    format!("{name}:{}", usize::from(u16::MAX) - index)
+    Alias { route: (name.to_owned(), host.to_owned(), port), tls: None }.register()
+}
+
+/// Returns an address that looks plain to the client, and connects to `host` and `port` over TLS.
+pub fn encrypted(
+    host: &str,
+    port: u16,
+    config: Arc<ClientConfig>,
+    name: ServerName<'static>,
+) -> String {
+    Alias { route: ("tls".to_owned(), host.to_owned(), port), tls: Some((config, name)) }.register()
 }
 
 /// Decides when the bytes of one connection may be written.
@@ -81,10 +105,14 @@ pub fn throttle(host: &str, port: u16, new: NewThrottle) {
     THROTTLES.lock().unwrap_or_else(PoisonError::into_inner).insert((host.to_owned(), port), new);
 }
 
-/// A connection over TCP.
+trait Io: tokio::io::AsyncRead + tokio::io::AsyncWrite + Debug + Send + Sync + Unpin {}
+
+impl<T: tokio::io::AsyncRead + tokio::io::AsyncWrite + Debug + Send + Sync + Unpin> Io for T {}
+
+/// A connection over TCP, with or without TLS.
 #[derive(Debug)]
 pub struct TcpStream(
-    tokio::net::TcpStream,
+    Box<dyn Io>,
     /// Bytes read since the last write.
     usize,
     Option<Box<dyn Throttle>>,
@@ -98,14 +126,23 @@ impl TcpStream {
             .lock()
             .unwrap_or_else(PoisonError::into_inner)
             .get(usize::from(u16::MAX - port))
-            .filter(|it| it.0 == host)
+            .filter(|it| it.route.0 == host)
             .cloned();
-        let addresses = aliased.map_or_else(|| (host.to_owned(), port), |it| (it.1, it.2));
+        let (addresses, tls) = match aliased {
+            Some(Alias { route: (_, host, port), tls }) => ((host, port), tls),
+            None => ((host.to_owned(), port), None),
+        };
         let server = (addresses.0.trim_matches(['[', ']']).to_owned(), addresses.1);
         let throttle =
             THROTTLES.lock().unwrap_or_else(PoisonError::into_inner).get(&server).map(|new| new());
         let stream = tokio::net::TcpStream::connect(addresses).await?;
         stream.set_nodelay(true)?;
+        let stream: Box<dyn Io> = match tls {
+            Some((config, name)) => {
+                Box::new(Box::pin(TlsConnector::from(config).connect(name, stream)).await?)
+            }
+            None => Box::new(stream),
+        };
         Ok(Self(stream, 0, throttle))
     }
 }

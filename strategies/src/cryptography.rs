@@ -1,4 +1,4 @@
-//! Selects the TLS crypto provider. The client libraries enable two, so `rustls` has no default.
+//! Selects the TLS crypto provider. `rustls` has no default if a program enables a second one.
 
 /// Installs `ring` as the process-wide provider, unless one is installed. Call it before using TLS.
 pub fn choose() {

@@ -1,14 +1,11 @@
 //! Connects to a ZooKeeper ensemble, with authentication and TLS if the address has them.
 
-use std::fmt::Write as _;
+use std::io;
 use std::sync::Arc;
 
-use base64::Engine as _;
-use base64::prelude::BASE64_STANDARD;
-use rustls::pki_types::CertificateDer;
-use zookeeper_client::{Client, Connector, Error, TlsOptions};
+use rustls::pki_types::ServerName;
+use zookeeper_client::{Client, Connector, Error};
 
-use crate::cryptography;
 use crate::net::address::split_host;
 use crate::net::ceiling::{Meter, Pacer};
 use crate::net::protocol::ZOOKEEPER;
@@ -44,48 +41,26 @@ pub async fn connect(address: &ServerAddress, mut connector: Connector) -> Resul
     if !is_encrypted(address) {
         return Box::pin(connector.connect(address.servers())).await;
     }
-    cryptography::choose();
-    let trusted = tls::pem(address, tls::CA)
-        .unwrap_or_else(|| to_pem(&rustls_native_certs::load_native_certs().certs));
-    let mut settings = TlsOptions::new().with_pem_ca(&trusted)?;
-    if let Some((cert, key)) = tls::pem(address, tls::CERT).zip(tls::pem(address, tls::KEY)) {
-        settings = settings.with_pem_identity(&cert, &key)?;
-    }
-    let mut servers = address.servers().to_owned();
-    if let Some(name) = address.option(tls::NAME) {
-        let alias = |(host, port): (_, Option<_>)| {
-            async_net::alias(&name, host, port.unwrap_or_else(|| address.default_port()))
-        };
-        servers = format!(
-            "{}/{}",
-            address.hosts().map(split_host).map(alias).collect::<Vec<_>>().join(","),
-            address.path()
-        );
-    }
-    Box::pin(connector.with_tls(settings).secure_connect(&servers)).await
+    let servers = encrypted(address).map_err(|error| Error::UnexpectedError(error.to_string()))?;
+    Box::pin(connector.connect(&servers)).await
 }
 
-/// Encodes certificates as PEM, the only format that the client accepts.
-fn to_pem(certificates: &[CertificateDer<'_>]) -> String {
-    let mut text = String::new();
-    for certificate in certificates {
-        let body = BASE64_STANDARD.encode(certificate);
-        let _ = writeln!(text, "-----BEGIN CERTIFICATE-----\n{body}\n-----END CERTIFICATE-----"); // Cannot fail.
-    }
-    text
+/// The connection string under which the sockets of the client speak TLS to `address`.
+fn encrypted(address: &ServerAddress) -> io::Result<String> {
+    let config = Arc::new(tls::config(address)?);
+    let alias = |(host, port): (&str, Option<u16>)| {
+        let name = address.option(tls::NAME).unwrap_or_else(|| host.to_owned());
+        let name = ServerName::try_from(name).map_err(io::Error::other)?;
+        let port = port.unwrap_or_else(|| address.default_port());
+        Ok(async_net::encrypted(host, port, Arc::clone(&config), name))
+    };
+    let hosts = address.hosts().map(split_host).map(alias).collect::<io::Result<Vec<_>>>()?;
+    Ok(format!("{}/{}", hosts.join(","), address.path()))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn certificates_are_encoded_as_pem() {
-        let text =
-            to_pem(&[CertificateDer::from_slice(b"one"), CertificateDer::from_slice(b"two")]);
-        assert_eq!(text.lines().nth(1), Some("b25l"));
-        assert_eq!(text.matches("-----END CERTIFICATE-----\n").count(), 2);
-    }
 
     #[test]
     fn scheme_selects_tls() {

@@ -79,7 +79,7 @@ impl State {
     fn read(&mut self, header: &[u8]) -> Option<(usize, bool)> {
         let number = |bytes: &[u8]| bytes.iter().fold(0, |sum, it| sum << 8 | usize::from(*it));
         match (*self, header) {
-            (Self::ZooKeeper | Self::PostgresStartup, [TLS_HANDSHAKE]) => {
+            (Self::PostgresStartup, [TLS_HANDSHAKE]) => {
                 *self = Self::Tls;
                 None
             }
@@ -146,7 +146,6 @@ mod tests {
                 3,
             ),
             ("zookeeper://a", b"\0\0\0\x04\x16\0\0\0\0\0\0\x01x", 2),
-            ("zookeepers://a", tls, 2),
             ("postgres://a", postgres, 3),
             ("postgres://a", &[&postgres[..8], tls].concat(), 2),
             ("mysql://a", b"\x02\0\0\x01me\x04\0\0\0\x03\0\0\0\x01\0\0\0\x0e", 2),
