@@ -1,9 +1,10 @@
 # Shared by the scripts of `make perf`: a private redis-server, a scenario from a template, a figure out of run.json.
-# Source it; it needs redis-server, redis-cli, redis-benchmark, python3 and column.
+# Source it; it needs redis-server, redis-cli, redis-benchmark, python3 and column. PROFILE selects the build.
 
 set -euo pipefail
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
-release=${CARGO_TARGET_DIR:-$root/target}/dist
+profile=${PROFILE:-dist}
+release=${CARGO_TARGET_DIR:-$root/target}/$profile
 lockbench=$release/lockbench
 examples=$release/examples
 work=$(mktemp -d)
@@ -26,7 +27,7 @@ trap clean_up EXIT
 
 # build TARGET...: builds what is measured.
 build() {
-  cargo build --profile dist --quiet --locked --manifest-path "$root/Cargo.toml" "$@"
+  cargo build --profile "$profile" --quiet --locked --manifest-path "$root/Cargo.toml" "$@"
 }
 
 # start_server: a redis-server without persistence on a free loopback port, in $port.

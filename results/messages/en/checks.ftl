@@ -230,7 +230,7 @@ saturated-pacer-lag = pacer-lag p99 was { $count }ms
 saturated-not-started = only { $count } of { $count_scheduled } scheduled operations were started
 saturated-agent = agent { $count_agent } used { $count } of { $count_cores } cores
 saturated-machine = agents used { $count } of { $count_cores } cores
-neighbour-latencies = { $p50 } (p50), { $p99 } (p99), { $max } (max)
+neighbour-latencies = { $what_p50 } (p50), { $what_p99 } (p99), { $what_max } (max)
 neighbour-took = a neighbour's GET took { $what } under this load and { $what2 } without it
 neighbour-took-or-failed = a neighbour's GET took { $what } under this load and { $what2 } without it; { $count } had no reply
 

@@ -205,7 +205,7 @@ saturated-pacer-lag = pacer-lag 的 p99 为 { $count }ms
 saturated-not-started = 计划的 { $count_scheduled } 个操作只发起了 { $count } 个
 saturated-agent = agent { $count_agent } 占用了 { $count_cores } 个核中的 { $count } 个
 saturated-machine = 各 agent 共占用了 { $count_cores } 个核中的 { $count } 个
-neighbour-latencies = { $p50 }（p50）、{ $p99 }（p99）、{ $max }（最大）
+neighbour-latencies = { $what_p50 }（p50）、{ $what_p99 }（p99）、{ $what_max }（最大）
 neighbour-took = 同一服务器上其他客户端的 GET 耗时：此负载下为 { $what }，无负载时为 { $what2 }
 neighbour-took-or-failed = 同一服务器上其他客户端的 GET 耗时：此负载下为 { $what }，无负载时为 { $what2 }；{ $count } 次没有响应
 

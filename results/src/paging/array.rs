@@ -99,11 +99,11 @@ impl<T: Copy + Send> Paged<T> {
     /// A stable sort. It sorts one batch at a time, and merges the batches.
     pub(crate) fn sorted_by_key<K: Ord>(mut self, key: impl Fn(&T) -> K + Sync) -> Self {
         let Storage::File(spilled) = &self.0 else {
-            self.sort_by_key(key);
+            sort(&mut self, &key);
             return self;
         };
         let batch = spilled.scratch.batch_bytes.div_ceil(size_of::<T>());
-        parallel::map(self.chunks_mut(batch), |items| items.sort_by_key(&key));
+        parallel::map(self.chunks_mut(batch), |items| sort(items, &key));
         if (batch..self.len()).step_by(batch).all(|at| merge_in_place(&mut self, (at, batch), &key))
         {
             return self;
@@ -112,19 +112,24 @@ impl<T: Copy + Send> Paged<T> {
     }
 }
 
+/// The only call of the library's sort, because each one is compiled anew for every kind of item.
+fn sort<T, K: Ord>(items: &mut [T], key: &impl Fn(&T) -> K) {
+    items.sort_by_key(key);
+}
+
 /// Merges the two sorted batches that meet `at` an index, if only their ends overlap. That is so
 /// for items that arrived nearly in order.
 fn merge_in_place<T, K: Ord>(
     items: &mut [T],
     (at, batch): (usize, usize),
-    key: impl Fn(&T) -> K,
+    key: &impl Fn(&T) -> K,
 ) -> bool {
     let (last, first) = (key(&items[at - 1]), key(&items[at]));
     let before = batch - items[at - batch..at].partition_point(|it| key(it) <= first);
     let after = items[at..items.len().min(at + batch)].partition_point(|it| key(it) < last);
     let short = before + after < batch;
     if short {
-        items[at - before..at + after].sort_by_key(key);
+        sort(&mut items[at - before..at + after], key);
     }
     short
 }

@@ -5,8 +5,6 @@ use std::panic::resume_unwind;
 use std::sync::{Mutex, PoisonError};
 use std::thread;
 
-use itertools::Itertools as _;
-
 use crate::paging::scratch::Scratch;
 
 /// Runs `aside` on a new thread while `here` runs on this one.
@@ -14,12 +12,9 @@ pub(crate) fn join<A: Send, B>(
     aside: impl FnOnce() -> A + Send,
     here: impl FnOnce() -> B,
 ) -> (A, B) {
-    let scratch = Scratch::current();
-    thread::scope(|scope| {
-        let aside = scope.spawn(|| Scratch::enter(scratch, aside));
-        let here = here();
-        (aside.join().unwrap_or_else(|panic| resume_unwind(panic)), here)
-    })
+    let (mut first, mut second) = (None, None);
+    both(Box::new(|| first = Some(aside())), Box::new(|| second = Some(here())));
+    first.zip(second).expect("both have run")
 }
 
 /// Applies `work` to `items` on all cores. The results are in the order of the items.
@@ -27,18 +22,27 @@ pub(crate) fn map<T, R: Send>(
     items: impl ExactSizeIterator<Item = T> + Send,
     work: impl Fn(T) -> R + Sync,
 ) -> Vec<R> {
+    let mut results: Vec<_> = (0..items.len()).map(|_| None).collect();
     let threads = thread::available_parallelism().map_or(1, NonZero::get).min(items.len());
-    let items = Mutex::new(items.enumerate());
+    let items = Mutex::new(items.zip(&mut results));
     let next = || items.lock().unwrap_or_else(PoisonError::into_inner).next();
-    let drain = || std::iter::from_fn(next).map(|(index, item)| (index, work(item))).collect();
-    repeat(threads, &drain).into_iter().sorted_by_key(|it| it.0).map(|it| it.1).collect()
+    repeat(threads, &|| std::iter::from_fn(next).for_each(|(it, result)| *result = Some(work(it))));
+    drop(items);
+    results.into_iter().flatten().collect()
 }
 
-fn repeat<R: Send>(threads: usize, work: &(impl Fn() -> Vec<R> + Sync)) -> Vec<R> {
+fn repeat(threads: usize, work: &(dyn Fn() + Sync)) {
     if threads <= 1 {
         return work();
     }
-    let (mut all, own) = join(|| repeat(threads - 1, work), work);
-    all.extend(own);
-    all
+    both(Box::new(|| repeat(threads - 1, work)), Box::new(work));
+}
+
+fn both(aside: Box<dyn FnOnce() + Send + '_>, here: Box<dyn FnOnce() + '_>) {
+    let scratch = Scratch::current();
+    thread::scope(|scope| {
+        let aside = scope.spawn(|| Scratch::enter(scratch, aside));
+        here();
+        aside.join().unwrap_or_else(|panic| resume_unwind(panic));
+    });
 }

@@ -175,10 +175,7 @@ impl Backend for PostgresServer {
     }
 
     async fn company(&mut self) -> Vec<String> {
-        if self.info.managed {
-            return Vec::new();
-        }
-        vec!["postgres: could not check for other clients during the run".to_owned()]
+        service::unknown_company(BackendKind::Postgres, self.info.managed)
     }
 
     async fn refresh(&mut self) -> Result<()> {
