@@ -28,7 +28,7 @@ pub struct Backends {
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub redis_quorum: Vec<RedisBackend>,
     /// Other backends under test, and external Sentinel deployments and Clusters; only those that a cell needs.
-    #[serde(flatten, serialize_with = "crate::plan::kinds::serialize")]
+    #[serde(flatten, serialize_with = "traffic::assignment::kinds::serialize")]
     pub services: BTreeMap<BackendKind, ServiceBackend>,
     /// The resource store: the Redis that holds the protected resource.
     pub witness: RedisBackend,

@@ -24,7 +24,6 @@ use serde::Serialize;
 use serde_json::Value;
 use strategies::strategy::BackendKind;
 pub use traffic::assignment::clients::{Clients, Lock};
-pub(crate) use traffic::assignment::kinds;
 pub use traffic::assignment::load;
 
 pub use crate::plan::backends::{

@@ -4,6 +4,7 @@
 use std::collections::HashMap;
 use std::io::Write;
 use std::process::{Command, Stdio};
+use std::sync::LazyLock;
 
 use regex::Regex;
 
@@ -13,12 +14,15 @@ const SHAPES: &str = "bench-runner/tests/released_shapes.rs";
 
 /// The public structs of `source` whose fields are all public, and its public enums, unless they are non-exhaustive.
 fn open_types(source: &str) -> Vec<String> {
-    let item = r"(?m)^(#\[non_exhaustive\]\n(?:#.*\n)*)?pub (struct|enum) (\w+)[^{(;]*(\{\}|\{(?s:.*?)\n\}|\((?s:.*?)\);|;)";
-    let private = Regex::new(r"(?m)^    \w+:|pub\(|\A\(\s*[^p\s]").unwrap();
-    let (item, source) = (Regex::new(item).unwrap(), code(source));
-    let open = item
+    static ITEM: LazyLock<Regex> = LazyLock::new(|| {
+        Regex::new(r"(?m)^(#\[non_exhaustive\]\n(?:#.*\n)*)?pub (struct|enum) (\w+)[^{(;]*(\{\}|\{(?s:.*?)\n\}|\((?s:.*?)\);|;)").unwrap()
+    });
+    static PRIVATE: LazyLock<Regex> =
+        LazyLock::new(|| Regex::new(r"(?m)^    \w+:|pub\(|\A\(\s*[^p\s]").unwrap());
+    let source = code(source);
+    let open = ITEM
         .captures_iter(&source)
-        .filter(|it| it.get(1).is_none() && (&it[2] == "enum" || !private.is_match(&it[4])));
+        .filter(|it| it.get(1).is_none() && (&it[2] == "enum" || !PRIVATE.is_match(&it[4])));
     open.map(|it| it[3].to_owned()).collect()
 }
 

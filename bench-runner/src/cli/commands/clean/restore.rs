@@ -7,9 +7,9 @@ use serde::Deserialize;
 use serde_json::Value;
 use strategies::catalog::roster;
 use strategies::strategy::{BackendKind, ServerAddress};
+use traffic::assignment::kinds;
 
 use crate::fleet::protocol::FaultOrder;
-use crate::plan::kinds;
 use crate::plan::{Backends, Ceiling, Cell, Control, Keep, Plan, RedisBackend, ServiceBackend};
 use crate::run::cleanup::external_servers;
 use crate::scenario::Scenario;
