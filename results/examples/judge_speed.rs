@@ -42,7 +42,7 @@ fn main() -> Result<()> {
         return check(Path::new(directory));
     }
     let number = |at: usize, default| arguments.get(at).map_or(Ok(default), |it| it.parse::<u32>());
-    let (operations, keys) = (u64::from(number(0, 20_000_000)?), number(1, 1)?);
+    let (operations, keys) = (u64::from(number(0, 30_000_000)?), number(1, 1)?);
     let (hosts, rounds) = (number(2, 0)?.min(FILES), number(3, 3)?);
     let trials = [tempfile::tempdir()?, tempfile::tempdir()?];
     for (directory, length) in trials.iter().zip([operations / 10, operations]) {

@@ -13,9 +13,9 @@ use nix::fcntl::posix_fallocate;
 
 /// The size up to which an array stays in memory, and by which its file grows.
 const BATCH_BYTES: usize = 16 << 20;
-/// How many pages of the files may become resident before all are returned to the kernel.
-const RESIDENT_PAGES: u64 = 16 << 10;
-const POLL_INTERVAL: Duration = Duration::from_millis(2);
+/// How much of the files may become resident before all of it is returned to the kernel.
+const RESIDENT_KIB: u64 = 128 << 10;
+const POLL_INTERVAL: Duration = Duration::from_millis(1);
 
 thread_local! {
     static CURRENT: RefCell<Option<Arc<Scratch>>> = const { RefCell::new(None) };
@@ -89,15 +89,16 @@ impl Scratch {
 /// Checkers read arrays in order, so they seldom return to an evicted page.
 fn evict_while_in_use(scratch: &Weak<Scratch>) {
     let mut least = u64::MAX;
-    while let Some((scratch, resident)) = scratch.upgrade().zip(resident_file_pages()) {
+    while let Some((scratch, resident)) = scratch.upgrade().zip(resident_file_kib()) {
         least = least.min(resident);
-        if resident - least > RESIDENT_PAGES {
+        if resident - least > RESIDENT_KIB {
             scratch.evict();
         }
         thread::park_timeout(POLL_INTERVAL);
     }
 }
 
-fn resident_file_pages() -> Option<u64> {
-    std::fs::read_to_string("/proc/self/statm").ok()?.split(' ').nth(2)?.parse().ok()
+fn resident_file_kib() -> Option<u64> {
+    let status = std::fs::read_to_string("/proc/self/status").ok()?;
+    status.split_once("RssFile:")?.1.split_whitespace().next()?.parse().ok()
 }
