@@ -1,6 +1,6 @@
 //! Messages in English and Chinese, from the Fluent files in `results/messages`.
 //!
-//! Results, errors and the agent protocol carry a message as its English text. [`Message::of`]
+//! Results, errors and the agent protocol carry a message as its English text. `Message::of`
 //! recovers the code and the values from that text, to save them or to show the message in another
 //! language. See `docs/decisions/0020-messages.md`.
 
