@@ -6,6 +6,7 @@ mod cache_rebuild;
 mod clearing;
 mod concurrency_limit;
 mod fence;
+mod long_logs;
 mod order_states;
 mod rate_limit;
 mod read_mostly;

@@ -1,12 +1,18 @@
 //! Helpers for resources that keep ledgers: lists of records, which steps (Lua scripts) append to
 //! in Redis. They are read after the trial to check the workload's invariants.
 
-use redis::pipe;
+use std::ops::Range;
 
-use crate::register::{Register, RegisterError, RegisterSetup, Step};
+use redis::{FromRedisValue, Pipeline, pipe};
+
+use crate::register::{MAX_PIPELINE, Register, RegisterError, RegisterSetup, Step};
 
 /// How many keys one command deletes.
 const KEYS_PER_COMMAND: usize = 500;
+
+/// How many entries of each ledger one pipeline reads at first; a multiple of every record length.
+/// A whole ledger could exceed the limit on replies, and would block the server.
+pub(crate) const FIRST_PAGE: usize = 1_200;
 
 /// Connects to the resource store and loads `steps` into it.
 async fn connect_and_load(
@@ -54,19 +60,46 @@ pub(crate) async fn numbers(
     Ok(numbers)
 }
 
-/// The ledgers at `keys` (without the prefix), in order. Each is a list of records of `N` numbers.
-pub(crate) async fn records<const N: usize>(
+/// The ledgers at `keys` (without the prefix), in order. Each is a list of records of `N` numbers,
+/// which `record` converts.
+pub(crate) async fn records<const N: usize, T>(
     register: &Register,
     keys: impl IntoIterator<Item = String>,
-) -> Result<Vec<Vec<[u64; N]>>, RegisterError> {
+    record: impl Fn([u64; N]) -> T,
+) -> Result<Vec<Vec<T>>, RegisterError> {
+    pages(register, keys, Pipeline::lrange, |ledger: &mut Vec<T>, page: Vec<u64>| {
+        ledger.extend(page.as_chunks::<N>().0.iter().copied().map(&record));
+    })
+    .await
+}
+
+/// Reads the lists or sorted sets at `keys` (without the prefix) with the command `range`, and
+/// builds a ledger of each by calling `add` with its pages.
+pub(crate) async fn pages<Entry: FromRedisValue, Ledger: Default>(
+    register: &Register,
+    keys: impl IntoIterator<Item = String>,
+    range: fn(&mut Pipeline, String, isize, isize) -> &mut Pipeline,
+    add: impl Fn(&mut Ledger, Vec<Entry>),
+) -> Result<Vec<Ledger>, RegisterError> {
+    let read = async |keys: &[String], page: Range<usize>| {
+        let mut pipe = pipe();
+        for key in keys {
+            let (first, last) = (page.start.cast_signed(), page.end.cast_signed() - 1);
+            range(&mut pipe, format!("{}:{key}", register.prefix()), first, last);
+        }
+        register.query::<Vec<Vec<Entry>>>(&pipe).await
+    };
     let mut ledgers = Vec::new();
     for batch in batches(keys, register.batch) {
-        let mut pipe = pipe();
-        for key in batch {
-            pipe.lrange(format!("{}:{key}", register.prefix()), 0, -1);
-        }
-        for list in register.query::<Vec<Vec<u64>>>(&pipe).await? {
-            ledgers.push(list.as_chunks::<N>().0.to_vec());
+        for (key, mut page) in batch.chunks(1).zip(read(&batch, 0..FIRST_PAGE).await?) {
+            let (mut ledger, mut asked) = (Ledger::default(), 0..FIRST_PAGE);
+            while page.len() == asked.len() {
+                add(&mut ledger, page);
+                asked = asked.end..asked.end + FIRST_PAGE * MAX_PIPELINE;
+                page = read(key, asked.clone()).await?.pop().unwrap_or_default();
+            }
+            add(&mut ledger, page);
+            ledgers.push(ledger);
         }
     }
     Ok(ledgers)

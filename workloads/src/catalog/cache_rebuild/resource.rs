@@ -13,11 +13,11 @@
 use std::collections::HashMap;
 use std::sync::LazyLock;
 
-use redis::{Value, pipe};
+use redis::{Pipeline, Value, pipe};
 use results::history::books::{CacheEntry, Rebuild};
 use results::history::event::OpId;
 
-use crate::register::{Register, RegisterError, RegisterSetup, Step};
+use crate::register::{Register, RegisterError, RegisterSetup, Step, ledger};
 
 /// The kinds of Redis keys that the steps create for each lock key.
 pub(super) const KINDS: &[&str] = &["value", "missed", "began", "ended", "present", "fence"];
@@ -103,8 +103,8 @@ leave()
 return answer(true, true, 0, epoch, epoch)
 ";
 
-/// The replies for one value: started rebuilds, their results, and misses by epoch.
-type Replies = (Vec<String>, HashMap<u64, String>, HashMap<u64, u64>);
+/// The replies for one value: the results of its rebuilds, and its misses by epoch.
+type Replies = (HashMap<u64, String>, HashMap<u64, u64>);
 
 /// Reads the rebuilds of each value, omitting values for which no rebuild began.
 pub(super) async fn entries(
@@ -113,29 +113,29 @@ pub(super) async fn entries(
 ) -> Result<Vec<CacheEntry>, RegisterError> {
     let register = Register::connect(setup).await?;
     let prefix = register.prefix();
+    let add = |log: &mut Vec<_>, page: Vec<String>| log.extend(page.iter().map(|it| numbers(it)));
+    let logs =
+        ledger::pages(&register, ledger::names("began", keys), Pipeline::lrange, add).await?;
+    let rebuilt: Vec<_> = keys.iter().zip(logs).filter(|(_, log)| !log.is_empty()).collect();
+    // Each hash has about as many entries as the log.
+    let longest = rebuilt.iter().map(|(_, log)| log.len()).max().unwrap_or(0);
     let mut entries = Vec::new();
-    for keys in register.batches(keys, 3) {
+    for batch in register.batches(&rebuilt, 2 * longest.div_ceil(ledger::FIRST_PAGE).max(1)) {
         let mut pipe = pipe();
-        for key in keys {
-            pipe.lrange(format!("{prefix}:began:{key}"), 0, -1);
+        for (key, _) in batch {
             pipe.hgetall(format!("{prefix}:ended:{key}"));
             pipe.hgetall(format!("{prefix}:missed:{key}"));
         }
-        // Three replies per value, in request order.
         let answers = register.query::<Vec<Value>>(&pipe).await?;
-        for (key, three) in keys.iter().zip(answers.chunks(3)) {
-            let replies: Replies = register.read(&Value::Array(three.to_vec()))?;
-            if !replies.0.is_empty() {
-                entries.push(entry(*key, &replies));
-            }
+        for ((key, began), two) in batch.iter().zip(answers.chunks(2)) {
+            entries.push(entry(**key, began, &register.read(&Value::Array(two.to_vec()))?));
         }
     }
     Ok(entries)
 }
 
-fn entry(key: u32, (began, ended, missed): &Replies) -> CacheEntry {
-    let rebuild = |line: &String| {
-        let [op, epoch, began] = numbers(line);
+fn entry(key: u32, began: &[[u64; 3]], (ended, missed): &Replies) -> CacheEntry {
+    let rebuild = |&[op, epoch, began]: &[u64; 3]| {
         let end = ended.get(&op).map(|line| numbers(line));
         Rebuild {
             op: OpId(op),

@@ -119,12 +119,12 @@ pub(super) async fn order_files(
 ) -> Result<Vec<OrderFile>, RegisterError> {
     let register = Register::connect(setup).await?;
     let logs = ledger::names("log", files);
-    let logs = ledger::records::<4>(&register, logs).await?;
-    let of = |(key, log): (u32, Vec<[u64; 4]>)| OrderFile {
+    let logs = ledger::records(&register, logs, transition).await?;
+    let of = |(key, transitions)| OrderFile {
         name: format!("file {key}"),
         key,
         states: STATES.map(str::to_owned).to_vec(),
-        transitions: log.into_iter().map(transition).collect(),
+        transitions,
     };
     Ok(files.iter().copied().zip(logs).map(of).collect())
 }

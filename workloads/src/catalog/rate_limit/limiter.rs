@@ -9,7 +9,7 @@
 
 use std::sync::LazyLock;
 
-use redis::{Value, pipe};
+use redis::{Pipeline, pipe};
 use results::history::books::Algorithm;
 use results::history::books::{Admissions, Admitted};
 use results::history::event::OpId;
@@ -176,9 +176,6 @@ pub(super) async fn open(setup: &RegisterSetup, options: &Options) -> Result<(),
     ledger::load(setup, &steps(options.algorithm).all()).await
 }
 
-/// The admitted operations with their timestamps, and the timestamps of the rejections.
-type Replies = (Vec<(u64, f64)>, Vec<u64>);
-
 /// Reads the decisions for each user, omitting users without requests.
 pub(super) async fn admissions(
     setup: &RegisterSetup,
@@ -187,47 +184,38 @@ pub(super) async fn admissions(
 ) -> Result<Vec<Admissions>, RegisterError> {
     let register = Register::connect(setup).await?;
     let prefix = register.prefix();
-    let (set_back,): (bool,) = register.query(pipe().exists(format!("{prefix}:setback"))).await?;
-    let mut admissions = Vec::new();
-    for users in register.batches(users, 2) {
-        let mut pipe = pipe();
-        for user in users {
-            pipe.zrange_withscores(format!("{prefix}:log:{user}"), 0, -1);
-            pipe.lrange(format!("{prefix}:refused:{user}"), 0, -1);
-        }
-        // Two replies per user, in request order.
-        let answers = register.query::<Vec<Value>>(&pipe).await?;
-        for (user, two) in users.iter().zip(answers.chunks(2)) {
-            let replies: Replies = register.read(&Value::Array(two.to_vec()))?;
-            if !replies.0.is_empty() || !replies.1.is_empty() {
-                admissions.push(of_user(*user, replies, options, set_back));
-            }
-        }
-    }
-    Ok(admissions)
-}
-
-fn of_user(
-    user: u32,
-    (log, refused): Replies,
-    options: &Options,
-    clock_set_back: bool,
-) -> Admissions {
+    let (clock_set_back,): (bool,) =
+        register.query(pipe().exists(format!("{prefix}:setback"))).await?;
     #[expect(
         clippy::cast_possible_truncation,
         clippy::cast_sign_loss,
         reason = "a stamp is a whole number of microseconds that a double holds exactly"
     )]
-    let admitted = |(op, stamp): (u64, f64)| Admitted { op: OpId(op), stamp_us: stamp as u64 };
-    Admissions {
-        name: format!("user {user}"),
-        key: user,
-        rule: options.rule(),
-        lapse: options.mode == Mode::Lapse,
-        admitted: log.into_iter().map(admitted).collect(),
-        refused,
-        clock_set_back,
+    let one = |(op, stamp): (u64, f64)| Admitted { op: OpId(op), stamp_us: stamp as u64 };
+    let add = |log: &mut Vec<_>, page: Vec<_>| log.extend(page.into_iter().map(one));
+    let mut admissions = Vec::new();
+    for users in register.batches(users, 1) {
+        let names_of = |kind| ledger::names(kind, users);
+        let logs =
+            ledger::pages(&register, names_of("log"), Pipeline::zrange_withscores, add).await?;
+        let refused = ledger::records(&register, names_of("refused"), |[stamp]| stamp).await?;
+        for ((&key, mut admitted), refused) in users.iter().zip(logs).zip(refused) {
+            // A late write between two pages shifts the set, so that an entry is read twice.
+            admitted.dedup();
+            if !admitted.is_empty() || !refused.is_empty() {
+                admissions.push(Admissions {
+                    name: format!("user {key}"),
+                    key,
+                    rule: options.rule(),
+                    lapse: options.mode == Mode::Lapse,
+                    admitted,
+                    refused,
+                    clock_set_back,
+                });
+            }
+        }
     }
+    Ok(admissions)
 }
 
 /// Deletes all keys that the steps created.

@@ -108,17 +108,14 @@ pub(super) async fn documents(
 ) -> Result<Vec<Document>, RegisterError> {
     let register = Register::connect(setup).await?;
     let names_of = |name| ledger::names(name, documents);
-    let revisions = ledger::records::<2>(&register, names_of("revisions")).await?;
-    let torn = ledger::records::<1>(&register, names_of("torn")).await?;
-    let mut torn = torn.into_iter();
-    let documents = documents.iter().copied().zip(revisions).map(|(key, revisions)| Document {
+    let revision = |[op, seen]: [u64; 2]| Revision { op: OpId(op), seen };
+    let revisions = ledger::records(&register, names_of("revisions"), revision).await?;
+    let torn = ledger::records(&register, names_of("torn"), |[op]| OpId(op)).await?;
+    let of = |(key, (revisions, torn))| Document {
         name: format!("document {key}"),
         key,
-        revisions: revisions
-            .into_iter()
-            .map(|[op, seen]| Revision { op: OpId(op), seen })
-            .collect(),
-        torn: torn.next().into_iter().flatten().map(|[op]| OpId(op)).collect(),
-    });
-    Ok(documents.collect())
+        revisions,
+        torn,
+    };
+    Ok(documents.iter().copied().zip(revisions.into_iter().zip(torn)).map(of).collect())
 }

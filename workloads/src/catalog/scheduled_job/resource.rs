@@ -7,6 +7,7 @@
 //! fencing token seen).
 
 use std::collections::HashMap;
+use std::convert::identity;
 use std::sync::LazyLock;
 
 use results::history::books::{Job, Run};
@@ -100,8 +101,8 @@ return answer(true, false, 0, tick, tick)
 pub(super) async fn jobs(setup: &RegisterSetup, jobs: &[u32]) -> Result<Vec<Job>, RegisterError> {
     let register = Register::connect(setup).await?;
     let names_of = |name| ledger::names(name, jobs);
-    let begun = ledger::records::<3>(&register, names_of("begun")).await?;
-    let ended = ledger::records::<3>(&register, names_of("ended")).await?;
+    let begun = ledger::records(&register, names_of("begun"), identity).await?;
+    let ended = ledger::records(&register, names_of("ended"), identity).await?;
     let jobs = jobs.iter().copied().zip(begun.into_iter().zip(ended));
     let of =
         |(key, (begun, ended))| Job { name: format!("job {key}"), key, runs: runs(begun, ended) };

@@ -138,8 +138,11 @@ leave()
 return answer(true, true, 0, 0, round)
 ";
 
-/// The replies for one pool: its stock, its orders and its `pool` hash.
-type Replies = (Option<i64>, Vec<String>, HashMap<String, String>);
+/// The replies for one pool: its stock and its `pool` hash.
+type Replies = (Option<i64>, HashMap<String, String>);
+
+/// The operation and the order number of each sold unit.
+type Sales = (Vec<OpId>, Vec<u64>);
 
 /// Reads the pool of every round that was opened for `items`.
 pub(super) async fn pools(
@@ -149,17 +152,21 @@ pub(super) async fn pools(
 ) -> Result<Vec<Pool>, RegisterError> {
     let register = Register::connect(setup).await?;
     let mut pools = Vec::new();
-    for item_rounds in register.batches(&item_rounds(&register, items).await?, 3) {
+    for item_rounds in register.batches(&item_rounds(&register, items).await?, 2) {
         let mut pipe = pipe();
-        for item_round in item_rounds {
-            request_pool(&mut pipe, register.prefix(), *item_round);
+        for (item, round) in item_rounds {
+            pipe.get(format!("{}:stock:{item}:{round}", register.prefix()));
+            pipe.hgetall(format!("{}:pool:{item}:{round}", register.prefix()));
         }
-        // Three replies per pool, in request order.
-        let mut answers = register.query::<Vec<Value>>(&pipe).await?.into_iter();
-        for item_round in item_rounds {
-            let three: Vec<_> = answers.by_ref().take(3).collect();
-            let replies: Replies = register.read(&Value::Array(three))?;
-            pools.push(pool(*item_round, replies, layout));
+        let answers = register.query::<Vec<Value>>(&pipe).await?;
+        let lists = item_rounds.iter().map(|(item, round)| format!("orders:{item}:{round}"));
+        let add = |sales: &mut Sales, page: Vec<String>| {
+            sales.extend(page.iter().filter_map(|order| parse_order(order)));
+        };
+        let sales = ledger::pages(&register, lists, Pipeline::lrange, add).await?;
+        for ((item_round, two), sales) in item_rounds.iter().zip(answers.chunks(2)).zip(sales) {
+            let replies = register.read(&Value::Array(two.to_vec()))?;
+            pools.push(pool(*item_round, replies, sales, layout));
         }
     }
     Ok(pools)
@@ -174,14 +181,12 @@ async fn item_rounds(register: &Register, items: &[u32]) -> Result<Vec<(u32, u32
     Ok(items.iter().zip(rounds).flat_map(of).collect())
 }
 
-fn request_pool(pipe: &mut Pipeline, prefix: &str, (item, round): (u32, u32)) {
-    pipe.get(format!("{prefix}:stock:{item}:{round}"));
-    pipe.lrange(format!("{prefix}:orders:{item}:{round}"), 0, -1);
-    pipe.hgetall(format!("{prefix}:pool:{item}:{round}"));
-}
-
-fn pool((item, round): (u32, u32), (stock, orders, notes): Replies, layout: &Layout) -> Pool {
-    let (takings, orders) = orders.iter().filter_map(|order| parse_order(order)).unzip();
+fn pool(
+    (item, round): (u32, u32),
+    (stock, notes): Replies,
+    (takings, orders): Sales,
+    layout: &Layout,
+) -> Pool {
     let micros = |note: &str| notes.get(note).and_then(|text| text.parse::<u64>().ok());
     Pool {
         name: layout.name(item, round),

@@ -98,18 +98,13 @@ pub(super) async fn serials(
 ) -> Result<Vec<Series>, RegisterError> {
     let register = Register::connect(setup).await?;
     let names_of = |name| ledger::names(name, series);
-    let drawn = ledger::records::<2>(&register, names_of("drawn")).await?;
-    let issued = ledger::records::<2>(&register, names_of("issued")).await?;
+    let drawn = ledger::records(&register, names_of("drawn"), numbered).await?;
+    let issued = ledger::records(&register, names_of("issued"), numbered).await?;
     let serials = series.iter().copied().zip(drawn.into_iter().zip(issued));
-    let of = |(key, (drawn, issued))| Series {
-        name: format!("series {key}"),
-        key,
-        drawn: numbered(drawn),
-        issued: numbered(issued),
-    };
+    let of = |(key, (drawn, issued))| Series { name: format!("series {key}"), key, drawn, issued };
     Ok(serials.map(of).collect())
 }
 
-fn numbered(records: Vec<[u64; 2]>) -> Vec<Numbered> {
-    records.into_iter().map(|[number, op]| Numbered { number, op: OpId(op) }).collect()
+const fn numbered([number, op]: [u64; 2]) -> Numbered {
+    Numbered { number, op: OpId(op) }
 }

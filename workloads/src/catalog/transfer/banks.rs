@@ -86,13 +86,13 @@ pub(super) async fn accounts(
 ) -> Result<Vec<Account>, RegisterError> {
     let register = Register::connect(setup).await?;
     let balances = ledger::numbers(&register, keys("balance", accounts)).await?;
-    let moves = ledger::records::<3>(&register, keys("moves", accounts)).await?;
-    let of = |(key, (balance, moves)): (u32, (Option<i64>, Vec<[u64; 3]>))| Account {
+    let moves = ledger::records(&register, keys("moves", accounts), to_move).await?;
+    let of = |(key, (balance, moves)): (u32, (Option<i64>, Vec<Move>))| Account {
         name: format!("account {key}"),
         key,
         initial: BALANCE,
         balance: balance.unwrap_or(BALANCE),
-        moves: moves.into_iter().map(to_move).collect(),
+        moves,
     };
     Ok(accounts.iter().copied().zip(balances.into_iter().zip(moves)).map(of).collect())
 }
