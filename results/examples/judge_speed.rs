@@ -1,8 +1,9 @@
 //! Measures how the time and the memory of a check grow with the length of a trial:
-//! `cargo run --release -p results --example judge_speed [OPERATIONS] [KEYS] [HOSTS] [ROUNDS]`.
+//! `cargo run --release -p results --example judge_speed [OPERATIONS] [KEYS] [HOSTS] [ROUNDS] [WORKLOAD]`.
 //!
 //! Writes a trial of a fenced lock in the temporary directory, and another a tenth as long. Each
-//! round checks both, each in a new process.
+//! round checks both, each in a new process. The workload is `lock-only`, `seckill` or
+//! `serial-number`.
 
 #![allow(clippy::print_stdout, reason = "a measurement is there to be printed")]
 
@@ -11,8 +12,9 @@ use std::path::Path;
 use std::process::Command;
 use std::time::Instant;
 
-use results::check::checked_trial::{AFTERMATH_FILE, TRIAL_FILE, check_trial};
+use results::check::checked_trial::{TRIAL_FILE, check_trial, save_aftermath};
 use results::history::aftermath::Aftermath;
+use results::history::books::{Numbered, Pool, Series};
 use results::history::compress::compress;
 use results::history::event::{Event, EventKind, OpId, Outcome, Released, StepOutcome};
 use results::history::trial::{AgentFacts, Check, Handoff, TrialFacts};
@@ -31,6 +33,8 @@ const STEP: u64 = 100_000;
 const BEGIN: u64 = 1_000_000_000;
 /// Every operation with a multiple of this number times out.
 const DENIED_EVERY: u64 = 51;
+/// The stock of one round of a sale.
+const STOCK: u32 = 100;
 /// The histories of longer trials are compressed, because they would fill a small disk.
 const UNCOMPRESSED_MAX: u64 = 30_000_000;
 
@@ -44,9 +48,10 @@ fn main() -> Result<()> {
     let number = |at: usize, default| arguments.get(at).map_or(Ok(default), |it| it.parse::<u32>());
     let (operations, keys) = (u64::from(number(0, 30_000_000)?), number(1, 1)?);
     let (hosts, rounds) = (number(2, 0)?.min(FILES), number(3, 3)?);
+    let workload = arguments.get(4).map_or("lock-only", String::as_str);
     let trials = [tempfile::tempdir()?, tempfile::tempdir()?];
     for (directory, length) in trials.iter().zip([operations / 10, operations]) {
-        write(directory.path(), (length, keys, hosts), operations > UNCOMPRESSED_MAX)?;
+        write(directory.path(), (length, keys, hosts), workload, operations > UNCOMPRESSED_MAX)?;
     }
     for _ in 0..rounds {
         let (short, long) = (measure(trials[0].path())?, measure(trials[1].path())?);
@@ -78,7 +83,12 @@ fn check(directory: &Path) -> Result<()> {
 }
 
 /// Workers take turns, and each waits for three others.
-fn write(directory: &Path, (length, keys, hosts): (u64, u32, u32), compressed: bool) -> Result<()> {
+fn write(
+    directory: &Path,
+    (length, keys, hosts): (u64, u32, u32),
+    workload: &str,
+    compressed: bool,
+) -> Result<()> {
     let end = BEGIN + (length + 1) * STEP;
     let mut facts = TrialFacts {
         workers: WORKERS,
@@ -88,6 +98,10 @@ fn write(directory: &Path, (length, keys, hosts): (u64, u32, u32), compressed: b
         checks: checks(),
         ..TrialFacts::new("speed", "speed")
     };
+    let (aftermath, checks) = resource(workload, length / u64::from(WORKERS), keys)?;
+    save_aftermath(directory, &aftermath)?;
+    let logged = !checks.is_empty();
+    facts.checks.extend(checks);
     facts.host.remote = (0..hosts).map(|number| host(number, hosts, end)).collect();
     for agent in 0..FILES {
         let origin =
@@ -97,9 +111,8 @@ fn write(directory: &Path, (length, keys, hosts): (u64, u32, u32), compressed: b
         let mut writer = HistoryWriter::create(&path, &Header::of_this_process(&origin)?)?;
         for turn in 0..length / u64::from(WORKERS) {
             for worker in agent * WORKERS_PER_FILE..(agent + 1) * WORKERS_PER_FILE {
-                let number = turn * u64::from(WORKERS) + u64::from(worker);
-                let key = u32::try_from(number / 4 * 7_919 % u64::from(keys))?;
-                record(&mut writer, OpId::new(worker, turn), key, number);
+                let op = OpId::new(worker, turn);
+                record(&mut writer, op, key(op, keys), logged);
             }
         }
         writer.finish()?;
@@ -108,11 +121,68 @@ fn write(directory: &Path, (length, keys, hosts): (u64, u32, u32), compressed: b
         }
         facts.agents.push(AgentFacts { agent, histories: vec![name], ..AgentFacts::default() });
     }
-    std::fs::write(directory.join(TRIAL_FILE), serde_json::to_vec(&facts)?)?;
-    Ok(std::fs::write(directory.join(AFTERMATH_FILE), serde_json::to_vec(&Aftermath::default())?)?)
+    Ok(std::fs::write(directory.join(TRIAL_FILE), serde_json::to_vec(&facts)?)?)
 }
 
-fn record(writer: &mut HistoryWriter, op: OpId, key: u32, number: u64) {
+/// The position of `op` among all operations.
+fn number(op: OpId) -> u64 {
+    op.sequence() * u64::from(WORKERS) + u64::from(op.worker())
+}
+
+fn key(op: OpId, keys: u32) -> u32 {
+    u32::try_from(number(op) / 4 * 7_919 % u64::from(keys)).unwrap_or(0)
+}
+
+/// The final state of the resource after `turns` operations of each worker, and its checks.
+fn resource(workload: &str, turns: u64, keys: u32) -> Result<(Aftermath, Vec<Check>)> {
+    if workload == "lock-only" {
+        return Ok(Default::default());
+    }
+    let mut logs = vec![Vec::new(); keys as usize];
+    let ops = (0..turns).flat_map(|turn| (0..WORKERS).map(move |worker| OpId::new(worker, turn)));
+    for op in ops.filter(|op| !number(*op).is_multiple_of(DENIED_EVERY)) {
+        logs[key(op, keys) as usize].push(op);
+    }
+    let logs = (0..keys).zip(&logs);
+    let mut aftermath = Aftermath::default();
+    let checks = match workload {
+        "seckill" => {
+            let rounds =
+                logs.flat_map(|(key, log)| log.chunks(STOCK as usize).map(move |it| pool(key, it)));
+            aftermath.pools = Some(rounds.collect());
+            vec![Check::Oversell, Check::LostUpdate]
+        }
+        "serial-number" => {
+            let series = logs.map(|(key, log)| {
+                let drawn: Vec<_> =
+                    (1..).zip(log).map(|(number, &op)| Numbered { number, op }).collect();
+                Series { name: format!("series {key}"), key, issued: drawn.clone(), drawn }
+            });
+            aftermath.serials = Some(series.collect());
+            vec![Check::SerialNumber]
+        }
+        other => return Err(format!("unknown workload {other}").into()),
+    };
+    Ok((aftermath, checks))
+}
+
+fn pool(key: u32, takings: &[OpId]) -> Pool {
+    let remaining = i64::from(STOCK) - i64::try_from(takings.len()).unwrap_or(0);
+    Pool {
+        name: format!("item {key}"),
+        key,
+        initial: STOCK.into(),
+        remaining,
+        exhausted: remaining == 0,
+        takings: takings.to_vec(),
+        acknowledged: Vec::new(),
+        orders: takings.iter().copied().map(number).collect(),
+        sold_out_after: None,
+    }
+}
+
+fn record(writer: &mut HistoryWriter, op: OpId, key: u32, logged: bool) {
+    let number = number(op);
     let at = BEGIN + number * STEP;
     let (called, released) = (at - 3 * STEP, at + STEP / 2);
     let mut push = |at, kind, outcome, (arg, seq)| {
@@ -127,6 +197,9 @@ fn record(writer: &mut HistoryWriter, op: OpId, key: u32, number: u64) {
     }
     push(at, EventKind::AcquireReturn, ok, (at - STEP / 4, at + 10_000_000_000));
     push(at, EventKind::Token, ok, (number, 0));
+    if logged {
+        push(at + STEP / 4, EventKind::Write, ok, (0, number));
+    }
     push(released, EventKind::ReleaseCall, ok, (0, 0));
     push(released + STEP / 8, EventKind::ReleaseReturn, ok, (Released::Removed as u64, 0));
     push(released + STEP / 8, EventKind::Finish, ok, (Outcome::Granted as u64, 0));

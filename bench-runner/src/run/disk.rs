@@ -83,9 +83,10 @@ pub(crate) async fn compress(folder: &Path, facts: &TrialFacts) {
     }
 }
 
-/// The disk space that the largest trial needs until its histories are compressed.
+/// The disk space that the largest trial needs until its histories are compressed. They are seven
+/// times as large until then, and the scratch files of the check take up to four more.
 fn uncompressed_peak(plan: &Plan) -> u64 {
-    plan.cells.iter().map(|cell| cell.history_bytes).max().unwrap_or_default().saturating_mul(7)
+    plan.cells.iter().map(|cell| cell.history_bytes).max().unwrap_or_default().saturating_mul(7 + 4)
 }
 
 /// Notes on the disk usage that the estimate of `plan` does not include.

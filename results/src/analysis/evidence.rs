@@ -1,11 +1,13 @@
 //! Helpers for the checkers of the protected resource's data: evidence for a violation, and
 //! detection of lost acknowledged writes.
 
-use std::collections::HashSet;
-
 use crate::analysis::checker::History;
+use crate::analysis::op_set::OpSet;
 use crate::analysis::tally::{Named, Tally, ended, granted};
 use crate::history::event::{Event, OpId};
+use crate::history::hold::Hold;
+use crate::paging::array::Paged;
+use crate::paging::index::Index;
 use crate::text::message::text;
 
 /// The maximum number of operations shown as evidence for one violation.
@@ -18,17 +20,19 @@ pub(crate) fn of(history: &History, ops: &[OpId]) -> Vec<Event> {
     holds.take(SHOWN).flat_map(|hold| [granted(hold), ended(hold)]).collect()
 }
 
+/// The holds that wrote to the resource and are `included`, in the order of their writes.
+pub(crate) fn writers(history: &History, included: impl Fn(OpId) -> bool) -> Paged<&Hold> {
+    let holds = history.holds();
+    let wrote = |hold: &Hold| (hold.wrote != 0 && included(hold.op)).then_some(hold.wrote.into());
+    Index::of(holds, wrote).positions().map(|at| &holds[at]).collect()
+}
+
 /// Counts a violation for each acknowledged write under `key` whose operation is not in `logged`,
 /// the operations that the resource's own log contains.
-pub(crate) fn count_lost_writes(
-    history: &History,
-    key: u32,
-    logged: &HashSet<OpId>,
-    tally: &mut Tally,
-) {
+pub(crate) fn count_lost_writes(history: &History, key: u32, logged: &OpSet, tally: &mut Tally) {
     let confirmed = history.holds_of(key).iter().filter(|hold| hold.wrote != 0);
-    let missing: Vec<OpId> =
-        confirmed.map(|hold| hold.op).filter(|op| !logged.contains(op)).collect();
+    let missing: Paged<OpId> =
+        confirmed.map(|hold| hold.op).filter(|op| !logged.contains(*op)).collect();
     let Some(first) = missing.first() else { return };
     // These writes are not in the log, so they have not been counted as opportunities yet.
     tally.add_opportunities(missing.len() as u64);

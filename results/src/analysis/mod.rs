@@ -11,6 +11,7 @@ pub mod encounters;
 pub(crate) mod evidence;
 pub(crate) mod lockouts;
 pub(crate) mod obstruction;
+pub(crate) mod op_set;
 pub(crate) mod open_operation;
 pub(crate) mod overlaps;
 pub(crate) mod partition;

@@ -1,6 +1,6 @@
 //! Checks a trial from its saved files, and saves and loads the result.
 
-use std::io;
+use std::io::{self, BufReader, BufWriter, Write as _};
 use std::path::{Path, PathBuf};
 
 use serde::de::DeserializeOwned;
@@ -52,8 +52,7 @@ pub const RESULT_FILE: &str = "result.json";
 /// The histograms of a trial.
 pub const LATENCY_FILE: &str = "latency.hlog";
 
-/// The largest JSON file of a trial that is read, in bytes. Large enough for the records of
-/// millions of orders.
+/// The largest JSON file of a trial that is read, in bytes, except for [`AFTERMATH_FILE`].
 const SIZE_MAX: u64 = 1 << 30;
 /// Version of `trial.json` that this build reads.
 const TRIAL_FORMAT: u32 = 1;
@@ -136,7 +135,7 @@ pub fn check_trial(directory: &Path) -> Result<CheckedTrial, CheckError> {
 
 fn check(directory: &Path) -> Result<CheckedTrial, CheckError> {
     let facts = read_facts(directory)?;
-    let aftermath: Aftermath = read(directory.join(AFTERMATH_FILE))?;
+    let aftermath = read_aftermath(directory)?;
     let mut figures = MetricsCollector::new(&facts)?;
     let (mut contradictions, mut contenders) = (0, 0);
     let neighbour: Option<NeighbourFacts> = read_optional(directory.join(NEIGHBOUR_FILE))?;
@@ -234,6 +233,25 @@ fn read_facts(directory: &Path) -> Result<TrialFacts, CheckError> {
         return Err(CheckError::Format { path, found: facts.format, expected: TRIAL_FORMAT });
     }
     Ok(facts)
+}
+
+/// The logs of the resource grow with the trial, and their text is several times their size.
+fn read_aftermath(directory: &Path) -> Result<Aftermath, CheckError> {
+    let path = directory.join(AFTERMATH_FILE);
+    let file = regular_file::open(&path).map_err(|source| unreadable(path.clone(), source))?;
+    serde_json::from_reader(BufReader::new(file))
+        .map_err(|source| CheckError::Malformed { path, source })
+}
+
+/// Writes [`AFTERMATH_FILE`] to `directory`, atomically.
+pub fn save_aftermath(directory: &Path, aftermath: &Aftermath) -> Result<(), CheckError> {
+    let path = directory.join(AFTERMATH_FILE);
+    let written = atomic_file::write_with(&path, |file| {
+        let mut file = BufWriter::new(file);
+        serde_json::to_writer(&mut file, aftermath)?;
+        file.flush().map(|()| true)
+    });
+    written.map_err(|source| unreadable(path, source))
 }
 
 /// Calls `measure` on `history` without the unsuccessful acquires of contenders. These are extra

@@ -1,8 +1,6 @@
 //! Violation A8 (see `docs/correctness.md`) for accounts: a balance was overwritten, or a transfer
 //! was only half applied.
 
-use std::collections::HashSet;
-
 use crate::analysis::checker::{Checker, History};
 use crate::analysis::evidence;
 use crate::analysis::tally::{Named, Tally};
@@ -31,12 +29,12 @@ impl Checker for Balance {
             return tally.undecided(history, &text!("unknown-resources-unreadable"));
         };
         let review = Review::of(accounts, history);
-        for overwritten in &review.overwritten {
+        for overwritten in &*review.overwritten {
             let ops = [overwritten.before, overwritten.after].into_iter().flatten();
             let ops: Vec<OpId> = ops.map(|step| step.op).collect();
             tally.violation(1, || (describe(accounts, overwritten), evidence::of(history, &ops)));
         }
-        for half in &review.halves {
+        for half in &*review.halves {
             tally.violation(1, || {
                 let what = text!("transfer-half-applied", what = Named(*half));
                 (what, evidence::of(history, &[*half]))
@@ -44,7 +42,7 @@ impl Checker for Balance {
         }
         for account in accounts {
             tally.add_opportunities(account.moves.len() as u64);
-            let logged: HashSet<OpId> = account.moves.iter().map(|step| step.op).collect();
+            let logged = account.moves.iter().map(|step| step.op).collect();
             evidence::count_lost_writes(history, account.key, &logged, &mut tally);
         }
         tally.conclude(history, &text!("unknown-no-transfer"))

@@ -1,18 +1,18 @@
 //! Violation A8 (see `docs/correctness.md`): an acknowledged stock decrement was lost.
 
-use std::collections::{BTreeMap, HashSet};
+use std::collections::BTreeMap;
 
 use crate::analysis::checker::{Checker, History};
-use crate::analysis::tally::{Named, Tally, ended, granted};
+use crate::analysis::evidence;
+use crate::analysis::op_set::OpSet;
+use crate::analysis::tally::{Named, Tally};
 use crate::history::books::Pool;
-use crate::history::event::{Event, OpId};
+use crate::history::event::OpId;
 use crate::history::hold::Hold;
 use crate::history::verdict::{Finding, ViolationKind};
+use crate::paging::array::Paged;
 use crate::text::message::text;
 use crate::workload::late_write;
-
-/// The maximum number of operations shown as evidence.
-const SHOWN: usize = 2;
 
 /// Checks the stock of each key in two ways, and reports the larger count: the difference between
 /// the counter and the logged decrements, and the acknowledged decrements that are missing from the
@@ -45,13 +45,12 @@ impl Checker for LostUpdate {
 
 /// Checks the stock pools of one key. A pool is the stock of one round of the sale.
 fn check_pools(history: &History, pools: &[&Pool], tally: &mut Tally) {
-    let mut taken: HashSet<OpId> = HashSet::new();
     let mut miscounted = 0;
     let mut messages = Vec::new();
     for pool in pools {
-        let distinct: HashSet<OpId> = pool.takings.iter().copied().collect();
+        let distinct = pool.takings.iter().copied().collect::<OpSet>().len();
         let counted = pool.initial.saturating_sub(pool.remaining);
-        let difference = counted.abs_diff(i64::try_from(distinct.len()).unwrap_or(i64::MAX));
+        let difference = counted.abs_diff(i64::try_from(distinct).unwrap_or(i64::MAX));
         let difference = match difference {
             0 => 0,
             difference => difference.saturating_sub(late_write::max_lost_decrements(history, pool)),
@@ -62,15 +61,15 @@ fn check_pools(history: &History, pools: &[&Pool], tally: &mut Tally) {
                 what_name = pool.name,
                 count_initial = pool.initial,
                 count_remaining = pool.remaining,
-                count = distinct.len()
+                count = distinct
             ));
         }
         miscounted += difference;
-        tally.add_opportunities(distinct.len() as u64);
-        taken.extend(distinct);
+        tally.add_opportunities(distinct);
     }
+    let taken: OpSet = pools.iter().flat_map(|pool| &pool.takings).copied().collect();
     let acknowledged = pools.iter().flat_map(|pool| &pool.acknowledged);
-    let missing: Vec<OpId> = acknowledged.filter(|op| !taken.contains(op)).copied().collect();
+    let missing: Paged<OpId> = acknowledged.copied().filter(|op| !taken.contains(*op)).collect();
     if let Some(first) = missing.first() {
         messages.push(text!("decrements-missing", count = missing.len(), what = Named(*first)));
     }
@@ -78,29 +77,24 @@ fn check_pools(history: &History, pools: &[&Pool], tally: &mut Tally) {
     tally.add_opportunities(missing.len() as u64);
     let count = miscounted.max(missing.len() as u64);
     if count > 0 {
-        let involved =
-            || if missing.is_empty() { collision(history, pools) } else { missing.clone() };
-        tally.violation(count, || (messages.join("; "), evidence(history, &involved())));
+        tally.violation(count, || {
+            let shown = if missing.is_empty() {
+                evidence::of(history, &collision(history, pools[0].key, &taken))
+            } else {
+                evidence::of(history, &missing)
+            };
+            (messages.join("; "), shown)
+        });
     }
 }
 
 /// Finds two decrements of which one was written between the read and the write of the other. Empty
 /// if there are none.
-fn collision(history: &History, pools: &[&Pool]) -> Vec<OpId> {
-    if let Some(pair) = history.encounters.same_stock(pools[0].key) {
+fn collision(history: &History, key: u32, taken: &OpSet) -> Vec<OpId> {
+    if let Some(pair) = history.encounters.same_stock(key) {
         return pair.to_vec();
     }
-    let takings: HashSet<OpId> = pools.iter().flat_map(|pool| &pool.takings).copied().collect();
-    let written =
-        history.holds().iter().filter(|hold| hold.wrote != 0 && takings.contains(&hold.op));
-    let mut written: Vec<&Hold> = written.collect();
-    written.sort_unstable_by_key(|hold| hold.wrote);
+    let written = evidence::writers(history, |op| taken.contains(op));
     let collide = |pair: &&[&Hold]| pair[1].entered < pair[0].wrote && pair[0].op != pair[1].op;
     written.windows(2).find(collide).map_or_else(Vec::new, |pair| vec![pair[0].op, pair[1].op])
-}
-
-fn evidence(history: &History, missing: &[OpId]) -> Vec<Event> {
-    let missing = &missing[..missing.len().min(SHOWN)];
-    let holds = history.holds().iter().filter(|hold| missing.contains(&hold.op));
-    holds.take(SHOWN).flat_map(|hold| [granted(hold), ended(hold)]).collect()
 }

@@ -1,12 +1,12 @@
 //! Violation A10 (see `docs/correctness.md`): a rate limiter admitted more requests than its rule
 //! allows.
 
-use std::collections::HashMap;
-
 use crate::analysis::checker::{Checker, History};
+use crate::analysis::evidence;
+use crate::analysis::op_set::OpSet;
 use crate::analysis::tally::{Millis, Named, Tally, ended, granted};
 use crate::history::books::{Admissions, Admitted};
-use crate::history::event::{Event, OpId};
+use crate::history::event::Event;
 use crate::history::hold::Hold;
 use crate::history::verdict::{Finding, Proof, ViolationKind};
 use crate::text::message::text;
@@ -55,21 +55,28 @@ impl Checker for OverAdmission {
 fn check_counter(history: &History, set: &Admissions, tally: &mut Tally) {
     // Ignore the admissions of clients that died, were cancelled or got no reply. Their writes may
     // have arrived only after other clients had made their decisions.
-    let mut certain = set.clone();
-    certain.admitted.retain(|one| !history.interrupted(one.op));
-    replay(&certain, |decision, left| {
+    let certain = || set.admitted.iter().filter(|one| !history.interrupted(one.op));
+    replay(set, certain(), |decision, left| {
         tally.add_opportunities(u64::from(left <= 1));
         if let Decision::Admitted(one) = decision
             && left < 1
         {
-            tally.violation(1, || describe(history, &certain, one));
+            tally.violation(1, || {
+                let before = certain().filter(|it| it.op != one.op && it.stamp_us <= one.stamp_us);
+                describe(history, set, one, &before.map(|it| it.op).collect())
+            });
         }
     });
 }
 
 /// Describes an excess admission. That operation may have behaved correctly, so the message also
-/// names the one whose write hid an earlier admission.
-fn describe(history: &History, set: &Admissions, one: &Admitted) -> (String, Vec<Event>) {
+/// names the one whose write hid an earlier admission: one of those `before` it.
+fn describe(
+    history: &History,
+    set: &Admissions,
+    one: &Admitted,
+    before: &OpSet,
+) -> (String, Vec<Event>) {
     let mut what = text!(
         "admitted-over-limit",
         what_name = set.name,
@@ -81,29 +88,18 @@ fn describe(history: &History, set: &Admissions, one: &Admitted) -> (String, Vec
         return (what, Vec::new());
     };
     let mut evidence = vec![granted(hold), ended(hold)];
-    if let Some((culprit, why)) = culprit(history, set, (one, hold)) {
+    if let Some((culprit, why)) = culprit(history, hold, before) {
         what = format!("{what}; {why}");
         evidence.extend([granted(culprit), ended(culprit)]);
     }
     (what, evidence)
 }
 
-/// Finds the operation that made the resource show spare capacity to `one`, and says how. It was
-/// admitted earlier, and either wrote only after `one` had read, or overwrote other clients'
+/// Finds the operation that made the resource show spare capacity to `hold`, and says how. It was
+/// admitted earlier, and either wrote only after `hold` had read, or overwrote other clients'
 /// updates.
-fn culprit<'a>(
-    history: &'a History,
-    set: &Admissions,
-    (one, hold): (&Admitted, &Hold),
-) -> Option<(&'a Hold, String)> {
-    let stamps: HashMap<OpId, u64> = set.admitted.iter().map(|it| (it.op, it.stamp_us)).collect();
-    let before = |other: &&Hold| {
-        other.wrote != 0
-            && other.op != one.op
-            && stamps.get(&other.op).is_some_and(|stamp| *stamp <= one.stamp_us)
-    };
-    let mut written: Vec<&Hold> = history.holds().iter().filter(before).collect();
-    written.sort_unstable_by_key(|other| other.wrote);
+fn culprit<'a>(history: &'a History, hold: &Hold, before: &OpSet) -> Option<(&'a Hold, String)> {
+    let written = evidence::writers(history, |op| before.contains(op));
     if let Some(late) = written.last().filter(|last| last.wrote > hold.entered) {
         return Some((late, text!("admitted-wrote-late", what = Named(late.op))));
     }

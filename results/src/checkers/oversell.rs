@@ -1,11 +1,8 @@
 //! Violation A7 (see `docs/correctness.md`): more units were sold than were in stock.
 
-use std::collections::HashSet;
-
 use crate::analysis::checker::{Checker, History};
+use crate::analysis::op_set::OpSet;
 use crate::analysis::tally::{Tally, ended, granted};
-use crate::history::books::Pool;
-use crate::history::event::OpId;
 use crate::history::verdict::{Finding, ViolationKind};
 use crate::text::message::text;
 use crate::workload::late_write;
@@ -32,37 +29,32 @@ impl Checker for Oversell {
             return tally.undecided(history, &text!("unknown-resource-unreadable"));
         };
         for pool in pools {
-            let takings = distinct(pool);
-            let initial = usize::try_from(pool.initial).unwrap_or(0);
-            if pool.exhausted || takings.len() >= initial {
-                tally.add_opportunities(takings.len() as u64);
+            let initial = u64::try_from(pool.initial).unwrap_or(0);
+            let (mut seen, mut sold, mut excess) = (OpSet::default(), 0, OpSet::default());
+            for &op in pool.takings.iter().filter(|op| seen.insert(**op)) {
+                sold += 1;
+                if sold > initial {
+                    excess.insert(op);
+                }
             }
-            let Some(excess) = takings.get(initial..).filter(|excess| !excess.is_empty()) else {
+            if pool.exhausted || sold >= initial {
+                tally.add_opportunities(sold);
+            }
+            if sold <= initial {
                 continue;
-            };
-            let count = (excess.len() as u64)
-                .saturating_sub(late_write::max_lost_decrements(history, pool));
+            }
+            let count = excess.len().saturating_sub(late_write::max_lost_decrements(history, pool));
             if count == 0 {
                 continue;
             }
             tally.violation(count, || {
-                let what = text!(
-                    "oversold",
-                    what_name = pool.name,
-                    count = takings.len(),
-                    count_stock = initial
-                );
-                let late = history.holds().iter().filter(|hold| excess.contains(&hold.op));
+                let what =
+                    text!("oversold", what_name = pool.name, count = sold, count_stock = initial);
+                let late = history.holds().iter().filter(|hold| excess.contains(hold.op));
                 let evidence = late.take(SHOWN).flat_map(|hold| [granted(hold), ended(hold)]);
                 (what, evidence.collect())
             });
         }
         tally.conclude_if_tried(history, &text!("unknown-not-sold-out"))
     }
-}
-
-/// The operations that decremented `pool`, without duplicates, in order of first appearance.
-fn distinct(pool: &Pool) -> Vec<OpId> {
-    let mut seen = HashSet::with_capacity(pool.takings.len());
-    pool.takings.iter().copied().filter(|op| seen.insert(*op)).collect()
 }

@@ -1,8 +1,6 @@
 //! Violation A8 (see `docs/correctness.md`) for documents: a write based on a stale revision
 //! overwrote a newer one.
 
-use std::collections::HashSet;
-
 use crate::analysis::checker::{Checker, History};
 use crate::analysis::evidence;
 use crate::analysis::tally::{Named, Tally};
@@ -30,14 +28,14 @@ impl Checker for Revisions {
         };
         for document in documents {
             tally.add_opportunities(document.revisions.len() as u64);
-            for lost in lost_revisions(document, history) {
+            for lost in &*lost_revisions(document, history) {
                 tally.violation(1, || {
                     let ops = lost.before.map(|before| before.op).into_iter();
                     let ops: Vec<OpId> = ops.chain([lost.revision.op]).collect();
-                    (describe(document, &lost), evidence::of(history, &ops))
+                    (describe(document, lost), evidence::of(history, &ops))
                 });
             }
-            let logged: HashSet<OpId> = document.revisions.iter().map(|one| one.op).collect();
+            let logged = document.revisions.iter().map(|one| one.op).collect();
             evidence::count_lost_writes(history, document.key, &logged, &mut tally);
         }
         tally.conclude(history, &text!("unknown-no-write"))

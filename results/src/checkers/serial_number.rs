@@ -1,8 +1,6 @@
 //! Violation A8 (see `docs/correctness.md`) for serial numbers: a lost increment caused a number to
 //! be duplicated, reordered or skipped.
 
-use std::collections::HashSet;
-
 use crate::analysis::checker::{Checker, History};
 use crate::analysis::evidence;
 use crate::analysis::tally::{Named, Tally};
@@ -69,7 +67,7 @@ fn check_series(history: &History, series: &Series, tally: &mut Tally) {
             (what, evidence::of(history, &[first.op]))
         });
     }
-    let logged: HashSet<OpId> = series.drawn.iter().map(|drawn| drawn.op).collect();
+    let logged = series.drawn.iter().map(|drawn| drawn.op).collect();
     evidence::count_lost_writes(history, series.key, &logged, tally);
 }
 

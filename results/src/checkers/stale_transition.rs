@@ -1,8 +1,6 @@
 //! Violation A8 (see `docs/correctness.md`) for state machines: a transition from a stale state
 //! overwrote another.
 
-use std::collections::HashSet;
-
 use crate::analysis::checker::{Checker, History};
 use crate::analysis::evidence;
 use crate::analysis::tally::{Named, Tally};
@@ -31,14 +29,14 @@ impl Checker for StaleTransition {
         };
         for file in files {
             tally.add_opportunities(file.transitions.len() as u64);
-            for stale in &Review::of(file, history).stale {
+            for stale in &*Review::of(file, history).stale {
                 tally.violation(1, || {
                     let ops = stale.before.map(|before| before.op).into_iter();
                     let ops: Vec<OpId> = ops.chain([stale.step.op]).collect();
                     (describe(file, stale), evidence::of(history, &ops))
                 });
             }
-            let logged: HashSet<OpId> = file.transitions.iter().map(|step| step.op).collect();
+            let logged = file.transitions.iter().map(|step| step.op).collect();
             evidence::count_lost_writes(history, file.key, &logged, &mut tally);
         }
         tally.conclude(history, &text!("unknown-no-transition"))

@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use crate::analysis::checker::History;
 use crate::analysis::window::Window;
 use crate::history::event::{Nanos, OpId, flags};
-use crate::history::hold::Hold;
+use crate::paging::array::Paged;
 use crate::stats::median::median;
 
 /// The deadlocks that began in the window of one trial.
@@ -39,9 +39,23 @@ enum End {
     Failed,
 }
 
-/// An operation's wait for the key `awaited` during its `hold`.
-struct NestedWait<'a> {
-    hold: &'a Hold,
+/// An operation's wait for the key `awaited`.
+#[derive(Clone, Copy)]
+struct Attempt {
+    op: OpId,
+    awaited: u32,
+    from: Nanos,
+    to: Nanos,
+    end: End,
+    /// The end of the lease, if the wait ended in one.
+    valid_until: Nanos,
+}
+
+/// A wait during which the operation held the key `held`, whose lease ended at `valid_until`.
+#[derive(Clone, Copy)]
+struct NestedWait {
+    held: u32,
+    valid_until: Nanos,
     awaited: u32,
     from: Nanos,
     to: Nanos,
@@ -49,43 +63,43 @@ struct NestedWait<'a> {
 }
 
 /// The waits of operations that already held a lock, by their start.
-fn nested_waits(history: &History) -> Vec<NestedWait<'_>> {
-    let mut first: HashMap<OpId, &Hold> = HashMap::new();
-    for hold in history.holds() {
-        let known = first.entry(hold.op).or_insert(hold);
-        if hold.start < known.start {
-            *known = hold;
-        }
-    }
-    let granted =
-        history.holds().iter().map(|it| (it.op, it.key, it.wait_start(), it.start, End::Granted));
+fn nested_waits(history: &History) -> Paged<NestedWait> {
+    let granted = history.holds().iter().map(|it| {
+        let (from, to, valid_until) = (it.wait_start(), it.start, it.valid_until());
+        Attempt { op: it.op, awaited: it.key, from, to, end: End::Granted, valid_until }
+    });
     let others = history.waits().iter().map(|it| {
         let end = match it.flags {
             flags if flags & flags::ABORTED != 0 => End::Rejected,
             flags if it.perhaps || flags & flags::ACQUIRE_FAILED != 0 => End::Failed,
             _ => End::TimedOut,
         };
-        (it.op, it.key, it.from, it.to, end)
+        Attempt { op: it.op, awaited: it.key, from: it.from, to: it.to, end, valid_until: 0 }
     });
-    let nested = granted.chain(others).filter_map(|(op, awaited, from, to, end)| {
-        let hold = first.get(&op).filter(|it| it.key != awaited)?;
-        Some(NestedWait { hold, awaited, from, to, end })
-    });
-    let mut nested: Vec<_> = nested.collect();
-    nested.sort_unstable_by_key(|it| it.from);
-    nested
+    let attempts = granted.chain(others).collect::<Paged<_>>().sorted_by_key(|it| it.op);
+    let mut nested = Paged::default();
+    for of_op in attempts.chunk_by(|one, next| one.op == next.op) {
+        let granted = of_op.iter().filter(|it| it.end == End::Granted);
+        let Some(first) = granted.min_by_key(|it| it.to) else { continue };
+        let (held, valid_until) = (first.awaited, first.valid_until);
+        for &Attempt { awaited, from, to, end, .. } in of_op.iter().filter(|it| it.awaited != held)
+        {
+            nested.push(NestedWait { held, valid_until, awaited, from, to, end });
+        }
+    }
+    nested.sorted_by_key(|it| it.from)
 }
 
 /// The cycle that `wait` closes, if any. `by_held` has the latest wait of the holder of each key.
 fn cycle<'a>(
-    wait: &'a NestedWait<'a>,
-    by_held: &HashMap<u32, &'a NestedWait<'a>>,
-) -> Option<Vec<&'a NestedWait<'a>>> {
+    wait: &'a NestedWait,
+    by_held: &HashMap<u32, &'a NestedWait>,
+) -> Option<Vec<&'a NestedWait>> {
     let (mut members, mut key) = (vec![wait], wait.awaited);
-    while key != wait.hold.key {
+    while key != wait.held {
         let next = by_held.get(&key).filter(|it| it.to > wait.from)?;
         // Waiting behind an existing deadlock does not make a new one.
-        if members.iter().any(|it| it.hold.key == key) {
+        if members.iter().any(|it| it.held == key) {
             return None;
         }
         members.push(next);
@@ -99,13 +113,13 @@ impl Deadlocks {
         let waits = nested_waits(history);
         let (mut found, mut by_held) = (Self::default(), HashMap::new());
         let (mut lengths, mut covered, mut covered_until) = (Vec::new(), 0, 0);
-        for wait in &waits {
-            by_held.insert(wait.hold.key, wait);
+        for wait in &*waits {
+            by_held.insert(wait.held, wait);
             let Some(members) = cycle(wait, &by_held) else { continue };
             let until = members.iter().map(|it| it.to).min().unwrap_or(wait.to);
             let any = |end| members.iter().any(|it| it.end == end);
             let expired = members.iter().any(|it| it.end == End::Granted && it.to == until)
-                && members.iter().any(|it| it.hold.valid_until() <= until);
+                && members.iter().any(|it| it.valid_until <= until);
             let count = match () {
                 () if any(End::Rejected) => &mut found.detected,
                 () if expired => &mut found.expired,
@@ -130,6 +144,7 @@ impl Deadlocks {
 mod tests {
     use super::*;
     use crate::analysis::wait::Wait;
+    use crate::history::hold::Hold;
 
     const MS: Nanos = 1_000_000;
 

@@ -3,5 +3,6 @@
 
 pub(crate) mod array;
 pub(crate) mod cursor;
+pub(crate) mod index;
 pub(crate) mod parallel;
 pub(crate) mod scratch;

@@ -59,7 +59,7 @@ pub(crate) fn admission(history: &History) -> Option<Admission> {
 /// Counts the requests that were rejected while under the limit.
 fn wrongly_refused(set: &Admissions) -> u64 {
     let mut count = 0;
-    replay(set, |decision, left| {
+    replay(set, set.admitted.iter(), |decision, left| {
         count += u64::from(matches!(decision, Decision::Refused) && left >= 1);
     });
     count

@@ -4,6 +4,7 @@
 use std::collections::VecDeque;
 
 use crate::history::books::{Admissions, Admitted, Algorithm, Rule};
+use crate::paging::array::Paged;
 
 /// A decision of a limiter.
 #[derive(Debug, Clone, Copy)]
@@ -12,17 +13,18 @@ pub(crate) enum Decision<'a> {
     Refused,
 }
 
-/// Calls `each` for every decision of `set` in timestamp order, with the quota that remained just
-/// before it. A quota below 1 means that the limit was reached. On equal timestamps admissions come
-/// first, so that a tie never makes a rejection look wrong.
-pub(crate) fn replay(set: &Admissions, mut each: impl FnMut(Decision<'_>, i64)) {
-    let mut admitted: Vec<&Admitted> = set.admitted.iter().collect();
-    admitted.sort_by_key(|one| one.stamp_us);
-    let mut refused = set.refused.clone();
-    refused.sort_unstable();
-    let mut refused = refused.into_iter().peekable();
+/// Calls `each` for the `admitted` operations and the rejections of `set` in timestamp order, with
+/// the quota that remained just before each. A quota below 1 means that the limit was reached. On
+/// equal timestamps admissions come first, so that a tie never makes a rejection look wrong.
+pub(crate) fn replay<'a>(
+    set: &Admissions,
+    admitted: impl Iterator<Item = &'a Admitted>,
+    mut each: impl FnMut(Decision<'a>, i64),
+) {
+    let (admitted, refused) = by_time(admitted.collect(), &set.refused);
+    let mut refused = refused.iter().copied().peekable();
     let mut allowance = Allowance::new(set.rule);
-    for one in admitted {
+    for &one in &*admitted {
         while let Some(at) = refused.next_if(|at| *at < one.stamp_us) {
             each(Decision::Refused, allowance.left(at));
         }
@@ -32,6 +34,14 @@ pub(crate) fn replay(set: &Admissions, mut each: impl FnMut(Decision<'_>, i64)) 
     for at in refused {
         each(Decision::Refused, allowance.left(at));
     }
+}
+
+fn by_time<'a>(
+    admitted: Paged<&'a Admitted>,
+    refused: &[u64],
+) -> (Paged<&'a Admitted>, Paged<u64>) {
+    let refused: Paged<u64> = refused.iter().copied().collect();
+    (admitted.sorted_by_key(|one| one.stamp_us), refused.sorted_by_key(|at| *at))
 }
 
 /// The remaining quota under a rule. Must be queried in time order. Every admission uses quota,
@@ -105,7 +115,7 @@ mod tests {
             clock_set_back: false,
         };
         let mut left = Vec::new();
-        replay(&set, |_, before| left.push(before));
+        replay(&set, set.admitted.iter(), |_, before| left.push(before));
         left
     }
 

@@ -1,13 +1,12 @@
 //! Cache results, computed from the operations and the final state of the resource.
 
-use std::collections::HashSet;
-
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::analysis::checker::History;
+use crate::analysis::op_set::OpSet;
 use crate::analysis::window::Window;
-use crate::history::event::{Nanos, OpId, Outcome};
+use crate::history::event::{Nanos, Outcome};
 use crate::history::operation::Operation;
 use crate::paging::array::Paged;
 use crate::stats::percentiles::Percentiles;
@@ -72,8 +71,8 @@ pub(crate) fn cache(
 ) -> Option<(Cache, Paged<Nanos>)> {
     let entries = history.aftermath.cache.as_ref()?;
     let rebuilds = || entries.iter().flat_map(|entry| &entry.rebuilds);
-    let rebuilders: HashSet<OpId> = rebuilds().map(|rebuild| rebuild.op).collect();
-    let readers = history.holds().iter().filter(|hold| !rebuilders.contains(&hold.op));
+    let rebuilders: OpSet = rebuilds().map(|rebuild| rebuild.op).collect();
+    let readers = history.holds().iter().filter(|hold| !rebuilders.contains(hold.op));
     let waits: Paged<Nanos> = readers
         .filter(|hold| window.holds(hold.wait_start()))
         .map(|hold| hold.start - hold.wait_start())

@@ -2,12 +2,12 @@
 //! write can arrive arbitrarily late, when another client legitimately holds the lock, so the
 //! anomalies that it causes are not violations.
 
-use std::collections::HashMap;
-
 use crate::analysis::checker::History;
+use crate::analysis::op_set::OpSet;
 use crate::history::books::Pool;
 use crate::history::event::OpId;
-use crate::history::hold::Hold;
+use crate::paging::array::Paged;
+use crate::paging::index::Index;
 
 /// The values that the next client may legitimately read from a resource: the last write of an
 /// uninterrupted operation, and any later writes of interrupted ones.
@@ -41,11 +41,13 @@ pub(crate) fn max_lost_decrements(history: &History, pool: &Pool) -> u64 {
     if late().next().is_none() {
         return 0;
     }
-    let holds: HashMap<OpId, &Hold> = history.holds().iter().map(|hold| (hold.op, hold)).collect();
+    let taken: OpSet = pool.takings.iter().copied().collect();
+    let holds = Index::of(history.holds(), |hold| taken.contains(hold.op).then_some(hold.op.0));
+    let hold = |op: &OpId| holds.last(op.0).map(|at| &history.holds()[at]);
+    let wrote: Paged<_> = pool.takings.iter().map(|op| hold(op).map_or(0, |it| it.wrote)).collect();
     let undone = |(index, op): (usize, &OpId)| {
-        let read = holds.get(op).map_or(0, |hold| hold.entered);
-        let since = |other: &&OpId| holds.get(other).is_some_and(|hold| hold.wrote > read);
-        pool.takings[..index].iter().filter(since).count() as u64 + 1
+        let read = hold(op).map_or(0, |hold| hold.entered);
+        wrote[..index].iter().filter(|wrote| **wrote > read).count() as u64 + 1
     };
     late().map(undone).sum()
 }

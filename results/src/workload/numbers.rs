@@ -1,14 +1,15 @@
 //! Serial number results: duplicates, reordering and gaps, and which gaps are due to interrupted
 //! clients (those that died, were cancelled or got no reply).
 
-use std::collections::{BTreeMap, HashMap, HashSet};
-
+use roaring::RoaringTreemap;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::analysis::checker::History;
+use crate::analysis::op_set::OpSet;
 use crate::history::books::{Numbered, Series};
-use crate::history::event::OpId;
+use crate::paging::array::Paged;
+use crate::paging::index::Index;
 use crate::workload::late_write::ReadableValues;
 
 /// Serial number results of all series.
@@ -60,44 +61,45 @@ pub(crate) fn numbers(history: &History) -> Option<Numbers> {
 pub(crate) struct Review {
     /// Allocations that were based on a stale counter, and numbers used out of allocation order.
     /// Excludes interrupted operations.
-    pub(crate) out_of_order: Vec<Numbered>,
+    pub(crate) out_of_order: Paged<Numbered>,
     /// Numbers that an uninterrupted operation allocated but that were never used; one entry per
     /// number.
-    pub(crate) gaps: Vec<Numbered>,
+    pub(crate) gaps: Paged<Numbered>,
     /// Unused numbers that only interrupted operations allocated.
     pub(crate) torn: u64,
 }
 
 impl Review {
     pub(crate) fn of(series: &Series, history: &History) -> Self {
-        let used: HashSet<u64> = series.issued.iter().map(|used| used.number).collect();
-        let mut unused: BTreeMap<u64, Option<OpId>> = BTreeMap::new();
-        for drawn in series.drawn.iter().filter(|drawn| !used.contains(&drawn.number)) {
-            let offending = unused.entry(drawn.number).or_default();
-            *offending = offending.or((!history.interrupted(drawn.op)).then_some(drawn.op));
+        let used: RoaringTreemap = series.issued.iter().map(|used| used.number).collect();
+        let unused =
+            Index::of(&series.drawn, |it| (!used.contains(it.number)).then_some(it.number));
+        let (mut gaps, mut torn) = (Paged::default(), 0);
+        for allocations in unused.groups() {
+            match allocations.map(|at| series.drawn[at]).find(|it| !history.interrupted(it.op)) {
+                Some(offending) => gaps.push(offending),
+                None => torn += 1,
+            }
         }
-        let torn = unused.values().filter(|offending| offending.is_none()).count() as u64;
-        let gaps = unused.into_iter().filter_map(|(number, op)| Some(Numbered { number, op: op? }));
-        Self { out_of_order: out_of_order(series, history), gaps: gaps.collect(), torn }
+        Self { out_of_order: out_of_order(series, history), gaps, torn }
     }
 }
 
-fn out_of_order(series: &Series, history: &History) -> Vec<Numbered> {
+fn out_of_order(series: &Series, history: &History) -> Paged<Numbered> {
     let mut next = ReadableValues::new(1);
-    let mut indices: HashMap<OpId, usize> = HashMap::new();
-    let mut offending = Vec::new();
-    for (index, drawn) in series.drawn.iter().enumerate() {
-        indices.insert(drawn.op, index);
+    let mut offending = Paged::default();
+    for drawn in &series.drawn {
         let step = (drawn.number, drawn.number.saturating_add(1));
         if !next.record_write(step, history.interrupted(drawn.op)) {
             offending.push(*drawn);
         }
     }
-    let stale: HashSet<OpId> = offending.iter().map(|drawn| drawn.op).collect();
+    let stale: OpSet = offending.iter().map(|drawn| drawn.op).collect();
+    let indices = Index::of(&series.drawn, |drawn| Some(drawn.op.0));
     let mut latest = None;
     for used in series.issued.iter().filter(|used| !history.interrupted(used.op)) {
-        let index = indices.get(&used.op).copied();
-        if index < latest && !stale.contains(&used.op) {
+        let index = indices.last(used.op.0);
+        if index < latest && !stale.contains(used.op) {
             offending.push(*used);
         }
         latest = latest.max(index);

@@ -94,6 +94,7 @@ pub(crate) fn reading(history: &History, window: Window) -> Option<(Reading, Wai
 }
 
 /// A lost update: a revision based on a stale one, and the revision that it overwrote.
+#[derive(Clone, Copy)]
 pub(crate) struct LostRevision {
     /// The revision based on a stale read.
     pub(crate) revision: Revision,
@@ -104,9 +105,9 @@ pub(crate) struct LostRevision {
 
 /// The lost updates of `document`, excluding writes of clients that died, were cancelled or got no
 /// reply.
-pub(crate) fn lost_revisions(document: &Document, history: &History) -> Vec<LostRevision> {
+pub(crate) fn lost_revisions(document: &Document, history: &History) -> Paged<LostRevision> {
     let (mut current, mut before) = (ReadableValues::new(0), None);
-    let mut lost = Vec::new();
+    let mut lost = Paged::default();
     for revision in &document.revisions {
         let step = (revision.seen, revision.seen + 1);
         if !current.record_write(step, history.interrupted(revision.op)) {

@@ -1,10 +1,10 @@
 //! Sales results, derived from the state of a workload's resource.
 
-use std::collections::HashSet;
-
+use roaring::RoaringTreemap;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::analysis::op_set::OpSet;
 use crate::history::aftermath::Aftermath;
 use crate::history::books::Pool;
 use crate::history::event::{Outcome, flags};
@@ -75,10 +75,10 @@ pub(crate) fn sale(aftermath: &Aftermath) -> Option<Sale> {
     let pools = aftermath.pools.as_ref().filter(|pools| !pools.is_empty())?;
     let mut sale = Sale { rounds: pools.len() as u64, ..Sale::default() };
     for pool in pools {
-        let distinct = pool.takings.iter().collect::<HashSet<_>>().len() as u64;
+        let distinct = pool.takings.iter().copied().collect::<OpSet>().len();
         sale.sold += distinct;
-        let orders = pool.orders.iter().collect::<HashSet<_>>().len();
-        let repeated = pool.orders.len().saturating_sub(orders) as u64;
+        let orders = pool.orders.iter().collect::<RoaringTreemap>().len();
+        let repeated = pool.orders.len() as u64 - orders;
         sale.duplicates += (pool.takings.len() as u64 - distinct).max(repeated);
         if pool.exhausted {
             sale.undersold += u64::try_from(pool.initial).unwrap_or(0).saturating_sub(distinct);

@@ -2,14 +2,13 @@
 //!
 //! An operation is *interrupted* if its client died, was cancelled or got no reply.
 
-use std::collections::BTreeMap;
-
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::analysis::checker::History;
 use crate::history::books::{Account, Move};
 use crate::history::event::OpId;
+use crate::paging::array::Paged;
 use crate::workload::late_write::ReadableValues;
 
 /// Transfer results of all accounts.
@@ -52,18 +51,20 @@ pub(crate) fn transfers(history: &History) -> Option<Transfers> {
 }
 
 /// The analysis of all accounts.
+#[derive(Default)]
 pub(crate) struct Review {
     made: u64,
     /// Balances that do not follow from the previous one. Excludes writes of interrupted
     /// operations.
-    pub(crate) overwritten: Vec<Overwritten>,
+    pub(crate) overwritten: Paged<Overwritten>,
     /// Uninterrupted operations that applied only one side of their transfer.
-    pub(crate) halves: Vec<OpId>,
+    pub(crate) halves: Paged<OpId>,
     /// Half-applied transfers of interrupted operations.
     pub(crate) torn: u64,
 }
 
 /// A balance of one account that does not follow from the previous one.
+#[derive(Clone, Copy)]
 pub(crate) struct Overwritten {
     /// Index of the account.
     pub(crate) account: usize,
@@ -75,21 +76,23 @@ pub(crate) struct Overwritten {
 
 impl Review {
     pub(crate) fn of(accounts: &[Account], history: &History) -> Self {
-        let mut overwritten = Vec::new();
-        let mut sums: BTreeMap<OpId, i64> = BTreeMap::new();
+        let mut review = Self::default();
         for (index, account) in accounts.iter().enumerate() {
             chain(account, history, |before, after| {
-                overwritten.push(Overwritten { account: index, before, after });
+                review.overwritten.push(Overwritten { account: index, before, after });
             });
-            for step in &account.moves {
-                let sum = sums.entry(step.op).or_default();
-                *sum = sum.saturating_add(step.left.saturating_sub(step.seen));
+        }
+        let moves = accounts.iter().flat_map(|account| &account.moves);
+        let amounts: Paged<_> = moves.map(|it| (it.op, it.left.saturating_sub(it.seen))).collect();
+        for sides in amounts.sorted_by_key(|it| it.0).chunk_by(|one, next| one.0 == next.0) {
+            review.made += 1;
+            match (sides[0].0, sides.iter().map(|it| it.1).fold(0, i64::saturating_add)) {
+                (_, 0) => {}
+                (op, _) if history.interrupted(op) => review.torn += 1,
+                (op, _) => review.halves.push(op),
             }
         }
-        let halves = sums.iter().filter(|(_, sum)| **sum != 0).map(|(op, _)| *op);
-        let (torn, halves): (Vec<OpId>, Vec<OpId>) =
-            halves.partition(|op| history.interrupted(*op));
-        Self { made: sums.len() as u64, overwritten, halves, torn: torn.len() as u64 }
+        review
     }
 }
 

@@ -1,12 +1,12 @@
 //! Order state results: transitions made from a stale state.
 
-use std::collections::HashMap;
-
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::analysis::checker::History;
 use crate::history::books::{OrderFile, Transition};
+use crate::paging::array::Paged;
+use crate::paging::index::Index;
 use crate::workload::late_write::ReadableValues;
 
 /// State transition results of all orders.
@@ -47,10 +47,11 @@ pub(crate) struct Review {
     orders: u64,
     /// Transitions from a stale state. Excludes those of clients that died, were cancelled or got
     /// no reply.
-    pub(crate) stale: Vec<Stale>,
+    pub(crate) stale: Paged<Stale>,
 }
 
 /// A transition from a state that was not current.
+#[derive(Clone, Copy)]
 pub(crate) struct Stale {
     pub(crate) step: Transition,
     /// The order's previous transition; `None` if there was none.
@@ -59,16 +60,19 @@ pub(crate) struct Stale {
 
 impl Review {
     pub(crate) fn of(file: &OrderFile, history: &History) -> Self {
-        let mut orders: HashMap<u64, (ReadableValues<u64>, Option<Transition>)> = HashMap::new();
-        let mut stale = Vec::new();
-        for step in &file.transitions {
-            let (current, last) =
-                orders.entry(step.order).or_insert_with(|| (ReadableValues::new(0), None));
-            let before = last.replace(*step);
-            if !current.record_write((step.from, step.to), history.interrupted(step.op)) {
-                stale.push(Stale { step: *step, before });
+        let steps = &file.transitions;
+        let (mut orders, mut stale) = (0, Paged::default());
+        for of_order in Index::of(steps, |step| Some(step.order)).groups() {
+            orders += 1;
+            let (mut current, mut last) = (ReadableValues::new(0), None);
+            for (at, step) in of_order.map(|at| (at, steps[at])) {
+                let before = last.replace(step);
+                if !current.record_write((step.from, step.to), history.interrupted(step.op)) {
+                    stale.push((at, Stale { step, before }));
+                }
             }
         }
-        Self { orders: orders.len() as u64, stale }
+        let logged = Index::of(&stale, |(at, _)| Some(*at as u64));
+        Self { orders, stale: logged.positions().map(|at| stale[at].1).collect() }
     }
 }

@@ -4,7 +4,8 @@ mod fresh_client;
 
 use std::time::Duration;
 
-use results::check::checked_trial::AFTERMATH_FILE;
+use anyhow::Context as _;
+use results::check::checked_trial::save_aftermath;
 use results::check::fresh_client::FRESH_CLIENT_FILE;
 use results::history::aftermath::Aftermath;
 
@@ -53,7 +54,7 @@ pub(super) async fn save(
         }
         aftermath = read(context, job, names, keys).await;
     }
-    write_json(&names.folder.join(AFTERMATH_FILE), &aftermath)
+    save_aftermath(&names.folder, &aftermath).context("could not save the final state")
 }
 
 async fn read(

@@ -1,0 +1,49 @@
+//! Finds the items of a large array by a number.
+
+use crate::paging::array::Paged;
+
+/// Pairs of a number and a position in some array. Use it instead of a map with an entry per
+/// operation.
+pub(crate) struct Index(Paged<(u64, usize)>);
+
+impl Index {
+    /// Indexes the `items` that have a `number`.
+    pub(crate) fn of<T>(items: &[T], number: impl Fn(&T) -> Option<u64>) -> Self {
+        let pairs = items.iter().enumerate().filter_map(|(at, item)| Some((number(item)?, at)));
+        Self::sorted(pairs.collect())
+    }
+
+    fn sorted(pairs: Paged<(u64, usize)>) -> Self {
+        Self(pairs.sorted_by_key(|pair| pair.0))
+    }
+
+    /// The position of the last item with `number`.
+    pub(crate) fn last(&self, number: u64) -> Option<usize> {
+        let up_to = &self.0[..self.0.partition_point(|pair| pair.0 <= number)];
+        up_to.last().filter(|pair| pair.0 == number).map(|pair| pair.1)
+    }
+
+    /// All positions, by number and then by position.
+    pub(crate) fn positions(&self) -> impl DoubleEndedIterator<Item = usize> + Clone {
+        self.0.iter().map(|pair| pair.1)
+    }
+
+    /// The positions of each number.
+    pub(crate) fn groups(&self) -> impl Iterator<Item = impl Iterator<Item = usize>> {
+        self.0.chunk_by(|one, next| one.0 == next.0).map(|group| group.iter().map(|pair| pair.1))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Index;
+
+    #[test]
+    fn equal_numbers_keep_their_order() {
+        let index = Index::of(&[7, 3, 0, 7, 5], |it| Some(*it).filter(|it| *it != 0));
+        let found = [0, 3, 4, 7, 8].map(|number| index.last(number));
+        assert_eq!(found, [None, Some(1), None, Some(3), None]);
+        let groups: Vec<Vec<usize>> = index.groups().map(Iterator::collect).collect();
+        assert_eq!(groups, [vec![1], vec![4], vec![0, 3]]);
+    }
+}
