@@ -66,8 +66,9 @@ impl Ruler {
 
     /// Formats a time relative to the origin: `+12.345 ms`.
     pub fn instant(&self, at: Nanos) -> String {
-        let sign = if at < self.zero { '−' } else { '+' };
-        format!("{sign}{}", self.length(at.abs_diff(self.zero)))
+        let length = self.length(at.abs_diff(self.zero));
+        let sign = if at < self.zero && length != self.length(0) { '−' } else { '+' };
+        format!("{sign}{length}")
     }
 
     /// Formats a duration: `12.345 ms`.
@@ -115,6 +116,7 @@ mod tests {
         let ruler = Ruler::new(5_000_000, 30_000_000);
         assert_eq!(ruler.instant(17_345_600), "+12.346 ms");
         assert_eq!(ruler.instant(4_500_000), "−0.500 ms");
+        assert_eq!(ruler.instant(4_999_900), "+0.000 ms");
     }
 
     #[test]

@@ -10,7 +10,7 @@ pub(crate) const fn title(lang: Lang) -> &'static str {
 pub(crate) const fn legend(lang: Lang) -> &'static str {
     lang.pick(
 "Double grant: the service granted the lock twice. Overrun: a holder ran past its lease or session, which only a guard such as fencing makes harmless. \"N of M\" counts injections, or contended acquisitions without a fault; in brackets is the 95% upper bound of the rate.",
-"重复授予：锁服务把同一把锁同时授予两方。 超期持锁：租约或会话过期后持锁者仍在工作， 只有 fencing 等防护能使其无害。 “N/M”按注入次数计，无故障时按有竞争的加锁次数计； 括号内为发生率的 95% 置信上限。")
+"重复授予：锁服务把同一把锁同时授予两方。超期持锁：租约或会话过期后持锁者仍在工作，只有 fencing 等防护能使其无害。“N/M”按注入次数计，无故障时按有竞争的加锁次数计；括号内为发生率的 95% 置信上限。")
 }
 
 /// Rows with their labels, under a heading.
