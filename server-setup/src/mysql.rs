@@ -11,14 +11,14 @@ const REMEDY: &str = "install it: `apt-get install mariadb-server` (Debian, Ubun
     mariadb-server` (Fedora), or put the `mysqld` of MySQL on PATH";
 
 /// The first arguments of every program: no option files of the system, and a private directory.
-const LAYOUT: [&str; 2] = ["--no-defaults", "--datadir=./data"];
+/// A starting server deletes all temporary tables in `tmpdir`, including those of other servers.
+const LAYOUT: [&str; 3] = ["--no-defaults", "--datadir=./data", "--tmpdir=."];
 
 /// Settings that confine the server to loopback and to its own directory.
-const PRIVATE: [&str; 6] = [
+const PRIVATE: [&str; 5] = [
     "--bind-address=127.0.0.1",
     "--socket=mysql.sock",
     "--pid-file=mysql.pid",
-    "--tmpdir=.",
     "--secure-file-priv=.",
     "--loose-mysqlx=OFF",
 ];

@@ -1,11 +1,14 @@
 //! MySQL as the server of a lock.
 
+use std::os::unix::fs::PermissionsExt;
+
 use nix::sys::signal::Signal;
+use tempfile::Builder;
 use test_servers::{MySqlServer, eventually};
 
 use super::{ON_MYSQL, assert_verdict, bench, run};
 use crate::support::faulted::{count, overlapped, proved};
-use crate::support::{alive, json, promised};
+use crate::support::{alive, json, lockbench, promised};
 
 #[test]
 fn managed_server_is_started_warmed_measured_and_stopped() {
@@ -85,6 +88,16 @@ fn clean_drops_the_tables_of_a_killed_run() {
     let cleaned = bench.command(&["clean", "runs/latest"]).ends();
     assert_eq!(cleaned.code, Some(0), "{cleaned:?}");
     assert_eq!(server.ask("SHOW TABLES"), ["precious"]);
+}
+
+#[test]
+fn a_managed_server_leaves_the_temporary_tables_of_others_alone() {
+    let shared = Builder::new().permissions(PermissionsExt::from_mode(0o777)).tempdir().unwrap();
+    let table = shared.path().join("#sql-other.MAI");
+    std::fs::write(&table, "").unwrap();
+    let bench = bench(&["strategies: [mysql-get-lock]"]);
+    let ended = bench.start(lockbench().env("TMPDIR", shared.path()), &[]).ends();
+    assert!(ended.code == Some(0) && table.exists(), "{ended:?}");
 }
 
 #[test]
