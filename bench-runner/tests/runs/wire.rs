@@ -52,7 +52,9 @@ fn trace_shows_the_foreign_del_and_the_run_has_no_password() {
 
 #[test]
 fn recording_of_a_clean_trial_goes_with_its_histories() {
-    let bench = Bench::new(&scenario(&["keep: violations", "lock: { lease: 20s }"]));
+    // Any finding keeps the histories, and an unfair lock may starve a worker.
+    let fair = "strategies: [redisson-fair-lock]";
+    let bench = Bench::new(&scenario(&[fair, "keep: violations", "lock: { lease: 20s }"]));
     let ended = bench.run(&["--trace-wire"]).ends();
     assert_eq!(bench.cells(1)[0]["options"]["trace-wire"], true, "{ended:?}");
     assert!(!files(&bench.latest()).iter().any(|it| it.ends_with("wire.jsonl")), "{ended:?}");
