@@ -12,7 +12,7 @@ use std::path::Path;
 use std::process::Command;
 use std::time::Instant;
 
-use results::check::checked_trial::{TRIAL_FILE, check_trial, save_aftermath};
+use results::check::checked_trial::{AFTERMATH_FILE, TRIAL_FILE, check_trial};
 use results::history::aftermath::Aftermath;
 use results::history::books::{Numbered, Pool, Series};
 use results::history::compress::compress;
@@ -99,7 +99,7 @@ fn write(
         ..TrialFacts::new("speed", "speed")
     };
     let (aftermath, checks) = resource(workload, length / u64::from(WORKERS), keys)?;
-    save_aftermath(directory, &aftermath)?;
+    aftermath.save(&directory.join(AFTERMATH_FILE))?;
     let logged = !checks.is_empty();
     facts.checks.extend(checks);
     facts.host.remote = (0..hosts).map(|number| host(number, hosts, end)).collect();

@@ -4,7 +4,7 @@
 use std::path::Path;
 
 use anyhow::Result;
-use results::check::checked_trial::{AFTERMATH_FILE, TRIAL_FILE};
+use results::check::checked_trial::TRIAL_FILE;
 use results::history::aftermath::Aftermath;
 use results::history::trial::{AgentFacts, TrialFacts};
 use results::text::message::text;
@@ -12,6 +12,7 @@ use results::text::message::text;
 use crate::agent::process::AgentEnd;
 use crate::agent::protocol::Assignment;
 use crate::store::run_directory::write_json;
+use crate::trial::aftermath;
 use crate::trial::monitor::Watched;
 
 /// The reason recorded if lockbench is killed or cannot continue during a trial.
@@ -24,7 +25,7 @@ pub fn foresee(folder: &Path, known: TrialFacts, assignments: &[Assignment]) -> 
     let agents = assignments.iter().map(placeholder_facts).collect();
     let facts = TrialFacts { agents, partial: Some(TRUNCATED.to_owned()), ..known };
     // A trial counts as saved once its facts exist, so they are written last.
-    write_json(&folder.join(AFTERMATH_FILE), &Aftermath::default())?;
+    aftermath::write(folder, &Aftermath::default())?;
     write_json(&folder.join(TRIAL_FILE), &facts)
 }
 

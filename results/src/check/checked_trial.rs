@@ -1,6 +1,6 @@
 //! Checks a trial from its saved files, and saves and loads the result.
 
-use std::io::{self, BufReader, BufWriter, Write as _};
+use std::io::{self, BufReader};
 use std::path::{Path, PathBuf};
 
 use serde::de::DeserializeOwned;
@@ -241,17 +241,6 @@ fn read_aftermath(directory: &Path) -> Result<Aftermath, CheckError> {
     let file = regular_file::open(&path).map_err(|source| unreadable(path.clone(), source))?;
     serde_json::from_reader(BufReader::new(file))
         .map_err(|source| CheckError::Malformed { path, source })
-}
-
-/// Writes [`AFTERMATH_FILE`] to `directory`, atomically.
-pub fn save_aftermath(directory: &Path, aftermath: &Aftermath) -> Result<(), CheckError> {
-    let path = directory.join(AFTERMATH_FILE);
-    let written = atomic_file::write_with(&path, |file| {
-        let mut file = BufWriter::new(file);
-        serde_json::to_writer(&mut file, aftermath)?;
-        file.flush().map(|()| true)
-    });
-    written.map_err(|source| unreadable(path, source))
 }
 
 /// Calls `measure` on `history` without the unsuccessful acquires of contenders. These are extra

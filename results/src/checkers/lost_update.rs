@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::analysis::checker::{Checker, History};
+use crate::analysis::checker::{Checker, EVIDENCE_LIMIT, History};
 use crate::analysis::evidence;
 use crate::analysis::op_set::OpSet;
 use crate::analysis::tally::{Named, Tally};
@@ -45,7 +45,7 @@ impl Checker for LostUpdate {
 
 /// Checks the stock pools of one key. A pool is the stock of one round of the sale.
 fn check_pools(history: &History, pools: &[&Pool], tally: &mut Tally) {
-    let mut miscounted = 0;
+    let (mut miscounted, mut unnamed) = (0, 0);
     let mut messages = Vec::new();
     for pool in pools {
         let distinct = pool.takings.iter().copied().collect::<OpSet>().len();
@@ -55,7 +55,9 @@ fn check_pools(history: &History, pools: &[&Pool], tally: &mut Tally) {
             0 => 0,
             difference => difference.saturating_sub(late_write::max_lost_decrements(history, pool)),
         };
-        if difference > 0 {
+        if difference > 0 && messages.len() == EVIDENCE_LIMIT {
+            unnamed += 1;
+        } else if difference > 0 {
             messages.push(text!(
                 "counter-miscounted",
                 what_name = pool.name,
@@ -66,6 +68,9 @@ fn check_pools(history: &History, pools: &[&Pool], tally: &mut Tally) {
         }
         miscounted += difference;
         tally.add_opportunities(distinct);
+    }
+    if let Some(last) = messages.last_mut().filter(|_| unnamed > 0) {
+        *last = text!("history-more-problems", what = last, count = unnamed);
     }
     let taken: OpSet = pools.iter().flat_map(|pool| &pool.takings).copied().collect();
     let acknowledged = pools.iter().flat_map(|pool| &pool.acknowledged);
@@ -97,4 +102,30 @@ fn collision(history: &History, key: u32, taken: &OpSet) -> Vec<OpId> {
     let written = evidence::writers(history, |op| taken.contains(op));
     let collide = |pair: &&[&Hold]| pair[1].entered < pair[0].wrote && pair[0].op != pair[1].op;
     written.windows(2).find(collide).map_or_else(Vec::new, |pair| vec![pair[0].op, pair[1].op])
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_first_rounds_of_a_long_sale_are_named() {
+        let pool = |round: u64| Pool {
+            name: format!("round {round}"),
+            key: 0,
+            initial: 5,
+            remaining: 5,
+            exhausted: false,
+            takings: vec![OpId(round)],
+            acknowledged: Vec::new(),
+            orders: Vec::new(),
+            sold_out_after: None,
+        };
+        let mut history = History::default();
+        history.aftermath.pools = Some((1..=1_000).map(pool).collect());
+        let finding = LostUpdate.check(&history);
+        let what = &finding.violations[0].what;
+        assert_eq!((finding.count, what.matches("round").count()), (1_000, EVIDENCE_LIMIT));
+        assert!(what.ends_with("(and 995 more)"), "{what}");
+    }
 }

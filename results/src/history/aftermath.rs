@@ -1,7 +1,11 @@
 //! The final state of a trial, read after all clients have stopped.
 
+use std::io::{self, BufWriter, Write as _};
+use std::path::Path;
+
 use serde::{Deserialize, Serialize};
 
+use crate::fs::atomic_file;
 use crate::history::books::{
     Account, Admissions, CacheEntry, Document, Job, OrderFile, PermitPool, Pool, Series,
 };
@@ -40,6 +44,17 @@ pub struct Aftermath {
     /// The permits of each key; `None` for a lock without permits.
     #[serde(default)]
     pub permits: Option<Vec<PermitPool>>,
+}
+
+impl Aftermath {
+    /// Writes it to `path` as JSON, atomically, without holding the text in memory.
+    pub fn save(&self, path: &Path) -> io::Result<()> {
+        atomic_file::write_with(path, |file| {
+            let mut file = BufWriter::new(file);
+            serde_json::to_writer(&mut file, self)?;
+            file.flush().map(|()| true)
+        })
+    }
 }
 
 /// An object that a lock left behind on its server.

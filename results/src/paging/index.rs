@@ -10,11 +10,7 @@ impl Index {
     /// Indexes the `items` that have a `number`.
     pub(crate) fn of<T>(items: &[T], number: impl Fn(&T) -> Option<u64>) -> Self {
         let pairs = items.iter().enumerate().filter_map(|(at, item)| Some((number(item)?, at)));
-        Self::sorted(pairs.collect())
-    }
-
-    fn sorted(pairs: Paged<(u64, usize)>) -> Self {
-        Self(pairs.sorted_by_key(|pair| pair.0))
+        Self(pairs.collect::<Paged<_>>().sorted_by_key(|pair| pair.0))
     }
 
     /// The position of the last item with `number`.
@@ -24,7 +20,7 @@ impl Index {
     }
 
     /// All positions, by number and then by position.
-    pub(crate) fn positions(&self) -> impl DoubleEndedIterator<Item = usize> + Clone {
+    pub(crate) fn positions(&self) -> impl Iterator<Item = usize> {
         self.0.iter().map(|pair| pair.1)
     }
 

@@ -21,7 +21,8 @@ pub(crate) fn replay<'a>(
     admitted: impl Iterator<Item = &'a Admitted>,
     mut each: impl FnMut(Decision<'a>, i64),
 ) {
-    let (admitted, refused) = by_time(admitted.collect(), &set.refused);
+    let admitted = admitted.collect::<Paged<_>>().sorted_by_key(|one| one.stamp_us);
+    let refused = set.refused.iter().copied().collect::<Paged<_>>().sorted_by_key(|at| *at);
     let mut refused = refused.iter().copied().peekable();
     let mut allowance = Allowance::new(set.rule);
     for &one in &*admitted {
@@ -34,14 +35,6 @@ pub(crate) fn replay<'a>(
     for at in refused {
         each(Decision::Refused, allowance.left(at));
     }
-}
-
-fn by_time<'a>(
-    admitted: Paged<&'a Admitted>,
-    refused: &[u64],
-) -> (Paged<&'a Admitted>, Paged<u64>) {
-    let refused: Paged<u64> = refused.iter().copied().collect();
-    (admitted.sorted_by_key(|one| one.stamp_us), refused.sorted_by_key(|at| *at))
 }
 
 /// The remaining quota under a rule. Must be queried in time order. Every admission uses quota,

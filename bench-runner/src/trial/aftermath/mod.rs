@@ -2,10 +2,11 @@
 
 mod fresh_client;
 
+use std::path::Path;
 use std::time::Duration;
 
 use anyhow::Context as _;
-use results::check::checked_trial::save_aftermath;
+use results::check::checked_trial::AFTERMATH_FILE;
 use results::check::fresh_client::FRESH_CLIENT_FILE;
 use results::history::aftermath::Aftermath;
 
@@ -54,7 +55,12 @@ pub(super) async fn save(
         }
         aftermath = read(context, job, names, keys).await;
     }
-    save_aftermath(&names.folder, &aftermath).context("could not save the final state")
+    write(&names.folder, &aftermath)
+}
+
+pub(super) fn write(folder: &Path, aftermath: &Aftermath) -> anyhow::Result<()> {
+    let path = folder.join(AFTERMATH_FILE);
+    aftermath.save(&path).with_context(|| format!("could not write {}", path.display()))
 }
 
 async fn read(
