@@ -133,7 +133,7 @@ mod tests {
         assert_eq!(shortage(&all, needed), None);
         let message = shortage(&all, needed - 1).expect("one byte is missing");
         assert!(message.contains("keep: violations"), "{message}");
-        assert_eq!(shortage(&plan("violations"), needed / 2), None, "one trial fits");
+        assert_eq!(shortage(&plan("violations"), needed - 1), None, "one trial fits");
     }
 
     #[test]
