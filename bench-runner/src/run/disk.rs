@@ -133,7 +133,9 @@ mod tests {
         assert_eq!(shortage(&all, needed), None);
         let message = shortage(&all, needed - 1).expect("one byte is missing");
         assert!(message.contains("keep: violations"), "{message}");
-        assert_eq!(shortage(&plan("violations"), needed - 1), None, "one trial fits");
+        let (violations, one) = (plan("violations"), uncompressed_peak(&all));
+        assert_eq!(shortage(&violations, one), None, "one trial fits");
+        assert!(shortage(&violations, one - 1).is_some());
     }
 
     #[test]
