@@ -9,7 +9,10 @@ use crate::text::lang::Lang;
 
 macro_rules! embed {
     ($folder:literal) => {
-        embed!($folder: "common" "checks" "traces" "gates" "reports" "run" "servers" "faults" "doctor")
+        embed!(
+            $folder: "common" "checks" "traces" "gates" "reports" "run" "servers" "ceilings" "inputs"
+            "faults" "doctor"
+        )
     };
     ($folder:literal: $($subject:literal)+) => {
         concat!($(include_str!(concat!("../../../messages/", $folder, "/", $subject, ".ftl"))),+)
