@@ -1,12 +1,12 @@
 //! Enforces the structure in `ARCHITECTURE.md`. Every failure names a file and a fix.
 
+mod api;
 mod catalogues;
 mod crates;
 mod debug_log;
 mod folders;
 mod import_cycles;
 mod messages;
-mod open_types;
 mod pages;
 mod products;
 mod sources;

@@ -1,5 +1,7 @@
 //! The interval in which one operation certainly held its lock.
 
+use zerocopy::FromZeros;
+
 use crate::history::event::{Nanos, OpId, StepOutcome, flags};
 use crate::history::operation::Operation;
 
@@ -28,7 +30,7 @@ pub const NO_RELEASE: u8 = 255;
 ///
 /// The times that methods return are accurate to about a microsecond, and are rounded so that they
 /// cannot cause a false violation.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, FromZeros)]
 pub struct Hold {
     /// The operation that held the lock.
     pub op: OpId,
