@@ -5,7 +5,7 @@ use std::process::Command;
 
 use serde_json::{Value, json};
 
-use crate::support::lists::non_empty;
+use crate::support::lists::{exactly, non_empty};
 use crate::support::{Bench, json};
 
 const PAUSED: &str = "redis-lua.seckill.closed.naive.none.pause-client";
@@ -146,16 +146,38 @@ fn second_release() -> Bench {
     unpacked("run-format-1-97fe437")
 }
 
+/// Asserts that each format of `run` names `lock`, and that JSON has all that was saved.
+fn assert_opens_whole(bench: &Bench, run: &str, lock: &str) {
+    for format in ["text", "markdown", "csv", "junit", "openmetrics", "prometheus", "html"] {
+        assert!(output(bench, &["report", run, "--format", format], 0).contains(lock), "{format}");
+    }
+    let report = output(bench, &["report", run, "--format", "json"], 0);
+    let saved = json(&bench.folder.path().join(run).join("run.json"));
+    assert_kept(&saved, &serde_json::from_str(&report).unwrap(), run);
+}
+
+/// Checks `run` again, and asserts that its `cells` keep their results. Returns it before and after.
+fn checked_again(bench: &Bench, run: &str, cells: usize) -> [Value; 2] {
+    let saved = || json(&bench.folder.path().join(run).join("run.json"));
+    let before = saved();
+    output(bench, &["judge", run], 0);
+    let runs = [before, saved()];
+    let measured = |index: &usize| runs[0]["cells"][index]["verdict"].is_string();
+    let all = 0..runs[0]["cells"].as_array().unwrap().len();
+    for index in exactly(cells, all.filter(measured)) {
+        let [before, after] = runs.each_ref().map(|run| &run["cells"][index]);
+        for field in ["verdict", "damage", "throughput", "goodput", "outcomes", "response_us"] {
+            assert_kept(&before[field], &after[field], field);
+        }
+    }
+    runs
+}
+
 #[test]
 fn runs_of_97fe437_load_without_data_loss() {
     let bench = second_release();
     for (run, gate) in [("finished", 0), ("interrupted", 4), ("capacity", 0)] {
-        for format in ["text", "markdown", "csv", "junit", "openmetrics", "prometheus", "html"] {
-            assert!(output(&bench, &["report", run, "--format", format], 0).contains("redisson-"));
-        }
-        let report = output(&bench, &["report", run, "--format", "json"], 0);
-        let saved = json(&bench.folder.path().join(run).join("run.json"));
-        assert_kept(&saved, &serde_json::from_str(&report).unwrap(), run);
+        assert_opens_whole(&bench, run, "redisson-");
         assert!(output(&bench, &["gate", run], gate).contains("violations == 0"));
     }
     let trace = output(&bench, &["history", "finished", PAUSED, "--violation", "1"], 0);
@@ -170,17 +192,7 @@ fn runs_of_97fe437_load_without_data_loss() {
 fn runs_of_97fe437_are_checked_again_with_the_same_results() {
     let bench = second_release();
     for (run, cells) in [("finished", 12), ("capacity", 1)] {
-        let saved = || json(&bench.folder.path().join(run).join("run.json"));
-        let before = saved();
-        output(&bench, &["judge", run], 0);
-        let after = saved();
-        for index in 0..cells {
-            let [before, after] = [&before, &after].map(|run| &run["cells"][index]);
-            assert!(before["verdict"].is_string(), "{run}: {index}");
-            for field in ["verdict", "damage", "throughput", "goodput", "outcomes", "response_us"] {
-                assert_kept(&before[field], &after[field], field);
-            }
-        }
+        let [before, after] = checked_again(&bench, run, cells);
         assert_eq!(before["capacity"][0]["rate"], after["capacity"][0]["rate"]);
     }
 }
@@ -216,4 +228,34 @@ fn a_run_of_97fe437_resumes_with_a_note_and_is_no_baseline() {
         refusal.stderr.contains(r#"environment.lockbench: "0.1.0" in the base"#),
         "{refusal:?}"
     );
+}
+
+/// `finished` and `interrupted`, with a driver, a MySQL store and wire traces, and an `audit`, saved
+/// by commit 1eb65e7c.
+fn third_release() -> Bench {
+    unpacked("run-format-1-1eb65e7c")
+}
+
+#[test]
+fn runs_of_1eb65e7c_open_whole_and_are_checked_again_with_the_same_results() {
+    let bench = third_release();
+    for (run, cells) in [("finished", 10), ("interrupted", 5), ("audit", 1)] {
+        assert_opens_whole(&bench, run, "redis-");
+        let [before, after] = checked_again(&bench, run, cells);
+        assert_eq!(before["audit"], after["audit"]);
+    }
+    let trace = output(&bench, &["history", "finished", PAUSED, "--violation", "1"], 0);
+    assert!(trace.contains("UPDATE "), "{trace}");
+}
+
+#[test]
+fn a_run_of_1eb65e7c_resumes() {
+    let bench = third_release();
+    let resume = ["run", "scenario.yaml", "--trace-wire", "--resume", "interrupted"];
+    let summary = output(&bench, &resume, 0);
+    assert!(summary.contains("started by lockbench 0.2.0 and resumed by"), "{summary}");
+    let run = json(&bench.folder.path().join("interrupted/run.json"));
+    assert_eq!(run["partial"], false);
+    let cells = run["cells"].as_array().unwrap();
+    assert_eq!(cells.iter().filter(|cell| cell["served"]["median"].is_number()).count(), 10);
 }
