@@ -7,6 +7,7 @@
 mod catalogue;
 mod coded;
 mod recognise;
+mod template;
 #[cfg(test)]
 mod tests;
 
@@ -22,7 +23,7 @@ use coded::{Value, is_message};
 /// `text!(lang, "code", ...)` in `lang`.
 ///
 /// A value whose name begins with `what` or `why` is itself a message, and is translated too. One
-/// whose name begins with `count` has no spaces.
+/// whose name begins with `count` is one word with a digit.
 #[doc(hidden)]
 #[macro_export]
 macro_rules! message_text {
@@ -77,11 +78,12 @@ impl Lang {
         if self == Self::En {
             return english.to_owned();
         }
-        let translate = |line: &str| {
+        let translate = |(index, line): (usize, &str)| {
             let text = line.trim();
-            let translated = Message::of(text).and_then(|it| it.text(self));
+            let message = if index == 0 { Message::of } else { recognise::message_in_log };
+            let translated = message(text).and_then(|it| it.text(self));
             translated.map_or_else(|| line.to_owned(), |it| line.replacen(text, &it, 1))
         };
-        english.split('\n').map(translate).join("\n")
+        english.split('\n').enumerate().map(translate).join("\n")
     }
 }

@@ -1,14 +1,13 @@
-//! Finds the message that has a given English text.
+//! Finds the message that has a given English text, and leaves the text of other programs alone.
 
 use std::collections::HashMap;
 use std::sync::LazyLock;
 
-use fluent_bundle::FluentResource;
-use fluent_syntax::ast::{Entry, Expression, InlineExpression, Pattern, PatternElement};
 use itertools::Itertools as _;
 
 use crate::text::message::catalogue;
 use crate::text::message::coded::{Message, Value, is_message};
+use crate::text::message::template::{Template, templates};
 
 /// The longest text that is recognised, in bytes.
 const LENGTH_MAX: usize = 4096;
@@ -16,64 +15,29 @@ const LENGTH_MAX: usize = 4096;
 /// separators can be split in very many ways.
 const STEPS_MAX: usize = 20_000;
 
-/// One wording of a message. A message with a singular and a plural has two.
-#[derive(Clone, Default)]
-pub(super) struct Template {
-    pub(super) code: &'static str,
-    /// The text before the first value.
-    pub(super) head: String,
-    /// The name of each value, and the text after it.
-    pub(super) rest: Vec<(&'static str, String)>,
-    /// The number of letters outside the values.
-    letters: usize,
-}
-
-impl Template {
-    fn then_text(mut self, text: &str) -> Self {
-        self.rest.last_mut().map_or(&mut self.head, |it| &mut it.1).push_str(text);
-        self.letters += text.chars().filter(|it| it.is_alphabetic()).count();
-        self
-    }
-
-    /// The wordings that continue this one with `pattern`.
-    fn then_pattern(self, pattern: &Pattern<&'static str>) -> Vec<Self> {
-        pattern.elements.iter().fold(vec![self], |all, element| {
-            all.into_iter().flat_map(|it| it.then_element(element)).collect()
-        })
-    }
-
-    fn then_element(mut self, element: &PatternElement<&'static str>) -> Vec<Self> {
-        match element {
-            PatternElement::TextElement { value } => vec![self.then_text(value)],
-            PatternElement::Placeable { expression } => match expression {
-                Expression::Select { variants, .. } => {
-                    variants.iter().flat_map(|it| self.clone().then_pattern(&it.value)).collect()
-                }
-                Expression::Inline(InlineExpression::StringLiteral { value }) => {
-                    vec![self.then_text(value)]
-                }
-                Expression::Inline(InlineExpression::VariableReference { id }) => {
-                    self.rest.push((id.name, String::new()));
-                    vec![self]
-                }
-                Expression::Inline(other) => unreachable!("{} uses {other:?}", self.code),
-            },
-        }
-    }
-}
-
-/// The wordings of all `messages`.
-pub(super) fn templates(messages: &'static FluentResource) -> Vec<Template> {
-    let wordings = |entry: &'static Entry<&'static str>| {
-        let Entry::Message(message) = entry else { return None };
-        let empty = Template { code: message.id.name, ..Template::default() };
-        Some(empty.then_pattern(message.value.as_ref()?))
-    };
-    messages.entries().filter_map(wordings).flatten().collect()
-}
+/// A wording with fewer words is a *fragment*, which any program might write.
+const WORDS_MIN: usize = 3;
+/// The beginnings of the codes of the fragments that lockbench writes after a name.
+const LABELLED: [&str; 7] =
+    ["history-", "unknown-", "gate-", "comparison-", "request-", "sql-", "no-data"];
+/// The values that quote a server, a library or a driver.
+const QUOTES: [&str; 4] = ["error", "reason", "answer", "other"];
+/// The messages whose `$why` is such a quote, unless it is one of the `DIAGNOSES`.
+const CONNECTION_ERRORS: [&str; 2] = ["request-unreachable", "request-unanswered"];
+/// The beginnings of the codes that explain a failed connection.
+const DIAGNOSES: [&str; 5] = ["tls-", "request-", "sql-", "mysql-", "postgres-"];
 
 /// The message that accounts for the most letters of `text`, with the messages in its values.
 pub(super) fn message(text: &str) -> Option<Message> {
+    Some(read(text)?.found)
+}
+
+/// The same for a line that may come from a log, which is no message if it is only a fragment.
+pub(super) fn message_in_log(line: &str) -> Option<Message> {
+    Some(read(line).filter(Reading::stands_alone)?.found)
+}
+
+fn read(text: &str) -> Option<Reading<Message>> {
     // On a tie, a message is preferred to punctuation that joins messages.
     static ALL: LazyLock<Vec<Template>> = LazyLock::new(|| {
         templates(&catalogue::ENGLISH).into_iter().sorted_by_key(|it| it.letters == 0).collect()
@@ -85,74 +49,161 @@ pub(super) fn message(text: &str) -> Option<Message> {
         text.contains(&it.head) && it.rest.iter().all(|(_, after)| text.contains(after))
     };
     let templates = ALL.iter().filter(possible).collect_vec();
-    Search { templates: &templates, known: HashMap::new(), steps: 0 }.best(text).map(|it| it.1)
+    Search { templates: &templates, known: HashMap::new(), steps: 0 }.best(text)
 }
 
-/// A number of recognised letters, and what they were recognised as.
-type Scored<T> = (usize, T);
+/// What a text was recognised as.
+#[derive(Clone, Default)]
+struct Reading<T> {
+    found: T,
+    /// The number of recognised letters.
+    letters: usize,
+    /// Whether it has a wording that is no fragment.
+    is_distinct: bool,
+    /// Whether it ends in a quote, or in unknown text in place of a message.
+    ends_in_quote: bool,
+}
+
+impl Reading<Message> {
+    fn has_code(&self, beginnings: &[&str]) -> bool {
+        beginnings.iter().any(|beginning| self.found.code.starts_with(beginning))
+    }
+
+    /// Whether it is a message even where the text before it is unknown.
+    fn stands_alone(&self) -> bool {
+        self.is_distinct || self.has_code(&LABELLED)
+    }
+}
+
+type Values = Reading<Vec<(String, Value)>>;
 
 struct Search<'a> {
     templates: &'a [&'a Template],
-    known: HashMap<&'a str, Option<Scored<Message>>>,
+    known: HashMap<&'a str, Option<Reading<Message>>>,
     steps: usize,
 }
 
 impl<'a> Search<'a> {
-    fn best(&mut self, text: &'a str) -> Option<Scored<Message>> {
+    fn best(&mut self, text: &'a str) -> Option<Reading<Message>> {
         if let Some(known) = self.known.get(text) {
             return known.clone();
         }
-        let mut best: Option<Scored<Message>> = None;
+        let mut all = Vec::new();
         for template in self.templates {
             let rest = text.strip_prefix(&template.head);
-            let Some((letters, values)) = rest.and_then(|it| self.values(&template.rest, it))
-            else {
-                continue;
-            };
-            let letters = letters + template.letters;
-            if letters > best.as_ref().map_or(0, |it| it.0) {
-                let values = values.into_iter().collect();
-                best = Some((letters, Message { code: template.code.to_owned(), values }));
-            }
+            let values = rest.and_then(|rest| self.values(template, 0, rest));
+            all.extend(values.map(|values| (template, values)));
         }
+        // What begins as a message with a quote is not a name followed by another message.
+        if all.iter().any(|(template, _)| is_quoting(template)) {
+            all.retain(|(template, _)| is_quoting(template) || !begins_with_name(template));
+        }
+        let readings = all.into_iter().map(|(template, values)| Reading {
+            letters: values.letters + template.letters,
+            is_distinct: values.is_distinct || template.words >= WORDS_MIN,
+            ends_in_quote: values.ends_in_quote,
+            found: Message {
+                code: template.code.to_owned(),
+                values: values.found.into_iter().collect(),
+            },
+        });
+        let best = readings.filter(|it| it.letters > 0).rev().max_by_key(|it| it.letters);
         self.known.insert(text, best.clone());
         best
     }
 
-    /// The best way to read `text` as `parts`: values, each with the text that follows it.
-    fn values(
-        &mut self,
-        parts: &[(&str, String)],
-        text: &'a str,
-    ) -> Option<Scored<Vec<(String, Value)>>> {
-        let Some(((name, after), later)) = parts.split_first() else {
-            return text.is_empty().then(Scored::default);
+    /// The best way to read `text` as the values of `template` from `index` on.
+    fn values(&mut self, template: &Template, index: usize, text: &'a str) -> Option<Values> {
+        let Some((name, after)) = template.rest.get(index) else {
+            return text.is_empty().then(Values::default);
         };
-        let ends = if later.is_empty() {
+        let is_last = index + 1 == template.rest.len();
+        let ends = if is_last {
             vec![text.strip_suffix(after)?.len()]
         } else {
             text.match_indices(after).map(|it| it.0).collect()
         };
-        let mut best: Option<Scored<Vec<_>>> = None;
+        let mut best: Option<Values> = None;
         for end in ends {
             self.steps += 1;
-            let value = &text[..end];
-            if self.steps > STEPS_MAX || name.starts_with("count") && value.contains(' ') {
+            let (value, later) = (&text[..end], &text[end + after.len()..]);
+            if self.steps > STEPS_MAX {
                 break;
             }
-            let Some((rest, mut values)) = self.values(later, &text[end + after.len()..]) else {
+            if name.starts_with("count") && !is_number(value) {
                 continue;
-            };
-            let (letters, value) = match is_message(name).then(|| self.best(value)).flatten() {
-                Some((letters, message)) => (rest + letters, Value::Message(message)),
-                None => (rest, Value::Text(value.to_owned())),
-            };
-            let consistent = values.iter().all(|(other, it)| other != name || *it == value);
-            if consistent && best.as_ref().is_none_or(|it| letters > it.0) {
-                values.push(((*name).to_owned(), value));
-                best = Some((letters, values));
+            }
+            let Some(mut all) = self.values(template, index + 1, later) else { continue };
+            let may_quote = CONNECTION_ERRORS.contains(&template.code);
+            let nested = is_message(name).then(|| self.best(value)).flatten();
+            let nested =
+                nested.filter(|it| !may_quote || it.is_distinct && it.has_code(&DIAGNOSES));
+            let leads = index == 0 && template.head.is_empty() && template.words < WORDS_MIN;
+            if leads && !self.may_follow(template, value, nested.as_ref(), later) {
+                continue;
+            }
+            if leads && template.code == "joined" {
+                // Whether a quote ends before a list depends on the first item alone.
+                all.is_distinct = false;
+            }
+            if is_last && after.is_empty() {
+                let is_quote = is_message(name) || QUOTES.contains(name);
+                all.ends_in_quote = nested.as_ref().map_or(is_quote, |it| it.ends_in_quote);
+            }
+            let value = nested.map_or_else(
+                || Value::Text(value.to_owned()),
+                |nested| {
+                    all.letters += nested.letters;
+                    all.is_distinct |= nested.is_distinct;
+                    Value::Message(nested.found)
+                },
+            );
+            let consistent = all.found.iter().all(|(other, it)| other != name || *it == value);
+            if consistent && best.as_ref().is_none_or(|it| all.letters > it.letters) {
+                all.found.push(((*name).to_owned(), value));
+                best = Some(all);
             }
         }
         best
     }
+
+    /// Whether a fragment or punctuation may follow its first `value`, which was read as `first`.
+    /// If that is not a message, the `later` text may belong to it.
+    fn may_follow(
+        &mut self,
+        template: &Template,
+        value: &str,
+        first: Option<&Reading<Message>>,
+        later: &'a str,
+    ) -> bool {
+        match first {
+            Some(first) if first.ends_in_quote => {
+                template.code == "joined" && self.best(later).is_some_and(|it| it.is_distinct)
+            }
+            Some(_) => true,
+            // `labelled` has the same wording.
+            None if template.code == "explained" => false,
+            None if template.letters == 0 => self.best(later).is_some_and(|it| it.stands_alone()),
+            // An address is quoted from, unlike the first word of "Connection refused: connect".
+            None if is_quoting(template) && !value.contains(is_of_address) => false,
+            None => !value.contains(": "),
+        }
+    }
+}
+
+fn is_number(value: &str) -> bool {
+    !value.contains(' ') && value.contains(|sign: char| sign.is_ascii_digit())
+}
+
+fn is_of_address(sign: char) -> bool {
+    sign == '/' || sign.is_ascii_digit()
+}
+
+fn is_quoting(template: &Template) -> bool {
+    CONNECTION_ERRORS.contains(&template.code)
+        || template.rest.last().is_some_and(|it| QUOTES.contains(&it.0) && it.1.is_empty())
+}
+
+fn begins_with_name(template: &Template) -> bool {
+    template.head.is_empty() && template.rest.first().is_some_and(|it| !is_message(it.0))
 }

@@ -1,7 +1,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::catalogue::{CHINESE, ENGLISH};
-use super::recognise::{Template, templates};
+use super::template::{Template, templates};
 use super::*;
 
 fn variables(all: &[Template]) -> BTreeSet<(&str, BTreeSet<&str>)> {
@@ -49,8 +49,9 @@ fn every_message_is_recognised_by_its_english_text() {
 fn joined_and_nested_messages_are_translated_and_other_text_stays() {
     let [one, two] = [1, 2].map(|count| text!("cells", count));
     assert_eq!([&one, &two], ["1 cell", "2 cells"]);
-    let english = format!("  my-lock: {one}; {two}\nERR no such cells\n");
-    assert_eq!(Lang::Zh.show(&english), "  my-lock：1 个单元；2 个单元\nERR no such cells\n");
+    let english = format!("  my-lock: the driver hung; {two}\nERR no such cells\n");
+    let chinese = format!("  my-lock：{}；2 个单元\n", text!(Lang::Zh, "driver-hung"));
+    assert_eq!(Lang::Zh.show(&english), chinese + "ERR no such cells\n");
     assert_eq!(Lang::En.show(&english), english);
     assert_eq!(text!(Lang::Zh, "labelled", name = one, what = two), "1 cell：2 个单元");
 }
@@ -66,4 +67,78 @@ fn values_are_not_reformatted() {
 fn a_text_with_very_many_separators_keeps_its_content() {
     let english = "2 cells; a: ".repeat(300);
     assert_eq!(Lang::Zh.show(&english).matches('2').count(), 300);
+}
+
+/// Errors of servers and libraries that contain the wording of a message.
+const FOREIGN: [&str; 13] = [
+    "Connection refused: connect",
+    "user unknown",
+    "user 42",
+    "timeout or interrupt",
+    "3 or more",
+    "see your administrator",
+    "timed out",
+    "Exception: order 7: user 42",
+    "java.lang.InterruptedException: interrupted",
+    "ERR unknown command; see https://example.com/help",
+    "no route on host db-1",
+    "ERR job 3, file 4",
+    "retry 2: no response (busy)",
+];
+
+#[test]
+fn foreign_text_after_a_name_or_in_a_log_stays_and_has_no_code() {
+    for foreign in FOREIGN {
+        let labelled = format!("my-lock: {foreign}");
+        assert_eq!(Message::of(&labelled), None, "{labelled}");
+        let log = format!("{labelled}\n  {foreign}\nwarning: {foreign}");
+        assert_eq!(Lang::Zh.show(&log), log);
+    }
+}
+
+#[test]
+fn a_quoted_error_stays_whole() {
+    let longer = [
+        "java.io.IOException: unexpected end of file",
+        "unexpected end of file",
+        "ERR the script does not answer",
+        "IOError: could not write /tmp/lock",
+    ];
+    let server = "redis://127.0.0.1:6379";
+    for foreign in FOREIGN.into_iter().chain(longer) {
+        for (code, name) in [
+            ("request-unexpected", "answer"),
+            ("request-refused", "reason"),
+            ("request-deadlock", "reason"),
+            ("request-unreachable", "why"),
+            ("request-unanswered", "why"),
+        ] {
+            let values = [("server", server), (name, foreign)];
+            let values = values.map(|it| (it.0.to_owned(), Value::Text(it.1.to_owned())));
+            let expected = Message { code: code.to_owned(), values: values.into() };
+            let [english, chinese] = [Lang::En, Lang::Zh].map(|it| expected.text(it).unwrap());
+            assert_eq!(Message::of(&english), Some(expected));
+            let report = text!("request-errors", request = "acquire", count = 3, why = english);
+            let shown = Lang::Zh.show(&format!("my-lock: {report}; the driver hung"));
+            let hung = text!(Lang::Zh, "driver-hung");
+            assert!(shown.ends_with(&format!("{chinese}；{hung}")), "{shown}");
+        }
+    }
+}
+
+#[test]
+fn a_fragment_is_translated_where_lockbench_writes_it() {
+    for english in [
+        "a.b, trial 1: interrupted",
+        "mutual-exclusion: no acquisition",
+        "the driver exited with code 1; see 1.log",
+        "user 7: 3 sold from a stock of 2",
+        "could not reach h:1: the server expects TLS",
+    ] {
+        let shown = Lang::Zh.show(english).replace("mutual-exclusion", "").replace("1.log", "");
+        assert!(
+            !shown.as_bytes().windows(2).any(|it| it.iter().all(u8::is_ascii_lowercase)),
+            "{shown}"
+        );
+    }
 }
