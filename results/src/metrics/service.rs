@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::analysis::window::Window;
-use crate::history::event::Nanos;
+use crate::history::event::{Nanos, Released};
 use crate::history::operation::Operation;
 use crate::history::trial::TrialFacts;
 use crate::metrics::deadlocks::Deadlocks;
@@ -41,6 +41,17 @@ pub struct Service {
     /// The deadlocks that kept requests from being served, in a workload with several locks.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) deadlocks: Option<Deadlocks>,
+    /// The releases of the whole trial; `None` in results of 0.2.0 and earlier.
+    #[serde(default)]
+    pub(crate) releases: Option<Releases>,
+}
+
+/// The releases that reported their effect. An operation with several locks counts its first.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Releases {
+    pub(crate) reported: u64,
+    /// Those that found that their client no longer held the lock.
+    pub(crate) not_held: u64,
 }
 
 pub(crate) struct ServiceTally {
@@ -53,6 +64,7 @@ pub(crate) struct ServiceTally {
     in_time: u64,
     served: Latencies,
     busy_ns: f64,
+    releases: Releases,
     /// The sum and count of response times in each quarter of the window.
     quarters: [(f64, f64); 4],
 }
@@ -72,6 +84,7 @@ impl ServiceTally {
             in_time: 0,
             served: Latencies::new(),
             busy_ns: 0.0,
+            releases: Releases::default(),
             quarters: Default::default(),
         }
     }
@@ -79,6 +92,10 @@ impl ServiceTally {
     pub(crate) fn count(&mut self, operation: &Operation) {
         let served = operation.was_served(self.lapse);
         self.in_window += u64::from(served && self.window.holds(operation.counted_at()));
+        if let Some(reply @ (Released::Removed | Released::NotHeld)) = operation.release {
+            self.releases.reported += 1;
+            self.releases.not_held += u64::from(reply == Released::NotHeld);
+        }
         // With a backlog, workers spend the window on operations that were scheduled before it.
         if operation.op.worker() < self.workers {
             let taken = operation.taken.max(operation.intended);
@@ -102,6 +119,7 @@ impl ServiceTally {
         let length = self.window.length().max(1) as f64;
         Service {
             deadlocks: None,
+            releases: Some(self.releases),
             served: Some(self.in_window),
             in_time: self.in_time,
             response: self
@@ -140,6 +158,7 @@ mod tests {
             in_time: 0,
             served: Latencies::new(),
             busy_ns: 0.0,
+            releases: Releases::default(),
             quarters: Default::default(),
         };
         let event =

@@ -3,6 +3,7 @@
 //! [`CellResult`] is a released type and cannot gain fields. It keeps the values of each trial in
 //! `per_trial`, and `run.json` also gets their summaries.
 
+use crate::metrics::service::Releases;
 use crate::run::{CellResult, Spread};
 use crate::stats::median::median;
 
@@ -12,6 +13,11 @@ pub(crate) const SLO_ATTAINMENT: &str = "slo-attainment";
 pub(crate) const REQUESTS: &str = "requests";
 pub(crate) const WORKER_UTILISATION: &str = "utilisation.workers";
 pub(crate) const SERVER_UTILISATION: &str = "utilisation.server";
+/// Orders per second, in a flash sale.
+pub(crate) const ORDERS: &str = "orders";
+/// The releases that reported their effect, and those of them that found the lock not held.
+pub(crate) const RELEASES: &str = "releases";
+pub(crate) const RELEASES_NOT_HELD: &str = "releases.not-held";
 /// The reads and writes that a token column in SQL rejected.
 pub(crate) const FENCED_OFF: &str = "fenced-off";
 /// The numbers of deadlocks that ended by detection, by a timeout, by an expiry and otherwise.
@@ -31,6 +37,12 @@ impl CellResult {
     pub(crate) fn deadlocks(&self) -> Option<[u64; 4]> {
         self.trial_median(DEADLOCKED_SHARE)?;
         Some(DEADLOCKS.map(|name| self.trial_total(name).unwrap_or(0)))
+    }
+
+    /// The releases of all trials; `None` if none reported its effect, or if they were not counted.
+    pub(crate) fn releases(&self) -> Option<Releases> {
+        let reported = self.trial_total(RELEASES).filter(|count| *count > 0)?;
+        Some(Releases { reported, not_held: self.trial_total(RELEASES_NOT_HELD)? })
     }
 
     /// The reads and writes that were rejected for a stale token; `None` without fencing.

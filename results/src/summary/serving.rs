@@ -1,27 +1,32 @@
-//! The per-trial values for requests served, SLO attainment, utilisation, deadlocks and fencing.
+//! The per-trial values for requests served, SLO attainment, utilisation, orders, releases,
+//! deadlocks and fencing.
 
 use super::cell_verdict::FENCE;
 use crate::check::trial_result::TrialResult;
 use crate::metrics::deadlocks::Deadlocks;
 use crate::run::cell::CellHead;
 use crate::run::serving::{
-    DEADLOCK_MEDIAN_US, DEADLOCKED_SHARE, DEADLOCKS, FENCED_OFF, REQUESTS, SERVED,
-    SERVER_UTILISATION, SLO_ATTAINMENT, WORKER_UTILISATION,
+    DEADLOCK_MEDIAN_US, DEADLOCKED_SHARE, DEADLOCKS, FENCED_OFF, ORDERS, RELEASES,
+    RELEASES_NOT_HELD, REQUESTS, SERVED, SERVER_UTILISATION, SLO_ATTAINMENT, WORKER_UTILISATION,
 };
 
 /// The entries of one trial for `CellResult::per_trial`. Rates and utilisations need the whole
 /// measurement window, so a partial trial has none.
-pub(super) fn of_trial(result: &TrialResult) -> [(&'static str, Option<f64>); 5] {
+pub(super) fn of_trial(result: &TrialResult) -> [(&'static str, Option<f64>); 8] {
     let figures = &result.figures;
     let offered = figures.offered as f64;
     let complete = figures.service.filter(|_| result.partial.is_none());
     let with_slo = figures.service.filter(|_| figures.good.is_some() && figures.offered > 0);
+    let releases = figures.service.and_then(|service| service.releases);
     [
         (SERVED, complete.and(figures.served_per_second())),
         (SLO_ATTAINMENT, with_slo.map(|it| it.in_time as f64 / offered)),
         (REQUESTS, Some(offered)),
         (WORKER_UTILISATION, complete.and_then(|it| it.worker_utilisation)),
         (SERVER_UTILISATION, complete.and_then(|it| it.server_utilisation)),
+        (ORDERS, complete.and(figures.sale).and_then(|sale| sale.orders_per_second)),
+        (RELEASES, releases.map(|counts| counts.reported as f64)),
+        (RELEASES_NOT_HELD, releases.map(|counts| counts.not_held as f64)),
     ]
 }
 
