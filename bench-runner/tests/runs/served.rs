@@ -169,6 +169,35 @@ fn a_sale_that_ended_in_the_warm_up_is_explained() {
 }
 
 #[test]
+fn a_sale_that_ended_is_compared_by_its_time_to_sell_out() {
+    let (bench, cell) =
+        run(0, &["workloads: [seckill: { stock: 5, rounds: 1 }]", "measure: 2s", "gates: []"]);
+    assert_eq!(cell["per_trial"]["orders"][0], cell["sale"]["orders_per_second"]);
+    assert_reported(&bench, "text", "seckill: time to sell out without a violation: redis-lua ");
+    assert_reported(&bench, "html", "sell-out time ");
+}
+
+#[test]
+fn releases_of_an_expired_lock_are_reported_without_a_violation() {
+    let (bench, cell) = run(
+        0,
+        &[
+            "strategies: [redis-pubsub-lock]",
+            "workloads: [lock-only: { hold: 500ms }]",
+            "clients: { instances: 1, workers: 2 }",
+            "lock: { lease: 200ms, acquire-timeout: 5s, allow-short-lease: true }",
+            "measure: 2s",
+            "gates: []",
+        ],
+    );
+    let [expired, all] = ["releases.not-held", "releases"]
+        .map(|name| number(&cell, &format!("/per_trial/{name}/0")));
+    assert!(expired >= 2.0 && expired <= all, "{cell}");
+    assert_reported(&bench, "text", &format!("{expired} of {all} releases found the lock expired"));
+    assert_reported(&bench, "text", "one instance cannot show an overlap");
+}
+
+#[test]
 fn a_run_without_an_acquisition_names_the_errors_first() {
     let server = RedisServer::start(&[]);
     let backends = format!("backends: {{ redis: '{}' }}", server.url());

@@ -3,9 +3,10 @@
 use crate::history::verdict::ViolationKind;
 use crate::metrics::latency::LatencyKind;
 use crate::report::column::Column;
+use crate::report::pace::Cap;
 use crate::report::value::Value;
 use crate::run::CellResult;
-use crate::run::serving::DEADLOCKED_SHARE;
+use crate::run::serving::{DEADLOCK_MEDIAN_US, DEADLOCKED_SHARE};
 use crate::stats::percentiles::Percentile;
 
 /// The number of violations of `kind`. `business` holds the results of the workload that the column
@@ -25,23 +26,77 @@ fn writer_wait(cell: &CellResult) -> Value {
     Value::ranked(cell, LatencyKind::WriterWait, wait, Percentile::P99)
 }
 
-/// What each workload achieved, and what went wrong: the columns that summaries show.
-pub(super) fn outcome_columns() -> impl Iterator<Item = &'static Column> {
-    const NAMES: [[&str; 2]; 10] = [
-        ["sold", "oversold"],
-        ["admitted", "over limit"],
-        ["rebuilds", "duplicate rebuilds"],
-        ["numbers drawn", "out of order"],
-        ["ticks run", "run twice"],
-        ["transitions", "stale transitions"],
-        ["transfers", "overwritten"],
-        ["writes/s", "torn reads"],
-        ["peak concurrency", "permit limit"],
-        ["re-entered", "self-blocked"],
+/// The columns that the summary of `cells` shows: what each workload achieved, and every anomaly
+/// that occurred in one of them.
+pub(super) fn outcome_columns(cells: &[&CellResult]) -> Vec<&'static Column> {
+    const ALWAYS: [&[&str]; 10] = [
+        &["sold", "oversold"],
+        &["admitted", "over limit"],
+        &["rebuilds", "duplicate rebuilds"],
+        &["numbers drawn", "out of order"],
+        &["ticks run", "run twice"],
+        &["transitions", "stale transitions"],
+        &["transfers", "overwritten", "deadlocks"],
+        &["writes/s", "torn reads"],
+        &["peak concurrency", "permit limit"],
+        &["re-entered", "self-blocked"],
     ];
-    let shown = |name| NAMES.as_flattened().contains(&name) || name == "deadlocks";
-    BUSINESS.iter().filter(move |column| shown(column.name[0]))
+    const UNLESS_ZERO: [&str; 11] = [
+        "orders stored twice",
+        "undersold",
+        "stale overwrites",
+        "gaps",
+        "money missing",
+        "over permit limit",
+        "permits lost",
+        "surplus permits",
+        "lost updates",
+        "stale writes accepted",
+        "expired releases",
+    ];
+    let occurred = |column: &Column| {
+        cells.iter().any(|cell| matches!(column.value(cell), Value::Count(count) if count != 0))
+    };
+    let shown = |column: &&Column| match column.name[0] {
+        name if name == SELL_OUT.name[0] => cells.iter().any(|cell| Cap::is_stock(cell)),
+        name if UNLESS_ZERO.contains(&name) => occurred(column),
+        name => ALWAYS.iter().any(|names| names.contains(&name)),
+    };
+    BUSINESS.iter().chain([&STALE_WRITES, &EXPIRED_RELEASES]).filter(shown).collect()
 }
+
+pub(super) const STALE_WRITES: Column = Column {
+    name: ["stale writes accepted", "过期写入被接受"],
+    meaning: [
+        "Writes accepted after a later holder had accessed the resource.",
+        "后来的持锁者访问资源之后仍被接受的写入。",
+    ],
+    read: |cell| Value::count(cell.stale_writes.map(|writes| writes.accepted)),
+};
+
+pub(super) const EXPIRED_RELEASES: Column = Column {
+    name: ["expired releases", "释放时锁已失效"],
+    meaning: [
+        "Releases that found the lock expired or lost. Not a violation by itself.",
+        "释放时发现锁已过期或丢失的次数，其本身不算违规。",
+    ],
+    read: |cell| Value::count(cell.releases().map(|releases| releases.not_held)),
+};
+
+pub(super) const SELL_OUT: Column = Column {
+    name: ["sell-out time", "售罄用时"],
+    meaning: [
+        "From the first request for a stock to its last unit; median of the stocks that sold out.",
+        "从首次请求某份库存到售出其最后一件的时间，取已售罄库存的中位数。",
+    ],
+    read: |cell| Value::micros(cell.sale.and_then(|sale| sale.sell_out_us)),
+};
+
+pub(super) const DEADLOCK_LENGTH: Column = Column {
+    name: ["deadlock p50", "死锁时长 p50"],
+    meaning: ["Median duration of a deadlock.", "死锁持续时间的中位数。"],
+    read: |cell| Value::micros(cell.trial_median(DEADLOCK_MEDIAN_US)),
+};
 
 pub(super) const ORDERS: Column = Column {
     name: ["orders/s", "订单/秒"],
@@ -58,6 +113,7 @@ pub(super) const ORDERS: Column = Column {
 
 pub(super) const BUSINESS: &[Column] = &[
     ORDERS,
+    SELL_OUT,
     Column {
         name: ["sold", "售出"],
         meaning: ["Orders stored, in all trials.", "所有轮次中写入的订单数。"],
@@ -69,9 +125,17 @@ pub(super) const BUSINESS: &[Column] = &[
         read: |cell| anomalies(cell, cell.sale, ViolationKind::Oversell),
     },
     Column {
-        name: ["orders lost", "丢失订单"],
-        meaning: ["Confirmed orders that another write undid.", "已确认却被其他写入覆盖的订单。"],
-        read: |cell| anomalies(cell, cell.sale, ViolationKind::LostUpdate),
+        name: ["orders stored twice", "重复订单"],
+        meaning: ["Orders stored more than once.", "被写入多次的订单。"],
+        read: |cell| Value::count(cell.sale.map(|sale| sale.duplicates)),
+    },
+    Column {
+        name: ["undersold", "少卖"],
+        meaning: [
+            "Units left in a stock that rejected buyers.",
+            "已拒绝买家的库存中未售出的件数。",
+        ],
+        read: |cell| Value::count(cell.sale.map(|sale| sale.undersold)),
     },
     Column {
         name: ["admitted", "放行"],
@@ -108,6 +172,11 @@ pub(super) const BUSINESS: &[Column] = &[
             "其他客户端已完成或正在进行的重建。",
         ],
         read: |cell| anomalies(cell, cell.cache, ViolationKind::DuplicateRebuild),
+    },
+    Column {
+        name: ["stale overwrites", "旧值覆盖"],
+        meaning: ["Cached values written over a newer one.", "覆盖了较新值的缓存写入。"],
+        read: |cell| Value::count(cell.cache.map(|cache| cache.stale_overwrites)),
     },
     Column {
         name: ["numbers drawn", "发号数"],
@@ -188,6 +257,7 @@ pub(super) const BUSINESS: &[Column] = &[
         ],
         read: |cell| Value::share(cell.trial_median(DEADLOCKED_SHARE)),
     },
+    DEADLOCK_LENGTH,
     Column {
         name: ["reads/s", "读锁/秒"],
         meaning: ["Read acquisitions per second, mean of the trials.", "每秒读锁次数，各轮平均。"],
@@ -227,6 +297,14 @@ pub(super) const BUSINESS: &[Column] = &[
         read: |cell| Value::count(cell.business.permits.map(|it| it.limit)),
     },
     Column {
+        name: ["over permit limit", "超出许可数"],
+        meaning: [
+            "Clients that entered a resource beyond its limit.",
+            "超出并发上限仍进入资源的次数。",
+        ],
+        read: |cell| anomalies(cell, cell.business.permits, ViolationKind::OverAdmission),
+    },
+    Column {
         name: ["permits lost", "丢失许可"],
         meaning: ["Permits missing after the trial.", "结束后缺少的许可。"],
         read: |cell| Value::count(cell.business.permits.and_then(|it| it.lost)),
@@ -257,5 +335,13 @@ pub(super) const BUSINESS: &[Column] = &[
         read: |cell| {
             Value::percentile(cell.business.reentry.and_then(|it| it.wait_us), Percentile::P50)
         },
+    },
+    Column {
+        name: ["lost updates", "丢失更新"],
+        meaning: [
+            "Acknowledged writes that another write undid; in a sale, orders that were never deducted from the stock.",
+            "已确认却被其他写入覆盖的写入；在秒杀中即未扣减库存的订单。",
+        ],
+        read: |cell| Value::count(cell.finding(ViolationKind::LostUpdate).map(|lost| lost.count)),
     },
 ];

@@ -21,6 +21,7 @@ impl Column {
         match self.name(lang) {
             "SLO attainment" => "in SLO",
             "duplicate rebuilds" => "duplicates",
+            "stale writes accepted" => "stale writes",
             name => name,
         }
     }

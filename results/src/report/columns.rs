@@ -2,8 +2,9 @@
 
 use crate::history::verdict::Verdict;
 use crate::metrics::latency::LatencyKind;
-use crate::report::business_columns::BUSINESS;
+use crate::report::business_columns::{BUSINESS, EXPIRED_RELEASES, STALE_WRITES};
 use crate::report::column::Column;
+use crate::report::pace::socket_share;
 use crate::report::side_columns::{MAJORITY, MINORITY};
 use crate::report::value::Value;
 use crate::run::CellResult;
@@ -54,7 +55,8 @@ pub fn renamed(name: &str) -> Option<&'static str> {
         "service" | "response" => "p99",
         "cmds/grant" | "cmds" | "grant" => "commands",
         "violations/exposures" | "exposures" => "opportunities",
-        "stale writes taken" => "stale writes accepted",
+        "orders lost" => "lost updates",
+        "stale writes taken" | "stale writes" => "stale writes accepted",
         "stale turned away" => "fenced off",
         "recovery" => "recovery max",
         "hand-over" => "handoff p50",
@@ -218,14 +220,16 @@ const SAFETY: &[Column] = &[
         ],
         read: upper_bound,
     },
+    STALE_WRITES,
     Column {
-        name: ["stale writes accepted", "过期写入被接受"],
+        name: ["reported releases", "有结果的释放"],
         meaning: [
-            "Writes accepted after a later holder had accessed the resource.",
-            "后来的持锁者访问资源之后仍被接受的写入。",
+            "Releases that reported whether the lock was still held.",
+            "报告了锁是否仍被持有的释放次数。",
         ],
-        read: |cell| Value::count(cell.stale_writes.map(|it| it.accepted)),
+        read: |cell| Value::count(cell.releases().map(|releases| releases.reported)),
     },
+    EXPIRED_RELEASES,
     Column {
         name: ["fenced off", "被 fencing 拒绝"],
         meaning: [
@@ -333,6 +337,14 @@ const COST: &[Column] = &[
             "每次加锁施压进程的 CPU 时间。",
         ],
         read: |cell| Value::micros(cell.cost.and_then(|it| it.agent_cpu_us_per_grant)),
+    },
+    Column {
+        name: ["driver socket", "驱动套接字"],
+        meaning: [
+            "Share of a median operation that is spent on the driver's socket, if over a tenth.",
+            "驱动套接字在单次操作（中位数）中的耗时占比，超过十分之一时显示。",
+        ],
+        read: |cell| Value::share(socket_share(cell)),
     },
     WAITING,
     FSYNCS,

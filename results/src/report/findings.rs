@@ -65,6 +65,20 @@ pub(super) fn findings(cell: &CellResult, lang: Lang) -> Vec<String> {
     notes
 }
 
+/// Each `wanted` kind of violation that occurred in `cell`, with its count: `oversell 3`.
+pub(super) fn counts_by_kind(
+    cell: &CellResult,
+    wanted: impl Fn(ViolationKind) -> bool,
+) -> Vec<String> {
+    let kinds = ViolationKind::ALL.into_iter().filter(|kind| wanted(*kind));
+    kinds
+        .filter_map(|kind| {
+            let count = cell.finding(kind)?.count;
+            (count > 0).then(|| format!("{} {count}", kind.name()))
+        })
+        .collect()
+}
+
 /// The findings with this `verdict`. `counted` selects either the violation kinds that decide the
 /// verdict of `cell`, or the other kinds.
 fn found(

@@ -4,8 +4,9 @@
 use itertools::Itertools;
 
 use crate::history::verdict::Verdict;
+use crate::report::business_columns::ORDERS;
 use crate::report::column::Column;
-use crate::report::columns::topics;
+use crate::report::columns::{SERVED, topics};
 use crate::report::value::Value;
 use crate::run::CellResult;
 use crate::text::lang::{Lang, tr};
@@ -58,6 +59,16 @@ impl<'r> Group<'r> {
             }
         }
         groups
+    }
+
+    /// Whether all its cells keep their resource in a SQL database.
+    pub(crate) fn has_database(&self) -> bool {
+        self.cells.iter().all(|cell| cell.head.has_database())
+    }
+
+    /// The rate that every format shows first.
+    pub(crate) fn headline(&self) -> &'static Column {
+        if self.has_database() { &ORDERS } else { &SERVED }
     }
 
     /// Whether any of its cells has a value in `column`.

@@ -6,20 +6,21 @@ use itertools::Itertools;
 
 use crate::history::verdict::ViolationKind;
 use crate::report::audit::{self, Lock};
-use crate::report::business_columns::{ORDERS, outcome_columns};
+use crate::report::business_columns::outcome_columns;
 use crate::report::capacity;
 use crate::report::column::Column;
-use crate::report::columns::{P50, P99, ROUND_TRIPS, SERVED, SLO_ATTAINMENT};
+use crate::report::columns::{P50, P99, ROUND_TRIPS, SLO_ATTAINMENT};
 use crate::report::commands;
 use crate::report::conclusion::conclusion;
 use crate::report::decision;
-use crate::report::findings::findings;
+use crate::report::findings::{counts_by_kind, findings};
 use crate::report::group::{self, Group};
 use crate::report::hosts;
 use crate::report::remarks::remarks;
 use crate::report::{environment, warnings};
 use crate::run::decision::Decision;
 use crate::run::finding_summary::Place;
+use crate::run::measure::Measure;
 use crate::run::{CellResult, GateDetail, GateOutcome, GateResult, RunResult};
 use crate::text::lang::{Lang, tr};
 use crate::trace::wire::Wire;
@@ -66,6 +67,8 @@ pub(crate) struct Gate<'r> {
 /// One table of the summary.
 pub(crate) struct Table<'a> {
     pub(crate) head: Vec<&'static str>,
+    /// How many columns at its end are results of the workload.
+    pub(crate) outcomes: usize,
     /// The title and the rows of each group.
     pub(crate) groups: Vec<(&'a str, Vec<Vec<String>>)>,
 }
@@ -173,12 +176,14 @@ impl<'r> Report<'r> {
                 && !first.head.has_database()
                 && first.deadlocks().is_none();
             let optional = [&SLO_ATTAINMENT].into_iter().filter(|it| group.has(it));
-            let columns = [if first.head.has_database() { &ORDERS } else { &SERVED }]
+            let mut outcomes = outcome_columns(&self.cells_like(first));
+            outcomes.retain(|column| group.has(column));
+            let columns = [group.headline()]
                 .into_iter()
                 .chain(optional)
                 .chain([&P50, &P99])
                 .chain(cost.then_some(&ROUND_TRIPS))
-                .chain(outcome_columns().filter(|it| group.has(it)))
+                .chain(outcomes.iter().copied())
                 .collect_vec();
             let names = [lang.pick("strategy", "策略"), lang.pick("verdict", "判定")];
             let head =
@@ -193,10 +198,18 @@ impl<'r> Report<'r> {
             let part = (group.title.as_str(), group.cells.iter().map(row).collect());
             match tables.last_mut().filter(|table| table.head == head) {
                 Some(table) => table.groups.push(part),
-                None => tables.push(Table { head, groups: vec![part] }),
+                None => tables.push(Table { head, outcomes: outcomes.len(), groups: vec![part] }),
             }
         }
         tables
+    }
+
+    /// The cells whose summary has the same columns as that of `cell`, so that they can be compared.
+    fn cells_like(&self, cell: &CellResult) -> Vec<&'r CellResult> {
+        let like = |other: &&CellResult| {
+            other.head.workload == cell.head.workload && other.head.fault == cell.head.fault
+        };
+        self.run.cells.iter().filter(like).collect()
     }
 
     /// A heading row, and a row for each metric of `group` with the values of these `cells`.
@@ -280,14 +293,27 @@ impl<'r> Report<'r> {
     }
 }
 
+/// The counts that `rule` adds up in the cell `id`, if it adds up several kinds of violation.
+fn summed_kinds(run: &RunResult, rule: &str, id: &str, lang: Lang) -> Option<String> {
+    let cell = run.cells.iter().find(|cell| cell.head.id == id)?;
+    let (metric, _) = Measure::of_rule(rule.trim())?;
+    let counts = counts_by_kind(cell, |kind| {
+        (metric == "violations" && cell.counted.contains(&kind))
+            || (metric == "damage" && kind.is_damage())
+    });
+    (counts.len() > 1).then(|| counts.join(lang.pick(", ", "，")))
+}
+
 fn gate<'r>(run: &RunResult, result: &'r GateResult, lang: Lang) -> Gate<'r> {
     let note = |GateDetail { cell, measured, allowed, command, .. }: &GateDetail| {
+        let kinds = summed_kinds(run, &result.rule, cell, lang);
+        let kinds = kinds.map(|kinds| tr!(lang, " ({kinds})", "（{kinds}）")).unwrap_or_default();
         let (measured, allowed) = (lang.show(measured), lang.show(allowed));
         Note {
             text: tr!(
                 lang,
-                "{cell}: {measured}, allowed {allowed}",
-                "{cell}：{measured}，要求 {allowed}"
+                "{cell}: {measured}, allowed {allowed}{kinds}",
+                "{cell}：{measured}，要求 {allowed}{kinds}"
             ),
             command: (!command.is_empty()).then(|| run.command_here(command)),
         }

@@ -1,23 +1,25 @@
-//! Detects when something other than the speed of the lock determines the request rate of a cell,
-//! such as the offered load, the think time or the hold time.
+//! Detects when something other than the speed of the lock determines a rate of a cell, such as the
+//! offered load, the think time or the stock.
 
 use crate::metrics::saturation::SATURATED;
+use crate::run::CellResult;
 use crate::run::serving::WORKER_UTILISATION;
-use crate::run::{CellResult, wording};
-use crate::text::lang::{Lang, tr};
+
+/// An open-loop load is served in full if at least this share of it is.
+pub(super) const SERVED_IN_FULL: f64 = 0.95;
 
 /// What determines the request rate.
-#[derive(Debug, Clone, Copy, PartialEq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Pace {
     /// An open-loop load that was served in full.
     Schedule,
     /// Closed-loop workers that spend most of their time in think time.
     ThinkTime,
-    /// The workload rejected this share of the requests without acquiring the lock, for example
-    /// because an item was sold out.
-    PreCheck(f64),
-    /// This share of the requests was served from a cache.
-    CacheHits(f64),
+    /// The workload rejected most requests without acquiring the lock, for example because an item
+    /// was sold out.
+    PreCheck,
+    /// Most requests were served from a cache.
+    CacheHits,
     /// The time spent under the lock: the key, all semaphore permits or all workers are occupied by
     /// holds nearly all the time.
     HoldTime,
@@ -25,40 +27,74 @@ pub(super) enum Pace {
 
 impl Pace {
     pub(super) fn of(cell: &CellResult) -> Option<Self> {
+        cell.served_or_estimate().filter(|served| served.median > 0.0)?;
         if cell.head.load != "closed" {
             return shortfall(cell).is_none().then_some(Self::Schedule);
+        }
+        // A fault idles workers and lengthens holds, which would be mistaken for the causes below.
+        if cell.head.fault != "none" {
+            return None;
         }
         if cell.trial_median(WORKER_UTILISATION).is_some_and(|busy| busy < 0.5) {
             return Some(Self::ThinkTime);
         }
-        if let Some(share) = cell.unlocked_share().filter(|share| *share > 0.5) {
-            let cached = cell.cache.is_some();
-            return Some(if cached { Self::CacheHits(share) } else { Self::PreCheck(share) });
+        if cell.unlocked_share().is_some_and(|share| share > 0.5) {
+            return Some(if cell.cache.is_some() { Self::CacheHits } else { Self::PreCheck });
         }
         let workers = holders(cell).zip(workers(cell)).map(|(busy, all)| busy / all);
         let held = [cell.time_split.map(|it| it.work), permit_utilisation(cell), workers];
         held.into_iter().flatten().any(|share| share >= SATURATED).then_some(Self::HoldTime)
     }
+}
 
-    /// Whether a slower lock would serve about as many requests, so that locks can be compared only
-    /// by latency.
-    pub(super) const fn masks_lock_speed(self) -> bool {
-        matches!(self, Self::Schedule | Self::ThinkTime | Self::PreCheck(_))
-    }
+/// What limits the number of requests that succeed, however fast the lock is.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Cap {
+    /// Every trial sold its whole stock.
+    Stock,
+    /// Some items or trials had no stock left.
+    PartOfStock,
+    /// The quota of a rate limiter.
+    Quota,
+    /// The ticks of a scheduled job.
+    Ticks,
+}
 
-    pub(super) fn sentence(self, lang: Lang) -> String {
-        match self {
-            Self::Schedule => {
-                tr!(lang, " The offered load sets the rate.", "速率由施加的负载决定。")
-            }
-            Self::ThinkTime => tr!(lang, " The think time sets the rate.", "速率由思考时间决定。"),
-            Self::HoldTime => tr!(lang, " The hold time sets the rate.", "速率由持锁时间决定。"),
-            Self::PreCheck(share) | Self::CacheHits(share) => {
-                let share = wording::percentage(share);
-                tr!(lang, " {share} of the requests needed no lock.", "{share} 的请求无需加锁。")
-            }
+impl Cap {
+    pub(super) fn of(cell: &CellResult) -> Option<Self> {
+        if cell.sale.is_some() {
+            return Self::of_sale(cell);
         }
+        let reached = cell.rejected() > cell.outcomes?.total() / 10;
+        let cap = cell.admission.map(|_| Self::Quota).or(cell.business.runs.map(|_| Self::Ticks));
+        cap.filter(|_| reached)
     }
+
+    fn of_sale(cell: &CellResult) -> Option<Self> {
+        let sale = cell.sale.filter(|sale| sale.sell_out_us.is_some())?;
+        let option = |name: &str| cell.head.options["workload"][name].as_f64();
+        let rounds = option("rounds")?;
+        let stock = option("items")? * option("stock")? * rounds * f64::from(cell.trials);
+        if sale.sold as f64 >= stock {
+            return Some(Self::Stock);
+        }
+        // While a new round opens, each worker can be rejected once. More prove that none opened.
+        let between_rounds = sale.rounds as f64 * workers(cell)?;
+        let ended = rounds <= 1.0 || sale.refused_before_lock.unwrap_or(0) as f64 > between_rounds;
+        ended.then_some(Self::PartOfStock)
+    }
+
+    /// Whether the sale of `cell` ran out of stock for good, in whole or in part.
+    pub(super) fn is_stock(cell: &CellResult) -> bool {
+        Self::of_sale(cell).is_some()
+    }
+}
+
+/// Whether a slower lock would reach about the same rate as `cell`, so that its rate must not be
+/// compared.
+pub(super) fn masks_lock_speed(cell: &CellResult) -> bool {
+    Cap::is_stock(cell)
+        || matches!(Pace::of(cell), Some(Pace::Schedule | Pace::ThinkTime | Pace::PreCheck))
 }
 
 /// Returns the offered and the served requests per second of an open-loop cell if more than 5% of
@@ -75,7 +111,8 @@ pub(super) fn shortfall(cell: &CellResult) -> Option<(f64, f64)> {
     let served = if mean.is_finite() { mean } else { spread.median };
     let requests = cell.outcomes?.total() as f64 / f64::from(cell.trials.max(1));
     let missing = 1.0 - served / offered;
-    (missing > 0.05 && missing * requests > IN_FLIGHT_MAX).then_some((offered, served))
+    (missing > 1.0 - SERVED_IN_FULL && missing * requests > IN_FLIGHT_MAX)
+        .then_some((offered, served))
 }
 
 /// The share of a median lock operation that is spent on the socket of its driver, if that is over

@@ -7,7 +7,7 @@ use itertools::Itertools;
 use crate::history::verdict::Verdict;
 use crate::report::column::Column;
 use crate::report::columns::{P99, SERVED};
-use crate::report::pace::Pace;
+use crate::report::pace::{Cap, masks_lock_speed};
 use crate::report::value::Value;
 use crate::report::warnings::many_failed;
 use crate::run::CellResult;
@@ -42,7 +42,7 @@ impl Basis {
     /// Ranks by latency if the scenario rather than the lock determines the rate, and otherwise by
     /// throughput.
     fn of(cells: &[&CellResult]) -> Self {
-        let paced = cells.iter().filter_map(|cell| Pace::of(cell)).any(Pace::masks_lock_speed);
+        let paced = cells.iter().any(|cell| masks_lock_speed(cell));
         if paced { Self::Latency } else { Self::Throughput }
     }
 
@@ -78,17 +78,20 @@ pub(super) fn eligible(cell: &CellResult) -> bool {
         && cell.head.mistake().is_none()
 }
 
+/// The settings that two cells must share for their speed to be compared.
+pub(super) fn conditions(cell: &CellResult) -> [&serde_json::Value; 4] {
+    ["workload", "load", "clients", "network"].map(|key| &cell.head.options[key])
+}
+
 /// Ranks those of `cells` that are `eligible`; `None` if they cannot be compared.
 pub(super) fn rank<'r>(cells: &[&'r CellResult]) -> Option<Ranking<'r>> {
     let cells = cells.iter().copied().filter(|cell| eligible(cell)).collect_vec();
     let basis = Basis::of(&cells);
-    let conditions = |cell: &&'r CellResult| {
-        ["workload", "load", "clients", "network"].map(|key| &cell.head.options[key])
-    };
+    let alike = cells.iter().map(|cell| conditions(cell)).all_equal();
     let saturated = |cell: &&CellResult| {
         cell.saturated.is_some_and(|it| it.generator == Some(true) || it.witness == Some(true))
     };
-    if cells.len() < 2 || !cells.iter().map(conditions).all_equal() || cells.iter().any(saturated) {
+    if cells.len() < 2 || !alike || cells.iter().any(saturated) {
         return None;
     }
     if cells.iter().any(|cell| (cell.trials as usize) < TRIALS_MIN) {
@@ -115,7 +118,7 @@ pub(super) fn rank<'r>(cells: &[&'r CellResult]) -> Option<Ranking<'r>> {
 
 /// Whether `cell` has the best value of `column` among the `cells` without violations, and that
 /// value is clearly better than the worst. For a duration, lower is better. Values that are
-/// displayed identically all count as best.
+/// displayed identically all count as best. A rate that the scenario sets is never the best.
 pub(super) fn is_best(cells: &[&CellResult], column: &Column, cell: &CellResult) -> bool {
     let score = |cell: &CellResult| {
         let clean = cell.verdict == Some(Verdict::Valid) || cell.uncontended;
@@ -123,6 +126,12 @@ pub(super) fn is_best(cells: &[&CellResult], column: &Column, cell: &CellResult)
             _ if !clean || cell.head.strategy.starts_with("control-") => None,
             Value::Micros(micros) => (!many_failed(cell)).then(|| 1.0 / micros),
             Value::AtLeastMicros(_) => None,
+            Value::Number(_)
+                if cells.iter().all(|cell| cell.trials == 0 || masks_lock_speed(cell)) =>
+            {
+                None
+            }
+            Value::Number(_) if cells.iter().any(|cell| Cap::is_stock(cell)) => None,
             value => value.magnitude(),
         }
     };

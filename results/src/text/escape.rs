@@ -4,6 +4,8 @@ use std::fmt::Write;
 
 /// The maximum number of characters shown of one string.
 const LENGTH_MAX: usize = 300;
+/// The same for a sentence of a conclusion, which joins several names.
+pub(crate) const SENTENCE_MAX: usize = 2_000;
 
 /// Makes `text` a single line by escaping control, bidirectional and invisible characters, and
 /// truncates it to 300 characters.
@@ -31,7 +33,12 @@ pub(crate) fn clipped(text: &str, most: usize) -> String {
 /// Escapes `text` for a Markdown line or table cell. Only characters that would be read as markup
 /// are escaped, so the source stays readable.
 pub(crate) fn markdown(text: &str) -> String {
-    let plain = plain(text);
+    markdown_clipped(text, LENGTH_MAX)
+}
+
+/// Like [`markdown`], with at most `most` characters of `text`.
+pub(crate) fn markdown_clipped(text: &str, most: usize) -> String {
+    let plain = clipped(text, most);
     let mut shown = String::new();
     let mut before = None;
     for (place, c) in plain.char_indices() {

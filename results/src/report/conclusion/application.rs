@@ -4,20 +4,16 @@ use itertools::Itertools;
 
 use crate::history::request_errors::REJECTED_TRANSACTION;
 use crate::history::verdict::ViolationKind;
-use crate::report::business_columns::ORDERS;
+use crate::report::business_columns::DEADLOCK_LENGTH;
+use crate::report::conclusion::names::list;
 use crate::report::group::Group;
-use crate::report::ranking::eligible;
 use crate::run::cell::{RELEASE_BEFORE_COMMIT, SNAPSHOT_BEFORE_LOCK};
-use crate::run::serving::{DEADLOCK_MEDIAN_US, DEADLOCKED_SHARE};
+use crate::run::serving::DEADLOCKED_SHARE;
 use crate::run::{CellResult, wording};
 use crate::text::lang::{Lang, tr};
 
 /// The most cells that one sentence names.
 const NAMES_MAX: usize = 2;
-
-pub(super) fn list(items: impl Iterator<Item = String>, lang: Lang) -> String {
-    lang.list(&items.collect_vec().iter().map(String::as_str).collect_vec())
-}
 
 /// One sentence for each distinct `finding` of the measured cells, after the names of those cells.
 fn by_finding(
@@ -117,7 +113,7 @@ pub(super) fn deadlocks(groups: &[Group<'_>], lang: Lang) -> Vec<String> {
         let each =
             counts.map(|(count, end)| tr!(lang, "{count} by {end}", "{count} 次由{end}解除"));
         let each = list(each, lang);
-        let length = wording::duration(cell.trial_median(DEADLOCK_MEDIAN_US)?);
+        let length = wording::duration(DEADLOCK_LENGTH.value(cell).magnitude()?);
         let share = wording::percentage(cell.trial_median(DEADLOCKED_SHARE)?);
         Some(tr!(
             lang,
@@ -125,34 +121,4 @@ pub(super) fn deadlocks(groups: &[Group<'_>], lang: Lang) -> Vec<String> {
             "{share} 的时间处于死锁。死锁持续时间的中位数为 {length}：{each}。"
         ))
     })
-}
-
-/// The order rates of the valid ways to sell from a database. They differ in their guard as well as
-/// their lock, so they are in different groups.
-pub(super) fn order_rates(groups: &[Group<'_>], lang: Lang) -> Vec<String> {
-    let cells = groups.iter().flat_map(|it| &it.cells).copied();
-    let cells = cells.filter(|it| it.head.has_database() && eligible(it)).collect_vec();
-    let conditions = |it: &CellResult| {
-        ["workload", "load", "clients", "network"].map(|key| it.head.options[key].to_string())
-    };
-    let sentences = cells.iter().unique_by(|it| conditions(it)).map(|first| {
-        let alike = cells.iter().filter(|it| conditions(it) == conditions(first));
-        let rate = |it: &CellResult| ORDERS.value(it).magnitude().unwrap_or(0.0);
-        let rates = alike.sorted_by(|a, b| rate(b).total_cmp(&rate(a))).map(|it| {
-            let head = &it.head;
-            let extras = [(&head.guard, "none"), (&head.caller, "naive")];
-            let extras = extras.into_iter().filter(|it| it.0 != it.1).map(|it| it.0.as_str());
-            let name = [head.strategy_label()].into_iter().chain(extras).join(" + ");
-            format!("{name} {}", ORDERS.value(it).show(lang))
-        });
-        let rates = list(rates, lang);
-        let title = [first.head.workload_label()].into_iter().chain(first.head.swept.as_deref());
-        let title = title.format(", ").to_string();
-        tr!(
-            lang,
-            "{title}: orders per second without a violation: {rates}.",
-            "{title}：无违规方案的每秒订单数：{rates}。"
-        )
-    });
-    sentences.collect()
 }

@@ -3,6 +3,7 @@
 
 use itertools::Itertools;
 
+use crate::report::conclusion::names::{among, list};
 use crate::report::pace::socket_share;
 use crate::run::{CellResult, RunResult, wording};
 use crate::text::lang::{Lang, tr};
@@ -28,12 +29,12 @@ pub(super) fn identical_code(run: &RunResult, lang: Lang) -> Vec<String> {
 
 /// Names the locks whose speed is noticeably reduced by their driver, each with its worst cell.
 pub(super) fn socket_cost(cells: &[&CellResult], lang: Lang) -> Option<String> {
-    let shares = cells.iter().filter_map(|it| Some((it.head.strategy_label(), socket_share(it)?)));
-    let worst = shares.sorted_by(|a, b| b.1.total_cmp(&a.1)).unique_by(|it| it.0);
-    let each =
-        worst.map(|(name, it)| format!("{name} ({})", wording::percentage(it))).collect_vec();
-    let names = each.iter().map(String::as_str).collect_vec();
-    let names = (!names.is_empty()).then(|| lang.list(&names))?;
+    let shares = cells.iter().filter_map(|cell| Some((*cell, socket_share(cell)?)));
+    let worst = shares.sorted_by(|a, b| b.1.total_cmp(&a.1));
+    let each = worst.unique_by(|(cell, _)| cell.head.strategy_label()).map(|(cell, share)| {
+        format!("{} ({})", among(&[cell], cells, lang), wording::percentage(share))
+    });
+    let names = Some(list(each, lang)).filter(|names| !names.is_empty())?;
     Some(tr!(
         lang,
         "The driver's socket takes over a tenth of an operation in {names}; \

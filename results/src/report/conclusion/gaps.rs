@@ -6,7 +6,7 @@ use itertools::Itertools;
 use crate::metrics::saturation::{self, SATURATED};
 use crate::report::capacity::bottleneck;
 use crate::report::group::Group;
-use crate::report::pace::{permit_utilisation, shortfall, workers};
+use crate::report::pace::{SERVED_IN_FULL, permit_utilisation, shortfall, workers};
 use crate::run::CellResult;
 use crate::run::capacity::Bottleneck;
 use crate::run::serving::{SERVER_UTILISATION, WORKER_UTILISATION};
@@ -71,19 +71,26 @@ pub(super) fn unserved_load(groups: &[Group<'_>], lang: Lang) -> Vec<String> {
         .sorted_by(|a, b| (a.2.1 / a.2.0).total_cmp(&(b.2.1 / b.2.0)))
         .sorted_by_key(|(_, cell, _)| cell.head.fault != "none")
         .collect_vec();
-    let sentences = behind.iter().take(CELLS_MAX).map(|(name, cell, (offered, served))| {
-        let (offered, served) = (number(*offered), number(*served));
+    let sentences = behind.iter().take(CELLS_MAX).filter_map(|(name, cell, (offered, _))| {
+        // Tables show the median, which a few slow trials do not lower.
+        let rates = cell.served_or_estimate()?;
+        let (served, when) = if rates.median < SERVED_IN_FULL * offered {
+            (rates.median, "")
+        } else {
+            (rates.min, lang.pick(" in its slowest trial", "最慢一轮"))
+        };
+        let (offered, served) = (number(*offered), number(served));
         let why = if cell.head.fault == "none" {
             let limit = limit(cell, lang);
             tr!(lang, ", limited by {limit}", "，瓶颈是{limit}")
         } else {
             tr!(lang, " under its fault", "（有故障注入）")
         };
-        tr!(
+        Some(tr!(
             lang,
-            "{name} served only {served} of {offered} offered requests/s{why}.",
-            "{name} 每秒收到 {offered} 个请求，只处理了 {served} 个{why}。"
-        )
+            "{name} served only {served} of {offered} offered requests/s{when}{why}.",
+            "{name} 每秒收到 {offered} 个请求，{when}只处理了 {served} 个{why}。"
+        ))
     });
     let more = behind.len().saturating_sub(CELLS_MAX);
     let rest = tr!(

@@ -3,6 +3,10 @@
 mod application;
 mod drivers;
 mod gaps;
+mod limits;
+mod names;
+mod releases;
+mod sales;
 
 use itertools::Itertools;
 
@@ -11,7 +15,7 @@ use crate::history::verdict::Verdict;
 use crate::report::capacity;
 use crate::report::columns::{P99, SERVED};
 use crate::report::group::Group;
-use crate::report::pace::{Pace, shortfall};
+use crate::report::pace::{Cap, shortfall};
 use crate::report::ranking::{Basis, Ranking, TRIALS_MIN, eligible, rank};
 use crate::run::{CellResult, RunResult};
 use crate::text::lang::{Lang, tr};
@@ -27,8 +31,9 @@ pub(super) fn conclusion(run: &RunResult, groups: &[Group<'_>], lang: Lang) -> V
                 .to_owned(),
         ];
     }
-    let measured = run.cells.iter().filter(|cell| cell.verdict.is_some());
-    let (healthy, faulted): (Vec<_>, Vec<_>) = measured.partition(|cell| cell.head.fault == "none");
+    let measured = run.cells.iter().filter(|cell| cell.verdict.is_some()).collect_vec();
+    let (healthy, faulted): (Vec<&CellResult>, Vec<_>) =
+        measured.iter().partition(|cell| cell.head.fault == "none");
     let mut sentences = drivers::identical_code(run, lang);
     sentences.extend(safety(lang.pick("Without faults", "无故障时"), &healthy, lang));
     let faults = faulted.iter().map(|cell| &cell.head.fault).unique().collect_vec();
@@ -42,6 +47,8 @@ pub(super) fn conclusion(run: &RunResult, groups: &[Group<'_>], lang: Lang) -> V
         }
     }
     sentences.extend(preceding_faults(&faulted, lang).take(SENTENCES_MAX));
+    sentences.extend(releases::expired_locks(&measured, lang));
+    sentences.extend(releases::single_instances(&measured, lang));
     sentences.extend(application::mistakes(groups, lang));
     sentences.extend(application::rejected_transactions(groups, lang));
     sentences.extend(application::deadlocks(groups, lang));
@@ -53,8 +60,9 @@ pub(super) fn conclusion(run: &RunResult, groups: &[Group<'_>], lang: Lang) -> V
         sentences.extend(gaps::unserved_load(groups, lang));
         if !run.partial {
             sentences.extend(speed(groups, lang));
-            sentences.extend(application::order_rates(groups, lang));
+            sentences.extend(sales::comparisons(&healthy, lang));
         }
+        sentences.extend(limits::sentences(run, groups, lang));
     }
     sentences.extend(drivers::socket_cost(&healthy, lang));
     if sentences.is_empty() {
@@ -79,20 +87,13 @@ fn preceding_faults(cells: &[&CellResult], lang: Lang) -> impl Iterator<Item = S
     })
 }
 
-fn strategies(cells: &[&CellResult], lang: Lang) -> String {
-    // The violations of a caller's mistake are not those of its lock.
-    let name = |cell: &&CellResult| {
-        [cell.head.strategy_label()].into_iter().chain(cell.head.mistake()).join(" + ")
-    };
-    application::list(cells.iter().map(name).unique(), lang)
-}
-
 fn safety(when: &str, cells: &[&CellResult], lang: Lang) -> Option<String> {
     let with =
         |verdict| cells.iter().copied().filter(|cell| cell.verdict == Some(verdict)).collect_vec();
-    let (violated, unknown) = (with(Verdict::Violated), with(Verdict::Unknown).len());
+    let (violated, unknown) = (with(Verdict::Violated), with(Verdict::Unknown));
+    let (unknown, open) = (unknown.len(), names::among(&unknown, cells, lang));
     let (of, all) = (cells.len(), quantity(cells.len(), "cell"));
-    let (count, names) = (violated.len(), strategies(&violated, lang));
+    let (count, names) = (violated.len(), names::among(&violated, cells, lang));
     Some(match (count, unknown) {
         _ if cells.is_empty() => return None,
         (0, 0) => tr!(
@@ -102,8 +103,8 @@ fn safety(when: &str, cells: &[&CellResult], lang: Lang) -> Option<String> {
         ),
         (0, _) => tr!(
             lang,
-            "{when}, safety is unknown in {unknown} of {all}.",
-            "{when}，{of} 个单元中有 {unknown} 个无法判定安全性。"
+            "{when}, safety is unknown in {unknown} of {all}: {open}.",
+            "{when}，{of} 个单元中有 {unknown} 个无法判定安全性：{open}。"
         ),
         (_, 0) => tr!(
             lang,
@@ -120,7 +121,7 @@ fn safety(when: &str, cells: &[&CellResult], lang: Lang) -> Option<String> {
 
 fn speed(groups: &[Group<'_>], lang: Lang) -> Vec<String> {
     // A sale in a database is compared by its orders instead.
-    let groups = groups.iter().filter(|it| !it.cells[0].head.has_database()).collect_vec();
+    let groups = groups.iter().filter(|group| !group.has_database()).collect_vec();
     let ranked = groups.iter().filter_map(|it| Some((*it, rank(&it.cells)?))).collect_vec();
     if ranked.is_empty() && groups.len() <= SENTENCES_MAX {
         return groups.iter().filter_map(|group| single_cell_speed(group, lang)).collect();
@@ -162,20 +163,15 @@ fn speed(groups: &[Group<'_>], lang: Lang) -> Vec<String> {
 fn single_cell_speed(group: &Group<'_>, lang: Lang) -> Option<String> {
     let cell = group.cells.iter().exactly_one().ok().filter(|cell| eligible(cell))?;
     let (rate, p99) = (SERVED.value(cell), P99.value(cell));
-    let explained = gaps::sale_ended_early(cell) || shortfall(cell).is_some();
+    let explained =
+        gaps::sale_ended_early(cell) || Cap::is_stock(cell) || shortfall(cell).is_some();
     rate.magnitude().filter(|rate| *rate > 0.0 && !explained)?;
-    let (name, rate, p99, pace) =
-        (group.name(cell), rate.show(lang), p99.show(lang), pace(cell, lang));
+    let (name, rate, p99) = (group.name(cell), rate.show(lang), p99.show(lang));
     Some(tr!(
         lang,
-        "{name} served {rate} requests/s (p99: {p99}).{pace}",
-        "{name} 每秒处理 {rate} 个请求（p99：{p99}）。{pace}"
+        "{name} served {rate} requests/s (p99: {p99}).",
+        "{name} 每秒处理 {rate} 个请求（p99：{p99}）。"
     ))
-}
-
-/// A sentence on what limits the rate of `cell`; empty if that is the speed of the lock.
-fn pace(cell: &CellResult, lang: Lang) -> String {
-    Pace::of(cell).map(|pace| pace.sentence(lang)).unwrap_or_default()
 }
 
 fn sentence(group: &Group<'_>, ranking: &Ranking<'_>, lang: Lang) -> String {
@@ -197,27 +193,27 @@ fn sentence(group: &Group<'_>, ranking: &Ranking<'_>, lang: Lang) -> String {
             } else {
                 lang.pick("requests served", "处理的请求数")
             };
-            let (names, pace) = (strategies(cells, lang), pace(cells[0], lang));
+            let labels = cells.iter().map(|cell| cell.head.strategy_label().to_owned());
+            let names = names::list(labels, lang);
             tr!(
                 lang,
-                "{title}: no clear winner in {metric}; within noise: {names}.{pace}",
-                "{title}：{metric}没有明显的领先者，{names} 的差异在噪声范围内。{pace}"
+                "{title}: no clear winner in {metric}; within noise: {names}.",
+                "{title}：{metric}没有明显的领先者，{names} 的差异在噪声范围内。"
             )
         }
         Ranking::Winner { basis, best, next } => {
-            let pace = pace(best, lang);
             let [(best, value), (next, other)] =
                 [best, next].map(|cell| (cell.head.strategy_label(), basis.value(cell).show(lang)));
             match basis {
                 Basis::Throughput => tr!(
                     lang,
-                    "{title}: {best} served the most requests, {value}/s against {other}/s for {next}.{pace}",
-                    "{title}：{best} 处理的请求最多，为 {value}/s；其次是 {next}，为 {other}/s。{pace}"
+                    "{title}: {best} served the most requests, {value}/s against {other}/s for {next}.",
+                    "{title}：{best} 处理的请求最多，为 {value}/s；其次是 {next}，为 {other}/s。"
                 ),
                 Basis::Latency => tr!(
                     lang,
-                    "{title}: {best} has the lowest p99, {value} against {other} for {next}.{pace}",
-                    "{title}：{best} 的 p99 最低，为 {value}；其次是 {next}，为 {other}。{pace}"
+                    "{title}: {best} has the lowest p99, {value} against {other} for {next}.",
+                    "{title}：{best} 的 p99 最低，为 {value}；其次是 {next}，为 {other}。"
                 ),
             }
         }
@@ -225,142 +221,4 @@ fn sentence(group: &Group<'_>, ranking: &Ranking<'_>, lang: Lang) -> String {
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::history::trial::DriverFacts;
-    use crate::report::warnings::caveats;
-    use crate::run::{Saturation, Spread, digests, sample};
-
-    /// A run of the locks `a`, `b`, ... with these throughputs, each in rising order.
-    fn run(locks: &[&[f64]]) -> RunResult {
-        let cell = |(name, trials): (char, &&[f64])| {
-            let (min, median, max) =
-                (trials[0], trials[trials.len() / 2], trials[trials.len() - 1]);
-            CellResult {
-                head: sample::head(&name.to_string(), "closed", "none"),
-                trials: trials.len().try_into().unwrap(),
-                throughput: Some(Spread { median, min, max, per_trial: trials.to_vec() }),
-                per_trial: [("throughput".into(), trials.iter().copied().map(Some).collect())]
-                    .into(),
-                ..sample::run().cells.remove(0)
-            }
-        };
-        RunResult { cells: ('a'..).zip(locks).map(cell).collect(), partial: false, ..sample::run() }
-    }
-
-    fn text(run: &RunResult) -> String {
-        conclusion(run, &Group::all(&run.cells), Lang::En).join(" ")
-    }
-
-    const CLEAR: &[&[f64]] =
-        &[&[890.0, 900.0, 910.0], &[490.0, 500.0, 510.0], &[190.0, 200.0, 210.0]];
-
-    #[test]
-    fn a_clear_lead_is_named() {
-        assert_eq!(
-            text(&run(CLEAR)),
-            "Without faults, no violation was found in 3 cells. seckill: a served the most requests, 900/s against 500/s for b."
-        );
-    }
-
-    #[test]
-    fn variants_with_the_same_code_are_named_only_if_their_commands_differ() {
-        let is_named = |commands: [&str; 2], loaded: [&[&str]; 2]| {
-            let mut run = run(&CLEAR[..2]);
-            for (at, (cell, name)) in run.cells.iter_mut().zip(["base", "new"]).enumerate() {
-                cell.head.variant = Some(name.into());
-                cell.head.options["strategy"] = serde_json::json!({ "command": [commands[at]] });
-                let loaded = loaded[at].iter().map(ToString::to_string).collect();
-                digests::add(&mut run.environment, &cell.head.id, loaded);
-            }
-            text(&run)
-                .starts_with("The variants base, new run different commands but loaded identical")
-        };
-        assert!(is_named(["base/run", "run"], [&["aa"], &["aa"]]));
-        assert!(!is_named(["run", "run"], [&["aa"], &["aa"]]));
-        assert!(!is_named(["base/run", "run"], [&["aa"], &["aa", "bb"]]));
-        assert!(!is_named(["base/run", "run"], [&[], &[]]));
-    }
-
-    #[test]
-    fn a_socket_that_takes_over_a_tenth_of_an_operation_is_named() {
-        let mut run = run(&CLEAR[..2]);
-        for (cell, call_us) in run.cells.iter_mut().zip([30, 14]) {
-            let mut latency = cell.response_us;
-            latency.as_mut().unwrap().granted.as_mut().unwrap().p50 = Some(100.0);
-            (cell.wait_us, cell.hold_us, cell.release_us) = (latency, latency, latency);
-            cell.driver = Some(DriverFacts { call_us, ..DriverFacts::default() });
-        }
-        assert!(
-            text(&run).contains("over a tenth of an operation in a (20.0%);"),
-            "{}",
-            text(&run)
-        );
-        let marked = |cell| caveats(cell, Lang::En).iter().any(|it| it.contains("socket"));
-        assert_eq!(run.cells.iter().map(marked).collect_vec(), [true, false]);
-    }
-
-    #[test]
-    fn a_lead_within_noise_is_not_named() {
-        // Overlapping trials; too small a lead; too wide a spread.
-        for other in [[500.0, 510.0, 895.0], [870.0, 871.0, 872.0], [400.0, 700.0, 880.0]] {
-            let text = text(&run(&[CLEAR[0], &other, CLEAR[2]]));
-            assert!(
-                text.ends_with("no clear winner in requests served; within noise: a, b."),
-                "{text}"
-            );
-        }
-        assert!(text(&run(&[&[900.0, 901.0], &[100.0, 101.0]])).ends_with("at least 3 trials."));
-    }
-
-    #[test]
-    fn a_violated_or_undecided_lock_never_wins() {
-        for verdict in [Verdict::Violated, Verdict::Unknown] {
-            let mut run = run(CLEAR);
-            run.cells[0].verdict = Some(verdict);
-            let text = text(&run);
-            assert!(
-                text.contains("among valid locks: b served the most")
-                    && !text.contains("no violation"),
-                "{text}"
-            );
-        }
-    }
-
-    #[test]
-    fn doubtful_measurements_are_not_ranked() {
-        let doubts: [fn(&mut RunResult); 4] = [
-            |run| run.trusted = false,
-            |run| run.partial = true,
-            |run| {
-                run.cells[1].saturated = Some(Saturation { generator: Some(true), witness: None });
-            },
-            |run| run.cells[1].head.options["clients"] = 1.into(),
-        ];
-        for doubt in doubts {
-            let mut run = run(CLEAR);
-            doubt(&mut run);
-            assert!(!text(&run).contains("the most"), "{}", text(&run));
-        }
-    }
-
-    #[test]
-    fn open_loop_load_is_ranked_by_latency_unless_requests_timed_out() {
-        let mut run = run(CLEAR);
-        for cell in &mut run.cells {
-            cell.head.load = "constant".into();
-            cell.offered = Some(200.0);
-            cell.per_trial.insert("response.p99".into(), cell.per_trial["throughput"].clone());
-            cell.response_us.as_mut().unwrap().granted.as_mut().unwrap().p99 =
-                cell.per_trial["throughput"][1];
-            cell.outcomes = Some(crate::run::PerOutcome { granted: 1000, ..Default::default() });
-        }
-        assert!(
-            text(&run).contains("c has the lowest p99, 200µs against 500µs for b"),
-            "{}",
-            text(&run)
-        );
-        run.cells[2].outcomes.as_mut().unwrap().denied = 100;
-        assert!(!text(&run).contains("lowest"));
-    }
-}
+mod tests;

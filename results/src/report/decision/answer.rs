@@ -5,7 +5,8 @@ use itertools::Itertools as _;
 
 use crate::gate::weakness::weakness;
 use crate::gate::{DEFAULT_GATE, Gate};
-use crate::run::decision::{Candidate, Decision, Safety, Unmet};
+use crate::history::verdict::Verdict;
+use crate::run::decision::{Candidate, Decision, Entry, Safety, Unmet};
 use crate::run::{GateOutcome, RunResult};
 use crate::text::lang::{Lang, tr};
 
@@ -33,7 +34,7 @@ impl Decision {
         }
         let meeting = (self.strategies.iter().enumerate())
             .filter(|(_, it)| it.requirements == Some(GateOutcome::Pass))
-            .map(|(index, it)| (self.reservations(index, lang), name(it, lang)))
+            .map(|(index, it)| (self.reservations(index, run, lang), name(it, lang)))
             .sorted_by(|a, b| a.0.cmp(&b.0))
             .collect_vec();
         if meeting.is_empty() {
@@ -59,21 +60,27 @@ impl Decision {
         meeting.chunk_by(|a, b| a.0 == b.0).map(sentence).collect()
     }
 
-    /// The test conditions, such as faults, under which the strategy at `index` had violations or
-    /// an unknown verdict.
-    fn reservations(&self, index: usize, lang: Lang) -> String {
-        let under = |wanted: fn(Safety) -> bool| {
-            let rows = self.rows.iter().filter(|row| {
-                row.topic == "consistency" && row.entries[index].safety.is_some_and(wanted)
-            });
+    /// The test conditions, such as faults, under which the strategy at `index` had violations, a
+    /// double grant that is not one, or an unknown verdict.
+    fn reservations(&self, index: usize, run: &RunResult, lang: Lang) -> String {
+        let under = |wanted: &dyn Fn(&Entry) -> bool| {
+            let rows = self.rows.iter();
+            let rows = rows.filter(|row| row.topic == "consistency" && wanted(&row.entries[index]));
             Some(rows.map(|row| &row.condition).join(lang.pick("; ", "；")))
-                .filter(|it| !it.is_empty())
+                .filter(|conditions| !conditions.is_empty())
         };
-        let violated = under(|it| it > Safety::Unknown)
-            .map(|it| tr!(lang, "violations occurred ({it})", "出现了违规（{it}）"));
-        let unknown = under(|it| it == Safety::Unknown)
-            .map(|it| tr!(lang, "safety is unknown ({it})", "安全性无法判定（{it}）"));
-        violated.into_iter().chain(unknown).join(lang.pick(" and ", "，且"))
+        let is_violated = |entry: &Entry| {
+            let cell = run.cells.iter().find(|cell| entry.cell.as_ref() == Some(&cell.head.id));
+            cell.is_some_and(|cell| cell.verdict == Some(Verdict::Violated))
+        };
+        let violated = under(&is_violated)
+            .map(|rows| tr!(lang, "violations occurred ({rows})", "出现了违规（{rows}）"));
+        // With a guard, only data anomalies decide the verdict.
+        let guarded = under(&|entry| entry.safety > Some(Safety::Unknown) && !is_violated(entry))
+            .map(|rows| tr!(lang, "the lock was granted twice ({rows})", "锁被重复授予（{rows}）"));
+        let unknown = under(&|entry| entry.safety == Some(Safety::Unknown))
+            .map(|rows| tr!(lang, "safety is unknown ({rows})", "安全性无法判定（{rows}）"));
+        [violated, guarded, unknown].into_iter().flatten().join(lang.pick(" and ", "，且"))
     }
 
     /// Why each strategy that does not meet all gates falls short.

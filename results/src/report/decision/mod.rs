@@ -6,6 +6,7 @@ mod requirements;
 mod rows;
 mod safety;
 pub(super) mod sentences;
+mod settings;
 #[cfg(test)]
 mod tests;
 

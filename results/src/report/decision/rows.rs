@@ -10,12 +10,13 @@ use crate::report::columns::{
     WAITING,
 };
 use crate::report::decision::safety;
+use crate::report::decision::settings::{differences, ownership};
 use crate::report::group::Group;
 use crate::report::side_columns::{MAJORITY, MINORITY};
 use crate::report::value::Value;
 use crate::run::decision::{Entry, Row, Safety};
 use crate::run::{CellResult, wording};
-use crate::text::lang::{Lang, tr};
+use crate::text::lang::Lang;
 
 /// A test condition: its label in the matrix, and the cells that ran under it, one per strategy.
 pub(super) type Condition<'a> = (String, &'a Group<'a>);
@@ -59,6 +60,20 @@ impl Table<'_> {
         });
     }
 
+    /// Adds a row for each of `conditions` that has a setting to list.
+    fn settings(&mut self, conditions: &[Condition<'_>]) {
+        let lang = self.lang;
+        let listed = |cell: &CellResult| differences(cell, &measured(conditions, cell), lang);
+        for condition in conditions {
+            if condition.1.cells.iter().any(|cell| cell.trials > 0 && !listed(cell).is_empty()) {
+                self.add("settings", lang.pick("settings", "设置"), condition, |cell, _| {
+                    let text = Some(listed(cell).join("; ")).filter(|text| !text.is_empty());
+                    Entry { text: text.unwrap_or_else(|| wording::DASH.into()), ..Entry::default() }
+                });
+            }
+        }
+    }
+
     /// Adds a row for each of `columns` in which any strategy has a value.
     fn metrics(&mut self, topic: &str, columns: &[Column], condition: &Condition<'_>) {
         for column in columns.iter().filter(|column| condition.1.has(column)) {
@@ -79,6 +94,13 @@ impl Table<'_> {
     }
 }
 
+/// The cells with the strategy of `cell` that ran, in the order of `conditions`.
+fn measured<'a>(conditions: &[Condition<'a>], cell: &CellResult) -> Vec<&'a CellResult> {
+    let cells =
+        conditions.iter().filter_map(|(_, group)| group.cell_of(cell.head.strategy_label()));
+    cells.filter(|cell| cell.trials > 0).collect()
+}
+
 pub(super) fn all(conditions: &[Condition<'_>], strategies: &[&str], lang: Lang) -> Vec<Row> {
     let mut table = Table { rows: Vec::new(), strategies, lang };
     let healthy = conditions.iter().filter(|it| it.1.cells[0].head.fault == "none").collect_vec();
@@ -94,10 +116,20 @@ pub(super) fn all(conditions: &[Condition<'_>], strategies: &[&str], lang: Lang)
         family: String::new(),
         cells: strategies.iter().filter_map(first).collect(),
     };
-    table.add("mechanism", lang.pick("held by", "持锁方式"), &(String::new(), &firsts), ownership);
+    table.add(
+        "mechanism",
+        lang.pick("held by", "持锁方式"),
+        &(String::new(), &firsts),
+        |cell, lang| {
+            let cells = measured(conditions, cell).into_iter();
+            let mut each = cells.map(|cell| ownership(cell, lang)).unique();
+            Entry { text: each.join(lang.pick(", or ", "，或")), ..Entry::default() }
+        },
+    );
     if let Some(first) = healthy.first() {
         table.metrics("mechanism", &[ROUND_TRIPS, FSYNCS], first);
     }
+    table.settings(conditions);
     let speed = [ACQUISITIONS, P99, SERVED, SLO_ATTAINMENT];
     for (topic, columns) in [("throughput", &speed[..]), ("wake-up", &[HANDOFF, WAITING])] {
         for condition in &healthy {
@@ -157,19 +189,4 @@ pub(super) fn worst_recovery(
         at_least: !matches!(value, Value::Micros(_)),
     });
     spans.reduce(Span::worst).filter(|span| span.us > 0)
-}
-
-/// The entry that says when an unreleased lock expires: the session timeout that the servers
-/// granted, or else the lease that the client requested.
-fn ownership(cell: &CellResult, lang: Lang) -> Entry {
-    let lease = &cell.head.options["lock"]["lease"];
-    let session = cell.session_timeout.map(|it| wording::duration(it.granted_us as f64));
-    let text = match (session, lease["renewed"].as_str(), lease.as_str()) {
-        (Some(time), ..) => tr!(lang, "session {time}", "会话 {time}"),
-        _ if cell.leased == Some(false) => lang.pick("no lease", "无租约").to_owned(),
-        (_, Some(time), _) => tr!(lang, "renewed lease {time}", "续期租约 {time}"),
-        (.., Some(time)) => tr!(lang, "fixed lease {time}", "固定租约 {time}"),
-        _ => wording::DASH.to_owned(),
-    };
-    Entry { text, ..Entry::default() }
 }

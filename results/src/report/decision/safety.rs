@@ -4,6 +4,7 @@ use itertools::Itertools as _;
 
 use crate::history::verdict::{Verdict, ViolationKind};
 use crate::metrics::impact::Overlaps;
+use crate::report::findings::counts_by_kind;
 use crate::report::group;
 use crate::run::decision::{Entry, Safety};
 use crate::run::metric::Metric;
@@ -109,7 +110,11 @@ pub(super) fn consistency(cell: &CellResult, lang: Lang) -> Entry {
                 .map(|kind| kind.name().to_owned()),
         );
         let damage = cell.damage.filter(|count| *count > 0 || Metric::Damage.doubt(cell).is_none());
-        parts.extend(damage.map(|count| tr!(lang, "data anomalies: {count}", "数据异常: {count}")));
+        parts.extend(damage.map(|count| {
+            let kinds = counts_by_kind(cell, ViolationKind::is_damage).join(", ");
+            let kinds = if kinds.is_empty() { kinds } else { format!(" ({kinds})") };
+            tr!(lang, "data anomalies: {count}{kinds}", "数据异常: {count}{kinds}")
+        }));
     }
     Entry { text: parts.join("; "), safety: Some(safety), ..entry }
 }

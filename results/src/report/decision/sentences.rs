@@ -14,12 +14,12 @@ pub(crate) const fn legend(lang: Lang) -> &'static str {
 }
 
 /// Rows with their labels, under a heading.
-pub(crate) type Section<'a> = (String, Vec<(&'a str, &'a Row)>);
+pub(crate) type Section<'a> = (String, Vec<(String, &'a Row)>);
 
 impl Decision {
     pub(crate) fn sections(&self, lang: Lang) -> Vec<Section<'_>> {
         let by_condition =
-            |row: &Row| ["consistency", "failover", "recovery"].contains(&&*row.topic);
+            |row: &Row| ["settings", "consistency", "failover", "recovery"].contains(&&*row.topic);
         let sections = self.rows.chunk_by(|a, b| {
             a.topic == b.topic
                 && (by_condition(a) || a.topic == "mechanism" || a.condition == b.condition)
@@ -28,14 +28,24 @@ impl Decision {
             .map(|rows| {
                 let (topic, condition) = (topic(&rows[0].topic, lang), &rows[0].condition);
                 if by_condition(&rows[0]) {
-                    (topic.to_owned(), rows.iter().map(|row| (&*row.condition, row)).collect())
+                    (
+                        topic.to_owned(),
+                        rows.iter().map(|row| (row.condition.clone(), row)).collect(),
+                    )
                 } else {
                     let heading = if condition.is_empty() {
                         topic.to_owned()
                     } else {
                         tr!(lang, "{topic} ({condition})", "{topic}（{condition}）")
                     };
-                    (heading, rows.iter().map(|row| (&*row.metric, row)).collect())
+                    let label = |Row { metric, condition: own, .. }: &Row| {
+                        if own == condition {
+                            metric.clone()
+                        } else {
+                            tr!(lang, "{metric} ({own})", "{metric}（{own}）")
+                        }
+                    };
+                    (heading, rows.iter().map(|row| (label(row), row)).collect())
                 }
             })
             .collect()
@@ -45,6 +55,10 @@ impl Decision {
 fn topic(topic: &str, lang: Lang) -> &str {
     match topic {
         "mechanism" => lang.pick("Mechanism, and cost per acquisition", "底层机制与每次加锁的开销"),
+        "settings" => lang.pick(
+            "Settings that differ between the rows; otherwise as first listed",
+            "各行不同的设置；未列出时与首次列出的相同",
+        ),
         "wake-up" => lang.pick("Blocking and wake-up", "阻塞与唤醒"),
         "consistency" => lang.pick("Consistency: violations", "一致性：违规"),
         "failover" => lang.pick("Lock loss on failover: double grants", "故障切换时丢锁：重复授予"),

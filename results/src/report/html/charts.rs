@@ -7,7 +7,7 @@ use serde::Serialize;
 
 use crate::capacity::Settings;
 use crate::report::column::Column;
-use crate::report::columns::{P99, SERVED, response};
+use crate::report::columns::{P99, response};
 use crate::report::group::Group;
 use crate::report::model::Report;
 use crate::report::value::Value;
@@ -150,15 +150,13 @@ fn seconds(
     Some(points.collect())
 }
 
-/// Charts of requests served and p99 against the first parameter that the scenario sweeps (runs at
+/// Charts of the headline rate and p99 against the first parameter that the scenario sweeps (runs at
 /// several values), with a line for each strategy and each value of the other swept parameters.
 pub(super) fn sweeps(report: &Report<'_>) -> Vec<Chart> {
-    let cells = report
-        .groups
-        .iter()
-        .flat_map(|group| group.cells.iter().map(move |cell| (&group.family, *cell)));
+    let cells =
+        report.groups.iter().flat_map(|group| group.cells.iter().map(move |cell| (group, *cell)));
     let points = cells
-        .filter_map(|(family, cell)| {
+        .filter_map(|(group, cell)| {
             let mut swept = cell.head.options["sweep"]
                 .as_object()?
                 .iter()
@@ -168,7 +166,7 @@ pub(super) fn sweeps(report: &Report<'_>) -> Vec<Chart> {
                 .into_iter()
                 .chain(swept.map(|(key, value)| format!("{key} {value}")))
                 .join(", ");
-            Some(((family, key), line, x, cell))
+            Some(((&group.family, key), line, x, cell))
         })
         .collect_vec();
     let mut charts = Vec::new();
@@ -184,7 +182,8 @@ pub(super) fn sweeps(report: &Report<'_>) -> Vec<Chart> {
                     .map(|tick| at(tick).map_or(Value::NoData, |(.., cell)| column.value(cell))),
             )
         };
-        for (column, latency) in [(&SERVED, false), (&P99, true)] {
+        let rate = report.groups.iter().find(|group| group.family == *family).map(Group::headline);
+        for (column, latency) in rate.map(|rate| (rate, false)).into_iter().chain([(&P99, true)]) {
             let lines = points()
                 .map(|(_, line, ..)| line)
                 .unique()

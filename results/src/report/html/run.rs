@@ -11,7 +11,7 @@ use crate::audit::Outcome;
 use crate::report::audit;
 use crate::report::business_columns::outcome_columns;
 use crate::report::column::Column;
-use crate::report::columns::{P99, SERVED, SLO_ATTAINMENT};
+use crate::report::columns::{P99, SLO_ATTAINMENT};
 use crate::report::decision::sentences;
 use crate::report::group::Group;
 use crate::report::html::charts;
@@ -20,7 +20,7 @@ use crate::report::html::scatter::Scatter;
 use crate::report::model::Report;
 use crate::report::ranking::is_best;
 use crate::report::value::Value;
-use crate::run::{CellResult, wording};
+use crate::run::{CellResult, Spread, serving, wording};
 use crate::text::lang::Lang;
 use crate::trace::swim_lanes::style;
 
@@ -84,16 +84,55 @@ impl<'a> Page<'a> {
         self.report.run.trusted && is_best(&self.report.groups[*index].cells, column, cell)
     }
 
-    /// The workload's own result in `cell`, such as "sold 100, oversold 0".
-    fn outcome(&self, cell: &CellResult) -> String {
-        let known = outcome_columns().filter(|it| it.value(cell) != Value::NoData);
-        known
-            .map(|it| format!("{} {}", it.short_name(self.lang), self.show(it, cell)))
-            .join(self.lang.pick(", ", "，"))
+    /// The headline rate of the group at `index`.
+    #[expect(clippy::trivially_copy_pass_by_ref, reason = "templates pass references")]
+    fn headline(&self, index: &usize) -> &'static Column {
+        self.report.groups[*index].headline()
+    }
+
+    /// What follows a headline rate in the overview.
+    #[expect(clippy::trivially_copy_pass_by_ref, reason = "templates pass references")]
+    fn unit(&self, index: &usize) -> String {
+        let group = &self.report.groups[*index];
+        let orders = group.has_database().then(|| format!(" {}", group.headline().name(self.lang)));
+        orders.unwrap_or_else(|| "/s".to_owned())
+    }
+
+    /// The heading of the overview.
+    fn overview(&self) -> &'static str {
+        match self.report.groups.iter().map(Group::has_database).all_equal_value() {
+            Ok(database) => rate_heading(database, self.lang),
+            Err(_) => self.lang.pick(
+                "Requests served, or orders in a database, per second",
+                "每秒处理的请求数或数据库订单数",
+            ),
+        }
+    }
+
+    /// The heading of the headline rate of `group`.
+    fn heading(&self, group: &Group<'_>) -> &'static str {
+        rate_heading(group.has_database(), self.lang)
+    }
+
+    /// The workload's own results in `cell`, such as "sold 100" and "oversold 0".
+    fn outcomes(&self, cell: &CellResult) -> Vec<String> {
+        let columns = outcome_columns(&[cell]).into_iter();
+        columns
+            .filter(|column| column.value(cell) != Value::NoData)
+            .map(|column| format!("{} {}", column.short_name(self.lang), self.show(column, cell)))
+            .collect()
     }
 
     fn show(&self, column: &Column, cell: &CellResult) -> String {
         column.value(cell).show(self.lang)
+    }
+}
+
+const fn rate_heading(database: bool, lang: Lang) -> &'static str {
+    if database {
+        lang.pick("Orders committed per second", "每秒提交的订单数")
+    } else {
+        lang.pick("Requests served per second", "每秒处理的请求数")
     }
 }
 
@@ -105,11 +144,19 @@ fn sort_key(column: &Column, cell: &CellResult) -> String {
     column.value(cell).magnitude().map(|it| format!("{it:.6e}")).unwrap_or_default()
 }
 
-/// The median served rate of `cell` and that of each trial, in percent of the group's highest.
+/// The median headline rate of `cell` and that of each trial, in percent of the group's highest.
 fn spread(group: &Group<'_>, cell: &CellResult) -> Option<(f64, Vec<f64>)> {
-    let all = group.cells.iter().filter_map(|cell| Some(cell.served_or_estimate()?.max));
+    let rates = |cell: &CellResult| {
+        if !group.has_database() {
+            return cell.served_or_estimate();
+        }
+        // Runs of 0.2.0 saved only the median.
+        let median = group.headline().value(cell).magnitude()?;
+        let alone = Spread { median, min: median, max: median, per_trial: Vec::new() };
+        Some(Spread::of(cell.trial_values(serving::ORDERS)).unwrap_or(alone))
+    };
+    let all = group.cells.iter().filter_map(|cell| Some(rates(cell)?.max));
     let top = all.fold(f64::MIN_POSITIVE, f64::max);
     let percent = |value: &f64| (1e3 * value / top).round() / 10.0;
-    cell.served_or_estimate()
-        .map(|it| (percent(&it.median), it.per_trial.iter().map(percent).collect()))
+    rates(cell).map(|rate| (percent(&rate.median), rate.per_trial.iter().map(percent).collect()))
 }

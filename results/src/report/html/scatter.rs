@@ -1,7 +1,8 @@
-//! A scatter plot of requests served against recovery time, with one point for each strategy.
+//! A scatter plot of the headline rate against recovery time, with one point for each strategy.
 
 use itertools::Itertools as _;
 
+use crate::report::group::Group;
 use crate::report::value::Value;
 use crate::run::decision::{Candidate, Decision};
 use crate::run::wording;
@@ -10,6 +11,8 @@ use crate::text::lang::Lang;
 /// The points and axis ticks of the plot. Positions are percentages of the plot, from its lower
 /// left corner.
 pub(super) struct Scatter<'a> {
+    /// The cells whose rates it shows: the first that ran without faults.
+    pub(super) group: &'a Group<'a>,
     pub(super) marks: Vec<Mark<'a>>,
     pub(super) x_ticks: Vec<(f64, String)>,
     pub(super) y_ticks: Vec<(f64, String)>,
@@ -23,12 +26,15 @@ pub(super) struct Mark<'a> {
 }
 
 impl<'a> Scatter<'a> {
-    /// Lays out the plot; `None` if no strategy has both a served rate and a recovery time.
-    pub(super) fn of(decision: &'a Decision) -> Option<Self> {
+    /// Lays out the plot; `None` if no strategy has both a rate and a recovery time.
+    pub(super) fn of(decision: &'a Decision, groups: &'a [Group<'a>]) -> Option<Self> {
+        let mut healthy = groups.iter().filter(|group| group.cells[0].head.fault == "none");
+        let group = healthy.find(|group| group.has(group.headline()))?;
+        let rate = |name: &str| group.headline().value(group.cell_of(name)?).magnitude();
         let points = decision
             .strategies
             .iter()
-            .filter_map(|it| Some((it.recovery?.us as f64, it.served?, it)))
+            .filter_map(|it| Some((it.recovery?.us as f64, rate(&it.strategy)?, it)))
             .collect_vec();
         let (width, x_ticks) =
             axis(points.iter().map(|it| it.0).reduce(f64::max)?, wording::duration);
@@ -42,7 +48,7 @@ impl<'a> Scatter<'a> {
             );
             Mark { x: 100.0 * x / width, y: 100.0 * y / height, candidate, values }
         });
-        Some(Self { marks: marks.collect(), x_ticks, y_ticks })
+        Some(Self { group, marks: marks.collect(), x_ticks, y_ticks })
     }
 }
 

@@ -9,7 +9,7 @@ use crate::report::decision::sentences;
 use crate::report::model::{Note, Report};
 use crate::report::reporter::{Entry, Readable};
 use crate::run::decision::Decision;
-use crate::text::escape::{code, markdown};
+use crate::text::escape::{SENTENCE_MAX, code, markdown, markdown_clipped};
 use crate::text::grid::markdown_grid;
 
 pub(super) const ENTRY: Entry = Entry {
@@ -26,7 +26,7 @@ fn render(report: &Report<'_>, out: &mut dyn io::Write) -> io::Result<()> {
         writeln!(out, "**{}**\n", markdown(alert))?;
     }
     for sentence in &report.conclusion {
-        writeln!(out, "- {}", markdown(sentence))?;
+        writeln!(out, "- {}", markdown_clipped(sentence, SENTENCE_MAX))?;
     }
     writeln!(out)?;
     audit::text::document(&report.locks, lang, out)?;
@@ -79,7 +79,7 @@ fn decision(report: &Report<'_>, decision: &Decision, out: &mut dyn io::Write) -
     let lang = report.lang;
     writeln!(out, "\n## {}\n", sentences::title(lang))?;
     for sentence in decision.answer(report.run, lang) {
-        writeln!(out, "- {}", markdown(&sentence))?;
+        writeln!(out, "- {}", markdown_clipped(&sentence, SENTENCE_MAX))?;
     }
     let head =
         [""].into_iter().chain(decision.strategies.iter().map(|it| &*it.strategy)).collect_vec();
@@ -90,7 +90,7 @@ fn decision(report: &Report<'_>, decision: &Decision, out: &mut dyn io::Write) -
             writeln!(
                 out,
                 "| {} | {} |",
-                markdown(label),
+                markdown(&label),
                 row.entries.iter().map(|it| markdown(&it.text)).join(" | ")
             )?;
         }

@@ -10,10 +10,10 @@ use textwrap::{Options, WordSeparator, WordSplitter};
 use crate::report::audit;
 use crate::report::columns::ROUND_TRIPS;
 use crate::report::decision::sentences;
-use crate::report::model::{Note, Report};
+use crate::report::model::{Note, Report, Table};
 use crate::report::reporter::{Entry, Readable};
 use crate::run::decision::Decision;
-use crate::text::escape::plain;
+use crate::text::escape::{SENTENCE_MAX, clipped, plain};
 use crate::text::grid::{WIDTH, grid, rule, wrapped_row};
 use crate::text::lang::tr;
 
@@ -34,9 +34,8 @@ const SIDE_BY_SIDE: usize = 4;
 fn render(report: &Report<'_>, out: &mut dyn io::Write) -> io::Result<()> {
     let lang = report.lang;
     writeln!(out, "{} ({})\n", plain(report.name), plain(&report.run.run))?;
-    for sentence in report.alerts.iter().chain(&report.conclusion) {
-        paragraph(report, sentence, out)?;
-    }
+    report.alerts.iter().try_for_each(|alert| paragraph(report, alert, out))?;
+    report.conclusion.iter().try_for_each(|text| sentence(report, text, out))?;
     if report.run.is_audit() {
         return audit(report, out);
     }
@@ -99,7 +98,7 @@ fn decision(report: &Report<'_>, decision: &Decision, out: &mut dyn io::Write) -
     let healthy = report.run.cells.iter().filter(|cell| cell.head.fault == "none").count();
     let mut decision = decision.clone();
     if !report.details && 2 * healthy > report.run.cells.len() {
-        decision.rows.retain(|row| !row.is_fault_free(report.run));
+        decision.rows.retain(|row| row.topic == "settings" || !row.is_fault_free(report.run));
     }
     // Round trips are already in the summary.
     decision.rows.retain(|row| row.metric != ROUND_TRIPS.name(lang));
@@ -115,7 +114,7 @@ fn decision(report: &Report<'_>, decision: &Decision, out: &mut dyn io::Write) -
                     out,
                     "{}",
                     wrapped_row(
-                        &[label].into_iter().chain(entries.map(|it| &*it.text)).collect_vec(),
+                        &[&*label].into_iter().chain(entries.map(|it| &*it.text)).collect_vec(),
                         WIDTH
                     )
                 )?;
@@ -125,16 +124,22 @@ fn decision(report: &Report<'_>, decision: &Decision, out: &mut dyn io::Write) -
     writeln!(out)?;
     paragraph(report, sentences::legend(lang), out)?;
     writeln!(out)?;
-    decision
-        .answer(report.run, lang)
-        .iter()
-        .try_for_each(|sentence| paragraph(report, sentence, out))
+    decision.answer(report.run, lang).iter().try_for_each(|text| sentence(report, text, out))
 }
 
-/// Writes `text`, wrapped in the summary. With `--details` it stays on one line, for grep.
 fn paragraph(report: &Report<'_>, text: &str, out: &mut dyn io::Write) -> io::Result<()> {
+    wrap(report, &plain(text), out)
+}
+
+fn sentence(report: &Report<'_>, text: &str, out: &mut dyn io::Write) -> io::Result<()> {
+    wrap(report, &clipped(text, SENTENCE_MAX), out)
+}
+
+/// Writes the escaped `text`, wrapped in the summary. With `--details` it stays on one line, for
+/// grep.
+fn wrap(report: &Report<'_>, text: &str, out: &mut dyn io::Write) -> io::Result<()> {
     if report.details {
-        return writeln!(out, "{}", plain(text));
+        return writeln!(out, "{text}");
     }
     let options = Options::new(WIDTH)
         .subsequent_indent("  ")
@@ -143,11 +148,10 @@ fn paragraph(report: &Report<'_>, text: &str, out: &mut dyn io::Write) -> io::Re
         .word_splitter(WordSplitter::NoHyphenation);
     // Keep a command in backticks on one line, so that it can be copied: replace its spaces with
     // U+001F while wrapping. That character cannot otherwise occur, because `plain` escapes it.
-    let text = plain(text);
     let mut parts = (text.split('`').enumerate())
         .map(|(index, part)| part.replace(' ', if index % 2 == 1 { "\x1f" } else { " " }));
     let closed = text.matches('`').count().is_multiple_of(2);
-    let joined = if closed { parts.join("`") } else { text.clone() };
+    let joined = if closed { parts.join("`") } else { text.to_owned() };
     writeln!(out, "{}", textwrap::fill(&joined, options).replace('\x1f', " "))
 }
 
@@ -156,17 +160,36 @@ fn note(report: &Report<'_>, note: &Note, out: &mut dyn io::Write) -> io::Result
     note.command.iter().try_for_each(|command| writeln!(out, "    {}", plain(command)))
 }
 
+/// The lines of `table` with only its `columns`, of which the first `names` are left-aligned.
+fn lines(table: &Table<'_>, columns: &[usize], names: usize) -> Vec<String> {
+    let rows = table.groups.iter().flat_map(|(_, rows)| rows);
+    let rows = rows.map(|row| columns.iter().map(|at| row[*at].clone()).collect()).collect_vec();
+    let text = grid(&columns.iter().map(|at| table.head[*at]).collect_vec(), &rows, names);
+    let mut body = text.lines().map(str::to_owned);
+    let mut lines = body.next().into_iter().collect_vec();
+    let width = lines.first().map_or(0, |head| display_width(head));
+    for (title, rows) in &table.groups {
+        lines.push(rule(title, width));
+        lines.extend(body.by_ref().take(rows.len()));
+    }
+    lines
+}
+
+/// The lines of `table`. If they are too wide, the results of the workload get a second table.
+fn fitted(table: &Table<'_>) -> Vec<String> {
+    let all = (0..table.head.len()).collect_vec();
+    let whole = lines(table, &all, 2);
+    if table.outcomes == 0 || whole.first().is_none_or(|head| display_width(head) <= WIDTH) {
+        return whole;
+    }
+    let (speed, outcomes) = all.split_at(all.len() - table.outcomes);
+    let outcomes = [&all[..1], outcomes].concat();
+    [lines(table, speed, 2), vec![String::new()], lines(table, &outcomes, 1)].concat()
+}
+
 fn matrix(report: &Report<'_>, out: &mut dyn io::Write) -> io::Result<()> {
     for table in report.summary() {
-        let rows = table.groups.iter().flat_map(|(_, rows)| rows.clone()).collect_vec();
-        let text = grid(&table.head, &rows, 2);
-        let mut lines = text.lines();
-        let head = lines.next().unwrap_or_default();
-        writeln!(out, "\n{head}")?;
-        for (title, rows) in &table.groups {
-            writeln!(out, "{}", rule(title, display_width(head)))?;
-            lines.by_ref().take(rows.len()).try_for_each(|line| writeln!(out, "{line}"))?;
-        }
+        writeln!(out, "\n{}", fitted(&table).join("\n"))?;
     }
     let legend = if report.run.cells.iter().all(|cell| cell.head.has_database()) {
         report.lang.pick(

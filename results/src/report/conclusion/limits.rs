@@ -1,0 +1,93 @@
+//! Sentences that say where the scenario, and not the lock, sets a rate.
+
+use itertools::Itertools;
+
+use crate::report::conclusion::gaps::sale_ended_early;
+use crate::report::conclusion::names::by_group;
+use crate::report::group::Group;
+use crate::report::pace::{Cap, Pace};
+use crate::run::{CellResult, RunResult};
+use crate::text::lang::{Lang, tr};
+
+/// One sentence for each kind of limit, after the cells that met it, unless all did.
+pub(super) fn sentences(run: &RunResult, groups: &[Group<'_>], lang: Lang) -> Vec<String> {
+    let measured = run.cells.iter().filter(|cell| cell.verdict.is_some()).collect_vec();
+    let sentence = |limit: &str| {
+        let met = |cell: &CellResult| limits(cell, lang).contains(&limit);
+        if measured.iter().all(|cell| met(cell)) {
+            let mut letters = limit.chars();
+            return letters
+                .next()
+                .into_iter()
+                .flat_map(char::to_uppercase)
+                .chain(letters)
+                .collect();
+        }
+        let names = by_group(groups, met, lang);
+        tr!(lang, "{names}: {limit}", "{names}：{limit}")
+    };
+    let found = measured.iter().flat_map(|cell| limits(cell, lang)).unique();
+    found.map(sentence).chain(ceiling(run, lang)).collect()
+}
+
+fn limits(cell: &CellResult, lang: Lang) -> Vec<&'static str> {
+    // A sale that ended in the warm-up has a sentence of its own.
+    if sale_ended_early(cell) {
+        return Vec::new();
+    }
+    let database = cell.head.has_database();
+    let pace = Pace::of(cell).filter(|pace| match pace {
+        // A database is compared by its orders, and nothing else matters once they have run out.
+        _ if database && Cap::is_stock(cell) => false,
+        // A transaction is what is being measured, and holds that overlap do not queue.
+        Pace::HoldTime => !database && cell.overlaps().is_none_or(|overlaps| overlaps.count == 0),
+        _ => true,
+    });
+    let cap = Cap::of(cell).map(|cap| cap_clause(cap, lang));
+    cap.into_iter().chain(pace.map(|pace| pace_clause(pace, lang))).collect()
+}
+
+const fn cap_clause(cap: Cap, lang: Lang) -> &'static str {
+    match cap {
+        Cap::Stock => lang.pick(
+            "the sale ended, so the stock sets the rate of orders, not the lock.",
+            "库存已售罄，因此订单速率由库存决定，而不是锁。",
+        ),
+        Cap::PartOfStock => lang.pick(
+            "part of the stock sold out, which limits the rate of orders.",
+            "部分库存已售罄，订单速率因此受限。",
+        ),
+        Cap::Quota => lang.pick(
+            "the quota sets the number admitted; served/s includes the rejections.",
+            "放行数由限流额度决定；处理请求/秒包含被拒绝的请求。",
+        ),
+        Cap::Ticks => lang.pick(
+            "the schedule of the job sets the number of runs; served/s includes the rejections.",
+            "执行次数由任务的调度决定；处理请求/秒包含被拒绝的请求。",
+        ),
+    }
+}
+
+const fn pace_clause(pace: Pace, lang: Lang) -> &'static str {
+    match pace {
+        Pace::Schedule => lang.pick("the offered load sets the rate.", "速率由施加的负载决定。"),
+        Pace::ThinkTime => lang.pick("the think time sets the rate.", "速率由思考时间决定。"),
+        Pace::HoldTime => lang.pick("the hold time sets the rate.", "速率由持锁时间决定。"),
+        Pace::PreCheck | Pace::CacheHits => {
+            lang.pick("most of the requests needed no lock.", "大部分请求无需加锁。")
+        }
+    }
+}
+
+/// A run records only as a warning that the load ceiling of a server delayed commands.
+fn ceiling(run: &RunResult, lang: Lang) -> Option<String> {
+    let delayed =
+        |warning: &String| warning.contains("the ceiling of") && warning.contains("/s delayed");
+    run.warnings.iter().any(delayed).then(|| {
+        tr!(
+            lang,
+            "The load ceiling of a server delayed commands, so it may set the rates.",
+            "服务器的负载上限延迟了部分命令，速率可能由它决定。"
+        )
+    })
+}

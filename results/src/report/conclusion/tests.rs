@@ -1,0 +1,131 @@
+mod properties;
+mod reports;
+
+use super::*;
+use crate::history::trial::DriverFacts;
+use crate::report::warnings::caveats;
+use crate::run::{Saturation, Spread, digests, sample};
+
+/// A run of the locks `a`, `b`, ... with these throughputs, each in rising order.
+fn run(locks: &[&[f64]]) -> RunResult {
+    let cell = |(name, trials): (char, &&[f64])| {
+        let (min, median, max) = (trials[0], trials[trials.len() / 2], trials[trials.len() - 1]);
+        CellResult {
+            head: sample::head(&name.to_string(), "closed", "none"),
+            trials: trials.len().try_into().unwrap(),
+            throughput: Some(Spread { median, min, max, per_trial: trials.to_vec() }),
+            per_trial: [("throughput".into(), trials.iter().copied().map(Some).collect())].into(),
+            ..sample::run().cells.remove(0)
+        }
+    };
+    RunResult { cells: ('a'..).zip(locks).map(cell).collect(), partial: false, ..sample::run() }
+}
+
+fn text(run: &RunResult) -> String {
+    conclusion(run, &Group::all(&run.cells), Lang::En).join(" ")
+}
+
+const CLEAR: &[&[f64]] = &[&[890.0, 900.0, 910.0], &[490.0, 500.0, 510.0], &[190.0, 200.0, 210.0]];
+
+#[test]
+fn a_clear_lead_is_named() {
+    assert_eq!(
+        text(&run(CLEAR)),
+        "Without faults, no violation was found in 3 cells. seckill: a served the most requests, 900/s against 500/s for b."
+    );
+}
+
+#[test]
+fn variants_with_the_same_code_are_named_only_if_their_commands_differ() {
+    let is_named = |commands: [&str; 2], loaded: [&[&str]; 2]| {
+        let mut run = run(&CLEAR[..2]);
+        for (at, (cell, name)) in run.cells.iter_mut().zip(["base", "new"]).enumerate() {
+            cell.head.variant = Some(name.into());
+            cell.head.options["strategy"] = serde_json::json!({ "command": [commands[at]] });
+            let loaded = loaded[at].iter().map(ToString::to_string).collect();
+            digests::add(&mut run.environment, &cell.head.id, loaded);
+        }
+        text(&run).starts_with("The variants base, new run different commands but loaded identical")
+    };
+    assert!(is_named(["base/run", "run"], [&["aa"], &["aa"]]));
+    assert!(!is_named(["run", "run"], [&["aa"], &["aa"]]));
+    assert!(!is_named(["base/run", "run"], [&["aa"], &["aa", "bb"]]));
+    assert!(!is_named(["base/run", "run"], [&[], &[]]));
+}
+
+#[test]
+fn a_socket_that_takes_over_a_tenth_of_an_operation_is_named() {
+    let mut run = run(&CLEAR[..2]);
+    for (cell, call_us) in run.cells.iter_mut().zip([30, 14]) {
+        let mut latency = cell.response_us;
+        latency.as_mut().unwrap().granted.as_mut().unwrap().p50 = Some(100.0);
+        (cell.wait_us, cell.hold_us, cell.release_us) = (latency, latency, latency);
+        cell.driver = Some(DriverFacts { call_us, ..DriverFacts::default() });
+    }
+    assert!(text(&run).contains("over a tenth of an operation in a (20.0%);"), "{}", text(&run));
+    let marked = |cell| caveats(cell, Lang::En).iter().any(|it| it.contains("socket"));
+    assert_eq!(run.cells.iter().map(marked).collect_vec(), [true, false]);
+}
+
+#[test]
+fn a_lead_within_noise_is_not_named() {
+    // Overlapping trials; too small a lead; too wide a spread.
+    for other in [[500.0, 510.0, 895.0], [870.0, 871.0, 872.0], [400.0, 700.0, 880.0]] {
+        let text = text(&run(&[CLEAR[0], &other, CLEAR[2]]));
+        assert!(
+            text.ends_with("no clear winner in requests served; within noise: a, b."),
+            "{text}"
+        );
+    }
+    assert!(text(&run(&[&[900.0, 901.0], &[100.0, 101.0]])).ends_with("at least 3 trials."));
+}
+
+#[test]
+fn a_violated_or_undecided_lock_never_wins() {
+    for verdict in [Verdict::Violated, Verdict::Unknown] {
+        let mut run = run(CLEAR);
+        run.cells[0].verdict = Some(verdict);
+        let text = text(&run);
+        assert!(
+            text.contains("among valid locks: b served the most") && !text.contains("no violation"),
+            "{text}"
+        );
+    }
+}
+
+#[test]
+fn doubtful_measurements_are_not_ranked() {
+    let doubts: [fn(&mut RunResult); 4] = [
+        |run| run.trusted = false,
+        |run| run.partial = true,
+        |run| {
+            run.cells[1].saturated = Some(Saturation { generator: Some(true), witness: None });
+        },
+        |run| run.cells[1].head.options["clients"] = 1.into(),
+    ];
+    for doubt in doubts {
+        let mut run = run(CLEAR);
+        doubt(&mut run);
+        assert!(!text(&run).contains("the most"), "{}", text(&run));
+    }
+}
+
+#[test]
+fn open_loop_load_is_ranked_by_latency_unless_requests_timed_out() {
+    let mut run = run(CLEAR);
+    for cell in &mut run.cells {
+        cell.head.load = "constant".into();
+        cell.offered = Some(200.0);
+        cell.per_trial.insert("response.p99".into(), cell.per_trial["throughput"].clone());
+        cell.response_us.as_mut().unwrap().granted.as_mut().unwrap().p99 =
+            cell.per_trial["throughput"][1];
+        cell.outcomes = Some(crate::run::PerOutcome { granted: 1000, ..Default::default() });
+    }
+    assert!(
+        text(&run).contains("c has the lowest p99, 200µs against 500µs for b"),
+        "{}",
+        text(&run)
+    );
+    run.cells[2].outcomes.as_mut().unwrap().denied = 100;
+    assert!(!text(&run).contains("lowest"));
+}

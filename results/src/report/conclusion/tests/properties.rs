@@ -1,0 +1,339 @@
+//! Reads the sentences of generated runs as a user would, and compares them with the tables.
+
+use itertools::Itertools;
+use proptest::prelude::*;
+use proptest::sample::select;
+use proptest::strategy::ValueTree;
+use proptest::test_runner::TestRunner;
+use serde_json::json;
+
+use crate::gate::Gate;
+use crate::gate::versus::Baselines;
+use crate::history::verdict::{Verdict, ViolationKind};
+use crate::report::model::{Report, View};
+use crate::run::cell::{CellHead, RELEASE_BEFORE_COMMIT};
+use crate::run::{CellResult, RunResult, Spread, sample};
+use crate::text::lang::Lang;
+use crate::workload::sale::Sale;
+
+const STRATEGIES: [&str; 3] = ["alpha", "beta", "local-mutex"];
+/// The values of the workload, the load, the caller, the guard, the fault and the variant.
+const AXES: [[&str; 2]; 6] = [
+    ["seckill", "lock-only"],
+    ["closed", "constant"],
+    ["naive", RELEASE_BEFORE_COMMIT],
+    ["none", "cas"],
+    ["no-fault", "pause-client"],
+    ["v-one", "v-two"],
+];
+const CALLER: usize = 2;
+const GUARD: usize = 3;
+const FAULT: usize = 4;
+
+const VIOLATED: &[&str] = &["had violations", "出现违规："];
+const SAFE: &[&str] = &[
+    "without a violation",
+    "无违规方案",
+    "served the most",
+    "处理的请求最多",
+    "lowest p99",
+    "p99 最低",
+    "within noise",
+    "噪声范围",
+];
+/// Sentences that count cells, trials or comparisons.
+const TALLIES: &[&str] = &["comparisons", "组对比", "not ranked", "未比较", "more of the", "另有"];
+/// Sentences in which a missing guard, caller or fault stands for any. A table title omits defaults.
+const WITHOUT_TITLE: &[&str] = &[
+    "had violations",
+    "出现违规：",
+    "without a violation",
+    "无违规方案",
+    "found the lock",
+    "次释放中",
+];
+
+fn position(head: &CellHead) -> [&str; 6] {
+    let fault = if head.fault == "none" { "no-fault" } else { &head.fault };
+    [&head.workload, &head.load, &head.caller, &head.guard, fault, head.variant.as_ref().unwrap()]
+}
+
+fn head() -> impl Strategy<Value = CellHead> {
+    let second = [0.15, 0.2, 0.15, 0.25, 0.2, 0.5].map(proptest::bool::weighted);
+    (select(&STRATEGIES[..]), second).prop_map(|(strategy, second)| {
+        let [workload, load, caller, guard, fault, variant] =
+            std::array::from_fn(|axis| AXES[axis][usize::from(second[axis])]);
+        let fault = if second[FAULT] { fault } else { "none" };
+        CellHead {
+            id: [strategy, workload, load, caller, guard, fault, variant].join("."),
+            workload: workload.into(),
+            caller: caller.into(),
+            fault: fault.into(),
+            variant: Some(variant.into()),
+            ..sample::head(strategy, load, guard)
+        }
+    })
+}
+
+prop_compose! {
+    fn cell()(
+        head in head(),
+        verdict in select(vec![Verdict::Valid, Verdict::Valid, Verdict::Violated, Verdict::Unknown]),
+        rate in 20.0..9000.0,
+        noise in [0.5..1.0, 0.97..1.0, 0.97..1.0],
+        p99 in 200.0..900_000.0,
+        sell_out_us in proptest::option::of(1e3..1e6),
+        overlaps in 2..900_u64,
+        not_held in select(vec![0.0, 0.0, 17.0]),
+    ) -> CellResult {
+        let mut cell = CellResult { head, verdict: Some(verdict), ..sample::run().cells.remove(0) };
+        // A guard makes overlaps harmless, so they do not decide its verdict.
+        let guarded = cell.head.guard != "none";
+        if guarded {
+            cell.counted = vec![ViolationKind::Oversell];
+        }
+        let found = |verdict| {
+            Some(sample::finding(if verdict == Verdict::Violated { overlaps } else { 0 }, 900, verdict))
+        };
+        cell.violations.insert(ViolationKind::Oversell, found(verdict));
+        cell.violations
+            .insert(ViolationKind::MutualExclusion, found(if guarded { Verdict::Violated } else { verdict }));
+        let rates: [f64; 3] = noise.map(|factor: f64| factor * rate);
+        (cell.throughput, cell.offered) = (Spread::of(rates.to_vec()), Some(rate));
+        cell.outcomes.as_mut().unwrap().denied = 0;
+        cell.response_us.as_mut().unwrap().granted.as_mut().unwrap().p99 = Some(p99);
+        for (name, values) in [
+            ("served", rates),
+            ("response.p99", noise.map(|factor: f64| factor * p99)),
+            ("releases", [rate.round(); 3]),
+            ("releases.not-held", [not_held; 3]),
+        ] {
+            cell.per_trial.insert(name.into(), values.map(Some).to_vec());
+        }
+        cell.sale = (cell.head.workload == "seckill").then(|| Sale {
+            sold: if sell_out_us.is_some() { 300 } else { 200 },
+            orders_per_second: Some(rate / 3.0),
+            sell_out_us,
+            ..Sale::default()
+        });
+        cell
+    }
+}
+
+prop_compose! {
+    fn run()(
+        cells in proptest::collection::vec(cell(), 1..9),
+        store in select(vec![None, Some("mysql")]),
+        rounds in select(vec![json!(1), json!("unlimited")]),
+        instances in 1..3,
+    ) -> RunResult {
+        let mut cells = cells.into_iter().unique_by(|cell| cell.head.id.clone()).collect_vec();
+        for CellResult { head, sale, .. } in &mut cells {
+            let instances = if head.variant.as_deref() == Some("v-one") { instances } else { 2 };
+            head.options = json!({
+                "workload": sale.map(|_| json!({ "store": store, "items": 1, "stock": 100, "rounds": rounds })),
+                "load": head.load,
+                "clients": { "instances": instances, "workers": 4 },
+            });
+        }
+        let mut run = RunResult { cells, partial: false, ..sample::run() };
+        run.gates = vec![Gate::parse("throughput >= 1/s").unwrap().evaluate(&run, &Baselines::new())];
+        run
+    }
+}
+
+/// A strategy in a sentence, with the words that narrow it down to some of its cells.
+#[derive(Debug, Clone)]
+struct Name {
+    strategy: String,
+    words: Vec<String>,
+}
+
+/// The names and the numbers of a sentence, in their order.
+struct Reading {
+    names: Vec<Name>,
+    numbers: Vec<String>,
+}
+
+fn has(sentence: &str, phrases: &[&str]) -> bool {
+    phrases.iter().any(|phrase| sentence.contains(phrase))
+}
+
+fn read(sentence: &str) -> Reading {
+    let text = ["Without faults", "no fault", "无故障"]
+        .iter()
+        .fold(sentence.to_owned(), |text, phrase| text.replace(phrase, " no-fault "));
+    let text = text.replace([';', '；'], " ; ").replace([')', '）'], " ) ");
+    let text = text.replace(['(', '（'], " ( ").replace("另外", " more-");
+    let text = text.replace("more- ", "more-");
+    let words = text.split(|sign: char| !sign.is_ascii_alphanumeric() && !".-%µ;()".contains(sign));
+    let words = words.map(|word| word.trim_end_matches('.')).filter(|word| !word.is_empty());
+    let words = words.collect_vec();
+    let (mut shared, mut names, mut numbers) = (Vec::new(), Vec::<Name>::new(), Vec::new());
+    let mut before_bracket: Option<Name> = None;
+    for (at, word) in words.iter().copied().enumerate() {
+        let cut_short = words.get(at + 1) == Some(&"more");
+        if STRATEGIES.contains(&word) {
+            names.push(Name { strategy: word.to_owned(), words: shared.clone() });
+        } else if AXES.as_flattened().contains(&word) {
+            names.last_mut().map_or(&mut shared, |name| &mut name.words).push(word.to_owned());
+        } else if word == "(" || word == ")" {
+            before_bracket = names.last().cloned().filter(|_| word == "(");
+        } else if word == ";"
+            && words.get(at + 1).is_some_and(|next| *next != "and" && !next.starts_with("more-"))
+        {
+            names.extend(before_bracket.clone());
+        } else if word.starts_with(|sign: char| sign.is_ascii_digit()) && !cut_short {
+            numbers.push(word.to_owned());
+        }
+    }
+    Reading { names, numbers }
+}
+
+/// The cells that a reader could take `name` in `sentence` for.
+fn meant<'r>(name: &Name, sentence: &str, run: &'r RunResult) -> Vec<&'r CellResult> {
+    let mut implied = vec![CALLER];
+    implied.extend(has(sentence, SAFE).then_some(FAULT));
+    implied.extend(if has(sentence, WITHOUT_TITLE) { &[][..] } else { &[GUARD, FAULT] });
+    implied.retain(|axis| !name.words.iter().any(|word| word == AXES[*axis][1]));
+    let fits = |cell: &&CellResult| {
+        let position = position(&cell.head);
+        cell.head.strategy == name.strategy
+            && name.words.iter().all(|word| position.contains(&word.as_str()))
+            && implied.iter().all(|axis| position[*axis] == AXES[*axis][0])
+    };
+    run.cells.iter().filter(fits).collect()
+}
+
+fn is_violated(cell: &CellResult) -> bool {
+    cell.verdict == Some(Verdict::Violated)
+}
+
+/// Every value that the tables of `report` show for `cell`.
+fn values(report: &Report<'_>, cell: &CellResult) -> Vec<String> {
+    let group = report.groups.iter().find(|group| group.cells.contains(&cell)).unwrap();
+    report.metric_rows(group, &[cell]).into_iter().map(|mut row| row.remove(1)).collect()
+}
+
+fn check_verdicts(sentence: &str, run: &RunResult) {
+    let violated = has(sentence, VIOLATED);
+    if !violated && !has(sentence, SAFE) {
+        return;
+    }
+    let names = read(sentence).names;
+    assert!(!names.is_empty(), "{sentence}");
+    for name in names {
+        let cells = meant(&name, sentence, run);
+        let agree = cells.iter().all(|cell| is_violated(cell) == violated);
+        assert!(agree && !cells.is_empty(), "{name:?} in: {sentence}");
+    }
+}
+
+/// Checks the cells, the violated ones and the unknown ones that a sentence on safety counts.
+fn check_counts(sentence: &str, numbers: &[String], run: &RunResult) {
+    let fault =
+        if has(sentence, &["Without faults", "无故障时"]) { "none" } else { "pause-client" };
+    let cells = run.cells.iter().filter(|cell| cell.head.fault == fault);
+    let verdicts = cells.map(|cell| cell.verdict.unwrap()).collect_vec();
+    let count = |verdict| verdicts.iter().filter(|other| **other == verdict).count();
+    let (violated, unknown) = (count(Verdict::Violated), count(Verdict::Unknown));
+    let mut numbers = numbers.to_vec();
+    numbers.extend(
+        sentence
+            .split("Safety is unknown in ")
+            .skip(1)
+            .filter_map(|rest| Some(rest.strip_suffix(" more.")?.to_owned())),
+    );
+    let expected = [verdicts.len(), violated, unknown].into_iter().filter(|count| *count > 0);
+    let expected = expected.map(|count| count.to_string()).sorted().collect_vec();
+    assert_eq!(numbers.into_iter().sorted().collect_vec(), expected, "{sentence}");
+}
+
+fn check_numbers(sentence: &str, report: &Report<'_>) {
+    let Reading { names, numbers } = read(sentence);
+    if ["Without faults", "Under ", "无故障时", "注入 "]
+        .iter()
+        .any(|start| sentence.starts_with(start))
+    {
+        return check_counts(sentence, &numbers, report.run);
+    }
+    if has(sentence, TALLIES) {
+        return;
+    }
+    for (at, number) in numbers.iter().enumerate() {
+        let name = &names[if names.len() == 1 { 0 } else { at }];
+        let cells = meant(name, sentence, report.run);
+        assert_eq!(cells.len(), 1, "{name:?} in: {sentence}");
+        assert!(values(report, cells[0]).contains(number), "{number} in: {sentence}");
+    }
+}
+
+/// A sentence of the decision matrix admits violations exactly if the strategy had some.
+fn check_answer(sentence: &str, run: &RunResult) {
+    let admits = has(sentence, &["violations occurred", "出现了违规"]);
+    for Name { strategy, .. } in read(sentence).names {
+        let mut cells = run.cells.iter().filter(|cell| cell.head.strategy == strategy);
+        assert_eq!(cells.any(is_violated), admits, "{strategy} in: {sentence}");
+    }
+}
+
+/// Two variants of `alpha`, of which the second is violated.
+fn two_variants() -> RunResult {
+    let mut run = sample::run();
+    run.cells.truncate(2);
+    for (cell, variant) in run.cells.iter_mut().zip(AXES[5]) {
+        cell.head = sample::head("alpha", "closed", "none");
+        cell.head.variant = Some(variant.to_owned());
+    }
+    run
+}
+
+#[test]
+#[should_panic(expected = "in: Without faults")]
+fn a_name_that_also_fits_a_safe_cell_is_rejected() {
+    check_verdicts("Without faults, 1 of 2 cells had violations: alpha.", &two_variants());
+}
+
+#[test]
+#[should_panic(expected = "403 in: ")]
+fn a_number_that_is_not_in_the_table_is_rejected() {
+    let run = two_variants();
+    let report = Report::new(&run, View::default());
+    check_numbers("alpha (seckill, v-one) served 402 requests/s (p99: 9.17ms).", &report);
+    check_numbers("alpha (seckill, v-one) served 403 requests/s (p99: 9.17ms).", &report);
+}
+
+#[test]
+fn the_generated_runs_have_every_kind_of_sentence() {
+    let (mut runner, runs) = (TestRunner::deterministic(), run());
+    let mut said = String::new();
+    for _ in 0..600 {
+        let run = runs.new_tree(&mut runner).unwrap().current();
+        for lang in [Lang::En, Lang::Zh] {
+            said.extend(Report::new(&run, View { lang, details: false }).conclusion);
+        }
+    }
+    let others = ["time to sell out", "orders per second", "served only", "requests/s (p99"];
+    for phrase in VIOLATED.iter().chain(SAFE).chain(WITHOUT_TITLE).chain(&others) {
+        assert!(said.contains(phrase), "no sentence has `{phrase}`");
+    }
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig::with_cases(400))]
+
+    #[test]
+    fn sentences_agree_with_verdicts_and_tables(run in run()) {
+        for lang in [Lang::En, Lang::Zh] {
+            let report = Report::new(&run, View { lang, details: true });
+            prop_assert!(!report.conclusion.is_empty());
+            for sentence in &report.conclusion {
+                check_verdicts(sentence, &run);
+                check_numbers(sentence, &report);
+            }
+            for sentence in report.decision.iter().flat_map(|matrix| matrix.headline(&run, lang)) {
+                check_answer(&sentence, &run);
+            }
+        }
+    }
+}

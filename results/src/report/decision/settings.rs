@@ -1,0 +1,92 @@
+//! The settings in which the cells of one strategy differ between the rows of the decision matrix.
+
+use std::collections::BTreeMap;
+
+use itertools::Itertools as _;
+use serde_json::Value;
+
+use crate::run::{CellResult, wording};
+use crate::text::lang::{Lang, tr};
+
+/// When an unreleased lock expires: the session timeout that the servers granted, or else the lease
+/// that the client requested.
+pub(super) fn ownership(cell: &CellResult, lang: Lang) -> String {
+    let lease = &cell.head.options["lock"]["lease"];
+    let session = cell.session_timeout.map(|timeout| wording::duration(timeout.granted_us as f64));
+    match (session, lease["renewed"].as_str(), lease.as_str()) {
+        (Some(time), ..) => tr!(lang, "session {time}", "会话 {time}"),
+        _ if cell.leased == Some(false) => lang.pick("no lease", "无租约").to_owned(),
+        (_, Some(time), _) => tr!(lang, "renewed lease {time}", "续期租约 {time}"),
+        (.., Some(time)) => tr!(lang, "fixed lease {time}", "固定租约 {time}"),
+        _ => wording::DASH.to_owned(),
+    }
+}
+
+/// The settings of `cell` that differ among `cells`, which are those of its strategy. The first
+/// cell that has such a setting lists it, and the later ones only if they have another value.
+pub(super) fn differences(cell: &CellResult, cells: &[&CellResult], lang: Lang) -> Vec<String> {
+    let listed = |peers: &[&CellResult], value: &dyn Fn(&CellResult) -> String| {
+        let first = peers.first()?;
+        let varies = !peers.iter().map(|peer| value(peer)).all_equal();
+        let is_news = first.head.id == cell.head.id || value(first) != value(cell);
+        (varies && is_news).then(|| value(cell))
+    };
+    let mut all = listed(cells, &|cell| ownership(cell, lang)).into_iter().collect_vec();
+    for section in ["lock", "clients", "network", "strategy", "workload", "load", "fault"] {
+        let peers = cells.iter().copied();
+        let peers = peers.filter(|peer| label(peer, section) == label(cell, section)).collect_vec();
+        let keys = peers.iter().flat_map(|peer| settings(peer, section).into_keys()).unique();
+        all.extend(keys.filter_map(|key| {
+            listed(&peers, &|cell| match settings(cell, section).get(&key) {
+                Some(value) => format!("{key} {value}"),
+                None => tr!(lang, "{key} not set", "{key} 未设置"),
+            })
+        }));
+    }
+    all
+}
+
+/// What the options in `section` belong to. Only those of the same owner can be compared.
+fn label<'c>(cell: &'c CellResult, section: &str) -> Option<&'c str> {
+    match section {
+        "workload" => Some(cell.head.workload_label()),
+        "load" => Some(cell.head.load_label()),
+        "fault" => Some(cell.head.fault_label()),
+        _ => None,
+    }
+}
+
+/// The settings in one `section` of the options of `cell`, by their path in it.
+fn settings(cell: &CellResult, section: &str) -> BTreeMap<String, String> {
+    let mut found = BTreeMap::new();
+    flatten("", &cell.head.options[section], &mut found);
+    found.retain(|key, value| match section {
+        // `ownership` shows leases and sessions, and the planner derives agents and links from the faults.
+        "lock" => !key.starts_with("lease"),
+        "strategy" => key != "session-timeout",
+        "clients" => key != "agents",
+        "network" => key != "links" && value != "0s",
+        _ => true,
+    });
+    if let Some(timeout) = found.remove("patience") {
+        found.insert("acquire-timeout".to_owned(), timeout);
+    }
+    found
+}
+
+fn flatten(path: &str, value: &Value, found: &mut BTreeMap<String, String>) {
+    let mut below = |key: &str, value: &Value| {
+        flatten(format!("{path}.{key}").trim_start_matches('.'), value, found);
+    };
+    match value {
+        Value::Null => {}
+        Value::Object(fields) => fields.iter().for_each(|(key, value)| below(key, value)),
+        Value::Array(items) if items.iter().any(Value::is_object) => {
+            items.iter().enumerate().for_each(|(index, item)| below(&index.to_string(), item));
+        }
+        other => {
+            let text = other.as_str().map_or_else(|| other.to_string(), str::to_owned);
+            found.insert(path.to_owned(), text);
+        }
+    }
+}
