@@ -58,6 +58,23 @@ impl Breakpoint {
         Ok(Hit::pending())
     }
 
+    /// Arms the breakpoint again after it was lifted without effect. Without a point, the target is
+    /// still `victim`.
+    pub(crate) async fn rearm(
+        &mut self,
+        scene: &mut Scene<'_>,
+        victim: (usize, Process),
+    ) -> Result<()> {
+        if self.point.is_some() {
+            return self.arm(scene).await.map(drop);
+        }
+        self.victim = Some(victim);
+        if self.always_stops {
+            victim.1.signal(Signal::SIGSTOP)?;
+        }
+        Ok(())
+    }
+
     /// The number and process of the target agent, once the fault can be injected.
     pub(crate) fn caught(&mut self, scene: &mut Scene<'_>) -> Option<(usize, Process)> {
         if self.racing && self.victim.is_none() {

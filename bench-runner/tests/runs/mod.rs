@@ -18,6 +18,7 @@ mod debug_log;
 mod drivers;
 mod endpoints;
 mod etcd;
+mod expired_sessions;
 mod exploring;
 mod external_servers;
 mod failover;

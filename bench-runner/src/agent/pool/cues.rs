@@ -68,7 +68,7 @@ impl Agents {
             .directory
             .join("trap");
         fs::write(&token, "").context("could not set the trap")?;
-        self.race.token = Some(token.clone());
+        (self.race.token, self.race.won) = (Some(token.clone()), false);
         self.cue(&Cue::Race { point: point.to_owned(), token }, &[]).await;
         Ok(())
     }

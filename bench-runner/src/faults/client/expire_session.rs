@@ -1,6 +1,8 @@
 //! `expire-session`: the servers expire the sessions of a running, connected agent (a load
 //! process).
 
+use std::time::Duration;
+
 use anyhow::{Result, ensure};
 use async_trait::async_trait;
 use results::text::message::text;
@@ -11,6 +13,7 @@ use crate::backends::capability::Capability;
 use crate::backends::catalog::supports;
 use crate::faults::breakpoint::Breakpoint;
 use crate::faults::fault::{Entry, Fault, Hit, Scene, Target};
+use crate::os::process::Process;
 
 pub(crate) const ENTRY: Entry = Entry {
     name: "expire-session",
@@ -21,12 +24,16 @@ pub(crate) const ENTRY: Entry = Entry {
     points: true,
     options: &[],
     commands: &[],
-    build: |fault| Box::new(ExpireSession { breakpoint: Breakpoint::stopping(fault), began: None }),
+    build: |fault| {
+        let breakpoint = Breakpoint::stopping(fault);
+        Box::new(ExpireSession { breakpoint, began: None, give_up: None, retry: None })
+    },
 };
 
 const PAGE: &str = "\
 Terminates all ZooKeeper, etcd, MySQL or PostgreSQL sessions of one random agent on the server, as if they had expired, which frees their locks.
 The agent learns of the expiry when it reconnects, from its next etcd keep-alive, or from its next MySQL statement. It is paused for those few milliseconds, so that it cannot reclaim a session. With `point`, the target is the agent of the first client to reach that point. Managed servers only.
+If the agent has no session, as while it reconnects, the fault waits up to 10 s for one.
 
 **Proof.** The servers confirm that none of the sessions exists any more.
 
@@ -35,14 +42,25 @@ A `lost-signal` client stops then. Other clients run to completion, and only fen
 writes.
 ";
 
+/// How long an injection waits for its agent to have a session.
+const SESSION_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// How long an agent without a session runs before it is paused again.
+const RETRY_DELAY: Duration = Duration::from_millis(20);
+
 struct ExpireSession {
     breakpoint: Breakpoint,
     began: Option<Moment>,
+    /// When to stop waiting, once an attempt has found no session.
+    give_up: Option<Moment>,
+    /// When to pause which agent for the next attempt.
+    retry: Option<(Moment, (usize, Process))>,
 }
 
 #[async_trait(?Send)]
 impl Fault for ExpireSession {
     async fn inject(&mut self, scene: &mut Scene<'_>) -> Result<Hit> {
+        (self.give_up, self.retry) = (None, None);
         self.breakpoint.arm(scene).await
     }
 
@@ -54,10 +72,19 @@ impl Fault for ExpireSession {
         self.began
     }
 
+    fn is_connecting(&self) -> bool {
+        self.give_up.is_some()
+    }
+
     async fn proof(&mut self, scene: &mut Scene<'_>) -> Result<Option<String>> {
+        if let Some((_, victim)) = self.retry.take_if(|(at, _)| *at <= Moment::now()) {
+            self.breakpoint.rearm(scene, victim).await?;
+        }
         let Some((number, process)) = self.breakpoint.caught(scene) else {
             return Ok(None);
         };
+        // From here on, an error may leave some sessions ended.
+        let give_up = self.give_up.take().unwrap_or_else(|| Moment::now() + SESSION_TIMEOUT);
         self.began = Some(Moment::now());
         let (links, supervisor) = scene.testbed.links();
         let connections = links.connections(supervisor, process).await?;
@@ -72,7 +99,19 @@ impl Fault for ExpireSession {
             ended += backend.expire_sessions(process, &connections).await?;
         }
         self.breakpoint.lift(scene).await;
-        ensure!(ended > 0, text!("fault-no-session", count = number));
+        if ended == 0 {
+            let now = Moment::now();
+            ensure!(now < give_up, text!("fault-no-session", count = scene.agents.id(number)));
+            self.give_up = Some(give_up);
+            if scene.plan.point.is_some() {
+                // At once, so that the injection is still seen to wait for its point.
+                self.breakpoint.rearm(scene, (number, process)).await?;
+            } else {
+                self.retry = Some((now + RETRY_DELAY, (number, process)));
+            }
+            return Ok(None);
+        }
+        let number = scene.agents.id(number);
         Ok(Some(format!(
             "{ended} sessions of agent {number} were terminated and no longer exist on any server"
         )))
