@@ -1,11 +1,13 @@
 //! The `scheduled-job` workload on a real resource store, under real locks.
 
+use std::time::Duration;
+
 use results::history::event::Outcome;
 use serde_json::json;
 use workloads::register::guard::Guard;
 
 use crate::support::verdict::aftermath;
-use crate::support::{Trial, assert_all_valid, assert_violated, run};
+use crate::support::{Trial, assert_all_valid, assert_violated, build, run};
 
 #[test]
 fn without_a_lock_a_tick_runs_twice() {
@@ -40,4 +42,34 @@ fn cas_and_atomic_guards_need_no_lock() {
         assert_all_valid(&outcomes);
         assert!(outcomes.of(Outcome::Granted) > 5, "{guard:?}: {:?}", outcomes.tally);
     }
+}
+
+#[test]
+fn without_the_marker_a_short_job_runs_on_each_node_in_turn() {
+    let options = json!({ "every": "100ms", "skew": "50ms", "marker": false });
+    let outcomes = run(&Trial::of("redis-lua", "scheduled-job", options));
+    assert_violated(&outcomes, "and afterwards by");
+}
+
+#[test]
+fn a_lock_that_is_kept_beyond_the_skew_runs_each_tick_once() {
+    let options =
+        json!({ "every": "1s", "skew": "20ms", "marker": false, "lock-at-least-for": "900ms" });
+    let (length, lease) = (Duration::from_millis(3500), Duration::from_secs(10));
+    let outcomes =
+        run(&Trial { lease, length, ..Trial::of("redis-lua", "scheduled-job", options) });
+    assert_all_valid(&outcomes);
+    let (ran, skipped) = (outcomes.of(Outcome::Granted), outcomes.of(Outcome::Refused));
+    assert!((1..=5).contains(&ran) && skipped >= 7, "{:?}", outcomes.tally);
+}
+
+#[test]
+fn options_without_the_marker_are_checked() {
+    let job = build("scheduled-job", &json!({ "marker": false, "lock-at-least-for": "3s" }));
+    assert_eq!(job.work(), Duration::from_secs(3), "the lease must be longer");
+    assert_eq!(Guard::ALL.map(|guard| job.supports(guard).is_ok()), [true, true, false, false]);
+    let entry = workloads::catalog::find("scheduled-job").unwrap();
+    assert_eq!((entry.build)(&json!({ "skew": "100ms" })).err().unwrap().path, "skew");
+    let saved = json!({ "jobs": 1, "every": "100ms", "work": "1ms" });
+    assert_eq!(build("scheduled-job", &json!({})).options(), saved, "saved plans must match");
 }

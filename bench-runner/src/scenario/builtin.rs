@@ -51,6 +51,7 @@ pub(crate) const SCENARIOS: &[(&str, &str)] = embed![
     "redlock",
     "reentry",
     "safety",
+    "scheduled-job",
     "short-lease",
     "split-brain",
     "zookeeper",

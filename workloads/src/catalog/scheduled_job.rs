@@ -6,13 +6,12 @@ use async_trait::async_trait;
 use results::history::aftermath::Aftermath;
 use results::history::event::Outcome;
 use results::history::trial::Check;
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
+use strategies::clock::Moment;
 use strategies::options;
 use strategies::strategy::OptionError;
-use strategies::units::Period;
 
+use crate::keys::random_fraction;
 use crate::op::Op;
 use crate::range::within;
 use crate::register::guard::Guard;
@@ -21,8 +20,10 @@ use crate::session::{Held, Session, Standing};
 use crate::workload::{Entry, Workload};
 
 mod resource;
+mod settings;
 
 use resource::{KINDS, STEPS};
+use settings::Options;
 
 pub(super) static ENTRY: Entry = Entry {
     name: "scheduled-job",
@@ -59,6 +60,23 @@ By design, the resource does not validate writes unless a guard is set:
 | `cas` | accepted only if the marker is unchanged; otherwise the run is discarded: **refused** |
 | `atomic` | steps 3 and 6 run as one script that claims the tick before the work |
 
+**Without the marker.** With `marker: false`, the lock is the only protection, as with ShedLock. Each worker is a node. An
+operation waits for the next tick plus a random part of `skew`, tries the lock once, whatever the `acquire-timeout`, and skips
+the tick if it is held (**refused**). Otherwise it runs the job. A job that is shorter than the skew therefore runs on each node
+in turn, under a correct lock. Use a closed-loop load; the latency of an operation includes its wait for the tick. The guards
+`cas` and `atomic` need the marker.
+
+`lock-at-least-for` is the fix: a run keeps its lock for at least that long. Choose more than `skew` plus the longest delay of
+a node, and less than `every` minus `skew`, or ticks are missed. ShedLock shortens the lease and returns; here the worker waits
+and then releases, so that it works with every lock. The `lease` is ShedLock's `lockAtMostFor`. The scenario `scheduled-job`
+shows the double runs and the fix:
+
+```yaml
+workloads:
+  - scheduled-job: { every: 500ms, skew: 50ms, marker: false }
+  - scheduled-job: { every: 500ms, skew: 50ms, marker: false, lock-at-least-for: 400ms }
+```
+
 **Invariant**, per job and tick, after the load ends: at most one run took effect (otherwise *double-run*; the evidence shows
 whether the runs overlapped). Another client may repeat a run that was abandoned, or whose client crashed before the write.
 Operations that crashed, were cancelled or got no reply are not counted as violations.
@@ -71,25 +89,13 @@ including `overlapping`), and interrupted ticks that another client completed (`
 | `jobs` | `1` | number of jobs, each with its own lock |
 | `every` | `100ms` | tick interval, at least `1ms` |
 | `work` | `1ms` | work time under the lock |
+| `marker` | `true` | whether clients read the completion marker |
+| `skew` | a tenth of `every` without the marker | the time after a tick within which the nodes wake; with the marker, operations wait for a tick only if it is set |
+| `lock-at-least-for` | none | the minimum time for which a run keeps its lock |
 ";
 
-#[derive(Debug, Clone, Copy, Serialize, Deserialize, JsonSchema)]
-#[serde(rename_all = "kebab-case", deny_unknown_fields, default)]
-struct Options {
-    /// Number of jobs, each with its own lock.
-    #[schemars(range(min = 1))]
-    jobs: u32,
-    /// Tick interval.
-    every: Period,
-    /// Work time under the lock.
-    work: Period,
-}
-
-impl Default for Options {
-    fn default() -> Self {
-        Self { jobs: 1, every: Period::millis(100), work: Period::millis(1) }
-    }
-}
+/// A seed that makes the delay of a node independent of the choice of its job.
+const SKEW_SEED: u64 = 0x736b_6577;
 
 struct ScheduledJob {
     options: Options,
@@ -98,10 +104,7 @@ struct ScheduledJob {
 fn build(block: &Value) -> Result<Box<dyn Workload>, OptionError> {
     let options: Options = options::read(block)?;
     within("jobs", u64::from(options.jobs), 1..=100_000)?;
-    if options.every.0 < Duration::from_millis(1) {
-        let message = format!("{} is too short for a tick: use at least 1ms", options.every);
-        return Err(OptionError { path: "every".into(), message });
-    }
+    options.validate()?;
     Ok(Box::new(ScheduledJob { options }))
 }
 
@@ -120,7 +123,14 @@ impl Workload for ScheduledJob {
     }
 
     fn work(&self) -> Duration {
-        self.options.work.0
+        self.options.work.0.max(self.options.shortest_hold())
+    }
+
+    fn supports(&self, guard: Guard) -> Result<(), &'static str> {
+        if !self.options.has_marker() && matches!(guard, Guard::Cas | Guard::Atomic) {
+            return Err("this guard needs the marker of the job");
+        }
+        Ok(())
     }
 
     async fn prepare(&self, setup: &RegisterSetup) -> Result<(), RegisterError> {
@@ -128,20 +138,19 @@ impl Workload for ScheduledJob {
     }
 
     async fn operate(&self, op: &Op, session: &mut Session) -> Outcome {
-        let job_and_tick = [i64::from(op.key), self.tick(op)];
-        match session.look(op, &STEPS.precheck, &job_and_tick).await {
-            Ok(precheck) if precheck.value >= job_and_tick[1] => return Outcome::Refused,
-            Ok(_) => {}
-            Err(outcome) => return outcome,
-        }
-        let held = match session.acquire(op).await {
+        let job_and_tick = [i64::from(op.key), self.tick(op, session).await];
+        let held = match self.lock(job_and_tick, op, session).await {
             Ok(held) => held,
             Err(outcome) => return outcome,
         };
+        let kept_until = self.options.lock_at_least_for.map(|least| Moment::now() + least.0);
         let ran = match session.guard() {
             Guard::Atomic => self.claim(job_and_tick, &held, session).await,
             _ => self.run(job_and_tick, &held, session).await,
         };
+        if let Some(until) = kept_until.filter(|_| ran != Ok(Outcome::Refused)) {
+            session.work(until.since(Moment::now())).await;
+        }
         session.release(held).await;
         ran.unwrap_or_else(|outcome| outcome)
     }
@@ -169,10 +178,37 @@ impl Workload for ScheduledJob {
 }
 
 impl ScheduledJob {
-    /// The tick that contains the scheduled start of `op`.
-    fn tick(&self, op: &Op) -> i64 {
-        let tick = u128::from(op.intended) / self.options.every.0.as_nanos();
+    /// The tick of `op`. With a skew it is the next one, for which this waits; otherwise it is the
+    /// one that contains the scheduled start.
+    async fn tick(&self, op: &Op, session: &Session) -> i64 {
+        let every = u64::try_from(self.options.every.0.as_nanos()).unwrap_or(u64::MAX);
+        let mut tick = op.intended / every;
+        if let Some(skew) = self.options.skew() {
+            tick = op.taken / every + 1;
+            let delay = skew.mul_f64(random_fraction(SKEW_SEED, op.arrival));
+            session.work((Moment(tick.saturating_mul(every)) + delay).since(Moment::now())).await;
+        }
         i64::try_from(tick).unwrap_or(i64::MAX)
+    }
+
+    /// Acquires the lock of the job, unless the marker shows that the tick is done.
+    async fn lock(
+        &self,
+        [job, tick]: [i64; 2],
+        op: &Op,
+        session: &mut Session,
+    ) -> Result<Held, Outcome> {
+        if !self.options.has_marker() {
+            // A node that finds the lock held has nothing to do, which is no failure.
+            return match session.try_acquire(op).await {
+                Err(Outcome::Denied) => Err(Outcome::Refused),
+                acquired => acquired,
+            };
+        }
+        if session.look(op, &STEPS.precheck, &[job, tick]).await?.value >= tick {
+            return Err(Outcome::Refused);
+        }
+        session.acquire(op).await
     }
 
     /// Reads, works and writes. `Ok` and `Err` both hold the operation's outcome; `Err` means that
@@ -183,7 +219,8 @@ impl ScheduledJob {
         held: &Held,
         session: &mut Session,
     ) -> Result<Outcome, Outcome> {
-        let last_tick = session.read(held, &STEPS.read, &[job, tick]).await?.value;
+        let begin = if self.options.has_marker() { &STEPS.read } else { &STEPS.begin };
+        let last_tick = session.read(held, begin, &[job, tick]).await?.value;
         if last_tick >= tick {
             return Ok(Outcome::Refused);
         }

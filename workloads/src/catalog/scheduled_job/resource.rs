@@ -28,6 +28,8 @@ pub(super) struct Steps {
     /// Takes a job and a tick. Enters the critical section, reads the last completed tick and
     /// begins a run, or leaves if the tick is complete.
     pub(super) read: Step,
+    /// Like `read`, as if no tick were complete.
+    pub(super) begin: Step,
     /// Takes a job and a tick. Commits the run, marks the tick complete unconditionally and leaves
     /// the critical section.
     pub(super) put: Step,
@@ -44,7 +46,8 @@ pub(super) struct Steps {
 /// The scripts do not depend on the workload options, so they are built once per process.
 pub(super) static STEPS: LazyLock<Steps> = LazyLock::new(|| Steps {
     precheck: Step::new(&[HELPERS, "return answer(true, false, 0, done(), tick)"]),
-    read: Step::fenced(HELPERS, &[READ]),
+    read: Step::fenced(HELPERS, &["local seen = done()", READ]),
+    begin: Step::fenced(HELPERS, &["local seen = 0", READ]),
     put: Step::fenced(HELPERS, &["finish() leave() return answer(true, true, 0, tick, tick)"]),
     cas: Step::new(&[HELPERS, CAS]),
     claim: Step::new(&[HELPERS, CLAIM]),
@@ -52,8 +55,8 @@ pub(super) static STEPS: LazyLock<Steps> = LazyLock::new(|| Steps {
 });
 
 impl Steps {
-    pub(super) fn all(&self) -> [&Step; 6] {
-        [&self.precheck, &self.read, &self.put, &self.cas, &self.claim, &self.leave]
+    pub(super) fn all(&self) -> [&Step; 7] {
+        [&self.precheck, &self.read, &self.begin, &self.put, &self.cas, &self.claim, &self.leave]
     }
 }
 
@@ -73,7 +76,6 @@ local function leave() redis.call('SREM', present, ARGV[1]) end
 ";
 
 const READ: &str = r"
-local seen = done()
 local others = redis.call('SCARD', present)
 if seen >= tick then return answer(true, true, others, seen, tick) end
 redis.call('SADD', present, ARGV[1])
