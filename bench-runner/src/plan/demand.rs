@@ -6,7 +6,10 @@ use std::time::Duration;
 
 use serde_json::from_value;
 use strategies::retry::Retry;
+use strategies::sql::dialect::Dialect;
 use strategies::strategy::BackendKind;
+use workloads::mistake::Mistake;
+use workloads::register::guard::Guard;
 
 use crate::plan::resolved::ResolvedCell;
 use crate::plan::{Cell, Load};
@@ -15,8 +18,12 @@ use crate::plan::{Cell, Load};
 /// the predecessor, list again, release.
 const DEFAULT_COMMANDS: usize = 5;
 
-/// The most statements of one purchase without a retry: the pre-check, a token or a snapshot, and a transaction of five.
-const DATABASE_STATEMENTS: usize = 8;
+/// The statements of one purchase without a retry: the pre-check, the opening of a round, and a transaction of five.
+const PURCHASE_STATEMENTS: usize = 7;
+
+/// The statements of a row lock in PostgreSQL: two that create the row, `BEGIN`, the `SELECT` with four that set and
+/// reset its timeouts, and `COMMIT`.
+const POSTGRES_ROW_LOCK_STATEMENTS: usize = 9;
 
 /// The estimated commands per second to each server of one kind.
 #[derive(Debug, Clone, Copy, PartialEq)]
@@ -40,7 +47,7 @@ impl Demand {
         let operations = rate(cell)? * operations_per_arrival(cell);
         let resource = match kind {
             BackendKind::Witness => cell.register_commands().len(),
-            _ if kind == cell.store() => DATABASE_STATEMENTS,
+            _ if kind == cell.store() => purchase_statements(cell),
             _ => 0,
         };
         let (lock, waiting) = if cell.needs.contains(&kind) {
@@ -84,10 +91,25 @@ fn operations_per_arrival(cell: &Cell) -> f64 {
     1.0 + option("retries") + option("duplicates")
 }
 
+/// The statements of one purchase, with those that its settings add.
+fn purchase_statements(cell: &ResolvedCell) -> usize {
+    // PostgreSQL takes the level in `BEGIN`.
+    let sets_isolation = cell.store() == Dialect::MySql.backend()
+        && cell.head.options["workload"].get("isolation").is_some();
+    let stores_token = cell.guard == Guard::Fence.name();
+    let reads_early = Mistake::named(&cell.caller) == Some(Mistake::SnapshotBeforeLock);
+    let extras = [sets_isolation, stores_token, reads_early];
+    PURCHASE_STATEMENTS + extras.into_iter().filter(|extra| *extra).count()
+}
+
 /// The number of distinct commands that the lock uses, including those in scripts. An operation sends each about once.
 fn lock_commands(cell: &ResolvedCell) -> usize {
-    let named = cell.lock_commands().len();
-    if named == 0 { DEFAULT_COMMANDS } else { named }
+    let on_postgres = cell.needs.contains(&Dialect::Postgres.backend());
+    match cell.lock_commands().len() {
+        0 if on_postgres && cell.strategy.is_transaction() => POSTGRES_ROW_LOCK_STATEMENTS,
+        0 => DEFAULT_COMMANDS,
+        named => named,
+    }
 }
 
 /// Commands per second from waiters. A polling waiter retries after each pause; otherwise a release wakes one client

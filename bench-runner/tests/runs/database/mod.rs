@@ -1,6 +1,7 @@
 //! Locks and stock in SQL databases, and the mistakes around a correct lock.
 
 mod backend;
+mod ceilings;
 mod deadlocks;
 mod mistakes;
 mod sale;

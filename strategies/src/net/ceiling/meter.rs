@@ -132,8 +132,30 @@ impl Meter {
     /// A request of the measured load (`load`) waits only if it would exceed the ceiling. Other
     /// requests, such as clean-up, are also spaced out, so that they do not arrive in one burst.
     pub(crate) fn reserve(&self, now: Moment, load: bool) -> Duration {
-        let (words, now) = (self.words(), now.0);
-        let number = words[SENT].fetch_add(1, Relaxed);
+        self.reserve_several(now, load, 1)
+    }
+
+    /// Like `reserve`, for a request of `commands` that the server receives together.
+    pub(super) fn reserve_several(&self, now: Moment, load: bool, commands: usize) -> Duration {
+        let (words, Moment(now)) = (self.words(), now);
+        let first = words[SENT].fetch_add(commands as u64, Relaxed);
+        let numbers = first..first + commands as u64;
+        let due = numbers.clone().fold(now, |due, number| self.schedule(number, due, load));
+        // They all leave with the last, and so occupy the window from then on.
+        for number in numbers.rev().take(self.slots).skip(1) {
+            self.slot(number, 0).store(due, Relaxed);
+        }
+        if load && due > now {
+            // Record only the first delay, because later ones include queueing behind it.
+            let _ = words[FIRST_DELAY].compare_exchange(0, due - now, Relaxed, Relaxed);
+            words[LONGEST_DELAY].fetch_max(due - now, Relaxed);
+            words[DELAYED].fetch_add(commands as u64, Relaxed);
+        }
+        Duration::from_nanos(due - now)
+    }
+
+    /// Gives the command `number` the earliest send time from `now` on, and returns it.
+    fn schedule(&self, number: u64, now: u64, load: bool) -> u64 {
         let after = |back, time: u64| match self.slot(number, back).load(Relaxed) {
             0 => now,
             sent => sent.saturating_add(time).max(now),
@@ -142,14 +164,9 @@ impl Meter {
         if !load {
             let tenth = self.slots.div_ceil(10);
             due = due.max(after(tenth, self.window_ns / self.slots as u64 * tenth as u64 / 9 * 10));
-        } else if due > now {
-            // Record only the first delay, because later ones include queueing behind it.
-            let _ = words[FIRST_DELAY].compare_exchange(0, due - now, Relaxed, Relaxed);
-            words[LONGEST_DELAY].fetch_max(due - now, Relaxed);
-            words[DELAYED].fetch_add(1, Relaxed);
         }
         self.slot(number, 0).store(due, Relaxed);
-        Duration::from_nanos(due - now)
+        due
     }
 
     /// The time at which the requests still in the window will have dropped to 5 % of the limit.
@@ -233,6 +250,18 @@ mod tests {
             let reached = 200.0 / sent[199].since(START).as_secs_f64();
             assert!(reached > 0.8 * rate, "{reached} of {rate}");
         }
+    }
+
+    #[test]
+    fn commands_that_are_sent_together_count_from_when_they_leave() {
+        let (_, meter) = meter("together", 4.0);
+        let offer = |ms, commands| {
+            meter.reserve_several(START + Duration::from_millis(ms), true, commands).as_millis()
+        };
+        assert_eq!([offer(0, 2), offer(500, 1), offer(600, 2)], [0, 0, 400]);
+        assert_eq!([offer(1500, 2), offer(1500, 1)], [0, 500]);
+        assert_eq!((meter.sent(), meter.delays().unwrap().requests), (8, 3));
+        assert_eq!(offer(9000, 9), 2000, "a request above the ceiling waits for its excess");
     }
 
     #[test]

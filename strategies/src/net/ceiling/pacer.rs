@@ -12,7 +12,7 @@ use tokio::time::{Sleep, sleep};
 use crate::clock::Moment;
 use crate::net::address::ServerAddress;
 use crate::net::ceiling::meter::Meter;
-use crate::net::ceiling::requests::Requests;
+use crate::net::ceiling::requests::{Request, Requests};
 use crate::net::protocol::Protocol;
 
 /// Rate-limits one connection. The writer must resubmit unwritten bytes, as buffered writers do.
@@ -52,12 +52,12 @@ impl Throttle for Pacer {
                 (self.wait, self.admitted) = (None, self.admitted + 1);
             }
             let rest = bytes.get(self.admitted..).unwrap_or_default();
-            let Some(header) = self.requests.next(rest) else {
+            let Some(Request { length, commands }) = self.requests.next(rest) else {
                 self.admitted += rest.len();
                 return Poll::Ready(bytes.len());
             };
-            self.admitted += header;
-            let wait = self.meter.reserve(Moment::now(), self.load);
+            self.admitted += length;
+            let wait = self.meter.reserve_several(Moment::now(), self.load, commands);
             if !wait.is_zero() {
                 (self.wait, self.admitted) = (Some(Box::pin(sleep(wait))), self.admitted - 1);
             }

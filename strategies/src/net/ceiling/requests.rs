@@ -1,6 +1,7 @@
 //! Detects where each request starts in the bytes that a client sends, however they are split into
-//! writes. The rate limiter uses this to count requests.
+//! writes. The rate limiter uses this to count requests, and the statements in those of SQL.
 
+use crate::net::ceiling::statements;
 use crate::net::protocol::Framing;
 
 const HTTP2_PREFACE: usize = 24;
@@ -10,6 +11,10 @@ const TLS_DATA: u8 = 23;
 const POSTGRES_NEGOTIATION: [u8; 2] = [0x04, 0xd2];
 /// The length and the sequence number of the packet with which a MySQL client asks for encryption.
 const MYSQL_TLS_REQUEST: (usize, u8) = (32, 1);
+/// The command that precedes the text of a MySQL query.
+const COM_QUERY: u8 = 3;
+/// The most bytes of a query in which statements are counted.
+const QUERY_MAX: usize = 16 << 20;
 /// The longest protocol line that Redis accepts.
 const LINE_MAX: usize = 64 << 10;
 
@@ -21,15 +26,24 @@ enum State {
     /// Counts packets, including pings.
     ZooKeeper,
     PostgresStartup,
-    /// Counts queries and executions of statements.
+    /// Counts the statements of queries, and executions of prepared statements.
     Postgres,
-    /// Counts commands, which are the packets with the sequence number 0.
+    /// Counts commands, which are the packets with the sequence number 0, and the statements of
+    /// queries.
     MySql,
     /// Counts the data frames of gRPC.
     Http2,
     /// Counts TLS records, for a client that does its own encryption. Requests in the same record
     /// count as one.
     Tls,
+}
+
+/// Where a request can be held back, and what it costs.
+#[derive(Debug)]
+pub(super) struct Request {
+    /// The bytes that were consumed. The server cannot execute the request without the last one.
+    pub(super) length: usize,
+    pub(super) commands: usize,
 }
 
 #[derive(Debug)]
@@ -39,6 +53,8 @@ pub(super) struct Requests {
     header: Vec<u8>,
     /// The number of body bytes to skip before the next header.
     body: usize,
+    /// The body so far, if it may have several statements.
+    query: Option<Vec<u8>>,
 }
 
 impl Requests {
@@ -50,23 +66,30 @@ impl Requests {
             Framing::MySql => (State::MySql, 0),
             Framing::Grpc => (State::Http2, HTTP2_PREFACE),
         };
-        Self { state, header: Vec::new(), body }
+        Self { state, header: Vec::new(), body, query: None }
     }
 
-    /// Consumes `bytes` to the end of the next request's header, and returns that length. If they
-    /// complete no request header, consumes them all and returns `None`.
-    pub(super) fn next(&mut self, bytes: &[u8]) -> Option<usize> {
+    /// Consumes `bytes` to the end of the next request's header, or of its body if it may have
+    /// several statements. If they complete neither, consumes them all and returns `None`.
+    pub(super) fn next(&mut self, bytes: &[u8]) -> Option<Request> {
         let mut at = 0;
         loop {
             let skipped = self.body.min(bytes.len() - at);
+            if let Some(query) = &mut self.query {
+                query.extend(&bytes[at..][..skipped.min(QUERY_MAX - query.len())]);
+            }
             (self.body, at) = (self.body - skipped, at + skipped);
+            if let Some(query) = self.query.take_if(|_| self.body == 0) {
+                return Some(Request { length: at, commands: self.state.commands_in(&query) });
+            }
             self.header.push(*bytes.get(at)?);
             at += 1;
             if let Some((body, is_request)) = self.state.read(&self.header) {
+                let has_text = is_request && self.state.may_have_statements(&self.header);
                 self.header.clear();
-                self.body = body;
-                if is_request {
-                    return Some(at);
+                (self.body, self.query) = (body, has_text.then(Vec::new));
+                if is_request && !has_text {
+                    return Some(Request { length: at, commands: 1 });
                 }
             }
         }
@@ -74,6 +97,18 @@ impl Requests {
 }
 
 impl State {
+    const fn may_have_statements(self, header: &[u8]) -> bool {
+        matches!((self, header), (Self::MySql, _) | (Self::Postgres, [b'Q', ..]))
+    }
+
+    fn commands_in(self, body: &[u8]) -> usize {
+        match (self, body) {
+            (Self::MySql, [COM_QUERY, text @ ..]) => statements::of_mysql(text),
+            (Self::Postgres, text) => statements::of_postgres(text),
+            _ => 1,
+        }
+    }
+
     /// Returns the length of the body after `header`, and whether the message starts a request.
     /// Returns `None` while `header` is incomplete.
     fn read(&mut self, header: &[u8]) -> Option<(usize, bool)> {
@@ -150,14 +185,16 @@ mod tests {
             ("postgres://a", &[&postgres[..8], tls].concat(), 2),
             ("mysql://a", b"\x02\0\0\x01me\x04\0\0\0\x03\0\0\0\x01\0\0\0\x0e", 2),
             ("mysql://a", &[&b"\x20\0\0\x01"[..], &[0; 32], tls].concat(), 2),
+            ("postgres://a", &[&postgres[8..17], b"Q\0\0\0\x0ea;b';';c;\0"].concat(), 4),
+            ("mysql://a", b"\x0b\0\0\0\x03\0\x01a;b';';c\x04\0\0\0\x17a;b", 4),
             ("etcd://a", &grpc.concat(), 1),
         ] {
             let framing = ServerAddress::new(url).protocol().unwrap().framing;
             for size in 1..=bytes.len() {
                 let (mut requests, mut count) = (Requests::new(framing), 0);
                 for mut write in bytes.chunks(size) {
-                    while let Some(length) = requests.next(write) {
-                        (write, count) = (&write[length..], count + 1);
+                    while let Some(request) = requests.next(write) {
+                        (write, count) = (&write[request.length..], count + request.commands);
                     }
                 }
                 assert_eq!(count, expected, "{url}, in writes of {size}");
