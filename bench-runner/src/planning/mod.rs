@@ -4,6 +4,7 @@
 //! *Controls* are extra cells with a known verdict. A *version* is the scenario with one variant
 //! and one combination of swept values applied.
 
+pub(crate) mod ceilings;
 pub(crate) mod cleanup_time;
 pub mod clocks;
 pub(crate) mod drivers;
@@ -64,6 +65,7 @@ impl Plan {
         if let Some(plan) = &mut plan {
             versus::settle(scenario, plan, &mut errors);
             clocks::provide(scenario, plan);
+            plan.controls = plan.controls.iter().map(|control| control.within(plan)).collect();
             for kind in scenario.backends.named() {
                 if !plan.resolved().any(|cell| cell.uses(kind)) {
                     plan.warnings.push(text!("plan-unused-backend", name = kind.backend_name()));
@@ -89,7 +91,7 @@ impl Plan {
     /// The estimated duration of the run, including controls.
     pub fn duration(&self) -> Duration {
         self.of_trials(self.quiet() + self.warmup + OVERHEAD)
-            + self.of_controls(Control::WARMUP + Control::MEASURE + OVERHEAD)
+            + self.of_controls(OVERHEAD)
             + self.cleanup()
     }
 
@@ -125,7 +127,7 @@ impl Plan {
 
     /// The total time for which the run generates load.
     pub fn loaded(&self) -> Duration {
-        self.of_trials(self.warmup) + self.of_controls(Control::WARMUP + Control::MEASURE)
+        self.of_trials(self.warmup) + self.of_controls(Duration::ZERO)
     }
 
     /// The measured window of `cell`.
@@ -141,8 +143,9 @@ impl Plan {
             .fold(Duration::ZERO, Duration::saturating_add)
     }
 
-    fn of_controls(&self, each: Duration) -> Duration {
-        each.saturating_mul(u32::try_from(self.controls.len()).unwrap_or(u32::MAX))
+    /// The time of all controls, if each takes `extra` besides its load.
+    fn of_controls(&self, extra: Duration) -> Duration {
+        self.controls.iter().map(|control| Control::WARMUP + control.measure() + extra).sum()
     }
 
     /// The time before each trial's load during which the `neighbour` probe measures the idle

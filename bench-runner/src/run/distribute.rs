@@ -1,23 +1,14 @@
 //! Adapts the plan of a scenario to run on several load hosts.
 //!
-//! A control is a strategy with a known verdict, which shows that the checkers work. A ceiling is
-//! the limit on load that the scenario sets for an external server.
+//! A control is a strategy with a known verdict, which shows that the checkers work.
 
 use std::time::Duration;
 
 use itertools::Itertools;
-use serde_json::json;
 
 use crate::failure::Misuse;
-use crate::plan::load::Spread;
-use crate::plan::{Cell, Clients, Control, Load, Plan};
+use crate::plan::{Cell, Clients, Control, Plan};
 use crate::planning::cells::clients_value;
-use crate::planning::loads::load_value;
-use crate::run::limits::allows;
-
-/// The think times for controls, in milliseconds. The first that keeps the load within the ceilings
-/// is used.
-const THINK_MS: [u64; 6] = [0, 2, 5, 10, 20, 50];
 
 /// Spreads the clients of `plan` evenly over `hosts`, without changing the total load. Also adds a
 /// cross-host version of each control that must show violations.
@@ -34,26 +25,9 @@ pub(crate) fn distribute(plan: &mut Plan, hosts: u32) -> Result<(), Misuse> {
         cell.clients.agents = agents.next_multiple_of(hosts).min(instances);
         cell.head.options["clients"] = clients_value(cell.clients);
     }
-    let mut controls = std::mem::take(&mut plan.controls);
-    controls.extend(
-        controls
-            .iter()
-            .filter(|it| it.guilty && hosts > 1)
-            .map(|it| across_hosts(it, hosts))
-            .collect_vec(),
-    );
-    for Control { cell, .. } in &mut controls {
-        // If no think time fits, the later check of the ceilings rejects the plan and gives the
-        // reason.
-        for think in THINK_MS.map(Duration::from_millis) {
-            cell.load = Load::Closed { think, spread: Spread::None };
-            if cell.resolve().is_ok_and(|it| allows(plan, &it)) {
-                break;
-            }
-        }
-        cell.head.options["load"] = load_value(&cell.load);
-    }
-    plan.controls = controls;
+    let guilty = plan.controls.iter().filter(|control| control.guilty && hosts > 1);
+    let across = guilty.map(|control| across_hosts(control, hosts).within(plan)).collect_vec();
+    plan.controls.extend(across);
     plan.effective["hosts"] = hosts.into();
     Ok(())
 }
@@ -98,14 +72,5 @@ fn across_hosts(control: &Control, hosts: u32) -> Control {
     cell.head.options["clients"] = clients_value(cell.clients);
     // Make the critical sections of two workers overlap for longer than any think time and any
     // acceptable clock uncertainty between hosts.
-    for (option, value) in cell.workload.options.as_object_mut().into_iter().flatten() {
-        *value = match &**option {
-            "hold" | "work" | "rebuild" => json!("150ms"),
-            "limit" => json!(1),
-            "reads" => json!(0.0),
-            _ => continue,
-        };
-        cell.head.options["workload"][option] = value.clone();
-    }
-    Control { cell, guilty: true }
+    Control { cell, guilty: true }.working_for(Duration::from_millis(150))
 }

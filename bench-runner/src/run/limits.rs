@@ -10,25 +10,18 @@ use nix::sys::resource::{Resource, getrlimit, setrlimit};
 use results::text::message::text;
 use strategies::strategy::BackendKind;
 
-use crate::backends::capability::Capability;
-use crate::backends::catalog::supports;
 use crate::ceilings::CONNECTIONS_ASIDE;
 use crate::failure::Failure;
 use crate::failure::Misuse;
 use crate::os::terminal;
 use crate::plan::backend_spec::BackendSpec;
-use crate::plan::demand::Demand;
-use crate::plan::resolved::ResolvedCell;
-use crate::plan::{Ceiling, Cell, Plan};
+use crate::plan::{Cell, Plan};
+use crate::planning::ceilings::{describe_excess, uses};
 use crate::scenario::backends::addresses::place_of_terms;
 use crate::scenario::syntax::diagnostic::{Source, ValidationError};
 
 /// Files that a process opens besides its connections: libraries, pipes, logs, timers.
 const EXTRA_FILES: u64 = 64;
-
-/// The number of Cluster masters that the estimate assumes, which is the minimum for automatic
-/// failover.
-const MASTERS: u64 = 3;
 
 /// Connections over all agents that a cell opens to the Redis under test.
 pub fn connections(cell: &Cell) -> u64 {
@@ -118,89 +111,14 @@ fn first_excess(plan: &Plan) -> Option<(BackendKind, ValidationError)> {
         let mut cells = plan.resolved().filter(|cell| uses(cell, kind));
         let ((what, remedy), cell) =
             cells.find_map(|cell| Some((describe_excess(plan, &cell, kind, ceiling)?, cell)))?;
+        let is_control = plan.controls.iter().any(|control| control.cell.head.id == cell.head.id);
+        let remedy = if is_control {
+            "ask the server's owner for a higher ceiling, or set `controls: false`"
+        } else {
+            remedy
+        };
         let what =
             format!("{} at {}: cell {}: {what}", kind.backend_name(), server.address, cell.head.id);
         Some((kind, ValidationError::of_file(what).remedy(remedy)))
-    })
-}
-
-/// Describes how `cell` exceeds `ceiling`, and suggests a fix.
-fn describe_excess(
-    plan: &Plan,
-    cell: &ResolvedCell,
-    kind: BackendKind,
-    ceiling: Ceiling,
-) -> Option<(String, &'static str)> {
-    let driver = cell.strategy.driver().is_some() && cell.needs.contains(&kind);
-    let (each, nodes) = connections_to(cell, kind);
-    let needed = each * nodes + CONNECTIONS_ASIDE;
-    if needed > u64::from(ceiling.connections) {
-        let spread = if nodes > 1 {
-            format!(" ({each} to each of at least {nodes} nodes)")
-        } else {
-            String::new()
-        };
-        let limit = ceiling.connections;
-        let what = format!("{needed} connections are needed{spread}, but its ceiling is {limit}");
-        let remedy = match (driver, cell.strategy.connections_aside()) {
-            (false, _) => "use fewer workers or shared connections",
-            (true, 0) => "use fewer workers",
-            (true, _) => "use fewer instances, or a `config` with smaller connection pools",
-        };
-        return Some((what, remedy));
-    }
-    let Some(demand) = Demand::of_resolved(cell, kind) else {
-        let what = "a closed-loop load without `think` has no maximum rate, so it may exceed the \
-            operations ceiling";
-        let remedy = "use closed: { think: 10ms }, or an open-loop load such as `constant`; \
-            for the controls use another witness or `controls: false`";
-        return Some((what.to_owned(), remedy));
-    };
-    let has_neighbour = cell.needs.contains(&kind) && supports(kind, Capability::Neighbour);
-    let probes = plan.neighbour.filter(|_| has_neighbour).map(|it| it.rate);
-    (demand.total() + probes.unwrap_or(0.0) > ceiling.operations).then(|| {
-        let probes = probes.map(|it| format!(" and {it}/s of the neighbour")).unwrap_or_default();
-        let what = format!("{demand}{probes} exceed its ceiling of {}/s", ceiling.operations);
-        let native = "lower the rate, use fewer clients, or increase the `retry` interval";
-        (what, if driver { "lower the rate, or use fewer clients" } else { native })
-    })
-}
-
-/// The number of connections that `cell` opens to each node of a deployment, and the minimum number
-/// of nodes that it connects to.
-fn connections_to(cell: &ResolvedCell, kind: BackendKind) -> (u64, u64) {
-    let workers = cell.clients.total();
-    // The pool sizes of a library with a user-supplied `config` are unknown, so assume one
-    // connection per worker. The ceiling is still enforced at run time.
-    let configured = cell.strategy.driver().is_some_and(|driver| driver.config.is_some());
-    if kind == BackendKind::Witness || configured && cell.needs.contains(&kind) {
-        return (workers.into(), 1);
-    }
-    // A library with connection pools fills them for masters and replicas alike. Other clients
-    // connect to a master only when they use its keys.
-    let pools = cell.strategy.driver().is_some() && cell.strategy.connections_aside() > 0;
-    let nodes = match kind {
-        BackendKind::RedisCluster if pools => MASTERS,
-        BackendKind::RedisCluster => MASTERS.min(cell.workload.keys(workers).into()),
-        BackendKind::RedisReplicated if pools => 2,
-        _ => 1,
-    };
-    (cell.connections_to(kind), nodes)
-}
-
-/// Whether a cell generates load on servers of this kind. Any cell without a database may use
-/// the resource store.
-fn uses(cell: &ResolvedCell, kind: BackendKind) -> bool {
-    kind == BackendKind::Witness && cell.workload.database().is_none() || cell.uses(kind)
-}
-
-/// Whether `cell` stays within the ceilings of all external servers of `plan`.
-pub(crate) fn allows(plan: &Plan, cell: &ResolvedCell) -> bool {
-    let mut used = plan.backends_of(cell).specs().filter(|(kind, _)| uses(cell, *kind));
-    used.all(|(kind, spec)| {
-        spec.external()
-            .iter()
-            .filter_map(|it| it.ceiling)
-            .all(|it| describe_excess(plan, cell, kind, it).is_none())
     })
 }

@@ -46,7 +46,7 @@ pub fn schedule(plan: &Plan) -> Vec<Job<'_>> {
                 trial,
                 tag: format!("c{number}"),
                 warmup: Control::WARMUP,
-                measure: Control::MEASURE,
+                measure: control.measure(),
                 seed: seed_of(plan, trial),
             });
         }

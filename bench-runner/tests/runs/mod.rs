@@ -13,6 +13,7 @@ mod clock_faults;
 mod cluster;
 mod compare;
 mod connections;
+mod controls;
 mod database;
 mod debug_log;
 mod drivers;

@@ -1,6 +1,7 @@
 //! Expands the axes of a scenario into cells.
 
 pub mod cells;
+mod control_pace;
 pub mod controls;
 pub mod entries;
 pub mod expansion;

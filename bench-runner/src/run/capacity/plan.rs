@@ -15,7 +15,7 @@ use crate::plan::checks::scarce_connections;
 use crate::plan::load::Spread;
 use crate::plan::resolved::ResolvedCell;
 use crate::plan::{Arrivals, Cell, Load, Plan};
-use crate::run::limits::allows;
+use crate::planning::ceilings::allows;
 use crate::scenario::syntax::values::MOST_PER_SECOND;
 
 /// Keeps one open-loop cell for each fault-free configuration. Stores `settings` in the plan, with

@@ -13,8 +13,8 @@ use serde_json::Value;
 use crate::failure::Failure;
 use crate::plan::resolved::ResolvedCell;
 use crate::plan::{Cell, Load, Plan};
+use crate::planning::ceilings::allows;
 use crate::run::capacity::plan::CLOSED;
-use crate::run::limits::allows;
 use crate::trial::schedule::seed_of;
 use crate::trial::spec::TrialSpec;
 

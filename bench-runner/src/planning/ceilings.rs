@@ -1,0 +1,96 @@
+//! Compares the estimated load of a cell with the ceilings of its servers.
+
+use strategies::strategy::BackendKind;
+
+use crate::backends::capability::Capability;
+use crate::backends::catalog::supports;
+use crate::ceilings::CONNECTIONS_ASIDE;
+use crate::plan::demand::Demand;
+use crate::plan::resolved::ResolvedCell;
+use crate::plan::{Ceiling, Plan};
+
+/// The number of Cluster masters that the estimate assumes, which is the minimum for automatic
+/// failover.
+const MASTERS: u64 = 3;
+
+/// Describes how `cell` exceeds `ceiling`, and suggests a fix.
+pub(crate) fn describe_excess(
+    plan: &Plan,
+    cell: &ResolvedCell,
+    kind: BackendKind,
+    ceiling: Ceiling,
+) -> Option<(String, &'static str)> {
+    let driver = cell.strategy.driver().is_some() && cell.needs.contains(&kind);
+    let (each, nodes) = connections_to(cell, kind);
+    let needed = each * nodes + CONNECTIONS_ASIDE;
+    if needed > u64::from(ceiling.connections) {
+        let spread = if nodes > 1 {
+            format!(" ({each} to each of at least {nodes} nodes)")
+        } else {
+            String::new()
+        };
+        let limit = ceiling.connections;
+        let what = format!("{needed} connections are needed{spread}, but its ceiling is {limit}");
+        let remedy = match (driver, cell.strategy.connections_aside()) {
+            (false, _) => "use fewer workers or shared connections",
+            (true, 0) => "use fewer workers",
+            (true, _) => "use fewer instances, or a `config` with smaller connection pools",
+        };
+        return Some((what, remedy));
+    }
+    let Some(demand) = Demand::of_resolved(cell, kind) else {
+        let what = "a closed-loop load without `think` has no maximum rate, so it may exceed the \
+            operations ceiling";
+        let remedy = "use closed: { think: 10ms }, or an open-loop load such as `constant`";
+        return Some((what.to_owned(), remedy));
+    };
+    let has_neighbour = cell.needs.contains(&kind) && supports(kind, Capability::Neighbour);
+    let probes = plan.neighbour.filter(|_| has_neighbour).map(|it| it.rate);
+    (demand.total() + probes.unwrap_or(0.0) > ceiling.operations).then(|| {
+        let probes = probes.map(|it| format!(" and {it}/s of the neighbour")).unwrap_or_default();
+        let what = format!("{demand}{probes} exceed its ceiling of {}/s", ceiling.operations);
+        let native = "lower the rate, use fewer clients, or increase the `retry` interval";
+        (what, if driver { "lower the rate, or use fewer clients" } else { native })
+    })
+}
+
+/// The number of connections that `cell` opens to each node of a deployment, and the minimum number
+/// of nodes that it connects to.
+fn connections_to(cell: &ResolvedCell, kind: BackendKind) -> (u64, u64) {
+    let workers = cell.clients.total();
+    // The pool sizes of a library with a user-supplied `config` are unknown, so assume one
+    // connection per worker. The ceiling is still enforced at run time.
+    let configured = cell.strategy.driver().is_some_and(|driver| driver.config.is_some());
+    if kind == BackendKind::Witness || configured && cell.needs.contains(&kind) {
+        return (workers.into(), 1);
+    }
+    // A library with connection pools fills them for masters and replicas alike. Other clients
+    // connect to a master only when they use its keys.
+    let pools = cell.strategy.driver().is_some() && cell.strategy.connections_aside() > 0;
+    // A driver also rehearses on a key of its own.
+    let keys = u64::from(cell.workload.keys(workers)) + u64::from(cell.strategy.driver().is_some());
+    let nodes = match kind {
+        BackendKind::RedisCluster if pools => MASTERS,
+        BackendKind::RedisCluster => MASTERS.min(keys),
+        BackendKind::RedisReplicated if pools => 2,
+        _ => 1,
+    };
+    (cell.connections_to(kind), nodes)
+}
+
+/// Whether a cell generates load on servers of this kind. Any cell without a database may use
+/// the resource store.
+pub(crate) fn uses(cell: &ResolvedCell, kind: BackendKind) -> bool {
+    kind == BackendKind::Witness && cell.workload.database().is_none() || cell.uses(kind)
+}
+
+/// Whether `cell` stays within the ceilings of all external servers of `plan`.
+pub(crate) fn allows(plan: &Plan, cell: &ResolvedCell) -> bool {
+    let mut used = plan.backends_of(cell).specs().filter(|(kind, _)| uses(cell, *kind));
+    used.all(|(kind, spec)| {
+        spec.external()
+            .iter()
+            .filter_map(|it| it.ceiling)
+            .all(|it| describe_excess(plan, cell, kind, it).is_none())
+    })
+}
