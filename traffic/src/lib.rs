@@ -9,5 +9,7 @@ pub mod address;
 pub mod assignment;
 pub mod counting_proxy;
 pub mod generator;
+#[doc(hidden)]
+pub mod internal;
 pub mod neighbour;
 pub mod proxy;

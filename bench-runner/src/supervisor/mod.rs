@@ -26,6 +26,7 @@ use server_setup::tether::tie;
 use strategies::clock::Moment;
 use tokio::runtime::Builder;
 use tokio::signal::unix::{SignalKind, signal};
+use traffic::internal::tap::track;
 use traffic::proxy::adapter::Adapter;
 use traffic::proxy::recording::{Recording, Track};
 use traffic::proxy::{self, Proxy};
@@ -253,9 +254,9 @@ impl Supervisor {
         // A recording that is still open here belongs to a trial that failed.
         let WireRequest::Record { path, secrets, links } = request else { return ended };
         let recording = Recording::create(&path, &secrets, WIRE_MAX)?;
-        for RecordedLink { name, client, server } in links {
-            let recording = Arc::clone(&recording);
-            self.link(&name)?.record(Some(Track::new(recording, client, server)));
+        for RecordedLink { name, client, server, decoding } in links {
+            let ends = Track::new(Arc::clone(&recording), client, server);
+            self.link(&name)?.record(Some(track(ends, decoding)));
         }
         self.recording = Some(recording);
         Ok(())

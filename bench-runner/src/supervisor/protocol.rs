@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use serde::{Deserialize, Serialize};
+use traffic::internal::tap::Decoding;
 use traffic::proxy::adapter::Adapter;
 use traffic::proxy::condition::Condition;
 use traffic::proxy::counts::Counts;
@@ -52,12 +53,13 @@ pub(crate) enum WireRequest {
     EndRecording,
 }
 
-/// The name of a link, and how a recording names its two ends.
+/// The name of a link, how a recording names its two ends, and its protocol.
 #[derive(Serialize, Deserialize)]
 pub(crate) struct RecordedLink {
     pub(crate) name: String,
     pub(crate) client: String,
     pub(crate) server: String,
+    pub(crate) decoding: Decoding,
 }
 
 /// A server to start.

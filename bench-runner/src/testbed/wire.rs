@@ -6,6 +6,7 @@ use anyhow::Result;
 use results::report::commands::TRACE_WIRE;
 use results::trace::wire::{WIRE_FILE, agent_name};
 use strategies::strategy::BackendKind;
+use traffic::internal::tap::Decoding;
 
 use crate::backends::backend::Backend;
 use crate::plan::Cell;
@@ -22,11 +23,12 @@ impl Testbed {
         let servers: Vec<_> =
             self.backends().filter(|it| used(it.kind())).flat_map(Backend::nodes).collect();
         let mut links = Vec::new();
-        for (name, _) in &servers {
+        for (name, address) in &servers {
             links.extend((0..).zip(self.links.to(name)).map(|(agent, link)| RecordedLink {
                 name: link.name().to_owned(),
                 client: agent_name(agent),
                 server: if servers.len() > 1 { name.clone() } else { String::new() },
+                decoding: Decoding::of(address),
             }));
         }
         let (path, secrets) = (folder.join(WIRE_FILE), self.drivers.secrets());

@@ -63,6 +63,18 @@ fn recording_of_a_clean_trial_goes_with_its_histories() {
 }
 
 #[test]
+fn each_server_is_decoded_in_its_own_protocol() {
+    let locks = "strategies: [mysql-get-lock, postgres-row-lock, redis-set-nx]";
+    let bench = Bench::new(&scenario(&[locks, "lock: { lease: 20s }"]));
+    let ended = bench.run(&["--trace-wire"]).ends();
+    for (cell, request) in bench.cells(3).iter().zip(["GET_LOCK(", "FOR UPDATE", "SET lockbench"]) {
+        let path = format!("cells/{}/1/wire.jsonl", cell["id"].as_str().unwrap());
+        let recorded = std::fs::read_to_string(bench.latest().join(path)).unwrap();
+        assert!(recorded.contains(request), "{request}: {ended:?}");
+    }
+}
+
+#[test]
 fn tls_and_load_hosts_are_rejected() {
     let bench = Bench::new(&scenario(&["backends: { redis: 'rediss://127.0.0.1:1' }"]));
     for (flags, cause) in [

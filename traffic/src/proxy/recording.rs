@@ -11,6 +11,7 @@ use results::trace::wire::Record;
 use strategies::driver::secrets::Mask;
 
 use crate::proxy::tap::Tap;
+use crate::proxy::tap::decoding::Decoding;
 
 /// The file that the proxies of a trial write their traffic to.
 #[derive(Debug)]
@@ -29,6 +30,7 @@ pub struct Track {
     recording: Arc<Recording>,
     client: String,
     server: String,
+    pub(crate) decoding: Decoding,
 }
 
 impl Recording {
@@ -69,9 +71,9 @@ impl Recording {
 }
 
 impl Track {
-    /// The track of the proxy between `client` and `server`.
+    /// The track of the proxy between `client` and the Redis `server`.
     pub const fn new(recording: Arc<Recording>, client: String, server: String) -> Self {
-        Self { recording, client, server }
+        Self { recording, client, server, decoding: Decoding::Resp }
     }
 
     /// The tap of a new connection. Each has a number, by which replies are matched to commands.
@@ -79,7 +81,8 @@ impl Track {
         let recording = Arc::clone(&self.recording);
         let number = recording.connections.fetch_add(1, Ordering::Relaxed);
         let sink = Arc::new(move |step| recording.add(number, step));
-        Tap::new(&self.client, &self.server, sink, Arc::clone(&self.recording.mask))
+        let mask = Arc::clone(&self.recording.mask);
+        Tap::decoding(self.decoding, &self.client, &self.server, sink, mask)
     }
 }
 
@@ -93,7 +96,7 @@ mod tests {
     fn secrets_are_masked_and_reaching_the_limit_is_recorded_and_reported() {
         let file = tempfile::NamedTempFile::new().unwrap();
         let recording = Recording::create(file.path(), &["hunter22".to_owned()], 1_000).unwrap();
-        let track = Track { recording, client: "agent 0".into(), server: "redis".into() };
+        let track = Track::new(recording, "agent 0".into(), "redis".into());
         let command = redis::cmd("SET").arg("k").arg("hunter22").get_packed_command().repeat(99);
         let passed = Conversation::new(track.tap()).pass(Direction::ToServer, &command);
         assert_eq!(passed, Some(command));

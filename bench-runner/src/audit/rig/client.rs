@@ -15,6 +15,7 @@ use strategies::driver::secrets::Mask;
 use strategies::strategy::{Endpoints, ServerAddress};
 use tokio::time::sleep;
 use traffic::address::{host_and_port, with_hosts};
+use traffic::internal::tap::{Decoding, tap};
 use traffic::proxy::adapter::Adapter;
 use traffic::proxy::condition::{Condition, Door};
 use traffic::proxy::tap::{Effect, Tap};
@@ -77,7 +78,7 @@ impl Client {
         let mut links = Vec::new();
         for ((server, address), adapter) in route.nodes.iter().zip(adapters) {
             let server = if route.nodes.len() > 1 { server } else { "" };
-            let tap = Tap::new(name, server, journal.sink(), Arc::clone(mask));
+            let tap = tap(Decoding::of(address), name, server, journal.sink(), Arc::clone(mask));
             let order =
                 Order { server: host_and_port(address)?, seed: 0, condition: Condition::default() };
             links.push((Proxy::tapped(order, adapter, Some(Arc::clone(&tap)))?, tap));

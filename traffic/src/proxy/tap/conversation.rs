@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use results::audit::timeline::Kind;
 
+use super::decoding::Decoding;
 use super::resp::{Frame, Undecoded, decode};
 use super::{Effect, Tap, sql};
 use crate::proxy::condition::Direction;
@@ -29,7 +30,7 @@ pub(crate) struct Conversation {
     /// The bytes of the incomplete request, which are not forwarded yet, and of the incomplete reply.
     request: Vec<u8>,
     reply: Vec<u8>,
-    /// Whether the traffic is something other than RESP.
+    /// Whether the protocol is not RESP, or a peer has broken it.
     opaque: bool,
     in_transaction: bool,
     /// For each unanswered command, whether it was recorded.
@@ -39,12 +40,12 @@ pub(crate) struct Conversation {
 }
 
 impl Conversation {
-    pub(crate) const fn new(tap: Arc<Tap>) -> Self {
+    pub(crate) fn new(tap: Arc<Tap>) -> Self {
         Self {
+            opaque: tap.decoding != Decoding::Resp,
             tap,
             request: Vec::new(),
             reply: Vec::new(),
-            opaque: false,
             in_transaction: false,
             unanswered: VecDeque::new(),
             reply_effect: None,
@@ -76,7 +77,8 @@ impl Conversation {
         let (commands, bytes) = split(&mut self.request, piece, &mut self.opaque);
         let (mut counts, was_in_transaction) = (self.opaque, self.in_transaction);
         if self.opaque {
-            self.record_opaque(Kind::Request, sql::statement(&bytes).map(str::to_owned), &bytes);
+            let statement = sql::statement(self.tap.decoding, &bytes).map(str::to_owned);
+            self.record_opaque(Kind::Request, statement, &bytes);
         }
         for command in &commands {
             let name = command.name();
@@ -123,7 +125,7 @@ impl Conversation {
     fn pass_reply(&mut self, piece: &[u8]) -> Option<Vec<u8>> {
         let (replies, bytes) = split(&mut self.reply, piece, &mut self.opaque);
         if self.opaque {
-            self.record_opaque(Kind::Reply, sql::reply(&bytes), &bytes);
+            self.record_opaque(Kind::Reply, sql::reply(self.tap.decoding, &bytes), &bytes);
         }
         let mut answered = self.opaque;
         for reply in &replies {
@@ -162,6 +164,7 @@ mod tests {
     use std::sync::Mutex;
 
     use strategies::driver::secrets::Mask;
+    use strategies::net::address::ServerAddress;
 
     use super::*;
 
@@ -188,6 +191,23 @@ mod tests {
             talk.pass(Direction::ToClient, b"%0\r\n-ERR other\r\n+OK\r\n").unwrap();
             assert_eq!(*seen.lock().unwrap(), ["SET k ***", "OK"]);
         }
+    }
+
+    #[test]
+    fn other_protocols_pass_at_once_whatever_their_first_byte() {
+        for url in ["mysql://a", "postgres://a", "zookeeper://a", "etcd://a"] {
+            let decoding = Decoding::of(&ServerAddress::new(url));
+            for first in 0..=u8::MAX {
+                for direction in [Direction::ToServer, Direction::ToClient] {
+                    let mask = Arc::new(Mask::new(&[]));
+                    let tap = Tap::decoding(decoding, "A", "", Arc::new(drop), mask);
+                    let bytes = vec![first, 0, 0, 0, 10];
+                    let passed = Conversation::new(tap).pass(direction, &bytes);
+                    assert_eq!(passed, Some(bytes), "{url}");
+                }
+            }
+        }
+        assert_eq!(Decoding::of(&ServerAddress::new("redis-cluster://a")), Decoding::Resp);
     }
 
     #[test]

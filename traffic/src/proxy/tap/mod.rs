@@ -3,9 +3,10 @@
 //!
 //! A *request* is what a client sends at once, such as one command or a pipeline. Commands that
 //! only maintain a connection are neither counted nor recorded, which also keeps logins out of the
-//! record. Protocols other than RESP are recorded by size.
+//! record. Traffic that the tap does not decode is recorded by size.
 
 pub(super) mod conversation;
+pub(crate) mod decoding;
 mod resp;
 mod sql;
 
@@ -16,6 +17,8 @@ use results::audit::timeline::{Kind, Step};
 use strategies::clock::Moment;
 use strategies::driver::secrets::Mask;
 use tokio::sync::watch;
+
+use decoding::Decoding;
 
 /// The most characters that are recorded of one argument, and of a whole command or reply.
 const WORD_MAX: usize = 100;
@@ -58,6 +61,7 @@ pub type Sink = Arc<dyn Fn(Step) + Send + Sync>;
 
 /// Records the requests and replies between a client and a server, and can interfere with one.
 pub struct Tap {
+    decoding: Decoding,
     client: String,
     server: String,
     sink: Sink,
@@ -75,11 +79,21 @@ impl std::fmt::Debug for Tap {
 }
 
 impl Tap {
-    /// A tap whose steps name `client` and `server`.
+    /// A tap for Redis, whose steps name `client` and `server`.
     pub fn new(client: &str, server: &str, sink: Sink, mask: Arc<Mask>) -> Arc<Self> {
+        Self::decoding(Decoding::Resp, client, server, sink, mask)
+    }
+
+    pub(crate) fn decoding(
+        decoding: Decoding,
+        client: &str,
+        server: &str,
+        sink: Sink,
+        mask: Arc<Mask>,
+    ) -> Arc<Self> {
         let (client, server) = (client.to_owned(), server.to_owned());
         let (trap, triggered) = (Mutex::default(), watch::Sender::new(None));
-        Arc::new(Self { client, server, sink, mask, trap, triggered })
+        Arc::new(Self { decoding, client, server, sink, mask, trap, triggered })
     }
 
     /// Applies `effect` to the `nth` request from now, counted from 1.

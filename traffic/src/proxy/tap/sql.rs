@@ -1,5 +1,7 @@
-//! Recognises the statements and replies of MySQL and PostgreSQL in traffic that is not RESP. A login
-//! is neither, so it is never shown.
+//! Recognises the statements and replies of MySQL and PostgreSQL. A login is neither, so it is
+//! never shown.
+
+use super::decoding::Decoding;
 
 /// The payload of `bytes`, if they are exactly one MySQL packet with this `sequence` number.
 fn mysql(bytes: &[u8], sequence: u8) -> Option<&[u8]> {
@@ -15,51 +17,68 @@ fn postgres(bytes: &[u8], kind: u8) -> Option<&[u8]> {
 }
 
 /// The text of a request that is one plain query.
-pub(super) fn statement(bytes: &[u8]) -> Option<&str> {
-    // A MySQL 8 client may put an empty list of attributes before the text.
-    let of_mysql = mysql(bytes, 0).and_then(|it| it.strip_prefix(&[3]));
-    let of_mysql = of_mysql.map(|it| it.strip_prefix(&[0, 1]).unwrap_or(it));
-    str::from_utf8(of_mysql.or_else(|| postgres(bytes, b'Q')?.strip_suffix(&[0]))?).ok()
+pub(super) fn statement(decoding: Decoding, bytes: &[u8]) -> Option<&str> {
+    let text = match decoding {
+        Decoding::MySql => {
+            let query = mysql(bytes, 0)?.strip_prefix(&[3])?;
+            // A MySQL 8 client may put an empty list of attributes before the text.
+            query.strip_prefix(&[0, 1]).unwrap_or(query)
+        }
+        Decoding::Postgres => postgres(bytes, b'Q')?.strip_suffix(&[0])?,
+        Decoding::Resp | Decoding::Sizes => return None,
+    };
+    str::from_utf8(text).ok()
 }
 
 /// A description of a reply that has no rows.
-pub(super) fn reply(bytes: &[u8]) -> Option<String> {
+pub(super) fn reply(decoding: Decoding, bytes: &[u8]) -> Option<String> {
     let error = |text: &[u8]| Some(format!("(error) {}", str::from_utf8(text).ok()?));
-    match mysql(bytes, 1) {
-        // A larger count takes several bytes.
-        Some(&[0, rows @ ..251, _, _, _, _, _, ..]) => Some(format!("OK, affected rows: {rows}")),
-        // The error number and the SQLSTATE come first.
-        Some([0xff, rest @ ..]) => error(rest.get(8..)?),
-        _ => match postgres(bytes, b'C') {
-            Some(tag) => Some(str::from_utf8(tag.strip_suffix(&[0])?).ok()?.to_owned()),
-            None => error(
-                postgres(bytes, b'E')?.split(|it| *it == 0).find_map(|it| it.strip_prefix(b"M"))?,
-            ),
+    match decoding {
+        Decoding::MySql => match mysql(bytes, 1)? {
+            // A larger count takes several bytes.
+            [0, rows @ ..251, _, _, _, _, _, ..] => Some(format!("OK, affected rows: {rows}")),
+            // The error number and the SQLSTATE come first.
+            [0xff, rest @ ..] => error(rest.get(8..)?),
+            _ => None,
         },
+        Decoding::Postgres => {
+            if let Some(tag) = postgres(bytes, b'C') {
+                return Some(str::from_utf8(tag.strip_suffix(&[0])?).ok()?.to_owned());
+            }
+            let mut fields = postgres(bytes, b'E')?.split(|byte| *byte == 0);
+            error(fields.find_map(|field| field.strip_prefix(b"M"))?)
+        }
+        Decoding::Resp | Decoding::Sizes => None,
     }
 }
 
 #[cfg(test)]
 mod tests {
+    use super::Decoding::{MySql, Postgres, Sizes};
     use super::*;
 
     #[test]
     fn statements_and_replies_are_recognised_and_logins_are_not() {
-        for request in
-            [&b"\x05\0\0\0\x03DO 0"[..], b"\x07\0\0\0\x03\0\x01DO 0", b"Q\0\0\0\x09DO 0\0"]
-        {
-            assert_eq!(statement(request), Some("DO 0"));
+        for (decoding, request) in [
+            (MySql, &b"\x05\0\0\0\x03DO 0"[..]),
+            (MySql, b"\x07\0\0\0\x03\0\x01DO 0"),
+            (Postgres, b"Q\0\0\0\x09DO 0\0"),
+        ] {
+            assert_eq!(statement(decoding, request), Some("DO 0"));
+            assert_eq!(statement(Sizes, request), None);
         }
         for other in [&b"\x05\0\0\x01\x03hush"[..], b"p\0\0\0\x09hush\0", b"Q\0\0\0\x02", b""] {
-            assert_eq!((statement(other), reply(other)), (None, None));
+            for decoding in [MySql, Postgres] {
+                assert_eq!((statement(decoding, other), reply(decoding, other)), (None, None));
+            }
         }
-        for (bytes, text) in [
-            (&b"\x0b\0\0\x01\xff\xb5\x04#HY000no"[..], "(error) no"),
-            (b"E\0\0\0\x0cSx\0Mno\0\0Z", "(error) no"),
-            (b"\x07\0\0\x01\0\x03\0\x02\0\0\0", "OK, affected rows: 3"),
-            (b"C\0\0\0\x0dUPDATE 1\0Z", "UPDATE 1"),
+        for (decoding, bytes, text) in [
+            (MySql, &b"\x0b\0\0\x01\xff\xb5\x04#HY000no"[..], "(error) no"),
+            (Postgres, b"E\0\0\0\x0cSx\0Mno\0\0Z", "(error) no"),
+            (MySql, b"\x07\0\0\x01\0\x03\0\x02\0\0\0", "OK, affected rows: 3"),
+            (Postgres, b"C\0\0\0\x0dUPDATE 1\0Z", "UPDATE 1"),
         ] {
-            assert_eq!(reply(bytes).as_deref(), Some(text));
+            assert_eq!(reply(decoding, bytes).as_deref(), Some(text));
         }
     }
 }

@@ -1,0 +1,26 @@
+//! Taps for a given protocol.
+
+use std::sync::Arc;
+
+use strategies::driver::secrets::Mask;
+
+use crate::proxy::recording::Track;
+pub use crate::proxy::tap::decoding::Decoding;
+use crate::proxy::tap::{Sink, Tap};
+
+/// Like [`Tap::new`], for a server whose traffic has this `decoding`.
+pub fn tap(
+    decoding: Decoding,
+    client: &str,
+    server: &str,
+    sink: Sink,
+    mask: Arc<Mask>,
+) -> Arc<Tap> {
+    Tap::decoding(decoding, client, server, sink, mask)
+}
+
+/// Returns `track` for a server whose traffic has this `decoding`.
+pub const fn track(mut track: Track, decoding: Decoding) -> Track {
+    track.decoding = decoding;
+    track
+}
