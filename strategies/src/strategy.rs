@@ -294,6 +294,12 @@ pub trait Strategy {
         false
     }
 
+    /// Whether the clients of an instance queue in their process, so that one subscribes only when
+    /// another instance holds the lock.
+    fn subscribes_between_instances(&self) -> bool {
+        false
+    }
+
     /// The longest time that a waiter may sleep by design while the lock is free, or `None` if
     /// there is no bound.
     fn wake_bound(&self, lease: LeasePolicy) -> Option<Duration>;

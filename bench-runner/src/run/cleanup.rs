@@ -25,12 +25,11 @@ use crate::ceilings;
 use crate::os::language::lang;
 use crate::os::signals::Signals;
 use crate::plan::backend_spec::{BackendSpec, External};
-use crate::plan::resolved::ResolvedCell;
 use crate::plan::{Backends, Cell, Plan};
 use crate::run::capacity::probes;
 use crate::store::run_directory::{JOURNAL_FILE, Journal, RunDirectory, read_json};
 use crate::trial::footprint::{self, is_uncleaned};
-use crate::trial::names::TrialNames;
+use crate::trial::names::{TrialNames, locked_keys};
 use crate::trial::schedule::Job;
 
 /// The marker file of the preflight: the check, before any trial, that the servers accept the
@@ -118,12 +117,13 @@ fn uncleaned_trials(cell: &Path) -> Vec<u32> {
 
 /// Deletes the keys of one trial, and returns how many locks were still there.
 async fn clean_trial(directory: &RunDirectory, job: &Job<'_>, backends: &Backends) -> Result<u64> {
-    let ResolvedCell { strategy, workload, .. } =
-        job.cell.resolve().map_err(|failure| failure.error)?;
-    let names = TrialNames::of(&directory.journal().prefix, job, &*workload);
+    let cell = job.cell.resolve().map_err(|failure| failure.error)?;
+    let workload = &*cell.workload;
+    let names = TrialNames::of(&directory.journal().prefix, job, workload);
     let folder = directory.trial(&job.cell.head.id, job.trial);
     let keys = footprint::saved_keys(&folder, names.keys).await;
-    let locks = Locks::new(&*strategy, &names.lock_prefix, &keys);
+    let locked = locked_keys(&cell, &keys);
+    let locks = Locks::new(&*cell.strategy, &names.lock_prefix, &locked);
     let deleted = delete(backends, &job.cell.needs, locks.objects()).await;
     let store = workload.database().unwrap_or(BackendKind::Witness);
     let witness = backends.spec(store).filter(|_| workload.register());

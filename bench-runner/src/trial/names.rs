@@ -1,7 +1,9 @@
 //! The names that a trial uses on servers. Its keys are found and deleted by these names only.
 
+use traffic::internal::rehearsal;
 use workloads::workload::Workload;
 
+use crate::plan::resolved::ResolvedCell;
 use crate::trial::schedule::Job;
 
 /// Names of one trial.
@@ -25,4 +27,13 @@ impl TrialNames {
             keys: workload.keys(job.cell.clients.total()),
         }
     }
+}
+
+/// The keys whose locks a trial of `cell` may have left: those that its load `used`, and those on
+/// which its drivers rehearsed.
+pub(crate) fn locked_keys(cell: &ResolvedCell, used: &[u32]) -> Vec<u32> {
+    let keys = cell.workload.keys(cell.clients.total());
+    let rehearsing = cell.strategy.driver().map_or(0, |_| cell.clients.instances);
+    let rehearsed = (0..rehearsing).map(|instance| rehearsal::key(keys, instance));
+    used.iter().copied().chain(rehearsed).collect()
 }

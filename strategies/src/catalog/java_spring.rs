@@ -71,7 +71,8 @@ fn build(block: &Value) -> Result<Box<dyn Strategy>, OptionError> {
     let twin = &super::redis_pubsub_lock::ENTRY;
     Ok(Box::new(DriverStrategy {
         channels: Some(if spins { |_| Vec::new() } else { channels }),
-        idle_connections: if spins { 1 } else { 3 },
+        idle_connections: if spins { 1 } else { 4 },
+        subscribes_between_instances: !spins,
         poll_interval: spins.then_some(Duration::from_millis(100)),
         ..DriverStrategy::new(Driver { renews, ..driver }, twin, options::filled(&options))?
     }))

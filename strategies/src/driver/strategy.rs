@@ -43,6 +43,7 @@ pub(crate) struct DriverStrategy {
     /// The number of connections that the library opens regardless of the number of workers.
     pub(crate) idle_connections: u32,
     pub(crate) outlives_session: bool,
+    pub(crate) subscribes_between_instances: bool,
     pub(crate) poll_interval: Option<Duration>,
     pub(crate) options: Value,
 }
@@ -59,6 +60,7 @@ impl DriverStrategy {
             session: None,
             idle_connections: 0,
             outlives_session: false,
+            subscribes_between_instances: false,
             poll_interval: None,
             options,
         })
@@ -132,6 +134,10 @@ impl Strategy for DriverStrategy {
 
     fn outlives_session(&self) -> bool {
         self.outlives_session
+    }
+
+    fn subscribes_between_instances(&self) -> bool {
+        self.subscribes_between_instances
     }
 
     fn wake_bound(&self, _: LeasePolicy) -> Option<Duration> {

@@ -35,6 +35,7 @@ use crate::generator::contender::{Contender, ContenderInputs};
 use crate::generator::pacer::pace;
 use crate::generator::parts::{equip, register, setup, terms, workload, writer};
 use crate::generator::queue::{CAPACITY, Due, Queue};
+use crate::generator::rehearsal::Rehearsal;
 use crate::generator::schedule::Schedule;
 use crate::generator::schedule::thinking::Thinking;
 use crate::generator::worker::{self, Shift, Worker};
@@ -116,9 +117,13 @@ impl Instance {
         let lock = strategy.open(&setup(assignment, number), probe).await?;
         let session_timeout = granted(&*strategy, &*lock);
         let workers = first_worker(assignment, number)..first_worker(assignment, number + 1);
-        let clients = together(workers, |worker| lock.client(worker)).await?.into_iter();
+        let mut clients = together(workers, |worker| lock.client(worker)).await?;
+        if strategy.driver().is_some() {
+            let (strategy, workload) = (&*strategy, &*workload);
+            Rehearsal { assignment, instance: number, strategy, workload }.run(&mut clients).await;
+        }
         let mut sessions: Vec<_> =
-            clients.map(|client| Session::new(client, around.clone())).collect();
+            clients.into_iter().map(|client| Session::new(client, around.clone())).collect();
         let (mut locks, mut contender) = (vec![lock], None);
         if let Some(cues) = cues {
             for session in &mut sessions {

@@ -7,5 +7,6 @@ pub mod launcher;
 pub mod pacer;
 mod parts;
 pub mod queue;
+pub(crate) mod rehearsal;
 pub mod schedule;
 pub mod worker;

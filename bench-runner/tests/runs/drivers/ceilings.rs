@@ -59,7 +59,8 @@ fn too_many_commands_stop_the_run_and_do_not_reach_the_server() {
     }
     traffic.assert_within(400, 20);
     // The run may continue at the ceiling for two seconds after the second that exceeded it.
-    let most = 400 * (1 + promised(2).as_secs()) + 100;
+    // Each worker has also made one attempt before the load.
+    let most = 2 * 500 + 400 * (1 + promised(2).as_secs()) + 100;
     assert!((400..=most).contains(&servers[0].calls_of("ping")), "{}", servers[0].calls());
     assert_eq!(servers.each_ref().map(RedisServer::keys), [[""; 0]; 2]);
     assert_eq!(bench.run_json()["cells"][0]["verdict"], "unknown");

@@ -13,11 +13,13 @@ class Chatty:
         server, self.options = request["servers"][0], request["options"]
         self.address = (server["host"], self.options.get("port", server["port"]))
         self.idle = [socket.create_connection(self.address) for _ in range(self.options.get("idle", 0))]
-        self.local = threading.local()
+        self.local, self.password = threading.local(), server["password"]
 
     def ask(self, command, pings=0):
         if not hasattr(self.local, "file"):
             self.local.file = socket.create_connection(self.address).makefile("rwb")
+            if self.password:
+                self.ask(f"AUTH {self.password}")
         self.local.file.write(b"PING\r\n" * pings + command.encode() + b"\r\n")
         self.local.file.flush()
         return [self.local.file.readline() for _ in range(pings + 1)][-1]

@@ -9,6 +9,7 @@ mod leftovers;
 mod libraries;
 mod options;
 mod project;
+mod readiness;
 mod redisson_config;
 mod secrets;
 mod stuck;
