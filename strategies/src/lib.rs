@@ -67,6 +67,8 @@ pub mod driver;
 mod entry_base;
 #[cfg(feature = "etcd")]
 pub mod etcd;
+#[doc(hidden)]
+pub mod internal;
 mod keyed_lock;
 pub mod lock;
 mod lock_error;

@@ -6,8 +6,10 @@ use std::time::Duration;
 use serde_json::Value;
 use strategies::lock::{Acquisition, Certainty, Extension, LockError, Release};
 use strategies::probe::Silent;
+use strategies::sql::connection::Cause;
 use strategies::sql::session::{RESPONSE_TIMEOUT, SqlSession};
 use strategies::strategy::ServerAddress;
+use test_servers::MySqlServer;
 
 use crate::support::{World, entry, granted, is_denied, request};
 
@@ -111,6 +113,43 @@ async fn a_statement_never_runs_outside_its_lost_transaction() {
     session.roll_back().await;
     session.write("INSERT INTO orders VALUES (2)").await.unwrap();
     assert_eq!(server.ask("SELECT id FROM orders"), ["2"]);
+}
+
+#[tokio::test(flavor = "local")]
+async fn a_request_reports_its_last_statement() {
+    let world = World::new();
+    let address = ServerAddress::new(world.mysql().url());
+    let session = SqlSession::new(&address, RESPONSE_TIMEOUT).unwrap();
+    let filled =
+        session.query("CREATE TABLE seats (id INT); INSERT INTO seats VALUES (1), (2)").await;
+    assert_eq!(filled.unwrap().matched, 2);
+    for first in ["DO 0", "SELECT 1", "DO 0; DO 0"] {
+        let failed = session.query(&format!("{first}; SELECT 1 FROM absent; DO 0")).await;
+        assert_eq!(failed.unwrap_err().cause, Cause::NoTable, "{first}");
+        assert_eq!(session.query("SELECT 7").await.unwrap().first(), Some("7"));
+    }
+}
+
+#[tokio::test(flavor = "local")]
+async fn a_session_knows_whether_a_timeout_has_rolled_back_its_transaction() {
+    for (setting, survives) in [("OFF", true), ("ON", false)] {
+        let server = MySqlServer::start(&[&format!("innodb_rollback_on_timeout={setting}")]);
+        server.ask("CREATE TABLE seats (id INT PRIMARY KEY); INSERT INTO seats VALUES (1), (2)");
+        let address = ServerAddress::new(server.url());
+        let [one, other] = [(); 2].map(|()| SqlSession::new(&address, RESPONSE_TIMEOUT).unwrap());
+        let lock = |id| {
+            format!(
+                "SET innodb_lock_wait_timeout = 1; SELECT 1 FROM seats WHERE id = {id} FOR UPDATE"
+            )
+        };
+        for (session, id) in [(&one, 1), (&other, 2)] {
+            session.begin().await.unwrap();
+            session.query(&lock(id)).await.unwrap();
+        }
+        one.query(&lock(2)).await.unwrap_err();
+        assert_eq!(one.aborted_at().is_none(), survives, "{setting}");
+        assert_eq!(other.query(&lock(1)).await.is_err(), survives, "{setting}");
+    }
 }
 
 #[tokio::test(flavor = "local")]

@@ -51,8 +51,11 @@ impl MySqlServer {
         let command = as_server((server, mysql::arguments(port, &all)), folder.path());
         let mut server =
             Self { process: Process::start_command(command, Signal::SIGKILL, folder), port };
+        // A read-only MySQL cannot create the database.
+        let first =
+            if settings.contains(&"innodb_read_only=ON") { "DO 0" } else { "CREATE DATABASE shop" };
         eventually("MySQL answers", || {
-            server.process.is_running() && server.run(&["-e", "CREATE DATABASE shop"]).is_ok()
+            server.process.is_running() && server.run(&["-e", first]).is_ok()
         });
         server
     }

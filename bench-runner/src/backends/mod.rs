@@ -21,6 +21,8 @@ pub mod server_info;
 pub mod service;
 pub mod several;
 #[cfg(any(feature = "mysql", feature = "postgres"))]
+mod sql_settings;
+#[cfg(any(feature = "mysql", feature = "postgres"))]
 mod tables;
 pub(crate) mod url_rules;
 pub(crate) mod zookeeper;

@@ -184,6 +184,27 @@ pub(crate) fn unknown_company(kind: BackendKind, managed: bool) -> Vec<String> {
     (!managed).then_some(warning).into_iter().collect()
 }
 
+/// Implements [`Backend::company`] for an external database, on which `count` counts the other
+/// clients.
+#[cfg(any(feature = "mysql", feature = "postgres"))]
+pub(crate) async fn company(
+    kind: BackendKind,
+    mut count: impl AsyncFnMut() -> anyhow::Result<u64>,
+) -> Vec<String> {
+    let name = kind.backend_name();
+    // The last trial's connections have just closed, and may still be listed.
+    for _ in 0..10 {
+        match count().await {
+            Ok(0) => return Vec::new(),
+            Ok(_) => sleep(Duration::from_millis(50)).await,
+            Err(error) => {
+                return vec![text!("sql-clients-unchecked", name, error = error.root_cause())];
+            }
+        }
+    }
+    vec![format!("{name}: {}", text!("redis-other-clients"))]
+}
+
 /// Polls `remaining` until it returns no object that has a TTL, or for at most `patience`, and
 /// returns its last result.
 pub(crate) async fn wait_for_expiry(

@@ -2,18 +2,23 @@
 //! permissions that they need.
 
 use std::collections::BTreeSet;
+use std::io;
 
 use anyhow::Result;
 use itertools::Itertools as _;
 use results::history::aftermath::Leftover;
 use results::text::message::text;
-use strategies::sql::connection::{Cause, Reply};
+use strategies::internal::sql::{begin, lock_all_rows};
+use strategies::sql::connection::{Cause, ConnectionError, Reply, connect};
+use strategies::sql::dialect::Dialect;
 use strategies::sql::names::{self, LEASES, kind_of_table};
 use strategies::sql::session::{RESPONSE_TIMEOUT, SqlError, SqlSession};
-use strategies::strategy::{BackendKind, ServerAddress};
+use strategies::strategy::ServerAddress;
+use tokio::time::timeout;
 
 use crate::backends::lock_objects::LockObjects;
 use crate::backends::refusal::Refusal;
+use crate::backends::sql_settings::SqlSettings;
 use crate::plan::Plan;
 
 /// The most leftovers that are listed for one table.
@@ -76,8 +81,7 @@ impl Tables {
                 }));
                 continue;
             }
-            let locking = format!("SELECT 1 FROM {table} FOR UPDATE NOWAIT");
-            match self.ask(&format!("SELECT count(*) FROM ({locking}) locked")).await {
+            match self.ask(&lock_all_rows(self.session.dialect(), table)).await {
                 Err(error) if error.cause == Cause::Timeout => {
                     held.push(Leftover { name: format!("a row of {table}"), expires_in_ms: None });
                 }
@@ -88,25 +92,50 @@ impl Tables {
     }
 }
 
-/// Checks that the user at `address` may do all that `plan` does to tables on the backend `kind`.
-pub(super) async fn check_permissions(
+/// Checks that the server at `address` lets its user do all that `plan` does to tables.
+pub(super) async fn check_writes(
     address: &ServerAddress,
+    dialect: Dialect,
     plan: &Plan,
-    kind: BackendKind,
+    settings: &SqlSettings,
 ) -> Result<(), Refusal> {
-    if !plan.resolved().any(|it| it.has_tables_on(kind)) {
+    let cells = plan.resolved().filter(|cell| cell.has_tables_on(dialect.backend())).collect_vec();
+    if cells.is_empty() {
         return Ok(());
     }
-    let session = SqlSession::new(address, RESPONSE_TIMEOUT).map_err(|it| it.to_string())?;
     let table = names::table(&uuid::Uuid::new_v4().to_string(), "preflight");
+    let (removal, update) = (
+        format!("DROP TABLE IF EXISTS {table}"),
+        format!("UPDATE {table} SET m = m + 1 WHERE n = 1"),
+    );
     // Try to drop it first, so that a user who may only create tables leaves none. One request
     // does the rest, so that an interrupt leaves none either.
-    let removal = format!("DROP TABLE IF EXISTS {table}");
-    let statements = format!(
-        "{removal}; {}; INSERT INTO {table} VALUES (1); UPDATE {table} SET n = 2 WHERE n = 1; {removal}",
-        session.dialect().create_table(&table, "n INT PRIMARY KEY")
-    );
-    let Err(error) = session.query(&statements).await else { return Ok(()) };
-    let _ = session.query(&removal).await;
-    Err(text!("server-needs-tables", error).into())
+    let mut statements = vec![
+        removal.clone(),
+        dialect.create_table(&table, "n INT PRIMARY KEY, m INT"),
+        format!("INSERT INTO {table} VALUES (1, 1)"),
+        update.clone(),
+    ];
+    // Whether MySQL can log a write depends on its isolation level.
+    if dialect == Dialect::MySql {
+        let stores = cells.iter().filter(|cell| cell.store() == dialect.backend());
+        let levels = stores.map(|cell| cell.workload.options()["isolation"].take());
+        let begins = levels.flat_map(serde_json::from_value).map(|level| begin(dialect, level));
+        statements.extend(begins.unique().map(|begin| format!("{begin}; {update}; COMMIT")));
+    }
+    statements.push(removal.clone());
+    let Err(error) = send(address, &statements.join("; ")).await else { return Ok(()) };
+    if matches!(error, ConnectionError::Server { .. }) {
+        let _ = send(address, &removal).await;
+    }
+    Err(settings.blame(&error).unwrap_or_else(|| text!("server-needs-tables", error)).into())
+}
+
+/// Sends `statements` over a new connection.
+async fn send(address: &ServerAddress, statements: &str) -> Result<Reply, ConnectionError> {
+    let sending = async { connect(address).await?.query(statements).await };
+    timeout(RESPONSE_TIMEOUT, sending).await.unwrap_or_else(|_| {
+        let reason = text!("server-no-answer-within", count = RESPONSE_TIMEOUT.as_secs());
+        Err(io::Error::new(io::ErrorKind::TimedOut, reason).into())
+    })
 }

@@ -186,6 +186,28 @@ sql-server-error = server error: { $error }
 sql-no-tls = the server does not offer TLS; enable it there, or remove `sslmode` and `tls`
 # Also a literal in the code.
 mysql-unsupported-login = access denied: the user does not exist, or logs in with { $name }; create it with caching_sha2_password or mysql_native_password
+# Also a literal in the code.
+mysql-clear-password = access denied: the user logs in with mysql_clear_password, which sends the password as it is; add ?sslmode=verify-full
+# Also a literal in the code.
+mysql-second-login = access denied: the server asked for a second login, with { $name }; correct the password, or give the user a single authentication plugin
+# Also a literal in the code.
+mysql-login-incomplete = access denied: the client could not complete the login; parsec needs a password, and caching_sha2_password needs TLS if the password is longer than 213 bytes
+mysql-socket-login = access denied: the user does not exist, or logs in with a plugin that takes no password, such as auth_socket or unix_socket; lockbench connects over TCP, so give it a user with a password
+mysql-literal-grant = `lockbench plan --acl SCENARIO` prints the required permissions; if the server has partial_revokes=ON, use the grant in its comment, without backslashes
+mysql-too-old = version { $version } cannot limit the time of a statement; use MySQL 5.7.8, MariaDB 10.1.2 or later
+mysql-no-nowait = mysql: this version has no NOWAIT, so a row lock with an acquire timeout of 0 waits up to { $limit }
+sql-clients-unchecked = { $name }: the server did not list its sessions, so other clients may have gone unnoticed ({ $error })
+sql-setting-limits-waits = the server's { $setting } of { $limit } would replace the acquire timeout of { $timeout }; lockbench lifts it for its own sessions, so an application that keeps it times out sooner
+sql-setting-closes-sessions = the server's { $setting } is { $limit }, less than a trial; a session that reaches it is closed and loses its locks, which shows as errors or violations
+sql-setting-aborts = the server's { $setting } is { $value }, so an acquire that times out can roll back the transaction and free the rows that it has locked; such a hold ends there
+sql-setting-keeps-deadlocks = the server's { $setting } is { $value }, so a deadlock lasts until an acquire times out
+sql-setting-isolates = the server's { $setting } is { $value }; it applies to row locks and to a store without `isolation`, and decides which of their transactions the server rejects
+sql-setting-locks-per-node = the server's { $setting } is { $value }, and the primaries of a cluster do not share named locks or row locks; the results hold only for clients that all use one node
+sql-setting-rejects-writes = { $setting } is { $value }, so the server rejects writes of this run or of its controls; set it to { $wanted } ({ $error })
+sql-setting-hides-schemas = { $setting } is { $value }, which names no schema that this user may use; change it, or grant what `lockbench plan --acl SCENARIO` prints ({ $error })
+sql-setting-delays-commits = { $setting } is { $value }, so each commit waits for a standby; check that one is connected ({ $error })
+postgres-kerberos-login = the server asks for gss or sspi authentication, which lockbench does not support; allow scram-sha-256 for this user in pg_hba.conf
+postgres-oauth-login = the server asks for a SASL mechanism that lockbench does not support, such as oauth; allow scram-sha-256 for this user in pg_hba.conf
 postgres-no-cost-metrics = postgres: no cost metrics without pg_stat_statements: { $error }
 postgres-standby = the server is a standby and does not share locks with its primary; use the address of the primary
 # Also a literal in the code.

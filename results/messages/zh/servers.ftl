@@ -151,6 +151,25 @@ mysql-full = 服务器连接已满；请提高 max_connections 或 max_user_conn
 sql-server-error = 服务器错误：{ $error }
 sql-no-tls = 服务器不支持 TLS；请在服务器上启用，或去掉 `sslmode` 和 `tls`
 mysql-unsupported-login = 访问被拒绝：该用户不存在，或使用 { $name } 登录；请用 caching_sha2_password 或 mysql_native_password 创建该用户
+mysql-clear-password = 访问被拒绝：该用户使用 mysql_clear_password 登录，密码会以明文发送；请添加 ?sslmode=verify-full
+mysql-second-login = 访问被拒绝：服务器要求再用 { $name } 登录一次；请更正密码，或只为该用户配置一个认证插件
+mysql-login-incomplete = 访问被拒绝：客户端无法完成登录；parsec 需要密码，caching_sha2_password 在密码超过 213 字节时需要 TLS
+mysql-socket-login = 访问被拒绝：该用户不存在，或使用 auth_socket、unix_socket 等不接受密码的插件登录；lockbench 通过 TCP 连接，请改用有密码的用户
+mysql-literal-grant = `lockbench plan --acl SCENARIO` 可列出所需权限；如果服务器设置了 partial_revokes=ON，请使用其注释中不带反斜杠的授权语句
+mysql-too-old = 版本 { $version } 无法限制语句的执行时间；请使用 MySQL 5.7.8、MariaDB 10.1.2 或更高版本
+mysql-no-nowait = mysql：该版本不支持 NOWAIT，因此加锁超时为 0 的行锁最多会等待 { $limit }
+sql-clients-unchecked = { $name }：服务器未列出其会话，可能有其他客户端未被发现（{ $error }）
+sql-setting-limits-waits = 服务器的 { $setting } 为 { $limit }，会取代 { $timeout } 的加锁超时；lockbench 在自己的会话中取消了该限制，沿用该设置的应用会更早超时
+sql-setting-closes-sessions = 服务器的 { $setting } 为 { $limit }，短于一个轮次；达到该时限的会话会被关闭并失去其锁，表现为错误或违规
+sql-setting-aborts = 服务器的 { $setting } 为 { $value }，因此加锁超时可能回滚整个事务，释放其已锁定的行；这类持锁在此时结束
+sql-setting-keeps-deadlocks = 服务器的 { $setting } 为 { $value }，因此死锁会一直持续到某次加锁超时
+sql-setting-isolates = 服务器的 { $setting } 为 { $value }；它适用于行锁和未设置 `isolation` 的存储，并决定服务器会拒绝其中哪些事务
+sql-setting-locks-per-node = 服务器的 { $setting } 为 { $value }，而集群的各个主节点不共享命名锁和行锁；结果只适用于所有客户端都连接同一节点的情况
+sql-setting-rejects-writes = { $setting } 为 { $value }，因此服务器拒绝本次运行或其对照的写入；请将其设为 { $wanted }（{ $error }）
+sql-setting-hides-schemas = { $setting } 为 { $value }，其中没有该用户可用的模式；请修改它，或授予 `lockbench plan --acl SCENARIO` 列出的权限（{ $error }）
+sql-setting-delays-commits = { $setting } 为 { $value }，因此每次提交都要等待备库；请确认有备库已连接（{ $error }）
+postgres-kerberos-login = 服务器要求 gss 或 sspi 认证，lockbench 不支持；请在 pg_hba.conf 中允许该用户使用 scram-sha-256
+postgres-oauth-login = 服务器要求的 SASL 机制（如 oauth）不受 lockbench 支持；请在 pg_hba.conf 中允许该用户使用 scram-sha-256
 postgres-no-cost-metrics = postgres：没有 pg_stat_statements，无法得到开销指标：{ $error }
 postgres-standby = 该服务器是备库，不与主库共享锁；请使用主库的地址
 postgres-denied-with-tls = 访问被拒绝；请更正用户名，或在需要时添加客户端证书（tls: {"{"} cert: FILE, key: FILE {"}"}），或修改 pg_hba.conf

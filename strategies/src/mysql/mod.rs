@@ -3,6 +3,7 @@
 //! `mysql_async` opens its own sockets, so the ceiling and the reply limit are applied to each
 //! statement here instead of in `net::stream`.
 
+mod login;
 mod tls;
 
 use std::io;
@@ -15,12 +16,18 @@ use mysql_async::{Conn, DriverError, Error, IoError, OptsBuilder, Value};
 use crate::clock::Moment;
 use crate::net::address::{ServerAddress, decode, split_host};
 use crate::net::ceiling::Meter;
+use crate::net::sql::settings::mysql_assignments;
 use crate::net::sql::{Cause, Connection, ConnectionError, Reply};
 use crate::net::stream::{REPLY_MAX, check_reply_size};
+
+/// Selects whether a lock timeout rolls back the transaction, and whether there is `NOWAIT`.
+const BEHAVIOUR: &str = "SELECT @@innodb_rollback_on_timeout, 0 /*!80001 + 1 */ /*M!100300 + 1 */";
 
 struct MySql {
     connection: Conn,
     meter: Option<Arc<Meter>>,
+    rolls_back_on_timeout: bool,
+    has_nowait: bool,
 }
 
 pub(crate) async fn connect(
@@ -39,14 +46,21 @@ pub(crate) async fn connect(
         .client_found_rows(true)
         // Otherwise the client would move to the server's Unix socket, past any proxy.
         .prefer_socket(false)
+        // PAM, LDAP and cloud tokens need the password itself, so only an encrypted link may ask.
+        .enable_cleartext_plugin(address.is_encrypted())
         // With these two, the client sends no query of its own.
         .max_allowed_packet(Some(REPLY_MAX))
-        .wait_timeout(Some(usize::MAX >> 40))
-        // A server may be configured with autocommit off.
-        .init(vec!["SET autocommit = 1"]);
+        .wait_timeout(Some(usize::MAX >> 40));
     let meter = Meter::of(address)?;
     pace(meter.as_deref()).await;
-    Ok(Box::new(MySql { connection: Conn::new(options).await.map_err(convert)?, meter }))
+    let connection = login::log_in(options).await.map_err(convert)?;
+    let mut session = MySql { connection, meter, rolls_back_on_timeout: false, has_nowait: true };
+    let reply = session.query(&format!("{}; {BEHAVIOUR}", mysql_assignments())).await?;
+    if let Some([[rolls_back, has_nowait]]) = reply.values::<String, 2>().as_deref() {
+        session.rolls_back_on_timeout = ["1", "ON"].contains(&rolls_back.as_str());
+        session.has_nowait = has_nowait != "0";
+    }
+    Ok(Box::new(session))
 }
 
 /// Waits until the ceiling allows one more request.
@@ -64,7 +78,6 @@ impl Connection for MySql {
         let mut result = self.connection.query_iter(statements).await.map_err(convert)?;
         let (mut reply, mut size) = (Reply::default(), 0);
         loop {
-            reply.matched = result.affected_rows();
             while let Some(row) = result.next().await.map_err(convert)? {
                 let row: Vec<String> = row.unwrap().into_iter().map(text).collect();
                 size += row.iter().map(|it| it.len() + 1).sum::<usize>();
@@ -72,9 +85,28 @@ impl Connection for MySql {
                 reply.rows.push(row);
             }
             if result.is_empty() {
+                // The client holds back the error of a later statement until it is asked again.
+                result.next().await.map_err(convert)?;
+                reply.matched = result.affected_rows();
                 return Ok(reply);
             }
         }
+    }
+
+    /// After most errors, MySQL undoes only the statement.
+    fn aborts_after(&self, code: &str) -> bool {
+        match code.parse() {
+            // ER_LOCK_WAIT_TIMEOUT, which is also MariaDB's reply to `NOWAIT`.
+            Ok(1205) => self.rolls_back_on_timeout,
+            // ER_LOCK_TABLE_FULL.
+            Ok(1206) => true,
+            Ok(number) => matches!(cause(number), Cause::Deadlock | Cause::Conflict),
+            Err(_) => false,
+        }
+    }
+
+    fn has_nowait(&self) -> bool {
+        self.has_nowait
     }
 }
 
@@ -90,22 +122,13 @@ fn convert(error: Error) -> ConnectionError {
     let io = match error {
         Error::Server(error) => {
             let (cause, code) = (cause(error.code), error.code.to_string());
-            return ConnectionError::Server { cause, code, message: error.message };
+            // A server that cannot find its file of messages sends none.
+            let message =
+                if error.message.is_empty() { format!("error {code}") } else { error.message };
+            return ConnectionError::Server { cause, code, message };
         }
         Error::Io(IoError::Io(error)) => error,
         Error::Driver(DriverError::ConnectionClosed) => io::ErrorKind::UnexpectedEof.into(),
-        Error::Driver(DriverError::NoClientSslFlagFromServer) => io::Error::new(
-            io::ErrorKind::Unsupported,
-            "the server does not offer TLS; enable it there, or remove `sslmode` and `tls`",
-        ),
-        // MySQL answers for a user that does not exist with a method chosen at random.
-        Error::Driver(DriverError::UnknownAuthPlugin { name }) => io::Error::new(
-            io::ErrorKind::Unsupported,
-            format!(
-                "access denied: the user does not exist, or logs in with {name}; create it with \
-                 caching_sha2_password or mysql_native_password"
-            ),
-        ),
         other => io::Error::new(io::ErrorKind::InvalidData, other.to_string()),
     };
     io.into()
@@ -117,8 +140,9 @@ const fn cause(number: u16) -> Cause {
         1205 | 1969 | 3024 | 3572 => Cause::Timeout,
         // ER_LOCK_DEADLOCK, ER_USER_LOCK_DEADLOCK.
         1213 | 3058 => Cause::Deadlock,
-        // ER_CHECKREAD, under MariaDB's innodb_snapshot_isolation.
-        1020 => Cause::Conflict,
+        // ER_CHECKREAD, under MariaDB's innodb_snapshot_isolation, and
+        // ER_TRANSACTION_ROLLBACK_DURING_COMMIT, under group replication.
+        1020 | 3101 => Cause::Conflict,
         // ER_TABLE_EXISTS_ERROR, ER_DUP_ENTRY.
         1050 | 1062 => Cause::Duplicate,
         // ER_NO_SUCH_TABLE.

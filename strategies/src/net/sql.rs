@@ -1,5 +1,7 @@
 //! What a connection to a SQL server offers, whatever its product.
 
+pub(crate) mod settings;
+
 use std::io;
 use std::str::FromStr;
 
@@ -13,6 +15,18 @@ use crate::net::diagnosis;
 pub trait Connection: Send {
     /// Sends `statements` in one request.
     async fn query(&mut self, statements: &str) -> Result<Reply, ConnectionError>;
+
+    /// Whether the server rolls back the whole transaction when a statement fails with `code`.
+    #[doc(hidden)]
+    fn aborts_after(&self, _code: &str) -> bool {
+        true
+    }
+
+    /// Whether the server understands `FOR UPDATE NOWAIT`.
+    #[doc(hidden)]
+    fn has_nowait(&self) -> bool {
+        true
+    }
 }
 
 /// The reply to one request.

@@ -10,6 +10,7 @@ use tokio_postgres::{Client, Error, SimpleQueryMessage, Statement};
 
 use crate::lock::LossNotice;
 use crate::postgres::connection::connect;
+use crate::postgres::limits::TimeLimits;
 use crate::strategy::ServerAddress;
 
 /// A session. Dropping it releases its locks as soon as the server notices the disconnect.
@@ -17,6 +18,8 @@ pub(crate) struct PostgresSession {
     client: Client,
     statements: tokio::sync::OnceCell<Statements>,
     loss: LossNotice,
+    /// The server's own limits, which would cut a wait short.
+    server_limits: TimeLimits,
     /// The `lock_timeout` last set on the server.
     limit: Cell<Option<Duration>>,
     /// Session-level locks that the caller holds, once per acquisition.
@@ -51,6 +54,7 @@ impl PostgresSession {
         });
         Ok(Self {
             statements: tokio::sync::OnceCell::new(),
+            server_limits: TimeLimits::of(&client).await?,
             client,
             loss,
             limit: Cell::new(None),
@@ -110,7 +114,8 @@ impl PostgresSession {
         }
         // Set the timeout only when it changes.
         if self.limit.get() != Some(patience) {
-            self.counted().batch_execute(&format!("SET {}", lock_timeout(patience))).await?;
+            let (lift, limit) = (self.server_limits.lift_for_session(), lock_timeout(patience));
+            self.counted().batch_execute(&format!("{lift}SET {limit}")).await?;
             self.limit.set(Some(patience));
         }
         self.counted().query_one(&self.prepared().await?.lock, &[&key]).await.map(|_| true)
@@ -142,8 +147,10 @@ impl PostgresSession {
             let sent = format!("{begin}; SELECT pg_try_advisory_xact_lock({key})");
             self.counted().simple_query(&sent).await.map(|answer| answer.iter().any(is_true_row))
         } else {
-            let limit = lock_timeout(patience);
-            let sent = format!("{begin}; SET LOCAL {limit}; SELECT pg_advisory_xact_lock({key})");
+            // Versions before 13 restart the timer of a request only after `BEGIN`, so lift first.
+            let (lift, limit) = (self.server_limits.lift_locally(), lock_timeout(patience));
+            let sent =
+                format!("{lift}{begin}; SET LOCAL {limit}; SELECT pg_advisory_xact_lock({key})");
             timeout_as_false(self.counted().batch_execute(&sent).await.map(|()| true))
         };
         if taken.as_ref().is_ok_and(|taken| *taken) {

@@ -11,31 +11,48 @@ use crate::net::address::ServerAddress;
 use crate::net::diagnosis;
 use crate::net::sql::{Cause, Connection, ConnectionError, Reply};
 use crate::postgres::connection::{self, Carrier};
+use crate::postgres::limits::TimeLimits;
 
-struct Postgres(Client, Carrier);
+struct Postgres {
+    client: Client,
+    carrier: Carrier,
+    /// The statements that lift the server's time limits for one request.
+    preamble: String,
+}
 
 pub(crate) async fn connect(
     address: &ServerAddress,
 ) -> Result<Box<dyn Connection>, ConnectionError> {
     // The caller has its own timeout.
     let connected = connection::connect(address, Duration::from_hours(1)).await;
-    let (client, carrier) = connected.map_err(|it| convert(&it))?;
-    Ok(Box::new(Postgres(client, carrier)))
+    let (client, mut carrier) = connected.map_err(|error| convert(&error))?;
+    let preamble = carried(&mut carrier, TimeLimits::of(&client)).await?.lift_locally();
+    Ok(Box::new(Postgres { client, carrier, preamble }))
+}
+
+/// Drives the connection until `request` has its reply.
+async fn carried<T>(
+    carrier: &mut Carrier,
+    request: impl Future<Output = Result<T, Error>>,
+) -> Result<T, ConnectionError> {
+    tokio::select! {
+        biased;
+        reply = request => reply.map_err(|error| convert(&error)),
+        ended = carrier => {
+            let reason = ended.err().map(|error| convert(&error).to_string());
+            let reason = reason.unwrap_or_else(|| "connection closed".to_owned());
+            Err(io::Error::new(io::ErrorKind::UnexpectedEof, reason).into())
+        }
+    }
 }
 
 #[async_trait]
 impl Connection for Postgres {
     async fn query(&mut self, statements: &str) -> Result<Reply, ConnectionError> {
-        let Self(client, carrier) = self;
-        let messages = tokio::select! {
-            biased;
-            messages = client.simple_query(statements) => messages.map_err(|it| convert(&it))?,
-            ended = carrier => {
-                let reason = ended.err().map(|it| convert(&it).to_string());
-                let reason = reason.unwrap_or_else(|| "connection closed".to_owned());
-                return Err(io::Error::new(io::ErrorKind::UnexpectedEof, reason).into());
-            }
-        };
+        // These wait for no lock, and a failed transaction accepts nothing before them.
+        let ends = ["ROLLBACK", "COMMIT"].iter().any(|verb| statements.starts_with(verb));
+        let request = [if ends { "" } else { &self.preamble }, statements].concat();
+        let messages = carried(&mut self.carrier, self.client.simple_query(&request)).await?;
         let mut reply = Reply::default();
         for message in messages {
             match message {

@@ -46,7 +46,7 @@ impl Dialect {
     }
 
     /// Begins a transaction at the level `isolation`, or else at the server's default.
-    pub(super) fn begin(self, isolation: Option<Isolation>) -> String {
+    pub(crate) fn begin(self, isolation: Option<Isolation>) -> String {
         let level = match isolation {
             None => return "BEGIN".to_owned(),
             Some(Isolation::ReadCommitted) => "READ COMMITTED",

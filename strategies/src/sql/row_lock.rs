@@ -24,6 +24,10 @@ use crate::sql::options::SqlOptions;
 use crate::sql::session::{SqlError, SqlSession};
 use crate::strategy::{Claims, Entry, InstanceSetup, OptionError, ServerAddress, Strategy};
 
+/// The acquire timeout that stands in for 0 on a server without `NOWAIT`. A time limit can also end a
+/// statement that waits for no lock, so it must be well above the time that one takes.
+pub const SHORTEST_WAIT: Duration = Duration::from_millis(10);
+
 pub(crate) const BASE: Entry = Entry {
     claims: Claims { mutual_exclusion: true, no_leak: true, wake_up: true, ..Claims::NONE },
     renews: true,
@@ -136,7 +140,11 @@ async fn create_row(session: &SqlSession, key: &str) -> Result<(), SqlError> {
         Ok(_) => {}
     }
     let insert = dialect.insert_if_absent(&format!("{table} (name) VALUES ('{name}')"));
-    session.query(&insert).await.map(drop)
+    match session.query(&insert).await {
+        // Above READ COMMITTED, PostgreSQL reports a concurrent insert of the row as a conflict.
+        Err(error) if error.cause != Cause::Conflict => Err(error),
+        _ => Ok(()),
+    }
 }
 
 impl Client {
@@ -158,12 +166,12 @@ impl Client {
         self.ensure_row(key).await?;
         let (table, name) = names::row(key, ROW_LOCKS);
         let selection = format!("1 FROM {table} WHERE name = '{name}' FOR UPDATE");
-        let statement = if patience.is_zero() {
-            format!("SELECT {selection} NOWAIT")
-        } else {
-            session.dialect().select_within(patience, &selection)
-        };
         session.begin().await?;
+        let statement = match patience {
+            Duration::ZERO if session.has_nowait() => format!("SELECT {selection} NOWAIT"),
+            Duration::ZERO => session.dialect().select_within(SHORTEST_WAIT, &selection),
+            _ => session.dialect().select_within(patience, &selection),
+        };
         let reply = match self.holds {
             0 => session.wait_for(&statement, patience).await,
             _ => session.attempt(&statement, patience).await,

@@ -135,6 +135,15 @@ impl SqlSession {
         if let Transaction::Aborted(sent) = self.transaction.get() { Some(sent) } else { None }
     }
 
+    /// Whether the server of the open connection understands `FOR UPDATE NOWAIT`.
+    #[cfg(any(feature = "mysql", feature = "postgres"))]
+    pub(crate) fn has_nowait(&self) -> bool {
+        let open = self.open.take();
+        let has_nowait = open.as_ref().is_none_or(|open| open.connection.has_nowait());
+        self.open.set(open);
+        has_nowait
+    }
+
     /// Sends `statements` in one request.
     pub async fn query(&self, statements: &str) -> Result<Reply, SqlError> {
         self.wait_for(statements, Duration::ZERO).await
@@ -163,13 +172,13 @@ impl SqlSession {
         }
         let sent = Moment::now();
         let reply = within(wait + self.response_timeout, open.connection.query(statements)).await;
-        let (cause, reason) = match reply {
+        let (cause, aborts, reason) = match reply {
             Ok(reply) => {
                 self.open.set(Some(open));
                 return Ok(reply);
             }
-            Err(ConnectionError::Server { cause, message, .. }) if cause != Cause::Closing => {
-                (cause, message)
+            Err(ConnectionError::Server { cause, code, message }) if cause != Cause::Closing => {
+                (cause, open.connection.aborts_after(&code), message)
             }
             Err(error) => {
                 let (server, reason) = (self.address.to_string(), error.to_string());
@@ -178,9 +187,6 @@ impl SqlSession {
             }
         };
         self.open.set(Some(open));
-        // MySQL undoes only the statement after other errors.
-        let aborts =
-            self.dialect == Dialect::Postgres || matches!(cause, Cause::Deadlock | Cause::Conflict);
         if aborts && self.in_transaction() && self.aborted_at().is_none() {
             self.transaction.set(Transaction::Aborted(sent));
         }

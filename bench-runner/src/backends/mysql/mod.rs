@@ -38,19 +38,31 @@ const ENTRY: Entry = Entry {
     schemes: MYSQL.schemes,
     example: "mysql://user@127.0.0.1:3306/database",
     program: || server_setup::mysql::find().map_err(Failure::environment),
-    rights: |address, _| {
-        let database = decode(address.path()).replace('`', "``");
-        // In a grant, `_` and `%` are wildcards.
-        let pattern = database.replace('_', "\\_").replace('%', "\\%");
-        format!(
-            "CREATE DATABASE IF NOT EXISTS `{database}`;\n\
-             CREATE USER lockbench IDENTIFIED BY 'PASSWORD';\n\
-             GRANT SELECT, INSERT, UPDATE, CREATE, DROP ON `{pattern}`.* TO lockbench;\n\
-             # a grant cannot be limited to a table prefix, so give lockbench a database of its own"
-        )
-    },
+    rights: |address, _| rights(address),
     service: &MySql,
 };
+
+fn rights(address: &ServerAddress) -> String {
+    let database = decode(address.path()).replace('`', "``");
+    let grant = |on| format!("GRANT SELECT, INSERT, UPDATE, CREATE, DROP ON `{on}`.* TO lockbench");
+    // In a grant, `_` and `%` are wildcards, unless the server has `partial_revokes`.
+    let pattern = database.replace('_', "\\_").replace('%', "\\%");
+    let mut lines = vec![
+        format!("CREATE DATABASE IF NOT EXISTS `{database}`;"),
+        "CREATE USER lockbench IDENTIFIED BY 'PASSWORD';".to_owned(),
+        format!("{};", grant(&pattern)),
+        "# a grant cannot be limited to a table prefix, so give lockbench a database of its own"
+            .to_owned(),
+    ];
+    if pattern != database {
+        let literal = database.replace(char::is_control, "?");
+        lines.push(format!(
+            "# on a server with partial_revokes=ON, use instead: {}",
+            grant(&literal)
+        ));
+    }
+    lines.join("\n")
+}
 
 #[derive(Debug)]
 struct MySql;
@@ -75,8 +87,7 @@ impl Service for MySql {
         probe: &str,
     ) -> Result<Box<dyn Backend>, Failure> {
         let mut server = MySqlServer::connect(address).await?;
-        let tried = preflight::try_lock(&server.session, probe).await;
-        tried.map_err(|why| preflight::refuse(address, why))?;
+        server.no_named_locks = preflight::try_lock(&server.session, probe).await.err();
         server.info.address = Some(address.to_string());
         Ok(Box::new(server))
     }

@@ -3,32 +3,55 @@
 use std::io::ErrorKind;
 use std::time::Duration;
 
+use itertools::Itertools as _;
 use results::text::message::text;
+use strategies::internal::sql::{SHORTEST_WAIT, settings};
 use strategies::sql::connection::{self, ConnectionError};
+use strategies::sql::dialect::Dialect;
 use strategies::sql::names;
 use strategies::sql::session::SqlSession;
 use strategies::strategy::{BackendKind, ServerAddress};
+use strategies::units::Period;
 use tokio::time::timeout;
 
 use crate::backends::connection_limit::{Limit, largest};
 use crate::backends::refusal::{Expected, Refusal};
 use crate::backends::server_info::ServerInfo;
+use crate::backends::sql_settings::SqlSettings;
 use crate::failure::Failure;
 use crate::plan::Plan;
+use crate::plan::resolved::ResolvedCell;
 
 /// The timeout for connecting, and for each request.
 pub(super) const TIMEOUT: Duration = Duration::from_secs(5);
 
-/// The variables that are recorded. Those that a product lacks are left out.
-const SETTINGS: [&str; 7] = [
-    "innodb_flush_log_at_trx_commit",
-    "innodb_snapshot_isolation",
-    "log_bin",
-    "sync_binlog",
-    "transaction_isolation",
-    "tx_isolation",
-    "innodb_lock_wait_timeout",
-];
+/// The first versions of MySQL and of MariaDB with several named locks in a session, and with time
+/// limits for statements.
+const OLDEST: [Version; 2] = [[5, 7, 8], [10, 1, 2]];
+
+/// The first versions of each with `NOWAIT`.
+const WITH_NOWAIT: [Version; 2] = [[8, 0, 1], [10, 3, 0]];
+
+type Version = [u32; 3];
+
+/// Whether the server is older than its product's entry in `versions`.
+fn is_older(info: &ServerInfo, versions: [Version; 2]) -> bool {
+    let numbers = info.version.iter().flat_map(|version| version.split('.'));
+    let own: Vec<u32> = numbers.map_while(|number| number.parse().ok()).collect();
+    let least = versions[usize::from(info.product.as_deref() == Some("mariadb"))];
+    own.len() >= least.len() && own[..] < least[..]
+}
+
+/// The warning that `plan` needs `NOWAIT`, if the server lacks it.
+pub(super) fn missing_nowait(info: &ServerInfo, plan: &Plan) -> Option<String> {
+    let tries_once = |cell: ResolvedCell| {
+        cell.needs.contains(&BackendKind::MYSQL)
+            && cell.strategy.is_transaction()
+            && cell.lock.patience.is_zero()
+    };
+    (is_older(info, WITH_NOWAIT) && plan.resolved().any(tries_once))
+        .then(|| text!("mysql-no-nowait", limit = Period(SHORTEST_WAIT)))
+}
 
 /// Acquires and releases the lock `probe`.
 pub(super) async fn try_lock(session: &SqlSession, probe: &str) -> Result<(), String> {
@@ -39,33 +62,45 @@ pub(super) async fn try_lock(session: &SqlSession, probe: &str) -> Result<(), St
 }
 
 /// Connects to `address`, and describes the server if it is suitable.
-pub(super) async fn describe(address: &ServerAddress) -> Result<ServerInfo, Failure> {
+pub(super) async fn describe(
+    address: &ServerAddress,
+) -> Result<(ServerInfo, SqlSettings), Failure> {
     tracing::debug!(%address, "preflight: connecting and reading the settings");
     let encrypted = address.is_encrypted();
     let expected = Expected { product: "MySQL", limit: "max_connections", encrypted };
+    // The session shows what `init_connect` has set, but hides the values that it replaced itself.
+    let replaced = settings(Dialect::MySql).iter().filter(|setting| setting.is_set_by_sessions());
     let statements = format!(
-        "SELECT VERSION(), @@read_only; SHOW VARIABLES WHERE Variable_name IN ('{}')",
-        SETTINGS.join("', '")
+        "SELECT VERSION(), 0; SHOW SESSION VARIABLES WHERE Variable_name IN ({}); \
+         SHOW GLOBAL VARIABLES WHERE Variable_name IN ('{}')",
+        SqlSettings::names(Dialect::MySql),
+        replaced.map(|setting| setting.name).join("', '")
     );
     let asking = async { connection::connect(address).await?.query(&statements).await };
     let reply = timeout(TIMEOUT, asking).await.map_err(|_| refuse(address, expected.silent()))?;
-    let rows = reply.map_err(|it| refuse(address, diagnose(expected, &it)))?.values::<String, 2>();
-    let Some(([version, read_only], settings)) = rows.as_deref().and_then(<[_]>::split_first)
-    else {
+    let reply = reply.map_err(|error| refuse(address, diagnose(expected, &error, address)))?;
+    let rows = reply.values::<String, 2>();
+    let Some(([version, _], variables)) = rows.as_deref().and_then(<[_]>::split_first) else {
         return Err(refuse(address, expected.foreign()));
     };
-    if !["0", "OFF"].contains(&read_only.as_str()) {
-        let why = text!("mysql-read-only");
-        return Err(refuse(address, why));
-    }
-    Ok(ServerInfo {
+    let settings =
+        SqlSettings::new(Dialect::MySql, variables.iter().cloned().map(Into::into).collect());
+    let info = ServerInfo {
         product: Some(if version.contains("MariaDB") { "mariadb" } else { "mysql" }.to_owned()),
         version: version.split('-').next().map(str::to_owned),
         role: Some("primary".to_owned()),
         persistence: Some("redo log".to_owned()),
-        settings: settings.iter().map(|it| it.join("=")).collect(),
+        settings: settings.recorded(),
         ..ServerInfo::default()
-    })
+    };
+    if is_older(&info, OLDEST) {
+        return Err(refuse(address, text!("mysql-too-old", version)));
+    }
+    if let Some(setting) = settings.read_only() {
+        let why = text!("server-with-reply", what = text!("mysql-read-only"), reply = setting);
+        return Err(refuse(address, why));
+    }
+    Ok((info, settings))
 }
 
 /// Compares the connections of `plan` with the limits of the server, and returns the warnings.
@@ -98,15 +133,16 @@ pub(super) fn refuse(address: &ServerAddress, why: impl Into<Refusal>) -> Failur
 }
 
 /// The cause of a connection failure and its remedy.
-fn diagnose(expected: Expected, error: &ConnectionError) -> Refusal {
+fn diagnose(expected: Expected, error: &ConnectionError, address: &ServerAddress) -> Refusal {
     let code = match error {
         ConnectionError::Server { code, .. } => code.as_str(),
         ConnectionError::Io(io) if io.kind() != ErrorKind::Unsupported => return expected.io(io),
-        _ => return error.to_string().into(),
+        _ => return Refusal::login(error.to_string()),
     };
     let with = |remedy: &str| text!("server-with-reply", what = remedy, reply = error);
     match code {
-        "1045" | "1698" => Refusal::login(with(if expected.encrypted {
+        "1698" => Refusal::login(with(&text!("mysql-socket-login"))),
+        "1045" => Refusal::login(with(if expected.encrypted {
             "access denied; correct the user and the password, or add a client certificate \
              (tls: { cert: FILE, key: FILE }) if one is required"
         } else {
@@ -115,6 +151,7 @@ fn diagnose(expected: Expected, error: &ConnectionError) -> Refusal {
         })),
         "3159" => with(&text!("mysql-requires-tls")).into(),
         "1049" => with(&text!("sql-unknown-database")).into(),
+        "1044" if address.path().contains(['_', '%']) => with(&text!("mysql-literal-grant")).into(),
         "1044" | "1130" => with(&text!("sql-permissions")).into(),
         "1040" | "1203" | "1226" => with(&text!("mysql-full")).into(),
         _ => text!("sql-server-error", error).into(),

@@ -11,6 +11,7 @@ use strategies::clock::Moment;
 use strategies::lock::LockError;
 use strategies::net::address::split_host;
 use strategies::sql::connection::{ConnectionError, Reply, connect};
+use strategies::sql::dialect::Dialect;
 use strategies::sql::names::{kind_of_table, plain};
 use strategies::sql::session::SqlSession;
 use strategies::strategy::{BackendKind, Endpoints, ServerAddress};
@@ -21,8 +22,10 @@ use super::preflight::{self, TIMEOUT};
 use crate::backends::backend::{Backend, Counters, ReadOverhead, Snapshot};
 use crate::backends::lock_objects::LockObjects;
 use crate::backends::own_server::OwnServer;
+use crate::backends::refusal::Refusal;
 use crate::backends::server_info::ServerInfo;
 use crate::backends::service;
+use crate::backends::sql_settings::SqlSettings;
 use crate::backends::tables::{self, Tables};
 use crate::failure::Failure;
 use crate::network::links::AgentLinks;
@@ -37,6 +40,12 @@ const STATUS: &str = "SHOW GLOBAL STATUS WHERE Variable_name IN \
 const SESSIONS: &str = "SELECT id, host FROM information_schema.processlist \
     WHERE user = 'root' AND id <> CONNECTION_ID()";
 
+/// The number of all connections, which needs no privilege, and the sessions that the user may see:
+/// its own, and with `PROCESS` also those of replicas.
+const CLIENTS: &str = "SHOW GLOBAL STATUS LIKE 'Threads_connected'; \
+    SELECT host, id = CONNECTION_ID() OR command LIKE 'Binlog Dump%' \
+    FROM information_schema.processlist";
+
 /// A server that passed the preflight.
 #[derive(Debug)]
 pub(super) struct MySqlServer {
@@ -45,13 +54,19 @@ pub(super) struct MySqlServer {
     pub(super) own: Option<ManagedServer>,
     pub(super) info: ServerInfo,
     pub(super) session: SqlSession,
+    /// Why named locks do not work, as on some Galera clusters.
+    pub(super) no_named_locks: Option<String>,
+    settings: SqlSettings,
     overhead: ReadOverhead,
 }
 
 impl MySqlServer {
     pub(super) async fn connect(address: &ServerAddress) -> Result<Self, Failure> {
+        let (info, settings) = preflight::describe(address).await?;
         Ok(Self {
-            info: preflight::describe(address).await?,
+            info,
+            settings,
+            no_named_locks: None,
             address: address.clone(),
             own: None,
             session: SqlSession::new(address, TIMEOUT).map_err(Failure::environment)?,
@@ -112,6 +127,22 @@ impl MySqlServer {
         Ok(ids.len())
     }
 
+    /// The number of connections other than those of this process and of replicas.
+    async fn other_clients(&self) -> Result<u64> {
+        let rows = self.ask(CLIENTS).await?.values::<String, 2>().unwrap_or_default();
+        let ([_, all], sessions) =
+            rows.split_first().context("Threads_connected is not reported")?;
+        // Each variant with servers of its own has a session here too.
+        let port = self.address.hosts().find_map(|host| split_host(host).1);
+        let port = port.unwrap_or_else(|| self.address.default_port());
+        let ports = Process::now(std::process::id()).and_then(|me| local_ports::to(port, me).ok());
+        let is_own = |host: &str| {
+            split_host(host).1.is_some_and(|from| ports.iter().flatten().contains(&from))
+        };
+        let known = sessions.iter().filter(|[host, known]| known == "1" || is_own(host)).count();
+        Ok(all.parse::<u64>()?.saturating_sub(known as u64))
+    }
+
     async fn read_counters(&mut self) -> Option<Counters> {
         let process = self.own.as_ref()?.pid();
         let rows = self.ask(STATUS).await.ok()?.values::<String, 2>()?;
@@ -148,14 +179,27 @@ impl Backend for MySqlServer {
     }
 
     async fn check_connection_limit(&mut self, plan: &Plan) -> Result<(), Failure> {
-        let refuse = |it| preflight::refuse(&self.address, it);
+        let refuse = |why: Refusal| preflight::refuse(&self.address, why);
         let warnings = preflight::check_connection_limit(&self.session, plan).await;
         self.info.warnings.extend(warnings.map_err(refuse)?);
-        tables::check_permissions(&self.address, plan, self.kind()).await.map_err(refuse)
+        self.info.warnings.extend(self.settings.warnings(plan));
+        self.info.warnings.extend(preflight::missing_nowait(&self.info, plan));
+        let is_named = |name: &String| kind_of_table(name).is_none();
+        let mut locks = plan.resolved().filter(|cell| cell.needs.contains(&BackendKind::MYSQL));
+        if let Some(why) = &self.no_named_locks
+            && locks.any(|cell| cell.strategy.objects("").iter().any(is_named))
+        {
+            return Err(refuse(why.into()));
+        }
+        let written = tables::check_writes(&self.address, Dialect::MySql, plan, &self.settings);
+        written.await.map_err(refuse)
     }
 
     async fn company(&mut self) -> Vec<String> {
-        service::unknown_company(self.kind(), self.info.managed)
+        if self.info.managed {
+            return Vec::new();
+        }
+        service::company(self.kind(), async || self.other_clients().await).await
     }
 
     async fn refresh(&mut self) -> Result<()> {

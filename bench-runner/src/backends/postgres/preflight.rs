@@ -127,6 +127,8 @@ fn diagnose_transport_error(expected: Expected, error: &Error) -> Refusal {
         _ if error.is_closed() => expected.closed(),
         Some("server does not support TLS") => text!("sql-no-tls").into(),
         Some("password missing") => text!("postgres-password-required").into(),
+        Some("unsupported authentication method") => text!("postgres-kerberos-login").into(),
+        Some("unsupported SASL mechanism") => text!("postgres-oauth-login").into(),
         Some(cause) => text!("postgres-wrong-address", error, cause).into(),
         None => expected.foreign(),
     }

@@ -5,9 +5,12 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, anyhow};
 use async_trait::async_trait;
+use futures_util::future::join3;
 use itertools::Itertools as _;
 use results::history::aftermath::Leftover;
+use strategies::internal::sql::TimeLimits;
 use strategies::postgres::connection::connect;
+use strategies::sql::dialect::Dialect;
 use strategies::strategy::{BackendKind, Endpoints, ServerAddress};
 use tokio::task::JoinSet;
 use tokio::time::timeout;
@@ -20,6 +23,7 @@ use crate::backends::postgres::connection_limit;
 use crate::backends::refusal::Refusal;
 use crate::backends::server_info::ServerInfo;
 use crate::backends::service;
+use crate::backends::sql_settings::SqlSettings;
 use crate::backends::tables::{self, Tables};
 use crate::failure::Failure;
 use crate::network::links::AgentLinks;
@@ -44,6 +48,12 @@ const TERMINATE_OTHERS: &str = "SELECT pg_terminate_backend(pid) FROM pg_stat_ac
 const TERMINATE_BY_PORT: &str = "SELECT pid FROM pg_stat_activity
     WHERE CASE WHEN client_port = ANY($1) THEN pg_terminate_backend(pid, 1000) END";
 
+/// Counts the sessions of other clients, which needs no privilege. A pooler keeps idle ones under the
+/// name of their last client.
+const OTHER_CLIENTS: &str = "SELECT count(*) FROM pg_stat_activity
+    WHERE datid IS NOT NULL AND usesysid IS NOT NULL AND pid <> pg_backend_pid()
+    AND (application_name = current_setting('application_name') AND state = 'idle') IS NOT TRUE";
+
 /// The number of statements executed, excluding queries of this counter.
 const STATEMENTS: &str = "SELECT coalesce(sum(calls), 0)::bigint FROM pg_stat_statements
     WHERE query NOT LIKE '%pg_stat_%'";
@@ -62,6 +72,7 @@ const SYNCS_18: &str =
 #[derive(Debug)]
 pub struct PostgresConnection {
     client: Client,
+    limits: TimeLimits,
     _task: JoinSet<()>,
 }
 
@@ -72,7 +83,7 @@ impl PostgresConnection {
         let mut task = JoinSet::new();
         // The next query reports a connection failure.
         task.spawn(async move { drop(connection.await) });
-        Ok(Self { client, _task: task })
+        Ok(Self { limits: TimeLimits::of(&client).await?, client, _task: task })
     }
 
     /// Runs `query` and returns its rows.
@@ -86,7 +97,19 @@ impl PostgresConnection {
                 self.client.query(query, values).await
             }
         };
-        match timeout(PATIENCE, asking).await {
+        let lift = self.limits.lift_locally();
+        let asking = async {
+            if lift.is_empty() {
+                return asking.await;
+            }
+            // The three are sent together, so a timeout cannot leave the transaction open.
+            let begin = format!("BEGIN; {lift}");
+            let (begin, end) =
+                (self.client.batch_execute(&begin), self.client.batch_execute("COMMIT"));
+            let (lifted, rows, _) = join3(begin, asking, end).await;
+            lifted.and(rows)
+        };
+        match timeout(PATIENCE, Box::pin(asking)).await {
             Ok(answer) => answer.map_err(Into::into),
             Err(_) => Err(anyhow!("no answer within {} s", PATIENCE.as_secs())),
         }
@@ -116,6 +139,15 @@ impl PostgresServer {
         }
         let answer = self.connection.ask(query, values).await;
         answer.with_context(|| format!("{} failed", self.place()))
+    }
+
+    /// The settings that a session of this user starts with.
+    async fn settings(&mut self) -> Result<SqlSettings> {
+        let names = SqlSettings::names(Dialect::Postgres);
+        let query = format!("SELECT name, reset_val FROM pg_settings WHERE name IN ({names})");
+        let rows = self.ask(&query, &[]).await?;
+        let values = rows.iter().filter_map(|row| row.try_get(0).ok().zip(row.try_get(1).ok()));
+        Ok(SqlSettings::new(Dialect::Postgres, values.collect()))
     }
 
     /// The WAL sync count and time in microseconds, if reported.
@@ -168,14 +200,26 @@ impl Backend for PostgresServer {
     }
 
     async fn check_connection_limit(&mut self, plan: &Plan) -> Result<(), Failure> {
+        let settings = self.settings().await.map_err(Failure::environment)?;
+        self.info.settings = settings.recorded();
+        self.info.warnings.extend(settings.warnings(plan));
         let limits = self.connection.ask(connection_limit::QUERY, &[]).await.unwrap_or_default();
         let refuse = |it: Refusal| it.at("postgres", self.address.servers());
         self.info.warnings.extend(connection_limit::check(&limits, plan).map_err(refuse)?);
-        tables::check_permissions(&self.address, plan, self.kind()).await.map_err(refuse)
+        tables::check_writes(&self.address, Dialect::Postgres, plan, &settings)
+            .await
+            .map_err(refuse)
     }
 
     async fn company(&mut self) -> Vec<String> {
-        service::unknown_company(BackendKind::Postgres, self.info.managed)
+        if self.info.managed {
+            return Vec::new();
+        }
+        service::company(BackendKind::Postgres, async || {
+            let rows = self.ask(OTHER_CLIENTS, &[]).await?;
+            Ok(rows.first().context("no count")?.try_get::<_, i64>(0)?.unsigned_abs())
+        })
+        .await
     }
 
     async fn refresh(&mut self) -> Result<()> {

@@ -4,9 +4,11 @@ mod causes;
 mod ceilings;
 mod credentials;
 mod limits;
+mod logins;
 mod managed;
 mod mysql;
 mod proxies;
+mod settings;
 mod tls;
 mod topologies;
 

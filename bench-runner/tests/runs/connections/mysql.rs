@@ -40,6 +40,36 @@ fn the_printed_permissions_suffice_and_only_own_tables_are_dropped() {
 }
 
 #[test]
+fn the_grant_for_partial_revokes_is_printed_and_works() {
+    let server = MySqlServer::start(&["loose_partial_revokes=ON"]);
+    let bench = at(&format!("mysql://lockbench:PASSWORD@127.0.0.1:{}/my_shop", server.port()));
+    let printed = bench.command(&["plan", "scenario.yaml", "--acl"]).ends();
+    server.ask(&printed.stdout);
+    if server.try_ask("SELECT @@partial_revokes").is_err() {
+        server.ask("REVOKE ALL PRIVILEGES, GRANT OPTION FROM lockbench");
+    }
+    diagnosed(&bench, 3, "partial_revokes=ON");
+    server.ask(printed.stderr.lines().find_map(|line| line.split_once("instead: ")).unwrap().1);
+    works(&bench);
+}
+
+#[test]
+fn a_row_lock_can_be_tried_once_on_every_version() {
+    let server = MySqlServer::start(&[]);
+    let backend = format!("backends: {{ mysql: '{}' }}", server.url());
+    let lines = [
+        "strategies: [mysql-row-lock]",
+        "workloads: [lock-only: { keys: 1, hold: 50ms }]",
+        "lock: { acquire-timeout: 0ms }",
+        &backend,
+    ];
+    let run = works(&Bench::new(&crate::support::single::scenario(&lines)));
+    assert!(run["cells"][0]["outcomes"]["denied"].as_u64() > Some(0), "{}", run["cells"][0]);
+    let is_old = server.ask("SELECT VERSION()")[0].starts_with("5.");
+    assert_eq!(run["warnings"].to_string().contains("no NOWAIT"), is_old);
+}
+
+#[test]
 fn an_unusable_server_is_diagnosed() {
     let url = |port: u16| format!("mysql://root@127.0.0.1:{port}/shop");
     diagnosed(&at(&url(free_port())), 3, "start the server");
@@ -56,7 +86,6 @@ fn an_unusable_server_is_diagnosed() {
     let server = MySqlServer::start(&[]);
     diagnosed(&at(&server.url().replace("shop", "other")), 3, "an existing database");
     diagnosed(&at(&server.url().replace("/shop", "")), 2, "has no database");
-    diagnosed(&at(&format!("{}?useSSL=true", server.url())), 2, "sslmode=verify-full");
     server.ask("SET GLOBAL max_connections = 10");
     let both = [SALE, "clients: { instances: 2, workers: 3 }"];
     let full = bench("mysql-get-lock", &format!("mysql: '{}'", server.url()), &both);

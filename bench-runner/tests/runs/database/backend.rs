@@ -3,6 +3,10 @@
 use std::os::unix::fs::PermissionsExt;
 
 use nix::sys::signal::Signal;
+use strategies::internal::sql::lock_all_rows;
+use strategies::sql::connection::Cause;
+use strategies::sql::session::{RESPONSE_TIMEOUT, SqlSession};
+use strategies::strategy::ServerAddress;
 use tempfile::Builder;
 use test_servers::{MySqlServer, eventually};
 
@@ -88,6 +92,20 @@ fn clean_drops_the_tables_of_a_killed_run() {
     let cleaned = bench.command(&["clean", "runs/latest"]).ends();
     assert_eq!(cleaned.code, Some(0), "{cleaned:?}");
     assert_eq!(server.ask("SHOW TABLES"), ["precious"]);
+}
+
+#[test]
+fn a_row_that_stays_locked_is_found() {
+    let server = MySqlServer::start(&[]);
+    server.ask("CREATE TABLE seats (id INT PRIMARY KEY); INSERT INTO seats VALUES (1), (2)");
+    let address = ServerAddress::new(server.url());
+    let [holder, checker] = [(); 2].map(|()| SqlSession::new(&address, RESPONSE_TIMEOUT).unwrap());
+    let check = lock_all_rows(checker.dialect(), "seats");
+    tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap().block_on(async {
+        checker.query(&check).await.unwrap();
+        holder.query("BEGIN; SELECT 1 FROM seats WHERE id = 2 FOR UPDATE").await.unwrap();
+        assert_eq!(checker.query(&check).await.unwrap_err().cause, Cause::Timeout);
+    });
 }
 
 #[test]

@@ -94,7 +94,11 @@ impl Purchase<'_> {
             dialect.now()
         );
         self.round = round;
-        self.sql.query(&dialect.insert_if_absent(&row)).await.map(drop)
+        match self.sql.query(&dialect.insert_if_absent(&row)).await {
+            // Above READ COMMITTED, PostgreSQL reports that another buyer opened it as a conflict.
+            Err(error) if error.cause != Cause::Conflict => Err(error),
+            _ => Ok(()),
+        }
     }
 
     /// The condition that selects the rows of this item and round.
