@@ -92,6 +92,21 @@ fn gate_block_expands_to_rules_and_raises_trials() {
 }
 
 #[test]
+fn four_trials_are_enough_to_compare_one_cell() {
+    let trials = |line: &str| {
+        plan(&format!(
+            "name: x\nstrategies: [redis-lua]\nworkloads: [lock-only]\n{line}\n\
+             variants: {{ base: {{}}, new: {{ lock: {{ lease: 1s }} }} }}\n\
+             gates: [served -20% versus variant base]"
+        ))
+        .map(|plan| plan.trials)
+    };
+    assert_eq!([trials("trials: 4"), trials("")], [Ok(4), Ok(5)]);
+    let error = trials("trials: 3").expect_err("three trials reach only p = 0.1");
+    assert!(error.contains("set trials: 4"), "{error}");
+}
+
+#[test]
 fn invalid_gate_block_error_suggests_a_fix() {
     let variants = "variants: { base: {}, new: {} }";
     for (variants, block, words) in [

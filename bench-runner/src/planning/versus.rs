@@ -10,8 +10,8 @@ use crate::plan::Plan;
 use crate::scenario::Scenario;
 use crate::scenario::syntax::diagnostic::{Place, ValidationError};
 
-/// The minimum number of trials for a comparison with a base.
-const TRIALS_MIN: u32 = 5;
+/// The fewest trials that a comparison with a base gets by default.
+const DEFAULT_TRIALS: u32 = 5;
 
 /// Reports unknown base variants and ensures that there are enough trials. The default count is raised; an explicit
 /// count that is too low is a validation error.
@@ -37,7 +37,7 @@ pub fn settle(scenario: &Scenario, plan: &mut Plan, errors: &mut Vec<ValidationE
                 .remedy("use `trials` instead of `repeat`"),
         );
     }
-    let needed = u32::try_from(trials_needed(cells)).unwrap_or(u32::MAX).max(TRIALS_MIN);
+    let needed = u32::try_from(trials_needed(cells)).unwrap_or(u32::MAX);
     match scenario.trials {
         Some(trials) if trials < needed && !only_counts => errors.push(
             ValidationError::at(
@@ -52,7 +52,7 @@ pub fn settle(scenario: &Scenario, plan: &mut Plan, errors: &mut Vec<ValidationE
         ),
         Some(_) => {}
         None => {
-            plan.trials = needed.max(plan.trials);
+            plan.trials = needed.max(DEFAULT_TRIALS).max(plan.trials);
             plan.effective["trials"] = plan.trials.into();
         }
     }
