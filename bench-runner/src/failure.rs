@@ -25,7 +25,7 @@ impl Failure {
         Self { exit: Exit::Environment, error: error.into() }
     }
 
-    /// Whether any cause of the error is a full disk or an exceeded quota.
+    /// Whether any cause of the error is a full disk, an exceeded quota or the file size limit.
     pub fn is_disk_full(&self) -> bool {
         is_disk_full(&self.error)
     }
@@ -53,7 +53,8 @@ impl From<io::Error> for Failure {
 
 fn is_disk_full(error: &anyhow::Error) -> bool {
     error.chain().filter_map(|cause| cause.downcast_ref::<io::Error>()).any(|cause| {
-        matches!(cause.kind(), io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded)
+        use io::ErrorKind::{FileTooLarge, QuotaExceeded, StorageFull};
+        matches!(cause.kind(), StorageFull | QuotaExceeded | FileTooLarge)
     })
 }
 

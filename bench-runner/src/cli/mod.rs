@@ -21,7 +21,7 @@ use crate::cli::arguments::audit::{AUDIT, AuditArgs};
 use crate::cli::arguments::{Arguments, Command, DriverCommand};
 use crate::cli::usage::Misuse;
 use crate::exit::Exit;
-use crate::os::{language, log, terminal};
+use crate::os::{language, log, signals, terminal};
 use crate::{agent, supervisor};
 
 /// A command with its arguments.
@@ -51,6 +51,7 @@ impl Parsed {
 
 /// Runs the command in `arguments`, whose first item is the program name.
 pub fn run(arguments: impl IntoIterator<Item = OsString>) -> Exit {
+    signals::survive_file_size_limit();
     let matches = arguments::command().try_get_matches_from(arguments);
     match matches.and_then(|it| Ok((Parsed::of(&it)?, view::launch(&it)?, it))) {
         Ok((parsed, launch, matches)) => {

@@ -4,6 +4,7 @@
 use std::time::Duration;
 
 use anyhow::{Context, Result};
+use nix::sys::signal::{SIGXFSZ, SigSet};
 use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::sync::watch;
 use tokio::task::JoinSet;
@@ -109,6 +110,13 @@ impl Signals {
             std::future::pending::<()>().await;
         }
     }
+}
+
+/// Makes a write beyond the file size limit (`ulimit -f`) fail like one to a full disk, instead of
+/// killing the process. Threads that start later inherit this.
+pub(crate) fn survive_file_size_limit() {
+    // Blocking a valid signal cannot fail.
+    let _ = SigSet::from(SIGXFSZ).thread_block();
 }
 
 /// Whether the parent process set SIGHUP to be ignored, as `nohup` does. If so, it stays ignored.
