@@ -1,7 +1,7 @@
 # How much load can a lock sustain within its SLO?
 # Searches the highest arrival rate of a flash sale on one item, for the four lock families; see docs/capacity.md.
 # Add --target 1000/s to find how many segments of its stock that rate needs.
-# About six minutes: lockbench capacity scenarios/capacity.yaml
+# About twenty minutes: lockbench capacity scenarios/capacity.yaml
 name: capacity
 seed: 7
 strategies: [redis-lua, redisson-lock, redlock, zookeeper-mutex]

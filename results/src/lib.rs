@@ -17,6 +17,8 @@ pub mod fs;
 pub mod gate;
 pub mod history;
 pub mod hosts;
+#[doc(hidden)]
+pub mod internal;
 pub mod metrics;
 mod paging;
 pub mod report;

@@ -1,5 +1,7 @@
 //! Checks saved trials and aggregates them into the result of the run.
 
+pub(crate) mod reuse;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -7,10 +9,11 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, Result};
 use results::audit::Finding;
 use results::capacity::{self, Settings};
-use results::check::checked_trial::{self, CheckedTrial, RESULT_FILE};
+use results::check::checked_trial::{self, CheckedTrial};
 use results::check::trial_result::TrialResult;
 use results::history::trial::TrialFacts;
 use results::history::verdict::Verdict;
+use results::internal::trials::with_commonest_error;
 use results::report::decision;
 use results::report::model::View;
 use results::run::cell::CellHead;
@@ -33,6 +36,8 @@ use crate::run::gates::Gates;
 use crate::run::output;
 use crate::store::run_directory::{Journal, read_json};
 
+pub use self::reuse::{finished, violations};
+
 /// Up to this many trials, run.json is saved after each.
 const ALWAYS_SAVED: usize = 12;
 
@@ -40,45 +45,11 @@ const ALWAYS_SAVED: usize = 12;
 /// the last save times this factor.
 const CHECKPOINT_SPACING: u32 = 100;
 
-/// The saved result of a trial that need not be repeated: it either completed or found a violation
-/// in `cell`, which a retry cannot undo. `cell` is `None` for a control (a lock with a known
-/// verdict), whose violations may be expected.
-pub fn finished(folder: &Path, cell: Option<&Cell>) -> Result<Option<CheckedTrial>> {
-    if !folder.join(RESULT_FILE).exists() {
-        return Ok(None);
-    }
-    let recorded = fs::read_dir(folder)?
-        .flatten()
-        .any(|it| it.file_name().to_string_lossy().starts_with("history-"));
-    let checked = match checked_trial::load(folder) {
-        Ok(saved) if recorded && saved.result.is_outdated() => judge(folder)?,
-        Err(error) if !matches!(error, checked_trial::CheckError::Format { .. }) => {
-            let path = folder.display();
-            crate::os::terminal::warn(&if recorded {
-                text!("run-result-rebuilt", path)
-            } else {
-                text!("run-result-repeated", path)
-            });
-            if !recorded {
-                fs::remove_file(folder.join(RESULT_FILE))?;
-                return Ok(None);
-            }
-            judge(folder).context(
-                "a damaged result could not be rebuilt; remove the trial's directory to repeat it",
-            )?
-        }
-        loaded => loaded?,
-    };
-    let has_violation = cell.is_some_and(|cell| violations(&checked, cell) > 0);
-    Ok((has_violation || checked.result.partial.is_none()).then_some(checked))
-}
-
 /// Checks the trial saved in `folder`, and writes the result there.
 pub fn judge(folder: &Path) -> Result<CheckedTrial> {
     let checked = checked_trial::check_trial(folder)
         .with_context(|| text!("could-not-check", what = folder.display()))?;
-    checked_trial::save(folder, &checked)
-        .with_context(|| text!("run-cannot-save-trial", path = folder.display()))?;
+    reuse::save(folder, &checked)?;
     Ok(checked)
 }
 
@@ -86,12 +57,6 @@ pub fn judge(folder: &Path) -> Result<CheckedTrial> {
 pub async fn judge_aside(folder: &Path) -> Result<CheckedTrial> {
     let folder = folder.to_owned();
     tokio::task::spawn_blocking(move || judge(&folder)).await.context("the checker failed")?
-}
-
-/// The number of violations in `checked` whose kinds decide the verdict of `cell`.
-pub fn violations(checked: &CheckedTrial, cell: &Cell) -> u64 {
-    let findings = checked.result.findings.iter();
-    findings.filter(|found| cell.counted.contains(&found.kind)).map(|found| found.count).sum()
 }
 
 /// Removes the histories and the recorded traffic of a complete trial that has no violations.
@@ -186,7 +151,8 @@ impl<'a> Ledger<'a> {
     /// Like [`Ledger::add`], but leaves the merge to a later checkpoint.
     pub(crate) fn record(&mut self, cell: &Cell, folder: &Path, result: &TrialResult) {
         let name = text!("trial-name", cell = result.cell, count = result.trial);
-        self.partial_reasons.extend(result.partial.iter().map(|why| format!("{name}: {why}")));
+        let partial = result.partial.iter().filter(|_| !reuse::is_replaced(folder));
+        self.partial_reasons.extend(partial.map(|why| format!("{name}: {why}")));
         if self.imbalance.is_none() {
             self.imbalance = result.imbalance.as_ref().map(|what| format!("{name}: {what}"));
         }
@@ -196,6 +162,12 @@ impl<'a> Ledger<'a> {
         }
         self.trials.entry(id.clone()).or_default().insert(result.trial, folder.to_owned());
         self.stale.insert(id.clone(), cell.clone());
+    }
+
+    /// The number of the last trial of `cell` that was added, or 0.
+    pub(crate) fn last_trial(&self, cell: &Cell) -> u32 {
+        let last = self.trials.get(&cell.head.id).and_then(BTreeMap::last_key_value);
+        last.map_or(0, |(number, _)| *number)
     }
 
     /// If the run in `directory` is a capacity search, loads the trials that it has already
@@ -208,8 +180,12 @@ impl<'a> Ledger<'a> {
         for cell in &self.plan.cells {
             for trial in 1..=u32::MAX {
                 let folder = directory.join("cells").join(&cell.head.id).join(trial.to_string());
-                let Some(checked) = finished(&folder, Some(cell))? else { break };
-                self.record(cell, &folder, &checked.result);
+                if !folder.exists() {
+                    break;
+                }
+                if let Some(checked) = reuse::keep(&folder, cell, false)? {
+                    self.record(cell, &folder, &checked.result);
+                }
             }
         }
         self.merge()
@@ -220,7 +196,7 @@ impl<'a> Ledger<'a> {
         while let Some((id, cell)) = self.stale.pop_first() {
             let mut summary = CellSummary::new(&cell.head, &cell.counted, self.cores);
             for folder in self.trials[&id].values() {
-                summary.add(checked_trial::load(folder)?);
+                reuse::summarise(&mut summary, folder, checked_trial::load(folder)?);
             }
             self.cells.insert(id, summary.finish());
         }
@@ -370,14 +346,15 @@ pub fn exit(run: &RunResult) -> Exit {
 
 /// Explains why a control (a strategy whose verdict is known in advance) got an unexpected verdict.
 /// Takes the first counted violation kind with the same verdict as `cell`, and returns its name
-/// with its reason, or else its first example, or else its violation count.
+/// with its reason, or else its first example, or else its violation count. The report has
+/// no cell for a control, so the reason also quotes the error of its failed requests.
 fn reason(cell: &CellResult) -> Option<String> {
     let verdict = cell.verdict?;
     let findings = cell.counted.iter().filter_map(|kind| Some((kind, cell.finding(*kind)?)));
     let (kind, found) = findings.into_iter().find(|(_, found)| found.verdict == verdict)?;
     let why = found.reason.as_ref().or_else(|| found.examples.first());
     let why = why.map_or_else(|| quantity(found.count, "violation"), Clone::clone);
-    Some(format!("{}: {why}", kind.name()))
+    Some(format!("{}: {}", kind.name(), with_commonest_error(why, cell)))
 }
 
 /// Writes the HTML report of a run and prints its summary, in English.

@@ -3,6 +3,7 @@
 use std::fs;
 
 use anyhow::{Context, Result};
+use results::capacity::Settings;
 use results::check::checked_trial::{self, CheckedTrial};
 use results::history::verdict::ViolationKind;
 use results::report::decision;
@@ -13,7 +14,7 @@ use serde_json::Value;
 
 use crate::plan::Control;
 use crate::run::gates::Gates;
-use crate::run::judging::{control_result, judge};
+use crate::run::judging::{control_result, judge, reuse};
 use crate::store::run_directory::CUT_OFF;
 use crate::store::saved_run::{SavedRun, SavedTrial};
 
@@ -119,13 +120,16 @@ impl Rejudging<'_> {
         let trials = self.saved.trials_of(&head.id)?;
         let faulted = part("faults").as_array().is_some_and(|faults| !faults.is_empty());
         let planned = self.repeat.filter(|_| faulted).unwrap_or(planned);
-        self.partial |= head.applicable && (trials.len() as u64) < planned;
+        let measured = trials.iter().filter(|trial| !reuse::is_replaced(&trial.folder));
+        // A capacity search chooses its number of trials, and reports whether it is finished.
+        let searched = at.is_empty() && Settings::of(&self.saved.plan()["effective"]).is_some();
+        self.partial |= head.applicable && !searched && (measured.count() as u64) < planned;
         let mut summary = CellSummary::new(&head, &counted, self.cores);
         for trial in &trials {
             let checked = trial_result(trial, self.scope, self.drops_histories)?;
-            self.partial |= checked.result.partial.is_some();
+            self.partial |= checked.result.partial.is_some() && !reuse::is_replaced(&trial.folder);
             self.counts_match &= checked.result.imbalance.is_none();
-            summary.add(checked);
+            reuse::summarise(&mut summary, &trial.folder, checked);
         }
         if trials.is_empty() {
             return Ok(CellResult::empty(head, counted));

@@ -6,7 +6,6 @@ use std::path::Path;
 use std::time::Duration;
 
 use anyhow::anyhow;
-use results::capacity::PROBE_FILE;
 use results::text::message::text;
 use strategies::strategy::Role;
 use tracing::debug;
@@ -19,12 +18,13 @@ use crate::fleet::Fleet;
 use crate::os::signals::Signals;
 use crate::plan::{Cell, Keep, Plan};
 use crate::planning::{OVERHEAD, cleanup_time};
-use crate::run::judging::{self, Ledger};
+use crate::run::judging::{self, Ledger, reuse};
 use crate::run::source::{self, Batch};
 use crate::run::testbeds::{Servers, Testbeds};
 use crate::run::{disk, drivers, warmup};
-use crate::store::run_directory::{RUN_FILE, RunDirectory, write_json};
+use crate::store::run_directory::{RUN_FILE, RunDirectory};
 use crate::trial::progress::{Display, Loudness};
+use crate::trial::schedule::seed_of;
 use crate::trial::spec::TrialSpec;
 use crate::trial::stage::TrialContext;
 use crate::trial::{self, Taken};
@@ -141,6 +141,31 @@ pub(super) async fn interruptible<T>(
     }
 }
 
+/// The trial to run for `job`; `None` if a saved one takes its place. Each replaced trial moves the
+/// later ones of its cell up by one number.
+async fn unmeasured(
+    context: &mut TrialContext<'_>,
+    plan: &Plan,
+    job: &TrialSpec,
+    ledger: &mut Ledger<'_>,
+) -> Result<Option<TrialSpec>, Failure> {
+    let mut job = job.clone();
+    while job.probe.is_none() {
+        let next = ledger.last_trial(&job.cell) + 1;
+        if !job.control && next > job.trial {
+            (job.trial, job.seed) = (next, seed_of(plan, next));
+        }
+        let folder = context.directory.trial(&job.cell.head.id, job.trial);
+        let Some(checked) = reuse::keep(&folder, &job.cell, job.control)? else { break };
+        ledger.record(&job.cell, &folder, &checked.result);
+        if checked.result.partial.is_none() {
+            return Ok(None);
+        }
+        trial::delete_left_keys(context, &job).await?;
+    }
+    Ok(Some(job))
+}
+
 /// Runs and checks `job`, unless it already has a result. `processes` are the ids that the servers
 /// had at their warm-up.
 async fn run_trial(
@@ -150,14 +175,10 @@ async fn run_trial(
     ledger: &mut Ledger<'_>,
     fleet: Option<&Fleet>,
 ) -> Result<(), Failure> {
-    let folder = context.directory.trial(&job.cell.head.id, job.trial);
-    let measured = (!job.control).then_some(&job.cell.saved);
-    if job.probe.is_none()
-        && let Some(checked) = judging::finished(&folder, measured)?
-    {
-        ledger.record(&job.cell, &folder, &checked.result);
+    let Some(job) = &Box::pin(unmeasured(context, plan, job, ledger)).await? else {
         return Ok(());
-    }
+    };
+    let folder = context.directory.trial(&job.cell.head.id, job.trial);
     ledger.warn(context.testbed.company().await);
     if let Some(fleet) = fleet {
         Box::pin(drivers::warm_remote(context, plan, job, fleet)).await?;
@@ -170,9 +191,6 @@ async fn run_trial(
     }
     let Taken { facts, hopeless, warnings } = trial::run_spec(context, job, fleet).await?;
     context.testbed.drivers.check_in(&job.cell);
-    if let Some(probe) = &job.probe {
-        write_json(&folder.join(PROBE_FILE), probe)?;
-    }
     ledger.warn(warnings);
     ledger.warn_first(
         context

@@ -4,6 +4,7 @@
 //! resource store (`witness`) is the Redis that holds the data protected by the locks.
 
 mod deletion;
+mod leftovers;
 mod log;
 mod servers;
 mod wire;
@@ -12,11 +13,9 @@ use std::collections::BTreeMap;
 use std::fs::DirBuilder;
 use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
-use std::time::Duration;
 
 use anyhow::{Context, anyhow};
 use clock_shim::Shim;
-use results::history::aftermath::Leftover;
 use results::history::trial::ServerFacts;
 use results::text::message::text;
 use strategies::net::address::ServerAddress;
@@ -329,21 +328,6 @@ impl Testbed {
             facts.extend(backend.facts(before, after).await);
         }
         facts
-    }
-
-    /// The objects that a lock left after the trial, allowing time for them to expire. `None` if
-    /// its server cannot be queried.
-    pub async fn leftovers(
-        &mut self,
-        needs: &[BackendKind],
-        objects: LockObjects<'_>,
-        patience: Duration,
-    ) -> Option<Vec<Leftover>> {
-        match self.lock_server(needs) {
-            Some(server) => server.leftovers(objects, patience).await.ok(),
-            // An in-process or file-based lock has no server that could hold leftovers.
-            None => Some(Vec::new()),
-        }
     }
 
     /// The servers that no longer respond.

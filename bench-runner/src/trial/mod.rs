@@ -26,6 +26,7 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use anyhow::anyhow;
+use results::capacity::PROBE_FILE;
 use results::check::checked_trial::{NEIGHBOUR_FILE, TRIAL_FILE};
 use results::history::host::HostFacts;
 use results::history::trial::{AgentFacts, TrialFacts};
@@ -100,6 +101,9 @@ pub(crate) async fn run_spec(
     context.testbed.claim(&job.cell.needs, locks.objects(), Attempt::First).await?;
 
     footprint::begin(&names.folder)?;
+    if let Some(probe) = &job.probe {
+        write_json(&names.folder.join(PROBE_FILE), probe)?;
+    }
     let mut used = None;
     let taken = Box::pin(measure(context, job, fleet, &names, &mut used)).await;
     let keys = match used {
@@ -116,6 +120,22 @@ pub(crate) async fn run_spec(
         context.warn_of_keys(&id(job), &error);
     }
     taken
+}
+
+/// Deletes the keys that the saved trial `job` may have left, as when lockbench was killed.
+pub(crate) async fn delete_left_keys(
+    context: &mut TrialContext<'_>,
+    job: &TrialSpec,
+) -> Result<(), Failure> {
+    let names = Names::of(context, job)?;
+    if footprint::is_uncleaned(&names.folder) {
+        let keys = footprint::saved_keys(&names.folder, names.keys).await;
+        let deleted = delete(context, job, &names, &keys).await;
+        if let Err(error) = deleted.and_then(|()| footprint::end(&names.folder)) {
+            context.warn_of_keys(&id(job), &error);
+        }
+    }
+    Ok(())
 }
 
 /// Deletes the locks of `keys`, and the data that they protect.
@@ -189,7 +209,8 @@ async fn measure(
     }
     // A driver that exceeded a ceiling was cut off, so its leftovers do not count against it.
     let cut_off = driver.is_some() && exceeded.is_some();
-    Box::pin(aftermath::save(context, job, names, (!cut_off).then_some(keys))).await?;
+    let errors = Box::pin(aftermath::save(context, job, names, (!cut_off).then_some(keys))).await?;
+    watched.troubles.extend(errors.permits.map(|error| text!("run-permits-uncounted", error)));
     let hopeless = hopeless(context, &watched, &ends).await;
     // The remedy for an exceeded ceiling goes only into the error that stops the run.
     let cause = exceeded.as_ref().map(|it| &it.cause).or(hopeless.as_ref());

@@ -42,22 +42,29 @@ pub struct Census {
 /// Returns `pools` with the number of free permits in each. The number is unknown if the lock is in
 /// the memory of another process, if there are too many to count, or if the lock does not respond.
 pub async fn count(pools: Vec<PermitPool>, census: Census) -> Vec<PermitPool> {
+    try_count(pools.clone(), census).await.unwrap_or(pools)
+}
+
+/// Like [`count`], but fails with the error of the lock.
+pub(super) async fn try_count(
+    pools: Vec<PermitPool>,
+    census: Census,
+) -> anyhow::Result<Vec<PermitPool>> {
     let all: u64 = pools.iter().map(|pool| u64::from(pool.limit)).sum();
     if census.entry.one_process
         || !census.entry.claims.mutual_exclusion
         || all > PERMITS_COUNTED_MAX
     {
-        return pools;
+        return Ok(pools);
     }
-    let uncounted = pools.clone();
     let counted = tokio::task::spawn_blocking(move || {
         // The clients of a lock live on one thread, together with their background tasks.
-        let runtime = Builder::new_current_thread().enable_all().build().ok()?;
+        let runtime = Builder::new_current_thread().enable_all().build()?;
         let within = census.patience + PERMITS_COUNTED_WITHIN;
         let counting = async { tokio::time::timeout(within, census.of_all(pools)).await };
-        LocalSet::new().block_on(&runtime, Box::pin(counting)).ok()?.ok()
+        anyhow::Ok(LocalSet::new().block_on(&runtime, Box::pin(counting))??)
     });
-    counted.await.ok().flatten().unwrap_or(uncounted)
+    counted.await?
 }
 
 impl Census {

@@ -12,6 +12,7 @@ use crate::plan::resolved::ResolvedCell;
 use crate::trial::schedule::Job;
 
 /// One trial to run. The undocumented fields have the same meaning as in [`Job`].
+#[derive(Clone)]
 pub(crate) struct TrialSpec {
     pub(crate) cell: Rc<ResolvedCell>,
     pub(crate) control: bool,

@@ -9,31 +9,32 @@ use crate::support::single::scenario;
 use crate::support::{Bench, Running};
 
 fn search(bench: &Bench, more: &[&str]) -> Running {
-    bench.command(&[&["capacity", "scenario.yaml", "--probe", "500ms"], more].concat())
+    bench.command(&[&["capacity", "scenario.yaml", "--probe", "200ms"], more].concat())
 }
 
 #[test]
 fn a_hot_key_limits_the_rate_and_segments_reach_the_target() {
     let bench = Bench::new(&scenario(&[
         "strategies: [redisson-lock]",
-        "workloads: [seckill: { items: 1, stock: 100000, work: 50ms }]",
+        "workloads: [seckill: { items: 1, stock: 100000, work: 20ms }]",
         "load: [constant: { rate: 1/s }]",
         "lock: { lease: 10s, acquire-timeout: 5s }",
         "slo: { response: 500ms, percentile: p90 }",
-        "gates: [capacity >= 3/s, capacity >= 30/s]",
+        "gates: [capacity >= 3/s, capacity >= 60/s]",
     ]));
-    let ended = search(&bench, &["--target", "40/s"]).ends_within(3 * PATIENCE);
+    let ended = search(&bench, &["--target", "100/s"]).ends_within(5 * PATIENCE);
     assert_eq!(ended.code, Some(1), "{ended:?}");
     let run = bench.run_json();
     let found = &run["capacity"][0];
-    assert!((8.0..21.0).contains(&found["rate"].as_f64().unwrap()), "{found}");
+    assert!((15.0..51.0).contains(&found["rate"].as_f64().unwrap()), "{found}");
     assert_eq!(found["limited_by"], "hot-key", "{found}");
     assert_eq!([&run["gates"][0]["outcome"], &run["gates"][1]["outcome"]], ["pass", "fail"]);
     let last = found["probes"].as_array().unwrap().last().unwrap();
     assert!(last["stage"] == "target" && last["keys"].as_u64() >= Some(2), "{found}");
-    assert_eq!(found["target"]["verified"], last["passed"]);
+    assert!(run["cells"][0]["slo_attainment"].as_f64() >= Some(0.9), "{}", ended.stdout);
     assert_eq!(found["target"]["segments"], last["keys"], "the one item stays one item");
-    assert!(ended.stdout.contains(&format!("`segments: {}`", last["keys"])), "{ended:?}");
+    let advised = ended.stdout.contains(&format!("`segments: {}`", last["keys"]));
+    assert_eq!(found["target"]["verified"], advised, "{ended:?}");
 
     assert_eq!(bench.command(&["judge", "runs/latest"]).ends().code, Some(1));
     assert_eq!(bench.run_json()["capacity"], run["capacity"]);

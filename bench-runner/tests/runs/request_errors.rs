@@ -49,6 +49,61 @@ fn rejected_releases_count_as_errors_and_show_the_reason() {
 }
 
 #[test]
+fn a_server_that_fails_every_request_after_the_warm_up_does_not_pass() {
+    for (backend, workload) in [("redis", "lock-only: { hold: 1ms }"), ("witness", "seckill")] {
+        let server = RedisServer::start(&[]);
+        let bench = Bench::new(&scenario(&[
+            &format!("backends: {{ {backend}: '{}' }}", server.url()),
+            &format!("workloads: [{workload}]"),
+            "lock: { lease: 5s }",
+            "warmup: 4s",
+        ]));
+        let running = bench.run(&[]);
+        eventually("the warm-up runs", || server.calls_of("evalsha") > 100);
+        server.ask::<()>(&["ACL", "SETUSER", "default", "-evalsha", "-eval", "-set"]);
+        let ended = running.ends();
+        assert_eq!(ended.code, Some(1), "{ended:?}");
+        let overlap = &bench.cells(1)[0]["violations"]["mutual-exclusion"];
+        let reason = overlap["reason"].as_str().unwrap();
+        assert!(
+            reason.starts_with("no request was served") && reason.contains("NOPERM"),
+            "{reason}"
+        );
+        let chinese = bench.command(&["report", "runs/latest", "--lang", "zh"]).ends().stdout;
+        assert!(chinese.contains("测量窗口内没有处理任何请求"), "{chinese}");
+    }
+}
+
+#[test]
+fn a_leak_check_that_fails_quotes_the_server() {
+    let server = RedisServer::start(&[]);
+    let backends = format!("backends: {{ redis: '{}' }}", server.url());
+    let bench = Bench::new(&scenario(&[&backends, "measure: 4s"]));
+    let running = bench.run(&[]);
+    eventually("the load runs", || server.calls_of("evalsha") > 100);
+    server.ask::<()>(&["ACL", "SETUSER", "default", "-exists"]);
+    running.ends();
+    bench.command(&["judge", "runs/latest"]).ends();
+    let leak = &bench.cells(1)[0]["violations"]["leak"];
+    assert!(leak["reason"].as_str().unwrap().contains("'exists'"), "{leak}");
+}
+
+#[test]
+fn a_control_that_fails_quotes_the_server() {
+    let server = RedisServer::start(&[]);
+    let backends = format!("backends: {{ witness: '{}' }}", server.url());
+    let bench = Bench::new(&scenario(&[&backends, "controls: true", "gates: []"]));
+    let running = bench.run(&[]);
+    eventually("the first control runs", || bench.folder.path().join("runs/latest/cells").exists());
+    server.ask::<()>(&["ACL", "SETUSER", "default", "-hset"]);
+    let ended = running.ends();
+    assert!(ended.code == Some(3) && ended.stdout.contains("refused:"), "{ended:?}");
+    let run = bench.run_json();
+    let reasons = run["controls"].as_array().unwrap().iter().filter_map(|it| it["reason"].as_str());
+    assert!(reasons.collect::<String>().contains("refused: ERR"), "{}", run["controls"]);
+}
+
+#[test]
 fn failed_requests_to_a_minority_are_shown() {
     let (bench, _) = run(
         0,

@@ -198,6 +198,16 @@ fn runs_of_97fe437_are_checked_again_with_the_same_results() {
 }
 
 #[test]
+fn a_saved_capacity_that_its_probes_refute_is_unknown() {
+    let bench = second_release();
+    edit(&bench, "capacity/run.json", |run| run["capacity"][0]["rate"] = json!(38.6));
+    let report = output(&bench, &["report", "capacity"], 0);
+    assert!(report.contains("unknown, because the probes at 38.6/s together"), "{report}");
+    let judged = output(&bench, &["judge", "capacity"], 4);
+    assert!(judged.contains("the search is unfinished"), "{judged}");
+}
+
+#[test]
 fn requests_served_are_estimated_until_the_printed_command_computes_them() {
     let bench = second_release();
     let estimate = output(&bench, &["report", "finished", "--details"], 0);

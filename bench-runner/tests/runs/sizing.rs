@@ -87,14 +87,15 @@ strategies: [redis-lua]
 workloads: [seckill: { items: 50, stock: 1000, work: 20ms, pick: zipf }]
 slo: { response: 200ms }",
         );
-        let (found, report) = size(&bench, &["--target", "300/s"]);
+        let (found, report) = size(&bench, &["--target", "300/s", "--probe", "500ms"]);
         let target = &found["target"];
         let segments: Vec<u64> = serde_json::from_value(target["segments"].clone()).unwrap();
         // One key carries at most 50/s, and the first item gets 67/s.
         assert!(segments[0] >= 2 && segments.is_sorted_by(|a, b| a >= b), "{report}");
-        assert!(report.contains(&format!("`segments: {segments:?}`")), "{report}");
+        let advised = report.contains(&format!("`segments: {segments:?}`"));
+        assert_eq!(target["verified"], advised, "{report}");
         let last = found["probes"].as_array().unwrap().last().unwrap();
-        assert_eq!(target["verified"], last["stage"] == "target" && last["passed"] == true);
+        assert_eq!(last["stage"], "target");
         let trial = format!("cells/{}/{}", found["cell"].as_str().unwrap(), last["trial"]);
         let aftermath = json(&bench.latest().join(trial).join("aftermath.json"));
         let last_pool = aftermath["pools"].as_array().unwrap().last().unwrap();

@@ -5,6 +5,8 @@
 violation-proved-by = { $what }; proved by { $why }
 # Also a literal in the code.
 unknown-uncontended = { $what } (too little contention)
+with-commonest-error = { $what }; most frequent error: { $error }
+with-error-of-check = { $what }; the request for it failed with: { $error }
 history-more-problems = { $what } (and { $count } more)
 
 ## Operations and proofs
@@ -128,6 +130,13 @@ unknown-no-second-token = no lock was acquired twice with a token
 unknown-too-few-acquisitions = no key was acquired { $count } times: measure longer
 unknown-no-rival = no other client requested a held lock
 unknown-nothing-acquired = no lock was acquired: { $why }
+unknown-nothing-served = no request was served in the window: { $why }
+unserved-abandoned = every holder abandoned its work or was fenced out
+unserved-unfinished = none was completed in it; measure longer
+unserved-failed = { $count ->
+    [one] { $count } operation failed
+   *[other] { $count } operations failed
+}
 acquires-denied = { $count ->
     [one] { $count } acquire timed out or were denied
    *[other] { $count } acquires timed out or were denied

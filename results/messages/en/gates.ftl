@@ -3,6 +3,7 @@
 ## Thresholds
 
 gate-capacity-not-measured = not measured; it needs a finished `lockbench capacity`
+gate-capacity-refuted = the probes at { $rate } together missed the SLO; resume the search
 gate-limited-by-setup = at least { $rate }; the test set-up was the limit
 gate-value-in-doubt = { $count }, but { $why }
 gate-not-measured = not measured

@@ -4,6 +4,8 @@
 
 violation-proved-by = { $what }；依据：{ $why }
 unknown-uncontended = { $what }（竞争太少）
+with-commonest-error = { $what }；最常见的错误：{ $error }
+with-error-of-check = { $what }；相应的请求出错：{ $error }
 history-more-problems = { $what }（另有 { $count } 项）
 
 ## Operations and proofs
@@ -120,6 +122,10 @@ unknown-no-second-token = 没有任何锁被带 token 地获得两次
 unknown-too-few-acquisitions = 没有任何键被加锁 { $count } 次：请延长测量时间
 unknown-no-rival = 没有其他客户端请求已被持有的锁
 unknown-nothing-acquired = 没有获得任何锁：{ $why }
+unknown-nothing-served = 测量窗口内没有处理任何请求：{ $why }
+unserved-abandoned = 所有持锁者都放弃了工作，或被 fencing 拒绝
+unserved-unfinished = 没有请求在窗口内完成；请延长测量时间
+unserved-failed = { $count } 个操作失败
 acquires-denied = { $count } 次加锁超时或被拒绝
 requests-failed = { $count } 个请求失败
 requests-failed-mostly = { $count } 个请求失败，最常见的原因：{ $why }

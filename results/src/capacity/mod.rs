@@ -5,11 +5,13 @@
 
 mod bottleneck;
 mod demand;
+mod pool;
 mod probe;
 mod saved;
 mod search;
 mod settings;
 mod sizing;
+pub(crate) mod timing;
 mod usl;
 
 pub use probe::{NextProbe, PROBE_FILE};

@@ -14,7 +14,7 @@ use crate::capacity::sizing::{self, Target};
 use crate::capacity::usl::fit;
 use crate::check::checked_trial::{self, CheckError};
 use crate::metrics::saturation::SATURATED;
-use crate::run::capacity::{Bottleneck, Capacity, ProbeSpec, Stage};
+use crate::run::capacity::{Bottleneck, Capacity, ProbeResult, ProbeSpec, Stage};
 use crate::run::cell::CellHead;
 use crate::run::{CellResult, RunResult};
 use crate::summary::cell_summary::CellSummary;
@@ -38,19 +38,17 @@ pub fn next_trial(
     let Some(shape) = settings.cells.get(&head.id) else { return Ok(None) };
     let probes = probe::load(&directory.join("cells").join(&head.id), settings, shape)?;
     let trial = probes.last().map_or(0, |probe| probe.result.trial) + 1;
-    Ok(conclude(&probes, settings, shape, head, true).err().map(|next| (trial, next)))
+    Ok(conclude(&probes, settings, shape, head).err().map(|next| (trial, next)))
 }
 
-/// The result of the search, or as `Err` the probe that is needed next. Without `verify`, the
-/// configuration for a target rate is only predicted, not tested by probes.
+/// The result of the search, or as `Err` the probe that is needed next.
 pub(super) fn conclude(
     probes: &[Probe],
     settings: &Settings,
     shape: &Shape,
     head: &CellHead,
-    verify: bool,
 ) -> Result<Capacity, NextProbe> {
-    let mut replay = Replay(probes.iter());
+    let mut replay = Replay::new(probes, settings.percentile());
     let Bracket { low, high } = replay.search(shape)?;
     let (limited_by, utilisation) = match high {
         None => (Bottleneck::Ceiling, None),
@@ -61,16 +59,11 @@ pub(super) fn conclude(
         .zip(settings.target)
         .map(|(best, rate)| {
             Target { rate, shape, demand: Demand::of(head), best, limit: limited_by }
-                .size(verify.then_some(&mut replay))
+                .size(&mut replay)
         })
         .transpose()?;
     if shape.closed_loop {
-        Replay(probes.iter()).probe(ProbeSpec {
-            stage: Stage::ClosedLoop,
-            rate: 0.0,
-            keys: shape.keys,
-            workers: shape.workers,
-        })?;
+        Replay::new(probes, settings.percentile()).probe(shape.probe(Stage::ClosedLoop, 0.0))?;
     }
     let rate = low.map_or(0.0, |probe| probe.result.spec.rate);
     Ok(Capacity {
@@ -101,12 +94,11 @@ pub fn attach(run: &mut RunResult, directory: &Path) -> Result<(), CheckError> {
         let Some(shape) = settings.cells.get(&cell.head.id) else { continue };
         let folder = directory.join("cells").join(&cell.head.id);
         let probes = probe::load(&folder, &settings, shape)?;
-        // An earlier lockbench version may have finished this search after verifying a different
-        // configuration for the target rate. Keep it finished instead of asking for more probes.
-        let finished = before.iter().any(|it| it.cell == cell.head.id);
-        let found = conclude(&probes, &settings, shape, &cell.head, true)
-            .or_else(|_| conclude(&probes, &settings, shape, &cell.head, !finished));
-        let Ok(capacity) = found else {
+        let found = conclude(&probes, &settings, shape, &cell.head).ok().or_else(|| {
+            let saved = before.iter().find(|saved| saved.cell == cell.head.id)?;
+            still_holds(saved, &probes, &settings)
+        });
+        let Some(capacity) = found else {
             run.partial = true;
             continue;
         };
@@ -131,6 +123,16 @@ pub fn attach(run: &mut RunResult, directory: &Path) -> Result<(), CheckError> {
     Ok(())
 }
 
+/// The `saved` result of a search that an earlier version finished with other probes than this one
+/// would choose; `None` if its `probes` no longer support it.
+fn still_holds(saved: &Capacity, probes: &[Probe], settings: &Settings) -> Option<Capacity> {
+    let probes = probes.iter().map(|probe| probe.result.clone()).collect_vec();
+    let outcome = |probe: &ProbeResult| (probe.passed, probe.violated);
+    let unchanged = probes.iter().map(outcome).eq(saved.probes.iter().map(outcome));
+    let capacity = Capacity { probes, ..saved.clone() };
+    (unchanged && !capacity.is_refuted(settings.percentile())).then_some(capacity)
+}
+
 /// A key shared by the cells that differ only in their number of workers; `None` if that number is
 /// not swept.
 fn sweep(head: &CellHead) -> Option<String> {
@@ -148,16 +150,15 @@ fn at_capacity(
     cores: Option<f64>,
 ) -> Result<CellResult, CheckError> {
     let mut summary = CellSummary::new(&all.head, &all.counted, cores);
-    for probe in &capacity.probes {
-        let ProbeSpec { stage, rate, .. } = probe.spec;
-        let shown = if capacity.rate > 0.0 {
-            stage == Stage::Confirm && rate <= capacity.rate
-        } else {
-            Some(rate) == capacity.high
-        };
-        if shown {
-            summary.add(checked_trial::load(&folder.join(probe.trial.to_string()))?);
-        }
+    let shown = if capacity.rate > 0.0 {
+        capacity.confirming().collect_vec()
+    } else {
+        let lowest = capacity.probes.iter().rfind(|probe| Some(probe.spec.rate) == capacity.high);
+        let same = |probe: &&ProbeResult| Some(probe.spec) == lowest.map(|lowest| lowest.spec);
+        capacity.probes.iter().filter(same).collect_vec()
+    };
+    for probe in shown {
+        summary.add(checked_trial::load(&folder.join(probe.trial.to_string()))?);
     }
     let cell = summary.finish();
     if !capacity.probes.iter().any(|probe| probe.violated) {

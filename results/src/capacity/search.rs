@@ -1,92 +1,211 @@
-//! The search algorithm: doubles the rate until it fails, bisects, and then confirms the result.
+//! The search algorithm: brackets the rate with short probes, estimates it with long ones, and
+//! confirms a rate just below the estimate. See `docs/decisions/0022-capacity-estimate.md`.
 //!
 //! A probe is one trial of the search, at one arrival rate. The search keeps no state and is
 //! replayed over the saved probes each time. If it needs one that has not run yet, it returns that
 //! probe's load as `Err`.
 
+use itertools::Itertools as _;
+
+use crate::capacity::pool::Pool;
 use crate::capacity::probe::Probe;
 use crate::capacity::settings::Shape;
-use crate::run::capacity::{ProbeSpec, Stage};
+use crate::run::capacity::{ProbeResult, ProbeSpec, Stage};
+use crate::stats::percentiles::Percentile;
 
 /// Bisection ends when the failing rate is within this factor of the passing one.
 const BRACKET: f64 = 1.045;
-/// The factor by which a rate is lowered if it fails confirmation. It is squared after each step.
+/// The factor by which a rate is lowered after a failure, and the estimate to give the answer.
 const STEP_DOWN: f64 = 0.95;
 /// The lowest rate tried, per second, unless a quarter of the starting rate is lower still.
 const RATE_MIN: f64 = 2.0;
 
-/// A cursor over the saved probes.
-pub(super) struct Replay<'p>(pub(super) std::slice::Iter<'p, Probe>);
+/// The fewest and the most probes of an estimate.
+const ESTIMATE_PROBES: [u32; 2] = [4, 12];
+/// The operations that are enough for an estimate of p99. Higher percentiles need more.
+const ESTIMATE_OPERATIONS: u64 = 40_000;
+/// In a typical queue, raising the rate by this share multiplies the late operations by about e.
+const GAIN: f64 = 0.07;
+/// The most late operations that a probe counts with, as a multiple of those allowed. It limits the
+/// effect of one stall.
+const EXCESS_MAX: f64 = 4.5;
+/// The multiple that a growing backlog counts as, since it need not have made anything late yet.
+const EXCESS_OF_BACKLOG: f64 = 3.0;
+/// The first correction of an estimate is divided by this, and each later one by one more.
+const DAMPING: u32 = 3;
 
-/// The probe that confirmed the highest passing rate, and the one that failed at the lowest rate.
+/// A cursor over the saved probes.
+pub(super) struct Replay<'p> {
+    all: &'p [Probe],
+    next: usize,
+    percentile: Percentile,
+}
+
+/// A probe that confirmed the answer, and one that failed at a rate just above it.
 pub(super) struct Bracket<'p> {
     pub(super) low: Option<&'p Probe>,
     pub(super) high: Option<&'p Probe>,
 }
 
+/// The joint result of the probes of one load.
+pub(super) struct Confirmation<'p> {
+    pub(super) passed: bool,
+    /// The last of them with that result.
+    pub(super) probe: &'p Probe,
+}
+
 impl<'p> Replay<'p> {
+    pub(super) const fn new(all: &'p [Probe], percentile: Percentile) -> Self {
+        Self { all, next: 0, percentile }
+    }
+
     /// The next saved probe with this load. Probes with other loads are skipped, because rechecking
     /// the saved trials may have changed the course of the search.
     pub(super) fn probe(&mut self, spec: ProbeSpec) -> Result<&'p Probe, ProbeSpec> {
-        self.0.find(|probe| probe.result.spec == spec).ok_or(spec)
+        let skipped = self.all[self.next..].iter().position(|probe| probe.result.spec == spec);
+        self.next += skipped.ok_or(spec)? + 1;
+        Ok(&self.all[self.next - 1])
     }
 
-    /// Repeats the probe until `needed` more have passed, two have failed or one has a violation.
-    /// Returns the last one.
-    pub(super) fn vote(
-        &mut self,
-        spec: ProbeSpec,
-        needed: &mut u32,
-    ) -> Result<&'p Probe, ProbeSpec> {
-        let mut failures = 0;
+    /// Takes the next probes with this load until they confirm or reject it.
+    pub(super) fn verify(&mut self, spec: ProbeSpec) -> Result<Confirmation<'p>, ProbeSpec> {
+        let mut probes = Vec::new();
         loop {
-            let probe = self.probe(spec)?;
-            if probe.result.passed {
-                *needed -= 1;
-            } else {
-                failures += 1;
-            }
-            if *needed == 0 || failures == 2 || probe.result.violated {
-                return Ok(probe);
+            probes.push(self.probe(spec)?);
+            if let Some(confirmation) = self.decide(&probes) {
+                return Ok(confirmation);
             }
         }
+    }
+
+    /// Like `verify`, but with all saved probes of this load, as the results table shows them.
+    fn confirm(&self, spec: ProbeSpec) -> Result<Confirmation<'p>, ProbeSpec> {
+        let probes = self.all.iter().filter(|probe| probe.result.spec == spec).collect_vec();
+        self.decide(&probes).ok_or(spec)
+    }
+
+    fn decide(&self, probes: &[&'p Probe]) -> Option<Confirmation<'p>> {
+        let passed =
+            Pool::of(probes.iter().map(|probe| &probe.result)).confirms(self.percentile)?;
+        let typical = probes.iter().rfind(|probe| probe.result.passed == passed);
+        Some(Confirmation { passed, probe: typical.or(probes.last())? })
     }
 
     pub(super) fn search(&mut self, shape: &Shape) -> Result<Bracket<'p>, ProbeSpec> {
-        let spec =
-            |stage, rate| ProbeSpec { stage, rate, keys: shape.keys, workers: shape.workers };
-        let floor = RATE_MIN.min(shape.start / 4.0);
-        let (mut rate, mut low, mut high) = (shape.start, None, None);
-        loop {
-            // One passing probe is enough here, because the confirmation below catches a lucky
-            // pass.
-            let probe = self.vote(spec(Stage::Search, rate), &mut 1)?;
-            if probe.result.passed {
-                low = Some(rate);
-            } else {
-                high = Some(probe);
+        let bracket = self.bisect(shape)?;
+        let Some(start) = bracket.low.map(rate_of) else { return Ok(bracket) };
+        if bracket.high.is_none() {
+            let at_ceiling = self.confirm(shape.probe(Stage::Confirm, start))?;
+            if at_ceiling.passed {
+                return Ok(Bracket { low: Some(at_ceiling.probe), high: None });
             }
-            rate = match (low, high.map(|it| it.result.spec.rate)) {
-                (Some(low), None) if low < shape.max_rate => (low * 2.0).min(shape.max_rate),
-                (Some(low), Some(high)) if high / low > BRACKET => round((low * high).sqrt()),
-                (None, _) if rate > floor => round(rate / 8.0).max(floor),
-                _ => break,
-            };
         }
-        // Confirm the candidate with two passing probes, and lower the rate if that fails. A pass
-        // at a higher rate also counts for every lower one, so `needed` is not reset.
-        let (mut needed, mut step) = (2, STEP_DOWN);
-        while let Some(rate) = low {
-            let probe = self.vote(spec(Stage::Confirm, rate), &mut needed)?;
-            if probe.result.passed {
+        let estimate = self.estimate(shape, start)?;
+        // The answer stays below a rate that failed, which is the evidence for the bottleneck.
+        let failed = self.searched().filter(|probe| !probe.result.passed);
+        let failed = failed.sorted_by(|one, other| rate_of(one).total_cmp(&rate_of(other)));
+        let mut high = failed.find_or_last(|probe| rate_of(probe) >= estimate);
+        let mut rate = high.map_or(estimate, |probe| rate_of(probe).min(estimate));
+        for failures in 0.. {
+            rate = shape.lowered(rate, failures / 3);
+            let Confirmation { passed, probe } = self.confirm(shape.probe(Stage::Confirm, rate))?;
+            if passed {
+                // Probes of a target rate belong to this answer only if they ran after it.
+                let last =
+                    self.all.iter().rposition(|saved| saved.result.spec == probe.result.spec);
+                self.next = self.next.max(last.unwrap_or(0));
                 return Ok(Bracket { low: Some(probe), high });
             }
             high = Some(probe);
-            low = (rate > floor).then(|| round(rate * step).max(floor));
-            step *= step;
+            if rate <= shape.floor() {
+                break;
+            }
         }
         Ok(Bracket { low: None, high })
     }
+
+    /// Doubles the rate until it fails twice or has a violation, and then bisects.
+    fn bisect(&mut self, shape: &Shape) -> Result<Bracket<'p>, ProbeSpec> {
+        let (mut rate, mut low, mut high) = (shape.start, None, None);
+        loop {
+            let mut probe = self.probe(shape.probe(Stage::Search, rate))?;
+            if !probe.result.passed && !probe.result.violated {
+                probe = self.probe(probe.result.spec)?;
+            }
+            if probe.result.passed {
+                low = Some(probe);
+            } else {
+                high = Some(probe);
+            }
+            rate = match (low.map(rate_of), high.map(rate_of)) {
+                (Some(low), None) if low < shape.max_rate => (low * 2.0).min(shape.max_rate),
+                (Some(low), Some(high)) if high / low > BRACKET => round((low * high).sqrt()),
+                (None, _) if rate > shape.floor() => round(rate / 8.0).max(shape.floor()),
+                _ => return Ok(Bracket { low, high }),
+            };
+        }
+    }
+
+    /// Estimates the rate at which as many operations are late as the SLO allows, by stochastic
+    /// approximation (Robbins-Monro).
+    fn estimate(&mut self, shape: &Shape, mut rate: f64) -> Result<f64, ProbeSpec> {
+        // Short probes miss rare bursts, so `rate` is usually too high.
+        let mut failures = 0;
+        while !self.probe(shape.probe(Stage::Confirm, rate))?.result.passed {
+            if rate <= shape.floor() {
+                return Ok(rate);
+            }
+            rate = shape.lowered(rate, failures / 5);
+            failures += 1;
+        }
+        let ([fewest, most], samples) = (ESTIMATE_PROBES, self.percentile.samples_needed());
+        let (enough, mut operations) = (ESTIMATE_OPERATIONS * samples.div_ceil(100), 0_u64);
+        for done in 0..most {
+            if done >= fewest && operations >= enough {
+                break;
+            }
+            let spec = shape.probe(Stage::Confirm, round(rate).min(shape.max_rate));
+            let ProbeResult { offered, attainment, backlog_grew, .. } = self.probe(spec)?.result;
+            operations = operations.saturating_add(offered);
+            let least = if backlog_grew { EXCESS_OF_BACKLOG } else { 0.0 };
+            let excess = ((1.0 - attainment) * samples as f64).clamp(least, EXCESS_MAX);
+            rate *= (GAIN * (1.0 - excess) / f64::from(done + DAMPING)).exp();
+            rate = rate.min(self.safe_rate(shape)).max(shape.floor());
+        }
+        Ok(rate)
+    }
+
+    /// The probes so far that had the configuration of the scenario and an arrival rate.
+    fn searched(&self) -> impl Iterator<Item = &'p Probe> + use<'p> {
+        let probes = self.all[..self.next].iter();
+        probes.filter(|probe| matches!(probe.result.spec.stage, Stage::Search | Stage::Confirm))
+    }
+
+    /// The highest rate that may still be tried: a step below every violation so far.
+    fn safe_rate(&self, shape: &Shape) -> f64 {
+        let violated = self.searched().filter(|probe| probe.result.violated);
+        violated.map(|probe| rate_of(probe) * STEP_DOWN).fold(shape.max_rate, f64::min)
+    }
+}
+
+impl Shape {
+    /// A probe with the keys and workers of the scenario.
+    pub(super) const fn probe(&self, stage: Stage, rate: f64) -> ProbeSpec {
+        ProbeSpec { stage, rate, keys: self.keys, workers: self.workers }
+    }
+
+    fn floor(&self) -> f64 {
+        RATE_MIN.min(self.start / 4.0)
+    }
+
+    /// Lowers `rate` by a step that is doubled `doublings` times.
+    fn lowered(&self, rate: f64, doublings: i32) -> f64 {
+        round(rate * STEP_DOWN.powf(2_f64.powi(doublings))).max(self.floor())
+    }
+}
+
+const fn rate_of(probe: &Probe) -> f64 {
+    probe.result.spec.rate
 }
 
 /// Rounds to three significant digits.

@@ -6,7 +6,7 @@
 
 use crate::capacity::demand::{Demand, ceil_count};
 use crate::capacity::probe::{NextProbe, Probe};
-use crate::capacity::search::Replay;
+use crate::capacity::search::{Confirmation, Replay};
 use crate::capacity::settings::{Lease, Settings, Shape, WORKERS_MAX};
 use crate::metrics::saturation::SATURATED;
 use crate::run::capacity::Bottleneck::{self, Ceiling, Generator, HotKey, Slo, Workers};
@@ -36,15 +36,14 @@ pub(super) struct Target<'a> {
 }
 
 impl Target<'_> {
-    /// Predicts the configuration that the rate needs. With `replay`, also verifies it by probes,
-    /// unless the test set-up is the limit. `Err` is the probe that must run next.
-    pub(super) fn size(&self, replay: Option<&mut Replay<'_>>) -> Result<Sizing, NextProbe> {
+    /// Predicts the configuration that the rate needs, and verifies it by probes unless the test
+    /// set-up is the limit. `Err` is the probe that must run next.
+    pub(super) fn size(&self, replay: &mut Replay<'_>) -> Result<Sizing, NextProbe> {
         let (mut relief, mut headroom) = (self.relief(), 1.0);
         let mut sizing = self.predict(relief, headroom);
         if self.factor() <= 1.0 {
             return Ok(Sizing { workers: self.shape.workers, verified: true, ..sizing });
         }
-        let Some(replay) = replay else { return Ok(sizing) };
         let predicted_keys = sizing.keys;
         sizing.limited_by = Some(self.limit);
         if !matches!(self.limit, HotKey | Workers | Slo) {
@@ -57,9 +56,9 @@ impl Target<'_> {
                 return Ok(Sizing { limited_by, attempts: 0, ..sizing });
             }
             let next = self.probe(&sizing);
-            let probe = replay.vote(next.spec, &mut 2).map_err(|_| next)?;
+            let Confirmation { passed, probe } = replay.verify(next.spec).map_err(|_| next)?;
             sizing.attempts += 1;
-            if probe.result.passed {
+            if passed {
                 return Ok(self.confirmed(sizing, probe));
             }
             let limit = probe.limit.0;
@@ -183,9 +182,8 @@ impl Target<'_> {
 }
 
 pub(super) fn lease(probes: &[Probe], settings: &Settings, shape: &Shape) -> Option<LeaseAdvice> {
-    let passed = probes.iter().filter(|probe| probe.result.passed);
     let (longest_hold_us, pause_us) =
-        (passed.map(|probe| probe.longest_hold_us).reduce(f64::max)?, settings.pause_us);
+        (probes.iter().map(|probe| probe.longest_hold_us).reduce(f64::max)?, settings.pause_us);
     let needed = match shape.lease? {
         Lease::Fixed => longest_hold_us + pause_us,
         // A pause can start just before a renewal, with two thirds of the lease left.

@@ -1,15 +1,19 @@
+mod simulation;
+
 use proptest::prelude::*;
 use serde_json::{Value, json};
 
 use super::bottleneck::busiest;
 use super::demand::Demand;
+use super::pool::Pool;
 use super::probe::Probe;
 use super::saved::conclude;
 use super::usl::fit;
 use super::*;
-use crate::run::capacity::{Bottleneck, Capacity, ProbeResult, Scalability, Stage};
+use crate::run::capacity::{Bottleneck, Capacity, ProbeResult, ProbeSpec, Scalability, Stage};
 use crate::run::cell::CellHead;
 use crate::run::sample::head;
+use crate::stats::percentiles::Percentile;
 use crate::workload::segments::Segments;
 
 fn workload(options: &Value) -> CellHead {
@@ -35,14 +39,7 @@ fn search_in(
     target: Option<f64>,
     disturb: impl Fn(&mut ProbeResult),
 ) -> Capacity {
-    let settings = Settings {
-        slo_us: 5e4,
-        percentile: "p99".into(),
-        probe_us: 1e6,
-        pause_us: 1e6,
-        target,
-        cells: [].into(),
-    };
+    let settings = settings(5e4, target);
     let shape = Shape {
         start: 50.0,
         max_rate,
@@ -54,17 +51,12 @@ fn search_in(
         lease: Some(Lease::Fixed),
         ..Shape::default()
     };
-    let mut probes = Vec::new();
-    for trial in 1..60 {
-        let spec = match conclude(&probes, &settings, &shape, head, true) {
-            Ok(capacity) => return capacity,
-            Err(next) => next.spec,
-        };
+    replay(head, &settings, &shape, |trial, spec| {
         let passed = spec.rate <= limit * f64::from(spec.keys);
         let mut result = ProbeResult {
             trial,
             spec,
-            offered: 1000,
+            offered: 10_000,
             served_per_second: spec.rate,
             attainment: 1.0,
             latency_us: None,
@@ -73,6 +65,32 @@ fn search_in(
             passed,
         };
         disturb(&mut result);
+        if !result.passed {
+            result.attainment = result.attainment.min(0.98);
+        }
+        result
+    })
+}
+
+fn settings(slo_us: f64, target: Option<f64>) -> Settings {
+    let (percentile, cells) = ("p99".into(), [].into());
+    Settings { slo_us, percentile, probe_us: 1.5e6, pause_us: 1e6, target, cells }
+}
+
+/// Runs a search whose probes have the results that `measure` returns.
+fn replay(
+    head: &CellHead,
+    settings: &Settings,
+    shape: &Shape,
+    mut measure: impl FnMut(u32, ProbeSpec) -> ProbeResult,
+) -> Capacity {
+    let mut probes = Vec::new();
+    for trial in 1..100 {
+        let spec = match conclude(&probes, settings, shape, head) {
+            Ok(capacity) => return capacity,
+            Err(next) => next.spec,
+        };
+        let result = measure(trial, spec);
         let limit = if result.violated { Bottleneck::Violation } else { Bottleneck::HotKey };
         probes.push(Probe {
             result,
@@ -90,9 +108,9 @@ fn search_in(
 
 proptest! {
     #[test]
-    fn one_slow_probe_does_not_lower_the_answer(limit in 3.0..1e5, noisy in 1..25_u32) {
+    fn one_slow_probe_barely_lowers_the_answer(limit in 3.0..1e5, noisy in 1..25_u32) {
         let found = search(limit, 1e7, None, |probe| probe.passed &= probe.trial != noisy);
-        prop_assert!((limit * 0.95..=limit).contains(&found.rate) && found.high > Some(limit));
+        prop_assert!((limit * 0.88..=limit).contains(&found.rate) && found.high > Some(found.rate));
     }
 
     #[test]
@@ -100,6 +118,37 @@ proptest! {
         let found = search(limit, 1e7, None, |probe| probe.passed |= probe.trial == lucky);
         prop_assert!(found.rate > 0.0 && found.rate <= limit);
     }
+}
+
+#[test]
+fn confirming_probes_count_together() {
+    let probe = search(200.0, 1e7, None, |_| {}).probes.remove(0);
+    let confirms = |missed: &[u32]| {
+        let with = |missed: &u32| ProbeResult {
+            offered: 200,
+            attainment: f64::from(200 - missed) / 200.0,
+            ..probe.clone()
+        };
+        Pool::of(&missed.iter().map(with).collect::<Vec<_>>()).confirms(Percentile::P99)
+    };
+    assert_eq!([confirms(&[0]), confirms(&[5, 0])], [None, None]);
+    assert_eq!([confirms(&[3, 1]), confirms(&[5, 0, 0])], [Some(true); 2]);
+    assert_eq!([confirms(&[0, 14]), confirms(&[5, 0, 2, 2])], [Some(false); 2]);
+}
+
+#[test]
+fn a_rate_whose_probes_together_miss_the_slo_is_not_the_answer() {
+    let first = search(200.0, 1e7, None, |_| {});
+    let stalled = first.probes.last().unwrap().trial;
+    let mut found = search(200.0, 1e7, None, |probe| {
+        if probe.trial == stalled {
+            (probe.passed, probe.attainment) = (false, 0.93);
+        }
+    });
+    assert!(found.rate < first.rate && found.high == Some(first.rate), "{found:?}");
+    assert!(!found.is_refuted(Percentile::P99));
+    found.rate = first.rate;
+    assert!(found.is_refuted(Percentile::P99));
 }
 
 #[test]
@@ -130,10 +179,10 @@ fn an_slo_that_no_rate_meets_is_rate_zero() {
 #[test]
 fn a_rejected_prediction_is_raised_until_it_is_verified() {
     let found = search(200.0, 1e7, Some(2e3), |probe| {
-        probe.passed &= probe.spec.stage != Stage::Target || probe.spec.keys > 11;
+        probe.passed &= probe.spec.stage != Stage::Target || probe.spec.keys > 12;
     });
     let target = found.target.unwrap();
-    assert_eq!((target.predicted_keys, target.keys, target.verified), (Some(10), Some(12), true));
+    assert_eq!((target.predicted_keys, target.keys, target.verified), (Some(11), Some(13), true));
     assert_eq!(found.lease.map(|it| it.lease_us), Some(1.2e6));
     assert!(!search(200.0, 1e7, Some(1e6), |_| {}).target.unwrap().verified);
 }
@@ -170,7 +219,7 @@ fn a_key_that_cannot_be_split_needs_a_shorter_hold() {
         });
         found.target.unwrap()
     };
-    let sizing = size(400.0, true);
+    let sizing = size(2.0 * search_in(&series, 200.0, 1e7, None, |_| {}).rate, true);
     assert_eq!((sizing.keys, sizing.verified), (None, false));
     // Half of 4.6 ms, less 0.5 ms of accesses and a round trip.
     let hold = sizing.shorter_hold.unwrap();

@@ -10,6 +10,7 @@ use crate::analysis::assemble::assemble_by_host;
 use crate::analysis::checker::History;
 use crate::analysis::tally::UNCONTENDED;
 use crate::analysis::window::Window;
+use crate::check::check_errors::{CHECK_ERRORS_FILE, CheckErrors};
 use crate::check::collector::{MetricsCollector, MetricsError};
 use crate::check::consistency::{false_grants, imbalance, is_contradiction, unexplained_accesses};
 use crate::check::failures;
@@ -20,6 +21,7 @@ use crate::check::hosts::{self, HostTally};
 use crate::check::impact::{self, Loss};
 use crate::check::neighbour::NeighbourFacts;
 use crate::check::trial_result::{FORMAT, TrialMetrics, TrialResult};
+use crate::check::unserved::WindowTally;
 use crate::fs::atomic_file;
 use crate::fs::regular_file;
 use crate::history::HistoryError;
@@ -145,6 +147,7 @@ fn check(directory: &Path) -> Result<CheckedTrial, CheckError> {
     let lapse = aftermath.admissions.iter().flatten().any(|user| user.lapse);
     figures.series.lapse = lapse;
     let mut service = ServiceTally::new(&facts, lapse);
+    let mut window = WindowTally::new(&facts, lapse);
     let mut losses = Vec::new();
     let mut by_host = HostTally::new(&facts);
     let mut history = assemble_by_host(directory, &facts, aftermath, &mut |operation, host| {
@@ -157,6 +160,7 @@ fn check(directory: &Path) -> Result<CheckedTrial, CheckError> {
         figures.operation(operation);
         losses.extend(Loss::of(operation));
         service.count(operation);
+        window.count(operation);
     })?;
     let by_host = by_host.finish(&history);
     if let Some(failure) = facts.driver.as_ref().and_then(|it| it.failure.clone()) {
@@ -186,17 +190,13 @@ fn check(directory: &Path) -> Result<CheckedTrial, CheckError> {
     add_usage(&mut figures, &facts, &history);
     faulted::apply(&facts, &history, &mut figures, &mut findings);
     figures.hosts = by_host;
-    let anomaly = facts.host.anomaly.clone().or_else(|| across::unreliable_clocks_reason(&history));
-    if let Some(anomaly) = &anomaly {
-        for finding in &mut findings {
-            finding.cast_doubt(anomaly);
-        }
+    if history.truncated.is_none() {
+        window.apply(&figures, &mut findings);
     }
-    let worked = figures.outcomes.granted > figures.failed_releases.unwrap_or(0);
-    figures.uncontended = worked
-        && anomaly.is_none()
-        && !history.clocks.hides_contention
-        && only_uncontended(&facts, &findings);
+    if let Some(errors) = read_optional::<CheckErrors>(directory.join(CHECK_ERRORS_FILE))? {
+        errors.explain(&mut findings);
+    }
+    apply_clocks(&facts, &history, &mut figures, &mut findings);
     let result = TrialResult {
         format: FORMAT,
         partial: facts.partial.clone().or_else(|| history.truncated.clone()),
@@ -208,6 +208,27 @@ fn check(directory: &Path) -> Result<CheckedTrial, CheckError> {
         imbalance,
     };
     Ok(CheckedTrial { result, latencies })
+}
+
+/// Withholds `valid` if the clocks were unreliable, and otherwise records whether the trial merely
+/// lacked contention.
+fn apply_clocks(
+    facts: &TrialFacts,
+    history: &History,
+    figures: &mut TrialMetrics,
+    findings: &mut [Finding],
+) {
+    let anomaly = facts.host.anomaly.clone().or_else(|| across::unreliable_clocks_reason(history));
+    if let Some(anomaly) = &anomaly {
+        for finding in findings.iter_mut() {
+            finding.cast_doubt(anomaly);
+        }
+    }
+    let worked = figures.outcomes.granted > figures.failed_releases.unwrap_or(0);
+    figures.uncontended = worked
+        && anomaly.is_none()
+        && !history.clocks.hides_contention
+        && only_uncontended(facts, findings);
 }
 
 /// Adds how the clients used the lock service: deadlocks, requests, leases and waiting time.

@@ -2,6 +2,7 @@
 
 pub mod advice;
 mod attribution;
+pub(crate) mod check_errors;
 pub mod checked_trial;
 pub mod collector;
 mod consistency;
@@ -18,6 +19,7 @@ mod opportunity;
 pub(crate) mod recovery;
 pub(crate) mod series;
 pub mod trial_result;
+mod unserved;
 
 #[doc(hidden)]
 pub use {checked_trial as judgement, collector as figures};

@@ -8,6 +8,7 @@ pub mod rule;
 pub mod versus;
 pub mod weakness;
 
+use crate::capacity::Settings;
 use crate::gate::rule::{Comparison, Threshold};
 use crate::gate::versus::{Base, Baselines, Subject, Versus};
 use crate::run::finding_summary::Place;
@@ -203,6 +204,9 @@ impl Limit {
             return Some((GateOutcome::NoData, text!("gate-capacity-not-measured")));
         };
         let shown = Metric::Capacity.show(found.rate);
+        if Settings::of(&run.scenario).is_some_and(|search| found.is_refuted(search.percentile())) {
+            return Some((GateOutcome::NoData, text!("gate-capacity-refuted", rate = shown)));
+        }
         if found.at_least && self.higher_value_could_change_outcome(found.rate) {
             return Some((GateOutcome::NoData, text!("gate-limited-by-setup", rate = shown)));
         }

@@ -74,6 +74,19 @@ impl RequestErrors {
             .collect()
     }
 
+    /// `what` with the most frequent error, unless there is none or it quotes that already.
+    /// Background requests count only if no request of an operation failed.
+    pub(crate) fn explain(&self, what: String) -> String {
+        let commonest = self.0.iter().max_by_key(|error| {
+            let of_operation = ["acquire", "release", "resource"].contains(&&*error.request);
+            (of_operation, error.reason != OTHER, error.count)
+        });
+        match commonest.filter(|error| !what.contains(&error.reason)) {
+            Some(error) => text!("with-commonest-error", what, error = error.reason),
+            None => what,
+        }
+    }
+
     /// One line per kind of request.
     pub(crate) fn lines(&self) -> Vec<String> {
         let line = |RequestError { request, reason, count }| {
@@ -86,6 +99,18 @@ impl RequestErrors {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_commonest_error_of_the_operations_is_quoted_once() {
+        let mut errors = RequestErrors::default();
+        assert_eq!(errors.explain("it failed".into()), "it failed");
+        errors.add("node", "timeout", 90);
+        errors.add("acquire", "BUSY", 2);
+        errors.add("resource", "READONLY", 7);
+        let explained = errors.explain("it failed".into());
+        assert_eq!(explained, "it failed; most frequent error: READONLY");
+        assert_eq!(errors.explain(explained.clone()), explained);
+    }
 
     #[test]
     fn reasons_are_bounded_and_every_failure_is_counted() {

@@ -38,6 +38,16 @@ pub(super) fn conclusion(
             );
             continue;
         };
+        if found.is_refuted(settings.percentile()) {
+            let rate = number(found.rate);
+            lines.push(tr!(
+                lang,
+                "{name}: unknown, because the probes at {rate}/s together missed the SLO; \
+                 resume the search.",
+                "{name}：无法判定，因为 {rate}/s 的各次探测合计未达到 SLO；请继续该搜索。"
+            ));
+            continue;
+        }
         lines.push(format!("{name}{}{}", lang.pick(": ", "："), answer(found, lang)));
         if let Some((sizing, shape)) = found.target.as_ref().zip(settings.cells.get(&found.cell)) {
             lines.extend(sizing::advice(sizing, shape, lang));

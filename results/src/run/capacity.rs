@@ -18,12 +18,12 @@ pub struct Capacity {
     pub strategy: String,
     /// Its workload.
     pub workload: String,
-    /// The capacity: the highest rate that met the SLO in repeated probes (trials of the search); 0
-    /// if no rate met the SLO.
+    /// The capacity: a rate just below the estimated limit, whose probes (trials of the search)
+    /// together met the SLO; 0 if no rate met the SLO.
     pub rate: f64,
     /// Equal to `rate`. The true capacity lies between `low` and `high`.
     pub low: f64,
-    /// The lowest rate at which the search failed; `null` if it failed at none.
+    /// A rate just above `rate` at which a probe failed; `null` if none did.
     pub high: Option<f64>,
     /// Whether `rate` is only a lower bound, because the test set-up, not the lock, was the limit.
     pub at_least: bool,
@@ -79,7 +79,7 @@ pub enum Bottleneck {
 pub enum Stage {
     /// Finds a candidate rate by doubling and then bisecting.
     Search,
-    /// A longer probe that confirms the candidate rate.
+    /// A longer probe that refines or confirms the candidate rate.
     Confirm,
     /// A longer probe at the target rate, with more workers and, for a flash sale, the stock split
     /// over more lock keys.
@@ -135,7 +135,7 @@ pub struct ProbeResult {
 pub struct LeaseAdvice {
     /// The suggested lease duration.
     pub lease_us: f64,
-    /// The longest hold in the probes that passed.
+    /// The longest hold in any probe.
     pub longest_hold_us: f64,
     /// The longest client pause that the lease is meant to survive.
     pub pause_us: f64,

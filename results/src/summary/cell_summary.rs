@@ -64,6 +64,7 @@ pub struct CellSummary<'a> {
     counted: &'a [ViolationKind],
     cores: Option<f64>,
     trials: Vec<CheckedTrial>,
+    replaced: Vec<CheckedTrial>,
     latencies: LatencySet,
     per_trial: BTreeMap<String, Vec<Option<f64>>>,
     per_trial_bounds: BTreeSet<String>,
@@ -77,6 +78,7 @@ impl<'a> CellSummary<'a> {
             counted,
             cores,
             trials: Vec::new(),
+            replaced: Vec::new(),
             latencies: LatencySet::default(),
             per_trial: gated().map(|figure| (figure.name.to_owned(), Vec::new())).collect(),
             per_trial_bounds: BTreeSet::new(),
@@ -86,13 +88,7 @@ impl<'a> CellSummary<'a> {
     /// Adds the next trial.
     pub fn add(&mut self, mut trial: CheckedTrial) {
         let latencies = std::mem::take(&mut trial.latencies);
-        let alone = summary_of(
-            self.head,
-            self.counted,
-            self.cores,
-            std::slice::from_ref(&trial),
-            &latencies,
-        );
+        let alone = self.summary_of(std::slice::from_ref(&trial), &[], &latencies);
         let serving = serving::of_trial(&trial.result);
         for figure in gated().filter(|it| !serving.iter().any(|(name, _)| *name == it.name)) {
             self.per_trial
@@ -113,50 +109,67 @@ impl<'a> CellSummary<'a> {
         self.trials.push(trial);
     }
 
+    /// Adds a trial that ended early with a violation, and that another trial replaces. Its
+    /// violations and its effects on the data count; its timings and outcomes do not.
+    pub(crate) fn add_replaced(&mut self, trial: CheckedTrial) {
+        self.replaced.push(trial);
+    }
+
     /// The result of the cell.
-    pub fn finish(self) -> CellResult {
-        let mut cell =
-            summary_of(self.head, self.counted, self.cores, &self.trials, &self.latencies);
+    pub fn finish(mut self) -> CellResult {
+        if self.trials.is_empty() {
+            for trial in std::mem::take(&mut self.replaced) {
+                self.add(trial);
+            }
+        }
+        let mut cell = self.summary_of(&self.trials, &self.replaced, &self.latencies);
         if let Some(bounds) = &mut cell.lower_bounds {
             bounds.extend(self.per_trial_bounds);
         }
         cell.per_trial = self.per_trial;
-        let activities = self.trials.iter().map(|it| it.result.figures.activity.as_ref());
+        let all = self.trials.iter().chain(&self.replaced);
+        let activities = all.map(|trial| trial.result.figures.activity.as_ref());
         let outcomes = activities.map(|it| it.map_or(&[][..], |it| &it.by_fault));
         cell.set_fault_outcomes(&outcomes.collect::<Vec<_>>());
         cell
     }
-}
 
-/// The result of the cell, except for `per_trial`.
-fn summary_of(
-    head: &CellHead,
-    counted: &[ViolationKind],
-    cores: Option<f64>,
-    trials: &[CheckedTrial],
-    latencies: &LatencySet,
-) -> CellResult {
-    let mut cell = CellResult::empty(head.clone(), counted.to_vec());
-    if !head.applicable || trials.is_empty() {
-        return cell;
+    /// The result of the cell, except for `per_trial`.
+    fn summary_of(
+        &self,
+        trials: &[CheckedTrial],
+        replaced: &[CheckedTrial],
+        latencies: &LatencySet,
+    ) -> CellResult {
+        let Self { head, counted, cores, .. } = *self;
+        let mut cell = CellResult::empty(head.clone(), counted.to_vec());
+        if !head.applicable || trials.is_empty() {
+            return cell;
+        }
+        cell.trials = u32::try_from(trials.len()).unwrap_or(u32::MAX);
+        cell_verdict::merge_findings(&mut cell, trials, replaced);
+        let metrics: Vec<&TrialMetrics> =
+            trials.iter().map(|trial| &trial.result.figures).collect();
+        measure(&mut cell, &metrics);
+        let all = trials.iter().chain(replaced).map(|trial| &trial.result.figures);
+        add_effects(&mut cell, &all.collect::<Vec<_>>());
+        let complete = trials.iter().filter(|trial| trial.result.partial.is_none());
+        let complete: Vec<&TrialMetrics> = complete.map(|trial| &trial.result.figures).collect();
+        add_rates(&mut cell, &complete);
+        add_latencies(&mut cell, latencies);
+        cell.host_cpu_percent = metrics.iter().filter_map(|f| f.host_cpu_percent).max();
+        cell.hosts = host_load::merge(metrics.iter().map(|f| &f.hosts));
+        // The controller's cores do not limit remote agents.
+        let cores = cores.filter(|_| cell.hosts.is_empty());
+        cell.saturated = Some(saturated(&metrics, cores));
+        annotate(&mut cell, trials, cores);
+        cell.notes.extend(steadiness::remark(head, &complete));
+        cell.notes.extend(steadiness::drift(head, &complete));
+        cell.notes.extend(replaced.iter().filter_map(|CheckedTrial { result, .. }| {
+            Some(text!("note-trial-replaced", trial = result.trial, why = result.partial.as_ref()?))
+        }));
+        cell
     }
-    cell.trials = u32::try_from(trials.len()).unwrap_or(u32::MAX);
-    cell_verdict::merge_findings(&mut cell, trials);
-    let metrics: Vec<&TrialMetrics> = trials.iter().map(|trial| &trial.result.figures).collect();
-    measure(&mut cell, &metrics);
-    let complete = trials.iter().filter(|trial| trial.result.partial.is_none());
-    let complete: Vec<&TrialMetrics> = complete.map(|trial| &trial.result.figures).collect();
-    add_rates(&mut cell, &complete);
-    add_latencies(&mut cell, latencies);
-    cell.host_cpu_percent = metrics.iter().filter_map(|f| f.host_cpu_percent).max();
-    cell.hosts = host_load::merge(metrics.iter().map(|f| &f.hosts));
-    // The controller's cores do not limit remote agents.
-    let cores = cores.filter(|_| cell.hosts.is_empty());
-    cell.saturated = Some(saturated(&metrics, cores));
-    annotate(&mut cell, trials, cores);
-    cell.notes.extend(steadiness::remark(head, &complete));
-    cell.notes.extend(steadiness::drift(head, &complete));
-    cell
 }
 
 fn measure(cell: &mut CellResult, metrics: &[&TrialMetrics]) {
@@ -186,17 +199,10 @@ fn measure(cell: &mut CellResult, metrics: &[&TrialMetrics]) {
     let woken = WakeUps::sum(metrics.iter().map(|f| f.wake_ups));
     cell.wake_ups = woken.filter(|woken| *woken != WakeUps::default());
     cell.session_timeout = metrics.iter().filter_map(|f| f.session_timeout).max();
-    cell.sale = Sale::sum(metrics.iter().filter_map(|f| f.sale.as_ref()));
-    cell.business = Business::sum(metrics.iter().map(|f| &f.business));
-    cell.admission = Admission::sum(metrics.iter().filter_map(|f| f.admission.as_ref()));
     let failed = metrics.iter().filter_map(|f| f.neighbour_failed).reduce(u64::saturating_add);
     cell.neighbour_us =
         failed.map(|failed| NeighbourLatency { failed, ..NeighbourLatency::default() });
-    cell.injections = Injections::sum(metrics.iter().filter_map(|f| f.injections));
-    cell.cache = Cache::sum(metrics.iter().filter_map(|f| f.cache.as_ref()));
     cell.activity = metrics.first().and_then(|f| f.activity.clone());
-    cell.violated_injections = total(metrics, |f| f.violated_injections);
-    cell.impact = metrics.iter().filter_map(|f| f.impact).reduce(Impact::merge);
     cell.driver = metrics
         .iter()
         .filter_map(|f| f.driver.clone())
@@ -216,6 +222,17 @@ fn measure(cell: &mut CellResult, metrics: &[&TrialMetrics]) {
     cell.failed_releases =
         metrics.iter().filter_map(|f| f.failed_releases).reduce(u64::saturating_add);
     cell.slowlog = slowlog(metrics);
+}
+
+/// Sums what the trials did to the data, and the faults that they had.
+fn add_effects(cell: &mut CellResult, metrics: &[&TrialMetrics]) {
+    cell.sale = Sale::sum(metrics.iter().filter_map(|f| f.sale.as_ref()));
+    cell.business = Business::sum(metrics.iter().map(|f| &f.business));
+    cell.admission = Admission::sum(metrics.iter().filter_map(|f| f.admission.as_ref()));
+    cell.injections = Injections::sum(metrics.iter().filter_map(|f| f.injections));
+    cell.cache = Cache::sum(metrics.iter().filter_map(|f| f.cache.as_ref()));
+    cell.violated_injections = total(metrics, |f| f.violated_injections);
+    cell.impact = metrics.iter().filter_map(|f| f.impact).reduce(Impact::merge);
 }
 
 /// Computes the time-based metrics from the `complete` trials, which ran for their whole window.

@@ -22,13 +22,22 @@ pub(super) const FENCE: &str = "fence";
 const RULE_OF_THREE: f64 = 3.0;
 
 /// Fills in the findings of `cell` for each kind, and derives its verdict from the counted kinds.
-pub(crate) fn merge_findings(cell: &mut CellResult, trials: &[CheckedTrial]) {
+/// Only the violations of the `replaced` trials count, because other trials decide what they left
+/// open.
+pub(crate) fn merge_findings(
+    cell: &mut CellResult,
+    trials: &[CheckedTrial],
+    replaced: &[CheckedTrial],
+) {
+    let all = || replaced.iter().chain(trials);
     for kind in ViolationKind::ALL {
-        let summary = summary(kind, trials).map(|found| with_examples(found, kind, trials));
+        let summary =
+            summary(kind, trials, replaced).map(|found| with_examples(found, kind, all()));
         cell.violations.insert(kind, summary);
     }
+    let unproved = cell.counted.iter().filter(|kind| violations(**kind, replaced).next().is_none());
     let never: Vec<(ViolationKind, String)> =
-        cell.counted.iter().filter_map(|kind| Some((*kind, untried(*kind, trials)?))).collect();
+        unproved.filter_map(|kind| Some((*kind, untried(*kind, trials)?))).collect();
     cell.counted.retain(|kind| !never.iter().any(|(untried, _)| untried == kind));
     let never = wording::by_reason(never.into_iter());
     cell.notes.extend(never.map(|(kinds, why)| {
@@ -38,7 +47,9 @@ pub(crate) fn merge_findings(cell: &mut CellResult, trials: &[CheckedTrial]) {
             text!("note-kind-not-exercised", kind = kinds, why)
         }
     }));
-    let verdicts: Vec<Verdict> = trials.iter().map(|trial| verdict(&cell.counted, trial)).collect();
+    let of_trial = |trial: &CheckedTrial| verdict(&cell.counted, trial);
+    let proved = replaced.iter().map(of_trial).filter(|verdict| *verdict == Verdict::Violated);
+    let verdicts: Vec<Verdict> = trials.iter().map(of_trial).chain(proved).collect();
     cell.verdict = verdicts.iter().copied().max();
     let mut undecided = trials.iter().zip(&verdicts).filter(|(_, it)| **it != Verdict::Valid);
     cell.uncontended = cell.verdict == Some(Verdict::Unknown)
@@ -50,7 +61,7 @@ pub(crate) fn merge_findings(cell: &mut CellResult, trials: &[CheckedTrial]) {
         .filter_map(|kind| Some(cell.finding(kind)?.count))
         .collect();
     let accepted = cell.finding(ViolationKind::StaleWriteAccepted).map(|finding| finding.count);
-    let rejected = || sum(trials.iter().map(|trial| trial.result.figures.turned_away));
+    let rejected = || sum(all().map(|trial| trial.result.figures.turned_away));
     cell.stale_writes = accepted.map(|accepted| StaleWrites {
         accepted,
         rejected: (cell.head.guard == FENCE).then(rejected),
@@ -80,6 +91,11 @@ fn finding(kind: ViolationKind, trial: &CheckedTrial) -> Option<&Finding> {
     trial.result.findings.iter().find(|finding| finding.kind == kind)
 }
 
+/// The findings of `trials` that have violations of `kind`.
+fn violations(kind: ViolationKind, trials: &[CheckedTrial]) -> impl Iterator<Item = &Finding> {
+    trials.iter().filter_map(move |trial| finding(kind, trial)).filter(|found| found.count > 0)
+}
+
 /// Why `kind` was never exercised, if every trial checked it and none exercised it.
 fn untried(kind: ViolationKind, trials: &[CheckedTrial]) -> Option<String> {
     let reasons = trials.iter().map(|trial| {
@@ -89,10 +105,15 @@ fn untried(kind: ViolationKind, trials: &[CheckedTrial]) -> Option<String> {
 }
 
 /// Merges the findings of `kind` from the trials that exercised it; `None` if there are none.
-fn summary(kind: ViolationKind, trials: &[CheckedTrial]) -> Option<FindingSummary> {
+fn summary(
+    kind: ViolationKind,
+    trials: &[CheckedTrial],
+    replaced: &[CheckedTrial],
+) -> Option<FindingSummary> {
     let checked = || trials.iter().filter_map(|trial| finding(kind, trial));
     let missing = trials.len() - checked().count();
-    let found: Vec<&Finding> = checked().filter(|finding| !finding.untried).collect();
+    let found: Vec<&Finding> =
+        checked().filter(|finding| !finding.untried).chain(violations(kind, replaced)).collect();
     let all = |field: fn(&Finding) -> u64| sum(found.iter().map(|f| field(f)));
     let mut verdict = found.iter().map(|finding| finding.verdict).max()?;
     let undecided = found.iter().filter(|finding| finding.verdict == Verdict::Unknown);
@@ -135,12 +156,12 @@ fn summary(kind: ViolationKind, trials: &[CheckedTrial]) -> Option<FindingSummar
 }
 
 /// Adds the descriptions and locations of the first few violations of `kind`.
-fn with_examples(
+fn with_examples<'t>(
     found: FindingSummary,
     kind: ViolationKind,
-    trials: &[CheckedTrial],
+    trials: impl Iterator<Item = &'t CheckedTrial>,
 ) -> FindingSummary {
-    let located = trials.iter().flat_map(|trial| {
+    let located = trials.flat_map(|trial| {
         let violations = trial.result.violations();
         violations.map(|(violation, it)| (Place { trial: trial.result.trial, violation }, it))
     });

@@ -2,10 +2,10 @@
 
 use std::path::Path;
 use std::rc::Rc;
-use std::time::Duration;
 
 use anyhow::{Context, anyhow};
 use results::capacity::{NextProbe, Settings, next_trial};
+use results::internal::capacity::Timing;
 use results::run::capacity::{ProbeSpec, Stage};
 use results::text::message::text;
 use serde_json::Value;
@@ -17,9 +17,6 @@ use crate::planning::ceilings::allows;
 use crate::run::capacity::plan::CLOSED;
 use crate::trial::schedule::seed_of;
 use crate::trial::spec::TrialSpec;
-
-/// The stages after the initial search measure this many times as long.
-const WINDOW_FACTOR: f64 = 4.0;
 
 /// The next probe of the first unfinished search in the run `directory`.
 pub(crate) fn next(
@@ -43,23 +40,14 @@ pub(crate) fn next(
                 cell = cell.head.id
             ))));
         }
-        let unit = (settings.probe_us / 1e6).max(10.0 * work.as_secs_f64());
-        // At a low rate, measure up to four times as long, to collect the samples that the
-        // percentile needs.
-        let samples = settings.percentile().samples_needed() as f64;
-        let seconds = match probe.stage {
-            Stage::Search => (samples / 5.0 / probe.rate).clamp(unit, WINDOW_FACTOR * unit),
-            Stage::ClosedLoop => WINDOW_FACTOR * unit,
-            _ => (samples / probe.rate)
-                .clamp(WINDOW_FACTOR * unit, WINDOW_FACTOR * WINDOW_FACTOR * unit),
-        };
+        let Timing { warmup, measure, .. } = Timing::of(probe, settings, work);
         return Ok(Some(TrialSpec {
             cell: Rc::new(cell),
             control: false,
             trial,
             tag: number.to_string(),
-            warmup: Duration::from_secs_f64(unit / 5.0),
-            measure: Duration::from_secs_f64(seconds),
+            warmup,
+            measure,
             seed: seed_of(plan, trial),
             probe: Some(probe),
             rehearsal: false,

@@ -98,7 +98,8 @@ impl Visit<'_> {
     async fn look(&mut self, keys: &[u32]) -> Result<Vec<Attempt>> {
         let (strategy, prefix) = (&*self.cell.strategy, format!("{}:", self.prefix));
         let locks = Locks::new(strategy, self.prefix, keys);
-        let left = self.testbed.leftovers(&self.cell.needs, locks.objects(), Duration::ZERO).await;
+        let left =
+            self.testbed.list_leftovers(&self.cell.needs, locks.objects(), Duration::ZERO).await;
         let (mut attempts, mut owners) = (BTreeMap::new(), HashMap::new());
         for &key in keys {
             let names = strategy.objects(&format!("{prefix}{key}"));

@@ -6,9 +6,11 @@ use std::path::Path;
 use std::time::Duration;
 
 use anyhow::Context as _;
+use itertools::Itertools as _;
 use results::check::checked_trial::AFTERMATH_FILE;
 use results::check::fresh_client::FRESH_CLIENT_FILE;
 use results::history::aftermath::Aftermath;
+use results::internal::trials::{CHECK_ERRORS_FILE, CheckErrors};
 
 use crate::backends::lock_objects::Locks;
 use crate::ceilings::guard::Guard;
@@ -28,13 +30,14 @@ const LEFTOVER_WAIT: Duration = Duration::from_secs(5);
 const INTERRUPTED_WAIT: Duration = Duration::from_millis(300);
 
 /// Saves the final state of `keys` in the trial's folder. Without them, the state is unknown.
+/// Saves and returns the errors of the requests that read it.
 pub(super) async fn save(
     context: &mut TrialContext<'_>,
     job: &TrialSpec,
     names: &Names,
     keys: Option<&[u32]>,
-) -> anyhow::Result<()> {
-    let mut aftermath = Aftermath::default();
+) -> anyhow::Result<CheckErrors> {
+    let (mut aftermath, mut errors) = Default::default();
     if let Some(keys) = keys {
         // This comes first, because `read` waits until a hold that the server keeps has expired.
         if let Some(mut evidence) = fresh_client::untried(&job.cell) {
@@ -53,9 +56,21 @@ pub(super) async fn save(
             }
             write_json(&names.folder.join(FRESH_CLIENT_FILE), &evidence)?;
         }
-        aftermath = read(context, job, names, keys).await;
+        aftermath = read(context, job, names, keys, &mut errors).await;
     }
-    write(&names.folder, &aftermath)
+    if errors != CheckErrors::default() {
+        write_json(&names.folder.join(CHECK_ERRORS_FILE), &errors)?;
+    }
+    write(&names.folder, &aftermath).map(|()| errors)
+}
+
+/// The value of `result`, or `None` with its error in `saved`, as one line.
+fn noting<T>(result: Result<T, impl Into<anyhow::Error>>, saved: &mut Option<String>) -> Option<T> {
+    // Some client libraries give an error itself as its cause.
+    let line = |error: anyhow::Error| {
+        error.chain().map(ToString::to_string).dedup().join(": ").split_whitespace().join(" ")
+    };
+    result.map_err(|error| *saved = Some(line(error.into()))).ok()
 }
 
 pub(super) fn write(folder: &Path, aftermath: &Aftermath) -> anyhow::Result<()> {
@@ -68,28 +83,30 @@ async fn read(
     job: &TrialSpec,
     names: &Names,
     keys: &[u32],
+    errors: &mut CheckErrors,
 ) -> Aftermath {
     let locks = Locks::new(&*job.cell.strategy, &names.lock_prefix, keys);
     let objects = locks.objects();
     // An unreadable resource has an unknown state, which the checkers report.
     let read = context.signals.spare(job.cell.workload.aftermath_of(&names.register, keys)).await;
-    let register = read.and_then(Result::ok).unwrap_or_default();
+    let register = read.and_then(|read| noting(read, &mut errors.resource)).unwrap_or_default();
     // Locks that are deliberately left to expire may still exist.
     let patience = if job.cell.workload.lapses() { Duration::ZERO } else { LEFTOVER_WAIT };
     let mut signals = context.signals.clone();
     let found = tokio::select! {
         biased;
         _ = signals.stop() => None,
-        found = context.testbed.leftovers(&job.cell.needs, objects, patience) => Some(found),
+        found = context.testbed.list_leftovers(&job.cell.needs, objects, patience) => Some(found),
     };
     let interrupted = found.is_none();
     let leftovers = if let Some(found) = found {
-        found
+        noting(found, &mut errors.leftovers)
     } else {
         // There is no time to wait for expiring objects, so it is unknown whether they would have
         // expired.
-        let looking = context.testbed.leftovers(&job.cell.needs, objects, INTERRUPTED_WAIT);
-        let found = context.signals.spare(looking).await.flatten();
+        let looking = context.testbed.list_leftovers(&job.cell.needs, objects, INTERRUPTED_WAIT);
+        let found = context.signals.spare(looking).await;
+        let found = found.and_then(|found| noting(found, &mut errors.leftovers));
         found.filter(|found| found.iter().all(|object| object.expires_in_ms.is_none()))
     };
     let permits = match register.permits {
@@ -103,10 +120,11 @@ async fn read(
                 patience,
             };
             let driver = job.cell.strategy.driver().is_some();
-            match Guard::for_controller(&mut census.endpoints, driver).await {
-                Ok(_proxies) => Some(permit_count::count(pools, census).await),
-                Err(_) => Some(pools),
-            }
+            let counted = match Guard::for_controller(&mut census.endpoints, driver).await {
+                Ok(_proxies) => permit_count::try_count(pools.clone(), census).await,
+                Err(error) => Err(error),
+            };
+            Some(noting(counted, &mut errors.permits).unwrap_or(pools))
         }
         uncounted => uncounted,
     };

@@ -1,4 +1,5 @@
 mod paging;
+mod unserved;
 
 use super::*;
 use crate::history::event::{Event, EventKind, OpId, Outcome, Released, StepOutcome};

@@ -18,6 +18,9 @@ pub(super) fn advice(sizing: &Sizing, shape: &Shape, lang: Lang) -> Vec<String> 
     if let Some(hold) = &sizing.shorter_hold {
         return out_of_reach(sizing, hold, &clients, lang);
     }
+    if let Some(failure) = not_reached(sizing, shape, lang) {
+        return vec![failure];
+    }
     let status = status(sizing, sizing.verified, lang);
     let Some(segments) = &sizing.segments else {
         return vec![if shape.skew.is_some() && sizing.keys != Some(shape.keys) {
@@ -63,6 +66,43 @@ pub(super) fn advice(sizing: &Sizing, shape: &Shape, lang: Lang) -> Vec<String> 
         )
     }));
     lines
+}
+
+/// The sentence for settings that are no advice: they failed at the target rate, are those that
+/// failed below it, or do not address the bottleneck.
+fn not_reached(sizing: &Sizing, shape: &Shape, lang: Lang) -> Option<String> {
+    let limit = sizing.limited_by.filter(|_| !sizing.verified)?;
+    let (rate, workers) = (number(sizing.rate), sizing.workers);
+    if sizing.attempts > 0 {
+        let status = status(sizing, false, lang);
+        let Some(segments) = &sizing.segments else {
+            return Some(tr!(
+                lang,
+                "{rate}/s was not reached with {workers} workers ({status}).",
+                "使用 {workers} 个 worker 未能达到 {rate}/s（{status}）。"
+            ));
+        };
+        let which = describe_split(segments, lang);
+        return Some(tr!(
+            lang,
+            "{rate}/s was not reached by splitting the stock of {which}, \
+             with {workers} workers ({status}).",
+            "拆分库存（{which}）并使用 {workers} 个 worker，仍未能达到 {rate}/s（{status}）。"
+        ));
+    }
+    let unchanged = sizing.segments.is_none() && workers == shape.workers;
+    let beyond_sizing = matches!(
+        limit,
+        Bottleneck::ServerCpu | Bottleneck::Fsync | Bottleneck::Connections | Bottleneck::Violation
+    );
+    let limit = bottleneck(limit, lang);
+    (unchanged || beyond_sizing).then(|| {
+        tr!(
+            lang,
+            "{rate}/s was not reached, and more workers would not help: the limit is {limit}.",
+            "未能达到 {rate}/s，增加 worker 也无济于事：瓶颈是{limit}。"
+        )
+    })
 }
 
 fn describe_split(segments: &Segments, lang: Lang) -> String {
@@ -148,5 +188,45 @@ pub(in crate::report) const fn bottleneck(limit: Bottleneck, lang: Lang) -> &'st
             "latency or errors, with no measured resource busy",
             "延迟或错误，所测资源均不繁忙",
         ),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The advice for 300/s in a scenario with 8 workers, after `attempts` that did not verify it.
+    fn unverified(workers: u32, segments: u32, attempts: u32, limit: Bottleneck) -> [String; 2] {
+        let shape = Shape { keys: 1, instances: 2, workers: 8, ..Shape::default() };
+        let sizing = Sizing {
+            rate: 300.0,
+            predicted_keys: Some(segments),
+            keys: Some(segments),
+            workers,
+            verified: false,
+            limited_by: Some(limit),
+            attempts,
+            segments: (segments > 1).then_some(Segments::Each(segments)),
+            sold_out: None,
+            shorter_hold: None,
+        };
+        [Lang::En, Lang::Zh].map(|lang| advice(&sizing, &shape, lang).join(" "))
+    }
+
+    #[test]
+    fn settings_that_failed_or_cannot_help_are_not_recommended() {
+        for [english, chinese] in [
+            unverified(32, 1, 1, Bottleneck::HostCpu),
+            unverified(32, 4, 5, Bottleneck::HotKey),
+            unverified(8, 1, 0, Bottleneck::Generator),
+            unverified(32, 4, 0, Bottleneck::Violation),
+            unverified(32, 1, 0, Bottleneck::ServerCpu),
+        ] {
+            assert!(english.starts_with("300/s was not reached"), "{english}");
+            assert!(chinese.contains("未能达到 300/s"), "{chinese}");
+            assert!(!english.contains('`') && !chinese.contains('`'), "{english}");
+        }
+        let [untried, _] = unverified(32, 4, 0, Bottleneck::Ceiling);
+        assert!(untried.contains("`segments: 4`") && untried.contains("extrapolated"), "{untried}");
     }
 }

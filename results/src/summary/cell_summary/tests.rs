@@ -194,3 +194,20 @@ fn changed_session_timeout_and_leftover_channels_are_noted() {
         "{session}"
     );
 }
+
+#[test]
+fn a_replaced_trial_adds_only_its_violations() {
+    const LEAK: ViolationKind = ViolationKind::Leak;
+    let (head, counted) = (head("redis-lua", "closed", "none"), [OVERLAP, LEAK]);
+    let mut summary = CellSummary::new(&head, &counted, None);
+    let proved = vec![found(OVERLAP, 3, 9, Verdict::Violated), found(LEAK, 0, 0, Verdict::Unknown)];
+    summary.add_replaced(cut_off(trial(1.0, proved)));
+    summary.add(trial(50.0, counted.map(|kind| found(kind, 0, 90, Verdict::Valid)).into()));
+    let cell = summary.finish();
+    assert_eq!((cell.verdict, cell.trials), (Some(Verdict::Violated), 1));
+    let [overlap, leak] = counted.map(|kind| cell.finding(kind).unwrap());
+    assert_eq!((overlap.count, overlap.incomplete), (3, false));
+    assert_eq!((leak.verdict, leak.incomplete), (Verdict::Valid, false));
+    assert_eq!(cell.per_trial["throughput"], [Some(50.0)]);
+    assert_eq!(cell.outcomes.unwrap().granted, 100);
+}

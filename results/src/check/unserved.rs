@@ -1,0 +1,95 @@
+//! Withholds `valid` from a trial whose measurement window served no request. Its opportunities for
+//! a violation came from the warm-up, or from holders that did no work.
+
+use crate::analysis::tally::UNCONTENDED;
+use crate::analysis::window::Window;
+use crate::check::check_errors::Unread;
+use crate::check::trial_result::TrialMetrics;
+use crate::history::event::{Nanos, Outcome};
+use crate::history::injection::Injection;
+use crate::history::operation::Operation;
+use crate::history::trial::TrialFacts;
+use crate::history::verdict::{Finding, Verdict};
+use crate::text::message::text;
+
+/// Counts how the operations that were scheduled in the window ended.
+pub(super) struct WindowTally {
+    window: Window,
+    lapse: bool,
+    /// When the first fault took effect. From then on, serving nothing is a legitimate result.
+    first_fault: Option<Nanos>,
+    served: u64,
+    failed: u64,
+    failed_before_fault: bool,
+    abandoned: bool,
+}
+
+impl WindowTally {
+    /// `lapse` means that the lock itself is the rate limiter.
+    pub(super) fn new(facts: &TrialFacts, lapse: bool) -> Self {
+        Self {
+            window: Window { start: facts.window_start, end: facts.window_end },
+            lapse,
+            first_fault: facts.injections.iter().filter_map(Injection::effective_at).min(),
+            served: 0,
+            failed: 0,
+            failed_before_fault: false,
+            abandoned: false,
+        }
+    }
+
+    pub(super) fn count(&mut self, operation: &Operation) {
+        if !self.window.holds(operation.intended) {
+            return;
+        }
+        let failed = matches!(operation.outcome, Outcome::Error | Outcome::Unknown)
+            || operation.only_release_failed();
+        self.served += u64::from(operation.was_served(self.lapse));
+        self.failed += u64::from(failed);
+        // An operation that a fault cut off has no end.
+        let before_fault = operation.finished != 0 && Some(operation.finished) < self.first_fault;
+        self.failed_before_fault |= failed && before_fault;
+        self.abandoned |= operation.outcome == Outcome::Granted && !operation.completed_work();
+    }
+
+    /// If nothing was served, makes that the reason of the `findings` that are `valid` or merely
+    /// lack opportunities. Violations stand.
+    pub(super) fn apply(&self, metrics: &TrialMetrics, findings: &mut [Finding]) {
+        if !self.served_nothing(metrics) {
+            return;
+        }
+        let reason = text!("unknown-nothing-served", why = self.cause(metrics));
+        for finding in findings.iter_mut().filter(|finding| !finding.untried) {
+            let vacuous = |known: &String| {
+                let unexplained = metrics.locks != Some(0) && Unread::of(known).is_none();
+                known.ends_with(UNCONTENDED) || finding.exposures == 0 && unexplained
+            };
+            if finding.verdict == Verdict::Unknown && finding.reason.as_ref().is_some_and(vacuous) {
+                finding.reason = Some(reason.clone());
+            }
+            finding.cast_doubt(&reason);
+        }
+    }
+
+    fn served_nothing(&self, metrics: &TrialMetrics) -> bool {
+        if self.first_fault.is_some() {
+            return self.served == 0 && self.failed_before_fault;
+        }
+        // An overloaded lock may spend the window on operations of the warm-up, which is a result.
+        // If the window's own operations all fail, such stragglers do not save it.
+        let in_window = metrics.service.and_then(|service| service.served);
+        in_window == Some(0) || self.served == 0 && self.failed > 0
+    }
+
+    fn cause(&self, metrics: &TrialMetrics) -> String {
+        if self.failed > 0 {
+            metrics.request_errors.explain(text!("unserved-failed", count = self.failed))
+        } else if self.abandoned {
+            text!("unserved-abandoned")
+        } else if metrics.outcomes.denied > 0 {
+            text!("acquires-denied", count = metrics.outcomes.denied)
+        } else {
+            text!("unserved-unfinished")
+        }
+    }
+}

@@ -1,0 +1,3 @@
+//! What the runner needs for a capacity search.
+
+pub use crate::capacity::timing::Timing;

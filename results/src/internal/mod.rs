@@ -1,0 +1,4 @@
+//! Items for the other crates of this workspace. They may change in any release.
+
+pub mod capacity;
+pub mod trials;
