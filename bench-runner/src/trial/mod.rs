@@ -54,7 +54,7 @@ use crate::testbed::Attempt;
 use crate::trial::assignment::{Names, assignments};
 use crate::trial::load::{Load, Loaded};
 use crate::trial::monitor::{Timetable, View, Watched};
-use crate::trial::names::TrialNames;
+use crate::trial::names::{TrialNames, locked_keys};
 use crate::trial::neighbour::Visitor;
 use crate::trial::schedule::Job;
 use crate::trial::spec::TrialSpec;
@@ -146,7 +146,8 @@ async fn delete(
     keys: &[u32],
 ) -> anyhow::Result<()> {
     let TrialContext { testbed, signals, .. } = context;
-    let locks = Locks::new(&*job.cell.strategy, &names.lock_prefix, keys);
+    let locked = locked_keys(&job.cell, keys);
+    let locks = Locks::new(&*job.cell.strategy, &names.lock_prefix, &locked);
     let deleted = testbed.delete_locks(&job.cell.needs, locks.objects(), signals).await;
     if job.cell.workload.register() {
         let clearing = job.cell.workload.clear_keys(&names.register, keys);

@@ -49,7 +49,7 @@ fn paced(body: Body, meter: Arc<Meter>) -> Body {
         // A frame holds whole messages, each prefixed with a 1-byte flag and a 4-byte length.
         let length = rest[1..].first_chunk().map_or(0, |it| u32::from_be_bytes(*it) as usize);
         let message = rest.split_to(rest.len().min(5 + length));
-        let wait = meter.reserve(Moment::now(), !meter.is_own());
+        let wait = meter.reserve(Moment::now(), !meter.is_own(), 1);
         if !wait.is_zero() {
             sleep(wait).await;
         }

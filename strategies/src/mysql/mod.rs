@@ -15,7 +15,7 @@ use mysql_async::{Conn, DriverError, Error, IoError, OptsBuilder, Value};
 
 use crate::clock::Moment;
 use crate::net::address::{ServerAddress, decode, split_host};
-use crate::net::ceiling::Meter;
+use crate::net::ceiling::{Meter, statements};
 use crate::net::sql::settings::mysql_assignments;
 use crate::net::sql::{Cause, Connection, ConnectionError, Reply};
 use crate::net::stream::{REPLY_MAX, check_reply_size};
@@ -52,7 +52,7 @@ pub(crate) async fn connect(
         .max_allowed_packet(Some(REPLY_MAX))
         .wait_timeout(Some(usize::MAX >> 40));
     let meter = Meter::of(address)?;
-    pace(meter.as_deref()).await;
+    pace(meter.as_deref(), "").await;
     let connection = login::log_in(options).await.map_err(convert)?;
     let mut session = MySql { connection, meter, rolls_back_on_timeout: false, has_nowait: true };
     let reply = session.query(&format!("{}; {BEHAVIOUR}", mysql_assignments())).await?;
@@ -63,9 +63,10 @@ pub(crate) async fn connect(
     Ok(Box::new(session))
 }
 
-/// Waits until the ceiling allows one more request.
-async fn pace(meter: Option<&Meter>) {
-    let wait = meter.map(|it| it.reserve(Moment::now(), !it.is_own()));
+/// Waits until the ceiling allows the statements of one more `request`.
+async fn pace(meter: Option<&Meter>, request: &str) {
+    let count = || statements::of_mysql(request.as_bytes());
+    let wait = meter.map(|meter| meter.reserve(Moment::now(), !meter.is_own(), count()));
     if let Some(wait) = wait.filter(|it| !it.is_zero()) {
         tokio::time::sleep(wait).await;
     }
@@ -74,7 +75,7 @@ async fn pace(meter: Option<&Meter>) {
 #[async_trait]
 impl Connection for MySql {
     async fn query(&mut self, statements: &str) -> Result<Reply, ConnectionError> {
-        pace(self.meter.as_deref()).await;
+        pace(self.meter.as_deref(), statements).await;
         let mut result = self.connection.query_iter(statements).await.map_err(convert)?;
         let (mut reply, mut size) = (Reply::default(), 0);
         loop {

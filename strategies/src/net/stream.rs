@@ -24,7 +24,7 @@ impl<T: AsyncRead + AsyncWrite + Send + Unpin> Io for T {}
 pub(crate) struct Stream {
     io: Box<dyn Io>,
     read: usize,
-    pacer: Option<Pacer>,
+    pub(crate) pacer: Option<Pacer>,
     /// Whether Redis may push pub/sub messages on this stream. They arrive without a write, so the
     /// end of a line also resets `read`.
     pub(crate) subscribed: bool,

@@ -12,6 +12,7 @@ use crate::cryptography;
 use crate::net::address::ServerAddress;
 use crate::net::stream::{Stream, server_name};
 use crate::net::{ceiling, tls};
+use crate::postgres::paced_tls::PacedTls;
 
 /// The future that drives a connection. It must be polled for the client to work, and completes
 /// when the client is dropped.
@@ -38,7 +39,7 @@ pub async fn connect(
                 .next()
         && let Ok(Ok(stream)) = tokio::time::timeout(patience, Stream::plain(address, true)).await
     {
-        let (client, connection) = Box::pin(config.connect_raw(stream, tls)).await?;
+        let (client, connection) = Box::pin(config.connect_raw(stream, PacedTls(tls))).await?;
         return Ok((client, Box::pin(connection)));
     }
     let (client, connection) = Box::pin(config.connect(tls)).await?;

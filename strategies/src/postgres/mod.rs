@@ -2,5 +2,6 @@
 
 pub mod connection;
 pub(crate) mod limits;
+mod paced_tls;
 pub(crate) mod session;
 pub(crate) mod statements;

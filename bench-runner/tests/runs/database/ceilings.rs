@@ -16,6 +16,7 @@ use test_servers::{MySqlServer, PostgresServer};
 use tokio::task::LocalSet;
 use traffic::counting_proxy::CountingProxy;
 
+use crate::runs::transport::certificates;
 use crate::support::single::scenario;
 
 /// `url` with a meter of its own.
@@ -33,6 +34,21 @@ async fn counted(address: &ServerAddress, meter: &Meter) -> u64 {
     let request = "SELECT 'a;b'; /* c; d */ SELECT 2 -- e; f\n; SELECT 'it''s;';";
     assert_eq!(session.query(request).await.unwrap().rows, [["a;b"], ["2"], ["it's;"]]);
     meter.sent() - before
+}
+
+#[tokio::test]
+async fn our_clients_count_statements_with_and_without_tls() {
+    let (files, mysql, plain) = (certificates(), MySqlServer::start(&[]), PostgresServer::start());
+    let encrypted = PostgresServer::behind_tls(files.path());
+    let tls = format!(
+        "{}?sslmode=verify-ca&sslrootcert={1}/ca.crt&sslcert={1}/server.crt&sslkey={1}/server.key",
+        encrypted.url("postgres"),
+        files.path().display()
+    );
+    for url in [mysql.url(), plain.url("postgres"), tls] {
+        let (address, meter) = metered(&url);
+        assert_eq!(counted(&address, &meter).await, 3, "{url}");
+    }
 }
 
 #[tokio::test]

@@ -127,16 +127,11 @@ impl Meter {
         self.file.is_some()
     }
 
-    /// Counts a request submitted at `now`, and returns how long it must wait.
+    /// Counts a request of `commands` submitted at `now`, and returns how long it must wait.
     ///
     /// A request of the measured load (`load`) waits only if it would exceed the ceiling. Other
     /// requests, such as clean-up, are also spaced out, so that they do not arrive in one burst.
-    pub(crate) fn reserve(&self, now: Moment, load: bool) -> Duration {
-        self.reserve_several(now, load, 1)
-    }
-
-    /// Like `reserve`, for a request of `commands` that the server receives together.
-    pub(super) fn reserve_several(&self, now: Moment, load: bool, commands: usize) -> Duration {
+    pub(crate) fn reserve(&self, now: Moment, load: bool, commands: usize) -> Duration {
         let (words, Moment(now)) = (self.words(), now);
         let first = words[SENT].fetch_add(commands as u64, Relaxed);
         let numbers = first..first + commands as u64;
@@ -223,7 +218,7 @@ mod tests {
     #[test]
     fn a_load_waits_only_above_the_ceiling() {
         let (_, meter) = meter("load", 100.0);
-        let offer = |ms| meter.reserve(START + Duration::from_millis(ms), true).as_millis();
+        let offer = |ms| meter.reserve(START + Duration::from_millis(ms), true, 1).as_millis();
         assert_eq!((0..100).map(|it| offer(4 * it)).max(), Some(0));
         assert_eq!(meter.delays(), None);
         assert_eq!([offer(400), offer(1004)], [600, 0]);
@@ -237,7 +232,7 @@ mod tests {
             let (_, meter) = meter(&format!("second-{load}"), rate);
             let mut now = START;
             let mut offer = |_| {
-                now = now + meter.reserve(now, load);
+                now = now + meter.reserve(now, load, 1);
                 now
             };
             let sent: Vec<_> = (0..200).map(&mut offer).collect();
@@ -256,7 +251,7 @@ mod tests {
     fn commands_that_are_sent_together_count_from_when_they_leave() {
         let (_, meter) = meter("together", 4.0);
         let offer = |ms, commands| {
-            meter.reserve_several(START + Duration::from_millis(ms), true, commands).as_millis()
+            meter.reserve(START + Duration::from_millis(ms), true, commands).as_millis()
         };
         assert_eq!([offer(0, 2), offer(500, 1), offer(600, 2)], [0, 0, 400]);
         assert_eq!([offer(1500, 2), offer(1500, 1)], [0, 500]);

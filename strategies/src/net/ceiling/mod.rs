@@ -9,7 +9,7 @@ mod allowance;
 mod meter;
 mod pacer;
 mod requests;
-mod statements;
+pub(crate) mod statements;
 
 pub use allowance::{Allowance, OPTION, batch_size};
 pub use meter::{Delays, Meter};

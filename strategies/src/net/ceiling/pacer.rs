@@ -57,7 +57,7 @@ impl Throttle for Pacer {
                 return Poll::Ready(bytes.len());
             };
             self.admitted += length;
-            let wait = self.meter.reserve_several(Moment::now(), self.load, commands);
+            let wait = self.meter.reserve(Moment::now(), self.load, commands);
             if !wait.is_zero() {
                 (self.wait, self.admitted) = (Some(Box::pin(sleep(wait))), self.admitted - 1);
             }

@@ -4,7 +4,7 @@
 //! body of a stored program of MySQL count too, which errs on the safe side.
 
 /// The number of statements in a request to MySQL.
-pub(super) fn of_mysql(text: &[u8]) -> usize {
+pub(crate) fn of_mysql(text: &[u8]) -> usize {
     count(text, mysql_token)
 }
 
