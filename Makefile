@@ -47,7 +47,7 @@ check: ## Check formatting, lints, documentation and repository conventions
 	for project in reproductions/*/pom.xml; do $(lint_java) --file $$project || exit; done
 	npm run --prefix results --silent check
 	npm run --prefix drivers/node --silent check
-	shellcheck scripts/audit-quality scripts/check-filters scripts/fetch-release scripts/fetch-zookeeper scripts/dist scripts/test scripts/test-versions drivers/*/example/run drivers/python/run drivers/java/project/run
+	shellcheck scripts/audit-quality scripts/check-filters scripts/fetch-release scripts/move-major-tag scripts/fetch-zookeeper scripts/dist scripts/test scripts/test-versions drivers/*/example/run drivers/python/run drivers/java/project/run
 	cargo clippy --workspace --all-targets --locked -- -D warnings
 	cargo clippy -p bench-runner --no-default-features --locked -- -D warnings
 	RUSTDOCFLAGS="-D warnings" cargo doc --workspace --no-deps --locked

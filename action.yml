@@ -90,7 +90,11 @@ runs:
         SCENARIO: ${{ inputs.scenario }}
       run: |
         # An older binary lacks this format, and the run reports an invalid scenario.
-        { "$LOCKBENCH" plan "$SCENARIO" --format needs 2>/dev/null || echo redis; } | xargs --no-run-if-empty "$GITHUB_ACTION_PATH/scripts/setup"
+        if ! needs=$("$LOCKBENCH" plan "$SCENARIO" --format needs); then
+          echo "::warning::lockbench could not list what the scenario needs, so only Redis is installed"
+          needs=redis
+        fi
+        xargs --no-run-if-empty "$GITHUB_ACTION_PATH/scripts/setup" <<<"$needs"
     - name: Cache drivers
       uses: actions/cache@v4
       with:

@@ -1,7 +1,8 @@
 name: Release
 on:
   push:
-    tags: ["v*"]
+    # Not the moving tags, such as v0.
+    tags: ["v*.*.*"]
 permissions:
   contents: write
   packages: write
@@ -12,6 +13,12 @@ jobs:
   release:
     runs-on: ubuntu-24.04
     steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      # Archives are named after the version, and the action looks for them under the tag of that name.
+      - name: Check that the tag is the version in Cargo.toml
+        run: grep --fixed-strings --line-regexp "version = \"${GITHUB_REF_NAME#v}\"" Cargo.toml
       - run: gh release view "$GITHUB_REF_NAME" >/dev/null || gh release create "$GITHUB_REF_NAME" --verify-tag --generate-notes
   build:
     needs: release
@@ -48,6 +55,13 @@ jobs:
             docker run --rm "$image" --version
             docker push "$image"
           done
+  # Users of the action follow this tag, so it moves only when the archives exist.
+  major-tag:
+    needs: build
+    runs-on: ubuntu-24.04
+    steps:
+      - uses: actions/checkout@v5
+      - run: scripts/move-major-tag "$GITHUB_REF_NAME"
   manifests:
     needs: build
     runs-on: ubuntu-24.04

@@ -1,13 +1,23 @@
 //! Finds external programs that a run needs.
 
 use std::io;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use nix::unistd::{User, geteuid};
 
-/// The first of `names` that is an executable on PATH.
+/// The first of `names` that is an executable on PATH, or the copy that `scripts/setup` made of it.
 pub fn find(names: &[&str]) -> Option<PathBuf> {
-    names.iter().find_map(|name| which::which(name).ok())
+    let program = names.iter().find_map(|name| which::which(name).ok())?;
+    Some(copy_of(&program).unwrap_or(program))
+}
+
+/// The copy of a server in `/usr/sbin` that `AppArmor` confines to the files of the system's service.
+/// A copy whose size differs is left from before an upgrade.
+fn copy_of(program: &Path) -> Option<PathBuf> {
+    let program = program.canonicalize().ok()?;
+    let copies = program.parent()?.parent()?.join("local/lib/lockbench/sbin");
+    let copy = copies.join(program.file_name()?);
+    (copy.metadata().ok()?.len() == program.metadata().ok()?.len()).then_some(copy)
 }
 
 pub(crate) fn missing(problem: &str, remedy: &str) -> io::Error {

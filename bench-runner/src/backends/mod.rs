@@ -5,6 +5,8 @@ pub mod backend;
 pub(crate) mod capability;
 pub(crate) mod catalog;
 mod connection_limit;
+#[cfg(any(feature = "mysql", feature = "postgres"))]
+mod connection_string;
 #[cfg(feature = "etcd")]
 pub(crate) mod etcd;
 pub mod lock_objects;

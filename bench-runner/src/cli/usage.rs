@@ -3,13 +3,16 @@
 
 use std::path::Path;
 
+use itertools::Itertools;
 use results::report::commands::{TRACE_WIRE, resume};
 use results::run::audit::AUDIT;
 use serde_json::Value;
+use strategies::internal::address::notes;
 
 pub use crate::failure::Misuse;
 use crate::os::terminal;
 use crate::plan::Plan;
+use crate::planning::base::{self, is_pending};
 use crate::planning::{drivers, links};
 use crate::scenario::Scenario;
 use crate::scenario::backends::addresses::Environment;
@@ -25,13 +28,18 @@ pub fn plan_of(path: &Path) -> anyhow::Result<Plan> {
 }
 
 /// Plans the scenario at `path` and checks driver prerequisites. Also returns the scenario text,
-/// because `path` may be a pipe, which can be read only once.
+/// because `path` may be a pipe, which can be read only once. A file that only `run --base` will
+/// provide is a warning.
 pub fn read(path: &Path) -> anyhow::Result<(Plan, Source)> {
-    read_with(path, &variable, None)
+    let mut scenario = open(path, &variable)?;
+    scenario.complaints.extend(drivers::errors(&scenario, &variable, &Value::Null, is_pending));
+    let mut plan = planned(&scenario)?;
+    plan.warnings.extend(base::warnings(&plan));
+    Ok((plan, scenario.source))
 }
 
-/// Like `read`, but takes variables from `environment`. `resumed` is the directory of the run being
-/// resumed, if any.
+/// Like `read`, but needs every file, and takes variables from `environment`. `resumed` is the
+/// directory of the run being resumed, if any.
 pub(super) fn read_with(
     path: &Path,
     environment: Environment<'_>,
@@ -56,7 +64,7 @@ pub(super) fn read_traced(
         None => {}
     }
     let saved = saved.as_ref().map_or(&Value::Null, SavedRun::plan);
-    scenario.complaints.extend(drivers::errors(&scenario, environment, saved));
+    scenario.complaints.extend(drivers::errors(&scenario, environment, saved, |_| false));
     Ok((planned(&scenario)?, scenario.source))
 }
 
@@ -89,8 +97,15 @@ pub(super) fn open(path: &Path, environment: Environment<'_>) -> Result<Scenario
 }
 
 pub(super) fn planned(scenario: &Scenario) -> anyhow::Result<Plan> {
-    Plan::from_scenario(scenario).map_err(|errors| {
+    let mut plan = Plan::from_scenario(scenario).map_err(|errors| {
         terminal::note(&scenario.source.render(&root_causes(&scenario.source, errors)));
-        Misuse(format!("{} is not a valid scenario", scenario.source.file)).into()
-    })
+        Misuse(format!("{} is not a valid scenario", scenario.source.file))
+    })?;
+    plan.warnings.extend(address_notes(&plan));
+    Ok(plan)
+}
+
+/// What was ignored or changed in the addresses of `plan`.
+pub(super) fn address_notes(plan: &Plan) -> Vec<String> {
+    plan.addresses().iter().flat_map(notes).unique().cloned().collect()
 }

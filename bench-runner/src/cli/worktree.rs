@@ -9,9 +9,7 @@ use results::text::message::text;
 
 use crate::failure::Misuse;
 use crate::os::terminal;
-
-/// Where the worktree is created, relative to the current directory.
-pub(super) const BASE: &str = "base";
+pub(super) use crate::planning::base::BASE;
 
 /// A file in the worktree's git directory. It marks the worktree as ours, and is locked while a run
 /// uses it.
@@ -37,10 +35,24 @@ impl Worktree {
             remove_abandoned().map_err(|error| misuse(format!("{error:#}")))?;
         }
         // `--force` reuses the registration of a worktree whose directory was deleted.
-        git(&["worktree", "add", "--force", "--detach", BASE, &commit])?;
-        let marker = File::create(marker()?)?;
-        marker.lock()?;
-        Ok(Self { commit, _marker: marker })
+        git(&["worktree", "add", "--force", "--detach", "--no-checkout", BASE, &commit])?;
+        let locked = || -> Result<File> {
+            let marker = File::create(marker()?)?;
+            marker.lock()?;
+            Ok(marker)
+        };
+        // The first error matters more than one of the removal.
+        let marker = locked().inspect_err(|_| drop(remove()))?;
+        // The user's hooks and filters run only now, so that a failed or killed checkout is removed.
+        let worktree = Self { commit, _marker: marker };
+        let checkout = ["-C", BASE, "checkout", "--quiet", "--force", "--no-recurse-submodules"];
+        git(&checkout).map_err(|error| {
+            anyhow!(
+                "--base {reference}: the checkout failed ({error:#}); check the repository's \
+                 post-checkout hook, and install its filters, such as Git LFS"
+            )
+        })?;
+        Ok(worktree)
     }
 }
 
@@ -85,6 +97,8 @@ fn git(arguments: &[&str]) -> Result<String> {
         .stdin(Stdio::null())
         .output()
         .context("could not run git; install it")?;
-    ensure!(output.status.success(), "git: {}", String::from_utf8_lossy(&output.stderr).trim());
+    let words = String::from_utf8_lossy(&output.stderr).trim().to_owned();
+    let words = if words.is_empty() { output.status.to_string() } else { words };
+    ensure!(output.status.success(), "git: {words}");
     Ok(String::from_utf8_lossy(&output.stdout).trim_end().to_owned())
 }

@@ -12,7 +12,7 @@ pub(crate) struct DriverInputs {
     /// Maps each value in a driver's `env` option, as written in the scenario, to that value with
     /// its variables expanded.
     pub(crate) values: BTreeMap<String, String>,
-    /// The contents of each file named by a driver's `config` option, by its path on the
+    /// The Redisson settings in each file named by a driver's `config` option, by its path on the
     /// controller's host.
     pub(crate) configs: BTreeMap<String, String>,
     /// The secrets that occur in `values` and `configs`.

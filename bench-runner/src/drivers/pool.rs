@@ -2,11 +2,15 @@
 //! process) at a time, and is kept between trials so that it stays warm.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::fs::File;
+use std::io::Write as _;
+use std::os::fd::AsRawFd as _;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use anyhow::Result;
+use anyhow::{Context as _, Result};
 use clock_shim::Shim;
+use nix::sys::memfd::{MFdFlags, memfd_create};
 use nix::sys::signal::{Signal, killpg};
 use nix::unistd::Pid;
 use results::history::injection::property::Property;
@@ -29,6 +33,8 @@ pub(crate) struct Drivers {
     logs: PathBuf,
     secrets: Vec<String>,
     pub(crate) inputs: DriverInputs,
+    /// The settings in `inputs` as in-memory files, by their path in the scenario.
+    configs: BTreeMap<String, File>,
     started: usize,
     /// Gives each driver its own clock, if the plan has a clock fault.
     shim: Option<Shim>,
@@ -78,6 +84,7 @@ impl Drivers {
             logs: logs.to_owned(),
             secrets,
             inputs: DriverInputs::default(),
+            configs: BTreeMap::new(),
             started: 0,
             shim,
             warmed_remotely: BTreeSet::new(),
@@ -118,10 +125,12 @@ impl Drivers {
         let directory = self.sockets.join(&name);
         std::fs::create_dir(&directory)?;
         let command = build::command(driver, drop).await?;
+        let config = driver.config.as_deref().map(|path| self.config(path)).transpose()?;
         let own = self.inputs.environment(&driver.env).into_iter();
         let mut env: Vec<(&str, _)> = own.map(|(name, it)| (&**name, it.into())).collect();
         // The name is unique to this run, so a driver can build once for all of its starts.
         env.extend(self.sockets.file_name().map(|it| ("LOCKBENCH_RUN", it.to_owned())));
+        env.extend(config.map(|file| ("LOCKBENCH_CONFIG", file.into())));
         if let Some(clock) = clock {
             env.extend_from_slice(&clock.environment());
         }
@@ -129,6 +138,18 @@ impl Drivers {
         let mut process = DriverProcess::spawn(&command, env, &directory, log, &self.secrets())?;
         process.greet(driver.command().map_or(START_TIMEOUT, |it| it.1)).await?;
         Ok(process)
+    }
+
+    /// Where a driver can read the settings of the `config` at `path`. They may have secrets, so
+    /// they are not written to disk.
+    fn config(&mut self, path: &str) -> Result<String> {
+        if !self.configs.contains_key(path) {
+            let settings = self.inputs.configs.get(path).context("a config was not sent")?;
+            let mut file = File::from(memfd_create("config", MFdFlags::MFD_CLOEXEC)?);
+            file.write_all(settings.as_bytes())?;
+            self.configs.insert(path.to_owned(), file);
+        }
+        Ok(format!("/proc/{}/fd/{}", std::process::id(), self.configs[path].as_raw_fd()))
     }
 
     /// The passwords of the servers, and the secrets that drivers are given.

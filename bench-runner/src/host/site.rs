@@ -164,10 +164,6 @@ impl Site {
         let driver = self.testbed.drivers.active.get(number);
         assignment.folder = driver.map_or_else(|| self.trial.clone(), DriverProcess::directory);
         assignment.directory.clone_from(&self.trial);
-        if let Some(path) = assignment.strategy_options["config"].as_str() {
-            let text = self.order.drivers.configs.get(path).context("a config was not sent")?;
-            assignment.strategy_options["config-text"] = text.clone().into();
-        }
         let links = self.testbed.links().0.of_agent(number);
         for url in assignment.addresses() {
             let mut address =

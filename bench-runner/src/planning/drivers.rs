@@ -2,28 +2,34 @@
 //! libraries. They are needed only to start a driver, so they are not part of the plan.
 
 use std::cell::RefCell;
+use std::iter::repeat;
 use std::path::Path;
 
-use anyhow::{Context as _, Result, anyhow};
+use anyhow::{Result, anyhow};
 use results::fs::regular_file;
 use serde_json::Value;
 use strategies::net::address::ServerAddress;
+use strategies::strategy::BackendKind;
 
 use crate::drivers::inputs::DriverInputs;
 use crate::plan::Plan;
+use crate::planning::base;
+use crate::planning::redisson_config::{Problem, Settings, is_properties};
 use crate::scenario::Scenario;
 use crate::scenario::backends::addresses::{Environment, expand};
+use crate::scenario::syntax::characters;
 use crate::scenario::syntax::diagnostic::{Place, ValidationError};
 use crate::scenario::syntax::secrets::{self, Findings};
 use crate::scenario::syntax::yaml::{self, Node, Shape};
 
 /// The errors that prevent the drivers of `scenario` from starting: an unset variable, a missing
 /// file, or a literal secret. A secret is allowed if the `resumed` plan contains it, because an
-/// earlier release has then saved it already.
+/// earlier release has then saved it already. Files whose path `is_skipped` are not read.
 pub(crate) fn errors(
     scenario: &Scenario,
     environment: Environment<'_>,
     resumed: &Value,
+    is_skipped: fn(&str) -> bool,
 ) -> Vec<ValidationError> {
     let found = Findings::of(&scenario.source.text).unwrap_or_default();
     let exposed = found
@@ -45,7 +51,7 @@ pub(crate) fn errors(
         .collect();
     let versions = scenario.versions.iter().map(|it| &it.scenario);
     let all = versions.chain(scenario.versions.is_empty().then_some(scenario));
-    for wanted in all.flat_map(|it| &it.strategies) {
+    for (version, wanted) in all.flat_map(|version| repeat(version).zip(&version.strategies)) {
         let option = |name| wanted.options.as_ref()?.get(name).filter(|it| !it.is_empty());
         match (wanted.name, option("env"), option("config")) {
             ("external", Some(Node { shape: Shape::Map(pairs), .. }), _) => {
@@ -55,11 +61,14 @@ pub(crate) fn errors(
                     }
                 }
             }
-            ("java-redisson", _, Some(Node { shape: Shape::Scalar(path), place })) => {
-                errors.extend(config(&path.text).err().map(|error| {
-                    ValidationError::at(*place, format!("{error:#}")).remedy(
-                        "give the path of a Redisson YAML file, relative to the current directory",
-                    )
+            ("java-redisson", _, Some(Node { shape: Shape::Scalar(path), place }))
+                if !is_skipped(&path.text) =>
+            {
+                let kind = wanted.home.as_ref().map_or(BackendKind::Redis, |home| home.value);
+                let checked = settings(&path.text, environment)
+                    .and_then(|settings| settings.fit(kind, &version.backends));
+                errors.extend(checked.err().map(|problem| {
+                    ValidationError::at(*place, problem.located(&path.text)).remedy(problem.remedy)
                 }));
             }
             _ => {}
@@ -77,11 +86,35 @@ fn contains_value(plan: &Value, text: &str) -> bool {
     }
 }
 
-/// Reads a driver's configuration file, without expanding variables.
-pub(crate) fn config(path: &str) -> Result<String> {
-    let bytes = regular_file::read(Path::new(path), yaml::MAX_BYTES as u64)
-        .with_context(|| format!("could not read {path}"))?;
-    Ok(String::from_utf8_lossy(&bytes).trim_start_matches('\u{feff}').to_owned())
+/// Reads a driver's configuration file, in any encoding that a scenario may have.
+fn config(path: &str) -> Result<String, Problem> {
+    let bytes =
+        regular_file::read(Path::new(path), yaml::MAX_BYTES as u64 + 1).map_err(|error| {
+            let remedy = if base::is_pending(path) {
+                "pass --base COMMIT to `lockbench run`, which checks that commit out in ./base"
+            } else {
+                "give the path of a Redisson or Spring file, relative to the current directory"
+            };
+            Problem::of_file(format!("could not read the file: {error:#}"), remedy)
+        })?;
+    if bytes.len() > yaml::MAX_BYTES {
+        let message = format!("the file is longer than {} KiB", yaml::MAX_BYTES / 1024);
+        return Err(Problem::of_file(message, "save the Redisson settings as a file of their own"));
+    }
+    let text = characters::decode(&bytes)
+        .map_err(|error| Problem::of_file(error.message, error.remedy.unwrap_or_default()))?;
+    Ok(text.trim_start_matches('\u{feff}').to_owned())
+}
+
+fn settings(path: &str, environment: Environment<'_>) -> Result<Settings, Problem> {
+    Settings::read(path, &config(path)?, environment)
+}
+
+/// The text of the configuration file at `path`, if it certainly has no secret.
+pub(crate) fn public_config(path: &str) -> Option<String> {
+    let text = config(path).ok().filter(|text| !is_properties(path, text))?;
+    let is_public = Findings::of(&text).is_some() && secrets::in_config(&text).is_empty();
+    is_public.then(|| secrets::removed(&text))
 }
 
 /// Reads the files of the drivers of `plan`, and expands their variables.
@@ -96,7 +129,8 @@ pub(crate) fn inputs(plan: &Plan, environment: Environment<'_>) -> Result<Driver
             inputs.values.insert(written, value);
         }
         if let Some(path) = driver.config.filter(|it| !inputs.configs.contains_key(it)) {
-            let text = expand_known(&config(&path)?, environment);
+            let Settings { text, .. } = settings(&path, environment)
+                .map_err(|problem| anyhow!("{}; {}", problem.located(&path), problem.remedy))?;
             inputs.secrets.extend(secrets::in_config(&text));
             inputs.configs.insert(path, text);
         }
@@ -108,45 +142,4 @@ pub(crate) fn inputs(plan: &Plan, environment: Environment<'_>) -> Result<Driver
     inputs.secrets.sort();
     inputs.secrets.dedup();
     Ok(inputs)
-}
-
-/// Expands the variables in `text` that are set or have a default. The others stay, because
-/// Redisson looks them up in its system properties.
-fn expand_known(text: &str, environment: Environment<'_>) -> String {
-    let is_spring = text
-        .lines()
-        .any(|it| matches!(it.split(['.', ':', ' ']).next(), Some("spring" | "redisson")));
-    let expanded = |piece: &str| {
-        expand_spring(piece, is_spring, environment)
-            .or_else(|| expand(piece, Place::default(), environment, &mut Vec::new()))
-            .unwrap_or_else(|| piece.into())
-    };
-    text.split_inclusive(['}', '\n']).map(expanded).collect()
-}
-
-/// Expands Spring's `${NAME:default}` at the end of `piece`. A lower-case name may be a property,
-/// which the driver resolves. Only in a Spring file may the default start with a hyphen.
-fn expand_spring(piece: &str, is_spring: bool, environment: Environment<'_>) -> Option<String> {
-    let (before, reference) = piece.strip_suffix('}')?.rsplit_once("${")?;
-    let (name, default) = reference.split_once(':')?;
-    let is_variable = secrets::is_variable_name(name) && name == name.to_uppercase();
-    (is_variable && (is_spring || !default.starts_with('-')))
-        .then(|| format!("{before}{}", environment(name).as_deref().unwrap_or(default)))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_configuration_expands_the_placeholders_of_redisson_and_spring() {
-        let environment = |name: &str| (name == "SET").then(|| "7".to_owned());
-        let values = "[${SET}, ${SET:2}, ${UNSET:3}, ${UNSET:-1}, ${UNSET}, ${app.port:4}]";
-        for (key, hyphenated) in [("threads", "1"), ("spring", "-1")] {
-            assert_eq!(
-                expand_known(&format!("{key}: {values}"), &environment),
-                format!("{key}: [7, 7, 3, {hyphenated}, ${{UNSET}}, ${{app.port:4}}]")
-            );
-        }
-    }
 }

@@ -4,6 +4,7 @@
 //! *Controls* are extra cells with a known verdict. A *version* is the scenario with one variant
 //! and one combination of swept values applied.
 
+pub(crate) mod base;
 pub(crate) mod ceilings;
 pub(crate) mod cleanup_time;
 pub mod clocks;
@@ -16,6 +17,7 @@ pub mod gates;
 pub mod links;
 pub mod loads;
 pub(crate) mod matrix;
+mod redisson_config;
 pub mod refusal;
 pub mod second_look;
 pub mod selection;

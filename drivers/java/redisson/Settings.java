@@ -62,7 +62,7 @@ final class Settings {
     /** The key of the server section, or null. */
     private Node section;
 
-    Settings(ConfigFile file, String version) throws IOException {
+    Settings(ConfigFile file, String version) {
         this.file = file;
         this.version = version;
         read(file.settings, true);
@@ -71,11 +71,6 @@ final class Settings {
     /** The name of the file's server section, or `otherwise` if it has none. */
     String section(String otherwise) {
         return section == null ? otherwise : text(section);
-    }
-
-    /** An error about the server section. */
-    IOException sectionError(String message) {
-        return file.error(section, "`" + text(section) + "` " + message);
     }
 
     /** Loads the settings, with those of the server section under the key `name`. */
@@ -107,7 +102,7 @@ final class Settings {
         }
     }
 
-    private void read(MappingNode mapping, boolean top) throws IOException {
+    private void read(MappingNode mapping, boolean top) {
         for (NodeTuple entry : mapping.getValue()) {
             Node key = entry.getKeyNode();
             if (!top || !SECTIONS.containsKey(text(key))) {
@@ -116,13 +111,8 @@ final class Settings {
                     settings.add(new Setting(entry, adapted, top, mapping.getFlowStyle() == FlowStyle.FLOW));
                 }
             } else if (entry.getValueNode() instanceof MappingNode inner) {
-                if (section != null) {
-                    throw file.error(key, "`" + text(key) + "` is a second server section; keep one");
-                }
                 section = key;
                 read(inner, false);
-            } else if (!entry.getValueNode().getTag().equals(Tag.NULL)) {
-                throw file.error(key, "`" + text(key) + "` must contain keys");
             }
         }
     }

@@ -3,7 +3,6 @@ package lockbench;
 import com.google.gson.JsonObject;
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -23,12 +22,6 @@ import org.redisson.config.SentinelServersConfig;
 final class Topology {
     private static final Map<String, String> SECTIONS = Map.of("redis-sentinel", "sentinelServersConfig",
             "redis-replicated", "replicatedServersConfig", "redis-cluster", "clusterServersConfig");
-    private static final Map<String, String> BACKENDS = Map.of(
-            "singleServerConfig", "`backend: redis`",
-            "sentinelServersConfig", "`backend: redis-replicated`, with Sentinels",
-            "replicatedServersConfig", "`backend: redis-replicated`, and `backends: { redis-replicated: { managed: { sentinels: 0 } } }`",
-            "clusterServersConfig", "`backend: redis-cluster`",
-            Settings.MASTER_SLAVE, "`backend: redis-replicated`");
 
     private Topology() {}
 
@@ -41,10 +34,7 @@ final class Topology {
         Settings settings = new Settings(read(open.options()), version);
         String served = SECTIONS.getOrDefault(open.topology(), "singleServerConfig");
         String section = settings.section(served);
-        boolean fixedMaster = section.equals(Settings.MASTER_SLAVE) && open.topology().matches("redis-(sentinel|replicated)");
-        if (!fixedMaster && !section.equals(served)) {
-            throw settings.sectionError("does not match the backend; set " + BACKENDS.get(section));
-        }
+        boolean fixedMaster = section.equals(Settings.MASTER_SLAVE);
         Config config = settings.load(section);
         setCredentials(config, fixedMaster ? useMaster(config, settings.load(served), open) : useEndpoints(config, open), open);
         return config;
@@ -54,7 +44,7 @@ final class Topology {
         String path = options.get("config").getAsString();
         return new ConfigFile(path, options.has("config-text")
                 ? options.get("config-text").getAsString()
-                : new String(Files.readAllBytes(Path.of(path)), StandardCharsets.UTF_8));
+                : Files.readString(Path.of(System.getenv("LOCKBENCH_CONFIG"))));
     }
 
     /** Replaces every address of the configuration, and returns its section for this topology. */

@@ -31,8 +31,9 @@ const PAGE: &str = "\
 Runs Redisson 3.19 or later in a [driver](drivers.md), which Maven builds on first use with JDK 17 or later. A fixed lease
 is passed as `leaseTime`; a renewed one uses the watchdog.
 
-`config` is a Redisson YAML file, or a Spring `application.yml` with a `spring.redis.redisson.config` block. Its server section
-must match `backend`. Load hosts receive the controller's file. Redisson loads the settings after these changes:
+`config` is a Redisson YAML file, or a Spring `application.yml` or `application.properties` with a `spring.redis.redisson.config` block,
+in UTF-8, UTF-16 or GBK. `plan` and `doctor` check its syntax and shape, and that its server section matches `backend`. Settings under
+another key, such as `redisson:`, must be moved to the top level. Load hosts receive only the settings. Redisson loads them after these changes:
 
 | key | effect |
 | --- | --- |
@@ -57,11 +58,10 @@ struct Options {
     version: String,
     /// The lock: `lock`, `fair`, `fenced`, `read-write` or `semaphore`.
     kind: Kind,
-    /// The path of your Redisson YAML file or Spring `application.yml`. Default: Redisson's defaults.
+    /// The path of your Redisson YAML file or Spring file. Default: Redisson's defaults.
     #[serde(skip_serializing_if = "Option::is_none")]
     config: Option<String>,
-    /// The contents of the `config` file. lockbench sets this on remote load-generating hosts,
-    /// which cannot read the file on the controlling host.
+    /// Redisson YAML that replaces the settings of the `config` file.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(skip)]
     config_text: Option<String>,

@@ -1,3 +1,4 @@
-//! Items that other crates of this workspace need. They are no part of the released API.
+//! Items for the other crates of this workspace. They are not part of the released API.
 
+pub mod address;
 pub mod sql;

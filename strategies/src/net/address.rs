@@ -25,6 +25,8 @@ pub const CLUSTER: &str = "redis-cluster://";
 pub struct ServerAddress {
     url: String,
     protocol: Option<&'static Protocol>,
+    /// Warnings about how it was read from a scenario. An address derived from it has none.
+    pub(crate) notes: Vec<String>,
 }
 
 #[doc(hidden)]
@@ -35,7 +37,7 @@ impl ServerAddress {
     pub fn new(url: impl Into<String>) -> Self {
         let url = url.into();
         let protocol = url.split_once("://").and_then(|(scheme, _)| Protocol::of_scheme(scheme));
-        Self { url, protocol }
+        Self { url, protocol, notes: Vec::new() }
     }
 
     /// The protocol that its scheme names.

@@ -1,12 +1,18 @@
 //! The rules for MySQL addresses.
 
+mod translation;
+
 use strategies::net::address::ServerAddress;
 
-use crate::backends::url_rules::{UrlRules, check_hosts, is_tls_option};
+use crate::backends::url_rules::{Rejection, Translation, UrlRules, check_hosts};
 
 pub(super) struct Rules;
 
 impl UrlRules for Rules {
+    fn translate(&self, text: &str, has_tls_block: bool) -> Result<Translation, Rejection> {
+        translation::translate(text, has_tls_block)
+    }
+
     fn check(&self, address: &ServerAddress) -> Result<(), String> {
         check_hosts(address)?;
         if address.hosts().count() > 1 {
@@ -18,21 +24,8 @@ impl UrlRules for Rules {
         Ok(())
     }
 
-    fn honours(&self, (name, value): (&str, &str), address: &ServerAddress) -> bool {
-        is_tls_option(name, address)
-            || name == "sslmode" && ["disable", "require", "verify-full"].contains(&value)
-    }
-
-    fn remedy(&self, name: &str, _: &ServerAddress) -> Option<&'static str> {
-        match name {
-            "sslmode" | "ssl-mode" | "usessl" | "requiressl" => Some(
-                "for TLS write sslmode=verify-full, with tls: { ca: FILE, server-name: NAME } \
-                 beside `address` if needed; #insecure at the end accepts any certificate",
-            ),
-            "useunicode" | "characterencoding" | "servertimezone" | "allowpublickeyretrieval" => {
-                Some("remove it; it is an option of the JDBC driver, which lockbench does not use")
-            }
-            _ => None,
-        }
+    /// `translate` has rejected the others.
+    fn honours(&self, _: (&str, &str), _: &ServerAddress) -> bool {
+        true
     }
 }

@@ -1,23 +1,33 @@
 //! The rules for PostgreSQL addresses, which follow libpq.
 
+mod translation;
+
+use itertools::Itertools;
 use strategies::net::address::{ServerAddress, encode};
 use strategies::net::tls;
 use strategies::postgres::connection::config;
 
 use crate::backends::login::ALTERNATIVE;
-use crate::backends::url_rules::{UrlRules, check_hosts};
+use crate::backends::url_rules::{Rejection, Translation, UrlRules, check_hosts};
 
 pub(super) struct Rules;
 
 impl UrlRules for Rules {
+    fn translate(&self, text: &str, has_tls_block: bool) -> Result<Translation, Rejection> {
+        translation::translate(text, has_tls_block)
+    }
+
     /// Moves the options `host` and `port` into the URL, if it has no host.
     fn normalise(&self, address: ServerAddress) -> ServerAddress {
         let Some(host) = address.option("host").filter(|_| address.hosts().eq([""])) else {
             return address;
         };
-        let host = if host.starts_with('/') { encode(&host) } else { host };
         let port = address.option("port").unwrap_or_else(|| address.default_port().to_string());
-        let servers = format!("{host}:{port}/{}", address.path());
+        let mut hosts = host.split(',').zip(port.split(',').cycle()).map(|(host, port)| {
+            let host = if host.starts_with('/') { encode(host) } else { host.to_owned() };
+            format!("{host}:{port}")
+        });
+        let servers = format!("{}/{}", hosts.join(","), address.path());
         address.at(address.scheme(), &servers).with_option("host", None).with_option("port", None)
     }
 
@@ -34,7 +44,7 @@ impl UrlRules for Rules {
         Ok(())
     }
 
-    /// The client rejects unknown options itself, in `check`.
+    /// `translate` has rejected the others.
     fn honours(&self, _: (&str, &str), _: &ServerAddress) -> bool {
         true
     }

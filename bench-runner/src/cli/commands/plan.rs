@@ -22,6 +22,7 @@ use crate::os::terminal::{note, print};
 use crate::plan::Plan;
 use crate::plan::backend_spec::BackendSpec;
 use crate::plan::load::{Leg, Load};
+use crate::planning::base::has_pending_baseline;
 use crate::planning::loads::load_value;
 use crate::run::disk;
 use crate::run::distribute::distribute;
@@ -40,7 +41,8 @@ pub(crate) fn run_with(args: &PlanArgs, hosts: Option<u32>) -> anyhow::Result<Ex
     if let Some(hosts) = hosts {
         distribute(&mut plan, hosts)?;
     }
-    Gates::read(plan.gates.iter().map(String::as_str))?.must_have_baselines()?;
+    let rules = plan.gates.iter().map(String::as_str);
+    Gates::read(rules.filter(|rule| !has_pending_baseline(rule)))?.must_have_baselines()?;
     if args.acl {
         return plan.parts().iter().try_fold(Exit::Pass, |_, (_, part)| acl(part));
     }

@@ -1,6 +1,7 @@
 //! The address of an external backend, with the `username`, `password` and `tls` beside it.
 
 use itertools::Itertools;
+use strategies::internal::address::{notes, with_notes};
 use strategies::net::address::{SENTINEL_LOGIN, ServerAddress};
 use strategies::net::protocol::{REDIS_CLUSTER, REDIS_SENTINEL};
 use strategies::net::tls;
@@ -9,6 +10,7 @@ use strategies::strategy::BackendKind;
 use crate::backends::login::{ALTERNATIVE, SENTINEL_ALTERNATIVE};
 use crate::backends::provider::Provider;
 use crate::backends::redis::provider::Redis;
+use crate::backends::url_rules::{Rejection, Translation};
 use crate::plan::ServiceBackend;
 use crate::scenario::backends::addresses::{Environment, Terms, Written, expand, written};
 use crate::scenario::backends::url;
@@ -30,15 +32,19 @@ impl Reader<'_> {
     /// Reads `block`, which is an address or a mapping with one.
     pub(super) fn read(&mut self, block: &Node, terms: Terms) -> Option<ServerAddress> {
         let address = self.server(block, block.get("address").unwrap_or(block), terms)?;
-        self.login(block, address)
+        let notes = notes(&address).to_vec();
+        Some(with_notes(self.login(block, address)?, notes))
+    }
+
+    fn accept<T>(&mut self, node: &Node, result: Result<T, Rejection>) -> Option<T> {
+        let error = |Rejection { problem, remedy }| {
+            self.errors.push(ValidationError::at(node.place, problem).remedy(remedy));
+        };
+        result.map_err(error).ok()
     }
 
     fn check<T>(&mut self, node: &Node, result: Result<T, String>) -> Option<T> {
-        result
-            .map_err(|problem| {
-                self.errors.push(ValidationError::at(node.place, problem).remedy(self.form));
-            })
-            .ok()
+        self.accept(node, result.map_err(|problem| Rejection::new(problem, self.form)))
     }
 
     fn text(&mut self, key: &str, node: &Node) -> Option<String> {
@@ -53,19 +59,19 @@ impl Reader<'_> {
 
     fn server(&mut self, block: &Node, node: &Node, terms: Terms) -> Option<ServerAddress> {
         let text = self.text("address", node)?;
+        let translated =
+            self.provider.url_rules().translate(text.trim(), block.get("tls").is_some());
+        let Translation { url: text, notes } = self.accept(node, translated)?;
         let mut address = self.check(node, url::parse(self.provider, &text))?;
         if let Some(settings) = block.get("tls") {
             address = self.tls(settings, address)?;
         }
-        if let Err((problem, remedy)) = check_options(self.provider, &text, &address) {
-            self.errors.push(ValidationError::at(node.place, problem).remedy(remedy));
-            return None;
-        }
+        self.accept(node, check_options(self.provider, &text, &address))?;
         self.check(node, url::validate(self.provider, &address))?;
 
         let Some(error) = terms.complaint(&address.to_string(), address.is_local(), node.place)
         else {
-            return Some(address);
+            return Some(with_notes(address, notes));
         };
         self.errors.push(error);
         None

@@ -6,6 +6,7 @@ use strategies::net::tls;
 
 use crate::backends::login::ALTERNATIVE;
 use crate::backends::provider::Provider;
+use crate::backends::url_rules::is_jdbc;
 
 /// Parses `text` as the address of a server of `provider`, and returns it in canonical URL form.
 /// Errors never quote credentials.
@@ -24,7 +25,10 @@ pub(super) fn parse(provider: &dyn Provider, text: &str) -> Result<ServerAddress
         (Some(scheme), _) if socket.is_none() || rest.contains("@/") => scheme,
         // A scenario may give the keyword `managed` instead of an address, to have lockbench start
         // the server. A single word is more likely a misspelling of that than a host.
-        _ if written.is_empty() && (rest.contains([':', '.', ',']) || rest == "localhost") => {
+        _ if written.is_empty()
+            && !is_jdbc(text)
+            && (rest.contains([':', '.', ',']) || rest == "localhost") =>
+        {
             protocol.scheme()
         }
         _ => {

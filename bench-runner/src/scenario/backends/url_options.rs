@@ -1,13 +1,12 @@
-//! Validates the query options of a server URL. Each one is honoured or rejected, never ignored.
+//! Validates the query options of a server URL. Each one is honoured or rejected.
 
 use strategies::net::address::ServerAddress;
 
 use crate::backends::provider::Provider;
+use crate::backends::url_rules::{RejectedOption, Rejection, option_name};
 
-/// A problem, and its remedy. Neither quotes a value, which may be a secret.
-type Rejection = (String, String);
-
-/// Checks the options in `text`, the address as written. `address` also has those of the `tls` block.
+/// Checks the options in `text`, the translated address. `address` also has those of the `tls`
+/// block.
 pub(super) fn check_options(
     provider: &dyn Provider,
     text: &str,
@@ -17,22 +16,14 @@ pub(super) fn check_options(
     let tail = tail.split('#').next().filter(|_| provider.protocol().fragment).unwrap_or(tail);
     let pairs = tail.split_once('?').unwrap_or_default().1.split('&');
     // Skip masked options (`***`), which saved scenarios contain.
-    for pair in pairs.filter(|it| !it.is_empty() && !it.contains("***")) {
-        let is_name =
-            |name: &str| name.chars().all(|it| it.is_ascii_alphabetic() || "_-.".contains(it));
-        let Some((name, value)) = pair.split_once('=').filter(|it| is_name(it.0)) else {
-            return reject("the address has a malformed option", "write ?name=value&name=value");
-        };
-        if !provider.url_rules().honours((name, value), address) {
-            let remedy = remedy(provider, name, address);
-            return reject(&format!("the option '{name}' does not apply to this address"), &remedy);
-        }
-    }
-    Ok(())
-}
-
-fn reject(problem: &str, remedy: &str) -> Result<(), Rejection> {
-    Err((problem.to_owned(), remedy.to_owned()))
+    let pairs = pairs.filter(|pair| !pair.is_empty() && !pair.contains("***"));
+    let rejected = pairs.filter_map(|pair| {
+        let (name, value) = pair.split_once('=').unwrap_or_default();
+        let is_honoured =
+            option_name(pair).is_some() && provider.url_rules().honours((name, value), address);
+        (!is_honoured).then(|| RejectedOption::new(pair, remedy(provider, name, address)))
+    });
+    Rejection::of_options(&rejected.collect::<Vec<_>>())
 }
 
 fn remedy(provider: &dyn Provider, name: &str, address: &ServerAddress) -> String {

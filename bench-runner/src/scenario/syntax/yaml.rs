@@ -92,35 +92,41 @@ impl Node {
 
 /// Parses the single document in `text`. Recoverable errors (duplicate keys) are added to `errors`.
 pub fn read(text: &str, errors: &mut Vec<ValidationError>) -> Result<Node, ValidationError> {
-    build(text, errors, false)
+    Builder::new(text, errors, Dialect::Scenario)?.document()
 }
 
 /// Parses `text`; `None` on any error, because the tree might then lack some values. Collections
 /// may have tags, as in a Redisson configuration.
 pub(crate) fn complete(text: &str) -> Option<Node> {
     let mut errors = Vec::new();
-    build(text, &mut errors, true).ok().filter(|_| errors.is_empty())
+    let root = Builder::new(text, &mut errors, Dialect::Tagged).ok()?.document().ok();
+    root.filter(|_| errors.is_empty())
 }
 
-fn build(
-    text: &str,
-    errors: &mut Vec<ValidationError>,
-    tags: bool,
-) -> Result<Node, ValidationError> {
-    if text.len() > MAX_BYTES {
-        return Err(ValidationError::of_file(format!(
-            "the file is longer than {} KiB",
-            MAX_BYTES / 1024
-        ))
-        .remedy("check that this is a scenario file"));
+/// Parses all documents of another program's file, and returns those that are not empty. Tags are
+/// ignored, repeated keys are kept, and keys that are not words are dropped.
+pub(crate) fn documents(text: &str) -> Result<Vec<Node>, ValidationError> {
+    let (mut errors, mut all) = (Vec::new(), Vec::new());
+    let mut builder = Builder::new(text, &mut errors, Dialect::Foreign)?;
+    loop {
+        match builder.next()? {
+            (Event::StreamEnd, _) => return Ok(all),
+            (Event::StreamStart | Event::DocumentStart(..) | Event::DocumentEnd, _) => {}
+            (event, span) => {
+                all.extend(Some(builder.node(event, span, 0)?).filter(|node| !node.is_empty()));
+            }
+        }
     }
-    let options = granit_parser::options! {
-        flow_nesting_limit: MAX_DEPTH,
-        block_nesting_limit: MAX_DEPTH,
-        disallow_directives: true,
-    };
-    let parser = Parser::new_from_str_with_options(text, options);
-    Builder { text, parser, anchors: HashMap::new(), nodes: 0, tags, errors }.document()
+}
+
+/// What a file may contain.
+#[derive(Clone, Copy, PartialEq)]
+enum Dialect {
+    Scenario,
+    /// Lists and mappings may have tags.
+    Tagged,
+    /// Any YAML.
+    Foreign,
 }
 
 struct Builder<'t, 'c> {
@@ -128,12 +134,31 @@ struct Builder<'t, 'c> {
     parser: Parser<'t, StrInput<'t>>,
     anchors: HashMap<usize, (Node, usize)>,
     nodes: usize,
-    /// Whether a list or mapping may have a tag.
-    tags: bool,
+    dialect: Dialect,
     errors: &'c mut Vec<ValidationError>,
 }
 
-impl<'t> Builder<'t, '_> {
+impl<'t, 'c> Builder<'t, 'c> {
+    fn new(
+        text: &'t str,
+        errors: &'c mut Vec<ValidationError>,
+        dialect: Dialect,
+    ) -> Result<Self, ValidationError> {
+        if text.len() > MAX_BYTES {
+            let message = format!("the file is longer than {} KiB", MAX_BYTES / 1024);
+            return Err(
+                ValidationError::of_file(message).remedy("check that this is a scenario file")
+            );
+        }
+        let options = granit_parser::options! {
+            flow_nesting_limit: MAX_DEPTH,
+            block_nesting_limit: MAX_DEPTH,
+            disallow_directives: dialect != Dialect::Foreign,
+        };
+        let parser = Parser::new_from_str_with_options(text, options);
+        Ok(Self { text, parser, anchors: HashMap::new(), nodes: 0, dialect, errors })
+    }
+
     fn document(mut self) -> Result<Node, ValidationError> {
         let root = loop {
             let (event, span) = self.next()?;
@@ -198,7 +223,7 @@ impl<'t> Builder<'t, '_> {
                 (Shape::Scalar(Scalar { text: text.into_owned(), plain }), place.end, anchor)
             }
             Event::SequenceStart(_, anchor, tag) | Event::MappingStart(_, anchor, tag)
-                if tag.is_some() && !self.tags =>
+                if tag.is_some() && self.dialect == Dialect::Scenario =>
             {
                 let _ = anchor;
                 let tag = tag.map(|tag| tag.original()).unwrap_or_default();
@@ -275,12 +300,16 @@ impl<'t> Builder<'t, '_> {
                 Shape::Scalar(Scalar { text, .. }) => {
                     self.add(&mut pairs, Pair { key: text, place: key.place, value });
                 }
+                _ if self.dialect == Dialect::Foreign => {}
                 _ => return Err(ValidationError::at(key.place, "a key must be a single word")),
             }
         }
     }
 
     fn add(&mut self, pairs: &mut Vec<Pair>, pair: Pair) {
+        if self.dialect == Dialect::Foreign {
+            return pairs.push(pair);
+        }
         if self.errors.len() >= MAX_ERRORS {
             return;
         }

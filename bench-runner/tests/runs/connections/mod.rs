@@ -7,6 +7,7 @@ mod limits;
 mod logins;
 mod managed;
 mod mysql;
+mod pasted;
 mod proxies;
 mod settings;
 mod tls;

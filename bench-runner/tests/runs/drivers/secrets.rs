@@ -87,11 +87,11 @@ fn an_invalid_redisson_configuration_is_named_by_line_and_not_quoted() {
         "strategies: [java-redisson: { config: team.yaml }]",
         "clients: { instances: 1, workers: 1 }",
     ]));
-    assert!(exits(&bench, 2, "plan scenario.yaml").stderr.contains("could not read team.yaml"));
-    for line in ["password: *hush", "login: hush"] {
+    assert!(exits(&bench, 2, "plan scenario.yaml").stderr.contains("team.yaml: could not read"));
+    for (line, code) in [("login: hush", 3), ("password: *hush", 2)] {
         let config = format!("singleServerConfig:\n  {line}\n");
         fs::write(bench.folder.path().join("team.yaml"), config).unwrap();
-        let ended = exits(&bench, 3, "run scenario.yaml");
+        let ended = exits(&bench, code, "run scenario.yaml");
         assert!(format!("{ended:?}").contains("team.yaml:2:"), "{ended:?}");
         assert_hidden(&bench, &ended);
     }

@@ -1,6 +1,7 @@
 //! `run --base`, and variants that load the same code.
 
 use std::fs;
+use std::os::unix::fs::PermissionsExt as _;
 use std::process::Command;
 
 use super::{cached, edit, exits, write};
@@ -85,6 +86,41 @@ fn a_base_that_cannot_be_used_is_rejected_and_nothing_is_lost() {
     write(&bench, &[]);
     rejects(&bench, RUN, "nothing uses the checkout of --base");
     assert!(!base.exists());
+}
+
+#[test]
+fn a_failed_checkout_is_undone() {
+    let bench = repository();
+    let hook = bench.folder.path().join(".git/hooks/post-checkout");
+    fs::create_dir_all(hook.parent().unwrap()).unwrap();
+    fs::write(&hook, "#!/bin/sh\necho git-lfs is missing >&2; exit 2\n").unwrap();
+    fs::set_permissions(&hook, fs::Permissions::from_mode(0o755)).unwrap();
+    let error = exits(&bench, 3, RUN).stderr;
+    assert!(error.contains("git-lfs is missing") && error.contains("post-checkout"), "{error}");
+    assert!(!bench.folder.path().join("base").exists());
+    assert_eq!(git(&bench, "worktree list").lines().count(), 1);
+}
+
+#[test]
+fn a_scenario_is_planned_before_its_base_is_checked_out() {
+    let bench = Bench::new("");
+    write(
+        &bench,
+        &[
+            "strategies: [java-redisson: { config: ./base/team.yml }]",
+            "trials: 5",
+            "gates: [cost.commands +5% versus baseline base/main]",
+        ],
+    );
+    assert_eq!(exits(&bench, 0, "plan scenario.yaml --format needs").stdout, "maven\nredis\n");
+    let plan = exits(&bench, 0, "plan scenario.yaml").stdout;
+    for path in ["./base/team.yml", "base/main"] {
+        assert!(plan.contains(&format!("{path} was not checked")), "{plan}");
+    }
+    exits(&bench, 0, "doctor scenario.yaml");
+    assert!(exits(&bench, 2, "run scenario.yaml").stderr.contains("pass --base COMMIT"));
+    fs::create_dir(bench.folder.path().join("base")).unwrap();
+    assert!(exits(&bench, 2, "plan scenario.yaml").stderr.contains("could not read"));
 }
 
 #[test]

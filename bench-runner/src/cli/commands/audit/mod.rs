@@ -26,7 +26,7 @@ pub(crate) fn run(args: AuditArgs, quiet: bool, view: View, launch: &Launch) -> 
     let (source, directory) = read(&target)?;
     let plan_with = |load: &str| {
         let mut scenario = Scenario::of_locks(&source, load, directory, &variable);
-        scenario.complaints.extend(drivers::errors(&scenario, &variable, &json!(null)));
+        scenario.complaints.extend(drivers::errors(&scenario, &variable, &json!(null), |_| false));
         planned(&scenario)
     };
     // The load depends on the kinds of the locks, which only a plan shows.

@@ -30,9 +30,12 @@ pub(crate) fn run(args: &KubernetesArgs) -> Result<Exit> {
         variables
             .borrow_mut()
             .insert(Some(name).filter(|it| secrets::is_variable_name(it))?.to_owned());
-        Some(std::env::var(name).unwrap_or_else(|_| {
-            if name.ends_with("PORT") { "1".to_owned() } else { format!("{name}.invalid") }
-        }))
+        std::env::var(name).ok().or_else(|| match name {
+            // A placeholder would select no Spring profile, so the default applies.
+            _ if name.contains("PROFILES") => None,
+            _ if name.ends_with("PORT") => Some("1".to_owned()),
+            _ => Some(format!("{name}.invalid")),
+        })
     };
     let (mut plan, source) = read_with(&args.scenario, &environment, None)?;
     let reject = |problem: &str| Misuse(format!("{}: {problem}", source.file));
@@ -62,11 +65,9 @@ pub(crate) fn run(args: &KubernetesArgs) -> Result<Exit> {
     let mut files = files.filter(|it| it != "system").unique().collect_vec();
     let mut configs = Vec::new();
     for path in drivers::inputs(&plan, &environment)?.configs.into_keys() {
-        let text = drivers::config(&path)?;
-        if Findings::of(&text).is_some() && secrets::in_config(&text).is_empty() {
-            configs.push((path, secrets::removed(&text)));
-        } else {
-            files.push(path);
+        match drivers::public_config(&path) {
+            Some(text) => configs.push((path, text)),
+            None => files.push(path),
         }
     }
     let manifests =

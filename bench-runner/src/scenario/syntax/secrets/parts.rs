@@ -1,10 +1,15 @@
 //! The secret parts of one value: the credentials of a URL, or what is assigned to a name such as `password`.
 
+use std::iter::once;
 use std::ops::Range;
 
 use itertools::Itertools;
 use results::stats::intervals::union;
 use strategies::net::protocol::{Login, PROTOCOLS, Protocol};
+
+use crate::backends::url_rules::{
+    is_jdbc, option_name, split_options, split_scheme, stray_password,
+};
 
 /// The minimum length of a secret that is also searched for in other text. A shorter one would
 /// match everywhere.
@@ -75,14 +80,15 @@ pub(super) fn literals(text: &str, range: Range<usize>) -> Vec<Range<usize>> {
     parts
 }
 
-/// The secrets in the address of a backend, where everything before the last `@` is credentials.
+/// The secrets in the address of a backend: its credentials, which end at the last `@` before its
+/// options, secret options, and a password that no host follows.
 pub(super) fn in_address(text: &str) -> Vec<Range<usize>> {
-    let mut found = assigned(text, false);
-    if let Some(at) = text.rfind('@') {
+    let mut found = [assigned(text, false), in_options(text), without_host(text)].concat();
+    if let Some(at) = split_options(text).0.rfind('@') {
         let default = text[..at].strip_prefix("${").filter(|it| !it.contains('}'));
         let mut begin = default.and_then(|it| it.find(":-")).map_or(0, |it| it + 4);
         if let Some((scheme, _)) =
-            text[begin..at].split_once("://").filter(|it| !it.0.contains(':'))
+            text[begin..at].split_once("://").filter(|it| !it.0.contains(':') || is_jdbc(it.0))
         {
             begin += scheme.len() + 3;
         }
@@ -93,11 +99,63 @@ pub(super) fn in_address(text: &str) -> Vec<Range<usize>> {
             _ if text[begin..].starts_with('/') => {}
             Some(secret) => found.extend(secret),
             None if PROTOCOLS.iter().any(names_user) => {}
+            None if is_jdbc(text) || text[at..].starts_with("@tcp(") => {}
             // Some Redis clients read a single word as the password.
             None => found.extend(literals(text, begin..at)),
         }
     }
     found
+}
+
+/// The values of the secret options of an address, whatever they look like. An `&` belongs to the
+/// value unless another option follows it.
+fn in_options(text: &str) -> Vec<Range<usize>> {
+    let values = text.match_indices('=').filter_map(|(at, _)| {
+        let start = text[..at].rfind(['?', '&', ';', ' '])?;
+        let (name, value) = (&text[start + 1..at], &text[at + 1..]);
+        let separator = if text[start..].starts_with(' ') { ' ' } else { '&' };
+        let mut ends = value.match_indices(separator).map(|(end, _)| end);
+        let end =
+            ends.find(|end| option_name(value[end + 1..].trim_start_matches("amp;")).is_some());
+        is_secret_name(name).then(|| at + 1..at + 1 + end.unwrap_or(value.len()))
+    });
+    values.flat_map(|value| literals(text, value)).collect()
+}
+
+/// The rest of an address from where it has something else than a port, as in
+/// `mysql://user:password/database`. Nothing shows where such a password ends.
+fn without_host(text: &str) -> Vec<Range<usize>> {
+    // Defaults replace their variables, and a valid port any other variable.
+    let (mut plain, mut offsets, mut from) = (String::new(), Vec::new(), 0);
+    for part in literals(text, 0..text.len()).into_iter().chain(once(text.len()..text.len())) {
+        if text[from..part.start].contains("${") && text[from..part.start].ends_with('}') {
+            plain.push('1');
+            offsets.push(from);
+        }
+        plain.push_str(&text[part.clone()]);
+        from = part.end;
+        offsets.extend(part);
+    }
+    let url = split_options(plain.trim_start()).0;
+    let servers = split_scheme(url).1.rsplit('@').next().unwrap_or_default();
+    // Go writes `tcp(host:port)`.
+    let enclosed = servers.split_once('(').filter(|(network, _)| !network.contains([':', '/']));
+    let servers = enclosed.map_or(servers, |(_, rest)| rest);
+    let hosts = enclosed.and(servers.split(')').next()).unwrap_or(servers);
+    let begin = plain.len() - plain.trim_start().len() + url.len() - servers.len();
+    let start = stray_password(hosts).and_then(|at| offsets.get(begin + at));
+    start.map(|start| literals(text, *start..text.len())).unwrap_or_default()
+}
+
+/// Like `without_host`, for the URL in the word of `text` that starts at `offset`.
+pub(super) fn url_without_host(text: &str, offset: usize) -> Vec<Range<usize>> {
+    let word = text[offset..].split(char::is_whitespace).next().unwrap_or_default();
+    let begin = word.find("://").map_or(0, |at| at + 3);
+    let is_punctuation =
+        |sign| "\"'`,;.:)]".contains(sign) || (sign == '}' && !word.contains("${"));
+    let url = word[begin..].trim_end_matches(is_punctuation);
+    let shifted = |part: Range<usize>| offset + begin + part.start..offset + begin + part.end;
+    without_host(url).into_iter().map(shifted).collect()
 }
 
 /// The secrets in text that is not a backend address. If `colon` is set, `name:value` counts as an
@@ -119,6 +177,10 @@ pub(super) fn in_text(text: &str, colon: bool) -> Vec<Range<usize>> {
             };
             let login = begin.filter(is_login).map(|it| offset + it..offset + before.len());
             found.extend(login.and_then(|it| password(text, it)).unwrap_or_default());
+        }
+        // In a comment, an address may have been commented out.
+        if colon && word.contains("://") {
+            found.extend(url_without_host(text, offset));
         }
         offset += word.len();
     }

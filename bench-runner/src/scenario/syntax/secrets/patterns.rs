@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use super::parts::{WORD_MIN, is_variable_name, merged, replaced};
+use super::parts::{WORD_MIN, is_variable_name, merged, replaced, url_without_host};
 
 /// The separator between scheme and host, plain and JSON-escaped.
 const SCHEME_SEPARATORS: [&str; 2] = ["://", r":\/\/"];
@@ -23,6 +23,7 @@ pub(super) fn places(text: &str) -> Vec<Range<usize>> {
             in_address(text, at + scheme.len(), &mut found);
         }
     }
+    found.extend(text.match_indices("://").flat_map(|(at, _)| url_without_host(text, at)));
     let without_scheme = text.match_indices('@').map(|(at, _)| value_begin(text, at)..at);
     let has_scheme = |place: &Range<usize>| {
         SCHEME_SEPARATORS.iter().any(|sign| text[place.clone()].contains(sign))

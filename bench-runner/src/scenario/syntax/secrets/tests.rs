@@ -18,6 +18,9 @@ variants:
       redis: { address: "redis://auth:6379/2?protocol=resp3", username: me@corp, password: "${PW}" }
       postgres: postgres://app@secret:5432/db?sslmode=require&password=${PW}
       etcd: { address: "${USER}:${PW:-}@h:1", tls: { key: /home/a@b/tls.key } }
+      mysql: jdbc:mysql://me@h:${PORT}/db?useSSL=false&password=${PW}
+      zookeeper: ${URL:-zk://a:1}, zk://[::1]:${PORT:-2}/a:b # or zk://h:${PORT}
+      redis-cluster: [root@tcp(h:1)/db, "jdbc:mysql://h:1/db?user=me@corp", "host=h password=${PW} port=1"]
       witness: redis://default:${PW}@h:1
       redis-quorum: [unix:///run/a@b.sock]
 strategies:
@@ -35,6 +38,9 @@ strategies:
 fn a_masked_file_keeps_its_structure() {
     for (written, masked) in [
         ("redis: redis://u:p@ss@h:1/0 # mine", "redis: redis://***@h:1/0 # mine"),
+        ("mysql: jdbc:mysql://u:p@h/db", "mysql: jdbc:mysql://***@h/db"),
+        ("mysql: jdbc:mysql://h/db?password=p@&s&a=b", "mysql: jdbc:mysql://h/db?password=***&a=b"),
+        ("mysql: mysql://u:p/db", "mysql: mysql://u:***"),
         ("redis: u:p@h:1", "redis: \"***@h:1\""),
         ("redis: 'redis://u:p@h:1' # mine", "redis: \"redis://***@h:1\" # mine"),
         ("redis: redis://${USER}:p@h", "redis: redis://${USER}:***@h"),
@@ -58,6 +64,11 @@ fn secrets_are_found_however_they_are_written() {
     for text in [
         "redis: redis://u:c4nary@h:1",
         "redis: redis://c4nary@h:1",
+        "mysql: u:c4nary@tcp(h:1)/db?loc=Asia/Shanghai",
+        "mysql: jdbc:mysql://h/db?password=./c4nary",
+        "mysql: ${URL:-mysql://u:c4nary/db}",
+        "mysql: 'mysql://u:c4nary/db",
+        "# mysql: mysql://u:c4nary/db\nmysql: managed",
         "redis: redis://:${PW:-c4nary}@h:1 # c4nary",
         "redis: ${URL:-redis://:c4nary@h:1}",
         "postgres: postgres://h/db?password=${PW:-c4nary}",

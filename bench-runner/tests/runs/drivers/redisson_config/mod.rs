@@ -9,7 +9,7 @@ use serde_json::Value;
 use test_servers::{RedisServer, eventually};
 
 use self::session::Session;
-use super::{cached, cells};
+use super::{cached, cells, exits};
 use crate::support::lists::non_empty;
 use crate::support::single::scenario;
 use crate::support::{Bench, files};
@@ -28,7 +28,10 @@ fn run(config: &str, options: &str, lines: &[&str]) -> Bench {
         "server-warmup: 0s",
     ];
     let bench = cached(&scenario(&[&common[..], lines].concat()));
-    fs::write(bench.folder.path().join("team.yml"), config).unwrap();
+    // As Windows PowerShell 5 saves it.
+    let utf16 = format!("\u{feff}{}", config.replace('\n', "\r\n"));
+    let bytes: Vec<u8> = utf16.encode_utf16().flat_map(u16::to_le_bytes).collect();
+    fs::write(bench.folder.path().join("team.yml"), bytes).unwrap();
     assert_eq!(cells(&bench, 0)[0]["verdict"], "valid", "{options} {lines:?}");
     bench
 }
@@ -105,6 +108,32 @@ fn check_master(session: &mut Session) {
 #[test]
 fn the_default_version_applies_real_files_and_names_their_errors() {
     check("4.8.0");
+}
+
+#[test]
+fn a_file_that_cannot_work_is_rejected_before_any_driver_starts() {
+    let no_sentinels = "backends: { redis-replicated: { managed: { sentinels: 0 } } }";
+    for (config, backend, lines, words) in [
+        (
+            "redisson.config=classpath:a.yaml",
+            "redis",
+            "",
+            "team.yml:1: the Redisson settings are in a.yaml",
+        ),
+        ("redisson: { singleServerConfig: {} }", "redis", "", "are under `redisson`"),
+        ("masterSlaveServersConfig: {}", "redis", "", "set `backend: redis-replicated`"),
+        ("singleServerConfig: {}", "redis-cluster", "", "set `backend: redis`"),
+        ("sentinelServersConfig: {}", "redis-replicated", no_sentinels, "with Sentinels"),
+    ] {
+        let strategies =
+            format!("strategies: [java-redisson: {{ config: team.yml, backend: {backend} }}]");
+        let bench = Bench::new(&scenario(&[&strategies, lines]));
+        fs::write(bench.folder.path().join("team.yml"), config).unwrap();
+        for command in ["plan", "plan --hosts 2", "doctor", "run", "audit"] {
+            let error = exits(&bench, 2, &format!("{command} scenario.yaml")).stderr;
+            assert!(error.contains(words), "{command}: {error}");
+        }
+    }
 }
 
 mod slow {
