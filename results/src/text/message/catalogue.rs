@@ -10,8 +10,8 @@ use crate::text::lang::Lang;
 macro_rules! embed {
     ($folder:literal) => {
         embed!(
-            $folder: "common" "checks" "traces" "gates" "reports" "run" "servers" "ceilings" "inputs"
-            "faults" "doctor"
+            $folder: "common" "checks" "traces" "gates" "reports" "run" "servers"
+            "inputs" "faults" "doctor"
         )
     };
     ($folder:literal: $($subject:literal)+) => {
