@@ -13,7 +13,7 @@ use crate::backends::catalog;
 use crate::backends::provider::{Provision, Setup};
 use crate::ceilings;
 use crate::cli::commands::doctor::{State, line};
-use crate::cli::usage::read;
+use crate::cli::usage::{address_notes, read};
 use crate::exit::Exit;
 use crate::os::language::lang;
 use crate::os::terminal::print;
@@ -29,6 +29,9 @@ pub(crate) fn run(path: &Path, hosts: Option<u32>) -> Result<Exit> {
         distribute(&mut plan, hosts)?;
     }
     respect_ceilings(&plan, &source)?;
+    for note in [address_notes(&plan), crate::planning::base::warnings(&plan)].concat() {
+        print(&line(State::Warning, &printable(&lang().show(&note))))?;
+    }
     let runtime = Builder::new_current_thread().enable_all().build()?;
     let mut usable = true;
     for (variant, part) in ceilings::metered(&plan)?.parts() {
