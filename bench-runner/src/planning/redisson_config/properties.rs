@@ -4,7 +4,7 @@ use std::path::Path;
 
 use itertools::Itertools;
 
-use super::line_at;
+use super::document::line_at;
 use crate::scenario::syntax::yaml::{Node, Shape};
 
 /// One value of a file.

@@ -2,9 +2,10 @@
 
 use std::path::Path;
 
+use super::document::{OTHER_FILE, Problem, parse};
 use super::placeholders::{is_name, resolve};
 use super::properties::{self, Property, find, flatten, is_properties};
-use super::{OTHER_FILE, Problem, parse, reject_misplaced};
+use super::sections::reject_misplaced;
 use crate::scenario::backends::addresses::Environment;
 
 /// The properties of each document of `text`; `None` if it is Redisson's own YAML.

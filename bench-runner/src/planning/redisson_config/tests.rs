@@ -33,7 +33,7 @@ fn each_file_gives_its_settings_or_its_error() {
 #[test]
 fn placeholders_that_multiply_each_other_are_cut_off() {
     let text = format!("a={}\nredisson.config=threads: ${{a}}", "${a}".repeat(200));
-    assert_eq!(read("a.properties", &text).err().unwrap().message, "invalid YAML");
+    assert_eq!(read("a.properties", &text).err().unwrap().located("a"), "a: invalid YAML");
 }
 
 proptest! {
