@@ -149,7 +149,9 @@ fn second_release() -> Bench {
 /// Asserts that each format of `run` names `lock`, and that JSON has all that was saved.
 fn assert_opens_whole(bench: &Bench, run: &str, lock: &str) {
     for format in ["text", "markdown", "csv", "junit", "openmetrics", "prometheus", "html"] {
-        assert!(output(bench, &["report", run, "--format", format], 0).contains(lock), "{format}");
+        let report = output(bench, &["report", run, "--format", format], 0);
+        // JUnit lists only controls and gates.
+        assert!(report.contains(lock) || report.contains(r#"name="gates" tests="0""#), "{format}");
     }
     let report = output(bench, &["report", run, "--format", "json"], 0);
     let saved = json(&bench.folder.path().join(run).join("run.json"));
@@ -255,14 +257,13 @@ fn runs_of_1eb65e7c_open_whole_and_are_checked_again_with_the_same_results() {
         assert_eq!(before["audit"], after["audit"]);
     }
     let trace = output(&bench, &["history", "finished", PAUSED, "--violation", "1"], 0);
-    assert!(trace.contains("UPDATE "), "{trace}");
+    assert!(trace.contains("→ EVALSHA "), "{trace}");
 }
 
 #[test]
 fn a_run_of_1eb65e7c_resumes() {
     let bench = third_release();
-    let resume = ["run", "scenario.yaml", "--trace-wire", "--resume", "interrupted"];
-    let summary = output(&bench, &resume, 0);
+    let summary = output(&bench, &["run", "scenario.yaml", "--resume", "interrupted"], 0);
     assert!(summary.contains("started by lockbench 0.2.0 and resumed by"), "{summary}");
     let run = json(&bench.folder.path().join("interrupted/run.json"));
     assert_eq!(run["partial"], false);

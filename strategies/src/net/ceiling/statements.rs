@@ -33,7 +33,7 @@ fn mysql_token(text: &[u8]) -> (usize, bool) {
     match text {
         [b'\'' | b'"', ..] => (quoted(text, true), true),
         [b'`', ..] => (quoted(text, false), true),
-        [b'#', ..] | [b'-', b'-', ..=b' ', ..] | [b'-', b'-'] => (through(text, 1, b"\n"), false),
+        [b'#', ..] | [b'-', b'-', 0..=b' ', ..] | [b'-', b'-'] => (through(text, 1, b"\n"), false),
         // The server executes these comments.
         [b'/', b'*', b'!', ..] | [b'/', b'*', b'M', b'!', ..] => (through(text, 2, b"*/"), true),
         [b'/', b'*', ..] => (through(text, 2, b"*/"), false),
