@@ -190,8 +190,10 @@ fn postgres_sessions_neutralise_what_they_can() {
         let connecting =
             strategies::postgres::connection::connect(&address, crate::support::soon());
         let (client, carrier) = connecting.await.unwrap();
-        tokio::spawn(carrier);
-        strategies::internal::sql::TimeLimits::of(&client).await.unwrap().lift_locally()
+        tokio::select! {
+            limits = strategies::internal::sql::TimeLimits::of(&client) => limits.unwrap().lift_locally(),
+            ended = carrier => panic!("the connection ended: {ended:?}"),
+        }
     });
     assert_eq!(limits.matches("SET LOCAL").count(), 2, "the pooler's other clients keep both");
 }
