@@ -159,10 +159,10 @@ fn assert_opens_whole(bench: &Bench, run: &str, lock: &str) {
 }
 
 /// Checks `run` again, and asserts that its `cells` keep their results. Returns it before and after.
-fn checked_again(bench: &Bench, run: &str, cells: usize) -> [Value; 2] {
+fn checked_again(bench: &Bench, run: &str, cells: usize, code: i32) -> [Value; 2] {
     let saved = || json(&bench.folder.path().join(run).join("run.json"));
     let before = saved();
-    output(bench, &["judge", run], 0);
+    output(bench, &["judge", run], code);
     let runs = [before, saved()];
     let measured = |index: &usize| runs[0]["cells"][index]["verdict"].is_string();
     let all = 0..runs[0]["cells"].as_array().unwrap().len();
@@ -194,7 +194,7 @@ fn runs_of_97fe437_load_without_data_loss() {
 fn runs_of_97fe437_are_checked_again_with_the_same_results() {
     let bench = second_release();
     for (run, cells) in [("finished", 12), ("capacity", 1)] {
-        let [before, after] = checked_again(&bench, run, cells);
+        let [before, after] = checked_again(&bench, run, cells, 0);
         assert_eq!(before["capacity"][0]["rate"], after["capacity"][0]["rate"]);
     }
 }
@@ -251,9 +251,9 @@ fn third_release() -> Bench {
 #[test]
 fn runs_of_1eb65e7c_open_whole_and_are_checked_again_with_the_same_results() {
     let bench = third_release();
-    for (run, cells) in [("finished", 10), ("interrupted", 5), ("audit", 1)] {
+    for (run, cells, code) in [("finished", 10, 0), ("interrupted", 5, 4), ("audit", 1, 1)] {
         assert_opens_whole(&bench, run, "redis-");
-        let [before, after] = checked_again(&bench, run, cells);
+        let [before, after] = checked_again(&bench, run, cells, code);
         assert_eq!(before["audit"], after["audit"]);
     }
     let trace = output(&bench, &["history", "finished", PAUSED, "--violation", "1"], 0);
