@@ -59,7 +59,7 @@ impl Breakpoint {
     }
 
     /// Arms the breakpoint again after it was lifted without effect. Without a point, the target is
-    /// still `victim`.
+    /// still `victim`, which is paused. If it has finished its load, nothing is ever caught.
     pub(crate) async fn rearm(
         &mut self,
         scene: &mut Scene<'_>,
@@ -68,10 +68,7 @@ impl Breakpoint {
         if self.point.is_some() {
             return self.arm(scene).await.map(drop);
         }
-        self.victim = Some(victim);
-        if self.always_stops {
-            victim.1.signal(Signal::SIGSTOP)?;
-        }
+        self.victim = victim.1.signal(Signal::SIGSTOP).is_ok().then_some(victim);
         Ok(())
     }
 

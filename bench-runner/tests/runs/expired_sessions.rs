@@ -1,6 +1,8 @@
 //! `expire-session` waits for an agent that has no session.
 
-use crate::support::faulted::{injections, measured, proved};
+use itertools::Itertools as _;
+
+use crate::support::faulted::{injections, measured};
 use crate::support::single::scenario;
 
 /// Injects much more often than the idle clients of `strategy` open new sessions.
@@ -13,12 +15,14 @@ fn waits_for_a_session(strategy: &str) {
             "load: [closed: { think: 300ms }]",
             "clients: { agents: 2, instances: 2, workers: 1 }",
             "lock: { lease: { renewed: 5s }, acquire-timeout: 3s }",
-            "measure: 5s",
+            "measure: 8s",
             "gates: []",
         ]));
-        let all = injections(&bench, &cell);
+        let mut all = injections(&bench, &cell);
+        all.retain(|injection| injection["missed"].is_null());
         assert!(all.iter().all(|injection| injection["unproved"].is_null()), "{all:#?}");
-        assert!(proved(&cell).0 > 2, "an agent was hit again: {all:#?}");
+        let mut targets = all.iter().map(|injection| injection["target"].as_str());
+        assert!(!targets.all_unique(), "no agent was hit twice: {all:#?}");
     }
 }
 
