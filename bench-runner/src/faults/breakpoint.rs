@@ -59,7 +59,7 @@ impl Breakpoint {
     }
 
     /// Arms the breakpoint again after it was lifted without effect. Without a point, the target is
-    /// still `victim`, which is paused. If it has finished its load, nothing is ever caught.
+    /// still `victim`.
     pub(crate) async fn rearm(
         &mut self,
         scene: &mut Scene<'_>,
@@ -68,7 +68,7 @@ impl Breakpoint {
         if self.point.is_some() {
             return self.arm(scene).await.map(drop);
         }
-        self.victim = victim.1.signal(Signal::SIGSTOP).is_ok().then_some(victim);
+        self.pause(victim);
         Ok(())
     }
 
@@ -98,9 +98,14 @@ impl Breakpoint {
         if let Some(point) = &self.point {
             scene.agents.set_trap(victim.0, point, Snap::Stop).await?;
         } else if self.always_stops {
-            victim.1.signal(Signal::SIGSTOP)?;
+            self.pause(victim);
         }
         Ok(victim)
+    }
+
+    /// Makes `victim` the target and pauses it. One that has finished its load is never caught.
+    fn pause(&mut self, victim: (usize, Process)) {
+        self.victim = victim.1.signal(Signal::SIGSTOP).is_ok().then_some(victim);
     }
 
     /// Whether the target agent is paused, or does not need to be.

@@ -60,7 +60,7 @@ struct ExpireSession {
 #[async_trait(?Send)]
 impl Fault for ExpireSession {
     async fn inject(&mut self, scene: &mut Scene<'_>) -> Result<Hit> {
-        (self.give_up, self.retry) = (None, None);
+        (self.began, self.give_up, self.retry) = (None, None, None);
         self.breakpoint.arm(scene).await
     }
 
@@ -70,6 +70,10 @@ impl Fault for ExpireSession {
 
     fn began(&self) -> Option<Moment> {
         self.began
+    }
+
+    fn is_waiting(&self) -> bool {
+        self.began.is_none()
     }
 
     fn is_connecting(&self) -> bool {
