@@ -1,5 +1,5 @@
 // Checks a report in headless Chromium, and prints what it shows as JSON: node browser.js CHROMIUM PAGE.
-// bench-runner/tests/runs/reports.rs calls it with the pages of real runs.
+// bench-runner/tests/runs/output/reports.rs calls it with the pages of real runs.
 import assert from "node:assert/strict";
 import { pathToFileURL } from "node:url";
 import { chromium } from "playwright-core";

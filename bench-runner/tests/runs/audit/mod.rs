@@ -3,6 +3,7 @@
 mod command;
 mod correct;
 mod defects;
+mod exploring;
 mod fidelity;
 
 use std::process::Command;

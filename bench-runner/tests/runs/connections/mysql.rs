@@ -6,7 +6,7 @@ use std::net::TcpListener;
 use test_servers::{MySqlServer, RedisServer, free_port};
 
 use super::{PASSWORD, bench, diagnosed, exits, works};
-use crate::runs::transport::certificates;
+use crate::runs::redis::transport::certificates;
 use crate::support::Bench;
 
 const LOCKS: &str = "mysql-get-lock, mysql-row-lock, mysql-lease-table";

@@ -4,7 +4,7 @@ use strategies::net::address::encode;
 use test_servers::{MySqlServer, PostgresServer};
 
 use super::{PASSWORD, bench, diagnosed, exits, works};
-use crate::runs::transport::certificates;
+use crate::runs::redis::transport::certificates;
 
 #[test]
 fn mysql_logs_in_with_a_jdbc_url_and_a_go_dsn() {

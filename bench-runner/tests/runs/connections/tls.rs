@@ -7,7 +7,7 @@ use test_servers::{Daemon, PostgresServer, RedisServer, ZooKeeperEnsemble};
 
 use super::causes::error_of_agent;
 use super::{bench, diagnosed, etcd, works};
-use crate::runs::transport::certificates;
+use crate::runs::redis::transport::certificates;
 
 /// The certificate is for 127.0.0.1 and locks.test, but not for localhost.
 fn mutual(files: &Path, strategy: &str, kind: &str, address: &str) {

@@ -16,7 +16,7 @@ use test_servers::{MySqlServer, PostgresServer};
 use tokio::task::LocalSet;
 use traffic::counting_proxy::CountingProxy;
 
-use crate::runs::transport::certificates;
+use crate::runs::redis::transport::certificates;
 use crate::support::single::scenario;
 
 /// `url` with a meter of its own.

@@ -8,7 +8,7 @@ use std::path::Path;
 use test_servers::{ClusteredRedis, Daemon, RedisServer, ReplicatedRedis, ZooKeeperEnsemble};
 
 use super::{cached, exits};
-use crate::runs::transport::certificates;
+use crate::runs::redis::transport::certificates;
 use crate::support::lists::non_empty;
 use crate::support::single::scenario;
 use crate::support::traffic::{Traffic, redis_traffic};

@@ -1,7 +1,7 @@
 //! Real Redisson under faults that its sleeping waiters and its unfairness could hide.
 
 use super::{cached, cells};
-use crate::runs::opportunities::EVICTION;
+use crate::runs::faults::opportunities::EVICTION;
 use crate::support::faulted::{count, proved};
 use crate::support::lists::exactly;
 use crate::support::single;

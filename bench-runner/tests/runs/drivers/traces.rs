@@ -1,7 +1,7 @@
 //! Traces of locks in drivers, whose histories do not record when a lease ends.
 
 use super::{cached, cells};
-use crate::runs::traces::first;
+use crate::runs::output::traces::first;
 use crate::support::single::scenario;
 
 #[test]

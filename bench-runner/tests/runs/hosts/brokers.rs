@@ -5,7 +5,7 @@ use std::fs;
 use test_servers::free_port;
 
 use super::rig::{Rig, exits};
-use crate::runs::debug_log::assert_steps;
+use crate::runs::output::debug_log::assert_steps;
 
 /// The subjects of docs/hosts.md.
 const PUBLISH: [&str; 8] = [

@@ -2,7 +2,7 @@
 //! acquire a held lock during a fault.
 
 use super::rig::Rig;
-use crate::runs::opportunities::ONE_RELEASE;
+use crate::runs::faults::opportunities::ONE_RELEASE;
 use crate::support::faulted::{injections, overlaps_within_lease, proved};
 use crate::support::lists::exactly;
 

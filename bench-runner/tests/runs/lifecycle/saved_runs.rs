@@ -15,7 +15,7 @@ fn released() -> Bench {
     unpacked("run-format-1")
 }
 
-pub(super) fn unpacked(name: &str) -> Bench {
+pub(in crate::runs) fn unpacked(name: &str) -> Bench {
     let bench = Bench::new("");
     let archive = format!("{}/tests/fixtures/{name}.tar.gz", env!("CARGO_MANIFEST_DIR"));
     let mut tar = Command::new("tar");
@@ -23,13 +23,13 @@ pub(super) fn unpacked(name: &str) -> Bench {
     bench
 }
 
-pub(super) fn output(bench: &Bench, arguments: &[&str], code: i32) -> String {
+pub(in crate::runs) fn output(bench: &Bench, arguments: &[&str], code: i32) -> String {
     let ended = bench.command(arguments).ends();
     assert_eq!(ended.code, Some(code), "{arguments:?}: {ended:?}");
     ended.stdout
 }
 
-pub(super) fn edit(bench: &Bench, file: &str, change: impl FnOnce(&mut Value)) {
+pub(in crate::runs) fn edit(bench: &Bench, file: &str, change: impl FnOnce(&mut Value)) {
     let path = bench.folder.path().join(file);
     let mut value = json(&path);
     change(&mut value);

@@ -11,7 +11,7 @@ use crate::support::faulted::{injections, overlaps_within_lease, proved};
 use crate::support::{Bench, json, single};
 
 /// Evicts the key of a working holder. The waiters of `redisson-lock` sleep until it releases.
-pub(super) const EVICTION: [&str; 5] = [
+pub(in crate::runs) const EVICTION: [&str; 5] = [
     "workloads: [lock-only: { hold: 500ms }]",
     "lock: { lease: 10s, acquire-timeout: 5s }",
     "faults: [evict: { at: 300ms, every: 570ms }]",
@@ -20,7 +20,7 @@ pub(super) const EVICTION: [&str; 5] = [
 ];
 
 /// Only one client reaches the point within the window, and it can be in any agent.
-pub(super) const ONE_RELEASE: [&str; 5] = [
+pub(in crate::runs) const ONE_RELEASE: [&str; 5] = [
     "workloads: [lock-only: { hold: 2s }]",
     "clients: { agents: 3, instances: 3, workers: 1 }",
     "lock: { lease: 20s, acquire-timeout: 5s }",

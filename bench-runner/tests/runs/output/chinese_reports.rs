@@ -6,7 +6,7 @@ use results::text::lang::Lang;
 use serde_json::json;
 use strategies::catalog::STRATEGIES;
 
-use crate::runs::saved_runs::{edit, output, unpacked};
+use crate::runs::lifecycle::saved_runs::{edit, output, unpacked};
 use crate::support::Bench;
 
 const RELEASE: &str = "run-format-1-97fe437";

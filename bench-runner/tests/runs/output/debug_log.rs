@@ -14,7 +14,7 @@ fn logged(bench: &Bench, setting: &str, command: &str) -> Ended {
 }
 
 /// Asserts that `log` contains `steps` in this order.
-pub(super) fn assert_steps(log: &str, steps: &[&str]) {
+pub(in crate::runs) fn assert_steps(log: &str, steps: &[&str]) {
     steps.iter().fold(log, |rest, step| {
         rest.split_once(step).unwrap_or_else(|| panic!("`{step}` is missing:\n{log}")).1
     });
@@ -62,8 +62,8 @@ fn most_verbose_log_shows_each_step_and_no_secret() {
     ]);
     let bench = Bench::new(&text);
     let write = |name, text: &str| fs::write(bench.folder.path().join(name), text).unwrap();
-    write("driver.py", include_str!("../../../drivers/python/driver.py"));
-    write("lock.py", include_str!("drivers/talkative.py"));
+    write("driver.py", include_str!("../../../../drivers/python/driver.py"));
+    write("lock.py", include_str!("../drivers/talkative.py"));
     let run = |code| {
         let ended = logged(&bench, "trace", "run scenario.yaml --allow-exec -vv");
         assert!(ended.code == Some(code) && !ended.stderr.contains("hush"), "{ended:?}");

@@ -19,7 +19,7 @@ fn openssl(folder: &Path, arguments: &[&str]) {
 }
 
 /// A folder with a test CA (`ca.crt`) and a certificate that it signed for 127.0.0.1 (`server.crt`).
-pub(super) fn certificates() -> TempDir {
+pub(in crate::runs) fn certificates() -> TempDir {
     let folder = tempfile::tempdir().unwrap();
     let here = folder.path();
     let request = |words: &[&str]| openssl(here, &[&["req"], &NEW_KEY[..], words].concat());

@@ -1,0 +1,5 @@
+//! `lockbench capacity`.
+
+mod bottlenecks;
+mod search;
+mod sizing;

@@ -1,0 +1,6 @@
+//! Gates and comparisons of runs.
+
+mod baselines;
+mod ci;
+mod compare;
+mod weak;

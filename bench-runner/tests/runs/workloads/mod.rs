@@ -1,0 +1,7 @@
+//! The metrics and verdicts of workloads and their controls.
+
+mod business;
+mod controls;
+mod measurement;
+mod retrying_buyers;
+mod verdicts;
