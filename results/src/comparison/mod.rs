@@ -18,8 +18,8 @@ pub mod trend;
 
 use serde::Serialize;
 
+use crate::run::extension::serving::SLO_ATTAINMENT;
 use crate::run::metric::Metric;
-use crate::run::serving::SLO_ATTAINMENT;
 use crate::run::{CellResult, RunResult};
 use crate::text::message::text;
 

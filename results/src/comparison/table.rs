@@ -5,8 +5,8 @@ use std::io;
 use itertools::Itertools;
 
 use crate::comparison::{Better, CellChange, Change, Comparison, Outcome, Side, gated};
+use crate::run::extension::serving::{SERVED, SLO_ATTAINMENT};
 use crate::run::measure::Measure;
-use crate::run::serving::{SERVED, SLO_ATTAINMENT};
 use crate::run::wording::{DASH, no_data};
 use crate::text::escape::{markdown, plain};
 use crate::text::grid::{grid, markdown_grid};

@@ -1,4 +1,5 @@
 //! Items for the other crates of this workspace. They may change in any release.
 
 pub mod capacity;
+pub mod extension;
 pub mod trials;

@@ -6,7 +6,7 @@ use crate::report::column::Column;
 use crate::report::pace::Cap;
 use crate::report::value::Value;
 use crate::run::CellResult;
-use crate::run::serving::{DEADLOCK_MEDIAN_US, DEADLOCKED_SHARE};
+use crate::run::extension::serving::{DEADLOCK_MEDIAN_US, DEADLOCKED_SHARE};
 use crate::stats::percentiles::Percentile;
 
 /// The number of violations of `kind`. `business` holds the results of the workload that the column

@@ -3,7 +3,7 @@
 
 use crate::metrics::saturation::SATURATED;
 use crate::run::CellResult;
-use crate::run::serving::WORKER_UTILISATION;
+use crate::run::extension::serving::WORKER_UTILISATION;
 
 /// An open-loop load is served in full if at least this share of it is.
 pub(super) const SERVED_IN_FULL: f64 = 0.95;

@@ -4,8 +4,8 @@
 use std::ops::Deref;
 use std::sync::LazyLock;
 
+use crate::run::extension::serving::{SERVED, SLO_ATTAINMENT};
 use crate::run::metric::Metric;
-use crate::run::serving::{SERVED, SLO_ATTAINMENT};
 use crate::run::{CellResult, RunResult};
 
 /// A metric. The variants that `Metric` lacks dereference to a [`Metric`] with the same unit and

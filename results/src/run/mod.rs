@@ -11,6 +11,7 @@ pub(crate) mod censoring;
 pub mod control_result;
 pub mod decision;
 pub mod digests;
+pub(crate) mod extension;
 pub mod file;
 pub mod finding_summary;
 mod findings;
@@ -21,8 +22,6 @@ pub(crate) mod measure;
 pub mod metric;
 #[cfg(test)]
 pub(crate) mod sample;
-mod sequence;
-pub(crate) mod serving;
 pub(crate) mod wording;
 
 use std::collections::BTreeMap;

@@ -4,8 +4,8 @@ use serde_json::json;
 
 use crate::history::verdict::{Verdict, ViolationKind};
 use crate::run::cell::CellHead;
+use crate::run::extension::serving::{REQUESTS, SERVED, SLO_ATTAINMENT};
 use crate::run::finding_summary::{FindingSummary, Place};
-use crate::run::serving::{REQUESTS, SERVED, SLO_ATTAINMENT};
 use crate::run::{
     CellResult, ControlResult, Cost, FORMAT, Fairness, GateDetail, GateOutcome, GateResult,
     HandOvers, PerOutcome, RunResult, Saturation, SerialCeiling, Spread,

@@ -5,7 +5,7 @@ use super::cell_verdict::FENCE;
 use crate::check::trial_result::TrialResult;
 use crate::metrics::deadlocks::Deadlocks;
 use crate::run::cell::CellHead;
-use crate::run::serving::{
+use crate::run::extension::serving::{
     DEADLOCK_MEDIAN_US, DEADLOCKED_SHARE, DEADLOCKS, FENCED_OFF, ORDERS, RELEASES,
     RELEASES_NOT_HELD, REQUESTS, SERVED, SERVER_UTILISATION, SLO_ATTAINMENT, WORKER_UTILISATION,
 };

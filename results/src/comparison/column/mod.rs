@@ -14,8 +14,8 @@ use std::ops::Range;
 use serde::Serialize;
 
 use crate::run::CellResult;
+use crate::run::extension::serving::{SERVED, SLO_ATTAINMENT};
 use crate::run::metric::{Latency, Metric};
-use crate::run::serving::{SERVED, SLO_ATTAINMENT};
 use crate::stats::median::median;
 use crate::stats::percentiles::Percentile;
 use crate::text::message::text;

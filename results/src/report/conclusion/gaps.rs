@@ -9,7 +9,7 @@ use crate::report::group::Group;
 use crate::report::pace::{SERVED_IN_FULL, permit_utilisation, shortfall, workers};
 use crate::run::CellResult;
 use crate::run::capacity::Bottleneck;
-use crate::run::serving::{SERVER_UTILISATION, WORKER_UTILISATION};
+use crate::run::extension::serving::{SERVER_UTILISATION, WORKER_UTILISATION};
 use crate::run::wording::number;
 use crate::text::lang::{Lang, tr};
 

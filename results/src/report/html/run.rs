@@ -20,7 +20,8 @@ use crate::report::html::scatter::Scatter;
 use crate::report::model::Report;
 use crate::report::ranking::is_best;
 use crate::report::value::Value;
-use crate::run::{CellResult, Spread, serving, wording};
+use crate::run::extension::serving;
+use crate::run::{CellResult, Spread, wording};
 use crate::text::lang::Lang;
 use crate::trace::swim_lanes::style;
 

@@ -1,0 +1,7 @@
+//! Values that a released type has no field for, and that it carries in a JSON value or a map.
+//!
+//! ARCHITECTURE.md lists each of them with its carrier.
+
+pub(crate) mod keyed;
+mod sequence;
+pub(crate) mod serving;
