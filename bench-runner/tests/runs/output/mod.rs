@@ -7,6 +7,6 @@ mod metrics;
 mod printed_commands;
 mod reports;
 mod served;
-mod traces;
+pub(super) mod traces;
 mod violations;
 mod wire;

@@ -4,7 +4,7 @@ use crate::support::Bench;
 use crate::support::single::run;
 
 /// The text and the timeline of the first violation of `kind` in the first cell.
-pub(super) fn first(bench: &Bench, kind: &str) -> [String; 2] {
+pub(in crate::runs) fn first(bench: &Bench, kind: &str) -> [String; 2] {
     let cell = bench.run_json()["cells"][0].clone();
     let id = cell["id"].as_str().unwrap();
     let place = &cell["violations"][kind]["places"][0];
