@@ -13,3 +13,4 @@ pub mod generator;
 pub mod internal;
 pub mod neighbour;
 pub mod proxy;
+mod resp;

@@ -5,9 +5,9 @@ use std::io;
 
 use itertools::Itertools as _;
 
+use crate::resp::Frame;
+
 pub(super) const LOOPBACK: &str = "127.0.0.1";
-/// The nesting limit of the parser. No Redis reply is nested this deeply.
-const DEPTH_MAX: usize = 64;
 
 /// The kind of server, which determines the addresses that its replies may contain.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -25,86 +25,7 @@ pub(super) struct Node {
     pub(super) role: Role,
 }
 
-/// A reply in RESP2 or RESP3, with its type byte. Unlike the client library's values, it is written
-/// back byte for byte.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) enum Reply {
-    Line(u8, Vec<u8>),
-    Blob(u8, Vec<u8>),
-    /// A map is a list of its keys and values.
-    List(u8, Vec<Self>),
-}
-
-impl Reply {
-    /// Takes the first reply from `bytes`, if it is complete.
-    pub(super) fn parse(bytes: &mut &[u8]) -> io::Result<Option<Self>> {
-        let mut rest = *bytes;
-        match Self::read(&mut rest, 0) {
-            Ok(reply) => {
-                *bytes = rest;
-                Ok(Some(reply))
-            }
-            Err(io::ErrorKind::UnexpectedEof) => Ok(None),
-            Err(kind) => Err(kind.into()),
-        }
-    }
-
-    fn read(bytes: &mut &[u8], depth: usize) -> Result<Self, io::ErrorKind> {
-        use io::ErrorKind::{InvalidData, UnexpectedEof};
-        let end = bytes.windows(2).position(|it| it == b"\r\n").ok_or(UnexpectedEof)?;
-        let (&kind, line) =
-            bytes[..end].split_first().filter(|_| depth < DEPTH_MAX).ok_or(InvalidData)?;
-        *bytes = &bytes[end + 2..];
-        let length = str::from_utf8(line).ok().and_then(|it| it.parse::<u32>().ok());
-        Ok(match (kind, length.map(|it| it as usize)) {
-            (b'$' | b'=' | b'!', Some(length)) => {
-                let blob = bytes.split_off(..length + 2).ok_or(UnexpectedEof)?;
-                Self::Blob(kind, blob[..length].to_vec())
-            }
-            (b'*' | b'~' | b'>' | b'%', Some(length)) => {
-                let items = 0..length * Self::width(kind);
-                Self::List(kind, items.map(|_| Self::read(bytes, depth + 1)).try_collect()?)
-            }
-            _ => Self::Line(kind, line.to_vec()),
-        })
-    }
-
-    /// The number of items per counted element: two for a map (key and value), otherwise one.
-    const fn width(kind: u8) -> usize {
-        if kind == b'%' { 2 } else { 1 }
-    }
-
-    pub(super) fn write(&self, out: &mut Vec<u8>) {
-        let mut line = |parts: &[&[u8]]| out.extend(parts.iter().copied().flatten().chain(b"\r\n"));
-        match self {
-            Self::Line(kind, text) => line(&[&[*kind], text]),
-            Self::Blob(kind, text) => {
-                line(&[&[*kind], text.len().to_string().as_bytes(), b"\r\n", text]);
-            }
-            Self::List(kind, items) => {
-                line(&[&[*kind], (items.len() / Self::width(*kind)).to_string().as_bytes()]);
-                for item in items {
-                    item.write(out);
-                }
-            }
-        }
-    }
-
-    /// The reply as text; empty for a null, a list or binary data.
-    fn text(&self) -> &str {
-        match self {
-            Self::Line(b'$' | b'*', _) | Self::List(..) => "",
-            Self::Line(_, text) | Self::Blob(_, text) => str::from_utf8(text).unwrap_or_default(),
-        }
-    }
-
-    fn set(&mut self, new: String) {
-        match self {
-            Self::Line(b'-' | b':' | b'+', text) | Self::Blob(_, text) => *text = new.into(),
-            _ => *self = Self::Blob(b'$', new.into()),
-        }
-    }
-
+impl Frame {
     /// Replaces each node address in this reply with the local port that `route` returns for it.
     /// `asked` is the server that sent the reply.
     ///
@@ -129,15 +50,15 @@ struct Redirection<'a> {
 impl Redirection<'_> {
     /// Rewrites `reply` recursively. Cluster replies may also contain user data, so node lists are
     /// recognised by their node ids.
-    fn apply(&mut self, reply: &mut Reply) -> io::Result<()> {
+    fn apply(&mut self, reply: &mut Frame) -> io::Result<()> {
         let cluster = self.asked.role == Role::Cluster;
         match reply {
-            Reply::Line(b'-', _) if cluster => self.moved(reply),
-            Reply::Blob(kind, _) if cluster => {
+            Frame::Line(b'-', _) if cluster => self.moved(reply),
+            Frame::Blob(kind, _) if cluster => {
                 let format = if *kind == b'=' { "txt:" } else { "" };
                 self.cluster_nodes(reply, format)
             }
-            Reply::List(_, items) => {
+            Frame::List(_, items) => {
                 if cluster {
                     self.cluster_node(items)?;
                 } else {
@@ -160,7 +81,7 @@ impl Redirection<'_> {
     /// Replaces the host and the port at the given indices of `items` with the proxy's address.
     fn pair(
         &mut self,
-        items: &mut [Reply],
+        items: &mut [Frame],
         (host, port): (usize, usize),
         role: Role,
     ) -> io::Result<()> {
@@ -171,7 +92,7 @@ impl Redirection<'_> {
         Ok(())
     }
 
-    fn moved(&mut self, error: &mut Reply) -> io::Result<()> {
+    fn moved(&mut self, error: &mut Frame) -> io::Result<()> {
         if let Some((code @ ("MOVED" | "ASK"), slot, node)) =
             error.text().split(' ').collect_tuple()
             && let Some((host, port)) = node.rsplit_once(':')
@@ -183,7 +104,7 @@ impl Redirection<'_> {
     }
 
     /// Rewrites a reply to `CLUSTER NODES`, whose lines start with `id ip:port@bus[,hostname]`.
-    fn cluster_nodes(&mut self, reply: &mut Reply, format: &str) -> io::Result<()> {
+    fn cluster_nodes(&mut self, reply: &mut Frame, format: &str) -> io::Result<()> {
         let mut lines = format.to_owned();
         for line in reply.text().strip_prefix(format).unwrap_or_default().split_inclusive('\n') {
             let Some((id, node, rest)) = line.splitn(3, ' ').collect_tuple() else { return Ok(()) };
@@ -207,11 +128,11 @@ impl Redirection<'_> {
     }
 
     /// Rewrites one node in a reply to `CLUSTER SLOTS` or `CLUSTER SHARDS`.
-    fn cluster_node(&mut self, items: &mut [Reply]) -> io::Result<()> {
-        if let [_, Reply::Line(b':', _), id, rest @ ..] = items
+    fn cluster_node(&mut self, items: &mut [Frame]) -> io::Result<()> {
+        if let [_, Frame::Line(b':', _), id, rest @ ..] = items
             && is_node_id(id.text())
         {
-            if let [Reply::List(_, other_names)] = rest {
+            if let [Frame::List(_, other_names)] = rest {
                 other_names.clear();
             }
             return self.pair(items, (0, 1), Role::Cluster);
@@ -233,16 +154,16 @@ impl Redirection<'_> {
 
     /// Rewrites a Sentinel reply: the address of a master, the fields of a server or a Sentinel, or
     /// a failover event.
-    fn sentinel_reply(&mut self, items: &mut [Reply]) -> io::Result<()> {
+    fn sentinel_reply(&mut self, items: &mut [Frame]) -> io::Result<()> {
         match items {
-            [Reply::Blob(..), Reply::Blob(..)] => return self.pair(items, (0, 1), Role::Server),
+            [Frame::Blob(..), Frame::Blob(..)] => return self.pair(items, (0, 1), Role::Server),
             [.., channel, event] if channel.text() == "+switch-master" => {
-                let word = |it: &str| Reply::Blob(b'$', it.into());
+                let word = |it: &str| Frame::Blob(b'$', it.into());
                 let mut words = event.text().split(' ').map(word).collect_vec();
                 if words.len() == 5 {
                     self.pair(&mut words, (1, 2), Role::Server)?;
                     self.pair(&mut words, (3, 4), Role::Server)?;
-                    event.set(words.iter().map(Reply::text).join(" "));
+                    event.set(words.iter().map(Frame::text).join(" "));
                 }
                 return Ok(());
             }
@@ -261,7 +182,7 @@ impl Redirection<'_> {
 }
 
 /// The position of the value of `name` in a list of names and values.
-fn field(items: &[Reply], name: &str) -> Option<usize> {
+fn field(items: &[Frame], name: &str) -> Option<usize> {
     items.chunks_exact(2).position(|pair| pair[0].text() == name).map(|index| 2 * index + 1)
 }
 
@@ -287,9 +208,9 @@ mod tests {
     /// on.
     fn redirected(role: Role, by_name: bool, reply: &str) -> (String, String) {
         for end in 0..reply.len() {
-            assert_eq!(Reply::parse(&mut &reply.as_bytes()[..end]).unwrap(), None);
+            assert_eq!(Frame::parse(&mut &reply.as_bytes()[..end]).unwrap(), None);
         }
-        let mut parsed = Reply::parse(&mut reply.as_bytes()).unwrap().unwrap();
+        let mut parsed = Frame::parse(&mut reply.as_bytes()).unwrap().unwrap();
         let (mut nodes, mut out) = (Vec::new(), Vec::new());
         let mut route = |node: Node| {
             nodes.push(format!("{:?} {}:{}", node.role, node.host, node.port));

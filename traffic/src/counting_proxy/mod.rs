@@ -23,7 +23,8 @@ use tokio::sync::{Semaphore, oneshot};
 use tokio::time::sleep;
 
 use crate::address::with_hosts;
-use crate::counting_proxy::announcements::{LOOPBACK, Node, Reply, Role};
+use crate::counting_proxy::announcements::{LOOPBACK, Node, Role};
+use crate::resp::Frame;
 
 /// Why the proxy cannot count the commands to `address`; `None` if it can. It must see them in
 /// plain text, so it opens any TLS connection itself.
@@ -201,7 +202,7 @@ impl Shared {
         let (mut received, mut rewritten) = (Vec::with_capacity(16 << 10), Vec::new());
         while server.read_buf(&mut received).await? > 0 {
             let mut rest = &received[..];
-            while let Some(mut reply) = Reply::parse(&mut rest)? {
+            while let Some(mut reply) = Frame::parse(&mut rest)? {
                 let by_name = self.deployment.is_encrypted();
                 reply.redirect(asked, by_name, &mut |node| self.port_of(node))?;
                 reply.write(&mut rewritten);

@@ -6,9 +6,9 @@ use std::sync::Arc;
 use results::audit::timeline::Kind;
 
 use super::decoding::Decoding;
-use super::resp::{Frame, Undecoded, decode};
 use super::{Effect, Tap, sql};
 use crate::proxy::condition::Direction;
+use crate::resp::Frame;
 
 /// The commands that maintain a connection or discover servers. They include all that carry
 /// credentials.
@@ -149,10 +149,10 @@ fn split(buffer: &mut Vec<u8>, piece: &[u8], opaque: &mut bool) -> (Vec<Frame>, 
     buffer.extend(piece);
     let (mut frames, mut rest) = (Vec::new(), &buffer[..]);
     while !*opaque {
-        match decode(&mut rest) {
-            Ok(frame) => frames.push(frame),
-            Err(Undecoded::Incomplete) if rest.len() <= FRAME_MAX => break,
-            Err(_) => *opaque = true,
+        match Frame::parse(&mut rest) {
+            Ok(Some(frame)) => frames.push(frame),
+            Ok(None) if rest.len() <= FRAME_MAX => break,
+            _ => *opaque = true,
         }
     }
     let complete = if *opaque { buffer.len() } else { buffer.len() - rest.len() };
@@ -217,7 +217,7 @@ mod tests {
         let mut send = |words| talk.pass(Direction::ToServer, &command(words)).unwrap();
         assert_eq!([send("GET k"), send("PING")], [command("GET k"), command("PING")]);
         let rejected = send("DEL k");
-        assert_eq!(decode(&mut &rejected[..]).unwrap().name(), "EVAL");
+        assert_eq!(Frame::parse(&mut &rejected[..]).unwrap().unwrap().name(), "EVAL");
         assert_eq!(send("DEL k"), command("DEL k"));
     }
 }
