@@ -11,12 +11,11 @@ build --bin lockbench --example bare_loop
 start_server
 sha=$(redis-cli -p "$port" script load "if redis.call('GET', KEYS[1]) == ARGV[1] then return redis.call('DEL', KEYS[1]) else return 0 end")
 
-# scenario CONNECTIONS: writes the scenario with these `connections`.
+# scenario NAME CONNECTIONS: writes the scenario with these `connections`.
 scenario() {
-  cat <<YAML
-name: commands per second
+  write_scenario "$work/$1.yaml" <<YAML
 strategies:
-  - redis-lua: { connections: $1 }
+  - redis-lua: { connections: $2 }
 workloads:
   - lock-only: { pick: own, hold: 0ms }
 load: [closed]
@@ -24,15 +23,12 @@ clients: { agents: 1, instances: 1, workers: 16 }
 lock: { lease: 10s, patience: 1s }
 warmup: 500ms
 measure: 4s
-trials: 1
-controls: false
-gates: []
 backends:
   redis: "redis://127.0.0.1:$port"
 YAML
 }
-scenario '{ shared: 1 }' >"$work/shared.yaml"
-scenario 'per-worker' >"$work/per-worker.yaml"
+scenario shared '{ shared: 1 }'
+scenario per-worker per-worker
 
 # benchmark OPTION...: commands per second of redis-benchmark with these options.
 benchmark() {

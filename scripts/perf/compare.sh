@@ -4,15 +4,13 @@
 . "$(dirname "$0")/lib.sh"
 build --bin lockbench
 
-cat >"$work/small.yaml" <<YAML
-name: compare
+write_scenario "$work/small.yaml" <<YAML
 strategies: [redis-lua]
 workloads: [ lock-only: { keys: 4, pick: uniform, hold: 1ms } ]
 clients: { instances: 1, workers: 4 }
 warmup: 0ms
 measure: 300ms
 trials: 10
-controls: false
 gates:
   - violations == 0
   - { versus: { baseline: $work/base }, throughput: -5%, response.p50: +10%, response.p99: +10% }

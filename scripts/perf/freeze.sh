@@ -5,8 +5,7 @@
 . "$(dirname "$0")/lib.sh"
 build --bin lockbench
 start_server
-cat >"$work/freeze.yaml" <<YAML
-name: freeze
+write_scenario "$work/freeze.yaml" <<YAML
 strategies:
   - redis-lua: { response-timeout: 30s }
 workloads:
@@ -17,9 +16,6 @@ clients: { agents: 1, instances: 1, workers: 256 }
 lock: { lease: 60s, patience: 30s }
 warmup: 1s
 measure: 10s
-trials: 1
-controls: false
-gates: []
 backends:
   redis: "redis://127.0.0.1:$port"
 YAML

@@ -10,8 +10,7 @@ seconds=${SECONDS_EACH:-3}
 
 # row NAME WORKERS KEYS SECONDS: one run, one line.
 row() {
-  cat >"$work/growth.yaml" <<YAML
-name: growth
+  write_scenario "$work/growth.yaml" <<YAML
 strategies: [redis-lua]
 workloads:
   - lock-only: { keys: $3 }
@@ -20,9 +19,6 @@ load:
 clients: { agents: 2, instances: 2, workers: $2 }
 warmup: 1s
 measure: $4s
-trials: 1
-controls: false
-gates: []
 backends:
   redis: "redis://127.0.0.1:$port"
 YAML

@@ -45,6 +45,16 @@ start_server() {
   exit 3
 }
 
+# write_scenario FILE: saves the scenario on standard input. Unless it says otherwise, it has one trial, no controls and no
+# gates.
+write_scenario() {
+  local line
+  cat >"$1"
+  for line in "name: $(basename "$1" .yaml)" "trials: 1" "controls: false" "gates: []"; do
+    grep -q "^${line%%:*}:" "$1" || echo "$line" >>"$1"
+  done
+}
+
 # measure SCENARIO: runs it quietly; the path of its run.json is in $run_json.
 measure() {
   rm -rf "$work/runs"

@@ -3,8 +3,7 @@
 . "$(dirname "$0")/lib.sh"
 build --bin lockbench
 start_server
-cat >"$work/memory.yaml" <<YAML
-name: five thousand workers
+write_scenario "$work/memory.yaml" <<YAML
 strategies:
   - redis-lua: { connections: { shared: 50 } }
 workloads:
@@ -14,9 +13,6 @@ clients: { agents: 1, instances: 1, workers: 5000 }
 lock: { lease: 60s, patience: 10s }
 warmup: 1s
 measure: 5s
-trials: 1
-controls: false
-gates: []
 backends:
   redis: "redis://127.0.0.1:$port"
 YAML

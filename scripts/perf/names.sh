@@ -7,8 +7,7 @@ start_server
 
 # row PICK: one run, one line.
 row() {
-  cat >"$work/names.yaml" <<YAML
-name: a million names
+  write_scenario "$work/names.yaml" <<YAML
 strategies: [redis-lua]
 workloads:
   - lock-only: { keys: 1000000, pick: $1 }
@@ -16,9 +15,6 @@ load: [closed]
 clients: { agents: 4, instances: 8, workers: 16 }
 warmup: 1s
 measure: 5s
-trials: 1
-controls: false
-gates: []
 backends:
   redis: "redis://127.0.0.1:$port"
 YAML

@@ -6,8 +6,7 @@ build --bin lockbench
 
 # row NETWORK...: one run, one line.
 row() {
-  cat >"$work/network.yaml" <<YAML
-name: a round trip
+  write_scenario "$work/network.yaml" <<YAML
 strategies: [redis-lua]
 workloads:
   - lock-only: { keys: 1, hold: 0ms }
@@ -18,8 +17,6 @@ $*
 warmup: 1s
 measure: 5s
 trials: 3
-controls: false
-gates: []
 YAML
   measure "$work/network.yaml"
   echo "${*:-none}|$(figure 'round(cell["release_us"]["granted"]["p50"])') us|$(proxy round_trip_us)|$(proxy own_cost_us)"

@@ -7,8 +7,7 @@
 rounds=${1:-3}
 build --bin lockbench
 start_server
-cat >"$work/pacer.yaml" <<YAML
-name: pacer
+write_scenario "$work/pacer.yaml" <<YAML
 strategies: [redis-lua]
 workloads:
   - lock-only: { keys: 1000, pick: uniform, hold: 0ms }
@@ -18,9 +17,6 @@ clients: { agents: 1, instances: 1, workers: 64 }
 lock: { lease: 10s, patience: 1s }
 warmup: 1s
 measure: 10s
-trials: 1
-controls: false
-gates: []
 backends:
   redis: "redis://127.0.0.1:$port"
 YAML
