@@ -1,5 +1,4 @@
 //! Fixtures for this crate's tests: real servers, and helpers that open catalogue entries on them.
-#![allow(dead_code, reason = "each test file uses a part of it")]
 
 pub(crate) mod redisson;
 pub(crate) mod snapshot;
@@ -163,14 +162,6 @@ impl World {
             folder: Some(self.folder.path().to_owned()),
             ..others
         }
-    }
-
-    /// Whether every server of `entry` has an object of that name.
-    pub(crate) fn exists(&self, entry: &Entry, object: &str) -> bool {
-        if entry.needs.contains(&BackendKind::ZooKeeper) {
-            return ZooKeeperEnsemble::shared().exists(&format!("{}{object}", self.chroot()));
-        }
-        self.servers(entry).iter().all(|server| server.exists(object))
     }
 
     /// The names of all objects on the servers of `entry`.

@@ -1,7 +1,5 @@
 //! Runs a workload with one instance and its workers against a private Redis.
 
-#![allow(dead_code, reason = "no test uses all of it")]
-
 use std::collections::{HashMap, HashSet};
 use std::rc::Rc;
 use std::time::Duration;
