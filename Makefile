@@ -8,10 +8,10 @@ lint_java := mvn --quiet --batch-mode -Dmaven.compiler.failOnWarning compile
 # `scripts/setup` installs a Go here if that of the system is too old.
 export PATH := $(or $(XDG_DATA_HOME),$(HOME)/.local/share)/lockbench/go/bin:$(PATH)
 
-.PHONY: help setup build dist bench test-fast test test-full check perf soak gate-quality audit-quality libraries
+.PHONY: help setup build dist bench test-fast test test-full check check-features check-docs perf soak gate-quality audit-quality libraries
 
 help: ## List the targets
-	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "make %-12s %s\n", $$1, $$2 }' Makefile
+	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "make %-14s %s\n", $$1, $$2 }' Makefile
 
 setup: ## Install missing dependencies
 	@scripts/setup
@@ -26,17 +26,18 @@ bench: build ## Compare native Redis, Redisson, RedLock and ZooKeeper locks
 	$(lockbench) run scenarios/four-locks.yaml
 
 test-fast: ## Tests that need no server
+	@scripts/setup nextest
 	scripts/test fast
 
 test: ## Every strategy, workload, backend and fault against real servers
 	@scripts/setup tests
 	scripts/test standard
 
-test-full: ## Also cross products, the selftest and long comparisons with Redisson and Curator
+test-full: ## Also cross products, long comparisons and other server versions; PART=NAME runs one part
 	@scripts/setup tests
-	scripts/test full
+	scripts/test $(or $(PART),full)
 
-check: ## Check formatting, lints, documentation and repository conventions
+check: ## Check formatting, lints and repository conventions
 	@scripts/setup tests
 	cargo fmt --all --check
 	$(target)/python-tools/bin/ruff check --no-cache $(python) bench-runner/tests/runs/drivers bench-runner/tests/runs/audit
@@ -47,11 +48,16 @@ check: ## Check formatting, lints, documentation and repository conventions
 	for project in reproductions/*/pom.xml; do $(lint_java) --file $$project || exit; done
 	npm run --prefix results --silent check
 	npm run --prefix drivers/node --silent check
-	shellcheck scripts/audit-quality scripts/check-filters scripts/fetch-release scripts/move-major-tag scripts/fetch-zookeeper scripts/dist scripts/test scripts/test-versions drivers/*/example/run drivers/python/run drivers/java/project/run
+	shellcheck scripts/audit-quality scripts/check-filters scripts/fetch-release scripts/move-major-tag scripts/fetch-servers scripts/fetch-zookeeper scripts/dist scripts/quick-jvm/java scripts/test .ci/run drivers/*/example/run drivers/python/run drivers/java/project/run
 	cargo clippy --workspace --all-targets --locked -- -D warnings
-	cargo clippy -p bench-runner --no-default-features --locked -- -D warnings
-	RUSTDOCFLAGS="-D warnings" cargo doc --workspace --no-deps --locked
 	cargo test --workspace --locked --test runner_tests tidy::
+
+# Each of these two checks many dependencies again, with other features.
+check-features: ## Check the build without the optional backends
+	cargo clippy -p bench-runner --no-default-features --locked -- -D warnings
+
+check-docs: ## Check the API documentation
+	RUSTDOCFLAGS="-D warnings" cargo doc --workspace --no-deps --locked
 
 perf: setup ## Measure lockbench itself (docs/performance.md); needs an idle machine and python3
 	cargo bench --profile dist --locked --bench operation --bench record

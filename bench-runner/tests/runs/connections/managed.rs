@@ -41,7 +41,7 @@ fn inherited_settings_and_an_unusual_tmpdir_do_not_matter() {
     );
 }
 
-/// `scripts/test-versions` runs this on Valkey, which caches the wall clock.
+/// The part `valkey` of the full tier runs this on Valkey, which caches the wall clock.
 #[test]
 fn every_clock_jump_is_confirmed() {
     let text = steady("redis-lua", "0ms", "clock-jump: { at: 0ms, every: 50ms }");
