@@ -65,7 +65,8 @@ fn a_commit_without_a_reply_is_unknown_and_no_violation() {
     let (cells, _) = run(
         1,
         &[
-            ON_POSTGRES,
+            // Only an operation that writes has an unknown effect, so the stock must last.
+            "workloads: [seckill: { store: postgres, stock: 100000 }]",
             "strategies: [postgres-row-lock: { response-timeout: 500ms }]",
             "faults: [lost-reply: { link: resource, point: before-release, at: 200ms, for: 300ms }]",
             "lock: { acquire-timeout: 1s }",
