@@ -2,6 +2,7 @@
 //!
 //! Programs construct and match these exhaustively, so they cannot grow. If this file does not compile, change the code:
 //! see "Released API" in CONTRIBUTING.md.
+#![expect(clippy::disallowed_fields, reason = "the fields are released")]
 #![allow(clippy::pedantic, reason = "the patterns are the test")]
 
 /// Compiles only if `$pattern` names every field or variant of the type, which it calls `T`.

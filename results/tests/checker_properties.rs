@@ -1,5 +1,6 @@
 //! Property tests of the checkers: against brute force, and under changes that must not affect the
 //! findings.
+#![expect(clippy::disallowed_fields, reason = "`assemble` returns its history in memory")]
 
 use std::collections::HashSet;
 use std::fmt::Write;

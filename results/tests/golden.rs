@@ -144,8 +144,8 @@ fn every_checker_has_a_valid_a_violated_and_an_unknown_history() {
         }
     }
     let files = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/checkers");
-    let checkers = std::fs::read_dir(files).unwrap().count() - 1;
-    assert_eq!(seen.len(), checkers, "a file each, and the catalogue");
+    let checkers = |folder| std::fs::read_dir(files.join(folder)).unwrap().count() - 1;
+    assert_eq!(seen.len(), checkers("lock") + checkers("data"), "a file each, beside `mod.rs`");
 }
 
 #[test]

@@ -1,4 +1,5 @@
 //! Operations that acquire several locks: one hold per lock, combined into a single operation.
+#![expect(clippy::disallowed_fields, reason = "`assemble` returns its history in memory")]
 
 use results::analysis::assemble::assemble;
 use results::analysis::checker::History;

@@ -67,6 +67,7 @@ pub mod driver;
 mod entry_base;
 #[cfg(feature = "etcd")]
 pub mod etcd;
+mod homes;
 #[doc(hidden)]
 pub mod internal;
 mod keyed_lock;

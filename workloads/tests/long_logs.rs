@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use results::history::aftermath::Aftermath;
+use results::history::books::CacheEntry;
 use results::history::event::OpId;
 
 use crate::support::verdict::aftermath;
@@ -24,6 +25,20 @@ fn a_log_above_the_reply_limit_is_read_whole() {
     let step = "redis.call('RPUSH', P .. ':drawn:0', string.rep('0', 400) .. i, i)";
     let serials = after("serial-number", 43_000, step).serials.unwrap();
     assert!(serials[0].drawn.iter().map(|it| (it.number, it.op.0)).eq((1..).zip(1..=43_000)));
+}
+
+#[test]
+fn hashes_above_the_reply_limit_are_read_whole() {
+    // 18 MB of ends as one reply, between two short entries.
+    let step = "local key = i <= 2 and 2 * i - 2 or 1 \
+                redis.call('RPUSH', P .. ':began:' .. key, i .. ' 7 1') \
+                redis.call('HSET', P .. ':ended:' .. key, i, string.rep('0', 220) .. '2 1 0') \
+                redis.call('HSET', P .. ':missed:' .. key, 7, 5)";
+    let entries = after("cache-rebuild: { keys: 3 }", 80_000, step).cache.unwrap();
+    let whole = |entry: &CacheEntry| {
+        entry.rebuilds.iter().filter(|rebuild| rebuild.written && rebuild.missed == 5).count()
+    };
+    assert_eq!(entries.iter().map(whole).collect::<Vec<_>>(), [1, 79_998, 1]);
 }
 
 #[test]

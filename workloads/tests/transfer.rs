@@ -1,5 +1,6 @@
 //! The `transfer` workload between two real resources, under real strategies, with two locks per
 //! transfer.
+#![expect(clippy::disallowed_fields, reason = "`assemble` returns its history in memory")]
 
 use std::collections::HashMap;
 use std::time::Duration;

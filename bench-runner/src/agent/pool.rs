@@ -4,6 +4,7 @@ mod cues;
 
 use std::fs::File;
 use std::path::{Path, PathBuf};
+use std::process::ExitStatus;
 use std::time::Duration;
 
 use anyhow::{Context, Result, anyhow};
@@ -289,6 +290,11 @@ impl Agents {
 
     /// Describes how agent `number` exited; `None` while it is running.
     pub fn obituary(&mut self, number: usize) -> Result<Option<String>> {
+        Ok(self.exit_status(number)?.map(in_words))
+    }
+
+    /// The exit status of agent `number`; `None` while it is running.
+    pub(crate) fn exit_status(&mut self, number: usize) -> Result<Option<ExitStatus>> {
         let agent = &mut self.all[number];
         let status = agent.child.try_wait()?;
         // Kill the driver only after the agent has exited, so that no worker is left running
@@ -296,7 +302,7 @@ impl Agents {
         if let Some(group) = agent.group.take_if(|_| status.is_some()) {
             killpg(Pid::from_raw(group), Signal::SIGKILL)?;
         }
-        Ok(status.map(in_words))
+        Ok(status)
     }
 
     /// Whether all agents have exited.

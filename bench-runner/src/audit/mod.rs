@@ -6,4 +6,4 @@ pub(crate) mod keys;
 pub(crate) mod plan;
 mod rig;
 pub(crate) mod runner;
-pub(crate) mod settings;
+mod selection;

@@ -3,7 +3,7 @@
 use anyhow::Result;
 use itertools::Itertools as _;
 use results::audit::{EXPLORE, LOAD};
-use results::run::audit::AUDIT;
+use results::internal::extension::{AuditSettings, Extension as _};
 use serde_json::json;
 use strategies::lock::Modes;
 use strategies::strategy::{BackendKind, Role};
@@ -11,7 +11,7 @@ use traffic::address::host_and_port;
 
 use crate::audit::checks;
 use crate::audit::rig::subject::home;
-use crate::audit::settings::Settings;
+use crate::audit::selection::selects;
 use crate::backends::capability::Capability;
 use crate::backends::catalog::supports;
 use crate::failure::Misuse;
@@ -48,10 +48,10 @@ pub(crate) fn load_of(plan: Option<&Plan>) -> String {
 }
 
 /// Turns `plan`, whose load is from [`load_of`], into an audit with `settings`.
-pub(crate) fn convert(plan: &mut Plan, settings: &Settings) -> Result<()> {
+pub(crate) fn convert(plan: &mut Plan, settings: &AuditSettings) -> Result<()> {
     let ids = checks::all().map(|it| it.id).chain([LOAD, EXPLORE]).collect_vec();
     if let Some(only) =
-        settings.only.as_ref().filter(|_| !ids.iter().any(|it| settings.selects(it)))
+        settings.only.as_ref().filter(|_| !ids.iter().any(|it| selects(settings, it)))
     {
         let ids = ids.iter().sorted().join(", ");
         return Err(
@@ -65,22 +65,22 @@ pub(crate) fn convert(plan: &mut Plan, settings: &Settings) -> Result<()> {
     for cell in &plan.cells {
         admit(plan, cell)?;
     }
-    if !settings.selects(LOAD) {
+    if !selects(settings, LOAD) {
         (plan.trials, plan.controls) = (0, Vec::new());
     }
-    if checks::all().any(|it| it.needs_replicas() && settings.selects(it.id)) {
+    if checks::all().any(|it| it.needs_replicas() && selects(settings, it.id)) {
         add_replicas(plan);
     }
-    plan.effective[AUDIT] = serde_json::to_value(settings)?;
+    AuditSettings::set(&mut plan.effective, settings);
     Ok(())
 }
 
 /// Rejects a selection among the properties `ids` that contradicts `--explore`.
-fn check_exploration(settings: &Settings, ids: &[&str]) -> Result<(), Misuse> {
-    let selected = ids.iter().filter(|it| settings.selects(it)).collect_vec();
+fn check_exploration(settings: &AuditSettings, ids: &[&str]) -> Result<(), Misuse> {
+    let selected = ids.iter().filter(|it| selects(settings, it)).collect_vec();
     let problem = match settings.explore {
         None if selected == [&EXPLORE] => "needs a duration; add `--explore 10m`",
-        Some(_) if !settings.selects(EXPLORE) => {
+        Some(_) if !selects(settings, EXPLORE) => {
             "does not match --only; remove --only or --explore"
         }
         _ => return Ok(()),

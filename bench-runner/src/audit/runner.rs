@@ -7,6 +7,7 @@ use futures_util::{StreamExt as _, stream};
 use itertools::Itertools as _;
 use results::audit::message::Code;
 use results::audit::{Finding, Outcome};
+use results::internal::extension::AuditSettings;
 use results::text::message::text;
 
 use crate::audit::checks;
@@ -14,7 +15,7 @@ use crate::audit::checks::check::{Check, Phase};
 use crate::audit::keys::Keys;
 use crate::audit::rig::Rig;
 use crate::audit::rig::subject::Subject;
-use crate::audit::settings::Settings;
+use crate::audit::selection::selects;
 use crate::plan::{Cell, Plan};
 use crate::trial::stage::TrialContext;
 
@@ -32,11 +33,11 @@ const SCALE_MAX: u32 = 4;
 /// `tag` is the cell's short name in key prefixes.
 pub(crate) async fn audit(
     context: &mut TrialContext<'_>,
-    (plan, settings): (&Plan, &Settings),
+    (plan, settings): (&Plan, &AuditSettings),
     (cell, tag): (&Cell, &str),
     found: &mut dyn FnMut(Finding),
 ) -> Result<()> {
-    let selected = checks::all().filter(|it| settings.selects(it.id)).collect_vec();
+    let selected = checks::all().filter(|it| selects(settings, it.id)).collect_vec();
     if selected.is_empty() {
         return Ok(());
     }

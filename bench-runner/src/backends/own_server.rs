@@ -60,14 +60,15 @@ pub(crate) async fn run_to_end(
     link: &mut SupervisorLink,
     command: crate::supervisor::protocol::ServerCommand,
     manners: crate::supervisor::protocol::Manners,
+    timeout: Duration,
 ) -> Result<()> {
     let (program, log) = (command.program.clone(), command.log.clone());
     let (name, log) = (program.file_name().unwrap_or_default().display(), log.display());
     let pid = link.start_with(command, manners).await?;
-    let deadline = Instant::now() + Duration::from_mins(2);
+    let deadline = Instant::now() + timeout;
     loop {
         match link.status(pid).await? {
-            Some(how) if how == "ended with exit code 0" => return Ok(()),
+            Some(how) if how == text!("process-exited", count = 0) => return Ok(()),
             Some(how) => bail!("{name} {how}; see {log}"),
             None if Instant::now() > deadline => bail!("{name} timed out; see {log}"),
             None => sleep(Duration::from_millis(10)).await,

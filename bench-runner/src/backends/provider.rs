@@ -83,6 +83,11 @@ pub(crate) trait Provider: Sync {
     /// The commands that grant a user just what `plan` needs on one server; `address` is `None` for
     /// a managed one.
     fn access_rules(&self, plan: &Plan, address: Option<&ServerAddress>) -> Option<String>;
+
+    /// The rights that a user may have besides, and what they are used for.
+    fn optional_rights(&self) -> Option<String> {
+        None
+    }
 }
 
 /// The provider for a backend that the scenario names with a single URL, such as an ensemble or a

@@ -3,6 +3,7 @@
 
 use std::collections::BTreeSet;
 use std::io;
+use std::time::Duration;
 
 use anyhow::Result;
 use itertools::Itertools as _;
@@ -18,6 +19,7 @@ use tokio::time::timeout;
 
 use crate::backends::lock_objects::LockObjects;
 use crate::backends::refusal::Refusal;
+use crate::backends::service;
 use crate::backends::sql_settings::SqlSettings;
 use crate::plan::Plan;
 
@@ -45,6 +47,21 @@ impl Tables {
         }
     }
 
+    /// The locks that are still held after `patience`: those in the tables, and the session locks
+    /// that `named` lists.
+    pub(super) async fn leftovers(
+        &self,
+        patience: Duration,
+        mut named: impl AsyncFnMut() -> Result<Vec<String>>,
+    ) -> Result<Vec<Leftover>> {
+        service::wait_for_sessions(patience, async || {
+            let named =
+                named().await?.into_iter().map(|name| Leftover { name, expires_in_ms: None });
+            Ok(named.chain(self.held().await?).collect())
+        })
+        .await
+    }
+
     /// The number of their rows.
     pub(super) async fn count(&self) -> Result<u64> {
         let mut rows = 0;
@@ -66,7 +83,7 @@ impl Tables {
     }
 
     /// The leases that have not expired, and a table in which a row is still locked.
-    pub(super) async fn held(&self) -> Result<Vec<Leftover>> {
+    async fn held(&self) -> Result<Vec<Leftover>> {
         let (mut held, now) = (Vec::new(), self.session.dialect().now());
         for table in &self.names {
             if kind_of_table(table) == Some(LEASES) {

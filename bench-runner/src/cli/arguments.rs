@@ -20,7 +20,8 @@ pub use self::kubernetes::KubernetesArgs;
 pub use self::saved::{
     CompareArgs, CompareFormat, GateArgs, HistoryArgs, ReportArgs, RunPath, TrendArgs, TrendFormat,
 };
-use crate::cli::view;
+use crate::cli::flags::{self, Details, Exec, Global, Hosts, Launch, RunFlags};
+use crate::fleet::broker::BrokerArgs;
 pub use crate::host::HostArgs;
 
 /// Benchmark distributed locks and check their safety in the same run.
@@ -29,7 +30,7 @@ pub use crate::host::HostArgs;
 /// real servers, and every timed acquisition is also checked for violations.
 #[derive(Debug, Parser)]
 #[command(name = "lockbench", version, propagate_version = true, max_term_width = 100)]
-#[command(args = [view::verbose(), view::lang()])]
+#[command(args = flags::of::<Global>())]
 #[command(after_help = "Examples:
   lockbench init                       create a starter scenario
   lockbench plan scenario.yaml         preview its cells and duration
@@ -50,7 +51,22 @@ pub struct Arguments {
 
 /// The whole command line: [`Arguments`], and the commands that are newer than [`Command`].
 pub(crate) fn command() -> clap::Command {
-    Arguments::command().subcommand(audit::command())
+    Arguments::command().subcommand(audit::AuditArgs::augment_args(clap::Command::new("audit")))
+}
+
+/// Any command of [`command`].
+#[derive(Subcommand)]
+pub(crate) enum AnyCommand {
+    Audit(audit::AuditArgs),
+    #[command(flatten)]
+    Released(Box<Command>),
+}
+
+impl AnyCommand {
+    /// Whether it is started by another lockbench.
+    pub(super) fn is_child(&self) -> bool {
+        matches!(self, Self::Released(it) if matches!(**it, Command::Agent | Command::Supervisor))
+    }
 }
 
 /// The commands.
@@ -63,15 +79,15 @@ pub enum Command {
   lockbench run scenario.yaml --resume runs/flash-sale-1
   lockbench run locks.yaml --base origin/main --allow-exec
   lockbench run nightly.yaml --metrics-address 127.0.0.1:9464")]
-    #[command(args = [view::details(), view::allow_exec(), view::hosts()])]
-    #[command(args = view::broker(), args = [view::trace_wire(), view::base()])]
+    #[command(args = flags::of::<Details>(), args = flags::of::<Launch>())]
+    #[command(args = flags::of::<BrokerArgs>(), args = flags::of::<RunFlags>())]
     Run(RunArgs),
     /// Find the highest arrival rate that meets the SLO, its bottleneck, and what a target rate needs.
     #[command(after_help = "Examples:
   lockbench capacity scenarios/capacity.yaml
   lockbench capacity scenario.yaml --target 20000/s")]
-    #[command(args = [view::details(), view::allow_exec(), view::hosts()])]
-    #[command(args = view::broker())]
+    #[command(args = flags::of::<Details>(), args = flags::of::<Launch>())]
+    #[command(args = flags::of::<BrokerArgs>())]
     Capacity(CapacityArgs),
     /// Generate load on this machine for `run --hosts` or `capacity --hosts`.
     #[command(after_help = "Examples:
@@ -88,7 +104,8 @@ pub enum Command {
   lockbench plan scenarios/quickstart.yaml
   lockbench plan scenario.yaml --acl
   lockbench plan scenario.yaml --format json | jq '.cells[].head.id'")]
-    #[command(args = [view::allow_exec().hide(true), view::hosts()])]
+    #[command(args = flags::of::<Exec>().into_iter().map(|flag| flag.hide(true)))]
+    #[command(args = flags::of::<Hosts>())]
     Plan(PlanArgs),
     /// Create or check a driver for your own lock.
     #[command(
@@ -126,14 +143,14 @@ pub enum Command {
     /// Re-run the checkers on the histories of a saved run.
     #[command(after_help = "Example:
   lockbench judge runs/latest")]
-    #[command(arg = view::details())]
+    #[command(args = flags::of::<Details>())]
     Judge(RunPath),
     /// Print the report of a saved run.
     #[command(after_help = "Examples:
   lockbench report runs/latest
   lockbench report runs/latest --format html --lang zh > report.html
   lockbench report runs/latest --format csv > run.csv")]
-    #[command(arg = view::details())]
+    #[command(args = flags::of::<Details>())]
     Report(ReportArgs),
     /// Print the events of a cell as JSON lines, or trace one of its violations.
     #[command(after_help = "Examples:
@@ -176,7 +193,8 @@ Runs are read in the order given. `lockbench list gates` lists the metrics.")]
         after_help = "Example:
   lockbench doctor
   lockbench doctor scenario.yaml",
-        name = "doctor", arg = view::hosts().requires("scenario")
+        name = "doctor",
+        args = flags::of::<Hosts>().into_iter().map(|flag| flag.requires("scenario"))
     )]
     Diagnose {
         /// Check the servers of this scenario instead, without sending load.

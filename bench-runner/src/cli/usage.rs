@@ -4,8 +4,8 @@
 use std::path::Path;
 
 use itertools::Itertools;
-use results::report::commands::{TRACE_WIRE, resume};
-use results::run::audit::AUDIT;
+use results::internal::extension::{AuditSettings, Extension as _, TraceWire};
+use results::report::commands::resume;
 use serde_json::Value;
 use strategies::internal::address::notes;
 
@@ -70,7 +70,7 @@ pub(super) fn read_traced(
 
 /// `scenario`, traced if `run` was, so that its plan matches the saved one.
 pub(super) fn traced_like(run: &SavedRun, mut scenario: Scenario) -> Scenario {
-    if run.plan()["effective"][TRACE_WIRE] == true {
+    if TraceWire::is_on(&run.plan()["effective"]) {
         links::trace(&mut scenario);
     }
     scenario
@@ -78,9 +78,9 @@ pub(super) fn traced_like(run: &SavedRun, mut scenario: Scenario) -> Scenario {
 
 fn resumable(run: &SavedRun, trace_wire: bool) -> Result<(), Misuse> {
     let scenario = &run.plan()["effective"];
-    let obstacle = if !scenario[AUDIT].is_null() {
+    let obstacle = if AuditSettings::is_in(scenario) {
         format!("an audit can only be repeated, with `{}`", resume(scenario, ""))
-    } else if trace_wire && scenario[TRACE_WIRE] != true {
+    } else if trace_wire && !TraceWire::is_on(scenario) {
         "it was started without --trace-wire; resume it the same way".to_owned()
     } else {
         return Ok(());

@@ -7,12 +7,10 @@ use anyhow::Context;
 use results::check::checked_trial::{self, RESULT_FILE};
 use results::check::trial_result::TrialResult;
 use results::fs::atomic_file;
-use results::text::escape::shell;
+use results::internal::findings::{cell_findings, findings_of, headline, violations_of};
+use results::text::escape::{plain, shell};
 use results::text::lang::Lang;
 use results::text::message::text;
-use results::trace::Trace;
-use results::trace::swim_lanes;
-use results::trace::text as trace_text;
 
 use crate::cli::arguments::HistoryArgs;
 use crate::cli::usage::Misuse;
@@ -40,10 +38,11 @@ pub fn show(
     which: Option<WhichViolation>,
 ) -> anyhow::Result<()> {
     let trials = load_results(run, args)?;
-    let with_violations = trials.iter().filter(|trial| trial.result.violations().next().is_some());
+    let with_violations =
+        trials.iter().filter(|trial| violations_of(&trial.result).next().is_some());
     let with_violations: Vec<&SavedResult> = with_violations.collect();
     let Some(first) = with_violations.first() else { return Err(none_found(run, args).into()) };
-    let several = with_violations.len() > 1 || first.result.violations().nth(1).is_some();
+    let several = with_violations.len() > 1 || violations_of(&first.result).nth(1).is_some();
     match which {
         Some(WhichViolation::Number(number)) => show_one(run, args, first, number),
         None if !several => show_one(run, args, first, 1),
@@ -91,7 +90,7 @@ fn none_found(run: &SavedRun, args: &HistoryArgs) -> Misuse {
         .map(|result| result.cells)
         .unwrap_or_default()
         .into_iter()
-        .filter(|cell| cell.violations.values().flatten().any(|found| found.count > 0))
+        .filter(|cell| cell_findings(cell).any(|(_, found)| found.count > 0))
         .map(|cell| cell.head.id)
         .collect();
     let remedy = match others.as_slice() {
@@ -108,13 +107,13 @@ fn none_found(run: &SavedRun, args: &HistoryArgs) -> Misuse {
 fn list(args: &HistoryArgs, trials: &[&SavedResult], lang: Lang) -> String {
     let mut text = text!(lang, "violations-of-cell", cell = args.cell) + "\n";
     for saved in trials {
-        let found = saved.result.findings.iter().filter(|finding| finding.count > 0);
+        let found = findings_of(&saved.result).filter(|(_, finding)| finding.count > 0);
         let counts: Vec<String> = found
-            .map(|finding| {
-                let counted = saved.trial.facts.counted.contains(&finding.kind);
+            .map(|(kind, finding)| {
+                let counted = kind.counts(&saved.trial.facts.counted);
                 let aside =
                     if counted { "" } else { lang.pick(" (not counted)", "（不计入）") };
-                format!("{}{}{}{aside}", finding.count, lang.pick(" ", " 次 "), finding.kind.name())
+                format!("{}{}{}{aside}", finding.count, lang.pick(" ", " 次 "), plain(kind.name()))
             })
             .collect();
         let (trial, counts) = (saved.result.trial, counts.join(lang.pick(", ", "，")));
@@ -122,8 +121,8 @@ fn list(args: &HistoryArgs, trials: &[&SavedResult], lang: Lang) -> String {
             Lang::En => push(&mut text, format_args!("trial {trial}: {counts}\n")),
             Lang::Zh => push(&mut text, format_args!("第 {trial} 轮：{counts}\n")),
         }
-        for (number, violation) in saved.result.violations() {
-            let words = trace_text::headline_in(violation, lang);
+        for found in violations_of(&saved.result) {
+            let (number, words) = (found.number, headline(found, lang));
             push(&mut text, format_args!("  --violation {number:<2}  {words}\n"));
         }
     }
@@ -141,9 +140,8 @@ fn show_one(
     number: u32,
 ) -> anyhow::Result<()> {
     let SavedResult { trial, result } = saved;
-    let found = result.violations().find(|(known, _)| *known == number);
-    let Some((_, violation)) = found else {
-        let known = result.violations().count();
+    let Some(found) = violations_of(result).find(|found| found.number == number) else {
+        let known = violations_of(result).count();
         return Err(Misuse(format!(
             "trial {} of `{}` has no violation {number}: valid numbers are 1 to {known}, see \
              --violation list",
@@ -151,19 +149,18 @@ fn show_one(
         ))
         .into());
     };
-    run.trace(trial, number, violation, |trace| match &args.svg {
+    run.trace(trial, found, |titled| match &args.svg {
         None => {
-            let wire = trial.wire(trace)?.map(|it| format!("\n{}", it.text()));
-            Ok(terminal::print(&(trace_text::text(trace) + &wire.unwrap_or_default()))?)
+            let wire = trial.wire(&titled.trace)?.map(|it| format!("\n{}", it.text()));
+            Ok(terminal::print(&(titled.text() + &wire.unwrap_or_default()))?)
         }
-        Some(path) => draw(trace, path),
+        Some(path) => draw(&titled.svg(), path),
     })?
 }
 
-fn draw(trace: &Trace<'_>, path: &Path) -> anyhow::Result<()> {
-    let picture = swim_lanes::svg(trace);
+fn draw(picture: &str, path: &Path) -> anyhow::Result<()> {
     if path == Path::new("-") {
-        return Ok(terminal::print(&picture)?);
+        return Ok(terminal::print(picture)?);
     }
     atomic_file::write(path, picture.as_bytes())
         .with_context(|| format!("could not write {}", path.display()))?;

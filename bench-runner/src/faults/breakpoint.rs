@@ -22,6 +22,8 @@ pub struct Breakpoint {
     always_stops: bool,
     /// Whether the breakpoint is set in all agents. The first agent to reach it becomes the target.
     racing: bool,
+    /// Whether an agent was caught since the injection began.
+    has_caught: bool,
     hit: Option<Hit>,
 }
 
@@ -33,6 +35,7 @@ impl Breakpoint {
             victim: None,
             always_stops: false,
             racing: false,
+            has_caught: false,
             hit: None,
         }
     }
@@ -48,7 +51,7 @@ impl Breakpoint {
 
     /// Arms the breakpoint. Returns the target, which is empty until a client reaches the point.
     pub(crate) async fn arm(&mut self, scene: &mut Scene<'_>) -> Result<Hit> {
-        self.hit = None;
+        (self.hit, self.has_caught) = (None, false);
         let Some(point) = &self.point else {
             let (number, _) = self.lay(scene).await?;
             return Ok(Hit::agent(scene.agents, number));
@@ -78,7 +81,14 @@ impl Breakpoint {
             self.victim = scene.agents.winner();
             self.hit = self.victim.map(|(number, _)| Hit::agent(scene.agents, number));
         }
-        self.victim.filter(|_| self.racing || self.has_come())
+        let caught = self.victim.filter(|_| self.racing || self.has_come());
+        self.has_caught |= caught.is_some();
+        caught
+    }
+
+    /// Whether no agent has been paused yet. One that is exiting never is.
+    pub(crate) fn is_waiting(&self) -> bool {
+        !self.has_caught && !self.has_come()
     }
 
     /// The target of the injection, once a client has reached the point.

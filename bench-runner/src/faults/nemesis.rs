@@ -6,7 +6,7 @@ use strategies::clock::Moment;
 
 use crate::agent::pool::Agents;
 use crate::faults::injector::{Account, Injector};
-use crate::faults::schedule::{Schedule, Scheduled, shared_target};
+use crate::faults::schedule::{FaultSchedule, Scheduled, shared_target};
 use crate::plan::Fault;
 use crate::testbed::Testbed;
 
@@ -20,7 +20,12 @@ pub struct Nemesis {
 impl Nemesis {
     /// Schedules the faults of `plan` within `window` (start, end). `seed` determines the targets.
     pub fn new(plan: &[Fault], window: (Moment, Moment), seed: u64) -> Self {
-        Self::following(Schedule::of(plan, window.1.since(window.0)).iter(), plan, window, seed)
+        Self::following(
+            FaultSchedule::of(plan, window.1.since(window.0)).iter(),
+            plan,
+            window,
+            seed,
+        )
     }
 
     /// Like [`Nemesis::new`], but performs exactly the injections of `schedule`.

@@ -19,7 +19,7 @@ pub(crate) const SCHEDULE_FILE: &str = "schedule.json";
 
 /// The injections of one trial, in order of time.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-pub(crate) struct Schedule(Vec<Scheduled>);
+pub(crate) struct FaultSchedule(Vec<Scheduled>);
 
 /// One planned injection.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -57,7 +57,7 @@ impl Scheduled {
     }
 }
 
-impl Schedule {
+impl FaultSchedule {
     /// Schedules every injection of `faults` that ends within a measured window of this length.
     pub(crate) fn of(faults: &[Fault], window: Duration) -> Self {
         let all = faults.iter().enumerate().flat_map(|(index, fault)| {

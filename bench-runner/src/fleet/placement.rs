@@ -14,7 +14,7 @@ use strategies::clock::Moment;
 use crate::faults::fault::Target;
 use crate::faults::nemesis::Nemesis;
 use crate::faults::network::link_fault::{AGENTS, ONE};
-use crate::faults::schedule::{Schedule, Scheduled};
+use crate::faults::schedule::{FaultSchedule, Scheduled};
 use crate::plan::{Cell, Fault};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -37,7 +37,7 @@ pub(crate) struct Placement {
 impl Placement {
     /// Places the injections of `cell`. Agent `a` runs on host `a % hosts`. For a fault that
     /// targets one agent, a host is chosen in proportion to its agents that have not been killed.
-    pub(crate) fn new(cell: &Cell, schedule: &Schedule, seed: u64, hosts: u32) -> Self {
+    pub(crate) fn new(cell: &Cell, schedule: &FaultSchedule, seed: u64, hosts: u32) -> Self {
         let mut random = Xoshiro256PlusPlus::seed_from_u64(seed);
         let mut living = (0..cell.clients.agents).collect_vec();
         let injections = schedule.iter().map(|scheduled| {

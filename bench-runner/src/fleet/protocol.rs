@@ -19,7 +19,7 @@ use crate::agent::protocol::Assignment;
 use crate::agent::relay::Inbox;
 use crate::ceilings::guard::Exceeded;
 use crate::drivers::inputs::DriverInputs;
-use crate::faults::schedule::Schedule;
+use crate::faults::schedule::FaultSchedule;
 use crate::network::links::LinkPlan;
 use crate::plan::{Cell, Chosen, Fault, Setting};
 
@@ -137,7 +137,7 @@ pub(crate) struct TrialOrder {
     pub(crate) cell: Cell,
     pub(crate) needs: Vec<BackendKind>,
     pub(crate) faults: Vec<FaultOrder>,
-    pub(crate) schedule: Schedule,
+    pub(crate) schedule: FaultSchedule,
     pub(crate) assignments: Vec<Assignment>,
     /// The index of this host, and the number of hosts.
     pub(crate) place: (u32, u32),

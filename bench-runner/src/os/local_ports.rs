@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::io;
 
+use procfs::net::TcpNetEntry;
 use procfs::process::FDTarget;
 
 use crate::os::process::Process;
@@ -20,26 +21,41 @@ pub(crate) fn select(port: u16, connections: &BTreeSet<(u16, u16)>) -> BTreeSet<
 
 /// The remote and the local port of each TCP connection of `process`.
 pub(crate) fn connections(process: Process) -> io::Result<BTreeSet<(u16, u16)>> {
-    let members = process
-        .members()
-        .into_iter()
-        .filter_map(|pid| procfs::process::Process::new(pid).ok()?.fd().ok());
-    let process = procfs::process::Process::new(process.pid()).map_err(io::Error::other)?;
-    // Skip descriptors that were closed in the meantime.
-    let files = members.flatten().flatten();
-    let sockets: BTreeSet<u64> = files
-        .filter_map(
-            |file| if let FDTarget::Socket(inode) = file.target { Some(inode) } else { None },
-        )
-        .collect();
-    let mut table = process.tcp().map_err(io::Error::other)?;
-    // A JVM uses IPv6 sockets for IPv4 too.
-    table.extend(process.tcp6().unwrap_or_default());
-    table.retain(|entry| sockets.contains(&entry.inode));
-    Ok(table
-        .iter()
-        .map(|entry| (entry.remote_address.port(), entry.local_address.port()))
-        .collect())
+    let seen_by = procfs::process::Process::new(process.pid()).map_err(io::Error::other)?;
+    Ok(SocketTable::seen_by(&seen_by)?.connections(process))
+}
+
+/// The TCP sockets of a network namespace. Reading them is slow on a busy machine.
+pub(crate) struct SocketTable(Vec<TcpNetEntry>);
+
+impl SocketTable {
+    /// Those of this process and its children.
+    pub(crate) fn read() -> io::Result<Self> {
+        Self::seen_by(&procfs::process::Process::myself().map_err(io::Error::other)?)
+    }
+
+    fn seen_by(process: &procfs::process::Process) -> io::Result<Self> {
+        let mut table = process.tcp().map_err(io::Error::other)?;
+        // A JVM uses IPv6 sockets for IPv4 too.
+        table.extend(process.tcp6().unwrap_or_default());
+        Ok(Self(table))
+    }
+
+    /// Like [`connections`]; none if `process` has exited.
+    pub(crate) fn connections(&self, process: Process) -> BTreeSet<(u16, u16)> {
+        let members = process.members().into_iter();
+        let files = members.filter_map(|pid| procfs::process::Process::new(pid).ok()?.fd().ok());
+        // Skip descriptors that were closed in the meantime.
+        let sockets: BTreeSet<u64> = files
+            .flatten()
+            .flatten()
+            .filter_map(
+                |file| if let FDTarget::Socket(inode) = file.target { Some(inode) } else { None },
+            )
+            .collect();
+        let own = self.0.iter().filter(|entry| sockets.contains(&entry.inode));
+        own.map(|entry| (entry.remote_address.port(), entry.local_address.port())).collect()
+    }
 }
 
 #[cfg(test)]

@@ -69,6 +69,15 @@ impl Backends {
         })
     }
 
+    /// Removes the backends that are not `needed`, except the resource store.
+    pub(super) fn retain(&mut self, needed: impl Fn(BackendKind) -> bool) {
+        self.redis.take_if(|_| !needed(BackendKind::Redis));
+        self.redis_replicated.take_if(|_| !needed(BackendKind::RedisReplicated));
+        self.redis_cluster.take_if(|_| !needed(BackendKind::RedisCluster));
+        self.redis_quorum.retain(|_| needed(BackendKind::RedisQuorum));
+        self.services.retain(|kind, _| needed(*kind));
+    }
+
     /// Adds the backends of `other` that are missing here.
     pub(crate) fn merge(&mut self, other: Self) {
         self.redis = self.redis.take().or(other.redis);

@@ -2,6 +2,7 @@
 //! variants (named sets of scenario overrides) use different servers.
 
 use itertools::Itertools;
+use results::internal::extension::{Extension as _, HostCount};
 use strategies::net::address::ServerAddress;
 
 use crate::plan::{Backends, Cell, Plan};
@@ -9,7 +10,7 @@ use crate::plan::{Backends, Cell, Plan};
 impl Plan {
     /// The number of load hosts, if the run is distributed.
     pub(crate) fn hosts(&self) -> Option<u32> {
-        self.effective["hosts"].as_u64()?.try_into().ok()
+        HostCount::of(&self.effective)
     }
 
     /// The addresses of the external servers of all parts.
@@ -55,6 +56,15 @@ impl Plan {
             }
         }
         parts
+    }
+
+    /// This part without the backends that only cells excluded by `--only` use.
+    pub(crate) fn narrowed(mut self) -> Self {
+        if self.left_out.is_some() {
+            let cells = self.resolved().collect_vec();
+            self.backends.retain(|kind| cells.iter().any(|cell| cell.uses(kind)));
+        }
+        self
     }
 
     /// Describes the first setting that runs code chosen by the scenario, if there is one.

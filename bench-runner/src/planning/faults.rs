@@ -18,7 +18,7 @@ use crate::faults::fault::{AUTO, NODES, Target, nodes_meant};
 use crate::faults::network::isolate_leader;
 use crate::faults::network::link_fault::{AGENTS, LINK, ONE, REGISTER};
 use crate::faults::redis::replication_links::{RESET, SILENT};
-use crate::faults::schedule::{Overlap, Schedule};
+use crate::faults::schedule::{FaultSchedule, Overlap};
 use crate::faults::{CLIENT, OF};
 use crate::plan::backend_spec::BackendSpec;
 use crate::plan::session_length;
@@ -40,18 +40,27 @@ pub fn of_pair(
 ) -> Vec<(usize, Vec<Fault>)> {
     let mut faults = Vec::new();
     for (place, at) in scenario.faults.iter().enumerate() {
-        let mut together = Vec::new();
+        let mut resolved = Vec::new();
         for wanted in &at.wanted {
             match resolve(scenario, wanted, pair) {
-                Ok(fault) => {
-                    found.extend(validation_errors(scenario, (at.place, wanted), pair, &fault));
-                    together.push(fault);
-                }
+                Ok(fault) => resolved.push((wanted, fault)),
                 Err(why) => found.push(ValidationError::at(at.place, why)),
             }
         }
+        let (wanted, together): (Vec<_>, Vec<_>) = resolved.into_iter().unzip();
+        let schedule = FaultSchedule::of(&together, scenario.measure);
+        for (index, (wanted, fault)) in wanted.into_iter().zip(&together).enumerate() {
+            let times = schedule.iter().filter(|injection| injection.fault == index).count();
+            let no_target = too_few_agents(scenario, wanted)
+                .or_else(|| unsuitable_servers(scenario, wanted, pair));
+            let problems = timing_problems(scenario, fault, times).into_iter().chain(no_target);
+            found
+                .extend(problems.map(|(problem, remedy)| {
+                    ValidationError::at(at.place, problem).remedy(remedy)
+                }));
+        }
         if together.len() == at.wanted.len() {
-            found.extend(schedule_errors(scenario, at.place, &together));
+            found.extend(schedule_errors(scenario, at.place, &together, &schedule));
             faults.push((place, together));
         }
     }
@@ -60,8 +69,12 @@ pub fn of_pair(
 
 /// Validates the schedule that `faults` have together: injections into the same target must not
 /// overlap, and an agent must survive.
-fn schedule_errors(scenario: &Scenario, place: Place, faults: &[Fault]) -> Vec<ValidationError> {
-    let schedule = Schedule::of(faults, scenario.measure);
+fn schedule_errors(
+    scenario: &Scenario,
+    place: Place,
+    faults: &[Fault],
+    schedule: &FaultSchedule,
+) -> Vec<ValidationError> {
     let overlap = schedule.first_overlap(faults).map(|Overlap { first, second, target, at }| {
         let (first, second, at) = (&first.name, &second.name, show(at));
         let problem = format!(
@@ -233,20 +246,12 @@ fn sends_scripts(pair: &Pair) -> bool {
         || (pair.strategy.driver().is_some() && pair.needs(BackendKind::Redis))
 }
 
-/// All validation errors that prevent injecting `fault`, which was resolved from `wanted` at `place`.
-fn validation_errors(
-    scenario: &Scenario,
-    (place, wanted): (Place, &WantedFault),
-    pair: &Pair,
-    fault: &Fault,
-) -> Vec<ValidationError> {
-    let about =
-        |problem: String, remedy: String| ValidationError::at(place, problem).remedy(remedy);
-    let name = wanted.entry.name;
-    let times = fault.due(scenario.measure).len();
+/// The problems, with their remedies, of a fault that is due this many `times` in a trial.
+fn timing_problems(scenario: &Scenario, fault: &Fault, times: usize) -> Vec<(String, String)> {
+    let name = &fault.name;
     let mut found = Vec::new();
     if times > Fault::INJECTIONS_MAX {
-        return vec![about(
+        return vec![(
             format!(
                 "{name} would exceed the limit of {} injections per trial",
                 Fault::INJECTIONS_MAX
@@ -256,7 +261,7 @@ fn validation_errors(
     }
     if times == 0 {
         let needed = show(fault.at + fault.lasts);
-        found.push(about(
+        found.push((
             format!(
                 "{name} ends {needed} into the measured window, but measure is {}",
                 show(scenario.measure)
@@ -274,14 +279,11 @@ fn validation_errors(
         ));
     }
     if fault.every.is_some_and(|every| every <= fault.lasts) {
-        found.push(about(
+        found.push((
             format!("{name} lasts {} and would repeat before it ends", show(fault.lasts)),
             "make `every` longer than `for`".to_owned(),
         ));
     }
-    let no_target =
-        too_few_agents(scenario, wanted).or_else(|| unsuitable_servers(scenario, wanted, pair));
-    found.extend(no_target.map(|(problem, remedy)| about(problem, remedy)));
     found
 }
 

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use results::history::injection::property::Property;
-use results::report::commands::TRACE_WIRE;
+use results::internal::extension::{Extension as _, TraceWire};
 use results::text::message::text;
 use serde_json::{Value, json};
 
@@ -38,9 +38,9 @@ fn is_traced(scenario: &Scenario) -> bool {
 /// Records in `plan` and in its cells that `scenario` is traced, if it is.
 pub(super) fn mark_traced(scenario: &Scenario, plan: &mut Plan) {
     if is_traced(scenario) {
-        plan.effective[TRACE_WIRE] = true.into();
+        TraceWire::set(&mut plan.effective, &true);
         for cell in &mut plan.cells {
-            cell.head.options[TRACE_WIRE] = true.into();
+            TraceWire::set(&mut cell.head.options, &true);
         }
     }
 }
@@ -172,7 +172,7 @@ pub fn warning(plan: &Plan) -> Option<String> {
     lengths.dedup();
     let slowest = networks.last()?;
     if slowest.rtt.is_zero() {
-        let traced = plan.effective[TRACE_WIRE] == true;
+        let traced = TraceWire::is_on(&plan.effective);
         return Some(if traced {
             text!("plan-proxies-for-wire")
         } else {

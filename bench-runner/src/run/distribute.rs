@@ -5,6 +5,8 @@
 use std::time::Duration;
 
 use itertools::Itertools;
+use results::internal::extension::{Extension as _, HostCount};
+use strategies::strategy::BackendKind;
 
 use crate::failure::Misuse;
 use crate::plan::{Cell, Clients, Control, Plan};
@@ -28,7 +30,7 @@ pub(crate) fn distribute(plan: &mut Plan, hosts: u32) -> Result<(), Misuse> {
     let guilty = plan.controls.iter().filter(|control| control.guilty && hosts > 1);
     let across = guilty.map(|control| across_hosts(control, hosts).within(plan)).collect_vec();
     plan.controls.extend(across);
-    plan.effective["hosts"] = hosts.into();
+    HostCount::set(&mut plan.effective, &hosts);
     Ok(())
 }
 
@@ -39,7 +41,11 @@ fn is_distributed(cell: &Cell) -> bool {
 fn problems(plan: &Plan, hosts: u32) -> Vec<String> {
     let mut problems = Vec::new();
     for (_, part) in plan.parts() {
-        let managed = part.backends.specs().filter(|(_, spec)| spec.external().is_empty());
+        let part = part.narrowed();
+        let in_witness = part.resolved().any(|cell| cell.store() == BackendKind::Witness);
+        let used =
+            part.backends.specs().filter(|(kind, _)| in_witness || *kind != BackendKind::Witness);
+        let managed = used.filter(|(_, spec)| spec.external().is_empty());
         problems.extend(managed.map(|(kind, _)| {
             format!(
                 "backends.{}: hosts cannot reach a managed server; give an address",

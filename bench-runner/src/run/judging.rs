@@ -13,7 +13,8 @@ use results::check::checked_trial::{self, CheckedTrial};
 use results::check::trial_result::TrialResult;
 use results::history::trial::TrialFacts;
 use results::history::verdict::Verdict;
-use results::internal::trials::with_commonest_error;
+use results::internal::findings::findings_of;
+use results::internal::trials::control_reason;
 use results::report::decision;
 use results::report::model::View;
 use results::run::cell::CellHead;
@@ -22,7 +23,6 @@ use results::run::file as run_file;
 use results::run::{CellResult, ControlResult, FORMAT, GateOutcome, RunResult};
 use results::summary::cell_summary::CellSummary;
 use results::text::message::text;
-use results::text::quantity::quantity;
 use results::trace::wire::WIRE_FILE;
 use serde_json::Value;
 use strategies::clock::Moment;
@@ -67,7 +67,7 @@ pub fn drop_clean_histories(
 ) -> Result<()> {
     let result = &checked.result;
     let clean =
-        result.findings.iter().all(|found| found.verdict == Verdict::Valid || found.untried);
+        findings_of(result).all(|(_, found)| found.verdict == Verdict::Valid || found.untried);
     if !clean || result.partial.is_some() || result.imbalance.is_some() {
         return Ok(());
     }
@@ -317,7 +317,7 @@ pub fn control_result(head: &CellHead, guilty: bool, found: Option<&CellResult>)
         verdict,
         expected,
         throughput: found.and_then(|cell| Some(cell.throughput.as_ref()?.median)),
-        reason: found.filter(|_| verdict != Some(expected)).and_then(reason),
+        reason: found.filter(|_| verdict != Some(expected)).and_then(control_reason),
     }
 }
 
@@ -342,19 +342,6 @@ pub fn exit(run: &RunResult) -> Exit {
         exit = exit.or(Exit::Environment);
     }
     exit
-}
-
-/// Explains why a control (a strategy whose verdict is known in advance) got an unexpected verdict.
-/// Takes the first counted violation kind with the same verdict as `cell`, and returns its name
-/// with its reason, or else its first example, or else its violation count. The report has
-/// no cell for a control, so the reason also quotes the error of its failed requests.
-fn reason(cell: &CellResult) -> Option<String> {
-    let verdict = cell.verdict?;
-    let findings = cell.counted.iter().filter_map(|kind| Some((kind, cell.finding(*kind)?)));
-    let (kind, found) = findings.into_iter().find(|(_, found)| found.verdict == verdict)?;
-    let why = found.reason.as_ref().or_else(|| found.examples.first());
-    let why = why.map_or_else(|| quantity(found.count, "violation"), Clone::clone);
-    Some(format!("{}: {}", kind.name(), with_commonest_error(why, cell)))
 }
 
 /// Writes the HTML report of a run and prints its summary, in English.

@@ -5,12 +5,12 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use anyhow::Context as _;
+use results::internal::extension::{AuditSettings, Extension as _};
 
 use crate::audit::runner::CONNECTIONS;
-use crate::audit::settings::Settings;
 use crate::backends::provider::Setup;
 use crate::failure::Failure;
-use crate::plan::{Cell, Plan};
+use crate::plan::{Backends, Cell, Plan};
 use crate::planning::drivers::inputs;
 use crate::run::capacity::plan::widest;
 use crate::run::environment::Environment;
@@ -27,6 +27,8 @@ pub(super) struct Testbeds(Vec<Servers>);
 /// One testbed, with the part of the plan that runs on it.
 pub(super) struct Servers {
     prefix: String,
+    /// The backends that its cells name. Only those of `plan` run.
+    backends: Backends,
     plan: Plan,
     pub(super) testbed: Testbed,
     /// The process ids of its servers at the time of the warm-up, by name. A different id later
@@ -42,7 +44,7 @@ impl Testbeds {
         directory: &RunDirectory,
         logs: &str,
     ) -> Result<Self, Failure> {
-        let for_checks = Settings::of(&whole.effective).map_or(0, |_| CONNECTIONS);
+        let for_checks = if AuditSettings::is_in(&whole.effective) { CONNECTIONS } else { 0 };
         let (mut all, connections) =
             (Vec::new(), limits::most_connections(&widest(whole)).max(for_checks));
         tracing::info!(directory = %directory.path().display(), "starting the servers of the run");
@@ -50,6 +52,7 @@ impl Testbeds {
         let marker = directory.path().join(cleanup::PREFLIGHT);
         footprint::mark(&marker)?;
         for (prefix, plan) in whole.parts() {
+            let (backends, plan) = (plan.backends.clone(), plan.narrowed());
             let logs = directory.path().join(logs).join(&prefix);
             std::fs::create_dir_all(&logs)
                 .with_context(|| format!("could not create {}", logs.display()))?;
@@ -62,7 +65,13 @@ impl Testbeds {
             })
             .await?;
             testbed.drivers.inputs = inputs.clone();
-            all.push(Servers { prefix, plan, processes: testbed.pids().clone(), testbed });
+            all.push(Servers {
+                prefix,
+                backends,
+                plan,
+                processes: testbed.pids().clone(),
+                testbed,
+            });
         }
         footprint::unmark(&marker)?;
         Ok(Self(all))
@@ -96,7 +105,7 @@ impl Testbeds {
 
     /// The servers on which `cell` runs.
     pub(super) fn of(&mut self, cell: &Cell) -> &mut Servers {
-        let is_own = |it: &Servers| Some(&it.plan.backends) == cell.backends.as_ref();
+        let is_own = |it: &Servers| Some(&it.backends) == cell.backends.as_ref();
         let index = self.0.iter().rposition(is_own).unwrap_or(0);
         &mut self.0[index]
     }

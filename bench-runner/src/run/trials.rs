@@ -6,12 +6,12 @@ use std::path::Path;
 use std::time::Duration;
 
 use anyhow::anyhow;
+use results::internal::extension::{AuditSettings, Extension as _};
 use results::text::message::text;
 use strategies::strategy::Role;
 use tracing::debug;
 
 use crate::audit::runner::audit;
-use crate::audit::settings::Settings;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::fleet::Fleet;
@@ -47,7 +47,7 @@ impl Trials<'_> {
     /// Runs all trials (planned ones, then re-runs or a capacity search), until one fails or the
     /// user interrupts.
     pub(super) async fn run(&mut self, ledger: &mut Ledger<'_>) -> Result<(), Failure> {
-        if let Some(settings) = Settings::of(&self.plan.effective) {
+        if let Some(settings) = AuditSettings::of(&self.plan.effective) {
             Box::pin(self.check_properties(&settings, ledger)).await?;
         }
         for mut source in source::of_run(self.plan, self.directory.path()) {
@@ -72,7 +72,7 @@ impl Trials<'_> {
     /// Runs the checks of an audit on each lock. The trials of its cells follow.
     async fn check_properties(
         &mut self,
-        settings: &Settings,
+        settings: &AuditSettings,
         ledger: &mut Ledger<'_>,
     ) -> Result<(), Failure> {
         let (plan, run_file) = (self.plan, self.directory.path().join(RUN_FILE));
@@ -80,7 +80,7 @@ impl Trials<'_> {
             if self.signals.exit().is_some() {
                 break;
             }
-            let ((mut context, _), tag) = (self.context(cell), number.to_string());
+            let ((mut context, _), tag) = (self.context(cell, None), number.to_string());
             audit(&mut context, (plan, settings), (cell, &tag), &mut |it| ledger.found(it)).await?;
             ledger.save(&run_file)?;
         }
@@ -88,8 +88,13 @@ impl Trials<'_> {
     }
 
     /// What a trial of `cell` runs with, and the process ids that its servers had at their warm-up.
-    fn context(&mut self, cell: &Cell) -> (TrialContext<'_>, &BTreeMap<String, u32>) {
-        let Servers { testbed, processes, .. } = self.testbeds.of(cell);
+    /// `other` replaces the testbeds of the run.
+    pub(super) fn context<'c>(
+        &'c mut self,
+        cell: &Cell,
+        other: Option<&'c mut Testbeds>,
+    ) -> (TrialContext<'c>, &'c BTreeMap<String, u32>) {
+        let Servers { testbed, processes, .. } = other.unwrap_or(self.testbeds).of(cell);
         let context = TrialContext {
             directory: self.directory,
             testbed,
@@ -121,7 +126,7 @@ impl Trials<'_> {
             if self.signals.exit().is_some() {
                 break;
             }
-            let (fleet, (mut context, processes)) = (self.fleet, self.context(&job.cell));
+            let (fleet, (mut context, processes)) = (self.fleet, self.context(&job.cell, None));
             run_trial(&mut context, (plan, job), processes, ledger, fleet).await?;
         }
         Ok(())

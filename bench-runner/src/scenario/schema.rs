@@ -1,6 +1,7 @@
 //! JSON Schema (draft-07) of scenarios, for editors: made from the reference table and from the catalogues.
 
 use serde_json::{Map, Value, json};
+use strategies::internal::homes::{quorum_kind, runs_on};
 use strategies::probe::Point;
 use strategies::strategy::BackendKind;
 use workloads::catalog::WORKLOADS;
@@ -80,10 +81,10 @@ fn items(axis: &str, definitions: &mut Map<String, Value>) -> Value {
     for (name, block) in &blocks {
         let Some(block) = block else { continue };
         let mut block = embed(name, block.clone(), takes_lock_keys, definitions);
-        if axis == "strategies" {
+        if let Some(entry) = strategies::catalog::find(name).filter(|_| axis == "strategies") {
             let homes = catalog::under_test().filter(|kind| {
-                let quorum = *kind == BackendKind::RedisQuorum && name.starts_with("node-");
-                name == "external" || quorum || HOMES.contains(kind)
+                let quorum = *kind == BackendKind::RedisQuorum && quorum_kind(entry).is_some();
+                runs_on(entry, *kind) || quorum || HOMES.contains(kind)
             });
             block["properties"][homes::KEY] =
                 json!({ "enum": homes.map(BackendKind::backend_name).collect::<Vec<_>>() });

@@ -5,8 +5,10 @@ use std::collections::BTreeMap;
 use std::fs::File;
 use std::path::{Path, PathBuf};
 
+use anyhow::Context;
 use results::check::checked_trial::{RESULT_FILE, TRIAL_FILE};
 use results::history::trial::TrialFacts;
+use results::internal::extension::{Extension as _, HostCount, validate};
 use results::report::commands;
 use results::run::file::{self as run_file, RunFileError, Unfit};
 use results::run::{FORMAT, RunResult};
@@ -66,7 +68,7 @@ impl SavedTrial {
 impl SavedRun {
     /// The number of load hosts, if the run was distributed.
     pub(crate) fn hosts(&self) -> Option<u32> {
-        self.plan()["effective"]["hosts"].as_u64()?.try_into().ok().filter(|hosts| *hosts > 0)
+        HostCount::of(&self.plan["effective"]).filter(|hosts| *hosts > 0)
     }
 
     /// Opens the run in `path`. Also accepts a run name as shown in reports, resolved in the default output directory.
@@ -76,7 +78,8 @@ impl SavedRun {
         let not_a_run = |error: anyhow::Error| {
             Misuse(format!("{} is not a run directory: {error:#}", path.display()))
         };
-        let plan = read_json(&path.join("plan.json")).map_err(not_a_run)?;
+        let plan: Value = read_json(&path.join("plan.json")).map_err(not_a_run)?;
+        validate(&plan["effective"]).context("plan.json").map_err(not_a_run)?;
         Ok(Self { path, plan, journal: OnceCell::new(), write_lock: None })
     }
 

@@ -5,7 +5,8 @@ use std::time::Duration;
 use anyhow::{Context, Result};
 use results::check::checked_trial;
 use results::history::trial::TrialFacts;
-use results::history::verdict::Violation;
+use results::internal::extension::{Extension as _, SearchSettings};
+use results::internal::findings::{Numbered, Reading, TitledTrace, violations_of};
 use results::report::commands;
 use results::report::model::{Picture, Report};
 use results::run::finding_summary::Place;
@@ -21,13 +22,12 @@ use crate::plan::session_length::asked;
 use crate::store::saved_run::{SavedRun, SavedTrial};
 
 impl SavedRun {
-    /// Passes the trace of `violation`, the one with this `number` in `trial`, to `show`.
+    /// Passes the trace of a violation of `trial` to `show`.
     pub(crate) fn trace<T>(
         &self,
         trial: &SavedTrial,
-        number: u32,
-        violation: &Violation,
-        show: impl FnOnce(&Trace<'_>) -> T,
+        Numbered { number, kind, violation }: Numbered<'_>,
+        show: impl FnOnce(&TitledTrace<'_>) -> T,
     ) -> Result<T> {
         trial.require_histories()?;
         let replay = replay(self, &trial.facts.cell, trial.facts.trial);
@@ -38,12 +38,13 @@ impl SavedRun {
             trial: trial.facts.trial,
             window_start: trial.facts.window_start,
             number,
-            counted: trial.facts.counted.contains(&violation.kind),
+            counted: kind.counts(&trial.facts.counted),
             violation,
             replay: replay.as_deref(),
         };
         let term = self.lease_term(&trial.facts).unwrap_or_default();
-        Ok(show(&Trace::read_in(subject, &trial.folder, &trial.facts, term, lang())?))
+        let reading = Reading { kind, term, lang: lang() };
+        Ok(show(&TitledTrace::read(subject, &trial.folder, &trial.facts, reading)?))
     }
 
     /// How the locks of a trial expire; `None` if this build does not know its cell.
@@ -85,10 +86,9 @@ impl SavedRun {
     fn timeline(&self, cell: &str, place: Place) -> Result<Picture> {
         let trial = self.trial(cell, place.trial)?;
         let result = checked_trial::load_result(&trial.folder)?;
-        let found = result.violations().find(|(number, _)| *number == place.violation);
-        let (number, violation) = found.with_context(|| text!("violation-missing"))?;
-        self.trace(&trial, number, violation, |trace| {
-            Ok(Picture::from(trace).with_wire(trial.wire(trace)?))
+        let found = violations_of(&result).find(|found| found.number == place.violation);
+        self.trace(&trial, found.with_context(|| text!("violation-missing"))?, |titled| {
+            Ok(Picture::from(titled).with_wire(trial.wire(&titled.trace)?))
         })?
     }
 }
@@ -107,7 +107,7 @@ impl SavedTrial {
 fn replay(run: &SavedRun, cell: &str, trial: u32) -> Option<String> {
     // A trial of a capacity search cannot be rerun alone, because each step depends on earlier
     // ones.
-    if !run.plan()["effective"]["capacity"].is_null() {
+    if SearchSettings::is_in(&run.plan()["effective"]) {
         return None;
     }
     let cells = run.plan().get("cells")?.as_array()?;

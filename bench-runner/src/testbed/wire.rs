@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use anyhow::Result;
-use results::report::commands::TRACE_WIRE;
+use results::internal::extension::TraceWire;
 use results::trace::wire::{WIRE_FILE, agent_name};
 use strategies::strategy::BackendKind;
 use traffic::internal::tap::Decoding;
@@ -45,5 +45,5 @@ impl Testbed {
 }
 
 fn is_traced(cell: &Cell) -> bool {
-    cell.head.options[TRACE_WIRE] == true
+    TraceWire::is_on(&cell.head.options)
 }

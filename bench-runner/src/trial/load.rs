@@ -15,7 +15,7 @@ use crate::ceilings::guard::{Exceeded, Guard};
 use crate::drivers::process::DriverProcess;
 use crate::failure::Failure;
 use crate::faults::nemesis::Nemesis;
-use crate::faults::schedule::{SCHEDULE_FILE, Schedule};
+use crate::faults::schedule::{FaultSchedule, SCHEDULE_FILE};
 use crate::store::run_directory::write_json;
 use crate::trial::barrier::ready_within_ceilings;
 use crate::trial::monitor::{Timetable, View, Watched};
@@ -28,7 +28,7 @@ use crate::trial::timing::timetable;
 pub(super) struct Load<'a> {
     pub(super) job: &'a TrialSpec,
     pub(super) assignments: &'a [Assignment],
-    pub(super) schedule: &'a Schedule,
+    pub(super) schedule: &'a FaultSchedule,
     pub(super) folder: &'a Path,
     pub(super) visitor: Option<Visitor>,
     /// The trial's metadata, as far as it is known before the load starts.

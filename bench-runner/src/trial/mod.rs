@@ -30,6 +30,7 @@ use results::capacity::PROBE_FILE;
 use results::check::checked_trial::{NEIGHBOUR_FILE, TRIAL_FILE};
 use results::history::host::HostFacts;
 use results::history::trial::{AgentFacts, TrialFacts};
+use results::internal::findings::OPEN_CHECKS_FILE;
 use results::run::digests::DIGESTS_FILE;
 use results::text::message::text;
 use strategies::strategy::Endpoints;
@@ -43,7 +44,7 @@ use crate::backends::lock_objects::Locks;
 use crate::failure::Failure;
 use crate::faults;
 use crate::faults::fault::Target;
-use crate::faults::schedule::Schedule;
+use crate::faults::schedule::FaultSchedule;
 use crate::fleet::Fleet;
 use crate::network::links::Reach;
 use crate::plan::Lock;
@@ -103,6 +104,10 @@ pub(crate) async fn run_spec(
     footprint::begin(&names.folder)?;
     if let Some(probe) = &job.probe {
         write_json(&names.folder.join(PROBE_FILE), probe)?;
+    }
+    let open_checks = job.cell.workload.open_checks();
+    if !open_checks.is_empty() {
+        write_json(&names.folder.join(OPEN_CHECKS_FILE), &open_checks)?;
     }
     let mut used = None;
     let taken = Box::pin(measure(context, job, fleet, &names, &mut used)).await;
@@ -174,7 +179,7 @@ async fn measure(
     let visitor = visitor(context, job);
     let quiet = neighbour::quiet(visitor.as_ref(), context.signals).await?;
     let assignments = assignments(context.testbed, &context.directory.journal().run, job, names);
-    let schedule = Schedule::of(&job.cell.faults, job.measure);
+    let schedule = FaultSchedule::of(&job.cell.faults, job.measure);
     let load = Load {
         job,
         assignments: &assignments,

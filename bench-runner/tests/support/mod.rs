@@ -1,5 +1,4 @@
 //! Shared support for the end-to-end tests: scenarios, and a way to run lockbench on them.
-#![allow(dead_code, reason = "each test program uses its own part")]
 #![allow(clippy::disallowed_methods, reason = "waiting for a condition, with a deadline")]
 
 pub(crate) mod browser;
@@ -46,11 +45,7 @@ pub(crate) struct Bench {
 impl Bench {
     /// Writes `scenario` into a new temporary folder.
     pub(crate) fn new(scenario: &str) -> Self {
-        Self::in_folder(tempfile::tempdir().unwrap(), scenario)
-    }
-
-    /// Writes `scenario` into `folder`.
-    pub(crate) fn in_folder(folder: TempDir, scenario: &str) -> Self {
+        let folder = tempfile::tempdir().unwrap();
         if scenario.contains("zookeeper") {
             test_servers::reserve_jvm_slot();
         }
@@ -69,7 +64,6 @@ impl Bench {
     }
 
     /// `lockbench` with any other command.
-    #[allow(dead_code, reason = "not every file of tests needs it")]
     pub(crate) fn command(&self, arguments: &[&str]) -> Running {
         self.spawn(lockbench().args(arguments))
     }

@@ -54,8 +54,6 @@ fn only_catalogues_are_large() {
     for file in CRATES.into_iter().flat_map(sources) {
         *sizes.entry(file.path.rsplit_once('/').unwrap().0.to_owned()).or_default() += 1;
     }
-    sizes.retain(|folder, size| {
-        *size > FILES_MAX && !folder.ends_with("/catalog") && !folder.ends_with("/checkers")
-    });
+    sizes.retain(|folder, size| *size > FILES_MAX && !folder.ends_with("/catalog"));
     assert!(sizes.is_empty(), "group these by subject: {sizes:?}");
 }

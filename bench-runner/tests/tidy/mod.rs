@@ -4,6 +4,7 @@ mod api;
 mod catalogues;
 mod crates;
 mod debug_log;
+mod extensions;
 mod folders;
 mod import_cycles;
 mod messages;

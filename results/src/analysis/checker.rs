@@ -1,4 +1,5 @@
 //! A checker is a pure function from a history to a finding.
+#![expect(clippy::disallowed_fields, reason = "the accessors and derives of `History` are here")]
 
 use crate::analysis::arrays::Arrays;
 pub use crate::analysis::arrays::Queued;

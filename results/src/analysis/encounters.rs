@@ -25,8 +25,7 @@ pub struct Encounters {
     sellers: HashMap<(u32, (u64, u64)), OpId>,
     /// For each key, the first two operations that sold from the same observed stock.
     same_stock: HashMap<u32, [OpId; 2]>,
-    /// The arrays of the history that this belongs to. They are here because the released `History`
-    /// cannot get a field.
+    /// The arrays of the history that this belongs to; read them with `History::holds`.
     pub(crate) arrays: Option<Arrays>,
 }
 

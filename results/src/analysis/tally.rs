@@ -22,10 +22,6 @@ pub(crate) fn epsilon(history: &History) -> Nanos {
     history.host.clock_step_back_ns.max(EPSILON)
 }
 
-/// Appended to the reason of a finding that is `unknown` for lack of contention. Code searches for
-/// this text only while a trial is checked, never in saved results, so its wording can change.
-pub(crate) const UNCONTENDED: &str = " (too little contention)";
-
 /// A finding under construction, and the proof to attach to its next violation.
 pub(crate) struct Tally(Finding, Proof);
 
@@ -151,8 +147,12 @@ impl Tally {
                 );
             let uncontended =
                 !history.holds().is_empty() && (needs_contention || !history.is_contended());
-            let cause = if uncontended { UNCONTENDED } else { "" };
-            return self.undecided(history, &format!("{vacuous}{cause}"));
+            if !uncontended {
+                return self.undecided(history, vacuous);
+            }
+            let mut finding = self.decided(history, Verdict::Valid, None);
+            finding.doubt_contention(vacuous);
+            return finding;
         }
         self.decided(history, Verdict::Valid, None)
     }

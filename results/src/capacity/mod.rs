@@ -9,7 +9,7 @@ mod pool;
 mod probe;
 mod saved;
 mod search;
-mod settings;
+pub(crate) mod settings;
 mod sizing;
 pub(crate) mod timing;
 mod usl;

@@ -6,6 +6,7 @@ use std::path::Path;
 use crate::capacity::bottleneck::{bottleneck, key_busy, median_us};
 use crate::capacity::settings::{Settings, Shape};
 use crate::check::checked_trial::{self, CheckError, RESULT_FILE, TRIAL_FILE};
+use crate::check::trial_result::findings::counted_findings;
 use crate::history::trial::TrialFacts;
 use crate::run::capacity::{Bottleneck, ProbeResult, ProbeSpec};
 use crate::run::wording::LONGEST_US;
@@ -65,8 +66,7 @@ fn load_one(
 ) -> Result<Option<Probe>, CheckError> {
     let facts: TrialFacts = checked_trial::read(folder.join(TRIAL_FILE))?;
     let checked = checked_trial::load_result(folder)?;
-    let violated =
-        checked.findings.iter().any(|it| it.count > 0 && facts.counted.contains(&it.kind));
+    let violated = counted_findings(&checked, &facts.counted).any(|found| found.count > 0);
     if checked.partial.is_some() && !violated {
         return Ok(None);
     }

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
+use crate::run::extension::keyed::Extension;
 use crate::stats::percentiles::Percentile;
 
 /// The maximum number of workers used to verify a target rate.
@@ -64,10 +65,18 @@ pub enum Lease {
     Renewed,
 }
 
+/// The settings in the scenario of a capacity search.
+pub struct SearchSettings;
+
+impl Extension for SearchSettings {
+    const KEY: &str = "capacity";
+    type Data = Settings;
+}
+
 impl Settings {
     /// The settings in a saved `scenario`; `None` for an ordinary run.
     pub fn of(scenario: &Value) -> Option<Self> {
-        Self::deserialize(scenario.get("capacity")?).ok()
+        SearchSettings::of(scenario)
     }
 
     /// The SLO's percentile.

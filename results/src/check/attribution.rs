@@ -30,13 +30,13 @@ pub(super) fn are_sequential(injections: &[Injection]) -> bool {
 }
 
 /// The confirmed injections that were followed by a violation of `findings` before the next
-/// injection; `None` if violations cannot be attributed.
+/// injection; `None` if violations cannot be attributed. `injections` must be sequential.
 ///
 /// A violation that shows only in the final state of the resource has no timestamp. If all
 /// violations are of that type, they can be attributed only if there is a single injection.
 pub(super) fn violated<'a>(
     injections: &'a [Injection],
-    findings: &[&Finding],
+    findings: &[Finding],
 ) -> Option<Vec<&'a Injection>> {
     let instants = findings.iter().flat_map(|it| &it.instants).copied().collect_vec();
     followed_by(injections, &instants, findings.iter().any(|it| it.count > 0))
@@ -47,9 +47,6 @@ fn followed_by<'a>(
     instants: &[Nanos],
     any_violation: bool,
 ) -> Option<Vec<&'a Injection>> {
-    if !are_sequential(injections) {
-        return None;
-    }
     let confirmed = injections.iter().filter(|it| it.is_confirmed());
     let confirmed = confirmed.sorted_by_key(|it| it.effective_at()).collect_vec();
     if any_violation && instants.is_empty() {
@@ -85,6 +82,7 @@ mod tests {
     #[test]
     fn violation_in_a_sequence_is_attributed_to_the_fault_before_it() {
         let sequence = [injection("pause-server", 100, 600), injection("evict", 900, 900)];
+        assert!(are_sequential(&sequence));
         for (at, expected) in [(100, "pause-server"), (899, "pause-server"), (900, "evict")] {
             let violated = followed_by(&sequence, &[at * MS], true).unwrap();
             assert_eq!(violated.iter().map(|it| &it.fault).collect_vec(), [expected]);
@@ -92,14 +90,14 @@ mod tests {
     }
 
     #[test]
-    fn faults_that_act_together_get_no_attribution() {
+    fn faults_that_act_together_are_not_sequential() {
         let late = Injection { planned: 100 * MS, ..injection("delay", 130, 600) };
         for together in [
             vec![injection("delay", 100, 600), injection("evict", 500, 500)],
             vec![injection("flush-all", 100, 101), late],
             vec![injection("delay", 100, 600), injection("delay", 100, 600)],
         ] {
-            assert_eq!(followed_by(&together, &[700 * MS], true), None, "{together:?}");
+            assert!(!are_sequential(&together), "{together:?}");
         }
     }
 }

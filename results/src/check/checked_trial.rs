@@ -1,5 +1,8 @@
 //! Checks a trial from its saved files, and saves and loads the result.
 
+pub(crate) mod open_checks;
+mod usage;
+
 use std::io::{self, BufReader};
 use std::path::{Path, PathBuf};
 
@@ -8,8 +11,6 @@ use serde::de::DeserializeOwned;
 use crate::analysis::across;
 use crate::analysis::assemble::assemble_by_host;
 use crate::analysis::checker::History;
-use crate::analysis::tally::UNCONTENDED;
-use crate::analysis::window::Window;
 use crate::check::check_errors::{CHECK_ERRORS_FILE, CheckErrors};
 use crate::check::collector::{MetricsCollector, MetricsError};
 use crate::check::consistency::{false_grants, imbalance, is_contradiction, unexplained_accesses};
@@ -29,7 +30,6 @@ use crate::history::aftermath::Aftermath;
 use crate::history::event::{Nanos, flags};
 use crate::history::trial::TrialFacts;
 use crate::history::verdict::{Finding, Verdict};
-use crate::metrics::deadlocks::Deadlocks;
 use crate::metrics::latency::{Latencies, LatencySet};
 use crate::metrics::service::ServiceTally;
 use crate::paging::scratch::Scratch;
@@ -138,14 +138,14 @@ pub fn check_trial(directory: &Path) -> Result<CheckedTrial, CheckError> {
 fn check(directory: &Path) -> Result<CheckedTrial, CheckError> {
     let facts = read_facts(directory)?;
     let aftermath = read_aftermath(directory)?;
+    let lapse = aftermath.admissions.iter().flatten().any(|user| user.lapse);
     let mut figures = MetricsCollector::new(&facts)?;
-    let (mut contradictions, mut contenders) = (0, 0);
+    figures.series.lapse = lapse;
     let neighbour: Option<NeighbourFacts> = read_optional(directory.join(NEIGHBOUR_FILE))?;
     if let Some(neighbour) = &neighbour {
         figures.neighbour(neighbour);
     }
-    let lapse = aftermath.admissions.iter().flatten().any(|user| user.lapse);
-    figures.series.lapse = lapse;
+    let (mut contradictions, mut contenders) = (0, 0);
     let mut service = ServiceTally::new(&facts, lapse);
     let mut window = WindowTally::new(&facts, lapse);
     let mut losses = Vec::new();
@@ -168,17 +168,16 @@ fn check(directory: &Path) -> Result<CheckedTrial, CheckError> {
         // so neither their holds nor their writes prove anything.
         history = History { truncated: Some(failure), cut: true, ..History::default() };
     }
-    let mut findings = hosts::findings(&facts, &mut history);
-    if let Some(fresh) = read_optional::<FreshClient>(directory.join(FRESH_CLIENT_FILE))? {
-        fresh.amend(&facts, &history, &mut findings);
-    }
-    // Kinds that count towards the verdict come first, because violations are numbered in this
-    // order in reports and for `lockbench history`.
-    findings.sort_by_key(|finding| !facts.counted.contains(&finding.kind));
+    let mut findings = findings(directory, &facts, &mut history)?;
+    let counted = findings.partition_point(|finding| facts.counted.contains(&finding.kind));
+    // The same rules adjust the findings of open kinds, which all count.
+    let (open_kinds, open) = open_checks::run(directory, &facts, &history)?;
+    findings.splice(..0, open);
+    let counted = open_kinds.len() + counted;
     let imbalance = imbalance(&facts, &history, figures.finished() + contenders)
         .or_else(|| false_grants(contradictions))
         .or_else(|| unexplained_accesses(&history));
-    figures.findings(&findings);
+    findings[..counted].iter().for_each(|finding| figures.series.violations(finding));
     let contended = history.holds().iter().filter(|hold| hold.contended).count() as u64;
     for finding in &mut findings {
         cap_opportunities(finding, contended);
@@ -187,8 +186,8 @@ fn check(directory: &Path) -> Result<CheckedTrial, CheckError> {
     figures.service = Some(service.finish(figures.offered));
     failures::explain(&history, &figures, &mut findings);
     figures.impact = impact::measure(&facts, &history, &findings, &losses);
-    add_usage(&mut figures, &facts, &history);
-    faulted::apply(&facts, &history, &mut figures, &mut findings);
+    usage::add(&mut figures, &facts, &history);
+    faulted::apply(&facts, &history, &mut figures, &mut findings, counted);
     figures.hosts = by_host;
     if history.truncated.is_none() {
         window.apply(&figures, &mut findings);
@@ -196,7 +195,8 @@ fn check(directory: &Path) -> Result<CheckedTrial, CheckError> {
     if let Some(errors) = read_optional::<CheckErrors>(directory.join(CHECK_ERRORS_FILE))? {
         errors.explain(&mut findings);
     }
-    apply_clocks(&facts, &history, &mut figures, &mut findings);
+    apply_clocks(&facts, &history, &mut figures, &mut findings, counted);
+    open_checks::set_apart(open_kinds, &mut findings, &mut figures);
     let result = TrialResult {
         format: FORMAT,
         partial: facts.partial.clone().or_else(|| history.truncated.clone()),
@@ -210,13 +210,29 @@ fn check(directory: &Path) -> Result<CheckedTrial, CheckError> {
     Ok(CheckedTrial { result, latencies })
 }
 
+/// The findings of the kinds that count towards the verdict, then the others. Violations are
+/// numbered in this order in reports and for `lockbench history`.
+fn findings(
+    directory: &Path,
+    facts: &TrialFacts,
+    history: &mut History,
+) -> Result<Vec<Finding>, CheckError> {
+    let mut findings = hosts::findings(facts, history);
+    if let Some(fresh) = read_optional::<FreshClient>(directory.join(FRESH_CLIENT_FILE))? {
+        fresh.amend(facts, history, &mut findings);
+    }
+    findings.sort_by_key(|finding| !facts.counted.contains(&finding.kind));
+    Ok(findings)
+}
+
 /// Withholds `valid` if the clocks were unreliable, and otherwise records whether the trial merely
-/// lacked contention.
+/// lacked contention. The first `counted` findings decide the verdict.
 fn apply_clocks(
     facts: &TrialFacts,
     history: &History,
     figures: &mut TrialMetrics,
     findings: &mut [Finding],
+    counted: usize,
 ) {
     let anomaly = facts.host.anomaly.clone().or_else(|| across::unreliable_clocks_reason(history));
     if let Some(anomaly) = &anomaly {
@@ -228,23 +244,7 @@ fn apply_clocks(
     figures.uncontended = worked
         && anomaly.is_none()
         && !history.clocks.hides_contention
-        && only_uncontended(facts, findings);
-}
-
-/// Adds how the clients used the lock service: deadlocks, requests, leases and waiting time.
-fn add_usage(figures: &mut TrialMetrics, facts: &TrialFacts, history: &History) {
-    if let (Some(service), Some(_)) = (&mut figures.service, &history.aftermath.accounts) {
-        let window = Window { start: facts.window_start, end: facts.window_end };
-        service.deadlocks = Some(Deadlocks::of(history, window));
-    }
-    let requests =
-        facts.agents.iter().try_fold(0, |sum: u64, agent| sum.checked_add(agent.requests?));
-    figures.requests = requests.map(|requests| (requests, history.holds().len() as u64));
-    figures.leased = history
-        .holds()
-        .first()
-        .map(|hold| hold.valid_until() != Nanos::MAX || facts.renewed_lease_ns.is_some());
-    figures.waiting_ns = facts.servers_seen.map(|seen| impact::waiting_time(history, seen));
+        && only_uncontended(facts, &findings[..counted]);
 }
 
 fn read_facts(directory: &Path) -> Result<TrialFacts, CheckError> {
@@ -278,18 +278,11 @@ fn without_contenders<T>(history: &mut History, measure: impl FnOnce(&History) -
     measured
 }
 
-/// Whether some findings that count towards the verdict are not `valid`, and lack of contention is
-/// the only reason.
-fn only_uncontended(facts: &TrialFacts, findings: &[Finding]) -> bool {
-    let mut open = findings
-        .iter()
-        .filter(|it| {
-            facts.counted.contains(&it.kind) && it.verdict != Verdict::Valid && !it.untried
-        })
-        .peekable();
-    facts.injections.is_empty()
-        && open.peek().is_some()
-        && open.all(|it| it.reason.as_ref().is_some_and(|reason| reason.ends_with(UNCONTENDED)))
+/// Whether some `counted` findings are not `valid`, and lack of contention is the only reason.
+fn only_uncontended(facts: &TrialFacts, counted: &[Finding]) -> bool {
+    let mut open =
+        counted.iter().filter(|it| it.verdict != Verdict::Valid && !it.untried).peekable();
+    facts.injections.is_empty() && open.peek().is_some() && open.all(Finding::lacks_contention)
 }
 
 /// For a finding about the protected data, such as lost updates, caps the number of opportunities
@@ -298,7 +291,7 @@ fn cap_opportunities(finding: &mut Finding, contended: u64) {
     if finding.kind.is_damage() {
         finding.exposures = finding.exposures.min(contended.max(finding.count));
         if finding.exposures == 0 {
-            finding.cast_doubt(&(text!("unknown-no-rival") + UNCONTENDED));
+            finding.doubt_contention(&text!("unknown-no-rival"));
         }
     }
 }

@@ -1,7 +1,6 @@
 //! Explains an `unknown` verdict when every acquire failed, so that there was nothing to check.
 
 use crate::analysis::checker::History;
-use crate::analysis::tally::UNCONTENDED;
 use crate::check::trial_result::TrialMetrics;
 use crate::history::verdict::{Finding, Verdict};
 use crate::text::message::text;
@@ -27,7 +26,7 @@ pub(super) fn explain(history: &History, metrics: &TrialMetrics, findings: &mut 
     };
     for finding in findings.iter_mut().filter(|it| it.verdict == Verdict::Unknown && !it.untried) {
         let vacuous = history.holds().is_empty() && finding.exposures == 0;
-        if vacuous || finding.reason.as_ref().is_some_and(|it| it.ends_with(UNCONTENDED)) {
+        if vacuous || finding.lacks_contention() {
             finding.reason = Some(text!("unknown-nothing-acquired", why = cause));
         }
     }

@@ -8,7 +8,6 @@ use std::collections::HashSet;
 use itertools::Itertools as _;
 
 use crate::analysis::checker::History;
-use crate::analysis::tally::UNCONTENDED;
 use crate::check::advice;
 use crate::check::attribution;
 use crate::check::opportunity;
@@ -21,35 +20,40 @@ use crate::metrics::trial_series::FaultOutcome;
 
 /// Counts the injections that were opportunities for a violation, and those that caused one. A
 /// finding cannot be `valid` if there was no opportunity, if a fault of a sequence had none, or if
-/// an injection is unconfirmed.
+/// an injection is unconfirmed. The first `counted` findings decide the verdict.
 pub(super) fn apply(
     facts: &TrialFacts,
     history: &History,
     metrics: &mut TrialMetrics,
     findings: &mut [Finding],
+    counted: usize,
 ) {
     let Some(injections) = &mut metrics.injections else { return };
-    let counted = |finding: &&Finding| facts.counted.contains(&finding.kind);
+    let (counted, others) = findings.split_at(counted);
+    let sequential = attribution::are_sequential(&history.injections);
     let violated =
-        attribution::violated(&history.injections, &findings.iter().filter(counted).collect_vec());
+        sequential.then(|| attribution::violated(&history.injections, counted)).flatten();
     metrics.violated_injections = violated.as_ref().map(|it| it.len() as u64);
-    if let (Some(violated), Some(activity)) = (&violated, &mut metrics.activity) {
-        activity.by_fault = by_fault(&history.injections, violated);
+    if let Some(activity) = &mut metrics.activity {
+        activity.by_fault =
+            violated.map(|it| by_fault(&history.injections, &it)).unwrap_or_default();
+        activity.sequential =
+            sequential && !history.injections.iter().map(|it| &it.fault).all_equal();
     }
     // Overlaps are included even if they do not count towards the verdict, because they test the
     // resource-side protection, such as fencing.
-    let relevant = findings
-        .iter()
-        .filter(|it| it.kind.is_overlap() || counted(it) && it.kind.promise() == Promise::Safety);
+    let relevant = counted.iter().filter(|it| it.kind.promise() == Promise::Safety);
+    let relevant = relevant.chain(others.iter().filter(|it| it.kind.is_overlap()));
     let violations = relevant.flat_map(|it| &it.instants).copied().sorted().collect_vec();
-    let tested = opportunity::tested(history, unrecorded_lease(facts), &violations);
+    let tested = opportunity::tested(history, unrecorded_lease(facts), &violations, sequential);
     injections.hit = tested.len() as u64;
 
     let doubt = unconfirmed_reason(&history.injections).or_else(|| {
         if tested.is_empty() {
             Some(advice::untested(&history.injections, injections.locks, facts.window_end))
         } else {
-            untested_fault(&history.injections, &tested).map(advice::untested_in_sequence)
+            let untested = untested_fault(&history.injections, &tested);
+            untested.filter(|_| sequential).map(advice::untested_in_sequence)
         }
     });
     let rejected = metrics.impact.is_some_and(|it| it.refused > 0);
@@ -58,8 +62,8 @@ pub(super) fn apply(
             finding.exposures = injections.hit.max(u64::from(finding.count > 0));
             // A lock that rejected all requests during a fault was tested, even if no hold was
             // contended.
-            if rejected && finding.reason.take_if(|it| it.ends_with(UNCONTENDED)).is_some() {
-                finding.verdict = Verdict::Valid;
+            if rejected && finding.lacks_contention() {
+                (finding.verdict, finding.reason) = (Verdict::Valid, None);
             }
         }
         if let Some(why) = &doubt {
@@ -80,12 +84,11 @@ fn by_fault(injections: &[Injection], violated: &[&Injection]) -> Vec<FaultOutco
     faults.iter().filter(|_| faults.len() > 1).map(outcome).collect()
 }
 
-/// An injection of a fault that ran in sequence with others, but never tested the lock. The
-/// opportunities of the others say nothing about it.
+/// An injection of a fault that never tested the lock. If it ran in sequence with others, their
+/// opportunities say nothing about it.
 fn untested_fault<'a>(injections: &'a [Injection], tested: &[&Injection]) -> Option<&'a Injection> {
     let tested: HashSet<_> = tested.iter().map(|it| &it.fault).collect();
-    let untested = injections.iter().find(|it| !tested.contains(&it.fault));
-    untested.filter(|_| attribution::are_sequential(injections))
+    injections.iter().find(|it| !tested.contains(&it.fault))
 }
 
 /// The session timeout, or else the duration of a renewed lease. The history records the expiry of

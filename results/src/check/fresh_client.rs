@@ -10,7 +10,7 @@ use crate::analysis::checker::History;
 use crate::analysis::lockouts::lockout::was_blocked;
 use crate::analysis::tally::{Millis, Tally, reported};
 use crate::analysis::wait::of_key;
-use crate::checkers::leak::last_user;
+use crate::checkers::lock::leak::last_user;
 use crate::history::aftermath::Leftover;
 use crate::history::event::{Nanos, Released};
 use crate::history::hold::Hold;

@@ -20,11 +20,10 @@ use crate::paging::parallel;
 /// lock, leftover lock state or a half-applied write. Only violations that the remaining histories
 /// prove by themselves are then reported.
 pub(super) fn findings(facts: &TrialFacts, history: &mut History) -> Vec<Finding> {
-    if facts.host.remote.iter().all(|host| host.lost.is_none()) {
+    let Some(nothing) = without_evidence(facts, history) else {
         return all_findings(&facts.checks, history);
-    }
+    };
     history.aftermath = Aftermath::default();
-    let nothing = History { truncated: history.truncated.clone(), ..History::default() };
     let evidence = |check: &Check| match check {
         Check::MutualExclusion
         | Check::ReaderWriterOverlap
@@ -37,6 +36,12 @@ pub(super) fn findings(facts: &TrialFacts, history: &mut History) -> Vec<Finding
         _ => &nothing,
     };
     parallel::map(facts.checks.iter(), |check| checker(check).check(evidence(check)))
+}
+
+/// If a host was lost, the history for the checks that need all operations.
+pub(super) fn without_evidence(facts: &TrialFacts, history: &History) -> Option<History> {
+    let lost = facts.host.remote.iter().any(|host| host.lost.is_some());
+    lost.then(|| History { truncated: history.truncated.clone(), ..History::default() })
 }
 
 pub(super) struct HostTally<'a> {

@@ -7,7 +7,6 @@ mod tests;
 use crate::analysis::by_key::by_key;
 use crate::analysis::checker::History;
 use crate::analysis::partition::{Partition, refused};
-use crate::check::attribution::are_sequential;
 use crate::history::event::{Nanos, OpId, flags};
 use crate::history::hold::Hold;
 use crate::history::injection::Injection;
@@ -71,14 +70,14 @@ struct Acquires<'a> {
 
 /// The confirmed injections that were opportunities for a violation. An injection to which one of
 /// `violations` (sorted timestamps) is attributed always is one. `lease` is the length of a lease
-/// or session whose expiry is not recorded.
+/// or session whose expiry is not recorded. `sequential` says that they ran one at a time.
 pub(super) fn tested<'a>(
     history: &'a History,
     lease: Option<Nanos>,
     violations: &[Nanos],
+    sequential: bool,
 ) -> Vec<&'a Injection> {
     let acquires = Acquires::of(history, lease);
-    let sequential = are_sequential(&history.injections);
     let confirmed = history.injections.iter().filter(|it| it.is_confirmed());
     let tested = confirmed.filter(|injection| {
         let Some(at) = injection.effective_at() else { return false };

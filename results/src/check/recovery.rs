@@ -97,6 +97,7 @@ fn first_demand(waits: &[Wait], next: &Hold, injected_at: Nanos) -> Nanos {
 }
 
 #[cfg(test)]
+#[expect(clippy::disallowed_fields, reason = "the tests build their histories in memory")]
 mod tests {
     use super::*;
     use crate::history::event::{OpId, flags};

@@ -1,5 +1,7 @@
 //! `result.json`, the result of one trial. Its histograms are saved separately, in `latency.hlog`.
 
+pub(crate) mod findings;
+
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};

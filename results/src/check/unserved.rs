@@ -1,7 +1,6 @@
 //! Withholds `valid` from a trial whose measurement window served no request. Its opportunities for
 //! a violation came from the warm-up, or from holders that did no work.
 
-use crate::analysis::tally::UNCONTENDED;
 use crate::analysis::window::Window;
 use crate::check::check_errors::Unread;
 use crate::check::trial_result::TrialMetrics;
@@ -62,7 +61,7 @@ impl WindowTally {
         for finding in findings.iter_mut().filter(|finding| !finding.untried) {
             let vacuous = |known: &String| {
                 let unexplained = metrics.locks != Some(0) && Unread::of(known).is_none();
-                known.ends_with(UNCONTENDED) || finding.exposures == 0 && unexplained
+                finding.lacks_contention() || finding.exposures == 0 && unexplained
             };
             if finding.verdict == Verdict::Unknown && finding.reason.as_ref().is_some_and(vacuous) {
                 finding.reason = Some(reason.clone());

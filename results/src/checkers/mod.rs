@@ -1,35 +1,22 @@
 //! The checkers, one file each.
 
 use crate::analysis::checker::{Checker, History};
+use crate::checkers::data::{
+    balance, double_run, duplicate_rebuild, lost_update, over_admission, overcrowding, oversell,
+    revision, serial_number, stale_transition, stale_write_accepted,
+};
+use crate::checkers::lock::{
+    false_release, fifo_inversion, grant_born_dead, leak, loss_unnoticed, lost_wake_up,
+    mutual_exclusion, non_owner_release, permit_over_issue, phantom_hold, reader_writer_overlap,
+    split_grant, starvation, token_not_monotonic,
+};
 use crate::history::trial::Check;
 use crate::history::verdict::Finding;
 use crate::paging::parallel;
 
-mod balance;
-mod double_run;
-mod duplicate_rebuild;
-mod false_release;
-mod fifo_inversion;
-mod grant_born_dead;
-pub(crate) mod leak;
-mod loss_unnoticed;
-mod lost_update;
-mod lost_wake_up;
-mod mutual_exclusion;
-mod non_owner_release;
-mod over_admission;
-mod overcrowding;
-mod oversell;
-mod permit_over_issue;
-mod phantom_hold;
-mod reader_writer_overlap;
-mod revision;
-mod serial_number;
-mod split_grant;
-mod stale_transition;
-mod stale_write_accepted;
-mod starvation;
-mod token_not_monotonic;
+mod data;
+pub(crate) mod lock;
+pub(crate) mod open;
 
 /// Returns the checker that implements `check`.
 pub fn checker(check: &Check) -> Box<dyn Checker> {

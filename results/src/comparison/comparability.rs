@@ -5,6 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde_json::Value;
 
 use crate::run::RunResult;
+use crate::run::extension::environment::HostMachines;
+use crate::run::extension::keyed::Extension as _;
+use crate::run::extension::scenario::Invocation;
 use crate::text::message::text;
 
 /// The parts of the environment that must match. Volatile ones, such as process ids and the load
@@ -25,7 +28,7 @@ const ENVIRONMENT: [&str; 9] = [
 const VOLATILE: [&str; 3] = ["ready_ms", "role", "warnings"];
 
 /// Scenario keys that do not affect the measurements.
-const IGNORED: [&str; 6] = ["name", "gates", "keep", "prefix", "lockbench", "invocation"];
+const IGNORED: [&str; 6] = ["name", "gates", "keep", "prefix", "lockbench", Invocation::KEY];
 
 /// The path prefix of the default lock settings. Each strategy also records the values that it
 /// inherited from them, so a difference in a default is reported only here, not for each strategy.
@@ -38,14 +41,21 @@ pub fn differences(base: &RunResult, candidate: &RunResult) -> Vec<String> {
     let mut found: Vec<Difference> = Vec::new();
     for part in ENVIRONMENT {
         let pointer = format!("/{}", part.replace('.', "/"));
-        let [one, other] =
-            [base, candidate].map(|run| without_volatile(run.environment.pointer(&pointer)));
+        let [one, other] = [(base, candidate), (candidate, base)].map(|(run, opposite)| {
+            let mut facts = without_volatile(run.environment.pointer(&pointer))?;
+            // With `--only`, the servers of the other cells are not started.
+            if let Some(servers) =
+                facts.as_object_mut().filter(|_| part == "servers" && opposite.left_out.is_some())
+            {
+                servers.retain(|name, _| opposite.environment[part].get(name).is_some());
+            }
+            Some(facts)
+        });
         differ(&format!("environment.{part}"), one.as_ref(), other.as_ref(), &mut found);
     }
     // The names of load hosts may change between runs.
     let [one, other] = [base, candidate].map(|run| {
-        let machines: BTreeSet<_> =
-            run.environment["hosts"].as_object()?.values().filter_map(Value::as_str).collect();
+        let machines: BTreeSet<_> = HostMachines::of(&run.environment)?.into_values().collect();
         Some(Value::from_iter(machines))
     });
     differ("environment.hosts", one.as_ref(), other.as_ref(), &mut found);

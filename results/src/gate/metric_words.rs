@@ -2,7 +2,7 @@
 
 use crate::run::meanings;
 use crate::run::measure::Measure;
-use crate::run::metric::{Latency, Metric};
+use crate::run::metric::Latency;
 
 /// The description of a gate metric, or of a name pattern such as `KIND.trials`.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -45,7 +45,7 @@ pub fn is_metric(name: &str) -> bool {
 /// `leak.trials`.
 pub fn explained_as(metric: &str) -> Option<&str> {
     let (name, _) = metric.split_once('.')?;
-    Metric::named(metric).map(|_| name)
+    Measure::named(metric).map(|_| name)
 }
 
 const SINGLE: [(&str, &str, &str); 16] = [
@@ -112,8 +112,7 @@ mod tests {
         let words = metric_words();
         for name in metric_names() {
             let base = explained_as(&name).unwrap_or(&name);
-            let kind =
-                crate::history::verdict::ViolationKind::ALL.iter().any(|kind| kind.name() == base);
+            let kind = crate::checkers::open::all_kinds().any(|kind| kind.name() == base);
             let known = |base| words.iter().any(|word| word.name == base);
             assert!(kind || known(base) || known(&name), "{name}");
         }

@@ -12,6 +12,7 @@ use crate::capacity::Settings;
 use crate::gate::rule::{Comparison, Threshold};
 use crate::gate::versus::{Base, Baselines, Subject, Versus};
 use crate::run::finding_summary::Place;
+use crate::run::measure::Measure;
 use crate::run::metric::Metric;
 use crate::run::metric::Unit;
 use crate::run::{CellResult, GateDetail, GateOutcome, GateResult, RunResult};
@@ -172,7 +173,7 @@ impl Limit {
 
     /// Why `cell` does not pass; `None` if it does.
     fn failure(&self, run: &RunResult, cell: &CellResult) -> Option<GateDetail> {
-        let (outcome, measured) = if *self.rule.metric == Metric::Capacity {
+        let (outcome, measured) = if self.rule.metric == Measure::CAPACITY {
             self.capacity(run, cell)
         } else {
             self.check(cell)
@@ -225,12 +226,13 @@ impl Limit {
             let unfinished = || metric.doubt(cell).filter(|_| metric.unit() == Unit::Micros);
             return no_data(
                 metric
-                    .scarcity(cell)
+                    .released()
+                    .and_then(|metric| metric.scarcity(cell))
                     .or_else(unfinished)
                     .unwrap_or_else(|| text!("gate-not-measured")),
             );
         };
-        if let Some(why) = metric.saturation(cell) {
+        if let Some(why) = metric.released().and_then(|metric| metric.saturation(cell)) {
             return no_data(text!("gate-value-in-doubt", count = metric.show(measured), why));
         }
         let doubt = metric.doubt(cell);

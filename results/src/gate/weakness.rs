@@ -2,10 +2,12 @@
 
 use serde_json::Value;
 
+use crate::capacity::settings::SearchSettings;
 use crate::gate::rule::Comparison::{AtLeast, AtMost, Below};
 use crate::gate::{Gate, GateKind};
+use crate::run::extension::keyed::Extension as _;
 use crate::run::measure::Measure;
-use crate::run::metric::{Metric, Unit};
+use crate::run::metric::Unit;
 use crate::text::lang::{Lang, tr};
 
 /// A warning if no measured value can fail `rule`. `scenario` is the effective scenario of its run.
@@ -25,7 +27,7 @@ pub fn weakness(rule: &str, scenario: &Value, lang: Lang) -> Option<String> {
         (Unit::Share, Below | AtMost) if value >= 1.0 => {
             tr!(lang, "a share never exceeds 100%", "比例不会超过 100%")
         }
-        (Unit::Count, Below | AtMost) if matches!(*limit.rule.metric, Metric::BrokenTrials(_)) => {
+        (Unit::Count, Below | AtMost) if limit.rule.metric.counts_trials() => {
             let trials = most_trials(scenario).filter(|all| comparison.holds(*all, value))?;
             tr!(lang, "no cell has more trials than {trials}", "每个单元最多只有 {trials} 轮")
         }
@@ -45,7 +47,7 @@ pub fn weakness(rule: &str, scenario: &Value, lang: Lang) -> Option<String> {
 /// The maximum number of trials per cell; `None` for a capacity search, which chooses the number
 /// itself.
 fn most_trials(scenario: &Value) -> Option<f64> {
-    let trials = scenario["trials"].as_f64().filter(|_| scenario["capacity"].is_null())?;
+    let trials = scenario["trials"].as_f64().filter(|_| !SearchSettings::is_in(scenario))?;
     Some(trials.max(scenario["repeat"].as_f64().unwrap_or(0.0)))
 }
 

@@ -1,5 +1,7 @@
 //! Verdicts, violation kinds and findings.
 
+pub(crate) mod kind;
+
 use std::collections::BTreeMap;
 
 use schemars::JsonSchema;
@@ -297,7 +299,21 @@ pub struct Finding {
     pub instants: Vec<Nanos>,
 }
 
+/// Ends the reason of a finding that is `unknown` for lack of contention. It is searched for only
+/// while a trial is checked, never in saved results, so its wording can change.
+const UNCONTENDED: &str = " (too little contention)";
+
 impl Finding {
+    /// Like [`Self::cast_doubt`], if the cause is lack of contention.
+    pub(crate) fn doubt_contention(&mut self, reason: &str) {
+        self.cast_doubt(&format!("{reason}{UNCONTENDED}"));
+    }
+
+    /// Whether [`Self::doubt_contention`] gave it its reason.
+    pub(crate) fn lacks_contention(&self) -> bool {
+        self.reason.as_ref().is_some_and(|reason| reason.ends_with(UNCONTENDED))
+    }
+
     /// Changes a `valid` verdict to `unknown` with this `reason`. Other verdicts are unchanged.
     pub(crate) fn cast_doubt(&mut self, reason: &str) {
         if self.verdict == Verdict::Valid {

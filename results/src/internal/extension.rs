@@ -1,3 +1,13 @@
 //! Typed access to the values that plans and runs carry as JSON.
 
+pub use crate::capacity::settings::SearchSettings;
 pub use crate::run::extension::keyed::{Extension, Malformed};
+pub use crate::run::extension::scenario::{
+    AuditSettings, Exploration, HostCount, Invocation, TraceWire,
+};
+
+/// Checks the types of the values that the command line added to a saved `scenario`.
+pub fn validate(scenario: &serde_json::Value) -> Result<(), Malformed> {
+    crate::run::extension::scenario::validate(scenario)?;
+    SearchSettings::get(scenario).map(drop)
+}

@@ -2,4 +2,5 @@
 
 pub mod capacity;
 pub mod extension;
+pub mod findings;
 pub mod trials;

@@ -4,13 +4,20 @@ pub use crate::check::check_errors::{CHECK_ERRORS_FILE, CheckErrors};
 use crate::check::checked_trial::CheckedTrial;
 use crate::run::CellResult;
 use crate::summary::cell_summary::CellSummary;
+use crate::text::quantity::quantity;
 
 /// Adds a trial that ended early with a violation, and that another trial replaces.
 pub fn add_replaced(summary: &mut CellSummary<'_>, trial: CheckedTrial) {
     summary.add_replaced(trial);
 }
 
-/// `what` with the most frequent error of the requests of `cell`, if any failed.
-pub fn with_commonest_error(what: String, cell: &CellResult) -> String {
-    cell.request_errors.explain(what)
+/// Explains the verdict of a control by the first counted kind that has it: its reason, or else its
+/// first example, or else its count. The report has no cell for a control, so this also quotes the
+/// error of its failed requests.
+pub fn control_reason(cell: &CellResult) -> Option<String> {
+    let verdict = cell.verdict?;
+    let (kind, found) = cell.counted_findings().find(|(_, found)| found.verdict == verdict)?;
+    let why = found.reason.as_ref().or_else(|| found.examples.first());
+    let why = why.map_or_else(|| quantity(found.count, "violation"), Clone::clone);
+    Some(format!("{}: {}", kind.name(), cell.request_errors.explain(why)))
 }

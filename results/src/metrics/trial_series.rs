@@ -3,6 +3,8 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::metrics::open_findings::{OpenFinding, OpenSummary};
+
 /// Per-second time series of one trial's measured window, by event time.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct TrialSeries {
@@ -39,6 +41,16 @@ pub struct Activity {
     /// The outcome of each fault, if different faults ran one after another.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub by_fault: Vec<FaultOutcome>,
+    /// Whether different faults ran one after another; in a cell, whether they did in every trial.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) sequential: bool,
+    /// Those of a trial; read them with `findings_of`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(skip)]
+    pub(crate) open_findings: Vec<OpenFinding>,
+    /// Those of a cell, which saves them as a field of its own.
+    #[serde(skip)]
+    pub(crate) open_violations: Vec<OpenSummary>,
 }
 
 /// The injections of one fault of a sequence.

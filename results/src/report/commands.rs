@@ -5,32 +5,30 @@
 use serde_json::Value;
 
 use crate::audit::LOAD;
+use crate::capacity::settings::SearchSettings;
 use crate::report::hosts::hosts_flag;
-use crate::run::audit::{self, AUDIT};
+use crate::run::audit;
+use crate::run::extension::keyed::Extension as _;
+use crate::run::extension::scenario::{AuditSettings, Invocation, TraceWire};
 use crate::run::finding_summary::Place;
 use crate::run::{CellResult, RunResult};
 use crate::text::escape::shell;
 
 /// The key of the saved scenario that records how the run was started. It does not affect what is
 /// measured.
-///
-/// Its entries are `scenario` (the path of the original file, if secrets were removed from the
-/// saved copy), `trial`, `allow-exec`, the `base` commit, and the command-line `flags` for the
-/// NATS broker.
-pub const INVOCATION: &str = "invocation";
+pub const INVOCATION: &str = Invocation::KEY;
 
 /// The key that is `true` in the saved scenario, and in the options of its cells, if the run was
 /// started with the flag of this name.
-pub const TRACE_WIRE: &str = "trace-wire";
+pub const TRACE_WIRE: &str = TraceWire::KEY;
 
 /// The command that runs `cell` again, or only one `trial` of it.
 pub fn reproduce(scenario: &Value, folder: &str, cell: &str, trial: Option<u32>) -> String {
-    if !scenario[AUDIT].is_null() {
+    if AuditSettings::is_in(scenario) {
         return audit::command(scenario, Some(LOAD));
     }
-    // A run started with `--trial` saves that trial as number 1, so use the original number.
-    let trial = scenario[INVOCATION]["trial"].as_u64().or(trial.map(u64::from));
-    let target = scenario["capacity"]["target"].as_f64().map(|rate| format!(" --target {rate}/s"));
+    let target = SearchSettings::of(scenario).and_then(|search| search.target);
+    let target = target.map(|rate| format!(" --target {rate}/s"));
     let flags = format!("--only {}{}", shell(cell), target.unwrap_or_default());
     command(scenario, folder, &flags, trial)
 }
@@ -44,24 +42,25 @@ pub(super) fn evidence(run: &RunResult, cell: &CellResult) -> Option<String> {
 
 /// The command that resumes the run. An audit cannot be resumed, so its command repeats it.
 pub fn resume(scenario: &Value, folder: &str) -> String {
-    if !scenario[AUDIT].is_null() {
+    if AuditSettings::is_in(scenario) {
         return audit::command(scenario, None);
     }
     let flags = format!("--resume {}", shell(folder));
-    command(scenario, folder, &flags, scenario[INVOCATION]["trial"].as_u64())
+    command(scenario, folder, &flags, None)
 }
 
-fn command(scenario: &Value, folder: &str, flags: &str, trial: Option<u64>) -> String {
-    let verb = if scenario["capacity"].is_null() { "run" } else { "capacity" };
-    let (invocation, copy) = (&scenario[INVOCATION], format!("{folder}/scenario.yaml"));
-    let file = shell(invocation["scenario"].as_str().unwrap_or(&copy));
-    let trial = trial.map(|trial| format!(" --trial {trial}")).unwrap_or_default();
+fn command(scenario: &Value, folder: &str, flags: &str, trial: Option<u32>) -> String {
+    let verb = if SearchSettings::is_in(scenario) { "capacity" } else { "run" };
+    let invocation = Invocation::of(scenario).unwrap_or_default();
+    let file = shell(invocation.scenario.unwrap_or_else(|| format!("{folder}/scenario.yaml")));
+    // A run started with `--trial` saves that trial as number 1, so use the original number.
+    let trial = invocation.trial.or(trial).map(|trial| format!(" --trial {trial}"));
+    let trial = trial.unwrap_or_default();
     let mut words = vec![format!("lockbench {verb} {file} {flags}{trial}{}", hosts_flag(scenario))];
-    words.extend((scenario[TRACE_WIRE] == true).then(|| format!("--{TRACE_WIRE}")));
-    words.extend(invocation["base"].as_str().map(|it| format!("--base {}", shell(it))));
-    let broker = invocation["flags"].as_array().into_iter().flatten();
-    words.extend(broker.filter_map(Value::as_str).map(shell));
-    let exec = invocation["allow-exec"] == true || executes(scenario);
+    words.extend(TraceWire::is_on(scenario).then(|| format!("--{TRACE_WIRE}")));
+    words.extend(invocation.base.map(|base| format!("--base {}", shell(base))));
+    words.extend(invocation.flags.iter().map(shell));
+    let exec = invocation.allow_exec || executes(scenario);
     words.extend(exec.then(|| "--allow-exec".to_owned()));
     words.join(" ")
 }

@@ -8,7 +8,9 @@ use serde_json::Value;
 
 use crate::history::trial::DriverFacts;
 use crate::history::verdict::Verdict;
-use crate::report::commands::INVOCATION;
+use crate::run::extension::environment::{DriverDigests, HostMachines};
+use crate::run::extension::keyed::Extension as _;
+use crate::run::extension::scenario::Invocation;
 use crate::run::{ControlResult, RunResult, wording};
 use crate::text::lang::{Lang, tr};
 
@@ -29,10 +31,10 @@ pub(super) fn facts(run: &RunResult, lang: Lang) -> Vec<(&'static str, String)> 
     let mut facts = vec![
         ("lockbench", [text("lockbench"), text("revision")].into_iter().flatten().join(", ")),
         (
-            if saved["hosts"].is_null() {
-                lang.pick("Host", "主机")
-            } else {
+            if HostMachines::is_in(saved) {
                 lang.pick("Controller", "控制端")
+            } else {
+                lang.pick("Host", "主机")
             },
             host(saved, lang),
         ),
@@ -40,8 +42,8 @@ pub(super) fn facts(run: &RunResult, lang: Lang) -> Vec<(&'static str, String)> 
         (lang.pick("File system", "文件系统"), lang.show(&text("filesystem").unwrap_or_default())),
         (lang.pick("Server warm-up", "服务端预热"), warmups.join(comma)),
     ];
-    let machines =
-        entries("hosts").filter_map(|(name, it)| Some((it.as_str()?, &**name))).into_group_map();
+    let hosts = HostMachines::of(saved).unwrap_or_default();
+    let machines = hosts.iter().map(|(name, machine)| (&**machine, &**name)).into_group_map();
     facts.extend(machines.into_iter().sorted().map(|(machine, names)| {
         (
             lang.pick("Load hosts", "施压主机"),
@@ -73,8 +75,8 @@ pub(super) fn facts(run: &RunResult, lang: Lang) -> Vec<(&'static str, String)> 
         )
     }));
     facts.extend(loaded_code(run).map(|it| (lang.pick("Code digest", "代码摘要"), it)));
-    let base = run.scenario[INVOCATION]["base"].as_str();
-    facts.extend(base.map(|it| (lang.pick("Base commit", "基准提交"), it.to_owned())));
+    let base = Invocation::of(&run.scenario).and_then(|invocation| invocation.base);
+    facts.extend(base.map(|it| (lang.pick("Base commit", "基准提交"), it)));
     facts.extend(controls(run, lang).into_iter().map(|it| (lang.pick("Control", "对照"), it)));
     facts.push((lang.pick("Selftest", "自检"), selftest(&saved["selftest"], lang)));
     facts.retain(|(_, value)| !value.is_empty());
@@ -99,10 +101,11 @@ fn host(saved: &Value, lang: Lang) -> String {
 
 /// The start of each digest of a user's own driver, with its command.
 fn loaded_code(run: &RunResult) -> impl Iterator<Item = String> {
-    let lines = run.cells.iter().filter_map(|cell| {
+    let all = DriverDigests::of(&run.environment).unwrap_or_default();
+    let lines = run.cells.iter().filter_map(move |cell| {
         let command = cell.head.options["strategy"]["command"].as_array()?;
         let command = command.iter().filter_map(Value::as_str).join(" ");
-        let digests = run.digests(cell).iter().map(|it| format!("{it:.12}")).join(", ");
+        let digests = all.get(&cell.head.id)?.iter().map(|it| format!("{it:.12}")).join(", ");
         (!digests.is_empty()).then(|| format!("{digests} ({command})"))
     });
     lines.unique()

@@ -1,7 +1,8 @@
 //! Describes the checker results of a cell: violations, then inconclusive checks, then violations
 //! that do not affect its verdict.
 
-use crate::history::verdict::{Promise, Verdict, ViolationKind};
+use crate::history::verdict::kind::Kind;
+use crate::history::verdict::{Promise, Verdict};
 use crate::run::finding_summary::FindingSummary;
 use crate::run::{CellResult, wording};
 use crate::text::lang::{Lang, tr};
@@ -42,23 +43,24 @@ pub(super) fn findings(cell: &CellResult, lang: Lang) -> Vec<String> {
         wording::by_reason(open)
             .map(|(kinds, why)| tr!(lang, "{kinds} unknown: {why}", "{kinds} 无法判定：{why}")),
     );
-    let unchecked = cell.counted.iter().filter(|kind| cell.finding(**kind).is_none());
-    let kinds = unchecked.map(|kind| kind.name()).collect::<Vec<_>>().join(", ");
+    let unchecked = cell.counted_kinds().filter(|kind| cell.finding_of(*kind).is_none());
+    let kinds = unchecked.map(Kind::name).collect::<Vec<_>>().join(", ");
     notes.extend((!kinds.is_empty()).then(|| tr!(lang, "not checked: {kinds}", "未校验：{kinds}")));
     let guard = &cell.head.guard;
-    let excused = found(cell, Verdict::Violated, false).map(|(kind, _)| match kind.promise() {
-        Promise::Safety => (
-            kind,
-            tr!(
-                lang,
-                "with the guard {guard}, only data anomalies count",
-                "使用 {guard} 防护时只计数据异常"
+    let excused =
+        found(cell, Verdict::Violated, false).map(|(kind, _)| match kind.like().promise() {
+            Promise::Safety => (
+                kind,
+                tr!(
+                    lang,
+                    "with the guard {guard}, only data anomalies count",
+                    "使用 {guard} 防护时只计数据异常"
+                ),
             ),
-        ),
-        Promise::Liveness | Promise::Hygiene => {
-            (kind, lang.pick("this lock makes no such guarantee", "该锁不作此保证").to_owned())
-        }
-    });
+            Promise::Liveness | Promise::Hygiene => {
+                (kind, lang.pick("this lock makes no such guarantee", "该锁不作此保证").to_owned())
+            }
+        });
     notes.extend(wording::by_reason(excused).map(|(kinds, why)| {
         tr!(lang, "{kinds} observed but not counted: {why}", "观察到 {kinds}，但不计入判定：{why}")
     }));
@@ -66,17 +68,12 @@ pub(super) fn findings(cell: &CellResult, lang: Lang) -> Vec<String> {
 }
 
 /// Each `wanted` kind of violation that occurred in `cell`, with its count: `oversell 3`.
-pub(super) fn counts_by_kind(
-    cell: &CellResult,
-    wanted: impl Fn(ViolationKind) -> bool,
+pub(super) fn counts_by_kind<'a>(
+    cell: &'a CellResult,
+    wanted: impl Fn(Kind<'a>) -> bool,
 ) -> Vec<String> {
-    let kinds = ViolationKind::ALL.into_iter().filter(|kind| wanted(*kind));
-    kinds
-        .filter_map(|kind| {
-            let count = cell.finding(kind)?.count;
-            (count > 0).then(|| format!("{} {count}", kind.name()))
-        })
-        .collect()
+    let occurred = cell.findings().filter(|(kind, found)| found.count > 0 && wanted(*kind));
+    occurred.map(|(kind, found)| format!("{} {}", kind.name(), found.count)).collect()
 }
 
 /// The findings with this `verdict`. `counted` selects either the violation kinds that decide the
@@ -85,10 +82,8 @@ fn found(
     cell: &CellResult,
     verdict: Verdict,
     counted: bool,
-) -> impl Iterator<Item = (ViolationKind, &FindingSummary)> {
-    let found =
-        cell.violations.iter().filter_map(|(kind, finding)| Some((*kind, finding.as_ref()?)));
-    found.filter(move |(kind, finding)| {
-        finding.verdict == verdict && cell.counted.contains(kind) == counted
+) -> impl Iterator<Item = (Kind<'_>, &FindingSummary)> {
+    cell.findings().filter(move |(kind, finding)| {
+        finding.verdict == verdict && kind.counts(&cell.counted) == counted
     })
 }

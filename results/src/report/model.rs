@@ -4,7 +4,7 @@
 
 use itertools::Itertools;
 
-use crate::history::verdict::ViolationKind;
+use crate::history::verdict::kind::Kind;
 use crate::report::audit::{self, Lock};
 use crate::report::business_columns::outcome_columns;
 use crate::report::capacity;
@@ -23,6 +23,7 @@ use crate::run::finding_summary::Place;
 use crate::run::measure::Measure;
 use crate::run::{CellResult, GateDetail, GateOutcome, GateResult, RunResult};
 use crate::text::lang::{Lang, tr};
+use crate::trace::titled::TitledTrace;
 use crate::trace::wire::Wire;
 use crate::trace::{Trace, swim_lanes};
 
@@ -81,7 +82,7 @@ pub(crate) struct Note {
 
 /// The timeline diagram of one violation, shown as an example of its kind.
 pub(crate) struct Timeline {
-    pub(crate) kind: ViolationKind,
+    pub(crate) kind: String,
     pub(crate) cell: String,
     /// The drawing, or why there is none.
     pub(crate) picture: Result<Picture, String>,
@@ -103,7 +104,13 @@ impl Picture {
 
 impl From<&Trace<'_>> for Picture {
     fn from(trace: &Trace<'_>) -> Self {
-        Self { svg: swim_lanes::unstyled(trace), wire: None }
+        Self { svg: swim_lanes::unstyled(trace, &trace.title()), wire: None }
+    }
+}
+
+impl From<&TitledTrace<'_>> for Picture {
+    fn from(TitledTrace { trace, title }: &TitledTrace<'_>) -> Self {
+        Self { svg: swim_lanes::unstyled(trace, title), wire: None }
     }
 }
 
@@ -147,13 +154,18 @@ impl<'r> Report<'r> {
     /// Adds a timeline for the first violation of each kind that decided a verdict. `draw` receives
     /// the id of the cell and the location of the violation.
     pub fn add_timelines(&mut self, draw: impl Fn(&str, Place) -> Result<Picture, String>) {
-        for kind in ViolationKind::ALL {
-            let mut cells = self.run.cells.iter().filter(|cell| cell.counted.contains(&kind));
-            if let Some((id, place)) =
-                cells.find_map(|cell| Some((&cell.head.id, *cell.finding(kind)?.places.first()?)))
+        let checked = self.run.cells.iter().flat_map(CellResult::counted_kinds);
+        for kind in Kind::released().chain(checked).unique_by(|kind| kind.name()) {
+            let mut cells = self.run.cells.iter().filter(|cell| kind.counts(&cell.counted));
+            if let Some((id, place)) = cells
+                .find_map(|cell| Some((&cell.head.id, *cell.finding_of(kind)?.places.first()?)))
             {
                 let picture = draw(id, place).map_err(|why| self.lang.show(&why));
-                self.timelines.push(Timeline { kind, cell: id.clone(), picture });
+                self.timelines.push(Timeline {
+                    kind: kind.name().to_owned(),
+                    cell: id.clone(),
+                    picture,
+                });
             }
         }
     }
@@ -298,7 +310,7 @@ fn summed_kinds(run: &RunResult, rule: &str, id: &str, lang: Lang) -> Option<Str
     let cell = run.cells.iter().find(|cell| cell.head.id == id)?;
     let (metric, _) = Measure::of_rule(rule.trim())?;
     let counts = counts_by_kind(cell, |kind| {
-        (metric == "violations" && cell.counted.contains(&kind))
+        (metric == "violations" && kind.counts(&cell.counted))
             || (metric == "damage" && kind.is_damage())
     });
     (counts.len() > 1).then(|| counts.join(lang.pick(", ", "，")))

@@ -73,7 +73,7 @@ impl Cap {
     fn of_sale(cell: &CellResult) -> Option<Self> {
         let sale = cell.sale.filter(|sale| sale.sell_out_us.is_some())?;
         let option = |name: &str| cell.head.options["workload"][name].as_f64();
-        let rounds = option("rounds")?;
+        let rounds = cell.head.sale_rounds()?;
         let stock = option("items")? * option("stock")? * rounds * f64::from(cell.trials);
         if sale.sold as f64 >= stock {
             return Some(Self::Stock);
@@ -132,8 +132,7 @@ pub(super) fn workers(cell: &CellResult) -> Option<f64> {
 
 /// The share of all semaphore permits that is in use.
 pub(super) fn permit_utilisation(cell: &CellResult) -> Option<f64> {
-    let resources = cell.head.options["workload"]["resources"].as_f64()?;
-    Some(holders(cell)? / (resources * cell.business.permits?.limit as f64))
+    Some(holders(cell)? / (cell.head.resources()? * cell.business.permits?.limit as f64))
 }
 
 /// Estimates the mean number of clients that hold a lock, by Little's law: the throughput times the

@@ -135,7 +135,7 @@ fn unknown<'a>(
         cells.filter(|(_, cell)| cell.verdict == Some(Verdict::Unknown) && !cell.uncontended);
     let reasons = open
         .map(|(group, cell)| {
-            let why = cell.counted.iter().find_map(|kind| cell.finding(*kind)?.reason.as_deref());
+            let why = cell.counted_findings().find_map(|(_, found)| found.reason.as_deref());
             let unchecked =
                 lang.pick("not every kind of violation was checked", "部分违规类型未经校验");
             (why.unwrap_or(unchecked), group.name(cell))

@@ -1,42 +1,33 @@
 //! The findings of an audit in a run.
-//!
-//! `RunResult` cannot get a field, so they are kept in its `environment`. `run.json` has them at its
-//! top level.
 
-use serde::Deserialize as _;
 use serde_json::Value;
 
 use crate::audit::message::Code;
 use crate::audit::{EXPLORE, Finding, LOAD, Outcome};
 use crate::history::verdict::Verdict;
+use crate::run::extension::environment::AuditFindings;
+use crate::run::extension::keyed::Extension as _;
+use crate::run::extension::scenario::{AuditSettings, Invocation};
 use crate::run::{CellResult, RunResult};
 use crate::text::escape::shell;
 
 /// The key of the findings in `run.json`, and of the audit's settings in its `scenario`.
-pub const AUDIT: &str = "audit";
+pub const AUDIT: &str = AuditSettings::KEY;
 
 impl RunResult {
     /// Whether this is a run of `lockbench audit`.
     pub fn is_audit(&self) -> bool {
-        !self.scenario[AUDIT].is_null()
+        AuditSettings::is_in(&self.scenario)
     }
 
     /// The pattern of `--only`, if this is an audit of some properties.
-    pub(crate) fn audited_only(&self) -> Option<&str> {
-        self.scenario[AUDIT]["only"].as_str().filter(|it| *it != "*")
-    }
-
-    /// Sets the findings as they are.
-    pub(super) fn set_audit(&mut self, findings: &[Finding]) {
-        if !self.environment.is_object() {
-            self.environment = Value::Null;
-        }
-        self.environment[AUDIT] = serde_json::json!(findings);
+    pub(crate) fn audited_only(&self) -> Option<String> {
+        AuditSettings::of(&self.scenario)?.only.filter(|only| only != "*")
     }
 
     /// The findings, if this is a run of `lockbench audit`.
     pub fn audit(&self) -> Vec<Finding> {
-        Vec::deserialize(&self.environment[AUDIT]).unwrap_or_default()
+        AuditFindings::of(&self.environment).unwrap_or_default()
     }
 
     /// If this is an audit, sets its findings to those of its checks, `findings`, and those that
@@ -50,28 +41,24 @@ impl RunResult {
         for finding in findings.iter_mut().filter(|it| it.result != Outcome::NotApplicable) {
             finding.command.get_or_insert_with(|| command(&self.scenario, Some(&finding.property)));
         }
-        self.set_audit(&findings);
+        AuditFindings::set(&mut self.environment, &findings);
     }
 }
 
 /// The command that repeats the audit with this saved `scenario`, or only one `property` of it.
 pub(crate) fn command(scenario: &Value, property: Option<&str>) -> String {
-    let target = shell(scenario[AUDIT]["target"].as_str().unwrap_or_default());
-    let only = property.or_else(|| scenario[AUDIT]["only"].as_str());
-    let only = only.map(|it| format!(" --only {}", shell(it))).unwrap_or_default();
-    let exec = if scenario["invocation"]["allow-exec"] == true { " --allow-exec" } else { "" };
-    let explore = match &scenario[AUDIT]["explore"] {
-        Value::Object(it) if property.is_none_or(|it| it == EXPLORE) => {
-            let value = |key| it.get(key).and_then(Value::as_u64).unwrap_or_default();
-            format!(" --explore {}s --seed {}", value("seconds"), value("seed"))
-        }
-        _ => String::new(),
-    };
-    format!("lockbench audit {target}{only}{explore}{exec}")
+    let AuditSettings { target, only, explore } = AuditSettings::of(scenario).unwrap_or_default();
+    let mut words = vec![format!("lockbench audit {}", shell(&target))];
+    words.extend(property.or(only.as_deref()).map(|only| format!("--only {}", shell(only))));
+    let explore = explore.filter(|_| property.is_none_or(|property| property == EXPLORE));
+    words.extend(explore.map(|it| format!("--explore {}s --seed {}", it.seconds, it.seed)));
+    let exec = Invocation::of(scenario).is_some_and(|invocation| invocation.allow_exec);
+    words.extend(exec.then(|| "--allow-exec".to_owned()));
+    words.join(" ")
 }
 
 fn of_load(cell: &CellResult) -> Finding {
-    let found = cell.counted.iter().filter_map(|kind| Some((kind, cell.finding(*kind)?)));
+    let found = cell.counted_findings();
     let (result, messages) = match cell.verdict {
         Some(Verdict::Valid) => (Outcome::Pass, Vec::new()),
         Some(Verdict::Violated) => {

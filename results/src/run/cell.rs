@@ -53,9 +53,14 @@ impl CellHead {
         Some(&*self.caller).filter(|it| [RELEASE_BEFORE_COMMIT, SNAPSHOT_BEFORE_LOCK].contains(it))
     }
 
-    /// Whether its workload keeps the protected resource in a SQL database.
-    pub(crate) fn has_database(&self) -> bool {
-        self.options["workload"]["store"].is_string()
+    /// Whether its lock excludes the workers of one instance from each other without a server.
+    pub(crate) fn locks_locally(&self) -> bool {
+        self.is_local_only() || ["java-spring", "redis-pubsub-lock"].contains(&&*self.strategy)
+    }
+
+    /// Whether its lock does no more than that.
+    pub(crate) fn is_local_only(&self) -> bool {
+        self.strategy == "local-mutex"
     }
 
     /// The workload's label in the cell id.

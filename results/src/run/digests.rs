@@ -3,30 +3,17 @@
 
 use std::collections::BTreeSet;
 
-use serde::Deserialize as _;
-use serde_json::{Value, json};
+use serde_json::Value;
 
-use crate::run::{CellResult, RunResult};
+use crate::run::extension::environment::DriverDigests;
+use crate::run::extension::keyed::Extension as _;
 
 /// The file of a trial that lists the digests of its drivers, if they report any.
 pub const DIGESTS_FILE: &str = "driver-digests.json";
 
-const KEY: &str = "driver_digests";
-
 /// Adds to the digests of `cell` in the `environment` of a run.
-pub fn add(environment: &mut Value, cell: &str, mut digests: BTreeSet<String>) {
-    digests.append(&mut of(environment, cell));
-    environment[KEY][cell] = json!(digests);
-}
-
-fn of(environment: &Value, cell: &str) -> BTreeSet<String> {
-    BTreeSet::deserialize(&environment[KEY][cell]).unwrap_or_default()
-}
-
-impl RunResult {
-    /// The digests of the drivers of `cell`. There are several if the code differed between hosts
-    /// or trials.
-    pub(crate) fn digests(&self, cell: &CellResult) -> BTreeSet<String> {
-        of(&self.environment, &cell.head.id)
-    }
+pub fn add(environment: &mut Value, cell: &str, digests: BTreeSet<String>) {
+    let mut all = DriverDigests::of(environment).unwrap_or_default();
+    all.entry(cell.to_owned()).or_default().extend(digests);
+    DriverDigests::set(environment, &all);
 }

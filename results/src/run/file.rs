@@ -13,6 +13,9 @@ use crate::audit::Finding;
 use crate::fs::atomic_file;
 use crate::fs::regular_file;
 use crate::history::verdict::ViolationKind;
+use crate::run::extension::environment::{self, AuditFindings};
+use crate::run::extension::keyed::Extension as _;
+use crate::run::extension::scenario;
 use crate::run::file::messages::Messages;
 use crate::run::file::saved::SavedRun;
 use crate::run::{FORMAT, RunResult};
@@ -102,8 +105,11 @@ pub fn parse(json: &[u8]) -> Result<RunResult, Unfit> {
     let mut run: RunResult = serde_json::from_slice(json).map_err(Unfit::Malformed)?;
     if run.is_audit() {
         let Audit { audit } = serde_json::from_slice(json).map_err(Unfit::Malformed)?;
-        run.set_audit(&audit);
+        AuditFindings::set(&mut run.environment, &audit);
     }
+    scenario::validate(&run.scenario)
+        .and_then(|()| environment::validate(&run.environment))
+        .map_err(|error| Unfit::Malformed(serde::de::Error::custom(error)))?;
     let Coded { messages } = serde_json::from_slice(json).map_err(Unfit::Malformed)?;
     run.reword(&messages);
     let sizes =

@@ -2,17 +2,75 @@
 //!
 //! A kind of violation is *counted* if it decides the verdict of the cell.
 
-use super::{CellResult, FindingSummary, Impact, ViolationKind};
+use super::{CellResult, FindingSummary, Impact, Verdict, ViolationKind};
+use crate::history::verdict::kind::Kind;
+use crate::metrics::open_findings::OpenSummary;
 use crate::run::finding_summary::Place;
+use crate::text::message::text;
 
 impl CellResult {
     /// The location of the first violation of a counted kind; `None` if there is none, or if the
     /// result is from an older version.
     pub fn first_violation(&self) -> Option<Place> {
-        let places = |kind: &ViolationKind| self.finding(*kind)?.places.first().copied();
-        let mut kinds = self.counted.clone();
-        kinds.sort_unstable();
-        kinds.iter().find_map(places)
+        let mut counted = self.findings().filter(|(kind, _)| kind.counts(&self.counted));
+        counted.find_map(|(_, found)| found.places.first().copied())
+    }
+
+    /// Every kind that was checked, with its finding. `violations` lacks the open kinds.
+    pub(crate) fn findings(&self) -> impl Iterator<Item = (Kind<'_>, &FindingSummary)> {
+        let released = self.violations.iter();
+        let released = released.filter_map(|(kind, found)| Some(((*kind).into(), found.as_ref()?)));
+        released.chain(self.open().map(|open| (Kind::Open(&open.kind), &open.summary)))
+    }
+
+    /// The kinds that decide the verdict, checked or not. `counted` lacks the open kinds.
+    pub(crate) fn counted_kinds(&self) -> impl Iterator<Item = Kind<'_>> {
+        let released = self.counted.iter().map(|kind| Kind::from(*kind));
+        released.chain(self.open().map(|open| Kind::Open(&open.kind)))
+    }
+
+    /// The findings of the [counted kinds](Self::counted_kinds).
+    pub(crate) fn counted_findings(&self) -> impl Iterator<Item = (Kind<'_>, &FindingSummary)> {
+        self.counted_kinds().filter_map(|kind| Some((kind, self.finding_of(kind)?)))
+    }
+
+    /// Like [`Self::finding`], for any kind.
+    pub(crate) fn finding_of(&self, kind: Kind<'_>) -> Option<&FindingSummary> {
+        self.findings().find_map(|(known, found)| (known == kind).then_some(found))
+    }
+
+    /// Adds the finding of `kind`.
+    pub(crate) fn set_finding(&mut self, kind: Kind<'_>, found: Option<FindingSummary>) {
+        match (kind, found) {
+            (Kind::Released(kind), found) => drop(self.violations.insert(kind, found)),
+            (Kind::Open(kind), Some(summary)) => {
+                let open = &mut self.activity.get_or_insert_default().open_violations;
+                open.push(OpenSummary { kind: kind.clone(), summary });
+            }
+            (Kind::Open(_), None) => {}
+        }
+    }
+
+    /// Why the count of `kinds` is only a lower bound, if it is.
+    pub(super) fn undecided(&self, kinds: &[Kind<'_>]) -> Option<String> {
+        if self.trials == 0 {
+            return Some(text!("metric-no-trial-checked"));
+        }
+        kinds.iter().find_map(|kind| match self.finding_of(*kind) {
+            None => Some(text!("metric-kind-not-checked", kind = kind.name())),
+            Some(FindingSummary { verdict: Verdict::Unknown, reason, .. }) => {
+                let why = reason.clone().unwrap_or_else(|| text!("history-inconclusive"));
+                Some(text!("metric-kind-unknown", kind = kind.name(), why))
+            }
+            Some(FindingSummary { incomplete: true, .. }) => {
+                Some(text!("metric-kind-partly-unknown", kind = kind.name()))
+            }
+            Some(_) => None,
+        })
+    }
+
+    fn open(&self) -> impl Iterator<Item = &OpenSummary> {
+        self.activity.iter().flat_map(|activity| &activity.open_violations)
     }
 
     /// The finding for `kind`; `None` if it was not checked.
@@ -45,10 +103,7 @@ impl CellResult {
 
     /// The total violations of the counted kinds; `None` if none of them was checked.
     pub fn violation_count(&self) -> Option<u64> {
-        let counts: Vec<u64> =
-            self.counted.iter().filter_map(|kind| Some(self.finding(*kind)?.count)).collect();
-        (!counts.is_empty())
-            .then(|| counts.iter().fold(0_u64, |sum, count| sum.saturating_add(*count)))
+        self.counted_findings().map(|(_, found)| found.count).reduce(u64::saturating_add)
     }
 
     /// The number of opportunities for a violation, to show next to the violation count.
@@ -56,7 +111,7 @@ impl CellResult {
     /// Each kind has its own number. This uses the counted kind with the most violations. Without
     /// violations, it uses the counted overlap kind, or else the lowest number of any counted kind.
     pub fn exposures(&self) -> Option<u64> {
-        let findings = || self.counted.iter().filter_map(|kind| self.finding(*kind));
+        let findings = || self.counted_findings().map(|(_, found)| found);
         let worst = findings().filter(|finding| finding.count > 0).max_by_key(|f| f.count);
         let overlap = self.counted.iter().find(|kind| kind.is_overlap());
         let overlaps = overlap.and_then(|kind| self.finding(*kind));

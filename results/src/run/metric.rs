@@ -1,10 +1,10 @@
 //! The metrics that gates can test: their names, their units, and how to read them from a result.
 
 use crate::history::event::Outcome;
-use crate::history::verdict::{Verdict, ViolationKind};
+use crate::history::verdict::ViolationKind;
+use crate::history::verdict::kind::Kind;
 use crate::run::CellResult;
 use crate::run::censoring::PER_TRIAL;
-use crate::run::finding_summary::{FindingSummary, Place};
 use crate::stats::percentiles::{Percentile, Percentiles};
 use crate::text::message::text;
 
@@ -143,8 +143,22 @@ pub enum Unit {
     Number,
 }
 
+impl Unit {
+    pub(super) fn show(self, value: f64) -> String {
+        match self {
+            Self::Count => format!("{value:.0}"),
+            Self::Rate => format!("{value:.1}/s"),
+            Self::Share => format!("{:.3}%", value * 100.0),
+            Self::Number => format!("{value:.2}"),
+            Self::Micros if value >= 1e6 => format!("{:.3}s", value / 1e6),
+            Self::Micros if value >= 1e3 => format!("{:.2}ms", value / 1e3),
+            Self::Micros => format!("{value:.0}µs"),
+        }
+    }
+}
+
 /// The suffix of metrics that count trials, as in `oversell.trials`.
-const TRIALS: &str = "trials";
+pub(super) const TRIALS: &str = "trials";
 
 impl Metric {
     /// The metric called `name`.
@@ -224,15 +238,7 @@ impl Metric {
 
     /// Formats `value` with the unit of this metric.
     pub fn show(self, value: f64) -> String {
-        match self.unit() {
-            Unit::Count => format!("{value:.0}"),
-            Unit::Rate => format!("{value:.1}/s"),
-            Unit::Share => format!("{:.3}%", value * 100.0),
-            Unit::Number => format!("{value:.2}"),
-            Unit::Micros if value >= 1e6 => format!("{:.3}s", value / 1e6),
-            Unit::Micros if value >= 1e3 => format!("{:.2}ms", value / 1e3),
-            Unit::Micros => format!("{value:.0}µs"),
-        }
+        self.unit().show(value)
     }
 
     /// Its value in `cell`; `None` if it was not measured.
@@ -309,23 +315,9 @@ impl Metric {
         if self == Self::DoubleGrants && cell.causes().is_some_and(|it| it.unattributed.count > 0) {
             return Some(text!("metric-overlap-unattributed"));
         }
-        if cell.trials == 0 {
-            return Some(text!("metric-no-trial-checked"));
-        }
-        let undecided = self.kinds(cell).into_iter().find_map(|kind| match cell.finding(kind) {
-            None if self == Self::Damage => None,
-            None => Some(text!("metric-kind-not-checked", kind = kind.name())),
-            Some(FindingSummary { verdict: Verdict::Unknown, reason, .. }) => {
-                let why = reason.clone().unwrap_or_else(|| text!("history-inconclusive"));
-                Some(text!("metric-kind-unknown", kind = kind.name(), why))
-            }
-            Some(FindingSummary { incomplete: true, .. }) => {
-                Some(text!("metric-kind-partly-unknown", kind = kind.name()))
-            }
-            Some(_) => None,
-        });
-        undecided.or_else(|| match self {
-            Self::Violations | Self::BrokenTrials(None) if cell.counted.is_empty() => {
+        let kinds = self.kinds(cell);
+        cell.undecided(&kinds).or_else(|| match self {
+            Self::Violations | Self::BrokenTrials(None) if kinds.is_empty() => {
                 Some(text!("metric-no-kind-counted"))
             }
             _ => None,
@@ -337,33 +329,27 @@ impl Metric {
     pub fn exposures(self, cell: &CellResult) -> Option<u64> {
         match self {
             Self::Kind(_) | Self::BrokenTrials(Some(_)) | Self::Damage => {
-                let of = |kind| Some(cell.finding(kind)?.exposures);
+                let of = |kind| Some(cell.finding_of(kind)?.exposures);
                 self.kinds(cell).into_iter().filter_map(of).min()
             }
             _ => cell.exposures(),
         }
     }
 
-    /// The location of the first violation that it counts.
-    pub(crate) fn first_violation(self, cell: &CellResult) -> Option<Place> {
-        let mut kinds = self.kinds(cell).into_iter();
-        kinds.find_map(|kind| cell.finding(kind)?.places.first().copied())
-    }
-
     /// The kinds of violation that it counts.
-    fn kinds(self, cell: &CellResult) -> Vec<ViolationKind> {
+    pub(super) fn kinds(self, cell: &CellResult) -> Vec<Kind<'_>> {
         match self {
-            Self::Violations | Self::BrokenTrials(None) => cell.counted.clone(),
-            Self::Kind(kind) | Self::BrokenTrials(Some(kind)) => vec![kind],
+            Self::Violations | Self::BrokenTrials(None) => cell.counted_kinds().collect(),
+            Self::Kind(kind) | Self::BrokenTrials(Some(kind)) => vec![kind.into()],
             Self::DoubleGrants => {
                 let kinds = ViolationKind::ALL
                     .into_iter()
                     .rev()
                     .filter(|kind| kind.is_overlap() || *kind == ViolationKind::SplitGrant);
-                kinds.filter(|kind| cell.finding(*kind).is_some()).collect()
+                kinds.filter(|kind| cell.finding(*kind).is_some()).map(Kind::from).collect()
             }
             Self::Damage => {
-                ViolationKind::ALL.into_iter().filter(|kind| kind.is_damage()).collect()
+                cell.findings().map(|(kind, _)| kind).filter(|kind| kind.is_damage()).collect()
             }
             _ => Vec::new(),
         }

@@ -1,6 +1,7 @@
 //! Formats metric values for display.
 
-use crate::history::verdict::{Verdict, ViolationKind};
+use crate::history::verdict::Verdict;
+use crate::history::verdict::kind::Kind;
 use crate::run::GateOutcome;
 use crate::stats::percentiles::{Percentile, Percentiles};
 use crate::text::lang::Lang;
@@ -60,8 +61,8 @@ pub(crate) fn percentage(share: f64) -> String {
 }
 
 /// Groups violation kinds by reason, as `(comma-separated kinds, reason)`.
-pub(crate) fn by_reason(
-    reasons: impl Iterator<Item = (ViolationKind, String)>,
+pub(crate) fn by_reason<'a>(
+    reasons: impl Iterator<Item = (Kind<'a>, String)>,
 ) -> impl Iterator<Item = (String, String)> {
     let mut groups: Vec<(Vec<&str>, String)> = Vec::new();
     for (kind, reason) in reasons {

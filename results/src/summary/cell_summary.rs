@@ -20,8 +20,8 @@ use crate::run::cell::CellHead;
 use crate::run::censoring::{PER_TRIAL, ranked};
 use crate::run::wording;
 use crate::run::{
-    CellResult, Fairness, HandOvers, LatencyByOutcome, NeighbourLatency, PerOutcome, Saturation,
-    SerialCeiling, Spread, TimeSplit,
+    Activity, CellResult, Fairness, HandOvers, LatencyByOutcome, NeighbourLatency, PerOutcome,
+    Saturation, SerialCeiling, Spread, TimeSplit,
 };
 use crate::summary::cell_cost::{cost, round_trips, saturating_sum, total};
 use crate::summary::cell_verdict;
@@ -147,6 +147,7 @@ impl<'a> CellSummary<'a> {
             return cell;
         }
         cell.trials = u32::try_from(trials.len()).unwrap_or(u32::MAX);
+        cell.activity = activity(trials);
         cell_verdict::merge_findings(&mut cell, trials, replaced);
         let metrics: Vec<&TrialMetrics> =
             trials.iter().map(|trial| &trial.result.figures).collect();
@@ -170,6 +171,14 @@ impl<'a> CellSummary<'a> {
         }));
         cell
     }
+}
+
+/// The chart of the first trial.
+fn activity(trials: &[CheckedTrial]) -> Option<Activity> {
+    let mut all = trials.iter().map(|trial| trial.result.figures.activity.as_ref());
+    let first = all.clone().next()??.clone();
+    let sequential = all.all(|activity| activity.is_some_and(|it| it.sequential));
+    Some(Activity { open_findings: Vec::new(), sequential, ..first })
 }
 
 fn measure(cell: &mut CellResult, metrics: &[&TrialMetrics]) {
@@ -202,7 +211,6 @@ fn measure(cell: &mut CellResult, metrics: &[&TrialMetrics]) {
     let failed = metrics.iter().filter_map(|f| f.neighbour_failed).reduce(u64::saturating_add);
     cell.neighbour_us =
         failed.map(|failed| NeighbourLatency { failed, ..NeighbourLatency::default() });
-    cell.activity = metrics.first().and_then(|f| f.activity.clone());
     cell.driver = metrics
         .iter()
         .filter_map(|f| f.driver.clone())

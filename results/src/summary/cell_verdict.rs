@@ -5,6 +5,8 @@
 use itertools::Itertools;
 
 use crate::check::checked_trial::CheckedTrial;
+use crate::check::trial_result::findings::{findings_of, violations_of};
+use crate::history::verdict::kind::Kind;
 use crate::history::verdict::{Finding, Verdict, Violation, ViolationKind};
 use crate::run::CellResult;
 use crate::run::finding_summary::{FindingSummary, Place};
@@ -30,15 +32,19 @@ pub(crate) fn merge_findings(
     replaced: &[CheckedTrial],
 ) {
     let all = || replaced.iter().chain(trials);
-    for kind in ViolationKind::ALL {
-        let summary =
-            summary(kind, trials, replaced).map(|found| with_examples(found, kind, all()));
-        cell.violations.insert(kind, summary);
+    let checked = all().flat_map(|trial| findings_of(&trial.result)).map(|(kind, _)| kind);
+    let open = checked.filter(|kind| matches!(kind, Kind::Open(_))).unique_by(|kind| kind.name());
+    let open = open.collect_vec();
+    for kind in Kind::released().chain(open.iter().copied()) {
+        let summary = summary(kind, trials, replaced);
+        cell.set_finding(kind, summary.map(|found| with_examples(found, kind, all())));
     }
-    let unproved = cell.counted.iter().filter(|kind| violations(**kind, replaced).next().is_none());
-    let never: Vec<(ViolationKind, String)> =
-        unproved.filter_map(|kind| Some((*kind, untried(*kind, trials)?))).collect();
-    cell.counted.retain(|kind| !never.iter().any(|(untried, _)| untried == kind));
+    let counted = cell.counted.iter().map(|kind| Kind::from(*kind)).chain(open).collect_vec();
+    let unproved = counted.iter().filter(|kind| violations(**kind, replaced).next().is_none());
+    let never = unproved.filter_map(|kind| Some((*kind, untried(*kind, trials)?))).collect_vec();
+    let is_tried = |kind: Kind<'_>| never.iter().all(|(untried, _)| *untried != kind);
+    let counted = counted.into_iter().filter(|kind| is_tried(*kind)).collect_vec();
+    cell.counted.retain(|kind| is_tried((*kind).into()));
     let never = wording::by_reason(never.into_iter());
     cell.notes.extend(never.map(|(kinds, why)| {
         if kinds.contains(',') {
@@ -47,7 +53,7 @@ pub(crate) fn merge_findings(
             text!("note-kind-not-exercised", kind = kinds, why)
         }
     }));
-    let of_trial = |trial: &CheckedTrial| verdict(&cell.counted, trial);
+    let of_trial = |trial: &CheckedTrial| verdict(&counted, trial);
     let proved = replaced.iter().map(of_trial).filter(|verdict| *verdict == Verdict::Violated);
     let verdicts: Vec<Verdict> = trials.iter().map(of_trial).chain(proved).collect();
     cell.verdict = verdicts.iter().copied().max();
@@ -55,11 +61,8 @@ pub(crate) fn merge_findings(
     cell.uncontended = cell.verdict == Some(Verdict::Unknown)
         && undecided.all(|(trial, _)| trial.result.figures.uncontended);
     cell.broken_trials = violated_trials(verdicts.into_iter());
-    let damage: Vec<u64> = ViolationKind::ALL
-        .into_iter()
-        .filter(|kind| kind.is_damage())
-        .filter_map(|kind| Some(cell.finding(kind)?.count))
-        .collect();
+    let damage = cell.findings().filter(|(kind, _)| kind.is_damage());
+    let damage = damage.map(|(_, found)| found.count).collect_vec();
     let accepted = cell.finding(ViolationKind::StaleWriteAccepted).map(|finding| finding.count);
     let rejected = || sum(all().map(|trial| trial.result.figures.turned_away));
     cell.stale_writes = accepted.map(|accepted| StaleWrites {
@@ -71,8 +74,8 @@ pub(crate) fn merge_findings(
 
 /// The worst verdict among the `counted` kinds. A kind that was not checked makes it `unknown`; a
 /// kind that the trial never exercised is ignored.
-fn verdict(counted: &[ViolationKind], trial: &CheckedTrial) -> Verdict {
-    let of = |kind: &ViolationKind| match finding(*kind, trial) {
+fn verdict(counted: &[Kind<'_>], trial: &CheckedTrial) -> Verdict {
+    let of = |kind: &Kind<'_>| match finding(*kind, trial) {
         Some(finding) if finding.untried => None,
         Some(finding) => Some(finding.verdict),
         None => Some(Verdict::Unknown),
@@ -87,17 +90,17 @@ fn violated_trials(verdicts: impl Iterator<Item = Verdict>) -> Option<Rate> {
     Rate::new(u32::try_from(violated).ok()?, u32::try_from(decided.len()).ok()?)
 }
 
-fn finding(kind: ViolationKind, trial: &CheckedTrial) -> Option<&Finding> {
-    trial.result.findings.iter().find(|finding| finding.kind == kind)
+fn finding<'t>(kind: Kind<'_>, trial: &'t CheckedTrial) -> Option<&'t Finding> {
+    findings_of(&trial.result).find_map(|(known, finding)| (known == kind).then_some(finding))
 }
 
 /// The findings of `trials` that have violations of `kind`.
-fn violations(kind: ViolationKind, trials: &[CheckedTrial]) -> impl Iterator<Item = &Finding> {
+fn violations<'t>(kind: Kind<'_>, trials: &'t [CheckedTrial]) -> impl Iterator<Item = &'t Finding> {
     trials.iter().filter_map(move |trial| finding(kind, trial)).filter(|found| found.count > 0)
 }
 
 /// Why `kind` was never exercised, if every trial checked it and none exercised it.
-fn untried(kind: ViolationKind, trials: &[CheckedTrial]) -> Option<String> {
+fn untried(kind: Kind<'_>, trials: &[CheckedTrial]) -> Option<String> {
     let reasons = trials.iter().map(|trial| {
         finding(kind, trial).filter(|finding| finding.untried).map(|finding| finding.reason.clone())
     });
@@ -106,7 +109,7 @@ fn untried(kind: ViolationKind, trials: &[CheckedTrial]) -> Option<String> {
 
 /// Merges the findings of `kind` from the trials that exercised it; `None` if there are none.
 fn summary(
-    kind: ViolationKind,
+    kind: Kind<'_>,
     trials: &[CheckedTrial],
     replaced: &[CheckedTrial],
 ) -> Option<FindingSummary> {
@@ -158,15 +161,15 @@ fn summary(
 /// Adds the descriptions and locations of the first few violations of `kind`.
 fn with_examples<'t>(
     found: FindingSummary,
-    kind: ViolationKind,
+    kind: Kind<'_>,
     trials: impl Iterator<Item = &'t CheckedTrial>,
 ) -> FindingSummary {
     let located = trials.flat_map(|trial| {
-        let violations = trial.result.violations();
-        violations.map(|(violation, it)| (Place { trial: trial.result.trial, violation }, it))
+        let place = |violation| Place { trial: trial.result.trial, violation };
+        let own = violations_of(&trial.result).filter(|found| found.kind == kind);
+        own.map(move |found| (place(found.number), found.violation))
     });
-    let shown: Vec<(Place, &Violation)> =
-        located.filter(|(_, violation)| violation.kind == kind).take(EXAMPLES_MAX).collect();
+    let shown: Vec<(Place, &Violation)> = located.take(EXAMPLES_MAX).collect();
     FindingSummary {
         examples: shown.iter().map(|(_, violation)| violation.what.clone()).collect(),
         places: shown.iter().map(|(place, _)| *place).collect(),

@@ -32,7 +32,7 @@ pub(super) fn of_trial(result: &TrialResult) -> [(&'static str, Option<f64>); 8]
 
 /// The entries of one trial for deadlocks; none if the workload of `head` locks in a fixed order.
 pub(super) fn deadlocks(head: &CellHead, result: &TrialResult) -> Vec<(&'static str, Option<f64>)> {
-    if head.options["workload"]["lock-order"] != "as-given" {
+    if !head.can_deadlock() {
         return Vec::new();
     }
     let found = result.figures.service.and_then(|it| it.deadlocks);
@@ -49,6 +49,6 @@ pub(super) fn fenced_off(
     head: &CellHead,
     result: &TrialResult,
 ) -> Option<(&'static str, Option<f64>)> {
-    let in_sql = head.options["workload"]["store"].as_str().is_some_and(|it| it != "redis");
-    (in_sql && head.guard == FENCE).then_some((FENCED_OFF, Some(result.figures.turned_away as f64)))
+    (head.has_database() && head.guard == FENCE)
+        .then_some((FENCED_OFF, Some(result.figures.turned_away as f64)))
 }

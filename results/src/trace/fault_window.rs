@@ -45,7 +45,8 @@ impl FaultWindow {
             fault: injection.fault.clone(),
             target: injection.target.clone(),
             from: injection.effective_at()?,
-            to: injection.ended,
+            // After a partition, `ended` is when the servers had recovered.
+            to: injection.cut.as_ref().map(|cut| cut.healed).or(injection.ended),
             lanes: injection.workers.as_ref().map(|_| (0..lanes.len()).filter(hit).collect()),
         })
     }
@@ -88,6 +89,13 @@ mod tests {
             degraded: None,
             cut: None,
         }
+    }
+
+    #[test]
+    fn a_partition_ends_when_it_is_healed() {
+        let cut = Some(crate::history::injection::Cut { minority: Vec::new(), healed: 150 });
+        let isolation = Injection { cut, ..injection(None, 100, Some(900)) };
+        assert_eq!(FaultWindow::last(&[isolation], &[], 200).unwrap().to, Some(150));
     }
 
     #[test]

@@ -9,10 +9,12 @@ pub mod fault_window;
 pub mod lane;
 mod lease_term;
 pub(crate) mod moment;
+pub(crate) mod reading;
 pub mod ruler;
 pub mod swim_lanes;
 pub mod testimony;
 pub mod text;
+pub(crate) mod titled;
 pub mod wire;
 
 use std::path::Path;
@@ -21,6 +23,7 @@ use crate::history::HistoryError;
 use crate::history::event::Nanos;
 use crate::history::injection::Injection;
 use crate::history::trial::TrialFacts;
+use crate::history::verdict::kind::Kind;
 use crate::history::verdict::{Violation, ViolationKind};
 use crate::text::escape::{plain, shell};
 use crate::text::lang::{Lang, tr};
@@ -29,6 +32,7 @@ use crate::trace::explanation::{explain, overcrowded};
 use crate::trace::fault_window::FaultWindow;
 use crate::trace::lane::Lane;
 use crate::trace::moment::moments;
+use crate::trace::reading::Reading;
 use crate::trace::ruler::Ruler;
 
 pub use crate::trace::breach::Breach;
@@ -82,7 +86,9 @@ pub struct Trace<'a> {
 impl<'a> Trace<'a> {
     /// Builds the trace of `subject` from its operations and the `injections` of its trial.
     pub fn of(subject: Subject<'a>, lanes: Vec<Lane>, injections: &[Injection]) -> Self {
-        Self::with(subject, lanes, injections, (LeaseTerm::Unknown, None), Lang::En)
+        let kind = subject.violation.kind.into();
+        let reading = Reading { kind, term: LeaseTerm::Unknown, lang: Lang::En };
+        Self::with(subject, lanes, injections, None, reading)
     }
 
     /// Builds the trace of `subject` from the histories in `directory`, and fails if they cannot be
@@ -104,9 +110,20 @@ impl<'a> Trace<'a> {
         term: LeaseTerm,
         lang: Lang,
     ) -> Result<Self, HistoryError> {
+        let kind = subject.violation.kind.into();
+        Self::read_as(subject, directory, facts, Reading { kind, term, lang })
+    }
+
+    fn read_as(
+        subject: Subject<'a>,
+        directory: &Path,
+        facts: &TrialFacts,
+        reading: Reading<'_>,
+    ) -> Result<Self, HistoryError> {
+        let Reading { term, lang, .. } = reading;
         let (lanes, omitted) = testimony::involved(directory, facts, subject.violation)?;
         let limit = testimony::resource_limit(facts, subject.violation);
-        let mut trace = Self::with(subject, lanes, &facts.injections, (term, limit), lang);
+        let mut trace = Self::with(subject, lanes, &facts.injections, limit, reading);
         // Times of different hosts are only estimates.
         let Violation { kind, within_lease, .. } = subject.violation;
         if *kind == ViolationKind::MutualExclusion
@@ -130,8 +147,8 @@ impl<'a> Trace<'a> {
         subject: Subject<'a>,
         lanes: Vec<Lane>,
         injections: &[Injection],
-        (term, limit): (LeaseTerm, Option<u32>),
-        lang: Lang,
+        limit: Option<u32>,
+        Reading { kind, term, lang }: Reading<'_>,
     ) -> Self {
         let breach = match limit {
             Some(_) => Breach::of_overcrowding(&lanes),
@@ -152,7 +169,7 @@ impl<'a> Trace<'a> {
         }
         let why = match limit {
             Some(limit) => overcrowded(limit, &lanes, breach.as_ref(), lang),
-            None => explain(subject.violation, &lanes, breach.as_ref(), &ruler),
+            None => explain(kind, subject.violation, &lanes, breach.as_ref(), &ruler),
         };
         let at = breach.map_or(if lanes.is_empty() { Nanos::MAX } else { span.1 }, |it| it.to);
         let mut sentences = vec![why];
@@ -189,8 +206,12 @@ impl<'a> Trace<'a> {
 
     /// The title, such as `violation 3: leak`.
     pub fn title(&self) -> String {
-        let Subject { number, violation, counted, .. } = self.subject;
-        let (lang, kind) = (self.lang(), violation.kind.name());
+        self.title_of(self.subject.violation.kind.into())
+    }
+
+    fn title_of(&self, kind: Kind<'_>) -> String {
+        let Subject { number, counted, .. } = self.subject;
+        let (lang, kind) = (self.lang(), plain(kind.name()));
         if counted {
             text!(lang, "trace-title", count = number, kind)
         } else {

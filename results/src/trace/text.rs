@@ -6,6 +6,7 @@ use itertools::Itertools;
 use crate::analysis::tally::Named;
 use crate::history::event::Nanos;
 use crate::history::verdict::Violation;
+use crate::history::verdict::kind::Kind;
 use crate::text::escape::plain;
 use crate::text::lang::{Lang, tr};
 use crate::text::message::text;
@@ -20,9 +21,13 @@ const FAULTS_MAX: usize = 3;
 
 /// Renders the trace as text: the operations, the timeline, and why it is a violation.
 pub fn text(trace: &Trace<'_>) -> String {
+    titled(trace, trace.title())
+}
+
+pub(super) fn titled(trace: &Trace<'_>, title: String) -> String {
     let (subject, lang) = (&trace.subject, trace.lang());
     let what = plain(&lang.show(&subject.violation.what));
-    let mut lines = vec![trace.title(), trace.place(), what, String::new()];
+    let mut lines = vec![title, trace.place(), what, String::new()];
     lines.extend(participants(trace));
     let replay = subject.replay.map(plain).map(|it| tr!(lang, "replay: {it}", "重放：{it}"));
     let why = &trace.why;
@@ -42,7 +47,11 @@ pub fn headline(violation: &Violation) -> String {
 
 /// Like [`headline`], in `lang`.
 pub fn headline_in(violation: &Violation, lang: Lang) -> String {
-    let (kind, what) = (violation.kind.name(), plain(&lang.show(&violation.what)));
+    headline_of(violation.kind.into(), violation, lang)
+}
+
+pub(crate) fn headline_of(kind: Kind<'_>, violation: &Violation, lang: Lang) -> String {
+    let (kind, what) = (plain(kind.name()), plain(&lang.show(&violation.what)));
     tr!(lang, "{kind}: {what}", "{kind}：{what}")
 }
 

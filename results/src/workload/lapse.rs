@@ -100,6 +100,7 @@ fn in_force(holds: &[Hold], waits: &[Wait], window: Nanos) -> Vec<Wait> {
 }
 
 #[cfg(test)]
+#[expect(clippy::disallowed_fields, reason = "the tests build their histories in memory")]
 mod tests {
     use super::*;
 

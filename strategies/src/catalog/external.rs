@@ -9,11 +9,15 @@ use serde_json::Value;
 
 use crate::driver::strategy::{CLAIMS, DriverStrategy};
 use crate::entry_base::BASE;
+use crate::homes::Homes;
 use crate::lock::Modes;
 use crate::options;
 use crate::program::{Driver, Program};
 use crate::strategy::{BackendKind, Entry, OptionError, Strategy};
 use crate::units::Period;
+
+/// Its driver decides what it connects to.
+pub(super) const HOMES: Homes = Homes::Any;
 
 pub(super) const ENTRY: Entry = Entry {
     name: "external",

@@ -53,6 +53,7 @@ mod zookeeper_mutex;
 mod zookeeper_read_write_lock;
 mod zookeeper_semaphore;
 
+use crate::homes::Homes;
 use crate::strategy::Entry;
 
 /// The strategies that run in a driver: a separate process that hosts a real client library.
@@ -126,6 +127,17 @@ pub fn feature_of(name: &str) -> Option<&'static str> {
         ("mysql-lease-table", "mysql"),
     ];
     OPTIONAL.into_iter().chain(MORE).find(|it| it.0 == name).map(|it| it.1)
+}
+
+/// The backends that `entry` can use besides those that follow from its `needs`.
+pub(crate) fn homes(entry: &Entry) -> Homes {
+    let declared = [
+        (external::ENTRY.name, external::HOMES),
+        (node_redlock::ENTRY.name, node_redlock::HOMES),
+        (node_redis_semaphore::ENTRY.name, node_redis_semaphore::HOMES),
+    ];
+    let declared = declared.into_iter().find(|(name, _)| *name == entry.name);
+    declared.map_or(Homes::Also(&[]), |(_, homes)| homes)
 }
 
 /// Every strategy that a scenario may name.

@@ -9,10 +9,14 @@ use serde_json::Value;
 use crate::driver::strategy::{CLAIMS, DriverStrategy};
 use crate::driver::version::library;
 use crate::entry_base::BASE;
+use crate::homes::Homes;
 use crate::lock::Modes;
 use crate::options;
 use crate::program::{Driver, Package};
 use crate::strategy::{BackendKind, Entry, OptionError, Strategy};
+
+/// Its other kinds take one client.
+pub(super) const HOMES: Homes = Homes::QuorumForKind("redlock");
 
 pub(super) const ENTRY: Entry = Entry {
     name: "node-redis-semaphore",

@@ -9,9 +9,13 @@ use serde_json::Value;
 use crate::driver::strategy::{CLAIMS, DriverStrategy};
 use crate::driver::version::library;
 use crate::entry_base::BASE;
+use crate::homes::{Homes, ONE_MASTER};
 use crate::options;
 use crate::program::Package;
 use crate::strategy::{BackendKind, Entry, OptionError, Strategy};
+
+/// Many of its users give it a single client.
+pub(super) const HOMES: Homes = Homes::Also(&ONE_MASTER);
 
 pub(super) const ENTRY: Entry = Entry {
     name: "node-redlock",

@@ -1,4 +1,4 @@
-//! What the controller needs to check a SQL server.
+//! What the controller and the workloads need of a SQL server.
 
 use crate::net::sql::settings::{MYSQL, POSTGRES};
 pub use crate::net::sql::settings::{Setting, Treatment};
@@ -7,6 +7,7 @@ pub use crate::postgres::limits::TimeLimits;
 use crate::sql::dialect::{Dialect, Isolation};
 #[cfg(any(feature = "mysql", feature = "postgres"))]
 pub use crate::sql::row_lock::SHORTEST_WAIT;
+use crate::sql::session::{SqlError, SqlSession};
 
 /// The settings of the servers that speak `dialect`.
 pub const fn settings(dialect: Dialect) -> &'static [Setting] {
@@ -19,6 +20,11 @@ pub const fn settings(dialect: Dialect) -> &'static [Setting] {
 /// The statements that begin a transaction at the level `isolation`.
 pub fn begin(dialect: Dialect, isolation: Isolation) -> String {
     dialect.begin(Some(isolation))
+}
+
+/// Inserts `row`, given as `TABLE (COLUMNS) VALUES (…)`, unless it exists.
+pub async fn insert_if_absent(session: &SqlSession, row: &str) -> Result<(), SqlError> {
+    session.insert_if_absent(row).await
 }
 
 /// Locks every row of `table`, and fails with `Cause::Timeout` if one is locked already.

@@ -139,12 +139,7 @@ async fn create_row(session: &SqlSession, key: &str) -> Result<(), SqlError> {
         }
         Ok(_) => {}
     }
-    let insert = dialect.insert_if_absent(&format!("{table} (name) VALUES ('{name}')"));
-    match session.query(&insert).await {
-        // Above READ COMMITTED, PostgreSQL reports a concurrent insert of the row as a conflict.
-        Err(error) if error.cause != Cause::Conflict => Err(error),
-        _ => Ok(()),
-    }
+    session.insert_if_absent(&format!("{table} (name) VALUES ('{name}')")).await
 }
 
 impl Client {

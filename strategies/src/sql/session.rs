@@ -263,6 +263,15 @@ impl SqlSession {
         Ok(())
     }
 
+    /// Inserts `row`, which other clients may be doing at the same time.
+    pub(crate) async fn insert_if_absent(&self, row: &str) -> Result<(), SqlError> {
+        match self.query(&self.dialect().insert_if_absent(row)).await {
+            // Above READ COMMITTED, PostgreSQL reports a concurrent insert as a conflict.
+            Err(error) if error.cause != Cause::Conflict => Err(error),
+            _ => Ok(()),
+        }
+    }
+
     /// Creates `table` with `columns`, which other clients may be doing at the same time.
     pub async fn create_table(&self, table: &str, columns: &str) -> Result<(), SqlError> {
         match self.query(&self.dialect.create_table(table, columns)).await {

@@ -1,6 +1,7 @@
 //! Helpers for resources that keep ledgers: lists of records, which steps (Lua scripts) append to
 //! in Redis. They are read after the trial to check the workload's invariants.
 
+use std::collections::{BTreeSet, HashMap};
 use std::ops::Range;
 
 use redis::{FromRedisValue, Pipeline, pipe};
@@ -13,6 +14,9 @@ const KEYS_PER_COMMAND: usize = 500;
 /// How many entries of each ledger one pipeline reads at first; a multiple of every record length.
 /// A whole ledger could exceed the limit on replies, and would block the server.
 pub(crate) const FIRST_PAGE: usize = 1_200;
+
+/// The most entries of one ledger that are read at once.
+pub(crate) const PAGE: usize = FIRST_PAGE * MAX_PIPELINE;
 
 /// Connects to the resource store and loads `steps` into it.
 async fn connect_and_load(
@@ -95,7 +99,7 @@ pub(crate) async fn pages<Entry: FromRedisValue, Ledger: Default>(
             let (mut ledger, mut asked) = (Ledger::default(), 0..FIRST_PAGE);
             while page.len() == asked.len() {
                 add(&mut ledger, page);
-                asked = asked.end..asked.end + FIRST_PAGE * MAX_PIPELINE;
+                asked = asked.end..asked.end + PAGE;
                 page = read(key, asked.clone()).await?.pop().unwrap_or_default();
             }
             add(&mut ledger, page);
@@ -103,6 +107,24 @@ pub(crate) async fn pages<Entry: FromRedisValue, Ledger: Default>(
         }
     }
     Ok(ledgers)
+}
+
+/// Reads those of `fields` that the hash `name` has, one by one, because it is too large for a reply.
+pub(crate) async fn fields<T: FromRedisValue>(
+    register: &Register,
+    name: &str,
+    fields: impl Iterator<Item = u64>,
+) -> Result<HashMap<u64, T>, RegisterError> {
+    let (fields, mut found) = (Vec::from_iter(fields.collect::<BTreeSet<_>>()), HashMap::new());
+    for batch in register.batches(&fields, 1) {
+        let mut pipe = pipe();
+        for field in batch {
+            pipe.hget(name, field);
+        }
+        let values = register.query::<Vec<Option<T>>>(&pipe).await?;
+        found.extend(batch.iter().zip(values).filter_map(|(field, value)| Some((*field, value?))));
+    }
+    Ok(found)
 }
 
 /// Deletes `keys` (without the prefix).

@@ -95,7 +95,7 @@ async fn ends(rig: &Rig<'_>) -> Checked {
 
 async fn crash(rig: &Rig<'_>) -> Checked {
     let fixed = rig.modes().map(|mode| Ask::lease(rig.short()).in_mode(mode));
-    let renews = rig.subject.renews() && rig.subject.expiry == Expiry::Lease;
+    let renews = rig.subject.renews_lease();
     for ask in fixed.chain(renews.then(|| Ask::renewed(rig.session.get()))) {
         each_request(REQUESTS_MAX, async |nth| {
             let [a, b] = rig.case(Code::CrashInAcquire.with([nth])).await?;

@@ -11,7 +11,7 @@ use crate::audit::checks::check::Check;
 use crate::audit::checks::steps::is_reentrant;
 use crate::audit::rig::Rig;
 use crate::audit::rig::actor::Actor;
-use crate::audit::rig::ask::{Ask, Expiry, Hold};
+use crate::audit::rig::ask::{Ask, Hold};
 use crate::audit::rig::stop::{Checked, Stop};
 
 pub(super) const CHECKS: &[Check] = &[
@@ -49,7 +49,7 @@ async fn held(rig: &Rig<'_>) -> Checked {
         rig.describe(Code::ReleaseReplyLost);
         b.is_denied(&hold).await?;
     }
-    if rig.subject.renews() && rig.subject.expiry == Expiry::Lease {
+    if rig.subject.renews_lease() {
         let lease = rig.session.get();
         let (a, b, hold) = entered(rig, Ask::renewed(lease), 2).await?;
         a.give_up().await?;

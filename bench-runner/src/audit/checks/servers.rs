@@ -78,7 +78,7 @@ async fn script_flush(rig: &Rig<'_>) -> Checked {
     rig.flush_scripts().await?;
     a.give_up().await.map_err(|stop| Stop::suspect(stop.message))?;
     b.finds_free(Code::NotFree).await?;
-    if rig.subject.renews() && rig.subject.expiry == Expiry::Lease {
+    if rig.subject.renews_lease() {
         let [a, b] = rig.case(Code::AfterScriptFlush).await?;
         let lease = rig.session.get();
         let hold = a.take(Ask::renewed(lease)).await?;

@@ -183,7 +183,8 @@ impl<'t> Rig<'t> {
     }
 
     async fn route(&self) -> Result<Route> {
-        let (mut testbed, kind) = (self.subject.testbed.lock().await, self.backend.get());
+        let (nodes, kind) = (self.nodes().await, self.backend.get());
+        let mut testbed = self.subject.testbed.lock().await;
         if !self.finds_master() {
             let master = &testbed.replicated()?.0.master().server;
             let endpoints =
@@ -191,10 +192,9 @@ impl<'t> Rig<'t> {
             let nodes = vec![(master.name.clone(), master.address.clone())];
             return Ok(Route { endpoints, nodes, redirects: false });
         }
-        let backend = testbed.backends().find(|it| it.kind() == kind).context("no such backend")?;
         Ok(Route {
             endpoints: testbed.endpoints(&[kind], Reach::Direct),
-            nodes: backend.nodes(),
+            nodes,
             redirects: supports(kind, Capability::Redirects),
         })
     }

@@ -5,25 +5,20 @@ use std::pin::pin;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, bail};
-use rand::SeedableRng as _;
-use rand_xoshiro::Xoshiro256PlusPlus;
 use results::audit::message::Code;
 use results::text::message::text;
 use strategies::strategy::ServerAddress;
 use tokio::time::timeout;
 
 use crate::agent::directed::protocol::{Answer, Call};
-use crate::agent::pool::Agents;
 use crate::audit::rig::Rig;
 use crate::backends::backend::Backend;
 use crate::backends::own_server::OwnServer as _;
 use crate::backends::redis::replicated::settled;
-use crate::faults::fault::Scene;
 use crate::faults::redis::replication_links::{ReplicationLinks, SILENT};
 use crate::faults::server::outage::Outage;
 use crate::network::redis_connection::ask_once;
 use crate::os::wall_clock::Way;
-use crate::plan;
 
 /// The size of a clock jump. It exceeds every lease.
 const JUMP: Duration = Duration::from_hours(1);
@@ -32,7 +27,7 @@ const JUMP: Duration = Duration::from_hours(1);
 const STALL_MAX: Duration = Duration::from_secs(4);
 
 impl Rig<'_> {
-    async fn nodes(&self) -> Vec<(String, ServerAddress)> {
+    pub(super) async fn nodes(&self) -> Vec<(String, ServerAddress)> {
         let testbed = self.subject.testbed.lock().await;
         testbed
             .backends()
@@ -66,24 +61,6 @@ impl Rig<'_> {
         until(&text!("audit-servers-not-back"), async || outage.is_over(&mut testbed).await).await
     }
 
-    /// Runs `steps` on the replicated Redis.
-    async fn in_scene(&self, steps: impl AsyncFnOnce(&mut Scene<'_>) -> Result<()>) -> Result<()> {
-        let plan = plan::Fault {
-            name: String::new(),
-            at: Duration::ZERO,
-            lasts: Duration::ZERO,
-            every: None,
-            point: None,
-            settings: Vec::new(),
-            servers: Vec::new(),
-            strikes: 0,
-            commands: &[],
-        };
-        let (mut testbed, mut agents) = (self.subject.testbed.lock().await, Agents::none());
-        let random = &mut Xoshiro256PlusPlus::seed_from_u64(0);
-        steps(&mut Scene { agents: &mut agents, testbed: &mut testbed, random, plan: &plan }).await
-    }
-
     /// Starts `call` while nothing reaches the replicas, which lasts until it returns or for
     /// [`STALL_MAX`]. `how` is an option of `ReplicationLinks`, and says whether the master notices.
     /// With `fail_over`, the master then dies and a replica replaces it.
@@ -93,27 +70,26 @@ impl Rig<'_> {
         call: impl Future<Output = T>,
     ) -> Result<T> {
         let mut links = ReplicationLinks::default();
-        self.in_scene(async |scene| {
-            scene.replicated()?.0.settle().await?;
-            until(&text!("audit-replicas-not-back"), async || links.cut(scene, how).await).await
-        })
-        .await?;
+        let mut testbed = self.subject.testbed.lock().await;
+        testbed.replicated()?.0.settle().await?;
+        let cut = async || links.cut_in_proxies(&mut testbed, how).await;
+        until(&text!("audit-replicas-not-back"), cut).await?;
+        drop(testbed);
         self.journal
             .note("", if how == SILENT { Code::ReplicasStall } else { Code::ReplicasDisconnect });
         let mut call = pin!(call);
         let early = timeout(STALL_MAX, &mut call).await;
         self.journal.note("", if fail_over { Code::FailedOver } else { Code::ReplicasResume });
-        self.in_scene(async |scene| {
-            if fail_over {
-                let (replicated, supervisor) = scene.replicated()?;
-                supervisor.stop_server(replicated.master().pid()).await?;
-                let rejoined = async || replicated.raise_former(supervisor).await;
-                until(&text!("audit-no-promotion"), rejoined).await?;
-            }
-            links.mend(scene).await?;
-            scene.replicated()?.0.settle().await
-        })
-        .await?;
+        let mut testbed = self.subject.testbed.lock().await;
+        if fail_over {
+            let (replicated, supervisor) = testbed.replicated()?;
+            supervisor.stop_server(replicated.master().pid()).await?;
+            let rejoined = async || replicated.raise_former(supervisor).await;
+            until(&text!("audit-no-promotion"), rejoined).await?;
+        }
+        links.leave_proxies(&mut testbed).await?;
+        testbed.replicated()?.0.settle().await?;
+        drop(testbed);
         Ok(if let Ok(result) = early { result } else { call.await })
     }
 

@@ -121,6 +121,10 @@ impl<'t> Subject<'t> {
         self.cell.entry.refined(&*self.cell.strategy).renews
     }
 
+    pub(crate) fn renews_lease(&self) -> bool {
+        self.renews() && self.expiry == Expiry::Lease
+    }
+
     pub(crate) fn has_tokens(&self) -> bool {
         self.cell.entry.refined(&*self.cell.strategy).claims.tokens
     }

@@ -14,6 +14,9 @@ use crate::backends::service::{self, Order};
 use crate::supervisor::client::SupervisorLink;
 use crate::supervisor::protocol::{Account, Farewell, Manners, ServerCommand};
 
+/// MySQL writes and syncs its system tables.
+const INITIALIZATION_TIMEOUT: Duration = Duration::from_mins(2);
+
 /// The name of the one server.
 pub(super) const SERVER: &str = "mysql-1";
 
@@ -57,7 +60,7 @@ pub(super) async fn launch(order: Order<'_>) -> Result<ManagedServer> {
     let account = mysql::account()?.map(|(user, group)| Account { user, group });
     let (program, manners) = (mysql::find()?, Manners { account, farewell: Farewell::None });
     let (initializer, arguments) = mysql::initializer(&program)?;
-    run_to_end(link, command(initializer, arguments), manners).await?;
+    run_to_end(link, command(initializer, arguments), manners, INITIALIZATION_TIMEOUT).await?;
 
     let (port, settings) = (free_port()?, mysql::settings(connections + RESERVED_CONNECTIONS));
     let root = format!("mysql://root@127.0.0.1:{port}");

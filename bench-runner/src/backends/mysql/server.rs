@@ -231,13 +231,15 @@ impl Backend for MySqlServer {
     ) -> Result<Vec<Leftover>> {
         let (tables, prefix) =
             (Tables::of(&self.address, objects)?, format!("{}:", objects.prefix));
-        service::wait_for_sessions(patience, async || {
-            let held = self.held(objects).await?.into_iter();
-            let held =
-                held.map(|it| Leftover { name: it.0.replace(&prefix, ""), expires_in_ms: None });
-            Ok(held.chain(tables.held().await?).collect())
-        })
-        .await
+        let named = async || {
+            Ok(self
+                .held(objects)
+                .await?
+                .iter()
+                .map(|(name, _)| name.replace(&prefix, ""))
+                .collect())
+        };
+        tables.leftovers(patience, named).await
     }
 
     async fn counters(&mut self) -> Snapshot {

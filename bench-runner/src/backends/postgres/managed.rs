@@ -66,7 +66,7 @@ async fn launch(
         |program, arguments| service::command("postgres".to_owned(), program, arguments, logs);
     // The data need not survive a host crash, and skipping the final sync cuts the time to a third.
     let initdb = command(program.with_file_name("initdb"), LAYOUT.map(str::to_owned).to_vec());
-    run_to_end(link, initdb, manners).await?;
+    run_to_end(link, initdb, manners, STARTUP_TIMEOUT).await?;
     let port = free_port()?;
     let mut settings: Vec<String> = SETTINGS.map(str::to_owned).to_vec();
     settings.push(format!("max_connections={}", connections + RESERVED_CONNECTIONS));

@@ -253,12 +253,9 @@ impl Backend for PostgresServer {
         patience: Duration,
     ) -> Result<Vec<Leftover>> {
         let tables = Tables::of(&self.address, objects)?;
-        service::wait_for_sessions(patience, async || {
-            let held = self.held(objects).await?.into_keys();
-            let held = held.map(|name| Leftover { name, expires_in_ms: None });
-            Ok(held.chain(tables.held().await?).collect())
-        })
-        .await
+        tables
+            .leftovers(patience, async || Ok(self.held(objects).await?.into_keys().collect()))
+            .await
     }
 
     async fn counters(&mut self) -> Snapshot {

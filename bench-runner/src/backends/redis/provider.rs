@@ -6,6 +6,7 @@ mod url;
 
 use anyhow::Context;
 use async_trait::async_trait;
+use itertools::Itertools as _;
 use results::text::message::text;
 use strategies::net::protocol::{Protocol, REDIS};
 use strategies::strategy::{BackendKind, ServerAddress};
@@ -20,6 +21,7 @@ use crate::backends::login::either;
 use crate::backends::provider::{Provider, Provision};
 use crate::backends::redis::external::ExternalTopology;
 use crate::backends::redis::permissions::Permissions;
+use crate::backends::redis::permissions::WELCOME;
 use crate::backends::redis::quorum::RedisQuorum;
 use crate::backends::redis::replicated_setup::{start_cluster, start_with};
 use crate::backends::redis::server::RedisServer;
@@ -177,6 +179,13 @@ impl Provider for Redis {
             .await?
             .delete(objects)
             .await
+    }
+
+    fn optional_rights(&self) -> Option<String> {
+        let rights = WELCOME.iter().map(|command| format!("+{}", command.to_lowercase())).join(" ");
+        Some(format!(
+            "{rights} (used to check versions, persistence, other clients and leaked channels)"
+        ))
     }
 
     fn access_rules(&self, plan: &Plan, address: Option<&ServerAddress>) -> Option<String> {

@@ -22,7 +22,7 @@ pub(super) async fn check<'a>(
     // Skip the check for remote load hosts, because the limit is per client host, and for TLS,
     // whose port may limit pending handshakes instead. In both cases, the load processes report the
     // problem when they connect.
-    if address.is_encrypted() || plan.effective["hosts"].is_number() {
+    if address.is_encrypted() || plan.hosts().is_some() {
         return Ok(());
     }
     let needed = largest(plan, BackendKind::ZooKeeper, |cell| {

@@ -2,15 +2,23 @@
 
 use std::path::PathBuf;
 
-use clap::{Args, Command};
+use clap::Args;
 
-use crate::cli::view;
+use crate::cli::flags::{Details, Exec};
 use crate::scenario::syntax::values::DAY;
 
-/// The name of the command. The released `Command` enum cannot get a variant for it.
-pub(crate) const AUDIT: &str = "audit";
-
+/// Test each property of a lock, and explain its defects.
 #[derive(Debug, Args)]
+#[command(
+    display_order = 1,
+    after_help = "Examples:
+  lockbench audit redis-set-nx
+  lockbench audit my-lock --allow-exec
+  lockbench audit scenario.yaml --only 'renewal.*'
+  lockbench audit redis-lua --explore 10m
+
+Exit codes: 0 no defect; 1 a defect or an inconclusive check."
+)]
 pub(crate) struct AuditArgs {
     /// A strategy name, a driver's directory, or a scenario file.
     pub(crate) target: String,
@@ -26,6 +34,10 @@ pub(crate) struct AuditArgs {
     /// The seed of those sequences; random by default.
     #[arg(long, value_name = "N", requires = "explore")]
     pub(crate) seed: Option<u64>,
+    #[command(flatten)]
+    pub(crate) details: Details,
+    #[command(flatten)]
+    pub(crate) exec: Exec,
 }
 
 fn seconds(text: &str) -> Result<u64, &'static str> {
@@ -33,20 +45,4 @@ fn seconds(text: &str) -> Result<u64, &'static str> {
     seconds
         .filter(|it| (1..=DAY.as_secs()).contains(it))
         .ok_or("expected a duration from 1s to 24h with its unit, such as 10m")
-}
-
-pub(super) fn command() -> Command {
-    AuditArgs::augment_args(Command::new(AUDIT))
-        .about("Test each property of a lock, and explain its defects")
-        .display_order(1)
-        .args([view::details(), view::allow_exec()])
-        .after_help(
-            "Examples:
-  lockbench audit redis-set-nx
-  lockbench audit my-lock --allow-exec
-  lockbench audit scenario.yaml --only 'renewal.*'
-  lockbench audit redis-lua --explore 10m
-
-Exit codes: 0 no defect; 1 a defect or an inconclusive check.",
-        )
 }

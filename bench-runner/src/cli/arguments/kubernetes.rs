@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use clap::Args;
 use clap::builder::NonEmptyStringValueParser;
 
-use crate::cli::view::host_count;
+use crate::cli::flags::host_count;
 
 /// The arguments of `lockbench kubernetes`.
 #[derive(Debug, Args)]

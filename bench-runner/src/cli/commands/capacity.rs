@@ -7,8 +7,8 @@ use results::report::model::View;
 
 use crate::cli::arguments::{CapacityArgs, RunArgs};
 use crate::cli::commands::run::{asked_for, start};
+use crate::cli::flags::Launch;
 use crate::cli::usage::{read_with, variable};
-use crate::cli::view::Launch;
 use crate::exit::Exit;
 use crate::failure::Misuse;
 use crate::planning::selection::select;

@@ -3,10 +3,10 @@
 mod restore;
 
 use results::capacity::Settings;
+use results::internal::extension::{AuditSettings, Extension as _};
 use results::text::message::text;
 use tokio::runtime::Builder;
 
-use crate::audit;
 use crate::cli::arguments::CleanArgs;
 use crate::cli::usage::{Misuse, open, planned, traced_like, variable};
 use crate::exit::Exit;
@@ -34,7 +34,7 @@ pub fn run(args: &CleanArgs) -> anyhow::Result<Exit> {
     let saved = SavedRun::open(directory.path())?;
     let saved_scenario = directory.path().join(SCENARIO_FILE);
     let text = std::fs::read_to_string(&saved_scenario).unwrap_or_default();
-    let plan = if audit::settings::Settings::of(&saved.plan()["effective"]).is_some() {
+    let plan = if AuditSettings::is_in(&saved.plan()["effective"]) {
         // The scenario of an audit gives only its locks and servers.
         let original = args.scenario.as_ref().map(std::fs::read_to_string).transpose();
         let original =

@@ -2,7 +2,6 @@
 
 use bytesize::ByteSize;
 use comfy_table::{ContentArrangement, Table, presets};
-use itertools::Itertools as _;
 use results::gate::weakness::weakness;
 use results::text::escape;
 use results::text::lang::Lang;
@@ -12,7 +11,6 @@ use std::fmt::Write as _;
 use std::time::Duration;
 
 use crate::backends::catalog;
-use crate::backends::redis::permissions::WELCOME;
 use crate::ceilings;
 use crate::cli::arguments::{PlanArgs, PlanFormat};
 use crate::cli::usage::read;
@@ -67,14 +65,14 @@ pub(crate) fn run_with(args: &PlanArgs, hosts: Option<u32>) -> anyhow::Result<Ex
 /// Prints one ACL command per external server, or per managed server if there are no external ones.
 fn acl(plan: &Plan) -> anyhow::Result<Exit> {
     let any_external = plan.backends.specs().any(|(_, spec)| !spec.external().is_empty());
-    let mut any_redis = false;
+    let mut optional = None;
     for (kind, spec) in plan.backends.specs() {
         let Some(provider) = catalog::provider(kind) else { continue };
         let servers = if any_external { spec.external().len() } else { spec.size() };
         for index in 0..servers {
             let address = spec.external().get(index).map(|server| &server.address);
             let Some(rules) = provider.access_rules(plan, address) else { continue };
-            any_redis |= rules.contains("ACL SETUSER");
+            optional = optional.or_else(|| provider.optional_rights());
             note(&format!(
                 "# {}, {}\n",
                 kind.backend_name(),
@@ -85,11 +83,8 @@ fn acl(plan: &Plan) -> anyhow::Result<Exit> {
             }
         }
     }
-    let welcome = WELCOME.iter().map(|command| format!("+{}", command.to_lowercase())).join(" ");
-    let optional = format!(
-        "; optional: {welcome} (used to check versions, persistence, other clients and leaked channels)"
-    );
-    note(&format!("# replace PASSWORD{}\n", if any_redis { &optional } else { "" }));
+    let optional = optional.map(|rights| format!("; optional: {rights}")).unwrap_or_default();
+    note(&format!("# replace PASSWORD{optional}\n"));
     Ok(Exit::Pass)
 }
 

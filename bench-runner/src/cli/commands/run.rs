@@ -1,15 +1,14 @@
 //! `lockbench run`: plans a scenario and executes it.
 
 use anyhow::{Context, anyhow};
-use results::report::commands::INVOCATION;
+use results::internal::extension::{Extension as _, Invocation};
 use results::report::model::View;
-use serde_json::Value;
 use tokio::runtime::Builder;
 use tokio::task::JoinSet;
 
 use crate::cli::arguments::RunArgs;
+use crate::cli::flags::{Launch, RunFlags};
 use crate::cli::usage::{Misuse, read_traced, variable};
-use crate::cli::view::Launch;
 use crate::cli::worktree::{BASE, Worktree};
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -30,14 +29,27 @@ use crate::trial::schedule;
 
 /// Runs a scenario.
 pub fn run(args: &RunArgs) -> anyhow::Result<Exit> {
-    run_with(args, View::default(), &Launch::default())
+    run_with(args, View::default(), &Launch::default(), &RunFlags::default())
 }
 
-pub(crate) fn run_with(args: &RunArgs, view: View, launch: &Launch) -> anyhow::Result<Exit> {
+pub(crate) fn run_with(
+    args: &RunArgs,
+    view: View,
+    launch: &Launch,
+    flags: &RunFlags,
+) -> anyhow::Result<Exit> {
+    if flags.trace_wire && launch.hosts.count.is_some() {
+        return Err(Misuse(
+            "--trace-wire cannot be used with --hosts: load hosts do not record their traffic; \
+             run the scenario on one machine"
+                .to_owned(),
+        )
+        .into());
+    }
     // Planning reads files that may be in the worktree.
-    let base = launch.base.as_deref().map(Worktree::add).transpose()?;
+    let base = flags.base.as_deref().map(Worktree::add).transpose()?;
     let (mut plan, source) =
-        read_traced(&args.scenario, &variable, args.resume.as_deref(), launch.trace_wire)?;
+        read_traced(&args.scenario, &variable, args.resume.as_deref(), flags.trace_wire)?;
     if let Some(Worktree { commit, .. }) = &base {
         let in_command = |cell: &Cell| cell.head.options["strategy"].to_string().contains(BASE);
         if !plan.cells.iter().any(in_command) && !source.text.contains(&format!("{BASE}/")) {
@@ -48,7 +60,8 @@ pub(crate) fn run_with(args: &RunArgs, view: View, launch: &Launch) -> anyhow::R
             ))
             .into());
         }
-        plan.effective[INVOCATION]["base"] = commit.as_str().into();
+        let invocation = Invocation { base: Some(commit.clone()), ..Invocation::default() };
+        Invocation::set(&mut plan.effective, &invocation);
     }
     if let Some(trial) = args.trial {
         check_trial_number(&plan, trial)?;
@@ -71,7 +84,7 @@ pub(super) fn start(
     view: View,
     launch: &Launch,
 ) -> anyhow::Result<Exit> {
-    if let Some(what) = plan.executes().filter(|_| !launch.allow_exec) {
+    if let Some(what) = plan.executes().filter(|_| !launch.exec.allowed) {
         return Err(Misuse(format!(
             "{}: {what}; pass --allow-exec if you trust this scenario",
             source.file
@@ -79,7 +92,7 @@ pub(super) fn start(
         .into());
     }
     Gates::read(plan.gates.iter().map(String::as_str))?.must_have_baselines()?;
-    let (hosts, broker) = (launch.hosts, launch.broker.as_ref());
+    let (hosts, broker) = (launch.hosts.count, launch.broker.as_ref());
     if let Some(saved) = args.resume.as_deref().and_then(|run| SavedRun::open(run).ok())
         && saved.hosts() != hosts
     {
@@ -99,16 +112,15 @@ pub(super) fn start(
     plan.server_warmup = args.server_warmup.map_or(plan.server_warmup, Into::into);
     let scenario = secrets::removed(&source.text);
     let original = args.scenario.to_str().filter(|it| *it != "-" && scenario != source.text);
-    let invocation = [
-        ("scenario", original.map(Value::from)),
-        ("trial", args.trial.map(Value::from)),
-        ("allow-exec", plan.executes().map(|_| true.into())),
-        ("flags", (!launch.broker_flags.is_empty()).then(|| launch.broker_flags.clone().into())),
-    ];
-    for (key, value) in invocation {
-        if let Some(value) = value {
-            plan.effective[INVOCATION][key] = value;
-        }
+    let invocation = Invocation {
+        scenario: original.map(str::to_owned),
+        trial: args.trial,
+        allow_exec: plan.executes().is_some(),
+        flags: launch.broker_flags.clone(),
+        ..Invocation::of(&plan.effective).unwrap_or_default()
+    };
+    if invocation != Invocation::default() {
+        Invocation::set(&mut plan.effective, &invocation);
     }
     let order = Order {
         plan: &plan,

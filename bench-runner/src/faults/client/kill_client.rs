@@ -1,11 +1,16 @@
 //! `kill-client`: kills one agent (a load process) with SIGKILL.
 
+use std::os::unix::process::ExitStatusExt as _;
+use std::process::ExitStatus;
+
 use anyhow::{Result, ensure};
 use async_trait::async_trait;
+use nix::sys::signal::Signal;
 use results::text::message::text;
 
 use crate::faults::breakpoint::Breakpoint;
 use crate::faults::fault::{Entry, Fault, Hit, Scene, Target};
+use crate::supervisor::in_words;
 
 pub(crate) const ENTRY: Entry = Entry {
     name: "kill-client",
@@ -30,8 +35,9 @@ another agent, so there must be more agents than injections.
 lease, or whose holder died before setting one (`point: after-setnx`), is never freed.
 ";
 
-/// The suffix of the exit description of a process that this fault killed.
-const KILLED: &str = "SIGKILL";
+fn was_killed(status: ExitStatus) -> bool {
+    status.signal() == Some(Signal::SIGKILL as i32)
+}
 
 struct KillClient {
     breakpoint: Breakpoint,
@@ -54,10 +60,10 @@ impl Fault for KillClient {
             scene.agents.doom(number);
             scene.agents.kill(number)?;
         }
-        let Some(how) = scene.agents.obituary(number)? else { return Ok(None) };
-        let number = scene.agents.id(number);
+        let Some(status) = scene.agents.exit_status(number)? else { return Ok(None) };
+        let (number, how) = (scene.agents.id(number), in_words(status));
         ensure!(
-            how.ends_with(KILLED),
+            was_killed(status),
             text!("fault-agent-ended-by-itself", count = number, what = how)
         );
         Ok(Some(format!("agent {number} terminated: {how}")))
@@ -67,7 +73,7 @@ impl Fault for KillClient {
         self.breakpoint.lift(scene).await;
         let Some(number) = self.victim.take() else { return Ok(()) };
         // An agent that exited for another reason must be reported as lost.
-        if scene.agents.obituary(number)?.is_some_and(|how| !how.ends_with(KILLED)) {
+        if scene.agents.exit_status(number)?.is_some_and(|status| !was_killed(status)) {
             scene.agents.pardon(number);
         }
         Ok(())

@@ -43,6 +43,10 @@ impl Fault for PauseClient {
         self.breakpoint.hit()
     }
 
+    fn is_waiting(&self) -> bool {
+        self.breakpoint.is_waiting()
+    }
+
     async fn proof(&mut self, scene: &mut Scene<'_>) -> Result<Option<String>> {
         let stopped = self.breakpoint.caught(scene);
         Ok(stopped.map(|(number, _)| format!("agent {} was paused", scene.agents.id(number))))

@@ -10,7 +10,7 @@ use traffic::proxy::condition::{Condition, Door};
 
 use crate::faults::fault::Scene;
 use crate::network::links::LinkId;
-use crate::os::local_ports;
+use crate::os::local_ports::SocketTable;
 use crate::os::process::Process;
 
 pub(super) struct CutLinks {
@@ -96,10 +96,10 @@ pub(super) fn check_no_bypass(scene: &mut Scene<'_>) -> Result<()> {
     for (_, address) in scene.testbed.node(&scene.plan.servers[0])?.0.nodes() {
         from_agents.insert(port(&address)?);
     }
+    let table = SocketTable::read()?;
     let check = |who: &str, process: Option<Process>, forbidden: &BTreeSet<u16>| {
         // A process that has exited has no connections.
-        let connections = process.and_then(|process| local_ports::connections(process).ok());
-        for (port, _) in connections.into_iter().flatten() {
+        for (port, _) in process.into_iter().flat_map(|process| table.connections(process)) {
             ensure!(
                 port == 0 || !forbidden.contains(&port),
                 text!("fault-proxy-bypassed", what = who, count = port)

@@ -3,15 +3,14 @@
 use std::time::Duration;
 
 use anyhow::{Result, bail};
-use async_trait::async_trait;
 use results::text::message::text;
-use strategies::clock::Moment;
 use traffic::proxy::condition::Condition;
 use traffic::proxy::counts::Traffic;
 
-use crate::faults::fault::{Entry, Fault, FaultOption, Hit, Scene, Takes, Target, WHICH};
+use crate::faults::fault::{Entry, FaultOption, Scene, Takes, Target, WHICH};
 use crate::faults::network::echo::Answer;
 use crate::faults::network::link_fault::{AGENTS, LINK, LinkFault, SERVERS};
+use crate::faults::network::on_links::{Effect, OnLinks};
 use crate::plan;
 
 pub(crate) const ENTRY: Entry = Entry {
@@ -23,7 +22,7 @@ pub(crate) const ENTRY: Entry = Entry {
     points: true,
     options: &[LINK, AGENTS, SERVERS, WHICH, BY, WAY],
     commands: &[],
-    build: |fault| Box::new(Delay::of(fault)),
+    build: |fault| Box::new(OnLinks(LinkFault::of(fault), Delay::of(fault))),
 };
 
 const BY: FaultOption = FaultOption {
@@ -56,7 +55,6 @@ request or reply takes longer than the lease, the lease has expired by the time 
 ";
 
 struct Delay {
-    links: LinkFault,
     by: Duration,
     out: Duration,
     back: Duration,
@@ -70,42 +68,23 @@ impl Delay {
             Some("both") => (by / 2, by.saturating_sub(by / 2)),
             _ => (by, Duration::ZERO),
         };
-        Self { links: LinkFault::of(fault), by, out, back }
+        Self { by, out, back }
     }
 }
 
-#[async_trait(?Send)]
-impl Fault for Delay {
-    async fn inject(&mut self, scene: &mut Scene<'_>) -> Result<Hit> {
-        self.links.choose(scene)
+impl Effect for Delay {
+    fn change(&self, mut condition: Condition) -> Condition {
+        condition.to_server.delay += self.out;
+        condition.to_client.delay += self.back;
+        condition
     }
 
-    fn hit(&self) -> Option<Hit> {
-        self.links.hit()
-    }
-
-    fn began(&self) -> Option<Moment> {
-        self.links.began()
-    }
-
-    fn is_connecting(&self) -> bool {
-        self.links.is_connecting()
-    }
-
-    async fn proof(&mut self, scene: &mut Scene<'_>) -> Result<Option<String>> {
-        let (by, out, back) = (self.by, self.out, self.back);
-        let change = |mut condition: Condition| {
-            condition.to_server.delay += out;
-            condition.to_client.delay += back;
-            condition
-        };
-        if !self.links.strike(scene, change).await? {
-            return Ok(None);
-        }
+    async fn proof(&self, links: &mut LinkFault, scene: &mut Scene<'_>) -> Result<Option<String>> {
         let mut bytes = 0;
-        for (link, since) in self.links.look(scene).await? {
+        for (link, since) in links.look(scene).await? {
             let waiting = buffered(since.to_server) + buffered(since.to_client);
-            let late = matches!(link.echo.outcome().1, Some(Answer::Heard(after)) if after >= by);
+            let late =
+                matches!(link.echo.outcome().1, Some(Answer::Heard(after)) if after >= self.by);
             if waiting == 0 && !late {
                 return Ok(None);
             }
@@ -114,9 +93,9 @@ impl Fault for Delay {
         Ok(Some(format!("the proxy had {bytes} bytes buffered initially")))
     }
 
-    async fn lasted(&mut self, scene: &mut Scene<'_>) -> Result<Option<String>> {
+    async fn lasted(&self, links: &mut LinkFault, scene: &mut Scene<'_>) -> Result<Option<String>> {
         let mut evidence = None;
-        for (link, _) in self.links.look(scene).await? {
+        for (link, _) in links.look(scene).await? {
             let usual = link.echo.usual().unwrap_or_default();
             let (since, answer) = link.echo.outcome();
             evidence = Some(match answer {
@@ -131,10 +110,6 @@ impl Fault for Delay {
             });
         }
         Ok(evidence)
-    }
-
-    async fn heal(&mut self, scene: &mut Scene<'_>) -> Result<()> {
-        self.links.restore(scene).await
     }
 }
 

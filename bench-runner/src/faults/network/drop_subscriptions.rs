@@ -2,11 +2,11 @@
 //! subscriptions for a while.
 
 use anyhow::Result;
-use async_trait::async_trait;
 use traffic::proxy::condition::{Condition, Flow};
 
-use crate::faults::fault::{Entry, Fault, Hit, Scene, Target};
+use crate::faults::fault::{Entry, Scene, Target};
 use crate::faults::network::link_fault::{AGENTS, LinkFault};
+use crate::faults::network::on_links::{Effect, OnLinks};
 
 pub(crate) const ENTRY: Entry = Entry {
     name: "drop-subscriptions",
@@ -17,7 +17,7 @@ pub(crate) const ENTRY: Entry = Entry {
     points: false,
     options: &[AGENTS],
     commands: &[],
-    build: |fault| Box::new(DropSubscriptions { links: LinkFault::without_ping(fault) }),
+    build: |fault| Box::new(OnLinks(LinkFault::without_ping(fault), DropSubscriptions)),
 };
 
 const PAGE: &str = "\
@@ -35,51 +35,34 @@ rely on notifications (Redisson) miss the release and sleep until the lease they
 /// The substring that identifies subscribe requests.
 const SUBSCRIBE: &str = "SUBSCRIBE";
 
-struct DropSubscriptions {
-    links: LinkFault,
-}
+struct DropSubscriptions;
 
 impl DropSubscriptions {
     /// The bytes dropped so far: of messages, and of subscribe requests.
-    async fn lost(&mut self, scene: &mut Scene<'_>) -> Result<(u64, u64)> {
-        let seen = self.links.look(scene).await?;
+    async fn lost(links: &mut LinkFault, scene: &mut Scene<'_>) -> Result<(u64, u64)> {
+        let seen = links.look(scene).await?;
         Ok(seen.iter().fold((0, 0), |(messages, requests), (_, since)| {
             (messages + since.to_client.dropped, requests + since.to_server.dropped)
         }))
     }
 }
 
-#[async_trait(?Send)]
-impl Fault for DropSubscriptions {
-    async fn inject(&mut self, scene: &mut Scene<'_>) -> Result<Hit> {
-        self.links.choose(scene)
+impl Effect for DropSubscriptions {
+    fn change(&self, mut condition: Condition) -> Condition {
+        condition.to_client.flow = Flow::DropMessages;
+        condition.to_server.flow = Flow::Drop(Some(SUBSCRIBE.to_owned()));
+        condition
     }
 
-    fn is_connecting(&self) -> bool {
-        self.links.is_connecting()
-    }
-
-    async fn proof(&mut self, scene: &mut Scene<'_>) -> Result<Option<String>> {
-        let change = |mut condition: Condition| {
-            condition.to_client.flow = Flow::DropMessages;
-            condition.to_server.flow = Flow::Drop(Some(SUBSCRIBE.to_owned()));
-            condition
-        };
-        if !self.links.strike(scene, change).await? {
-            return Ok(None);
-        }
-        let (messages, requests) = self.lost(scene).await?;
+    async fn proof(&self, links: &mut LinkFault, scene: &mut Scene<'_>) -> Result<Option<String>> {
+        let (messages, requests) = Self::lost(links, scene).await?;
         Ok((messages + requests > 0).then(|| "the proxy dropped a subscription".to_owned()))
     }
 
-    async fn lasted(&mut self, scene: &mut Scene<'_>) -> Result<Option<String>> {
-        let (messages, requests) = self.lost(scene).await?;
+    async fn lasted(&self, links: &mut LinkFault, scene: &mut Scene<'_>) -> Result<Option<String>> {
+        let (messages, requests) = Self::lost(links, scene).await?;
         Ok(Some(format!(
             "{messages} bytes of messages and {requests} bytes of subscribe requests were dropped in total"
         )))
-    }
-
-    async fn heal(&mut self, scene: &mut Scene<'_>) -> Result<()> {
-        self.links.restore(scene).await
     }
 }

@@ -1,13 +1,12 @@
 //! `lost-reply`: the server executes a request, but the client never receives the reply.
 
 use anyhow::Result;
-use async_trait::async_trait;
 use results::text::quantity::quantity;
-use strategies::clock::Moment;
 use traffic::proxy::condition::{Condition, Flow};
 
-use crate::faults::fault::{Entry, Fault, FaultOption, Hit, Scene, Takes, Target, WHICH};
+use crate::faults::fault::{Entry, FaultOption, Scene, Takes, Target, WHICH};
 use crate::faults::network::link_fault::{AGENTS, LINK, LinkFault, SERVERS};
+use crate::faults::network::on_links::{Effect, OnLinks};
 use crate::plan;
 
 pub(crate) const ENTRY: Entry = Entry {
@@ -19,7 +18,7 @@ pub(crate) const ENTRY: Entry = Entry {
     points: true,
     options: &[LINK, AGENTS, SERVERS, WHICH, COMMAND],
     commands: &[],
-    build: |fault| Box::new(LostReply::of(fault)),
+    build: |fault| Box::new(OnLinks(LinkFault::without_ping(fault), LostReply::of(fault))),
 };
 
 const ANY: &str = "any";
@@ -46,63 +45,38 @@ A client that retries automatically may block on its own lock or increment its h
 ";
 
 struct LostReply {
-    links: LinkFault,
     word: Option<String>,
 }
 
 impl LostReply {
     fn of(fault: &plan::Fault) -> Self {
         let word = fault.word(COMMAND.name).filter(|word| *word != ANY).map(str::to_owned);
-        Self { links: LinkFault::without_ping(fault), word }
+        Self { word }
     }
 
     /// The reply bytes dropped so far, and the number of connections reset as a result.
-    async fn lost(&mut self, scene: &mut Scene<'_>) -> Result<(u64, u64)> {
-        let seen = self.links.look(scene).await?;
+    async fn lost(links: &mut LinkFault, scene: &mut Scene<'_>) -> Result<(u64, u64)> {
+        let seen = links.look(scene).await?;
         Ok(seen.iter().fold((0, 0), |(bytes, connections), (_, since)| {
             (bytes + since.to_client.dropped, connections + since.connections.reset)
         }))
     }
 }
 
-#[async_trait(?Send)]
-impl Fault for LostReply {
-    async fn inject(&mut self, scene: &mut Scene<'_>) -> Result<Hit> {
-        self.links.choose(scene)
+impl Effect for LostReply {
+    fn change(&self, mut condition: Condition) -> Condition {
+        condition.to_client.flow = Flow::Drop(self.word.clone());
+        condition
     }
 
-    fn hit(&self) -> Option<Hit> {
-        self.links.hit()
-    }
-
-    fn began(&self) -> Option<Moment> {
-        self.links.began()
-    }
-
-    fn is_connecting(&self) -> bool {
-        self.links.is_connecting()
-    }
-
-    async fn proof(&mut self, scene: &mut Scene<'_>) -> Result<Option<String>> {
-        let word = self.word.clone();
-        let change = |mut condition: Condition| {
-            condition.to_client.flow = Flow::Drop(word.clone());
-            condition
-        };
-        if !self.links.strike(scene, change).await? {
-            return Ok(None);
-        }
-        let (bytes, _) = self.lost(scene).await?;
+    async fn proof(&self, links: &mut LinkFault, scene: &mut Scene<'_>) -> Result<Option<String>> {
+        let (bytes, _) = Self::lost(links, scene).await?;
         Ok((bytes > 0).then(|| format!("the proxy dropped the first {bytes} bytes of replies")))
     }
 
-    async fn lasted(&mut self, scene: &mut Scene<'_>) -> Result<Option<String>> {
-        let (bytes, connections) = self.lost(scene).await?;
+    async fn lasted(&self, links: &mut LinkFault, scene: &mut Scene<'_>) -> Result<Option<String>> {
+        let (bytes, connections) = Self::lost(links, scene).await?;
         let connections = quantity(connections, "connection");
         Ok(Some(format!("{} and {connections} were dropped in total", quantity(bytes, "byte"))))
-    }
-
-    async fn heal(&mut self, scene: &mut Scene<'_>) -> Result<()> {
-        self.links.restore(scene).await
     }
 }

@@ -7,4 +7,5 @@ pub mod echo;
 pub(crate) mod isolate_leader;
 pub mod link_fault;
 pub(crate) mod lost_reply;
+mod on_links;
 pub(crate) mod partition;

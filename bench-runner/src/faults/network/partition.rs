@@ -1,15 +1,14 @@
 //! `partition`: blocks traffic between clients and a server, silently or with connection resets.
 
 use anyhow::{Result, bail};
-use async_trait::async_trait;
 use results::text::message::text;
 use results::text::quantity::quantity;
-use strategies::clock::Moment;
 use traffic::proxy::condition::{Condition, Door, Flow};
 
-use crate::faults::fault::{Entry, Fault, FaultOption, Hit, Scene, Takes, Target, WHICH};
+use crate::faults::fault::{Entry, FaultOption, Scene, Takes, Target, WHICH};
 use crate::faults::network::echo::Answer;
 use crate::faults::network::link_fault::{AGENTS, LINK, LinkFault, SERVERS};
+use crate::faults::network::on_links::{Effect, OnLinks};
 use crate::plan;
 
 pub(crate) const ENTRY: Entry = Entry {
@@ -21,7 +20,7 @@ pub(crate) const ENTRY: Entry = Entry {
     points: true,
     options: &[LINK, AGENTS, SERVERS, WHICH, HOW, WAY],
     commands: &[],
-    build: |fault| Box::new(Partition::of(fault)),
+    build: |fault| Box::new(OnLinks(LinkFault::of(fault), Partition::of(fault))),
 };
 
 const SILENT: &str = "silent";
@@ -58,7 +57,6 @@ acquires also succeed on the server without the client knowing.
 ";
 
 struct Partition {
-    links: LinkFault,
     silent: bool,
     out: bool,
     back: bool,
@@ -68,7 +66,6 @@ impl Partition {
     fn of(fault: &plan::Fault) -> Self {
         let way = fault.word(WAY.name);
         Self {
-            links: LinkFault::of(fault),
             silent: fault.word(HOW.name) == Some(SILENT),
             out: way != Some("back"),
             back: way != Some("out"),
@@ -76,48 +73,26 @@ impl Partition {
     }
 }
 
-#[async_trait(?Send)]
-impl Fault for Partition {
-    async fn inject(&mut self, scene: &mut Scene<'_>) -> Result<Hit> {
-        self.links.choose(scene)
-    }
+impl Effect for Partition {
+    const BLOCKS: bool = true;
 
-    fn hit(&self) -> Option<Hit> {
-        self.links.hit()
-    }
-
-    fn began(&self) -> Option<Moment> {
-        self.links.began()
-    }
-
-    fn is_connecting(&self) -> bool {
-        self.links.is_connecting()
-    }
-
-    fn takes_away(&self) -> bool {
-        self.links.cuts_all_off()
-    }
-
-    async fn proof(&mut self, scene: &mut Scene<'_>) -> Result<Option<String>> {
-        let Self { silent, out, back, .. } = *self;
-        let change = |mut condition: Condition| {
-            if !silent {
-                return Condition { door: Door::Reset, ..condition };
-            }
-            if out {
-                condition.to_server.flow = Flow::BlackHole;
-            }
-            if back {
-                condition.to_client.flow = Flow::BlackHole;
-            }
-            condition
-        };
-        if !self.links.strike(scene, change).await? {
-            return Ok(None);
+    fn change(&self, mut condition: Condition) -> Condition {
+        if !self.silent {
+            return Condition { door: Door::Reset, ..condition };
         }
+        if self.out {
+            condition.to_server.flow = Flow::BlackHole;
+        }
+        if self.back {
+            condition.to_client.flow = Flow::BlackHole;
+        }
+        condition
+    }
+
+    async fn proof(&self, links: &mut LinkFault, scene: &mut Scene<'_>) -> Result<Option<String>> {
         let mut bytes = 0;
         let mut resets = 0;
-        for (_, since) in self.links.look(scene).await? {
+        for (_, since) in links.look(scene).await? {
             let held = since.to_server.held + since.to_client.held;
             let reset = since.connections.reset;
             if (held, reset) == (0, 0) {
@@ -125,16 +100,16 @@ impl Fault for Partition {
             }
             (bytes, resets) = (bytes + held, resets + reset);
         }
-        Ok(Some(if silent {
+        Ok(Some(if self.silent {
             format!("the proxy blocked {bytes} bytes initially")
         } else {
             format!("the proxy reset {} initially", quantity(resets, "connection"))
         }))
     }
 
-    async fn lasted(&mut self, scene: &mut Scene<'_>) -> Result<Option<String>> {
+    async fn lasted(&self, links: &mut LinkFault, scene: &mut Scene<'_>) -> Result<Option<String>> {
         let mut evidence = None;
-        for (link, _) in self.links.look(scene).await? {
+        for (link, _) in links.look(scene).await? {
             let usual = link.echo.usual().unwrap_or_default();
             let (since, answer) = link.echo.outcome();
             match answer {
@@ -151,9 +126,5 @@ impl Fault for Partition {
             }
         }
         Ok(evidence)
-    }
-
-    async fn heal(&mut self, scene: &mut Scene<'_>) -> Result<()> {
-        self.links.restore(scene).await
     }
 }

@@ -11,6 +11,7 @@ use traffic::proxy::condition::{Condition, Door, Flow};
 
 use crate::faults::fault::{FaultOption, Scene, Takes};
 use crate::supervisor::protocol::LinkOrder;
+use crate::testbed::Testbed;
 
 /// The timeout for replicas to reconnect to their master through a new route.
 pub const LED_WITHIN: Duration = Duration::from_secs(5);
@@ -57,10 +58,19 @@ impl ReplicationLinks {
             scene.replicated()?.0.master().turn_away().await?;
             return Ok(true);
         }
+        self.cut_in_proxies(scene.testbed, how).await
+    }
+
+    /// [`Self::cut`] for a master that is not in a Cluster, until it returns `true`.
+    pub(crate) async fn cut_in_proxies(
+        &mut self,
+        testbed: &mut Testbed,
+        how: &str,
+    ) -> Result<bool> {
         if self.names.is_empty() {
-            self.route_through_proxies(scene).await?;
+            self.route_through_proxies(testbed).await?;
         }
-        let (replicated, supervisor) = scene.replicated()?;
+        let (replicated, supervisor) = testbed.replicated()?;
         for replica in replicated.replicas() {
             if !replica.replication().await?.connected {
                 return Ok(false);
@@ -81,8 +91,8 @@ impl ReplicationLinks {
     }
 
     /// Makes each replica connect to its master through a proxy.
-    async fn route_through_proxies(&mut self, scene: &mut Scene<'_>) -> Result<()> {
-        let (replicated, supervisor) = scene.replicated()?;
+    async fn route_through_proxies(&mut self, testbed: &mut Testbed) -> Result<()> {
+        let (replicated, supervisor) = testbed.replicated()?;
         let server = format!("127.0.0.1:{}", replicated.master().port()?);
         for replica in replicated.replicas() {
             let name = format!("replication-{}", replica.server.name);
@@ -106,10 +116,15 @@ impl ReplicationLinks {
                 member.admit().await?;
             }
         }
+        self.leave_proxies(scene.testbed).await
+    }
+
+    /// Undoes [`Self::cut_in_proxies`].
+    pub(crate) async fn leave_proxies(&mut self, testbed: &mut Testbed) -> Result<()> {
         if self.names.is_empty() {
             return Ok(());
         }
-        let (replicated, supervisor) = scene.replicated()?;
+        let (replicated, supervisor) = testbed.replicated()?;
         let port = replicated.master().port()?;
         // Reroute before unblocking, so that data buffered in a proxy is never delivered.
         for replica in replicated.replicas() {

@@ -1,10 +1,10 @@
 //! Validates the `backend` option of a strategy, and determines which backends the strategy needs.
 
+use strategies::internal::homes::{quorum_kind, runs_on};
 use strategies::redis::client::slot::slot_of;
 use strategies::strategy::{BackendKind, Entry, Strategy};
 
 use crate::scenario::axes::Wanted;
-use crate::scenario::backends::homes::HOMES;
 use crate::scenario::syntax::diagnostic::ValidationError;
 use crate::scenario::syntax::yaml::{Node, Shape};
 
@@ -13,29 +13,17 @@ use crate::scenario::syntax::yaml::{Node, Shape};
 pub fn needs(entry: &Entry, wanted: &Wanted) -> Result<Vec<BackendKind>, ValidationError> {
     let kind = wanted.options.as_ref().and_then(|it| it.get("kind"));
     if let Some(Node { shape: Shape::Scalar(kind), place }) = kind
-        && (entry.name, &*kind.text) == ("node-redis-semaphore", "redlock")
+        && quorum_kind(entry) == Some(&*kind.text)
     {
         let quorum = wanted.home.as_ref().filter(|it| it.value == BackendKind::RedisQuorum);
         return quorum.map(|it| vec![it.value]).ok_or_else(|| {
-            ValidationError::at(*place, "kind redlock needs independent servers")
+            ValidationError::at(*place, format!("kind {} needs independent servers", kind.text))
                 .remedy("set `backend: redis-quorum`")
         });
     }
     let Some(home) = &wanted.home else { return Ok(entry.backends().to_vec()) };
     let in_cluster = home.value == BackendKind::RedisCluster;
-    let compatible = match entry.backends() {
-        [BackendKind::Redis] => HOMES.contains(&home.value) || entry.name == "external",
-        // Many of its users give it a single client.
-        [BackendKind::RedisQuorum]
-            if entry.name == "node-redlock" && HOMES.contains(&home.value) =>
-        {
-            true
-        }
-        // The masters of a Cluster have replicas too.
-        [BackendKind::RedisReplicated] if in_cluster => true,
-        needs => needs == [home.value],
-    };
-    if compatible {
+    if runs_on(entry, home.value) {
         return Ok(vec![home.value]);
     }
     let needed: Vec<&str> = entry.backends().iter().map(|kind| kind.backend_name()).collect();

@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 use anyhow::Result;
 use results::capacity::{Lease, Settings, Shape, WORKERS_MAX};
 use results::gate::Gate;
+use results::internal::extension::{Extension as _, SearchSettings};
 use results::text::message::text;
 use serde_json::json;
 use workloads::workload::Pick;
@@ -66,7 +67,7 @@ pub(crate) fn convert(plan: &mut Plan, mut settings: Settings) -> Result<()> {
         }
     }
     (plan.trials, plan.repeat) = (1, None);
-    plan.effective["capacity"] = serde_json::to_value(settings)?;
+    SearchSettings::set(&mut plan.effective, &settings);
     Ok(())
 }
 

@@ -16,11 +16,11 @@ use anyhow::Context as _;
 use itertools::Itertools as _;
 use results::audit::message::{Code, Message};
 use results::audit::{EXPLORE, Finding, Outcome};
+use results::internal::extension::{AuditSettings, Exploration, Extension as _};
 use results::text::escape::{plain, shell};
 use results::text::message::text;
 use strategies::clock::Moment;
 
-use crate::audit::settings::{Exploration, Settings};
 use crate::failure::Failure;
 use crate::run::explore::candidate::Candidate;
 use crate::run::explore::runner::Runner;
@@ -33,8 +33,8 @@ use crate::store::run_directory::{RUN_FILE, RunDirectory, SCENARIO_FILE};
 /// Explores each lock, if the run is an audit with `--explore`.
 pub(super) async fn run(audit: &mut Trials<'_>, ledger: &mut Ledger<'_>) -> Result<(), Failure> {
     let Trials { plan, directory, .. } = *audit;
-    let Some(Settings { target, explore: Some(Exploration { seconds, seed }), .. }) =
-        Settings::of(&plan.effective)
+    let Some(AuditSettings { target, explore: Some(Exploration { seconds, seed }), .. }) =
+        AuditSettings::of(&plan.effective)
     else {
         return Ok(());
     };

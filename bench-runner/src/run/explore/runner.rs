@@ -19,7 +19,6 @@ use crate::run::trials::{Trials, interruptible};
 use crate::run::{judging, limits};
 use crate::trial::schedule::{Job, seed_of};
 use crate::trial::spec::TrialSpec;
-use crate::trial::stage::TrialContext;
 use crate::trial::{self, Taken, footprint};
 
 /// A candidate runs as a trial of the audit's cell, so that `lockbench clean` can derive its keys.
@@ -67,31 +66,20 @@ impl<'a, 'b> Runner<'a, 'b> {
     ) -> Result<TrialResult, Failure> {
         let plan = self.space.plan(candidate).context("a schedule is not a valid scenario")?;
         let job = self.job(&plan, trial)?;
-        let Trials { directory, program, signals, display, clock_step_back_ns, .. } = self.audit;
-        display.more(1, self.end.since(Moment::now()).max(job.measure));
-        display.begin(format!("{}: {label}", job.cell.head.strategy), Duration::ZERO);
-        let testbed = &mut self.testbeds.of(&job.cell).testbed;
-        let preparing = async { Ok(testbed.drivers.check_out(&job.cell).await?) };
-        interruptible(signals.clone(), "the drivers were ready", preparing).await?;
-        let mut context = TrialContext {
-            directory,
-            testbed,
-            program,
-            signals,
-            display,
-            slo_response: None,
-            neighbour: None,
-            clock_step_back_ns: *clock_step_back_ns,
-        };
+        let (mut context, _) = self.audit.context(&job.cell, Some(&mut self.testbeds));
+        context.display.more(1, self.end.since(Moment::now()).max(job.measure));
+        context.display.begin(format!("{}: {label}", job.cell.head.strategy), Duration::ZERO);
+        let preparing = async { Ok(context.testbed.drivers.check_out(&job.cell).await?) };
+        interruptible(context.signals.clone(), "the drivers were ready", preparing).await?;
         let Taken { hopeless, .. } = trial::run_spec(&mut context, &job, None).await?;
-        testbed.drivers.check_in(&job.cell);
-        let folder = directory.trial(&job.cell.head.id, job.trial);
+        context.testbed.drivers.check_in(&job.cell);
+        let folder = context.directory.trial(&job.cell.head.id, job.trial);
         let checked = judging::judge_aside(&folder).await?;
         if !footprint::is_uncleaned(&folder) {
             fs::remove_dir_all(&folder)
                 .with_context(|| format!("could not remove {}", folder.display()))?;
         }
-        match hopeless.or_else(|| signals.exit().map(|_| text!("partial-interrupted"))) {
+        match hopeless.or_else(|| context.signals.exit().map(|_| text!("partial-interrupted"))) {
             Some(why) => Err(Failure {
                 exit: Exit::Partial,
                 error: anyhow!(text!("stopped-exploring", why)),

@@ -9,6 +9,7 @@ use std::path::Path;
 use anyhow::{Context, Result};
 use results::check::checked_trial::{self, CheckError, CheckedTrial, RESULT_FILE};
 use results::history::verdict::Verdict;
+use results::internal::findings::counted_findings;
 use results::internal::trials::add_replaced;
 use results::summary::cell_summary::CellSummary;
 use results::text::message::text;
@@ -66,8 +67,7 @@ pub(crate) fn summarise(summary: &mut CellSummary<'_>, folder: &Path, checked: C
 
 /// The number of violations in `checked` whose kinds decide the verdict of `cell`.
 pub fn violations(checked: &CheckedTrial, cell: &Cell) -> u64 {
-    let findings = checked.result.findings.iter();
-    findings.filter(|found| cell.counted.contains(&found.kind)).map(|found| found.count).sum()
+    counted_findings(&checked.result, &cell.counted).map(|found| found.count).sum()
 }
 
 pub(super) fn save(folder: &Path, checked: &CheckedTrial) -> Result<()> {
@@ -76,8 +76,7 @@ pub(super) fn save(folder: &Path, checked: &CheckedTrial) -> Result<()> {
 }
 
 fn is_decided(checked: &CheckedTrial, cell: &Cell) -> bool {
-    let findings = checked.result.findings.iter();
-    let counted = findings.filter(|found| cell.counted.contains(&found.kind) && !found.untried);
+    let counted = counted_findings(&checked.result, &cell.counted).filter(|found| !found.untried);
     counted.map(|found| found.verdict).max().is_some_and(|worst| worst != Verdict::Unknown)
 }
 

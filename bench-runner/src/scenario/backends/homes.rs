@@ -12,8 +12,7 @@ use crate::scenario::syntax::yaml::Pair;
 pub const KEY: &str = "backend";
 
 /// The backends on which any single-Redis lock can run.
-pub const HOMES: [BackendKind; 3] =
-    [BackendKind::Redis, BackendKind::RedisReplicated, BackendKind::RedisCluster];
+pub const HOMES: [BackendKind; 3] = strategies::internal::homes::ONE_MASTER;
 
 /// Reads the value of [`KEY`] from the options of a strategy.
 pub fn read_home(pairs: &[Pair], errors: &mut Vec<ValidationError>) -> Option<Placed<BackendKind>> {

@@ -15,6 +15,7 @@ use itertools::Itertools;
 use results::hosts::RemoteHost;
 use results::text::message::text;
 use strategies::clock::Moment;
+use strategies::strategy::BackendKind;
 use tokio::sync::Semaphore;
 
 use crate::agent::pool::Agents;
@@ -130,14 +131,16 @@ async fn prepare(
     logs: &Path,
 ) -> Result<(), Failure> {
     let (cell, mut site) = (&load.job.cell.saved, fleet.site.clone());
-    let nodes = view.testbed.backends().map(|it| {
-        it.nodes().into_iter().map(|(name, url)| (name, url.reveal().to_owned())).collect()
-    });
-    site.backends = nodes.collect();
+    // Only a resource store that no cell uses can be managed, and hosts cannot reach it.
+    let external =
+        view.testbed.backends().filter(|it| it.infos().values().all(|info| !info.managed));
     // Move the resource store (a Redis) to the front. A host measures the round trip only to the
     // first server of each machine when it calibrates its proxies, and a Redis PING gives the best
     // measurement.
-    site.backends.rotate_right(1);
+    let nodes = external.sorted_by_key(|it| it.kind() != BackendKind::Witness).map(|it| {
+        it.nodes().into_iter().map(|(name, url)| (name, url.reveal().to_owned())).collect()
+    });
+    site.backends = nodes.collect();
     ceilings::share_equally(
         site.backends.iter_mut().flatten().map(|it| &mut it.1),
         fleet.hosts.len(),

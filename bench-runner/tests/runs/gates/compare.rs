@@ -147,3 +147,28 @@ fn damaged_or_hostile_input_is_an_error_and_never_passes() {
     assert_eq!(nowhere.code, Some(2), "{nowhere:?}");
     assert!(nowhere.stderr.contains("/nowhere"), "{nowhere:?}");
 }
+
+#[test]
+fn a_filtered_run_starts_only_its_servers_and_compares_with_the_whole() {
+    let bench = Bench::new(&crate::support::single::scenario(&[
+        "strategies: [redis-lua, redlock]",
+        "gates: []",
+    ]));
+    let servers = |flags: &[&str]| {
+        assert_eq!(bench.run(flags).ends().code, Some(0));
+        let run = bench.run_json();
+        (
+            bench.latest(),
+            run["environment"]["servers"].as_object().unwrap().keys().cloned().collect::<Vec<_>>(),
+        )
+    };
+    let ((whole, all), (part, some)) = (servers(&[]), servers(&["--only", "redis-lua.*"]));
+    assert!(all.contains(&"redis-quorum-1".to_owned()), "{all:?}");
+    assert_eq!(some, ["redis", "witness"]);
+    let compared =
+        bench.command(&["compare", whole.to_str().unwrap(), part.to_str().unwrap()]).ends();
+    assert!(
+        compared.code != Some(2) && !compared.stdout.contains("environment.servers"),
+        "{compared:?}"
+    );
+}

@@ -55,6 +55,21 @@ fn client_and_network_faults_are_injected_once_and_confirmed() {
 }
 
 #[test]
+fn a_violation_is_attributed_to_its_fault_of_a_sequence() {
+    let rig = Rig::loopback(2);
+    let cell = &rig.cells(&[
+        "faults: [[delay: { at: 300ms, for: 300ms, by: 5ms }, flush-all: { at: 3s }]]",
+        "workloads: [lock-only: { keys: 1, hold: 6s }]",
+        "lock: { lease: 60s, acquire-timeout: 10s }",
+        "clients: { instances: 2, workers: 1 }",
+        "measure: 5s",
+        "gates: []",
+    ])[0];
+    let violated = |fault: &str| &cell["per_trial"][format!("violated-injections.{fault}")][0];
+    assert_eq!([violated("delay"), violated("flush-all")], [0.0, 1.0], "{cell}");
+}
+
+#[test]
 fn a_library_driver_runs_where_it_is_allowed() {
     let mut rig = Rig::loopback(0);
     (0..2).for_each(|_| rig.add_host("--allow-driver python-redis"));
@@ -62,6 +77,9 @@ fn a_library_driver_runs_where_it_is_allowed() {
         &rig.cells(&["strategies: [python-redis]", PAUSE, SHORT_LEASE, "measure: 3s", "gates: []"])
             [0];
     assert!(overlapped(cell) && cell["driver"]["library"] == "redis-py", "{cell}");
+    let digests =
+        &rig.bench.run_json()["environment"]["driver_digests"][cell["id"].as_str().unwrap()];
+    assert_eq!(exactly(1, digests.as_array().unwrap())[0].as_str().map(str::len), Some(64));
     let jump = "faults: [clock-jump: { at: 200ms, of: client }]";
     let cell = &rig.cells(&["strategies: [python-redis]", jump, "gates: []"])[0];
     assert_eq!(proved(cell).0, 1, "{cell}");

@@ -212,6 +212,19 @@ fn every_backend_is_reached_directly_and_through_links() {
 }
 
 #[test]
+fn a_sql_resource_needs_no_witness() {
+    let (rig, server) = (Rig::loopback(2), PostgresServer::start());
+    let cells = rig.cells(&[
+        "strategies: [postgres-advisory-lock]",
+        "workloads: [seckill: { store: postgres, stock: 5 }]",
+        &format!("backends: {{ postgres: '{}' }}", server.url("postgres")),
+        "network: { rtt: 1ms }",
+        "measure: 2s",
+    ]);
+    assert_valid(&cells[0]);
+}
+
+#[test]
 fn capacity_is_searched_on_the_hosts() {
     let rig = Rig::loopback(2);
     rig.scenario(&[

@@ -2,7 +2,7 @@
 
 use std::fs;
 use std::path::PathBuf;
-use std::sync::OnceLock;
+use std::rc::Rc;
 
 use crate::support::{Bench, Ended, json};
 
@@ -21,17 +21,15 @@ gates: []
 
 const CELL: &str = "redis-set-nx.seckill.closed.naive.none.none";
 
-/// One run that all tests share.
-fn run() -> &'static (Bench, Ended) {
-    static RUN: OnceLock<(Bench, Ended)> = OnceLock::new();
-    RUN.get_or_init(|| {
-        // A static is never dropped, so keep its folder in the build directory.
-        let folder = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
-        let bench = Bench::in_folder(folder, SCENARIO);
+/// The run of the calling test, which is removed when the test ends.
+fn run() -> Rc<(Bench, Ended)> {
+    thread_local!(static RUN: Rc<(Bench, Ended)> = {
+        let bench = Bench::new(SCENARIO);
         let ended = bench.run(&[]).ends();
         assert_eq!(ended.code, Some(0), "{ended:?}");
-        (bench, ended)
-    })
+        Rc::new((bench, ended))
+    });
+    RUN.with(Rc::clone)
 }
 
 /// Runs `lockbench history` in a new folder, because each command writes its output into its folder.
@@ -57,7 +55,7 @@ fn control(name: &str) -> (String, PathBuf) {
 
 #[test]
 fn footnotes_and_run_json_name_the_first_violation() {
-    let (bench, ended) = run();
+    let (bench, ended) = &*run();
     let command = format!("{CELL} --trial 1 --violation 1\n");
     assert!(ended.stdout.contains(&command), "{}", ended.stdout);
     let found = &bench.run_json()["cells"][0]["violations"]["mutual-exclusion"];
@@ -189,4 +187,37 @@ fn missing_history_error_suggests_a_fix() {
         assert_eq!(ended.code, Some(2), "{arguments:?}: {ended:?}");
         assert!(ended.stderr.contains("keep: all"), "{arguments:?}: {}", ended.stderr);
     }
+}
+
+#[test]
+fn a_kind_that_this_build_does_not_know_is_shown_but_not_checked() {
+    let bench = Bench::new(&format!("{SCENARIO}controls: false"));
+    assert_eq!(bench.run(&[]).ends().code, Some(0));
+    let trial = bench.latest().join("cells").join(CELL).join("1");
+    let mut result = json(&trial.join("result.json"));
+    let findings = result["findings"].as_array_mut().unwrap();
+    let finding = findings.iter().find(|it| it["kind"] == "lost-update").unwrap().clone();
+    findings.clear();
+    result["figures"]["activity"]["open_findings"] = serde_json::json!([
+        { "kind": "later-kind", "requirement": "Orders add up", "like": "lost-update", "finding": finding }
+    ]);
+    fs::write(trial.join("result.json"), result.to_string()).unwrap();
+    let shown =
+        |which| bench.command(&["history", "runs/latest", CELL, "--violation", which]).ends();
+    let (list, trace) = (shown("list").stdout, shown("1").stdout);
+    assert!(
+        list.contains("--violation 1   later-kind: ") && !list.contains("not counted"),
+        "{list}"
+    );
+    assert!(
+        trace.starts_with("violation 1: later-kind\n") && trace.contains("why: Orders add up"),
+        "{trace}"
+    );
+
+    fs::write(trial.join("open-checks.json"), r#"{"later-kind": {}}"#).unwrap();
+    let judged = bench.command(&["judge", "runs/latest"]).ends();
+    assert!(
+        judged.code != Some(0) && judged.stderr.contains("cannot check `later-kind`"),
+        "{judged:?}"
+    );
 }

@@ -1,3 +1,4 @@
+mod open_kinds;
 mod paging;
 mod unserved;
 

@@ -114,6 +114,7 @@ fn an_outage_counts_although_a_newcomer_overtakes_the_waiter() {
 }
 
 #[test]
+#[expect(clippy::disallowed_fields, reason = "the test builds its history in memory")]
 fn refusal_requires_a_reachable_server_that_grants_nothing() {
     let crash = pause(1000 * MS, None);
     let degraded = Injection { degraded: Some((10 * MS + 1, 1000 * MS)), ..crash.clone() };

@@ -36,7 +36,7 @@ fn history(injection: &Injection, holds: &[Hold], waits: &[Wait]) -> History {
 
 /// Under a renewed lease of one second.
 fn counts(injection: &Injection, holds: &[Hold], waits: &[Wait]) -> bool {
-    tested(&history(injection, holds, waits), Some(1_000 * MS), &[]).len() == 1
+    tested(&history(injection, holds, waits), Some(1_000 * MS), &[], true).len() == 1
 }
 
 #[test]
@@ -146,7 +146,7 @@ fn dropped_notifications_are_tested_by_an_affected_waiter() {
 #[test]
 fn an_injection_that_a_violation_follows_counts_unless_it_is_unconfirmed() {
     let delay = on_agent("delay", 100, 300);
-    let count = |injection, at| tested(&history(injection, &[], &[]), None, &[at * MS]).len();
+    let count = |injection, at| tested(&history(injection, &[], &[]), None, &[at * MS], true).len();
     assert_eq!((count(&delay, 500), count(&delay, 50)), (1, 0));
     assert_eq!(count(&Injection { proof: None, ..delay.clone() }, 500), 0);
 }

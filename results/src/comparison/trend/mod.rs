@@ -8,7 +8,6 @@ use serde::Serialize;
 
 use crate::comparison::differences;
 use crate::run::measure::Measure;
-use crate::run::metric::Metric;
 use crate::run::{CellResult, RunResult};
 use crate::stats::change_points::change_points;
 use crate::text::lang::{Lang, tr};
@@ -113,14 +112,12 @@ impl Series {
         let known: Vec<(usize, f64)> =
             values.iter().enumerate().filter_map(|(run, value)| Some((run, (*value)?))).collect();
         let levels: Vec<f64> = known.iter().map(|(_, value)| *value).collect();
-        let more_is_better =
-            matches!(*measure, Metric::Throughput | Metric::Goodput | Metric::Capacity);
         let changes = change_points(&levels).into_iter().map(|point| Shift {
             run: known[point.index].0,
             before: point.before,
             after: point.after,
             p: point.p,
-            worse: (point.after < point.before) == more_is_better,
+            worse: (point.after < point.before) == measure.more_is_better(),
         });
         Self { cell: id.to_owned(), changes: changes.collect(), values }
     }
@@ -128,8 +125,9 @@ impl Series {
 
 /// The value in `cell`, unless it is unreliable or only a lower bound.
 fn measured(measure: Measure, run: &RunResult, cell: &CellResult) -> Option<f64> {
-    let doubted = measure.distrust(cell).is_some() || measure.doubt(cell).is_some();
-    measure.measure_in(run, cell).filter(|_| !doubted)
+    let doubted =
+        measure.released().and_then(|it| it.distrust(cell)).or_else(|| measure.doubt(cell));
+    measure.measure_in(run, cell).filter(|_| doubted.is_none())
 }
 
 impl Shift {

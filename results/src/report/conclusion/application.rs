@@ -3,7 +3,6 @@
 use itertools::Itertools;
 
 use crate::history::request_errors::REJECTED_TRANSACTION;
-use crate::history::verdict::ViolationKind;
 use crate::report::business_columns::DEADLOCK_LENGTH;
 use crate::report::conclusion::names::list;
 use crate::report::group::Group;
@@ -45,13 +44,12 @@ pub(super) fn mistakes(groups: &[Group<'_>], lang: Lang) -> Vec<String> {
 
 fn mistake(cell: &CellResult, lang: Lang) -> Option<&'static str> {
     if cell.overlaps()?.count > 0 {
-        return (cell.head.strategy == "local-mutex").then_some(lang.pick(
+        return cell.head.is_local_only().then_some(lang.pick(
             "each instance has its own mutex, so the instances do not exclude each other.",
             "每个实例各有一把互斥锁，实例之间互不排斥。",
         ));
     }
-    let damaged = |kind: &ViolationKind| cell.finding(*kind).is_some_and(|it| it.count > 0);
-    let damaged = ViolationKind::ALL.iter().filter(|it| it.is_damage()).any(damaged);
+    let damaged = cell.findings().any(|(kind, found)| kind.is_damage() && found.count > 0);
     Some(match &*cell.head.caller {
         RELEASE_BEFORE_COMMIT if damaged => lang.pick(
             "the lock held, but the write came after its release, so the next holder read old \

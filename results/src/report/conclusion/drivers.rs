@@ -5,16 +5,21 @@ use itertools::Itertools;
 
 use crate::report::conclusion::names::{among, list};
 use crate::report::pace::socket_share;
+use crate::run::extension::environment::DriverDigests;
+use crate::run::extension::keyed::Extension as _;
 use crate::run::{CellResult, RunResult, wording};
 use crate::text::lang::{Lang, tr};
 
 /// A sentence for each set of variants whose commands differ but loaded the same code.
 pub(super) fn identical_code(run: &RunResult, lang: Lang) -> Vec<String> {
     let command = |cell: &CellResult| cell.head.options["strategy"]["command"].clone();
-    let loaded = run.cells.iter().map(|cell| (run.digests(cell), cell)).collect_vec();
-    let sentences = loaded.iter().filter(|it| !it.0.is_empty()).filter_map(|(digests, one)| {
-        let same = loaded.iter().filter(|it| it.0 == *digests).map(|it| it.1).collect_vec();
-        same.iter().find(|it| it.head.variant != one.head.variant && command(it) != command(one))?;
+    let digests = DriverDigests::of(&run.environment).unwrap_or_default();
+    let loaded = run.cells.iter().filter_map(|cell| Some((digests.get(&cell.head.id)?, cell)));
+    let groups = loaded.filter(|(digests, _)| !digests.is_empty()).into_group_map();
+    let groups = groups.into_iter().sorted_by_key(|(digests, _)| *digests);
+    let sentences = groups.filter_map(|(_, same)| {
+        let mut pairs = same.iter().tuple_combinations();
+        pairs.find(|(one, other)| one.head.variant != other.head.variant && command(one) != command(other))?;
         let variants = same.iter().filter_map(|it| it.head.variant.as_deref()).unique();
         let names = lang.list(&variants.collect_vec());
         Some(tr!(

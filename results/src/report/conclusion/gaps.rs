@@ -5,6 +5,7 @@ use itertools::Itertools;
 
 use crate::metrics::saturation::{self, SATURATED};
 use crate::report::capacity::bottleneck;
+use crate::report::conclusion::names::first_few;
 use crate::report::group::Group;
 use crate::report::pace::{SERVED_IN_FULL, permit_utilisation, shortfall, workers};
 use crate::run::CellResult;
@@ -12,9 +13,6 @@ use crate::run::capacity::Bottleneck;
 use crate::run::extension::serving::{SERVER_UTILISATION, WORKER_UTILISATION};
 use crate::run::wording::number;
 use crate::text::lang::{Lang, tr};
-
-/// The maximum number of cells whose unserved load gets its own sentence.
-const CELLS_MAX: usize = 3;
 
 fn named<'r>(groups: &[Group<'r>]) -> Vec<(String, &'r CellResult)> {
     groups
@@ -48,7 +46,7 @@ pub(super) fn missed_injections(groups: &[Group<'_>], lang: Lang) -> Option<Stri
 /// Whether some trial of a flash sale sold its whole stock during the warm-up.
 pub(super) fn sale_ended_early(cell: &CellResult) -> bool {
     cell.sale.is_some_and(|sale| sale.sold > 0 && sale.refused_before_lock > Some(0))
-        && cell.head.options["workload"]["rounds"] != "unlimited"
+        && cell.head.sale_rounds().is_some()
         && cell.throughput.as_ref().is_some_and(|it| it.min <= 0.0)
 }
 
@@ -71,7 +69,7 @@ pub(super) fn unserved_load(groups: &[Group<'_>], lang: Lang) -> Vec<String> {
         .sorted_by(|a, b| (a.2.1 / a.2.0).total_cmp(&(b.2.1 / b.2.0)))
         .sorted_by_key(|(_, cell, _)| cell.head.fault != "none")
         .collect_vec();
-    let sentences = behind.iter().take(CELLS_MAX).filter_map(|(name, cell, (offered, _))| {
+    let sentences = behind.iter().filter_map(|(name, cell, (offered, _))| {
         // Tables show the median, which a few slow trials do not lower.
         let rates = cell.served_or_estimate()?;
         let (served, when) = if rates.median < SERVED_IN_FULL * offered {
@@ -92,13 +90,13 @@ pub(super) fn unserved_load(groups: &[Group<'_>], lang: Lang) -> Vec<String> {
             "{name} 每秒收到 {offered} 个请求，{when}只处理了 {served} 个{why}。"
         ))
     });
-    let more = behind.len().saturating_sub(CELLS_MAX);
-    let rest = tr!(
-        lang,
-        "The offered load was not served in {more} more of the cells.",
-        "另有 {more} 个单元未能处理全部负载。"
-    );
-    sentences.chain((more > 0).then_some(rest)).collect()
+    first_few(sentences, |more| {
+        tr!(
+            lang,
+            "The offered load was not served in {more} more of the cells.",
+            "另有 {more} 个单元未能处理全部负载。"
+        )
+    })
 }
 
 /// Names the bottleneck of `cell`. Causes are checked before their symptoms: a slow server keeps

@@ -8,6 +8,7 @@ use crate::report::group::Group;
 use crate::report::pace::{Cap, Pace};
 use crate::run::{CellResult, RunResult};
 use crate::text::lang::{Lang, tr};
+use crate::text::message::Message;
 
 /// One sentence for each kind of limit, after the cells that met it, unless all did.
 pub(super) fn sentences(run: &RunResult, groups: &[Group<'_>], lang: Lang) -> Vec<String> {
@@ -81,9 +82,8 @@ const fn pace_clause(pace: Pace, lang: Lang) -> &'static str {
 
 /// A run records only as a warning that the load ceiling of a server delayed commands.
 fn ceiling(run: &RunResult, lang: Lang) -> Option<String> {
-    let delayed =
-        |warning: &String| warning.contains("the ceiling of") && warning.contains("/s delayed");
-    run.warnings.iter().any(delayed).then(|| {
+    let mut warnings = run.warnings.iter().filter_map(|warning| Message::of(warning));
+    warnings.any(|warning| warning.contains("ceiling-delayed")).then(|| {
         tr!(
             lang,
             "The load ceiling of a server delayed commands, so it may set the rates.",

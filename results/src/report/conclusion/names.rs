@@ -109,3 +109,15 @@ fn alternatives(items: &[String], lang: Lang) -> String {
         more => tr!(lang, "{shown}; and {more} more", "{shown}；及另外 {more} 个"),
     }
 }
+
+/// The first few of `sentences`, each about one cell, and one that counts the `rest`.
+pub(super) fn first_few(
+    mut sentences: impl Iterator<Item = String>,
+    rest: impl FnOnce(usize) -> String,
+) -> Vec<String> {
+    const SENTENCES_MAX: usize = 3;
+    let mut shown = sentences.by_ref().take(SENTENCES_MAX).collect_vec();
+    let more = sentences.count();
+    shown.extend((more > 0).then(|| rest(more)));
+    shown
+}

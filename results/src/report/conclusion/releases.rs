@@ -5,15 +5,10 @@ use itertools::Itertools;
 
 use crate::history::verdict::Verdict;
 use crate::metrics::service::Releases;
-use crate::report::conclusion::names::among;
+use crate::report::conclusion::names::{among, first_few};
 use crate::run::CellResult;
 use crate::text::lang::{Lang, tr};
 use crate::text::quantity::quantity;
-
-/// The most cells whose expired locks get a sentence each.
-const CELLS_MAX: usize = 3;
-/// The locks whose workers exclude each other within an instance, without a server.
-const LOCKS_LOCALLY: [&str; 3] = ["java-spring", "redis-pubsub-lock", "local-mutex"];
 
 fn expired(cell: &CellResult) -> Option<Releases> {
     cell.releases().filter(|releases| releases.not_held > 0)
@@ -27,7 +22,7 @@ pub(super) fn expired_locks(measured: &[&CellResult], lang: Lang) -> Vec<String>
         .copied()
         .filter(|cell| cell.head.fault == "none" && cell.verdict != Some(Verdict::Violated));
     let found = quiet.filter_map(|cell| Some((cell, expired(cell)?))).collect_vec();
-    let each = found.iter().take(CELLS_MAX).map(|(cell, Releases { reported, not_held })| {
+    let each = found.iter().map(|(cell, Releases { reported, not_held })| {
         let (name, all) = (among(&[cell], measured, lang), quantity(reported, "release"));
         tr!(
             lang,
@@ -35,20 +30,20 @@ pub(super) fn expired_locks(measured: &[&CellResult], lang: Lang) -> Vec<String>
             "{name}：{reported} 次释放中有 {not_held} 次发现锁已过期或丢失，锁未能覆盖整个工作过程。"
         )
     });
-    let more = found.len().saturating_sub(CELLS_MAX);
-    let rest = tr!(
-        lang,
-        "Releases found the lock expired or lost in {more} more of the cells.",
-        "另有 {more} 个单元在释放时发现锁已过期或丢失。"
-    );
-    each.chain((more > 0).then_some(rest)).collect()
+    first_few(each, |more| {
+        tr!(
+            lang,
+            "Releases found the lock expired or lost in {more} more of the cells.",
+            "另有 {more} 个单元在释放时发现锁已过期或丢失。"
+        )
+    })
 }
 
 /// Names the cells whose only instance cannot overlap with itself. A driver's lock may be of that
 /// kind too, which is likely if it expired without an overlap.
 pub(super) fn single_instances(measured: &[&CellResult], lang: Lang) -> Option<String> {
     let blind = |cell: &&CellResult| {
-        let local = LOCKS_LOCALLY.contains(&&*cell.head.strategy)
+        let local = cell.head.locks_locally()
             || (cell.head.strategy == "external" && expired(cell).is_some());
         local
             && cell.head.options["clients"]["instances"] == 1

@@ -2,6 +2,7 @@
 
 use itertools::Itertools as _;
 
+use crate::history::verdict::kind::Kind;
 use crate::history::verdict::{Verdict, ViolationKind};
 use crate::metrics::impact::Overlaps;
 use crate::report::findings::counts_by_kind;
@@ -81,7 +82,7 @@ fn unknown(cell: &CellResult, lang: Lang) -> Entry {
 pub(super) fn consistency(cell: &CellResult, lang: Lang) -> Entry {
     let (safety, causes) = (classify(cell), cell.causes().unwrap_or_default());
     let violated =
-        || cell.counted.iter().filter(|kind| cell.finding(**kind).is_some_and(|it| it.count > 0));
+        || cell.counted_findings().filter_map(|(kind, found)| (found.count > 0).then_some(kind));
     let named = |en, zh| lang.pick(en, zh).to_owned();
     let (what, entry) = match safety {
         Safety::NotApplicable | Safety::Unknown => return unknown(cell, lang),
@@ -99,19 +100,19 @@ pub(super) fn consistency(cell: &CellResult, lang: Lang) -> Entry {
                 count: cell.violation_count().unwrap_or(0),
                 injections: cell.violated_injections.unwrap_or(0),
             };
-            (violated().map(|kind| kind.name()).join(", "), observed(cell, all, lang))
+            (violated().map(Kind::name).join(", "), observed(cell, all, lang))
         }
     };
     let mut parts = vec![format!("{what}: {}", entry.text)];
     if matches!(safety, Safety::DoubleGrant | Safety::Overrun) {
         parts.extend(
             violated()
-                .filter(|kind| **kind == ViolationKind::NonOwnerRelease)
+                .filter(|kind| *kind == ViolationKind::NonOwnerRelease.into())
                 .map(|kind| kind.name().to_owned()),
         );
         let damage = cell.damage.filter(|count| *count > 0 || Metric::Damage.doubt(cell).is_none());
         parts.extend(damage.map(|count| {
-            let kinds = counts_by_kind(cell, ViolationKind::is_damage).join(", ");
+            let kinds = counts_by_kind(cell, Kind::is_damage).join(", ");
             let kinds = if kinds.is_empty() { kinds } else { format!(" ({kinds})") };
             tr!(lang, "data anomalies: {count}{kinds}", "数据异常: {count}{kinds}")
         }));

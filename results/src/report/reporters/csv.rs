@@ -3,8 +3,10 @@
 
 use std::io;
 
+use crate::checkers::open::open_kinds;
 use crate::history::event::Outcome;
-use crate::history::verdict::{Verdict, ViolationKind};
+use crate::history::verdict::Verdict;
+use crate::history::verdict::kind::Kind;
 use crate::report::reporter::{Entry, Reporter};
 use crate::run::metric::{Latency, Metric};
 use crate::run::{CellResult, LatencyByOutcome, RunResult};
@@ -80,9 +82,10 @@ impl RowOf<'_> {
         add("generator_saturated", flag(saturated.and_then(|s| s.generator)));
         add("witness_saturated", flag(saturated.and_then(|s| s.witness)));
         self.latencies(&mut fields);
-        self.kinds(&mut fields);
+        self.kinds(&mut fields, Kind::released());
         self.caveats(&mut fields);
         self.serving(&mut fields);
+        self.kinds(&mut fields, open_kinds());
         fields
     }
 
@@ -163,9 +166,9 @@ impl RowOf<'_> {
         fields.extend(values.map(|(name, it)| (name.to_owned(), number(it).unwrap_or_default())));
     }
 
-    fn kinds(&self, fields: &mut Fields) {
-        for kind in ViolationKind::ALL {
-            let finding = self.cell.and_then(|cell| cell.finding(kind));
+    fn kinds(&self, fields: &mut Fields, kinds: impl Iterator<Item = Kind<'static>>) {
+        for kind in kinds {
+            let finding = self.cell.and_then(|cell| cell.finding_of(kind));
             let parts = [
                 ("verdict", finding.map(|f| verdict(f.verdict))),
                 ("count", count(finding.map(|f| f.count))),

@@ -97,10 +97,9 @@ fn the_page_of_a_hundred_cells_is_at_most_three_mebibytes() {
     let mut run = sample::run();
     let mut cell = run.cells[1].clone();
     cell.activity = Some(crate::run::Activity {
-        by_fault: Vec::new(),
         step_us: 5e5,
         served: vec![123_456; 120],
-        faults_us: Vec::new(),
+        ..crate::run::Activity::default()
     });
     run.cells = (0..100)
         .map(|number| {

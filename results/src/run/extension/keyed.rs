@@ -23,12 +23,22 @@ pub trait Extension {
             .map_err(|error| Malformed { key: Self::KEY, error })
     }
 
+    /// The value in a carrier that this build wrote, or that was validated when it was read.
+    fn of(carrier: &Value) -> Option<Self::Data> {
+        Self::get(carrier).ok()?
+    }
+
     /// Replaces the value. A `carrier` that is no object becomes one.
     fn set(carrier: &mut Value, data: &Self::Data) {
         if !carrier.is_object() {
             *carrier = Map::new().into();
         }
         carrier[Self::KEY] = serde_json::json!(data);
+    }
+
+    /// Removes the value, and returns it unparsed.
+    fn take(carrier: &mut Value) -> Option<Value> {
+        carrier.as_object_mut()?.shift_remove(Self::KEY)
     }
 }
 
@@ -38,4 +48,35 @@ pub trait Extension {
 pub struct Malformed {
     key: &'static str,
     error: serde_json::Error,
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    struct Count;
+
+    impl Extension for Count {
+        const KEY: &str = "count";
+        type Data = u32;
+    }
+
+    #[test]
+    fn absent_and_malformed_values_differ() {
+        for absent in [json!(null), json!(3), json!({}), json!({ "count": null })] {
+            assert_eq!(Count::get(&absent).unwrap(), None);
+        }
+        let error = Count::get(&json!({ "count": "three" })).unwrap_err().to_string();
+        assert!(error.starts_with("`count` is malformed: invalid type"), "{error}");
+    }
+
+    #[test]
+    fn setting_keeps_the_other_keys() {
+        let (mut object, mut other) = (json!({ "name": "a", "count": 1 }), json!([]));
+        Count::set(&mut object, &2);
+        Count::set(&mut other, &2);
+        assert_eq!([object, other], [json!({ "name": "a", "count": 2 }), json!({ "count": 2 })]);
+    }
 }

@@ -2,6 +2,10 @@
 //!
 //! ARCHITECTURE.md lists each of them with its carrier.
 
+pub(crate) mod environment;
 pub(crate) mod keyed;
+pub(super) mod open_violations;
+pub(crate) mod scenario;
 mod sequence;
 pub(crate) mod serving;
+mod workload;

@@ -1,7 +1,4 @@
 //! The results of a cell that combines faults.
-//!
-//! [`CellResult`] is a released type and cannot gain fields, so `per_trial` holds the injection
-//! counts of each fault.
 
 use itertools::Itertools as _;
 
@@ -13,10 +10,12 @@ const PROVED: &str = "injections.";
 const VIOLATED: &str = "violated-injections.";
 
 impl CellResult {
-    /// Whether it combines faults that did not run one at a time, or whose violations have no
-    /// timestamps. Its injections are then not separate tests of the lock.
+    /// Whether it combines faults that did not run one at a time. Its injections are then not
+    /// separate tests of the lock.
     pub(crate) fn has_joint_faults(&self) -> bool {
-        self.head.fault.contains('+') && self.violated_injections.is_none()
+        // Releases up to 0.2.0 show a sequence only by attributing its violations.
+        let sequential = self.activity.as_ref().is_some_and(|activity| activity.sequential);
+        self.head.fault.contains('+') && !sequential && self.violated_injections.is_none()
     }
 
     /// Records the outcomes of `trials`, if each of them ran its faults one at a time.
@@ -41,5 +40,19 @@ impl CellResult {
             };
             Some((fault, sum(VIOLATED)?, sum(PROVED)?))
         })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::run::sample;
+
+    #[test]
+    fn a_sequence_is_not_joint_even_if_its_violations_have_no_times() {
+        let mut cell = sample::run().cells.remove(0);
+        (cell.head.fault, cell.violated_injections) = ("delay+evict".to_owned(), None);
+        assert!(cell.has_joint_faults());
+        cell.activity.get_or_insert_default().sequential = true;
+        assert!(!cell.has_joint_faults());
     }
 }

@@ -1,7 +1,4 @@
 //! Requests served and SLO attainment.
-//!
-//! [`CellResult`] is a released type and cannot gain fields. It keeps the values of each trial in
-//! `per_trial`, and `run.json` also gets their summaries.
 
 use crate::metrics::service::Releases;
 use crate::run::{CellResult, Spread};
@@ -92,7 +89,7 @@ impl CellResult {
     /// Whether the lock itself is the rate limiter, so that a denied acquire is a rejection and not
     /// a timeout.
     fn lock_is_rate_limiter(&self) -> bool {
-        self.head.options["workload"]["mode"] == "lapse"
+        self.head.lapses()
     }
 
     /// Requests that the workload rejected.

@@ -8,7 +8,8 @@ use serde_json::Value;
 
 use crate::audit::Finding;
 use crate::run::RunResult;
-use crate::run::audit::AUDIT;
+use crate::run::extension::environment::AuditFindings;
+use crate::run::extension::keyed::Extension as _;
 use crate::run::file::messages::Messages;
 
 /// The complete result of a run.
@@ -30,9 +31,8 @@ impl RunResult {
     /// The run as `run.json` has it.
     pub(crate) fn saved(&self) -> SavedRun<'_> {
         let mut run = Cow::Borrowed(self);
-        let found = self.environment.get(AUDIT);
-        let audit =
-            found.and_then(|_| run.to_mut().environment.as_object_mut()?.shift_remove(AUDIT));
+        let found = AuditFindings::is_in(&self.environment);
+        let audit = found.then(|| AuditFindings::take(&mut run.to_mut().environment)).flatten();
         SavedRun { run, audit, messages: self.messages() }
     }
 }

@@ -61,6 +61,12 @@ impl Message {
         recognise::message(english)
     }
 
+    /// Whether it, or a message in its values, has this `code`.
+    pub(crate) fn contains(&self, code: &str) -> bool {
+        let inner = |value: &Value| matches!(value, Value::Message(inner) if inner.contains(code));
+        self.code == code || self.values.values().any(inner)
+    }
+
     /// The text in `lang`; `None` if this build does not know the code or needs other values.
     pub(crate) fn text(&self, lang: Lang) -> Option<String> {
         let values = self.values.iter().map(|(name, value)| match value {

@@ -1,6 +1,8 @@
 //! The geometry of the diagram, in pixels.
 
 use crate::history::event::Nanos;
+use textwrap::core::display_width;
+use textwrap::{Options, WordSeparator, WordSplitter, WrapAlgorithm};
 
 /// Width of the diagram.
 pub(super) const WIDTH: f64 = 1200.0;
@@ -54,36 +56,16 @@ impl Frame {
 
 /// The approximate width of `text` in the label font.
 pub(super) fn width_of(text: &str) -> f64 {
-    columns(text) as f64 * COLUMN_WIDTH
+    display_width(text) as f64 * COLUMN_WIDTH
 }
 
 /// Wraps `text` into lines of at most `most` columns, breaking at spaces where possible.
 pub(super) fn wrapped(text: &str, most: usize) -> Vec<String> {
-    let mut lines = vec![String::new()];
-    for word in text.split(' ') {
-        let mut rest = word;
-        loop {
-            let line = lines.last_mut().expect("there is a line from the beginning on");
-            let gap = usize::from(!line.is_empty());
-            if columns(line) + gap + columns(rest) <= most {
-                line.extend(std::iter::repeat_n(' ', gap));
-                line.push_str(rest);
-                break;
-            }
-            if line.is_empty() {
-                let fits = rest.char_indices().nth(most / 2).map_or(rest.len(), |(at, _)| at);
-                line.push_str(&rest[..fits]);
-                rest = &rest[fits..];
-            }
-            lines.push(String::new());
-        }
-    }
-    lines
-}
-
-/// The width of `text` in columns. Wide characters, such as CJK, count as two.
-fn columns(text: &str) -> usize {
-    text.chars().map(|c| if u32::from(c) < 0x1100 { 1 } else { 2 }).sum()
+    let options = Options::new(most)
+        .wrap_algorithm(WrapAlgorithm::FirstFit)
+        .word_separator(WordSeparator::AsciiSpace)
+        .word_splitter(WordSplitter::NoHyphenation);
+    textwrap::wrap(text, options).into_iter().map(String::from).collect()
 }
 
 #[cfg(test)]
@@ -93,7 +75,7 @@ mod tests {
     #[test]
     fn lines_break_at_spaces_and_long_words_anywhere() {
         assert_eq!(wrapped("one two three", 7), ["one two", "three"]);
-        assert_eq!(wrapped("abcdefghij", 8), ["abcd", "efghij"]);
+        assert_eq!(wrapped("abcdefghij", 8), ["abcdefgh", "ij"]);
         assert_eq!(wrapped("", 8), [""]);
     }
 }

@@ -34,29 +34,34 @@ const BETWEEN: f64 = 10.0;
 
 /// Draws `trace`.
 pub fn svg(trace: &Trace<'_>) -> String {
+    titled(trace, &trace.title())
+}
+
+pub(super) fn titled(trace: &Trace<'_>, title: &str) -> String {
     let (light, dark) = (style::LIGHT, style::DARK);
     draw(
         trace,
+        title,
         &format!("<style>{light}@media (prefers-color-scheme: dark) {{{dark}}}\n</style>\n"),
     )
 }
 
 /// Draws `trace` without a style sheet, for a page that already has the rules.
-pub(crate) fn unstyled(trace: &Trace<'_>) -> String {
-    draw(trace, "")
+pub(crate) fn unstyled(trace: &Trace<'_>, title: &str) -> String {
+    draw(trace, title, "")
 }
 
-fn draw(trace: &Trace<'_>, style: &str) -> String {
+fn draw(trace: &Trace<'_>, title: &str, style: &str) -> String {
     let mut drawing = Svg::default();
-    let mut y = head(&mut drawing, trace, MARGIN + 14.0);
+    let mut y = head(&mut drawing, trace, title, MARGIN + 14.0);
     if !trace.lanes.is_empty() {
         y = body(&mut drawing, trace, y + 26.0);
     }
     let height = foot(&mut drawing, trace, y + 42.0);
-    page(trace, height, &drawing.finish(), style)
+    page(trace, title, height, &drawing.finish(), style)
 }
 
-fn page(trace: &Trace<'_>, height: f64, drawn: &str, style: &str) -> String {
+fn page(trace: &Trace<'_>, title: &str, height: f64, drawn: &str, style: &str) -> String {
     let mut svg = Svg::default();
     let (width, height) = (Px(WIDTH), Px(height));
     let view = format!("0 0 {width} {height}");
@@ -72,7 +77,7 @@ fn page(trace: &Trace<'_>, height: f64, drawn: &str, style: &str) -> String {
     // The language selects the Chinese forms of characters that Japanese shares.
     let chinese: Attributes<'_> = if lang == Lang::Zh { &[("xml:lang", &"zh-CN")] } else { &[] };
     svg.group("svg", &[attributes, chinese].concat(), |svg| {
-        svg.words("title", &[], &trace.title());
+        svg.words("title", &[], title);
         svg.words("desc", &[], &lang.show(&trace.subject.violation.what));
         svg.verbatim(style);
         svg.empty("rect", &[("class", &"page"), ("width", &width), ("height", &height)]);
@@ -82,8 +87,8 @@ fn page(trace: &Trace<'_>, height: f64, drawn: &str, style: &str) -> String {
 }
 
 /// Draws the title and description, and returns the y coordinate below them.
-fn head(svg: &mut Svg, trace: &Trace<'_>, y: f64) -> f64 {
-    svg.text("title", (MARGIN, y), &trace.title());
+fn head(svg: &mut Svg, trace: &Trace<'_>, title: &str, y: f64) -> f64 {
+    svg.text("title", (MARGIN, y), title);
     let y = lines(svg, "faint", (y + 4.0, SMALL_LINE), &trace.place());
     let what = trace.lang().show(&trace.subject.violation.what);
     let y = prose(svg, "what", y + 8.0, &what, trace.lang());

@@ -117,18 +117,32 @@ pub(super) async fn entries(
     let logs =
         ledger::pages(&register, ledger::names("began", keys), Pipeline::lrange, add).await?;
     let rebuilt: Vec<_> = keys.iter().zip(logs).filter(|(_, log)| !log.is_empty()).collect();
-    // Each hash has about as many entries as the log.
-    let longest = rebuilt.iter().map(|(_, log)| log.len()).max().unwrap_or(0);
+    // Each hash has at most as many entries as the log.
+    let whole = |log: &[[u64; 3]]| log.len() <= ledger::PAGE;
+    let longest = rebuilt.iter().filter(|(_, log)| whole(log)).map(|(_, log)| log.len()).max();
+    let pages = longest.unwrap_or(0).div_ceil(ledger::FIRST_PAGE).max(1);
     let mut entries = Vec::new();
-    for batch in register.batches(&rebuilt, 2 * longest.div_ceil(ledger::FIRST_PAGE).max(1)) {
+    for batch in register.batches(&rebuilt, 2 * pages) {
+        let names = |key| ["ended", "missed"].map(|kind| format!("{prefix}:{kind}:{key}"));
         let mut pipe = pipe();
-        for (key, _) in batch {
-            pipe.hgetall(format!("{prefix}:ended:{key}"));
-            pipe.hgetall(format!("{prefix}:missed:{key}"));
+        for name in batch.iter().filter(|(_, log)| whole(log)).flat_map(|(key, _)| names(**key)) {
+            pipe.hgetall(name);
         }
-        let answers = register.query::<Vec<Value>>(&pipe).await?;
-        for ((key, began), two) in batch.iter().zip(answers.chunks(2)) {
-            entries.push(entry(**key, began, &register.read(&Value::Array(two.to_vec()))?));
+        let answers =
+            if pipe.is_empty() { Vec::new() } else { register.query::<Vec<Value>>(&pipe).await? };
+        let mut answers = answers.chunks(2);
+        for (key, began) in batch {
+            let replies = if let Some(two) = whole(began).then(|| answers.next()).flatten() {
+                register.read(&Value::Array(two.to_vec()))?
+            } else {
+                let [ended, missed] = names(**key);
+                let (ops, epochs) = (began.iter().map(|it| it[0]), began.iter().map(|it| it[1]));
+                (
+                    ledger::fields(&register, &ended, ops).await?,
+                    ledger::fields(&register, &missed, epochs).await?,
+                )
+            };
+            entries.push(entry(**key, began, &replies));
         }
     }
     Ok(entries)

@@ -2,6 +2,7 @@
 
 use results::history::event::{EventKind, Outcome};
 use strategies::clock::Moment;
+use strategies::internal::sql::insert_if_absent;
 use strategies::sql::connection::Cause;
 use strategies::sql::session::{SqlError, SqlSession};
 
@@ -94,11 +95,7 @@ impl Purchase<'_> {
             dialect.now()
         );
         self.round = round;
-        match self.sql.query(&dialect.insert_if_absent(&row)).await {
-            // Above READ COMMITTED, PostgreSQL reports that another buyer opened it as a conflict.
-            Err(error) if error.cause != Cause::Conflict => Err(error),
-            _ => Ok(()),
-        }
+        insert_if_absent(self.sql, &row).await
     }
 
     /// The condition that selects the rows of this item and round.

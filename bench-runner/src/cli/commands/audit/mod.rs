@@ -3,24 +3,25 @@
 use std::path::Path;
 
 use anyhow::Result;
+use results::internal::extension::{AuditSettings, Exploration};
 use results::report::model::View;
 use results::text::nearest::nearest;
 use serde_json::json;
 
 use crate::audit::plan::{convert, load_of};
-use crate::audit::settings::{Exploration, Settings};
 use crate::cli::arguments::RunArgs;
 use crate::cli::arguments::audit::AuditArgs;
 use crate::cli::commands::run::start;
+use crate::cli::flags::Launch;
 use crate::cli::usage::{Misuse, open, planned, variable};
-use crate::cli::view::Launch;
 use crate::exit::Exit;
 use crate::planning::drivers;
 use crate::scenario::Scenario;
 use crate::scenario::syntax::diagnostic::Source;
 
-pub(crate) fn run(args: AuditArgs, quiet: bool, view: View, launch: &Launch) -> Result<Exit> {
-    let AuditArgs { target, out, only, explore, seed } = args;
+pub(crate) fn run(args: AuditArgs, quiet: bool, mut view: View) -> Result<Exit> {
+    let AuditArgs { target, out, only, explore, seed, details, exec } = args;
+    view.details = details.wanted;
     let seed = seed.unwrap_or_else(|| rand::random::<u32>().into());
     let explore = explore.map(|seconds| Exploration { seconds, seed });
     let (source, directory) = read(&target)?;
@@ -33,7 +34,7 @@ pub(crate) fn run(args: AuditArgs, quiet: bool, view: View, launch: &Launch) -> 
     let mut plan = plan_with(&load_of(None))?;
     plan = plan_with(&load_of(Some(&plan)))?;
     let scenario = target.clone().into();
-    convert(&mut plan, &Settings { target, only, explore })?;
+    convert(&mut plan, &AuditSettings { target, only, explore })?;
     let args = RunArgs {
         scenario,
         out,
@@ -44,7 +45,7 @@ pub(crate) fn run(args: AuditArgs, quiet: bool, view: View, launch: &Launch) -> 
         metrics_address: None,
         quiet,
     };
-    start(plan, &source, &args, view, launch)
+    start(plan, &source, &args, view, &Launch { exec, ..Launch::default() })
 }
 
 /// The scenario that `target` stands for, and the driver's directory if it is one.

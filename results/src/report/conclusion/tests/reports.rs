@@ -109,7 +109,8 @@ fn a_quota_a_schedule_and_a_ceiling_are_named_even_without_a_ranking() {
     }
     run.cells[0].admission = Some(Admission::default());
     run.cells[1].business.runs = Some(Runs::default());
-    run.warnings = vec![text!("ceiling-delayed", rate = 100, count = 7, millis = 3)];
+    let delayed = text!("ceiling-delayed", rate = 100, count = 7, millis = 3);
+    run.warnings = vec![format!("redis at 10.0.0.1:6379: {delayed}")];
     assert_says(
         &run,
         &[

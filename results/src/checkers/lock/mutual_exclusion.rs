@@ -21,21 +21,19 @@ impl Checker for MutualExclusion {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::analysis::tally::UNCONTENDED;
     use crate::history::event::{OpId, flags};
     use crate::history::hold::Hold;
 
     #[test]
     fn unchecked_lease_is_not_reported_as_lack_of_contention() {
-        let reason = |flags: u16, contended: bool| {
-            let mut history = History::default();
+        let found = |flags: u16, contended: bool| {
             let mut hold = Hold::begun(OpId::new(1, 0), 0, 10);
             (hold.flags, hold.contended) = (flags, contended);
-            history.holds.push(hold);
-            MutualExclusion.check(&history).reason.unwrap_or_default()
+            MutualExclusion.check(&History { holds: vec![hold], ..History::default() })
         };
-        assert!(reason(flags::CHECKING_CALLER, false).ends_with(UNCONTENDED));
-        assert!(!reason(flags::CHECKING_CALLER, true).ends_with(UNCONTENDED));
-        assert!(reason(flags::CHECKING_CALLER, true).contains("did not check their lease"));
+        assert!(found(flags::CHECKING_CALLER, false).lacks_contention());
+        let contended = found(flags::CHECKING_CALLER, true);
+        assert!(!contended.lacks_contention());
+        assert!(contended.reason.unwrap().contains("did not check their lease"));
     }
 }

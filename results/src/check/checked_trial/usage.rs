@@ -1,0 +1,24 @@
+//! How the clients used the lock service: deadlocks, requests, leases and waiting time.
+
+use crate::analysis::checker::History;
+use crate::analysis::window::Window;
+use crate::check::impact;
+use crate::check::trial_result::TrialMetrics;
+use crate::history::event::Nanos;
+use crate::history::trial::TrialFacts;
+use crate::metrics::deadlocks::Deadlocks;
+
+pub(super) fn add(figures: &mut TrialMetrics, facts: &TrialFacts, history: &History) {
+    if let (Some(service), Some(_)) = (&mut figures.service, &history.aftermath.accounts) {
+        let window = Window { start: facts.window_start, end: facts.window_end };
+        service.deadlocks = Some(Deadlocks::of(history, window));
+    }
+    let requests =
+        facts.agents.iter().try_fold(0, |sum: u64, agent| sum.checked_add(agent.requests?));
+    figures.requests = requests.map(|requests| (requests, history.holds().len() as u64));
+    figures.leased = history
+        .holds()
+        .first()
+        .map(|hold| hold.valid_until() != Nanos::MAX || facts.renewed_lease_ns.is_some());
+    figures.waiting_ns = facts.servers_seen.map(|seen| impact::waiting_time(history, seen));
+}

@@ -1,0 +1,89 @@
+//! What the command line adds to the scenario in `Plan::effective` and `RunResult::scenario`.
+
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+use crate::run::extension::keyed::{Extension, Malformed};
+
+/// Checks the types of the values of this module, in a saved `scenario`.
+pub(crate) fn validate(scenario: &Value) -> Result<(), Malformed> {
+    AuditSettings::get(scenario)?;
+    HostCount::get(scenario)?;
+    Invocation::get(scenario)?;
+    TraceWire::get(scenario).map(drop)
+}
+
+/// The settings of `lockbench audit`.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+pub struct AuditSettings {
+    /// What to audit, as given on the command line.
+    pub target: String,
+    /// The pattern of the properties to test; all if `None`.
+    pub only: Option<String>,
+    /// The settings of `--explore`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub explore: Option<Exploration>,
+}
+
+impl Extension for AuditSettings {
+    const KEY: &str = "audit";
+    type Data = Self;
+}
+
+/// The settings of `--explore`.
+#[derive(Debug, Clone, Copy, Serialize, Deserialize)]
+pub struct Exploration {
+    /// The time for all locks together.
+    pub seconds: u64,
+    /// The seed of the random schedules.
+    pub seed: u64,
+}
+
+/// How a run was started. It does not affect what is measured.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default, rename_all = "kebab-case")]
+pub struct Invocation {
+    /// The commit of `--base`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub base: Option<String>,
+    /// The path of the original file, if secrets were removed from the saved copy.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub scenario: Option<String>,
+    /// The number of `--trial`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub trial: Option<u32>,
+    /// Whether the scenario needs `--allow-exec`.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub allow_exec: bool,
+    /// The flags for the NATS broker.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub flags: Vec<String>,
+}
+
+impl Extension for Invocation {
+    const KEY: &str = "invocation";
+    type Data = Self;
+}
+
+/// The number of `--hosts`.
+pub struct HostCount;
+
+impl Extension for HostCount {
+    const KEY: &str = "hosts";
+    type Data = u32;
+}
+
+/// `true` with `--trace-wire`. The options of each cell have it too.
+pub struct TraceWire;
+
+impl Extension for TraceWire {
+    const KEY: &str = "trace-wire";
+    type Data = bool;
+}
+
+impl TraceWire {
+    /// Whether it is `true` in `carrier`.
+    pub fn is_on(carrier: &Value) -> bool {
+        Self::of(carrier) == Some(true)
+    }
+}
