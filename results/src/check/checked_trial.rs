@@ -29,6 +29,7 @@ use crate::history::HistoryError;
 use crate::history::aftermath::Aftermath;
 use crate::history::event::{Nanos, flags};
 use crate::history::trial::TrialFacts;
+use crate::history::verdict::kind::OpenKind;
 use crate::history::verdict::{Finding, Verdict};
 use crate::metrics::latency::{Latencies, LatencySet};
 use crate::metrics::service::ServiceTally;
@@ -171,7 +172,7 @@ fn check(directory: &Path) -> Result<CheckedTrial, CheckError> {
     let mut findings = findings(directory, &facts, &mut history)?;
     let counted = findings.partition_point(|finding| facts.counted.contains(&finding.kind));
     // The same rules adjust the findings of open kinds, which all count.
-    let (open_kinds, open) = open_checks::run(directory, &facts, &history)?;
+    let (open_kinds, open) = open_findings(directory, &facts, &history)?;
     findings.splice(..0, open);
     let counted = open_kinds.len() + counted;
     let imbalance = imbalance(&facts, &history, figures.finished() + contenders)
@@ -223,6 +224,17 @@ fn findings(
     }
     findings.sort_by_key(|finding| !facts.counted.contains(&finding.kind));
     Ok(findings)
+}
+
+fn open_findings(
+    directory: &Path,
+    facts: &TrialFacts,
+    history: &History,
+) -> Result<(Vec<OpenKind>, Vec<Finding>), CheckError> {
+    let path = directory.join(open_checks::OPEN_CHECKS_FILE);
+    let checks = read_optional(path.clone())?.unwrap_or_default();
+    open_checks::run(&checks, facts, history)
+        .map_err(|source| CheckError::Malformed { path, source })
 }
 
 /// Withholds `valid` if the clocks were unreliable, and otherwise records whether the trial merely

@@ -1,15 +1,16 @@
 //! `open-checks.json`: the open kinds to check in a trial, for which `trial.json` has no field.
 
 use std::collections::BTreeMap;
-use std::path::Path;
 
 use serde::de::Error as _;
 use serde_json::Value;
 
-use super::{CheckError, TrialFacts, TrialMetrics, hosts, read_optional};
 use crate::analysis::checker::History;
 use crate::analysis::tally::Tally;
+use crate::check::hosts;
+use crate::check::trial_result::TrialMetrics;
 use crate::checkers::open::OPEN_CHECKERS;
+use crate::history::trial::TrialFacts;
 use crate::history::verdict::Finding;
 use crate::history::verdict::kind::OpenKind;
 use crate::metrics::open_findings::OpenFinding;
@@ -23,12 +24,10 @@ type OpenChecks = BTreeMap<String, Value>;
 /// The kinds of `checks`, and their findings in the same order. A kind that this build does not
 /// know is an error, because skipping it could turn a violation into `valid`.
 pub(super) fn run(
-    directory: &Path,
+    checks: &OpenChecks,
     facts: &TrialFacts,
     history: &History,
-) -> Result<(Vec<OpenKind>, Vec<Finding>), CheckError> {
-    let path = directory.join(OPEN_CHECKS_FILE);
-    let checks: OpenChecks = read_optional(path.clone())?.unwrap_or_default();
+) -> serde_json::Result<(Vec<OpenKind>, Vec<Finding>)> {
     let emptied = hosts::without_evidence(facts, history);
     let history = emptied.as_ref().unwrap_or(history);
     let run = |(name, parameters): (&String, &Value)| {
@@ -40,8 +39,7 @@ pub(super) fn run(
             })?;
         Ok((entry.kind.clone(), (entry.check)(Tally::new(entry.kind.like), history, parameters)?))
     };
-    let found: serde_json::Result<_> = checks.iter().map(run).collect();
-    found.map_err(|source| CheckError::Malformed { path, source })
+    checks.iter().map(run).collect()
 }
 
 /// Moves the findings of `kinds`, which are the first of `findings`, to their place in the result.
