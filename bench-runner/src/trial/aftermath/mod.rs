@@ -18,6 +18,7 @@ use crate::network::links::Reach;
 use crate::store::run_directory::write_json;
 use crate::trial::aftermath::fresh_client::Visit;
 use crate::trial::assignment::Names;
+use crate::trial::names::locked_keys;
 use crate::trial::permit_count::{self, Census};
 use crate::trial::spec::TrialSpec;
 use crate::trial::stage::TrialContext;
@@ -85,7 +86,8 @@ async fn read(
     keys: &[u32],
     errors: &mut CheckErrors,
 ) -> Aftermath {
-    let locks = Locks::new(&*job.cell.strategy, &names.lock_prefix, keys);
+    let locked = locked_keys(&job.cell, keys);
+    let locks = Locks::new(&*job.cell.strategy, &names.lock_prefix, &locked);
     let objects = locks.objects();
     // An unreadable resource has an unknown state, which the checkers report.
     let read = context.signals.spare(job.cell.workload.aftermath_of(&names.register, keys)).await;

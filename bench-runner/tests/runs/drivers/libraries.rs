@@ -15,8 +15,9 @@ const LONG_TIMEOUTS: &str = "lock: { lease: 20s, acquire-timeout: 10s }";
 #[test]
 fn each_library_keeps_mutual_exclusion_and_reports_its_version() {
     let bench = cached(&scenario(&[
-        "strategies: [java-redisson, java-curator, go-redsync, python-redis: { version: 5.2.1 }, \
-         java-spring, node-redlock, node-redis-semaphore]",
+        // A fenced lock keeps a counter, also for the key of the rehearsal, which is no leak.
+        "strategies: [java-redisson: { kind: fenced }, java-curator, go-redsync, \
+         python-redis: { version: 5.2.1 }, java-spring, node-redlock, node-redis-semaphore]",
         "backends: { zookeeper: { managed: { nodes: 1 } } }",
         "measure: 3s",
         ONE_AGENT,
