@@ -5,6 +5,7 @@ use std::time::Duration;
 use results::history::aftermath::Aftermath;
 use results::history::books::CacheEntry;
 use results::history::event::OpId;
+use serde_json::json;
 
 use crate::support::verdict::aftermath;
 use crate::support::{Trial, run};
@@ -12,7 +13,11 @@ use crate::support::{Trial, run};
 /// The final state of `workload` after the Lua `step` ran with the key prefix `P`, for each `i`
 /// from 1 to `count`.
 fn after(workload: &str, count: u64, step: &str) -> Aftermath {
-    let outcomes = run(&Trial { workload, length: Duration::ZERO, ..Trial::default() });
+    after_trial(Trial { workload, ..Trial::default() }, count, step)
+}
+
+fn after_trial(trial: Trial<'_>, count: u64, step: &str) -> Aftermath {
+    let outcomes = run(&Trial { length: Duration::ZERO, ..trial });
     outcomes.redis.ask::<()>(&["FLUSHALL"]);
     let script = format!("local P = ARGV[1] for i = 1, {count} do {step} end");
     outcomes.redis.ask::<()>(&["EVAL", &script, "0", &outcomes.setup.prefix]);
@@ -34,7 +39,9 @@ fn hashes_above_the_reply_limit_are_read_whole() {
                 redis.call('RPUSH', P .. ':began:' .. key, i .. ' 7 1') \
                 redis.call('HSET', P .. ':ended:' .. key, i, string.rep('0', 220) .. '2 1 0') \
                 redis.call('HSET', P .. ':missed:' .. key, 7, 5)";
-    let entries = after("cache-rebuild: { keys: 3 }", 80_000, step).cache.unwrap();
+    let trial =
+        Trial { workload: "cache-rebuild", options: json!({ "keys": 3 }), ..Trial::default() };
+    let entries = after_trial(trial, 80_000, step).cache.unwrap();
     let whole = |entry: &CacheEntry| {
         entry.rebuilds.iter().filter(|rebuild| rebuild.written && rebuild.missed == 5).count()
     };

@@ -75,7 +75,8 @@ fn a_commit_without_a_reply_is_unknown_and_no_violation() {
     );
     assert_eq!(proved(&cells[0]).0, 1);
     assert!(cells[0]["outcomes"]["unknown"].as_u64() > Some(0), "{}", cells[0]["outcomes"]);
-    assert_eq!(count(&cells[0], "lost-update") + count(&cells[0], "oversell"), 0);
+    assert_eq!(count(&cells[0], "lost-update"), 0);
+    assert_ne!(cells[0]["verdict"], "violated");
 }
 
 #[test]

@@ -5,48 +5,57 @@ use super::{bench, run};
 use crate::support::faulted::proved;
 use crate::support::{json, promised};
 
-/// Sells on `store` with each correct protection, in trials that kill two of their four agents,
-/// until each has sold 100,000 units.
-fn sell_with_killed_clients(store: &str, locks: &[&str]) {
-    let workload =
-        format!("workloads: [seckill: {{ store: {store}, items: 8, stock: 50, work: 0ms }}]");
-    let free = ["cas", "atomic"].map(|it| ("no-lock", it));
-    let locks = locks.iter().map(|it| (*it, "none")).chain([("redis-lua-fenced", "fence")]);
-    for (lock, guard) in locks.chain(free) {
-        let mut sold = 0;
-        while sold < 100_000 {
-            let (cells, _) = run(
-                1,
-                &[
-                    &workload,
-                    &format!("strategies: [{lock}]"),
-                    &format!("guards: [{guard}]"),
-                    "clients: { instances: 4, workers: 6 }",
-                    "lock: { lease: 3s, acquire-timeout: 1s }",
-                    "faults: [kill-client: { at: 4s, every: 8s, point: before-release }]",
-                    "measure: 20s",
-                ],
-            );
-            let cell = &cells[0];
-            assert_eq!(proved(cell).0, 2, "{cell}");
-            assert_ne!(cell["verdict"], "violated", "{cell:#}");
-            for kind in ["oversell", "lost-update"] {
-                assert_eq!(cell["violations"][kind]["count"], 0, "{cell:#}");
-            }
-            sold += cell["sale"]["sold"].as_u64().filter(|it| *it > 0).unwrap();
+/// Sells 100,000 units on `store`, in trials that kill two of their four agents.
+fn sell_with_killed_clients(store: &str, lock: &str, guard: &str) {
+    let mut sold = 0;
+    while sold < 100_000 {
+        let (cells, _) = run(
+            1,
+            &[
+                &format!(
+                    "workloads: [seckill: {{ store: {store}, items: 8, stock: 50, work: 0ms }}]"
+                ),
+                &format!("strategies: [{lock}]"),
+                &format!("guards: [{guard}]"),
+                "clients: { instances: 4, workers: 6 }",
+                "lock: { lease: 3s, acquire-timeout: 1s }",
+                "faults: [kill-client: { at: 4s, every: 8s, point: before-release }]",
+                "measure: 20s",
+            ],
+        );
+        let cell = &cells[0];
+        assert_eq!(proved(cell).0, 2, "{cell}");
+        assert_ne!(cell["verdict"], "violated", "{cell:#}");
+        for kind in ["oversell", "lost-update"] {
+            assert_eq!(cell["violations"][kind]["count"], 0, "{cell:#}");
         }
+        sold += cell["sale"]["sold"].as_u64().filter(|it| *it > 0).unwrap();
     }
 }
 
-#[test]
-fn correct_combinations_sell_100_000_units_on_mysql() {
-    let locks = ["mysql-row-lock", "mysql-get-lock", "mysql-lease-table", "redisson-lock"];
-    sell_with_killed_clients("mysql", &locks);
+/// A test for each correct protection, so that they run side by side.
+macro_rules! sales {
+    ($($name:ident: $store:literal, $lock:literal, $guard:literal;)*) => {$(
+        #[test]
+        fn $name() {
+            sell_with_killed_clients($store, $lock, $guard);
+        }
+    )*};
 }
 
-#[test]
-fn correct_combinations_sell_100_000_units_on_postgres() {
-    sell_with_killed_clients("postgres", &["postgres-row-lock", "postgres-advisory-lock"]);
+sales! {
+    sale_on_mysql_with_a_row_lock: "mysql", "mysql-row-lock", "none";
+    sale_on_mysql_with_get_lock: "mysql", "mysql-get-lock", "none";
+    sale_on_mysql_with_a_lease_table: "mysql", "mysql-lease-table", "none";
+    sale_on_mysql_with_a_redis_lock: "mysql", "redisson-lock", "none";
+    sale_on_mysql_with_fencing: "mysql", "redis-lua-fenced", "fence";
+    sale_on_mysql_with_cas: "mysql", "no-lock", "cas";
+    sale_on_mysql_with_an_atomic_update: "mysql", "no-lock", "atomic";
+    sale_on_postgres_with_a_row_lock: "postgres", "postgres-row-lock", "none";
+    sale_on_postgres_with_an_advisory_lock: "postgres", "postgres-advisory-lock", "none";
+    sale_on_postgres_with_fencing: "postgres", "redis-lua-fenced", "fence";
+    sale_on_postgres_with_cas: "postgres", "no-lock", "cas";
+    sale_on_postgres_with_an_atomic_update: "postgres", "no-lock", "atomic";
 }
 
 #[test]
@@ -69,7 +78,8 @@ fn each_mistake_is_detected_in_ten_of_ten_trials() {
     for cell in &cells {
         assert_eq!(cell["broken_trials"]["seen"], 10, "{}", cell["id"]);
     }
-    let transfers = "workloads: [transfer: { lock-order: as-given }]";
+    // With two accounts, any two opposite transfers can deadlock, however few a slow host completes.
+    let transfers = "workloads: [transfer: { accounts: 2, lock-order: as-given }]";
     for cell in run(
         2,
         &[
