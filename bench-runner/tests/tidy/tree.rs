@@ -94,7 +94,7 @@ pub(crate) fn without_tests(text: &str) -> &str {
     while let Some(next) = text[at..].find("#[cfg(test)]") {
         let start = at + next;
         let after = text[start + "#[cfg(test)]".len()..].trim_start();
-        let line = after.lines().next().unwrap_or_default();
+        let line = after.lines().find(|line| !line.starts_with("#[")).unwrap_or_default();
         if line.starts_with("mod ") && line.ends_with('{') {
             return &text[..start];
         }
@@ -138,6 +138,7 @@ fn end_to_end_tests_are_among_the_files() {
 fn test_module_at_the_end_is_not_code() {
     let text = "use a;\n#[cfg(test)]\nmod tests;\nfn f() {}\n#[cfg(test)]\nmod tests {\n}\n";
     assert_eq!(without_tests(text), "use a;\n#[cfg(test)]\nmod tests;\nfn f() {}\n");
+    assert_eq!(without_tests("use a;\n#[cfg(test)]\n#[expect(b)]\nmod tests {\n}\n"), "use a;\n");
 }
 
 #[test]
