@@ -1,22 +1,11 @@
 //! The checkers of open kinds, one file each.
 
-use serde_json::Value;
+use crate::checkers::open::entry::Entry;
+use crate::history::verdict::kind::Kind;
 
-use crate::analysis::checker::History;
-use crate::analysis::tally::Tally;
-use crate::history::verdict::Finding;
-use crate::history::verdict::kind::{Kind, OpenKind};
-
+pub(crate) mod entry;
 #[cfg(test)]
 pub(crate) mod order_limit;
-
-/// A kind of violation, and its checker.
-pub(crate) struct Entry {
-    pub(crate) kind: OpenKind,
-    /// Concludes an empty tally from the history and the parameters that the workload gave. It is
-    /// pure, and fails only if the parameters are malformed.
-    pub(crate) check: fn(Tally, &History, &Value) -> serde_json::Result<Finding>,
-}
 
 pub(crate) static OPEN_CHECKERS: &[&Entry] = &[
     #[cfg(test)]

@@ -6,7 +6,7 @@ use itertools::Itertools as _;
 use serde::Deserialize;
 use serde_json::Value;
 
-use super::Entry;
+use super::entry::Entry;
 use crate::analysis::checker::History;
 use crate::analysis::evidence;
 use crate::analysis::tally::{Named, Tally};
