@@ -3,12 +3,11 @@
 
 use std::collections::BTreeMap;
 
-use bench_runner::faults::FAULTS;
 use bench_runner::faults::fault::{Entry, Target};
 use itertools::Itertools as _;
 use results::check::advice::remedies;
 
-use crate::support::{Bench, Ended, single};
+use crate::support::{Bench, Ended, all_faults, single};
 
 fn plan(lines: &[&str]) -> Ended {
     let text = single::scenario(&[lines, &["gates: []"]].concat());
@@ -58,7 +57,7 @@ fn quoted(text: &str) -> impl Iterator<Item = &str> {
 
 #[test]
 fn the_remedies_of_an_unknown_verdict_are_accepted() {
-    for fault in FAULTS {
+    for fault in all_faults() {
         let remedies = remedies(fault.name);
         assert_eq!(remedies.iter().any(|it| it.contains("`point")), fault.points, "{}", fault.name);
         for remedy in remedies {
@@ -69,7 +68,7 @@ fn the_remedies_of_an_unknown_verdict_are_accepted() {
 
 #[test]
 fn the_options_that_a_fault_page_suggests_are_accepted() {
-    for fault in FAULTS {
+    for fault in all_faults() {
         let of_backend = |it: &str| it.starts_with("backends:") || it.starts_with("disposable:");
         for option in quoted(fault.page).filter(|it| it.contains(": ") && !of_backend(it)) {
             assert_accepted(fault, [option].into_iter(), option);

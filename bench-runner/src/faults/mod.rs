@@ -17,8 +17,11 @@ use crate::faults::fault::Entry;
 
 pub use clock_jump::{CLIENT, OF};
 
-/// Every fault, in display order.
-pub const FAULTS: [&Entry; 23] = [
+/// The first 23 faults, in display order. [`find`] also knows any later ones.
+pub const FAULTS: [&Entry; 23] = *ALL_FAULTS.first_chunk().expect("no fault is removed");
+
+/// Every fault, in display order. A new one goes last, so that [`FAULTS`] stays as released.
+pub(crate) const ALL_FAULTS: &[&Entry] = &[
     &client::pause_client::ENTRY,
     &client::slow_client::ENTRY,
     &client::kill_client::ENTRY,
@@ -46,7 +49,7 @@ pub const FAULTS: [&Entry; 23] = [
 
 /// The entry with this name.
 pub fn find(name: &str) -> Option<&'static Entry> {
-    FAULTS.into_iter().find(|entry| entry.name == name)
+    ALL_FAULTS.iter().copied().find(|entry| entry.name == name)
 }
 
 #[cfg(test)]
@@ -58,8 +61,8 @@ mod tests {
 
     #[test]
     fn every_fault_declares_its_properties() {
-        assert_equal(declared_faults(), FAULTS.map(|entry| entry.name));
-        for Entry { name, points, lasts, .. } in FAULTS {
+        assert_equal(declared_faults(), ALL_FAULTS.iter().map(|entry| entry.name));
+        for Entry { name, points, lasts, .. } in ALL_FAULTS {
             assert_eq!(Property::AcceptsPoint.holds_for(name), *points, "{name}");
             let until_end = *lasts == Some(fault::REST);
             assert_eq!(Property::LastsUntilEnd.holds_for(name), until_end, "{name}");

@@ -7,7 +7,7 @@ use strategies::probe::Point;
 pub use crate::faults::fault::REST;
 use crate::faults::fault::{AUTO, Entry, FaultOption, Takes};
 use crate::faults::network::link_fault::{REGISTER, RESOURCE};
-use crate::faults::{self, FAULTS};
+use crate::faults::{self, ALL_FAULTS};
 use crate::scenario::axes::{Item, item, items, unknown};
 use crate::scenario::syntax::diagnostic::{Place, ValidationError};
 use crate::scenario::syntax::fields::Fields;
@@ -174,7 +174,7 @@ fn wanted(item: &Item<'_>, errors: &mut Vec<ValidationError>) -> Option<WantedFa
     }
     let Some(entry) = faults::find(item.name) else {
         let known: Vec<&str> =
-            std::iter::once(NONE).chain(FAULTS.iter().map(|entry| entry.name)).collect();
+            std::iter::once(NONE).chain(ALL_FAULTS.iter().map(|entry| entry.name)).collect();
         errors.push(unknown("fault", item, &known));
         return None;
     };

@@ -9,7 +9,7 @@ use workloads::register::guard::Guard;
 
 use crate::backends::catalog;
 
-use crate::faults::FAULTS;
+use crate::faults::ALL_FAULTS;
 use crate::faults::fault::{AUTO, Entry, Takes};
 use crate::scenario::backends::homes::{self, HOMES};
 use crate::scenario::behaviour::Behaviour;
@@ -64,7 +64,7 @@ fn items(axis: &str, definitions: &mut Map<String, Value>) -> Value {
             WORKLOADS.iter().map(|entry| (entry.name.to_owned(), Some((entry.schema)()))).collect()
         }
         "faults" => std::iter::once((NONE.to_owned(), None))
-            .chain(FAULTS.iter().map(|entry| (entry.name.to_owned(), Some(fault_block(entry)))))
+            .chain(ALL_FAULTS.iter().map(|entry| (entry.name.to_owned(), Some(fault_block(entry)))))
             .collect(),
         "loads" => load_blocks()
             .as_object()

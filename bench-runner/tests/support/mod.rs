@@ -14,6 +14,8 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, Command, ExitStatus, Stdio};
 use std::time::Duration;
 
+use bench_runner::faults::{self, fault};
+use results::history::injection::property::declared_faults;
 use serde_json::Value;
 use tempfile::TempDir;
 use test_servers::within;
@@ -34,6 +36,11 @@ controls: false
 gates: []
 {more}"
     )
+}
+
+/// Every fault. The released list, `FAULTS`, cannot grow.
+pub(crate) fn all_faults() -> impl Iterator<Item = &'static fault::Entry> {
+    declared_faults().map(|name| faults::find(name).unwrap())
 }
 
 /// A folder with a scenario and its runs.

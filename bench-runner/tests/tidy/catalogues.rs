@@ -1,9 +1,9 @@
 //! Catalogue names, files and pages agree, and strategies and workloads do not name each other.
 
-use bench_runner::faults::FAULTS;
 use workloads::catalog::WORKLOADS;
 
 use super::tree::{code, expect_none, files, lines_with_word, sources};
+use crate::support::all_faults;
 
 /// What lists and documents say about an entry.
 struct Listed {
@@ -23,7 +23,7 @@ fn workload_entries() -> Vec<Listed> {
 }
 
 fn fault_entries() -> Vec<Listed> {
-    FAULTS.iter().map(|e| (e.name, e.summary, e.page)).map(Listed::from).collect()
+    all_faults().map(|e| (e.name, e.summary, e.page)).map(Listed::from).collect()
 }
 
 impl From<(&'static str, &'static str, &'static str)> for Listed {

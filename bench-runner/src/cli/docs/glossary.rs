@@ -14,7 +14,7 @@ use workloads::register::guard::Guard;
 
 use crate::cli::arguments::Kind;
 use crate::cli::docs::option_lines::{OptionLine, options};
-use crate::faults::FAULTS;
+use crate::faults::ALL_FAULTS;
 use crate::faults::fault::{self, FaultOption, Takes, Target};
 use crate::scenario::behaviour::Behaviour;
 use crate::scenario::builtin;
@@ -135,7 +135,7 @@ pub fn of(kind: Kind) -> Vec<Word> {
         Kind::Guards => Guard::ALL.iter().map(|guard| of_guard(*guard)).collect(),
         Kind::Faults => pairs(kind, &[("none", "no fault is injected")])
             .into_iter()
-            .chain(FAULTS.into_iter().map(of_fault))
+            .chain(ALL_FAULTS.iter().copied().map(of_fault))
             .collect(),
         Kind::Gates => {
             let metrics = metric_words();

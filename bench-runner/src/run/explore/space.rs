@@ -10,7 +10,7 @@ use strategies::probe::Point;
 use crate::backends::capability::Capability;
 use crate::backends::catalog::lock_supports;
 use crate::faults::fault::{Entry, Target};
-use crate::faults::{CLIENT, FAULTS, OF};
+use crate::faults::{ALL_FAULTS, CLIENT, OF};
 use crate::plan::{Cell, Plan};
 use crate::run::explore::candidate::{Candidate, Injection, START};
 use crate::scenario::Scenario;
@@ -55,7 +55,7 @@ impl Space {
         let lock = one_lock(text, index, directory).context("the saved scenario is damaged")?;
         let mut space = Self { cell: cell.clone(), lock, choices: Vec::new() };
         let mut choices = Vec::new();
-        for entry in FAULTS.into_iter().filter(|it| space.is_survivable(it)) {
+        for entry in ALL_FAULTS.iter().copied().filter(|it| space.is_survivable(it)) {
             let points =
                 Point::ALL.into_iter().filter(|it| entry.points && *it != Point::BeforeWrite);
             for point in [None].into_iter().chain(points.map(Some)) {

@@ -1,13 +1,12 @@
 //! Killing `lockbench` during any fault of the catalogue leaves no process or folder behind.
 
 use bench_runner::fault::Entry;
-use bench_runner::faults::FAULTS;
 use nix::sys::signal::Signal;
 use strategies::catalog::STRATEGIES;
 use test_servers::{PATIENCE, within};
 
 use crate::support::metrics::{announced, get, value};
-use crate::support::{Bench, Running, alive, folders};
+use crate::support::{Bench, Running, alive, all_faults, folders};
 
 /// The preferred lock. It subscribes and renews, so it has everything that a Redis fault can affect.
 const FIRST: &str = "redisson-lock";
@@ -88,14 +87,14 @@ fn killed_in_the_middle_of(entry: &Entry, bench: &Bench) {
 
 #[test]
 fn killing_lockbench_during_any_fault_leaves_nothing_behind() {
-    for entry in FAULTS {
+    for entry in all_faults() {
         killed_in_the_middle_of(entry, &fitting(entry));
     }
 }
 
 #[test]
 fn nothing_is_left_of_any_backend_whose_leader_was_isolated_or_killed() {
-    for entry in FAULTS.into_iter().filter(|entry| entry.name.ends_with("-leader")) {
+    for entry in all_faults().filter(|entry| entry.name.ends_with("-leader")) {
         for strategy in ["redis-lua-wait", "redlock", "zookeeper-mutex", "etcd-mutex"] {
             killed_in_the_middle_of(entry, &Bench::new(&scenario(entry, strategy)));
         }
