@@ -4,6 +4,7 @@
 use std::io::ErrorKind;
 
 use results::text::message::text;
+use strategies::net::diagnosis::is_closed;
 use strategies::strategy::{BackendKind, ServerAddress};
 use tokio::net::TcpStream;
 use tokio::time::timeout;
@@ -50,11 +51,37 @@ async fn admitted_by(server: &str, wanted: u64) -> Option<u64> {
             // A round trip gives that thread time to catch up.
             let _ = ask(server, "srvr").await;
         }
-        all.push(TcpStream::connect(server).await.ok()?.into_std().ok()?);
+        match TcpStream::connect(server).await {
+            // The server resets a connection above its limit, sometimes before this task runs again.
+            Err(error) if is_closed(&error) => {}
+            connected => all.push(connected.ok()?.into_std().ok()?),
+        }
     }
     // The server accepts connections in order. Once it answers or closes this one, it has accepted
     // or closed all earlier ones.
     let _ = ask(server, "srvr").await;
     all.retain(|it| it.peek(&mut [0]).is_err_and(|error| error.kind() == ErrorKind::WouldBlock));
     Some(all.len() as u64)
+}
+
+#[cfg(test)]
+mod tests {
+    use std::net::TcpListener;
+
+    use futures_util::FutureExt as _;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn a_reset_while_connecting_counts_as_not_admitted() {
+        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+        let server = listener.local_addr().unwrap().to_string();
+        let mut counting = Box::pin(admitted_by(&server, 2));
+        assert_eq!((&mut counting).now_or_never(), None);
+        let (first, _) = listener.accept().unwrap();
+        first.set_nonblocking(true).unwrap();
+        TcpStream::from_std(first).unwrap().set_zero_linger().unwrap();
+        std::thread::spawn(move || listener.incoming().for_each(drop));
+        assert_eq!(counting.await, Some(0));
+    }
 }
