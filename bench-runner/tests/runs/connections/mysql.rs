@@ -22,7 +22,8 @@ fn the_printed_permissions_suffice_and_only_own_tables_are_dropped() {
     server.ask("CREATE DATABASE my_shop; CREATE TABLE my_shop.lockbench_precious (id INT)");
     let url = format!("mysql://lockbench:${{PW}}@127.0.0.1:{}/my_shop", server.port());
     let bench = bench(LOCKS, &format!("mysql: '{url}'"), &[SALE, "measure: 2s"]);
-    diagnosed(&bench, 3, "correct the user and the password");
+    // For an unknown user, MySQL 8 and later offer one of their login methods at random.
+    diagnosed(&bench, 3, "access denied");
 
     let mut plan = crate::support::lockbench();
     let rules = bench
