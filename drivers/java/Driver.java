@@ -33,7 +33,9 @@ import java.util.Properties;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.FutureTask;
 import java.util.jar.JarFile;
 import java.util.jar.Manifest;
 import java.util.regex.Pattern;
@@ -51,7 +53,39 @@ final class Driver {
     record Acquire(String key, String mode, int permits, long timeoutMs, long leaseMs, boolean renew) {}
 
     /** An acquired lock. Its release returns "removed", "not-held" or "unverified"; its fencing token may be null. */
-    record Held(Callable<String> release, Long token) {}
+    record Held(Callable<String> release, Long token) {
+        /** Adapts a lock that takes a callback. Returns null if the callback was not called. */
+        static Held during(CallbackLock lock) throws Exception {
+            CompletableFuture<Boolean> entered = new CompletableFuture<>();
+            CompletableFuture<Void> leave = new CompletableFuture<>();
+            FutureTask<Void> ended = new FutureTask<>(() -> {
+                try {
+                    lock.run(() -> {
+                        entered.complete(true);
+                        leave.join();
+                    });
+                    return null;
+                } finally {
+                    entered.complete(false);
+                }
+            });
+            new Thread(ended).start();
+            if (!entered.get()) {
+                ended.get();
+                return null;
+            }
+            return new Held(() -> {
+                leave.complete(null);
+                ended.get();
+                return "unverified";
+            }, null);
+        }
+    }
+
+    interface CallbackLock {
+        /** Calls {@code work} while it holds the lock, or returns without calling it. */
+        void run(Runnable work) throws Exception;
+    }
 
     /** One instance of a library, shared by its workers. A lock is released on the thread that acquired it. */
     interface Client {

@@ -140,6 +140,29 @@ export function versionOf(name) {
 }
 
 /**
+ * Adapts `run(work)`, which awaits `work` while it holds the lock, or ends without calling it.
+ * @param {(work: () => Promise<void>) => Promise<unknown>} run
+ * @returns {Promise<Held | null>}
+ */
+export function holdDuring(run) {
+  return new Promise((resolve, reject) => {
+    /** @type {() => Promise<void>} */
+    const work = () =>
+      new Promise((leave) => {
+        resolve({
+          async release() {
+            leave();
+            await ended;
+            return "unverified";
+          },
+        });
+      });
+    const ended = run(work);
+    ended.then(() => resolve(null), reject);
+  });
+}
+
+/**
  * @template Key, Value
  * @param {Map<Key, Value>} map
  * @param {Key} key

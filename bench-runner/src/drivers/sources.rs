@@ -30,7 +30,8 @@ pub(crate) const GO_EXAMPLE: Files = files!("go":
     "example/main.go" as "main.go", "driver/driver.go", "driver/redis.go", "go.mod", "go.sum",
     "example/run" as "run", "../scenario.yaml" as "scenario.yaml");
 pub(crate) const PYTHON_EXAMPLE: Files = files!("python":
-    "my_lock.py", "driver.py", "requirements.txt", "run", "../scenario.yaml" as "scenario.yaml");
+    "my_lock.py", "driver.py", "adapters.py", "requirements.txt", "run",
+    "../scenario.yaml" as "scenario.yaml");
 pub(crate) const NODE_EXAMPLE: Files = files!("node":
     "example/my-lock.mjs" as "my-lock.mjs", "driver.mjs", "redis.mjs", "example/package.json" as "package.json",
     "example/run" as "run", "../scenario.yaml" as "scenario.yaml");

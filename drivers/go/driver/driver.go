@@ -49,6 +49,26 @@ type Held struct {
 	Token   uint64
 }
 
+// HoldDuring adapts run, which calls work while it holds the lock, or returns without calling it.
+func HoldDuring(run func(work func()) error) (*Held, error) {
+	entered, leave, ended := make(chan struct{}), make(chan struct{}), make(chan error, 1)
+	go func() {
+		ended <- run(func() {
+			close(entered)
+			<-leave
+		})
+	}()
+	select {
+	case <-entered:
+		return &Held{Release: func() (string, error) {
+			close(leave)
+			return "unverified", <-ended
+		}}, nil
+	case err := <-ended:
+		return nil, err
+	}
+}
+
 // Client is one instance of a library, shared by its workers.
 type Client interface {
 	// Acquire returns nil if the lock was not acquired within the timeout.

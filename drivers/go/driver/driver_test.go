@@ -56,3 +56,21 @@ func TestHelloHasTheDigestOfTheBinary(t *testing.T) {
 		t.Errorf("got %v, want %x", got, want)
 	}
 }
+
+func TestHoldDuringKeepsTheCallbackRunningUntilTheRelease(t *testing.T) {
+	failure, left := errors.New("release failed"), false
+	held, err := HoldDuring(func(work func()) error {
+		work()
+		left = true
+		return failure
+	})
+	if held == nil || err != nil || left {
+		t.Fatalf("held %v, error %v, left %v", held, err, left)
+	}
+	if _, err := held.Release(); !errors.Is(err, failure) || !left {
+		t.Fatalf("error %v, left %v", err, left)
+	}
+	if held, err := HoldDuring(func(func()) error { return nil }); held != nil || err != nil {
+		t.Fatalf("a denial gave %v, %v", held, err)
+	}
+}
