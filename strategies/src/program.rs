@@ -111,6 +111,12 @@ pub struct Driver {
     pub env: BTreeMap<String, String>,
     /// The path of the library's configuration file.
     pub config: Option<String>,
+    /// If the lock makes only one attempt: the pause between the attempts that lockbench asks for.
+    pub poll_interval: Option<Duration>,
+    /// What every lease must be a multiple of.
+    pub lease_unit: Duration,
+    /// Whether all clients of a process use the connection that its first client opened.
+    pub one_connection: bool,
 }
 
 impl Driver {
@@ -125,6 +131,12 @@ impl Driver {
     /// Whether this is the embedded driver of `package`.
     pub fn runs(&self, package: Package) -> bool {
         self.package.as_ref().is_some_and(|it| it.0 == package)
+    }
+
+    /// The shortest lease that the lock accepts and that lasts at least for `lease`.
+    pub fn whole_lease(&self, lease: Duration) -> Duration {
+        let units = lease.as_nanos().div_ceil(self.lease_unit.as_nanos().max(1));
+        self.lease_unit.saturating_mul(units.try_into().unwrap_or(u32::MAX))
     }
 
     pub(crate) fn embedded(package: Package, version: &str) -> Self {
@@ -142,6 +154,9 @@ impl Driver {
             no_leak: true,
             env: BTreeMap::new(),
             config: None,
+            poll_interval: None,
+            lease_unit: Duration::from_millis(1),
+            one_connection: false,
         }
     }
 }

@@ -1,9 +1,13 @@
-//! The checks of `lockbench audit`. Each is a short script that directs a few real clients, and the
-//! proxies in front of them, to test one property of a lock.
+//! The checks of `lockbench audit`: generated cases and short scripts that direct a few real
+//! clients, and the proxies in front of them.
 
+mod attempts;
+mod cases;
 mod checks;
 pub(crate) mod keys;
 pub(crate) mod plan;
 mod rig;
 pub(crate) mod runner;
 mod selection;
+mod tally;
+mod work;

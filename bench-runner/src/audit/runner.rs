@@ -1,33 +1,33 @@
-//! Runs the checks of one lock, and repeats those whose result depends on timing.
+//! Runs the scripts and the generated cases of one lock.
 
-use std::rc::Rc;
+use std::cell::RefCell;
 
 use anyhow::Result;
 use futures_util::{StreamExt as _, stream};
 use itertools::Itertools as _;
-use results::audit::message::Code;
-use results::audit::{Finding, Outcome};
+use results::audit::Finding;
 use results::internal::extension::AuditSettings;
 use results::text::message::text;
 
-use crate::audit::checks;
+use crate::audit::attempts::Attempts;
 use crate::audit::checks::check::{Check, Phase};
 use crate::audit::keys::Keys;
-use crate::audit::rig::Rig;
-use crate::audit::rig::subject::Subject;
+use crate::audit::rig::subject::{Subject, home};
 use crate::audit::selection::selects;
+use crate::audit::tally::Tally;
+use crate::audit::work::{Work, Worker};
+use crate::audit::{cases, checks};
+use crate::backends::catalog::provider;
 use crate::plan::{Cell, Plan};
 use crate::trial::stage::TrialContext;
 
-/// How many checks run at once. They mostly wait for leases to end.
-const AT_ONCE: usize = 10;
+/// How many scripts and cases run at once. They mostly wait for leases to end.
+const AT_ONCE: usize = 12;
+/// The same if each client needs a process of its own.
+const AT_ONCE_ISOLATED: usize = 4;
 
 /// The connections that the checks may open to one server, allowing for a pool in each client.
 pub(crate) const CONNECTIONS: u64 = 1_500;
-
-/// How often a check is run at most, and the largest factor for its leases.
-const ATTEMPTS_MAX: u32 = 4;
-const SCALE_MAX: u32 = 4;
 
 /// Tests the properties of the lock of `cell` that `settings` selects, until the user interrupts.
 /// `tag` is the cell's short name in key prefixes.
@@ -43,21 +43,23 @@ pub(crate) async fn audit(
     }
     let resolve = || cell.resolve().map_err(|failure| failure.error);
     let mut signals = context.signals.clone();
+    let (lock, tally, mut library) =
+        (cell.head.strategy_label(), RefCell::<Tally>::default(), None);
     let checking = async {
-        context.display.status(text!("audit-starting", lock = cell.head.strategy_label()));
+        context.display.status(text!("audit-starting", lock));
         let subject = Subject::start(
             context.testbed,
             (context.directory, context.program),
             (resolve()?, tag),
             &plan.backends,
         );
-        let (subject, mut done) = (Rc::new(subject.await?), 0);
-        run_all(&subject, &selected, &mut |finding| {
+        let subject = subject.await?;
+        library = subject.library();
+        let works = schedule(&subject, &selected, settings.thorough, &mut tally.borrow_mut());
+        let mut done = 0;
+        run_all(&Worker::new(Attempts::new(subject), &tally), &works, || {
             done += 1;
-            let (lock, all) = (&finding.strategy, selected.len());
-            context.display.status(text!("audit-progress", lock, done, all));
-            tracing::info!(property = finding.property, result = ?finding.result, "check ended");
-            found(finding);
+            context.display.status(text!("audit-progress", lock, done, all = works.len()));
         })
         .await
     };
@@ -65,85 +67,70 @@ pub(crate) async fn audit(
         checked = Box::pin(checking) => checked,
         _ = signals.stop() => Ok(()),
     };
+    for mut finding in tally.borrow().findings(lock) {
+        tracing::info!(property = finding.property, result = ?finding.result, "property tested");
+        finding.library.clone_from(&library);
+        finding.product = provider(home(&cell.needs)).map(|it| it.protocol().product.to_owned());
+        found(finding);
+    }
     let keys = Keys::of(context.directory, tag);
     let strategy = resolve()?.strategy;
     let deleting = keys.clean(&*strategy, async |locks| {
         context.testbed.delete_locks(&cell.needs, locks.objects(), &signals).await
     });
     if let Err(error) = deleting.await {
-        context.warn_of_keys(&text!("audit-of-lock", lock = cell.head.strategy_label()), &error);
+        context.warn_of_keys(&text!("audit-of-lock", lock), &error);
     }
     checked
 }
 
-async fn run_all(
-    subject: &Rc<Subject<'_>>,
-    selected: &[&'static Check],
-    found: &mut dyn FnMut(Finding),
-) -> Result<()> {
-    let mut broken = None;
-    for phase in [Phase::First, Phase::Together, Phase::Alone] {
-        let at_once = if phase == Phase::Together { AT_ONCE } else { 1 };
-        let checks = selected.iter().filter(|it| it.phase == phase);
-        // The longest checks start first.
-        let checks = checks.sorted_by_key(|it| !it.slow).map(|it| (*it, broken)).collect_vec();
-        let running =
-            stream::iter(checks).map(async |(it, broken)| (it, decide(subject, it, broken).await));
-        let mut running = std::pin::pin!(running.buffer_unordered(at_once));
-        while let Some((check, finding)) = running.next().await {
-            if check.essential && finding.result == Outcome::Defect {
-                broken = broken.or(Some(check.id));
-            }
-            if let Some(clock) = &subject.clock {
-                clock.borrow_mut().set_right()?;
-            }
-            found(finding);
-        }
+/// What tests the `selected` properties, in order. Enters them into `tally`.
+fn schedule(
+    subject: &Subject<'_>,
+    selected: &[&Check],
+    thorough: bool,
+    tally: &mut Tally,
+) -> Vec<Work> {
+    let unmet = |check: &Check| check.needs.iter().find_map(|it| it.unmet(subject));
+    for check in selected {
+        tally.select(check.id, unmet(check));
     }
-    Ok(())
+    // The longest scripts start first, except among those that run alone.
+    let scripts = checks::all().filter(|it| unmet(it).is_none()).sorted_by_key(|it| !it.slow);
+    let scripts = scripts.filter_map(|it| Some(Work::Script(it, it.script?)));
+    let (alone, together): (Vec<_>, Vec<_>) = scripts.partition(|it| it.phase() == Phase::Alone);
+    let cases = cases::selection::of(subject, thorough).map(Work::Case);
+    let works = together.into_iter().chain(cases).chain(alone);
+    let works = works.filter(|it| tally.wants(&it.properties()));
+    let works =
+        works.sorted_by_key(|it| it.phase() != Phase::Alone && !tally.wants(&[it.property()]));
+    let works = works.collect_vec();
+    for work in &works {
+        tally.expect(&work.properties(), true);
+    }
+    works
 }
 
-/// Runs `check` until its result is certain. `broken` is an essential property with a defect.
-async fn decide(subject: &Rc<Subject<'_>>, check: &Check, broken: Option<&str>) -> Finding {
-    let finding = |result, messages| {
-        Finding::new(subject.cell.head.strategy_label(), check.id, result, messages)
-    };
-    if let Some(reason) = check.needs.iter().find_map(|it| it.unmet(subject)) {
-        return finding(Outcome::NotApplicable, vec![reason.into()]);
-    }
-    if let Some(broken) = broken {
-        return finding(Outcome::Inconclusive, vec![Code::DependsOn.with([broken])]);
-    }
-    let (mut scale, mut passes, mut suspected) = (1, 0, None);
-    let mut last = finding(Outcome::Pass, Vec::new());
-    for _ in 0..ATTEMPTS_MAX {
-        let rig = Rig::new(Rc::clone(subject), scale);
-        let stop = (check.script)(&rig).await.err();
-        let explained = stop.as_ref().is_some_and(|it| it.outcome != Outcome::NotApplicable);
-        let (case, timeline) = rig.end(!explained).await.unzip();
-        let Some(stop) = stop else {
-            // One pass does not outweigh a suspected defect.
-            passes += 1;
-            if suspected.is_none() || passes == 2 {
-                return finding(Outcome::Pass, Vec::new());
-            }
-            continue;
+async fn run_all(worker: &Worker<'_, '_>, works: &[Work], mut ended: impl FnMut()) -> Result<()> {
+    let Attempts { subject, unexplained_exit, .. } = &worker.attempts;
+    for phase in [Phase::First, Phase::Together, Phase::Alone] {
+        let at_once = match phase {
+            Phase::Together if subject.isolates.get() => AT_ONCE_ISOLATED,
+            Phase::Together => AT_ONCE,
+            Phase::First | Phase::Alone => 1,
         };
-        last = finding(stop.outcome, case.into_iter().chain([stop.message]).collect());
-        last.timeline = timeline.unwrap_or_default();
-        if !stop.timed || stop.outcome == Outcome::Defect && suspected.is_some() {
-            return last;
+        let running = stream::iter(works.iter().filter(|it| it.phase() == phase));
+        let mut running =
+            std::pin::pin!(running.map(|it| worker.run(*it)).buffer_unordered(at_once));
+        while !worker.tally.borrow().is_settled() && running.next().await.is_some() {
+            ended();
+            if phase == Phase::Alone {
+                worker.attempts.close_spare_clients().await;
+                subject.clock.as_ref().map(|it| it.borrow_mut().set_right()).transpose()?;
+            }
         }
-        tracing::debug!(property = check.id, scale, "repeating a check: {}", last.detail);
-        if stop.outcome == Outcome::Defect {
-            suspected = Some(last.clone());
-        } else {
-            scale = (2 * scale).min(SCALE_MAX);
-        }
+        worker.attempts.close_spare_clients().await;
     }
-    let Some(once) = suspected else { return last };
-    let messages = once.messages.into_iter().chain([Code::SeenOnce.into()]).collect();
-    let mut undecided = finding(Outcome::Inconclusive, messages);
-    undecided.timeline = once.timeline;
-    undecided
+    unexplained_exit.take().inspect(|it| worker.tally.borrow_mut().record(it));
+    Ok(())
 }

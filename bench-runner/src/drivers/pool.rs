@@ -2,6 +2,7 @@
 //! process) at a time, and is kept between trials so that it stays warm.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ffi::OsString;
 use std::fs::File;
 use std::io::Write as _;
 use std::os::fd::AsRawFd as _;
@@ -26,8 +27,6 @@ use crate::os::wall_clock::WallClock;
 use crate::plan::checks::unchecked;
 use crate::plan::resolved::ResolvedCell;
 
-const START_TIMEOUT: Duration = Duration::from_mins(1);
-
 pub(crate) struct Drivers {
     sockets: PathBuf,
     logs: PathBuf,
@@ -51,11 +50,19 @@ impl std::fmt::Debug for Drivers {
     }
 }
 
-/// Whether a fault of `cell` (one combination of strategy, workload and fault) kills drivers. Such
-/// drivers are not warmed up, because warming a new JVM for each trial would take longer than the
-/// trial.
-pub(crate) fn kills_drivers(cell: &ResolvedCell) -> bool {
-    cell.faults.iter().any(|fault| fault.has(Property::KillsClient))
+/// Whether the drivers of `cell` (one combination of strategy, workload and fault) end with their
+/// trial, because a fault kills them or they cannot connect again. Such drivers are not warmed up,
+/// because warming a new JVM for each trial would take longer than the trial.
+pub(crate) fn runs_cold(cell: &ResolvedCell) -> bool {
+    connects_once(cell) || cell.faults.iter().any(|fault| fault.has(Property::KillsClient))
+}
+
+pub(crate) fn connects_once(cell: &ResolvedCell) -> bool {
+    cell.strategy.driver().is_some_and(|it| it.one_connection)
+}
+
+pub(crate) fn start_timeout(driver: &Driver) -> Duration {
+    driver.command().map_or(Duration::from_mins(1), |it| it.1)
 }
 
 /// The pool key of `cell`. Cells with the same key run the same driver code, so they can reuse each
@@ -63,12 +70,7 @@ pub(crate) fn kills_drivers(cell: &ResolvedCell) -> bool {
 pub(crate) fn key(cell: &ResolvedCell) -> String {
     format!(
         "{:?}",
-        (
-            cell.strategy.driver(),
-            &cell.strategy.options()["kind"],
-            &cell.needs,
-            kills_drivers(cell)
-        )
+        (cell.strategy.driver(), &cell.strategy.options()["kind"], &cell.needs, runs_cold(cell))
     )
 }
 
@@ -107,18 +109,21 @@ impl Drivers {
             }
             let name = format!("driver-{}", self.started + 1);
             let clock = self.shim.as_ref().map(|shim| WallClock::new(shim, &name)).transpose()?;
-            let mut process = self.start(driver, clock.as_ref()).await?;
+            let mut process =
+                self.spawn(driver, clock.as_ref().map(WallClock::environment)).await?;
+            process.greet(start_timeout(driver)).await?;
             process.clock = clock;
             self.active.push(process);
         }
         Ok(())
     }
 
-    /// Starts a process of `driver` that is not part of the pool, with `clock` as its wall clock.
-    pub(crate) async fn start(
+    /// Starts a process of `driver` that is not part of the pool, and is not greeted yet. `clock` is
+    /// the environment of its wall clock.
+    pub(crate) async fn spawn(
         &mut self,
         driver: &Driver,
-        clock: Option<&WallClock>,
+        clock: Option<[(&'static str, OsString); 2]>,
     ) -> Result<DriverProcess> {
         self.started += 1;
         let name = format!("driver-{}", self.started);
@@ -131,13 +136,9 @@ impl Drivers {
         // The name is unique to this run, so a driver can build once for all of its starts.
         env.extend(self.sockets.file_name().map(|it| ("LOCKBENCH_RUN", it.to_owned())));
         env.extend(config.map(|file| ("LOCKBENCH_CONFIG", file.into())));
-        if let Some(clock) = clock {
-            env.extend_from_slice(&clock.environment());
-        }
+        env.extend(clock.into_iter().flatten());
         let log = self.logs.join(name + ".log");
-        let mut process = DriverProcess::spawn(&command, env, &directory, log, &self.secrets())?;
-        process.greet(driver.command().map_or(START_TIMEOUT, |it| it.1)).await?;
-        Ok(process)
+        DriverProcess::spawn(&command, env, &directory, log, &self.secrets())
     }
 
     /// Where a driver can read the settings of the `config` at `path`. They may have secrets, so
@@ -194,6 +195,7 @@ impl Drivers {
 
     /// Keeps the active drivers for later trials.
     pub(crate) fn check_in(&mut self, cell: &ResolvedCell) {
+        self.active.retain(|_| !connects_once(cell));
         self.idle.entry(key(cell)).or_default().append(&mut self.active);
     }
 }

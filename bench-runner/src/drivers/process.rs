@@ -110,12 +110,17 @@ impl DriverProcess {
     pub(crate) async fn greet(&mut self, within: Duration) -> Result<()> {
         let greeted = self.handshake(Moment::now() + within).await;
         let Err(error) = greeted else { return Ok(()) };
+        bail!("{error:#}; see {}{}", self.log.display(), self.logged_errors().await)
+    }
+
+    /// The lines of its log that explain a failure, each indented on a new line.
+    pub(crate) async fn logged_errors(&self) -> String {
         // Another process of its group may keep the output open, so the wait has a limit.
         let deadline = Moment::now() + LAST_OUTPUT;
         while self.ended().is_some() && !self.logging.is_finished() && Moment::now() < deadline {
             sleep(POLL).await;
         }
-        bail!("{error:#}; see {}{}", self.log.display(), errors_in(&self.log))
+        errors_in(&self.log)
     }
 
     async fn handshake(&mut self, deadline: Moment) -> Result<()> {

@@ -18,7 +18,7 @@ pub struct WallClock {
 }
 
 /// The direction of a clock jump.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum Way {
     /// To a later time.
     Forward,

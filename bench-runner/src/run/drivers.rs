@@ -13,7 +13,7 @@ use tokio::time::timeout;
 
 use crate::backends::lock_objects::Locks;
 use crate::drivers::build;
-use crate::drivers::pool::{key, kills_drivers};
+use crate::drivers::pool::{key, runs_cold};
 use crate::drivers::process::DriverProcess;
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -64,7 +64,7 @@ pub(super) async fn prepare(
         (process.facts.warm, cold) = (Some(false), true);
     }
     let Some(endpoints) =
-        warmup_endpoints(context, plan, cell).filter(|_| cold && !kills_drivers(cell))
+        warmup_endpoints(context, plan, cell).filter(|_| cold && !runs_cold(cell))
     else {
         return Ok(());
     };
@@ -125,7 +125,7 @@ pub(super) async fn warm_remote(
     fleet: &Fleet,
 ) -> Result<(), Failure> {
     if job.cell.strategy.driver().is_none()
-        || kills_drivers(&job.cell)
+        || runs_cold(&job.cell)
         || !context.testbed.drivers.warmed_remotely.insert(key(&job.cell))
     {
         return Ok(());

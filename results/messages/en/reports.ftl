@@ -63,7 +63,7 @@ audit-clock-unreported = the agent did not report its clock: { $answer }
 audit-connect-failed = { $name } could not connect: { $why }
 audit-connect-timeout = { $name } did not connect within { $count } s
 audit-starting = auditing { $lock } | starting
-audit-progress = auditing { $lock } | { $done } of { $all } properties
+audit-progress = auditing { $lock } | { $done } of { $all } checks
 audit-of-lock = the audit of { $lock }
 
 ## Output of commands

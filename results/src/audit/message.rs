@@ -235,6 +235,54 @@ codes! {
     ExploreRepeated: "the scenario {0} reproduced it in {1} of {2} runs", "场景 {0} 运行 {2} 次，复现 {1} 次";
     ExploreNotRepeated: "the exploration stopped before it repeated the scenario {0}", "探索在重复运行场景 {0} 之前已停止";
     ExploreMasked: "before you run the scenario, restore the credentials that *** hides", "运行场景前，请恢复被 *** 遮盖的凭据";
+
+    // The state, the step and the disturbance of a generated case.
+    HeldBy: "{0} held the lock", "{0} 持有锁";
+    Queued: "{0} waited for the lock", "{0} 在等待锁";
+    GaveUpAhead: "{0} waited ahead of A, and gave up", "{0} 排在 A 之前等待，随后放弃";
+    JustExpired: "the lease of {0} had just ended", "{0} 的租约刚刚结束";
+    HeldSecondKey: "A.2 held a second key", "A.2 持有另一个键";
+    Readers: "{0} wanted only to read", "{0} 只申请读锁";
+    Tried: "A tried the lock", "A 尝试加锁";
+    WaitedInVain: "A waited with a timeout of {0} ms", "A 以 {0} 毫秒的超时等待";
+    WaitedForRelease: "A waited until {0} released", "A 一直等到 {0} 释放锁";
+    Released: "A released the lock", "A 释放锁";
+    Renewed: "A renewed its lease", "A 为租约续期";
+    RequestLate: "its request {0} arrived late",
+        "其第 {0} 个请求延迟到达";
+    ReplyLate: "the reply to its request {0} arrived late",
+        "其第 {0} 个请求的响应延迟到达";
+    TriedMeanwhile: "meanwhile {0} tried the lock", "其间 {0} 尝试加锁";
+    EndedMeanwhile: "meanwhile its lease ended, and {0} tried the lock", "其间它的租约结束，{0} 尝试加锁";
+    RequestReset: "its request {0} was lost in a connection reset", "其第 {0} 个请求因连接重置而丢失";
+    ReplyReset: "the reply to its request {0} was lost in a connection reset", "其第 {0} 个请求的响应因连接重置而丢失";
+    RequestRefused: "its request {0} failed", "其第 {0} 个请求失败";
+    ReplyOutage: "the reply to its request {0} was lost in an outage of 200 ms",
+        "其第 {0} 个请求的响应在 200 毫秒的中断中丢失";
+    NodeStalled: "one node did not respond to it", "其间有一个节点不响应";
+    SteppedAhead: "its clock had just stepped one hour ahead", "此前它的时钟刚向前跳了一小时";
+    SteppedBack: "its clock had just stepped one hour back", "此前它的时钟刚向后跳了一小时";
+    OutageBegins: "the reply is lost, and the servers become unreachable", "响应丢失，服务器变为不可达";
+    DeniedAgain: "tries another key that B holds, and is rightly denied", "尝试 B 持有的另一个键，被正确地拒绝";
+    ClockSteps: "its clock steps by {0} h", "它的时钟跳变 {0} 小时";
+
+    // What a generated case showed.
+    GrantedHeldKey: "afterwards, {0} acquired another key, although {1} held it", "随后 {0} 获得了另一个键，而该键正被 {1} 持有";
+    RenewedLockLost: "{0} acquired the lock while {1} held it with a renewed lease", "{1} 以续期租约持有锁期间，{0} 加锁成功";
+    SecondKeyLost: "{0} acquired the second key while {1} held it", "{1} 持有另一个键期间，{0} 获得了该键";
+    LeftBehind: "the lock stayed taken, although no client held it, and {0} was denied",
+        "没有客户端持有锁，锁却仍被占用，{0} 被拒绝";
+
+    // Preconditions, and the driver's process.
+    FreeKeyAtOnce: "A tried a free lock with a timeout of 0", "A 以 0 超时尝试获取空闲的锁";
+    NoAttempt: "it made no attempt: it sent no request, and reported a timeout", "它没有尝试：未发送任何请求就报告了超时";
+    BareMajority: "A could reach only a bare majority of the nodes", "A 只能连接刚好过半的节点";
+    PreconditionFailed: "not tested, because a precondition failed; see {0}", "未测试，因为前提条件不成立；参见 {0}";
+    CasesSkipped: "{0} of its cases were skipped, because a precondition failed; see {1}",
+        "因前提条件不成立，跳过了其中 {0} 个用例；参见 {1}";
+    DriverExited: "the driver of {0} {1}", "{0} 的驱动{1}";
+    DriverLog: "its log {0} ends with: {1}", "其日志 {0} 的结尾是：{1}";
+    NoDriver: "the lock does not run in a driver", "该锁不在驱动中运行";
 }
 
 impl Code {

@@ -1,5 +1,6 @@
 //! The result of `lockbench audit`: one finding for each property of each lock.
 
+pub(crate) mod advice;
 pub(crate) mod layout;
 pub mod message;
 pub mod property;
@@ -64,6 +65,15 @@ pub struct Finding {
     /// The steps that led to the result; empty for `pass` and `not-applicable`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub timeline: Vec<Step>,
+    /// The library and version that the lock's driver reports.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub library: Option<String>,
+    /// The product of the lock's servers, such as `redis`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub product: Option<String>,
+    /// How many generated cases were run for this property.
+    #[serde(default)]
+    pub cases: u32,
 }
 
 impl Finding {
@@ -77,6 +87,9 @@ impl Finding {
             messages,
             command: None,
             timeline: Vec::new(),
+            library: None,
+            product: None,
+            cases: 0,
         }
     }
 

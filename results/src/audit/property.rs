@@ -4,7 +4,7 @@ use crate::text::lang::Lang;
 
 /// Whole sentences in English and in Chinese.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Text([&'static str; 2]);
+pub struct Text(pub(super) [&'static str; 2]);
 
 impl Text {
     /// The text in `lang`.
@@ -214,7 +214,7 @@ pub const PROPERTIES: &[Property] = &[
         "renewal.outage",
         ["Renewal continues after one failed request.", "一次续期请求失败后，续期仍会继续。"],
         ["An exception ends the renewal task. ScheduledExecutorService never runs a task again after it throws.", "异常终止了续期任务。任务抛出异常后，ScheduledExecutorService 不会再执行它。"],
-        ["Catch errors inside the task, and retry until the lease has ended. Stop early only if the script finds another owner or no key.", "在任务内部捕获异常并重试，直到租约到期。仅当脚本发现键已不存在或属于他人时才提前停止。"],
+        ["Catch errors inside the task, and retry until the lease has ended. Stop early only if a renewal finds another owner or no key.", "在任务内部捕获异常并重试，直到租约到期。仅当续期发现键已不存在或属于他人时才提前停止。"],
     ),
     required(
         "renewal.stops",
@@ -326,6 +326,12 @@ pub const PROPERTIES: &[Property] = &[
         ["A release goes to all nodes, also to those that seemed to fail.", "释放请求发往所有节点，包括看似加锁失败的节点。"],
         ["The release goes only to the nodes that replied OK, or stops at the first error. A node whose reply was lost has the key too.", "只向返回 OK 的节点释放，或遇到第一个错误就停止。但响应丢失的节点上同样有这个键。"],
         ["Run the release script on every configured node, and catch errors for each node separately.", "在每个已配置的节点上执行释放脚本，并分别捕获各节点的异常。"],
+    ),
+    required(
+        "driver.survives",
+        ["The process that uses the lock keeps running through every fault.", "无论发生何种故障，使用锁的进程都继续运行。"],
+        ["An error in a background task or a connection has no handler, such as an unhandled rejection or error event in Node.js.", "后台任务或连接上的错误没有被处理，例如 Node.js 中未处理的 rejection 或 error 事件。"],
+        ["Handle the errors of renewal tasks and connections, and report them to the holder of the lock.", "处理续期任务和连接上的错误，并通知锁的持有者。"],
     ),
     required(
         "explore.faults",

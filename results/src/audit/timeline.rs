@@ -9,6 +9,11 @@ use crate::text::lang::Lang;
 /// The most steps that a timeline keeps. The last ones show the result.
 const STEPS_MAX: usize = 70;
 
+/// How many steps are kept at the start, and around the first fault.
+const SET_UP: usize = 6;
+const BEFORE_FAULT: usize = 10;
+const AFTER_FAULT: usize = 22;
+
 /// The longest sequence of steps that is recognised as one attempt of a polling client.
 const PERIOD_MAX: usize = 24;
 
@@ -65,14 +70,19 @@ impl Step {
         Self { message: Some(message), ..step }
     }
 
+    /// Remarks that are not faults name no client.
+    fn is_fault(&self) -> bool {
+        self.kind == Kind::Event && !self.client.is_empty()
+    }
+
     /// What the attempts of a polling client have in common. Their arguments and numbers differ.
     fn shape(&self) -> (Kind, &str, Option<&str>) {
         (self.kind, &self.client, self.text.split(|it: char| it == ' ' || it.is_numeric()).next())
     }
 }
 
-/// Orders `steps`, shortens repetitions to their first and last round, keeps the last steps if
-/// there are too many, and counts the time from the first.
+/// Orders `steps`, shortens repetitions to their first and last round, omits steps if there
+/// are too many, and counts the time from the first.
 pub fn condensed(mut steps: Vec<Step>) -> Vec<Step> {
     steps.sort_by_key(|it| it.at_us);
     let start = steps.first().map_or(0, |it| it.at_us);
@@ -89,15 +99,26 @@ pub fn condensed(mut steps: Vec<Step>) -> Vec<Step> {
         kept.push(Step::event(skipped[period].at_us, "", Code::Repeated.with([rounds - 2])));
         rest = last;
     }
-    if kept.len() > STEPS_MAX {
-        let (head, omitted) = (STEPS_MAX / 3, kept.len() - STEPS_MAX + 1);
-        let remark = Step::event(kept[head].at_us, "", Code::Omitted.with([omitted]));
-        kept.splice(head..head + omitted, [remark]);
-    }
+    // The start, the surroundings of the first fault and the end matter most.
+    let fault = kept.iter().position(Step::is_fault).unwrap_or_default();
+    let before = (SET_UP + 1..fault.saturating_sub(BEFORE_FAULT)).len();
+    let dropped = omit(&mut kept, SET_UP, before);
+    omit(&mut kept, (fault - dropped + AFTER_FAULT).max(STEPS_MAX / 3), usize::MAX);
     for step in &mut kept {
         step.at_us -= start;
     }
     kept
+}
+
+/// Replaces steps after the first `head` with a remark, so that `steps` get shorter by at most `most`
+/// and no shorter than [`STEPS_MAX`]. Returns by how many.
+fn omit(steps: &mut Vec<Step>, head: usize, most: usize) -> usize {
+    let excess = steps.len().saturating_sub(STEPS_MAX).min(most);
+    if excess > 0 {
+        let remark = Step::event(steps[head].at_us, "", Code::Omitted.with([excess + 1]));
+        steps.splice(head..=head + excess, [remark]);
+    }
+    excess
 }
 
 /// How many times in a row `steps` starts with the same `period` steps.
@@ -124,6 +145,17 @@ mod tests {
             (0..=10).flat_map(|n| [(Kind::Request, format!("SET {n}")), (Kind::Reply, reply(n))]);
         let expected = ["SET 0", "(nil)", "8 more times", "SET 9", "(nil)", "SET 10", "OK"];
         assert_eq!(texts(polls), expected);
+    }
+
+    #[test]
+    fn the_steps_around_a_fault_are_kept_wherever_it_is() {
+        for fault in [1, 12, 18, 19, 50, 90, 100] {
+            let kind = |n| if n == fault { Kind::Event } else { Kind::Request };
+            let texts = texts((1..=100).map(|n| (kind(n), "x".repeat(n))));
+            let mut around = (fault.max(10) - 9..=100.min(fault + 20)).chain([1, 100]);
+            assert!(around.all(|n| texts.contains(&"x".repeat(n))), "{fault}");
+            assert_eq!(texts.len(), 70, "{fault}");
+        }
     }
 
     #[test]

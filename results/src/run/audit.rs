@@ -1,10 +1,11 @@
 //! The findings of an audit in a run.
 
+use itertools::Itertools as _;
 use serde_json::Value;
 
 use crate::audit::message::Code;
 use crate::audit::{EXPLORE, Finding, LOAD, Outcome};
-use crate::history::verdict::Verdict;
+use crate::history::verdict::{Verdict, ViolationKind};
 use crate::run::extension::environment::AuditFindings;
 use crate::run::extension::keyed::Extension as _;
 use crate::run::extension::scenario::{AuditSettings, Invocation};
@@ -47,11 +48,13 @@ impl RunResult {
 
 /// The command that repeats the audit with this saved `scenario`, or only one `property` of it.
 pub(crate) fn command(scenario: &Value, property: Option<&str>) -> String {
-    let AuditSettings { target, only, explore } = AuditSettings::of(scenario).unwrap_or_default();
+    let AuditSettings { target, only, explore, thorough } =
+        AuditSettings::of(scenario).unwrap_or_default();
     let mut words = vec![format!("lockbench audit {}", shell(&target))];
     words.extend(property.or(only.as_deref()).map(|only| format!("--only {}", shell(only))));
     let explore = explore.filter(|_| property.is_none_or(|property| property == EXPLORE));
     words.extend(explore.map(|it| format!("--explore {}s --seed {}", it.seconds, it.seed)));
+    words.extend(thorough.then(|| "--thorough".to_owned()));
     let exec = Invocation::of(scenario).is_some_and(|invocation| invocation.allow_exec);
     words.extend(exec.then(|| "--allow-exec".to_owned()));
     words.join(" ")
@@ -67,7 +70,16 @@ fn of_load(cell: &CellResult) -> Finding {
                 .map(|(kind, it)| Code::LoadViolated.with([&it.count.to_string(), kind.name()]));
             (Outcome::Defect, said.collect())
         }
+        _ if lacks_only_release_reports(cell) => (Outcome::Pass, vec![Code::NoReport.into()]),
         _ => (Outcome::Inconclusive, vec![Code::LoadUndecided.into()]),
     };
     Finding::new(cell.head.strategy_label(), LOAD, result, messages)
+}
+
+/// Whether every check of `cell` is valid, except that its driver never said what a release found.
+fn lacks_only_release_reports(cell: &CellResult) -> bool {
+    let open = cell.counted_findings().filter(|(_, it)| it.verdict != Verdict::Valid);
+    let open = open.map(|(kind, it)| (kind.name(), it.exposures)).collect_vec();
+    cell.driver.as_ref().is_some_and(|it| it.failure.is_none())
+        && open == [(ViolationKind::NonOwnerRelease.name(), 0)]
 }

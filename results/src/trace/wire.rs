@@ -27,6 +27,9 @@ const FEW: usize = 20;
 /// The most requests that are shown.
 const SHOWN_MAX: usize = 60;
 
+/// How the messages of Redis and the notifications of ZooKeeper begin.
+const UNASKED: [&str; 4] = ["[MESSAGE,", "[PMESSAGE,", "[SMESSAGE,", "(NODE"];
+
 /// A line of [`WIRE_FILE`].
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
@@ -127,7 +130,7 @@ fn exchanges(
             *kept = wanted(&step) || *kept && matches!(&*word, "EXEC" | "WAIT");
             unanswered.push_back(kept.then_some(found.len()));
             found.extend(kept.then_some(Exchange { first: step, reply: None }));
-        } else if matches!(&*word, "[MESSAGE," | "[PMESSAGE," | "[SMESSAGE,") {
+        } else if UNASKED.iter().any(|it| word.starts_with(it)) {
             found.extend(wanted(&step).then_some(Exchange { first: step, reply: None }));
         } else if let Some(place) = unanswered.pop_front().flatten() {
             found[place].reply = Some(step);

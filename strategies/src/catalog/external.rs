@@ -2,6 +2,7 @@
 //! lockbench controls over a socket.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -55,6 +56,15 @@ struct Options {
     /// Whether a hold is a lease that outlives its connection, as in ShedLock. Set it for such a lock on a backend that has sessions, such as `mysql`. Default: false.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     outlives_session: bool,
+    /// Whether an acquire makes only one attempt. lockbench then sends a timeout of 0, and repeats the call every 20 ms. Default: false.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    tries_once: bool,
+    /// Whether its lease is in whole seconds. It is then asked for no other. Default: false.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    whole_seconds: bool,
+    /// Whether a process has only one connection or pool, which its first `open` configures. The audit then starts a process for each client, and no process is kept between trials. Default: false.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    one_connection: bool,
     /// The server objects of a lock named `KEY`, which are checked and deleted after a trial. The first is the lock itself.
     objects: Vec<String>,
     /// Passed to the driver, and saved with the results, so secrets go in `env`.
@@ -82,6 +92,9 @@ impl Default for Options {
             renews: false,
             verifies_release: true,
             outlives_session: false,
+            tries_once: false,
+            whole_seconds: false,
+            one_connection: false,
             objects: vec!["KEY".to_owned()],
             settings: serde_json::Map::new(),
             numbers: Vec::new(),
@@ -129,6 +142,9 @@ fn build(block: &Value) -> Result<Box<dyn Strategy>, OptionError> {
         renews,
         verifies_release,
         env,
+        poll_interval: options.tries_once.then_some(Duration::from_millis(20)),
+        lease_unit: Duration::from_millis(if options.whole_seconds { 1_000 } else { 1 }),
+        one_connection: options.one_connection,
         ..Driver::of(Program::Command(command, options.start_timeout.0))
     };
     let modes = match options.kind {

@@ -14,13 +14,13 @@ use tokio::time::{sleep, timeout};
 
 use crate::clock::Moment;
 use crate::driver::channel::Channel;
-use crate::driver::protocol::{Open, Reply, Request};
+use crate::driver::protocol::{Acquire, Open, Reply, Request};
 use crate::driver::secrets::{Mask, SECRETS};
 use crate::lock::{
     AcquireRequest, Acquisition, Extension, Lease, LeasePolicy, LockClient, LockError,
     LockInstance, Release,
 };
-use crate::program::GRACE;
+use crate::program::{Driver, GRACE};
 use crate::strategy::InstanceSetup;
 
 /// A nested acquire that takes longer than this is assumed to have waited for the lock instead of
@@ -30,8 +30,7 @@ const REENTRY_MAX: Duration = Duration::from_millis(50);
 struct Shared {
     identity: Rc<str>,
     mask: Mask,
-    /// Whether every acquisition must have a fencing token.
-    tokens: bool,
+    driver: Driver,
     /// The first failure of the driver itself. Nothing is sent after it.
     failure: OnceCell<LockError>,
 }
@@ -72,7 +71,7 @@ impl Instance {
     pub(super) async fn open(
         setup: &InstanceSetup,
         open: Open,
-        tokens: bool,
+        driver: &Driver,
     ) -> Result<Self, LockError> {
         let directory =
             setup.endpoints.folder.clone().ok_or(LockError::Unsupported("no driver is running"))?;
@@ -87,7 +86,7 @@ impl Instance {
         let shared = Rc::new(Shared {
             identity: Rc::clone(&setup.identity),
             mask: Mask::new(&secrets),
-            tokens,
+            driver: driver.clone(),
             failure: OnceCell::new(),
         });
         let mut control = Channel::connect(&directory).await?;
@@ -186,17 +185,28 @@ impl Worker {
         }
     }
 
+    /// Sends `request`. If the lock tries only once, repeats that until `due`.
+    async fn attempts(&mut self, request: &AcquireRequest) -> Result<Reply, LockError> {
+        let Shared { identity, driver, .. } = &*self.shared;
+        loop {
+            self.id += 1;
+            let acquire = Acquire::new(request, driver);
+            let message = Request::Acquire { client: identity, id: self.id, acquire };
+            let reply = self.channel.call(&message).await?;
+            let left = self.due.since(Moment::now());
+            match (&reply, driver.poll_interval) {
+                (Reply::Denied, Some(pause)) if !left.is_zero() => sleep(pause.min(left)).await,
+                _ => return Ok(reply),
+            }
+        }
+    }
+
     async fn acquire(&mut self, request: &AcquireRequest) -> Result<Acquisition, LockError> {
         self.settle().await?;
         let called = Moment::now();
-        (self.id, self.due) = (self.id + 1, called + request.patience);
-        let message = Request::Acquire {
-            client: &self.shared.identity,
-            id: self.id,
-            acquire: request.into(),
-        };
-        let token = match self.channel.call(&message).await {
-            Ok(Reply::Granted { .. }) if !self.shared.tokens => None,
+        self.due = called + request.patience;
+        let token = match self.attempts(request).await {
+            Ok(Reply::Granted { .. }) if !self.shared.driver.tokens => None,
             Ok(Reply::Granted { token: token @ Some(1..) }) => token,
             Ok(Reply::Denied) => return Ok(Acquisition::Denied),
             other => return Err(self.shared.error("acquire", other)),

@@ -10,6 +10,7 @@ use crate::lock::{AcquireRequest, LeasePolicy, LockError, Mode};
 use crate::net::address::{SENTINEL_LOGIN, split_host};
 use crate::net::protocol::UnknownScheme;
 use crate::net::tls;
+use crate::program::Driver;
 use crate::strategy::{BackendKind, InstanceSetup, ServerAddress};
 
 pub(super) const VERSION: u32 = 1;
@@ -62,8 +63,8 @@ pub(super) struct Acquire<'a> {
     renew: bool,
 }
 
-impl<'a> From<&'a AcquireRequest> for Acquire<'a> {
-    fn from(request: &'a AcquireRequest) -> Self {
+impl<'a> Acquire<'a> {
+    pub(super) fn new(request: &'a AcquireRequest, driver: &Driver) -> Self {
         let (mode, permits) = match request.mode {
             Mode::Exclusive => ("exclusive", 1),
             Mode::Shared => ("shared", 1),
@@ -73,8 +74,8 @@ impl<'a> From<&'a AcquireRequest> for Acquire<'a> {
             key: &request.key,
             mode,
             permits,
-            timeout_ms: millis(request.patience),
-            lease_ms: millis(request.lease.ttl()),
+            timeout_ms: if driver.poll_interval.is_some() { 0 } else { millis(request.patience) },
+            lease_ms: millis(driver.whole_lease(request.lease.ttl())),
             renew: matches!(request.lease, LeasePolicy::Renewed(_)),
         }
     }

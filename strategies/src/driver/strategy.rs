@@ -13,6 +13,7 @@ use crate::lock::{LeasePolicy, LockError, LockInstance, Modes};
 use crate::probe::Probe;
 use crate::program::Driver;
 use crate::strategy::{BackendKind, Claims, Entry, InstanceSetup, OptionError, Strategy};
+use crate::units::Period;
 use crate::zookeeper::errors::diagnose;
 
 /// The guarantees of a lock that runs in a driver. They include neither ordering nor liveness,
@@ -52,6 +53,7 @@ impl DriverStrategy {
     pub(crate) fn new(driver: Driver, twin: &Entry, options: Value) -> Result<Self, OptionError> {
         let twin = (twin.build)(&Value::Null)?;
         Ok(Self {
+            poll_interval: driver.poll_interval,
             driver,
             modes: twin.modes(),
             twin,
@@ -61,7 +63,6 @@ impl DriverStrategy {
             idle_connections: 0,
             outlives_session: false,
             subscribes_between_instances: false,
-            poll_interval: None,
             options,
         })
     }
@@ -77,7 +78,7 @@ impl Strategy for DriverStrategy {
         let options = digits::marked(&self.options);
         let open = Open::new(setup, self.session.unwrap_or_default().1, options)?;
         let ensemble = setup.endpoints.service(BackendKind::ZooKeeper);
-        match (Instance::open(setup, open, self.driver.tokens).await, ensemble) {
+        match (Instance::open(setup, open, &self.driver).await, ensemble) {
             (Err(error @ LockError::Unexpected { .. }), Ok(address)) => {
                 Err(diagnose(address, error).await)
             }
@@ -138,6 +139,17 @@ impl Strategy for DriverStrategy {
 
     fn subscribes_between_instances(&self) -> bool {
         self.subscribes_between_instances
+    }
+
+    fn suits(&self, lease: LeasePolicy) -> Result<(), OptionError> {
+        let whole = self.driver.whole_lease(lease.ttl());
+        // Every lease is rounded up to milliseconds.
+        if whole < lease.ttl() + Duration::from_millis(1) {
+            return Ok(());
+        }
+        let (lease, whole) = (Period(lease.ttl()), Period(whole));
+        let message = format!("this lock cannot have a lease of {lease}; set `lease: {whole}`");
+        Err(OptionError { path: "whole-seconds".to_owned(), message })
     }
 
     fn wake_bound(&self, _: LeasePolicy) -> Option<Duration> {

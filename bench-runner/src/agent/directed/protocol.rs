@@ -57,7 +57,7 @@ pub(crate) struct Servers {
 }
 
 /// The serializable form of [`strategies::lock::Mode`].
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(crate) enum Mode {
     Exclusive,
     Shared,
@@ -78,6 +78,8 @@ pub(crate) enum Answer {
     /// In nanoseconds.
     Clock(i64),
     Failed(String),
+    /// The driver has exited or broken its protocol.
+    DriverFailed(String),
     /// The controller stopped waiting. An agent never sends this.
     Silent,
 }

@@ -9,7 +9,7 @@ use anyhow::{Context as _, Result};
 use strategies::catalog::roster;
 use strategies::clock::Moment;
 use strategies::lock::{
-    self, AcquireRequest, Acquisition, Lease, LockClient, LockInstance, Release,
+    self, AcquireRequest, Acquisition, Lease, LockClient, LockError, LockInstance, Release,
 };
 use strategies::probe::Silent;
 use strategies::strategy::{Endpoints, InstanceSetup, ServerAddress};
@@ -50,7 +50,10 @@ pub(crate) async fn serve(mut lines: UnboundedReceiver<String>) -> Result<()> {
 async fn report(instances: Rc<Instances>, Order { number, instance, call }: Order) -> Result<()> {
     let Moment(called) = Moment::now();
     let answer = answer(&instances, instance, call).await;
-    let answer = answer.unwrap_or_else(|error| Answer::Failed(format!("{error:#}")));
+    let answer = answer.unwrap_or_else(|error| match error.downcast_ref() {
+        Some(LockError::Driver(_)) => Answer::DriverFailed(format!("{error:#}")),
+        _ => Answer::Failed(format!("{error:#}")),
+    });
     let line =
         serde_json::to_string(&Report { number, called, returned: Moment::now().0, answer })?;
     Ok(writeln!(std::io::stdout().lock(), "{line}")?)

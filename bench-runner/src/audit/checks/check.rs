@@ -9,16 +9,17 @@ use crate::audit::rig::stop::Checked;
 use crate::audit::rig::subject::Subject;
 use crate::backends::capability::Capability;
 
-type Script = for<'a, 't> fn(&'a Rig<'t>) -> LocalBoxFuture<'a, Checked>;
+pub(crate) type Script = for<'a, 't> fn(&'a Rig<'t>) -> LocalBoxFuture<'a, Checked>;
 
 pub(crate) struct Check {
     /// The id of the property that it tests.
     pub(crate) id: &'static str,
     pub(crate) needs: &'static [Need],
-    pub(crate) script: Script,
+    /// What the generated cases do not cover.
+    pub(crate) script: Option<Script>,
+    /// What that script relies on.
+    pub(crate) premises: &'static [Premise],
     pub(crate) phase: Phase,
-    /// Whether a defect makes the results of later phases meaningless.
-    pub(crate) essential: bool,
     /// Whether it takes more than a few seconds.
     pub(crate) slow: bool,
 }
@@ -34,9 +35,24 @@ pub(crate) enum Phase {
     Alone,
 }
 
+/// A precondition of a script or a case. What relies on one that fails is not run, so that the
+/// failure is reported once, and under its own property.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub(crate) enum Premise {
+    ExcludesProcesses,
+    ReleaseFrees,
+    ExcludesThreads,
+    /// A denied attempt leaves the holder alone, so it can show whether a lock is held.
+    DenialIsHarmless,
+    LeaseEnds,
+    /// A quorum lock can be acquired on a bare majority of its nodes.
+    MajoritySuffices,
+}
+
 /// What a lock or its servers must have for a check to apply.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Need {
+    Driver,
     Lease,
     LeaseOrSession,
     Renewal,
@@ -56,15 +72,20 @@ pub(crate) enum Need {
 
 impl Check {
     pub(super) const fn new(id: &'static str, needs: &'static [Need], script: Script) -> Self {
-        Self { id, needs, script, phase: Phase::Together, essential: false, slow: false }
+        Self { script: Some(script), ..Self::generated(id, needs) }
+    }
+
+    /// A property that only generated cases test.
+    pub(super) const fn generated(id: &'static str, needs: &'static [Need]) -> Self {
+        Self { id, needs, script: None, premises: &[], phase: Phase::Together, slow: false }
     }
 
     pub(super) const fn during(self, phase: Phase) -> Self {
         Self { phase, ..self }
     }
 
-    pub(super) const fn essential(self) -> Self {
-        Self { phase: Phase::First, essential: true, ..self }
+    pub(super) const fn given(self, premises: &'static [Premise]) -> Self {
+        Self { premises, ..self }
     }
 
     pub(super) const fn slow(self) -> Self {
@@ -83,6 +104,7 @@ impl Need {
         let nodes = subject.backends.spec(subject.home).map_or(0, |it| it.size());
         let elects = subject.can(Capability::Election) && nodes > 1;
         let (met, reason) = match self {
+            Self::Driver => (strategy.driver().is_some(), Code::NoDriver),
             Self::Lease => (subject.expiry == Expiry::Lease, Code::NoLease),
             Self::LeaseOrSession => (subject.expiry != Expiry::Never, Code::NoLease),
             Self::Renewal => (subject.renews(), Code::NoRenewal),

@@ -1,7 +1,6 @@
 //! Who may hold a lock at the same time.
 
 use std::num::NonZeroU32;
-use std::time::Duration;
 
 use results::audit::message::Code;
 use traffic::proxy::tap::Effect;
@@ -10,15 +9,14 @@ use crate::agent::directed::protocol::{Answer, Mode};
 use crate::audit::checks::check::{Check, Need};
 use crate::audit::checks::steps::{REQUESTS_MAX, each_request, ms, sleep_until};
 use crate::audit::rig::Rig;
-use crate::audit::rig::actor::Actor;
 use crate::audit::rig::ask::{Ask, Expiry};
 use crate::audit::rig::stop::{Checked, Stop};
 
 pub(super) const CHECKS: &[Check] = &[
-    Check::new("exclusion.processes", &[], |rig| Box::pin(processes(rig))).essential(),
-    Check::new("exclusion.threads", &[], |rig| Box::pin(threads(rig))),
-    Check::new("exclusion.race", &[], |rig| Box::pin(race(rig))).slow(),
-    Check::new("exclusion.readers", &[Need::Readers], |rig| Box::pin(readers(rig))).slow(),
+    Check::new("exclusion.processes", &[], |rig| Box::pin(new_client(rig))),
+    Check::new("exclusion.threads", &[], |rig| Box::pin(instances(rig))),
+    Check::generated("exclusion.race", &[]),
+    Check::new("exclusion.readers", &[Need::Readers], |rig| Box::pin(readers(rig))),
     Check::new("exclusion.permits", &[Need::Permits], |rig| Box::pin(permits(rig))).slow(),
     Check::new("exclusion.keys", &[], |rig| Box::pin(keys(rig))),
 ];
@@ -26,64 +24,27 @@ pub(super) const CHECKS: &[Check] = &[
 const SHARED: Ask = Ask::LONG.in_mode(Mode::Shared);
 const PERMIT: Ask = Ask::LONG.in_mode(Mode::Permit(NonZeroU32::new(3).unwrap()));
 
-async fn processes(rig: &Rig<'_>) -> Checked {
-    for patience in [Duration::ZERO, ms(300)] {
-        let [a, b] = rig.case(Code::OtherProcess).await?;
-        let hold = a.take(Ask::LONG).await?;
-        b.is_denied_for(Ask::LONG.waiting(patience), &hold).await?;
-    }
+pub(super) async fn processes(rig: &Rig<'_>) -> Checked {
+    let [a, b] = rig.case(Code::OtherProcess).await?;
+    b.is_denied(&a.take(Ask::LONG).await?).await
+}
+
+async fn new_client(rig: &Rig<'_>) -> Checked {
     let [a, b] = rig.case(Code::NewClient).await?;
     let hold = a.take(Ask::LONG).await?;
     rig.reopen(&b).await?.is_denied(&hold).await
 }
 
-async fn threads(rig: &Rig<'_>) -> Checked {
+pub(super) async fn threads(rig: &Rig<'_>) -> Checked {
     let [a] = rig.case(Code::OtherThread).await?;
     let hold = a.take(Ask::LONG).await?;
-    a.sibling().is_denied(&hold).await?;
+    a.sibling().is_denied(&hold).await
+}
+
+async fn instances(rig: &Rig<'_>) -> Checked {
     let [a, _, _, d] = rig.case(Code::OtherInstance).await?;
     let hold = a.take(Ask::LONG).await?;
     d.is_denied(&hold).await
-}
-
-async fn race(rig: &Rig<'_>) -> Checked {
-    each_request(REQUESTS_MAX, async |nth| {
-        let [a, b, c] = rig.case(Code::Interleaved.with([nth])).await?;
-        interleave(nth, [(&a, Ask::LONG), (&b, Ask::LONG)], &c).await
-    })
-    .await?;
-    if rig.subject.expiry != Expiry::Lease {
-        return Ok(());
-    }
-    each_request(REQUESTS_MAX, async |nth| {
-        let [a, b, c] = rig.case(Code::InterleavedOnExpired.with([nth])).await?;
-        let stale = c.take(Ask::lease(rig.short())).await?;
-        sleep_until(stale.returned + rig.short() + ms(200)).await;
-        interleave(nth, [(&a, Ask::LONG), (&b, Ask::LONG)], &c.sibling()).await
-    })
-    .await
-}
-
-/// Runs the acquire of `b` before request `nth` of the acquire of `a`. At most one may succeed, and
-/// the loser must leave the winner's lock alone, which `third` tests.
-async fn interleave(
-    nth: usize,
-    [(a, own), (b, other)]: [(&Actor, Ask); 2],
-    third: &Actor,
-) -> Checked<bool> {
-    let trap = (Effect::HoldRequest, nth);
-    let Some((first, second)) = a.interrupted(trap, a.acquire(own), b.acquire(other)).await? else {
-        return Ok(false);
-    };
-    match (a.hold(own, &first), b.hold(other, &second)) {
-        (Some(_), Some(hold)) if first.returned > second.returned => {
-            return Err(hold.overlap(&a.name(), first.returned));
-        }
-        (Some(hold), Some(_)) => return Err(hold.overlap(&b.name(), second.returned)),
-        (Some(hold), None) | (None, Some(hold)) => third.is_denied(&hold).await?,
-        (None, None) => {}
-    }
-    Ok(true)
 }
 
 async fn readers(rig: &Rig<'_>) -> Checked {
@@ -96,27 +57,6 @@ async fn readers(rig: &Rig<'_>) -> Checked {
     b.give_up().await?;
     let writer = c.finds_free(Code::NotFree).await?;
     a.is_denied_for(SHARED, &writer).await?;
-    for (own, other) in [(SHARED, Ask::LONG), (Ask::LONG, SHARED)] {
-        each_request(REQUESTS_MAX, async |nth| {
-            let [a, b, c] = rig.case(Code::Interleaved.with([nth])).await?;
-            interleave(nth, [(&a, own), (&b, other)], &c).await
-        })
-        .await?;
-    }
-    // A reader's release may read the count of readers in one request, and act on it in another.
-    each_request(REQUESTS_MAX, async |nth| {
-        let [a, b, c] = rig.case(Code::ReaderJoinsRelease.with([nth])).await?;
-        a.take(SHARED).await?;
-        let trap = (Effect::HoldRequest, nth);
-        let Some((_, joined)) = a.interrupted(trap, a.release(), b.acquire(SHARED)).await? else {
-            return Ok(false);
-        };
-        if let Some(hold) = b.hold(SHARED, &joined) {
-            c.is_denied(&hold).await?;
-        }
-        Ok(true)
-    })
-    .await?;
     if rig.subject.expiry == Expiry::Lease {
         let [a, b, c] = rig.case(Code::ShorterLeaseBeside).await?;
         let long = a.take(SHARED).await?;
@@ -200,12 +140,12 @@ fn similar_names() -> Vec<[String; 2]> {
 
 async fn keys(rig: &Rig<'_>) -> Checked {
     for names in similar_names() {
-        let [a, b] = rig.case_with(Code::SimilarKeys, &names).await?;
+        let [a, b] = rig.case_with(vec![Code::SimilarKeys.into()], &names).await?;
         a.on(&names[0]).take(Ask::LONG).await?;
         b.on(&names[1]).acquires(Ask::LONG, ms(500), Code::OtherKeyDenied).await?;
     }
     let names = [":left", ":right", ":third"].map(str::to_owned);
-    let [a, b] = rig.case_with(Code::SeveralKeys, &names).await?;
+    let [a, b] = rig.case_with(vec![Code::SeveralKeys.into()], &names).await?;
     let holders = [a.on(&names[0]), a.on(&names[1]), a.sibling().on(&names[2])];
     for (holder, name) in holders.iter().zip(&names) {
         let hold = holder.acquires(Ask::LONG, ms(500), Code::OtherKeyDenied).await?;

@@ -15,10 +15,10 @@ use crate::audit::checks::check::{Check, Need, Phase};
 use crate::audit::checks::steps::{
     REQUESTS_MAX, WAITER, each_request, is_reentrant, lease_ends, ms,
 };
-use crate::audit::rig::Rig;
 use crate::audit::rig::actor::Actor;
 use crate::audit::rig::ask::{Ask, Expiry, Hold};
 use crate::audit::rig::stop::{Checked, Stop};
+use crate::audit::rig::{CRASH_SLACK, Rig};
 use crate::os::wall_clock::Way;
 
 pub(super) const CHECKS: &[Check] = &[
@@ -30,14 +30,11 @@ pub(super) const CHECKS: &[Check] = &[
     Check::new("lease.late-reply", &[Need::Lease], |rig| Box::pin(late_reply(rig))),
 ];
 
-/// How much longer than its lease a crashed client may block others, as with its place in a queue.
-const CRASH_SLACK: Duration = Duration::from_secs(6);
-
 /// Leases with this `fraction` of a second, with and without whole seconds, that the lock accepts.
 fn fractional(rig: &Rig<'_>, fraction: Duration) -> impl Iterator<Item = Duration> {
     let leases = [(rig.short() / 2).as_secs(), rig.short().as_secs()];
     let accepted = |it: &Duration| rig.subject.cell.strategy.suits(LeasePolicy::Fixed(*it)).is_ok();
-    leases.map(|it| Duration::from_secs(it) + fraction).into_iter().filter(accepted)
+    leases.map(|it| rig.whole(Duration::from_secs(it) + fraction)).into_iter().filter(accepted)
 }
 
 async fn lasts(rig: &Rig<'_>) -> Checked {
@@ -46,7 +43,7 @@ async fn lasts(rig: &Rig<'_>) -> Checked {
         let hold = a.acquires(Ask::lease(lease), Duration::ZERO, Code::FreeKeyDenied).await?;
         lasts_until(&hold, &b).await?;
     }
-    let lease = rig.short() + ms(450);
+    let lease = rig.whole(rig.short() + ms(450));
     let [a, b, c] = rig.case(Code::TriedAfterWaiting.with([lease.as_millis()])).await?;
     c.take(Ask::LONG).await?;
     let ask = Ask::lease(lease).waiting(WAITER.lock.patience);

@@ -1,17 +1,22 @@
-//! The checks, one for each property. A check knows nothing about the lock's implementation: where
-//! the order of requests matters, it repeats a case for each request that the lock is seen to send.
+//! The properties, and a script for what the generated cases do not test of each. A script knows
+//! nothing about the lock's implementation.
 
 mod acquire;
 pub(super) mod check;
 mod exclusion;
 mod lease;
+mod premises;
 mod quorum;
 mod reentry;
 mod release;
 mod renewal;
 mod servers;
-mod steps;
+pub(super) mod steps;
 mod tokens;
+
+/// The property that a driver does not exit. Every script and every case tests it.
+pub(super) const SURVIVES: &str = "driver.survives";
+const DRIVER: &[check::Check] = &[check::Check::generated(SURVIVES, &[check::Need::Driver])];
 
 /// All checks. Those of one phase run in this order.
 pub(super) fn all() -> impl Iterator<Item = &'static check::Check> {
@@ -25,6 +30,7 @@ pub(super) fn all() -> impl Iterator<Item = &'static check::Check> {
         tokens::CHECKS,
         quorum::CHECKS,
         servers::CHECKS,
+        DRIVER,
     ]
     .into_iter()
     .flatten()

@@ -6,7 +6,7 @@ use tokio::time::sleep;
 use traffic::proxy::condition::Condition;
 use traffic::proxy::tap::Effect;
 
-use crate::audit::checks::check::{Check, Need};
+use crate::audit::checks::check::{Check, Need, Premise};
 use crate::audit::checks::steps::{REQUESTS_MAX, each_request, ms};
 use crate::audit::rig::Rig;
 use crate::audit::rig::actor::Actor;
@@ -14,13 +14,14 @@ use crate::audit::rig::ask::{Ask, Hold};
 use crate::audit::rig::stop::{Checked, Stop};
 
 const SPARE: &[Need] = &[Need::Quorum, Need::SpareNodes];
+const MAJORITY: &[Premise] = &[Premise::MajoritySuffices];
 
 pub(super) const CHECKS: &[Check] = &[
     Check::new("quorum.majority", &[Need::Quorum], |rig| Box::pin(majority(rig))),
     Check::new("quorum.minority", SPARE, |rig| Box::pin(minority(rig))).slow(),
     Check::new("quorum.validity", &[Need::Quorum, Need::Lease], |rig| Box::pin(validity(rig))),
-    Check::new("quorum.rollback", SPARE, |rig| Box::pin(rollback(rig))).slow(),
-    Check::new("quorum.release", SPARE, |rig| Box::pin(release(rig))),
+    Check::new("quorum.rollback", SPARE, |rig| Box::pin(rollback(rig))).given(MAJORITY).slow(),
+    Check::new("quorum.release", SPARE, |rig| Box::pin(release(rig))).given(MAJORITY),
 ];
 
 /// Leaves `client` only the first half of the nodes, rounded down, and lets it try to acquire.
@@ -32,6 +33,12 @@ async fn on_half(client: &Actor) -> Checked<Option<Hold>> {
 /// Leaves `client` only the smallest majority that starts with the first node.
 fn on_majority(client: &Actor) {
     client.cut_from(client.servers() / 2 + 1..client.servers());
+}
+
+pub(super) async fn majority_suffices(rig: &Rig<'_>) -> Checked {
+    let [a] = rig.case(Code::BareMajority).await?;
+    on_majority(&a);
+    a.acquires(Ask::FAULTED, ms(1_000), Code::FreeKeyDenied).await.map(drop)
 }
 
 async fn majority(rig: &Rig<'_>) -> Checked {
@@ -69,12 +76,15 @@ async fn minority(rig: &Rig<'_>) -> Checked {
 
 async fn validity(rig: &Rig<'_>) -> Checked {
     // The delay must stay below the lock's timeout for a node, which is not known.
-    for (lease, delay) in [(10, 15), (30, 40), (300, 400)] {
-        let [a] = rig.case(Code::SlowerThanLease.with([delay, lease])).await?;
+    for (lease, excess) in [(10, 5), (30, 10), (300, 100)] {
+        let lease = rig.whole(ms(lease));
+        let delay = lease + ms(excess);
+        let [a] =
+            rig.case(Code::SlowerThanLease.with([delay, lease].map(|it| it.as_millis()))).await?;
         let mut slow = Condition::default();
-        slow.to_client.delay = ms(delay);
-        a.disturb(0..a.servers(), &slow, Code::Slowed.with([delay]));
-        let ask = Ask::lease(ms(lease));
+        slow.to_client.delay = delay;
+        a.disturb(0..a.servers(), &slow, Code::Slowed.with([delay.as_millis()]));
+        let ask = Ask::lease(lease);
         if a.hold(ask, &a.acquire(ask).await?).is_some() {
             return Err(Stop::defect(Code::GrantedAnyway));
         }

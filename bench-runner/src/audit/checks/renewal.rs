@@ -6,8 +6,7 @@ use results::audit::message::Code;
 use tokio::time::sleep;
 use traffic::proxy::tap::Effect;
 
-use crate::agent::directed::protocol::Answer;
-use crate::audit::checks::check::{Check, Need};
+use crate::audit::checks::check::{Check, Need, Premise};
 use crate::audit::checks::steps::{each_request, lease_ends, ms};
 use crate::audit::rig::Rig;
 use crate::audit::rig::actor::Actor;
@@ -15,19 +14,16 @@ use crate::audit::rig::ask::{Ask, Expiry, Hold};
 use crate::audit::rig::stop::{Checked, Stop};
 
 const LEASE: &[Need] = &[Need::Renewal, Need::Lease];
-
-/// A lease that exceeds the response timeout and the retry delay of common clients. A watchdog may
-/// wait that long for a renewal that was lost.
-const REALISTIC_LEASE: Duration = Duration::from_secs(12);
+const EXPIRES: &[Premise] = &[Premise::LeaseEnds];
 
 pub(super) const CHECKS: &[Check] = &[
     Check::new("renewal.continues", &[Need::Renewal, Need::LeaseOrSession], |rig| {
         Box::pin(continues(rig))
     })
     .slow(),
-    Check::new("renewal.outage", LEASE, |rig| Box::pin(outage(rig))).slow(),
-    Check::new("renewal.stops", LEASE, |rig| Box::pin(stops(rig))).slow(),
-    Check::new("renewal.lost", LEASE, |rig| Box::pin(lost(rig))).slow(),
+    Check::generated("renewal.outage", LEASE),
+    Check::new("renewal.stops", LEASE, |rig| Box::pin(stops(rig))).given(EXPIRES).slow(),
+    Check::new("renewal.lost", LEASE, |rig| Box::pin(lost(rig))).given(EXPIRES).slow(),
 ];
 
 async fn continues(rig: &Rig<'_>) -> Checked {
@@ -55,35 +51,6 @@ async fn continues(rig: &Rig<'_>) -> Checked {
     Ok(())
 }
 
-async fn outage(rig: &Rig<'_>) -> Checked {
-    let usual = rig.session.get();
-    for failure in
-        [(Effect::Reject, Code::RenewalRejected), (Effect::LoseRequest, Code::RenewalLost)]
-    {
-        if survives(rig, failure, usual).await.is_err() {
-            survives(rig, failure, usual.max(REALISTIC_LEASE)).await?;
-        }
-    }
-    Ok(())
-}
-
-/// Expects a hold with this renewed `lease` to outlast the failure of its first renewal.
-async fn survives(rig: &Rig<'_>, (effect, code): (Effect, Code), lease: Duration) -> Checked {
-    rig.session.set(lease);
-    let [a, b] = rig.case(code.with([lease.as_secs()])).await?;
-    let hold = a.take(Ask::renewed(lease)).await?;
-    a.arm(effect, 1);
-    if !a.triggers_within(lease).await {
-        return Err(Stop::undecided(Code::NoRenewalSeen));
-    }
-    if effect == Effect::LoseRequest {
-        a.cut();
-        sleep(ms(200)).await;
-        a.reconnect();
-    }
-    b.stays_denied(&hold, lease).await
-}
-
 async fn stops(rig: &Rig<'_>) -> Checked {
     let lease = rig.session.get();
     let [a, b] = rig.case(Code::RenewedThenReleased).await?;
@@ -102,20 +69,7 @@ async fn stops(rig: &Rig<'_>) -> Checked {
     let [a, b] = rig.case(Code::RenewedThenFixed).await?;
     a.take(Ask::renewed(lease)).await?;
     a.give_up().await?;
-    lease_ends(&a.take(Ask::lease(rig.short())).await?, rig.short(), &b).await?;
-
-    // The rejected request may be a renewal, which some watchdogs send right after the acquire.
-    for pause in [lease / 6, Duration::ZERO] {
-        let [a, b] = rig.case(Code::ReleaseRejected).await?;
-        a.take(Ask::renewed(lease)).await?;
-        sleep(pause).await;
-        let reply = a.faulted((Effect::Reject, 1), a.release()).await?;
-        b.acquires(Ask::LONG, rig.outlives(lease), Code::RenewedForEver).await?;
-        if reply.is_some_and(|it| matches!(it.answer, Answer::Failed(_))) {
-            break;
-        }
-    }
-    Ok(())
+    lease_ends(&a.take(Ask::lease(rig.short())).await?, rig.short(), &b).await
 }
 
 async fn lost(rig: &Rig<'_>) -> Checked {

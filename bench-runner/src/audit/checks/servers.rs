@@ -10,7 +10,7 @@ use tokio::time::sleep;
 
 use crate::agent::directed::protocol::Answer;
 use crate::audit::checks::check::{Check, Need, Phase};
-use crate::audit::checks::steps::{hands_over, ms};
+use crate::audit::checks::steps::{RECOVERS_WITHIN, hands_over, ms};
 use crate::audit::rig::Rig;
 use crate::audit::rig::actor::Actor;
 use crate::audit::rig::ask::{Ask, Expiry, Hold};
@@ -33,9 +33,6 @@ pub(super) const CHECKS: &[Check] = &[
     Check::new("servers.restart", &[Need::Restart], |rig| Box::pin(restart(rig)))
         .during(Phase::Alone),
 ];
-
-/// How long a client may fail after its servers are back.
-const RECOVERS_WITHIN: Duration = Duration::from_secs(8);
 
 /// A session that outlasts a restart or an election.
 const LONG_SESSION: Duration = Duration::from_secs(30);
@@ -149,7 +146,7 @@ async fn use_once(client: &Actor) -> Checked {
 
 async fn stalled_replicas(rig: &Rig<'_>) -> Checked {
     rig.backend.set(BackendKind::RedisReplicated);
-    denied_without_replicas(rig).await?;
+    Box::pin(denied_without_replicas(rig)).await?;
     acquired_without_replicas(rig).await
 }
 

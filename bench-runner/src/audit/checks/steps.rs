@@ -21,12 +21,15 @@ pub(super) const REQUESTS_MAX: usize = 6;
 const LEASE_SLACK: Duration = Duration::from_millis(500);
 
 /// How long a waiter may take to acquire a lock that has become free, allowing for a long backoff.
-const WAKES_WITHIN: Duration = Duration::from_secs(6);
+pub(crate) const WAKES_WITHIN: Duration = Duration::from_secs(6);
+
+/// How long a client may fail after its servers are back.
+pub(crate) const RECOVERS_WITHIN: Duration = Duration::from_secs(8);
 
 /// A waiter whose timeout ends well after it should have acquired.
-pub(super) const WAITER: Ask = Ask::LONG.waiting(Duration::from_secs(10));
+pub(crate) const WAITER: Ask = Ask::LONG.waiting(Duration::from_secs(10));
 
-pub(super) const fn ms(millis: u64) -> Duration {
+pub(crate) const fn ms(millis: u64) -> Duration {
     Duration::from_millis(millis)
 }
 
@@ -111,6 +114,6 @@ pub(super) async fn is_reentrant(rig: &Rig<'_>) -> Checked<bool> {
     Ok(reentrant)
 }
 
-pub(super) async fn sleep_until(moment: Moment) {
+pub(crate) async fn sleep_until(moment: Moment) {
     sleep(moment.since(Moment::now())).await;
 }

@@ -1,6 +1,6 @@
 //! One thread of a client, working on one key. Checks are written as its calls.
 
-use std::cell::Cell;
+use std::cell::{Cell, Ref, RefCell};
 use std::ops::Deref;
 use std::rc::Rc;
 use std::sync::Arc;
@@ -18,19 +18,21 @@ use traffic::proxy::tap::{Effect, now_us, shortened};
 
 use crate::agent::directed::handle::Reply;
 use crate::agent::directed::protocol::{Answer, Call, Mode};
-use crate::audit::rig::ask::{Ask, Expiry, Hold};
+use crate::audit::rig::ask::{Ask, Attempt, Expiry, Hold};
 use crate::audit::rig::client::Client;
 use crate::audit::rig::state::Objects;
 use crate::audit::rig::stop::{Checked, Stop};
 
 /// The pause between the attempts of [`Actor::poll`].
 const POLL: Duration = Duration::from_millis(100);
+/// The timeout for a lock that makes no attempt without one.
+const LEAST_TIMEOUT: Duration = Duration::from_millis(50);
 /// The time for a request that is already on its way to take effect.
-const SETTLE: Duration = Duration::from_millis(150);
+pub(crate) const SETTLE: Duration = Duration::from_millis(150);
 /// How long a release may take, including the retries of its library.
 const RELEASES_WITHIN: Duration = Duration::from_secs(20);
 /// How long a lock that should be free is tried.
-const FREE_WITHIN: Duration = Duration::from_secs(1);
+pub(crate) const FREE_WITHIN: Duration = Duration::from_secs(1);
 
 /// What the actors of one case share.
 pub(super) struct Case {
@@ -38,6 +40,7 @@ pub(super) struct Case {
     pub(super) objects: Objects,
     pub(super) expiry: Expiry,
     pub(super) mask: Arc<Mask>,
+    pub(super) attempts: RefCell<Vec<Attempt>>,
 }
 
 /// Dereferences to its client, which is the target of faults.
@@ -77,11 +80,31 @@ impl Actor {
         &self.case.objects
     }
 
-    fn key(&self) -> String {
+    /// The acquires of all actors of its case.
+    pub(crate) fn attempts(&self) -> Ref<'_, Vec<Attempt>> {
+        self.case.attempts.borrow()
+    }
+
+    pub(crate) fn key(&self) -> String {
         [&*self.case.key, &self.suffix].concat()
     }
 
+    /// Asks for the lock. That a timeout of 0 makes no attempt is the subject of `acquire.timeout`,
+    /// so such a lock is asked again with a short one.
     pub(crate) async fn acquire(&self, ask: Ask) -> Checked<Reply> {
+        let reply = self.acquire_once(ask).await?;
+        if ask.lock.patience.is_zero() && self.made_no_attempt(&reply) {
+            return self.acquire_once(ask.waiting(LEAST_TIMEOUT)).await;
+        }
+        Ok(reply)
+    }
+
+    pub(crate) fn made_no_attempt(&self, reply: &Reply) -> bool {
+        reply.answer == Answer::Denied
+            && self.journal.requests(self.client.name, reply.called).is_empty()
+    }
+
+    pub(crate) async fn acquire_once(&self, ask: Ask) -> Checked<Reply> {
         let (worker, key) = (self.worker, self.key());
         let call = Call::Acquire { worker, key: key.clone(), mode: ask.mode, lock: ask.lock };
         let (lease, timeout) = (Period(ask.lock.lease), Period(ask.lock.patience));
@@ -95,7 +118,20 @@ impl Actor {
             Mode::Shared => text!("audit-acquire-shared", what),
             Mode::Permit(count) => text!("audit-acquire-permit", count, what),
         };
+        let index = self.attempts().len();
+        self.case.attempts.borrow_mut().push(Attempt {
+            actor: self.name(),
+            suffix: self.suffix.clone(),
+            ask,
+            called: Moment::now(),
+            hold: None,
+            released: None,
+            returned: None,
+            failed: false,
+        });
         let reply = self.record(text, call, ask.lock.patience + ask.grace).await?;
+        self.case.attempts.borrow_mut()[index].hold = self.hold(ask, &reply);
+        self.settle(index, &reply);
         if let Answer::Granted(_) = reply.answer {
             self.holds.borrow_mut().push((worker, key));
             self.disturbed.set(self.disturbed.get() || ask.lock.renewed);
@@ -108,9 +144,22 @@ impl Actor {
         let latest = self.holds.borrow().iter().rposition(|it| (it.0, &it.1) == (worker, &key));
         latest.map(|index| self.holds.borrow_mut().remove(index));
         let call = Call::Release { worker, key };
+        let is_own = |it: &Attempt| it.actor == self.name() && it.suffix == self.suffix;
+        let index = self.attempts().iter().rposition(|it| is_own(it) && it.is_held());
+        if let Some(index) = index {
+            let attempt = &mut self.case.attempts.borrow_mut()[index];
+            (attempt.released, attempt.returned) = (Some(Moment::now()), None);
+        }
         let reply = self.record("release()".to_owned(), call, RELEASES_WITHIN).await?;
+        index.inspect(|it| self.settle(*it, &reply));
         self.show_state().await;
         Ok(reply)
+    }
+
+    fn settle(&self, index: usize, reply: &Reply) {
+        let attempt = &mut self.case.attempts.borrow_mut()[index];
+        attempt.returned = Some(reply.returned);
+        attempt.failed = matches!(reply.answer, Answer::Failed(_) | Answer::Silent);
     }
 
     async fn record(&self, mut text: String, call: Call, limit: Duration) -> Checked<Reply> {

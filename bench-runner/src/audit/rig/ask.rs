@@ -10,7 +10,7 @@ use crate::audit::rig::stop::{Checked, Stop};
 use crate::plan::Lock;
 
 /// What ends a hold that is not released.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(crate) enum Expiry {
     Lease,
     /// The end of its client's session or connection.
@@ -65,6 +65,29 @@ pub(crate) struct Hold {
     pub(crate) token: Option<u64>,
     /// The earliest time at which its lease can end; `None` if that depends on renewals.
     pub(crate) certain_until: Option<Moment>,
+}
+
+/// An acquire, and what has become of it so far.
+#[derive(Debug, Clone)]
+pub(crate) struct Attempt {
+    pub(crate) actor: String,
+    /// What follows the case's key in the name of its lock.
+    pub(crate) suffix: String,
+    pub(crate) ask: Ask,
+    pub(crate) called: Moment,
+    pub(crate) hold: Option<Hold>,
+    /// When its release was called.
+    pub(crate) released: Option<Moment>,
+    /// When its latest call, the acquire or the release, returned; `None` until then.
+    pub(crate) returned: Option<Moment>,
+    /// Whether the outcome of that call is unknown.
+    pub(crate) failed: bool,
+}
+
+impl Attempt {
+    pub(crate) const fn is_held(&self) -> bool {
+        self.hold.is_some() && self.released.is_none()
+    }
 }
 
 impl Hold {

@@ -33,12 +33,15 @@ const WORKERS: u32 = 2;
 const OPENS_WITHIN: Duration = Duration::from_secs(30);
 /// How long the proxies stay open for a client that is closing.
 const CLOSES_WITHIN: Duration = Duration::from_millis(500);
+/// How long a driver that has closed a connection may take to exit.
+const EXITS_WITHIN: Duration = Duration::from_secs(2);
 
 /// An application process: an agent, and its driver if the lock has one.
+#[derive(Clone)]
 pub(crate) struct Process {
-    pub(crate) agent: DirectedAgent,
-    pub(crate) driver: Option<DriverProcess>,
-    pub(crate) instances: Cell<u32>,
+    pub(crate) agent: Rc<DirectedAgent>,
+    pub(crate) driver: Option<Rc<DriverProcess>>,
+    pub(crate) instances: Rc<Cell<u32>>,
 }
 
 /// The servers as clients are to see them.
@@ -52,7 +55,7 @@ pub(super) struct Route {
 pub(crate) struct Client {
     pub(super) name: &'static str,
     pub(super) journal: Journal,
-    process: Rc<Process>,
+    pub(super) process: Process,
     instance: u32,
     links: Vec<(Proxy, Arc<Tap>)>,
     /// The session timeout that the servers granted.
@@ -63,9 +66,24 @@ pub(crate) struct Client {
     pub(super) disturbed: Cell<bool>,
 }
 
+impl Process {
+    /// Fails if the agent or the driver does.
+    async fn call(&self, instance: u32, call: Call, limit: Duration) -> Result<Reply> {
+        let reply = self.agent.call(instance, call, limit).await?;
+        let Answer::DriverFailed(error) = reply.answer else { return Ok(reply) };
+        let deadline = Moment::now() + EXITS_WITHIN;
+        while self.driver.as_ref().is_some_and(|it| it.ended().is_none())
+            && Moment::now() < deadline
+        {
+            sleep(Duration::from_millis(20)).await;
+        }
+        bail!(error)
+    }
+}
+
 impl Client {
     pub(super) async fn open(
-        (name, process): (&'static str, Rc<Process>),
+        (name, process): (&'static str, Process),
         strategy: Chosen,
         route: &Route,
         (journal, mask): (Journal, &Arc<Mask>),
@@ -95,11 +113,11 @@ impl Client {
             redis: redis.as_ref().map(through),
             redis_quorum: redis_quorum.iter().map(through).collect(),
             services: services.iter().map(|(kind, it)| (*kind, through(it))).collect(),
-            folder: process.driver.as_ref().map(DriverProcess::directory),
+            folder: process.driver.as_deref().map(DriverProcess::directory),
         };
         let instance = process.instances.replace(process.instances.get() + 1);
         let open = Call::Open { strategy, servers, workers: WORKERS };
-        let session = match process.agent.call(instance, open, OPENS_WITHIN).await?.answer {
+        let session = match process.call(instance, open, OPENS_WITHIN).await?.answer {
             Answer::Opened(session) => session,
             Answer::Failed(error) => bail!(text!("audit-connect-failed", name, why = error)),
             _ => bail!(text!("audit-connect-timeout", name, count = OPENS_WITHIN.as_secs())),
@@ -109,7 +127,7 @@ impl Client {
     }
 
     pub(super) async fn call(&self, call: Call, limit: Duration) -> Result<Reply> {
-        self.process.agent.call(self.instance, call, limit).await
+        self.process.call(self.instance, call, limit).await
     }
 
     /// Releases what it holds, and returns whether it is then as good as a new client.
@@ -202,6 +220,13 @@ impl Client {
     pub(crate) async fn triggers_within(&self, limit: Duration) -> bool {
         let deadline = Moment::now() + limit;
         self.triggers(|| Moment::now() > deadline).await
+    }
+
+    /// Removes the traps that have not triggered.
+    pub(crate) fn disarm_others(&self) {
+        for (_, tap) in self.links.iter().filter(|(_, tap)| tap.triggered().is_none()) {
+            tap.disarm();
+        }
     }
 
     /// Removes the traps, delivers what they hold back, and returns whether one had triggered.

@@ -34,9 +34,31 @@ impl Journal {
 
     /// The times of the commands that `client` has sent after `since`.
     pub(crate) fn requests(&self, client: &str, since: Moment) -> Vec<Moment> {
-        let steps = self.steps();
-        let sent = steps.iter().filter(|it| it.kind == Kind::Request && it.client == client);
-        sent.map(|it| Moment(it.at_us * 1_000)).filter(|at| *at > since).collect()
+        self.sent(client, since).iter().map(|it| Moment(it.at_us * 1_000)).collect()
+    }
+
+    /// How each of those commands to one server begins, up to the `key`. The attempts of a polling
+    /// client begin alike.
+    pub(crate) fn beginnings(&self, client: &str, since: Moment, key: &str) -> Vec<String> {
+        let sent = self.sent(client, since);
+        let to_one = sent.iter().filter(|it| it.server == sent[0].server);
+        to_one.filter_map(|it| Some(it.text.split_once(key)?.0.to_owned())).collect()
+    }
+
+    fn sent(&self, client: &str, since: Moment) -> Vec<Step> {
+        let is_sent = |it: &&Step| it.kind == Kind::Request && it.client == client;
+        self.steps()
+            .iter()
+            .filter(is_sent)
+            .filter(|it| it.at_us * 1_000 > since.0)
+            .cloned()
+            .collect()
+    }
+
+    /// Replaces the steps after `since` with `remark`.
+    pub(crate) fn sum_up(&self, since: Moment, client: &str, remark: impl Into<Message>) {
+        self.steps().retain(|it| it.at_us * 1_000 < since.0);
+        self.note(client, remark);
     }
 
     pub(super) fn take(&self) -> Vec<Step> {

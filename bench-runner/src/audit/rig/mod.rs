@@ -16,9 +16,11 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result};
 use futures_util::future::{join_all, try_join_all};
+use itertools::Itertools as _;
 use results::audit::Outcome;
 use results::audit::message::{Code, Message};
 use results::audit::timeline::{Step, condensed};
+use results::text::message::text;
 use strategies::clock::Moment;
 use strategies::program::Package;
 use strategies::strategy::{BackendKind, Endpoints};
@@ -34,27 +36,43 @@ use crate::audit::rig::stop::{Checked, Stop};
 use crate::audit::rig::subject::Subject;
 use crate::backends::capability::Capability;
 use crate::backends::catalog::supports;
+use crate::drivers::process::{DriverExit, DriverProcess};
 use crate::network::links::Reach;
 
 /// The clients of a case, with the number of their process. `D` shares the process of `A`.
 const CLIENTS: [(&str, usize); 4] = [("A", 0), ("B", 1), ("C", 2), ("D", 0)];
+const D: usize = 3;
 
 /// How long after the end of a lease the next client keeps trying.
 const ENDS_WITHIN: Duration = Duration::from_millis(1_500);
 
-/// One attempt at a check. A check is a series of cases, each with a new key.
+/// How much longer than its lease a crashed client may block others, as with its place in a queue.
+pub(super) const CRASH_SLACK: Duration = Duration::from_secs(6);
+
+/// The exit of a driver.
+pub(super) struct Death {
+    pub(super) messages: Vec<Message>,
+    /// Whether the driver served other checks too, so that any of them may have caused it.
+    pub(super) shared: bool,
+}
+
+/// The clients and the timeline for a series of cases, each with a new key.
 pub(super) struct Rig<'t> {
     pub(super) subject: Rc<Subject<'t>>,
     /// The factor for leases and sessions. It grows when an attempt was undecided.
-    scale: u32,
+    pub(super) scale: u32,
     /// The session or watchdog timeout of new clients, which is also the length of a renewed lease.
     pub(super) session: Cell<Duration>,
     /// The backend of new clients.
     pub(super) backend: Cell<BackendKind>,
     pub(super) journal: Journal,
     clients: RefCell<[Option<Rc<Client>>; 4]>,
-    /// The description of the current case, and its first actor.
-    current: RefCell<Option<(Message, Option<Actor>)>>,
+    /// The driver that each client was last opened in, even if that failed.
+    drivers: RefCell<[Option<Rc<DriverProcess>>; 4]>,
+    /// The description of the current case.
+    description: RefCell<Vec<Message>>,
+    /// The first actor of the current case.
+    first: RefCell<Option<Actor>>,
 }
 
 impl<'t> Rig<'t> {
@@ -67,13 +85,20 @@ impl<'t> Rig<'t> {
             scale,
             journal: Journal::default(),
             clients: RefCell::default(),
-            current: RefCell::default(),
+            drivers: RefCell::default(),
+            description: RefCell::default(),
+            first: RefCell::default(),
         }
     }
 
     /// A lease that a case can wait out.
     pub(super) fn short(&self) -> Duration {
         Duration::from_secs(self.scale.into())
+    }
+
+    /// `wanted`, rounded up to a lease that the lock accepts.
+    pub(super) fn whole(&self, wanted: Duration) -> Duration {
+        self.subject.cell.strategy.driver().map_or(wanted, |it| it.whole_lease(wanted))
     }
 
     /// The longest that a client which is gone may keep a lock with this `lease`.
@@ -94,32 +119,36 @@ impl<'t> Rig<'t> {
         &self,
         what: impl Into<Message>,
     ) -> Checked<[Actor; N]> {
-        self.case_with(what, &[]).await
+        self.case_with(vec![what.into()], &[]).await
     }
 
     /// Like [`Rig::case`], with further keys that end in `suffixes`.
     pub(super) async fn case_with<const N: usize>(
         &self,
-        what: impl Into<Message>,
+        what: Vec<Message>,
         suffixes: &[String],
     ) -> Checked<[Actor; N]> {
-        self.current.replace(Some((what.into(), None)));
+        if self.exited().is_some() {
+            // The evidence of the previous case explains it.
+            return Err(Stop::undecided(Code::CheckFailed.with([text!("driver-failed")])));
+        }
+        self.description.replace(what);
+        self.first.take();
         let route = self.route().await?;
-        let clients = try_join_all((0..N).map(|slot| self.client(slot, &route))).await?;
+        let mut clients = try_join_all((0..N.min(D)).map(|slot| self.client(slot, &route))).await?;
+        if N > D {
+            clients.push(self.client(D, &route).await?);
+        }
         let case = self.new_case(&route, suffixes)?;
         let actors: [Actor; N] = std::array::from_fn(|slot| actor(&clients[slot], &case));
         self.journal.take();
-        if let Some((_, first)) = &mut *self.current.borrow_mut() {
-            *first = actors.first().cloned();
-        }
+        self.first.replace(actors.first().cloned());
         Ok(actors)
     }
 
     /// Replaces the description of the current case.
     pub(super) fn describe(&self, what: Code) {
-        if let Some((described, _)) = &mut *self.current.borrow_mut() {
-            *described = what.into();
-        }
+        self.description.replace(vec![what.into()]);
     }
 
     /// Replaces the client of `old` with one that connects now, in the same case.
@@ -143,14 +172,16 @@ impl<'t> Rig<'t> {
             declared: subject.cell.strategy.objects(&key),
             pattern: subject.is_managed().then(|| format!("*{key}*")),
         };
-        Ok(Rc::new(Case { key, objects, expiry: subject.expiry, mask: Arc::clone(&subject.mask) }))
+        let (expiry, mask) = (subject.expiry, Arc::clone(&subject.mask));
+        Ok(Rc::new(Case { key, objects, expiry, mask, attempts: RefCell::default() }))
     }
 
     /// The client in `slot`: that of the previous case if nothing has disturbed it, or a new one.
     async fn client(&self, slot: usize, route: &Route) -> Checked<Rc<Client>> {
         let previous = self.clients.borrow()[slot].clone();
         if let Some(client) = previous {
-            if client.recycle().await {
+            // The process of `A` may be a new one.
+            if slot != D && client.recycle().await {
                 return Ok(client);
             }
             client.close().await;
@@ -161,8 +192,14 @@ impl<'t> Rig<'t> {
             strategy.options[option] = Period(self.session.get()).to_string().into();
         }
         let (name, process) = CLIENTS[slot];
-        let whose = (name, Rc::clone(&subject.processes[process]));
-        let client = Client::open(whose, strategy, route, (self.journal.clone(), &subject.mask));
+        let of_a = self.clients.borrow()[0].as_ref().map(|it| it.process.clone());
+        let process = match of_a.filter(|_| slot == D) {
+            Some(process) => process,
+            None => subject.process(process).await?,
+        };
+        self.drivers.borrow_mut()[slot].clone_from(&process.driver);
+        let client =
+            Client::open((name, process), strategy, route, (self.journal.clone(), &subject.mask));
         let client = Rc::new(client.await?);
         self.session.set(self.session.get().max(client.session.unwrap_or_default()));
         self.clients.borrow_mut()[slot] = Some(Rc::clone(&client));
@@ -216,16 +253,33 @@ impl<'t> Rig<'t> {
         })
     }
 
-    /// Closes the clients. Unless the check `passed`, returns the description and the timeline of
-    /// its last case.
-    pub(super) async fn end(self, passed: bool) -> Option<(Message, Vec<Step>)> {
-        let (what, first) = self.current.take().filter(|_| !passed).unzip();
-        if let Some(actor) = first.flatten() {
+    /// The first client whose driver has exited, with that driver and its exit.
+    fn exited(&self) -> Option<(&'static str, Rc<DriverProcess>, DriverExit)> {
+        CLIENTS.iter().zip(self.drivers.borrow().iter()).find_map(|((name, _), driver)| {
+            let driver = driver.as_ref()?;
+            Some((*name, Rc::clone(driver), driver.ended()?))
+        })
+    }
+
+    pub(super) async fn death(&self) -> Option<Death> {
+        let (client, driver, exit) = self.exited()?;
+        let lines = driver.logged_errors().await.lines().skip(1).map(str::trim).join(" | ");
+        let mut messages = vec![Code::DriverExited.with([client.to_owned(), exit.to_string()])];
+        let log = driver.log.display().to_string();
+        messages.extend((!lines.is_empty()).then(|| Code::DriverLog.with([log, lines])));
+        Some(Death { messages, shared: self.subject.shares(&driver) })
+    }
+
+    /// The description and the timeline of the current case.
+    pub(super) async fn evidence(&self) -> (Vec<Message>, Vec<Step>) {
+        if let Some(actor) = self.first.take() {
             actor.show_state().await;
         }
-        let steps = self.journal.take();
+        (self.description.take(), condensed(self.journal.take()))
+    }
+
+    pub(super) async fn close(self) {
         join_all(self.clients.take().iter().flatten().map(|it| it.close())).await;
-        Some((what?, condensed(steps)))
     }
 }
 

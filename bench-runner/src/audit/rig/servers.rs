@@ -12,6 +12,7 @@ use tokio::time::timeout;
 
 use crate::agent::directed::protocol::{Answer, Call};
 use crate::audit::rig::Rig;
+use crate::audit::rig::client::Process;
 use crate::backends::backend::Backend;
 use crate::backends::own_server::OwnServer as _;
 use crate::backends::redis::replicated::settled;
@@ -97,23 +98,25 @@ impl Rig<'_> {
     /// process that runs the lock shows that.
     pub(crate) async fn set_clock(&self, way: Way) -> Result<bool> {
         let clock = self.subject.clock.as_ref().with_context(|| text!("audit-clock-fixed"))?;
+        let process = self.subject.process(0).await?;
         clock.borrow_mut().set_right()?;
-        let before = self.clock_offset().await?;
+        let before = clock_offset(&process).await?;
         clock.borrow_mut().jump(JUMP, way)?;
-        let step =
-            before.zip(self.clock_offset().await?).map(|(before, after)| before.abs_diff(after));
+        self.journal
+            .note("A", Code::ClockSteps.with([if way == Way::Forward { "+1" } else { "-1" }]));
+        let after = clock_offset(&process).await?;
+        let step = before.zip(after).map(|(before, after)| before.abs_diff(after));
         Ok(step.is_some_and(|nanos| Duration::from_nanos(nanos) > JUMP / 2))
     }
+}
 
-    async fn clock_offset(&self) -> Result<Option<i64>> {
-        let process = &self.subject.processes[0];
-        if let Some(driver) = &process.driver {
-            return driver.clock_ahead().await;
-        }
-        match process.agent.call(0, Call::Clock, Duration::from_secs(10)).await?.answer {
-            Answer::Clock(offset) => Ok(Some(offset)),
-            other => bail!(text!("audit-clock-unreported", answer = format!("{other:?}"))),
-        }
+async fn clock_offset(process: &Process) -> Result<Option<i64>> {
+    if let Some(driver) = &process.driver {
+        return driver.clock_ahead().await;
+    }
+    match process.agent.call(0, Call::Clock, Duration::from_secs(10)).await?.answer {
+        Answer::Clock(offset) => Ok(Some(offset)),
+        other => bail!(text!("audit-clock-unreported", answer = format!("{other:?}"))),
     }
 }
 

@@ -12,12 +12,14 @@ pub(crate) struct Stop {
     pub(crate) message: Message,
     /// Whether a stall of the machine could explain it, so that the check must be repeated.
     pub(crate) timed: bool,
+    /// The property that it concerns, if not the one that was being tested.
+    pub(crate) property: Option<&'static str>,
 }
 
 impl Stop {
     /// A result that no delay can have caused.
     pub(crate) fn certain(outcome: Outcome, message: impl Into<Message>) -> Self {
-        Self { outcome, message: message.into(), timed: false }
+        Self { outcome, message: message.into(), timed: false, property: None }
     }
 
     /// A defect that no delay can have caused.

@@ -1,12 +1,14 @@
 //! The lock under audit, with its processes and servers. All its checks share them.
 
 use std::cell::{Cell, RefCell};
+use std::ffi::OsString;
 use std::path::Path;
 use std::rc::Rc;
 use std::sync::Arc;
 
 use anyhow::Result;
 use clock_shim::Shim;
+use results::history::trial::DriverFacts;
 use strategies::driver::secrets::Mask;
 use strategies::strategy::BackendKind;
 use tokio::sync::Mutex;
@@ -17,6 +19,8 @@ use crate::audit::rig::ask::Expiry;
 use crate::audit::rig::client::Process;
 use crate::backends::capability::Capability;
 use crate::backends::catalog::{lock_supports, provider};
+use crate::drivers::pool::{connects_once, start_timeout};
+use crate::drivers::process::DriverProcess;
 use crate::os::wall_clock::WallClock;
 use crate::plan::Backends;
 use crate::plan::backend_spec::BackendSpec;
@@ -34,7 +38,10 @@ pub(crate) struct Subject<'t> {
     pub(crate) home: BackendKind,
     pub(crate) expiry: Expiry,
     pub(crate) testbed: Mutex<&'t mut Testbed>,
-    pub(crate) processes: Vec<Rc<Process>>,
+    processes: Vec<Process>,
+    /// Whether each client gets a driver of its own: because the lock has one connection for each
+    /// process, or to find out which fault ends a driver.
+    pub(crate) isolates: Cell<bool>,
     /// The wall clock of the first process; `None` if this platform cannot set it.
     pub(crate) clock: Option<RefCell<WallClock>>,
     /// Whether a thread can acquire a lock that it holds, once a check has found out.
@@ -49,6 +56,17 @@ pub(crate) fn home(needs: &[BackendKind]) -> BackendKind {
     needs.first().copied().unwrap_or(BackendKind::Witness)
 }
 
+async fn start_driver(
+    testbed: &Mutex<&mut Testbed>,
+    cell: &ResolvedCell,
+    clock: Option<[(&'static str, OsString); 2]>,
+) -> Result<Option<Rc<DriverProcess>>> {
+    let Some(driver) = cell.strategy.driver() else { return Ok(None) };
+    let mut process = testbed.lock().await.drivers.spawn(driver, clock).await?;
+    process.greet(start_timeout(driver)).await?;
+    Ok(Some(Rc::new(process)))
+}
+
 impl<'t> Subject<'t> {
     /// Starts the processes for `cell`. `tag` is its short name in key prefixes.
     pub(crate) async fn start(
@@ -60,17 +78,15 @@ impl<'t> Subject<'t> {
         let folder = testbed.folder(&format!("audit-{tag}")).map_err(|failure| failure.error)?;
         let shim = clock_shim::is_supported().then(|| Shim::unpack(&folder)).transpose()?;
         let clock = shim.map(|it| WallClock::new(&it, "audit")).transpose()?;
-        let mut processes = Vec::new();
+        let (testbed, mut processes) = (Mutex::new(testbed), Vec::new());
         for name in PROCESSES {
             let clock = clock.as_ref().filter(|_| processes.is_empty());
             let log = directory.path().join(format!("logs/audit-{tag}-{name}.log"));
-            let driver = match cell.strategy.driver() {
-                Some(driver) => Some(testbed.drivers.start(driver, clock).await?),
-                None => None,
-            };
-            let agent = DirectedAgent::spawn(program, &log, clock)?;
-            processes.push(Rc::new(Process { agent, driver, instances: Cell::new(0) }));
+            let driver = start_driver(&testbed, &cell, clock.map(WallClock::environment)).await?;
+            let agent = Rc::new(DirectedAgent::spawn(program, &log, clock)?);
+            processes.push(Process { agent, driver, instances: Rc::default() });
         }
+        let mask = Arc::new(Mask::new(&testbed.lock().await.drivers.secrets()));
         let home = home(&cell.needs);
         let expires = cell.strategy.lapses()
             || !cell.strategy.is_local() && cell.entry.refined(&*cell.strategy).claims.no_leak;
@@ -81,6 +97,7 @@ impl<'t> Subject<'t> {
                 (false, false) => Expiry::Never,
             };
         Ok(Self {
+            isolates: Cell::new(connects_once(&cell)),
             cell,
             backends: backends.clone(),
             home,
@@ -89,9 +106,31 @@ impl<'t> Subject<'t> {
             clock: clock.map(RefCell::new),
             reentrant: Cell::new(None),
             keys: Keys::of(directory, tag),
-            mask: Arc::new(Mask::new(&testbed.drivers.secrets())),
-            testbed: Mutex::new(testbed),
+            mask,
+            testbed,
         })
+    }
+
+    /// The process with this `number`, for a new client.
+    pub(super) async fn process(&self, number: usize) -> Result<Process> {
+        let mut process = self.processes[number].clone();
+        if self.isolates.get() {
+            let clock = self.clock.as_ref().filter(|_| number == 0);
+            let clock = clock.map(|it| it.borrow().environment());
+            process.driver = start_driver(&self.testbed, &self.cell, clock).await?;
+        }
+        Ok(process)
+    }
+
+    /// Whether `driver` serves several checks.
+    pub(super) fn shares(&self, driver: &Rc<DriverProcess>) -> bool {
+        self.processes.iter().flat_map(|it| &it.driver).any(|it| Rc::ptr_eq(it, driver))
+    }
+
+    /// The name and the version of the library, if the lock has a driver.
+    pub(crate) fn library(&self) -> Option<String> {
+        let DriverFacts { library, version, .. } = &self.processes[0].driver.as_ref()?.facts;
+        Some(self.mask.apply(&format!("{library} {version}")))
     }
 
     pub(crate) fn can(&self, capability: Capability) -> bool {

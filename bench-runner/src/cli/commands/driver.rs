@@ -144,16 +144,19 @@ fn check(backend: &str, mut command: Vec<String>) -> Result<Exit> {
     Ok(Exit::Gate)
 }
 
-/// Copies into `options` what the scenario in `directory` says about the server of its driver.
+/// Copies into `options` what the scenario in `directory` says about the server and the API of its
+/// driver.
 fn copy_declarations(directory: &Path, options: &mut Value) {
     let Ok(scenario) = Scenario::open(&directory.join("scenario.yaml"), &|_| None) else { return };
     let Some(lock) = scenario.strategies.iter().find(|it| it.name == "external") else { return };
     if let Some(home) = &lock.home {
         options["backend"] = json!(home.value.backend_name());
     }
-    let outlives = lock.written.as_ref().and_then(|it| it.get("outlives-session"));
-    if outlives.is_some_and(|it| matches!(&it.shape, Shape::Scalar(it) if it.text == "true")) {
-        options["outlives-session"] = json!(true);
+    for name in ["outlives-session", "tries-once", "whole-seconds", "one-connection"] {
+        let value = lock.written.as_ref().and_then(|it| it.get(name));
+        if value.is_some_and(|it| matches!(&it.shape, Shape::Scalar(it) if it.text == "true")) {
+            options[name] = json!(true);
+        }
     }
 }
 

@@ -65,7 +65,7 @@ fn interrupt_leaves_no_key_and_clean_deletes_those_of_a_kill() {
         let bench = bench("never-expires", &json!({ "redis": server.url() }));
         let running =
             bench.command(&["audit", "scenario.yaml", "--allow-exec", "--only", "lease.crash"]);
-        eventually("a client is denied the key of a crashed one", || server.calls_of("set") > 15);
+        eventually("a client is denied the key of a crashed one", || server.calls_of("set") > 50);
         let children = running.children();
         running.signal(signal);
         let ended = running.ends();

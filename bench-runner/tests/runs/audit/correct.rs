@@ -3,8 +3,8 @@
 use serde_json::json;
 
 use super::{audit, bench, findings, locks, with_result};
-use crate::support::Bench;
 use crate::support::lists::exactly;
+use crate::support::{Bench, promised};
 
 fn passes(lock: &str) -> Bench {
     let bench = bench(lock, &json!({}));
@@ -19,6 +19,9 @@ fn redis_lua_has_only_the_limits_of_its_class() {
     let inherent = ["lease.late-reply", "lease.overrun", "servers.data-loss", "servers.failover"];
     assert_eq!(with_result(&bench, "inherent"), inherent);
     assert_eq!(with_result(&bench, "pass").len(), 25);
+    let cases: u64 = findings(&bench).iter().map(|it| it["cases"].as_u64().unwrap()).sum();
+    let report = bench.command(&["report", "runs/latest"]).ends().stdout;
+    assert!(cases > 100 && report.contains(&format!("cases: {cases})")), "{report}");
     let mut tested: Vec<_> = findings(&bench).iter().map(|it| it["property"].to_string()).collect();
     let described = results::audit::property::PROPERTIES
         .iter()
@@ -49,9 +52,21 @@ fn persistence_keeps_a_lock_through_a_restart() {
 
 #[test]
 fn every_correct_driver_passes() {
-    for lock in exactly(11, locks().into_iter().filter(|it| it["correct"] == true)) {
+    for lock in exactly(15, locks().into_iter().filter(|it| it["correct"] == true)) {
         passes(lock["name"].as_str().unwrap());
     }
+}
+
+#[test]
+fn every_combination_passes() {
+    let bench = bench("redis-lua", &json!({}));
+    let ended = bench.command(&["audit", "scenario.yaml", "--thorough"]).ends_within(promised(600));
+    assert_eq!(ended.code, Some(0), "{}{}", ended.stdout, ended.stderr);
+    let found = findings(&bench);
+    assert!(found.iter().map(|it| it["cases"].as_u64().unwrap()).sum::<u64>() > 1_000);
+    assert!(
+        found.iter().filter_map(|it| it["command"].as_str()).all(|it| it.ends_with("--thorough"))
+    );
 }
 
 #[test]

@@ -33,6 +33,21 @@ const RICHER: Defects = &[
     ("semaphore-counts-then-joins", "exclusion.permits"),
 ];
 
+/// Mistakes that only a combination of circumstances shows.
+const COMBINED: Defects = &[
+    ("reuses-after-timeout", "acquire.after-error"),
+    ("releases-by-clock", "lease.clock"),
+    ("trusts-wake-up", "exclusion.processes"),
+    ("cancels-by-name", "renewal.continues"),
+];
+
+/// The locks of `blame.rs`.
+const BLAMED: Defects = &[
+    ("no-attempt-at-zero", "acquire.timeout"),
+    ("exits-on-error", "driver.survives"),
+    ("fails-on-any-error", "quorum.minority"),
+];
+
 const FURTHER: Defects = &[
     ("setnx-then-expire", "lease.crash"),
     ("exists-then-set", "exclusion.race"),
@@ -87,8 +102,14 @@ fn mistakes_in_renewal_reentry_tokens_quorums_and_permits_are_found() {
 }
 
 #[test]
+fn mistakes_that_need_a_combination_are_found() {
+    assert_found(COMBINED);
+}
+
+#[test]
 fn further_mistakes_are_found() {
     assert_found(FURTHER);
+    assert_found(BLAMED);
 }
 
 #[test]
@@ -104,8 +125,8 @@ fn further_mistakes_of_redisson_under_stalled_replicas_are_found() {
 
 #[test]
 fn every_broken_lock_is_tested() {
-    let tested = [PLAIN, RICHER, FURTHER].concat();
+    let tested = [PLAIN, RICHER, COMBINED, BLAMED, FURTHER].concat();
     let broken: Vec<_> = locks().into_iter().filter(|it| it["correct"] == false).collect();
     let untested = broken.iter().filter(|lock| tested.iter().all(|it| lock["name"] != it.0));
-    assert_eq!((broken.len(), untested.count()), (33, 0));
+    assert_eq!((broken.len(), untested.count()), (40, 0));
 }

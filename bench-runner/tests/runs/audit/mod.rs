@@ -1,10 +1,12 @@
 //! `lockbench audit`, on the native strategies and on the locks in `locks/`.
 
+mod blame;
 mod command;
 mod correct;
 mod defects;
 mod exploring;
 mod fidelity;
+mod shapes;
 
 use std::process::Command;
 
@@ -39,7 +41,7 @@ fn bench(name: &str, backends: &Value) -> Bench {
 /// Audits the properties of the scenario of `bench` that match `only`.
 fn audit(bench: &Bench, only: &str) -> Ended {
     let arguments = ["audit", "scenario.yaml", "--allow-exec", "--only", only];
-    bench.command(&arguments).ends_within(promised(90))
+    bench.command(&arguments).ends_within(promised(180))
 }
 
 fn findings(bench: &Bench) -> Vec<Value> {

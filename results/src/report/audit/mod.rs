@@ -8,9 +8,9 @@ pub(super) mod text;
 use itertools::Itertools;
 
 use crate::audit::layout::{self, Row};
-use crate::audit::message::sentences;
+use crate::audit::message::{Code, sentences};
 use crate::audit::property::{PROPERTIES, Text, area_and_name, position};
-use crate::audit::{Finding, LOAD, Outcome};
+use crate::audit::{Finding, LOAD, Outcome, advice};
 use crate::report::commands;
 use crate::run::RunResult;
 use crate::text::lang::Lang;
@@ -26,6 +26,8 @@ const OUTCOMES: [Outcome; 5] = [
 
 /// The findings of one lock, in the order of the properties.
 pub(crate) struct Lock {
+    /// Its strategy, as its cell names it.
+    pub(crate) label: String,
     pub(crate) name: String,
     pub(crate) entries: Vec<Entry>,
 }
@@ -33,6 +35,8 @@ pub(crate) struct Lock {
 /// A finding with its explanation.
 pub(crate) struct Entry {
     pub(crate) finding: Finding,
+    /// The name of its lock.
+    pub(crate) lock: String,
     /// Its result in the language of the report.
     pub(crate) label: &'static str,
     /// What its property claims; empty if only a later version knows the property.
@@ -58,17 +62,33 @@ pub(crate) fn locks(run: &RunResult, lang: Lang) -> Vec<Lock> {
     }
     let findings = run.audit();
     let planned = run.cells.iter().map(|cell| cell.head.strategy_label());
-    let names = planned.chain(findings.iter().map(|it| &*it.strategy)).unique();
-    let mut entries = (findings.iter().enumerate())
-        .sorted_by_key(|(_, it)| position(&it.property).unwrap_or(usize::MAX))
-        .map(|(number, it)| (&*it.strategy, Entry::new(run, it, number, lang)))
-        .into_group_map();
-    names
-        .map(|name| Lock {
-            name: name.to_owned(),
-            entries: entries.remove(name).unwrap_or_default(),
-        })
-        .collect()
+    let labels = planned.chain(findings.iter().map(|it| &*it.strategy)).unique().collect_vec();
+    let libraries = labels.iter().map(|label| library(run, &findings, label)).collect_vec();
+    let lock = |(label, library): (&&str, &Option<String>)| {
+        let name = match library {
+            Some(name) if libraries.iter().filter(|it| *it == library).count() == 1 => name.clone(),
+            Some(name) => format!("{name}, {label}"),
+            None => (*label).to_owned(),
+        };
+        let own = findings.iter().enumerate().filter(|(_, it)| it.strategy == *label);
+        let entries = own
+            .sorted_by_key(|(_, it)| position(&it.property).unwrap_or(usize::MAX))
+            .map(|(number, it)| Entry::new(run, &name, it, number, lang))
+            .collect();
+        Lock { label: (*label).to_owned(), name, entries }
+    };
+    labels.iter().zip(&libraries).map(lock).collect()
+}
+
+/// What the driver of a user's own lock with this `label` calls itself.
+fn library(run: &RunResult, findings: &[Finding], label: &str) -> Option<String> {
+    let cell = run.cells.iter().find(|it| it.head.strategy_label() == label)?;
+    let of_load = || cell.driver.as_ref().map(|it| format!("{} {}", it.library, it.version));
+    let of_checks =
+        findings.iter().filter(|it| it.strategy == label).find_map(|it| it.library.clone());
+    of_checks
+        .or_else(of_load)
+        .filter(|it| cell.head.strategy == "external" && !it.trim().is_empty())
 }
 
 /// The entries of `locks` that need an explanation: defects, then inconclusive and inherent ones.
@@ -117,7 +137,7 @@ impl Lock {
 }
 
 impl Entry {
-    fn new(run: &RunResult, finding: &Finding, number: usize, lang: Lang) -> Self {
+    fn new(run: &RunResult, lock: &str, finding: &Finding, number: usize, lang: Lang) -> Self {
         let property = position(&finding.property).map(|it| &PROPERTIES[it]);
         let claim = property.map_or("", |it| it.claim.of(lang));
         let fact = |en, zh, texts| Fact { label: lang.pick(en, zh), texts, is_command: false };
@@ -133,12 +153,13 @@ impl Entry {
         };
         let expected = known("Expected", "预期", property.map(|it| it.claim));
         let repeat = command("Repeat", "复现", finding.command.clone());
+        let advice = advice::of(finding);
         let mut facts = match finding.result {
             Outcome::Defect => vec![
                 expected,
                 said("Observed", "实际"),
-                known("Usual cause", "常见原因", property.map(|it| it.cause)),
-                known("Fix", "修复方法", property.and_then(|it| it.fix.or(it.remedy))),
+                known("Usual cause", "常见原因", advice.as_ref().map(|it| it.cause)),
+                known("Fix", "修复方法", advice.map(|it| it.fix)),
                 command("Evidence", "查看证据", evidence(run, finding)),
                 repeat,
             ],
@@ -153,12 +174,19 @@ impl Entry {
         facts.retain(|it| !it.texts.is_empty());
         Self {
             finding: finding.clone(),
+            lock: lock.to_owned(),
             label: label(finding.result, lang),
             claim,
             facts,
             timeline: layout::rows(&finding.timeline, lang),
             number,
         }
+    }
+
+    /// Whether it only refers to the finding that kept it from being tested.
+    fn is_blocked(&self) -> bool {
+        let codes = self.finding.messages.iter().map(|it| it.code).collect_vec();
+        matches!(codes[..], [Code::DependsOn | Code::PreconditionFailed])
     }
 
     fn area(&self) -> &str {
@@ -172,7 +200,7 @@ impl Entry {
 
     /// Its result, property and lock.
     pub(crate) fn title(&self) -> String {
-        format!("{} {} ({})", self.label, self.finding.property, self.finding.strategy)
+        format!("{} {} ({})", self.label, self.finding.property, self.lock)
     }
 
     /// The sentences of its explanation, without labels.

@@ -35,6 +35,7 @@ fn late_release() -> Finding {
     let timeline = vec![
         Step::new(0, Kind::Call, "A", "release".to_owned()),
         wire(140, Kind::Request, script),
+        wire(145, Kind::Request, "DEL lock:a-1"),
         Step::event(150, "A", Code::RequestHeld.into()),
         Step::new(301_200, Kind::Return, "B.2", "granted".to_owned()),
         wire(1_302_000, Kind::Reply, "1"),
@@ -204,5 +205,19 @@ fn hostile_text_stays_text() {
         for raw in ["<img", "](javascript", "`code`", "| cell |", "**b**"] {
             assert!(!prose.contains(raw), "{raw} in {prose}");
         }
+    }
+}
+
+#[test]
+fn checks_that_one_defect_blocks_share_one_entry_in_the_summary() {
+    let blocked = |property| {
+        let reason = vec![Code::DependsOn.with(["release.frees"])];
+        Finding::new("redis-set-nx", property, Outcome::Inconclusive, reason)
+    };
+    let run = audit_with(["lease.crash", "release.late"].map(blocked).into());
+    for (view, count) in [(SUMMARY, 1), (DETAILS, 2)] {
+        let text = render_as("text", &run, view);
+        assert_eq!(text.matches("because release.frees has a defect").count(), count, "{text}");
+        assert!(text.contains("lease.crash") && text.contains("release.late"), "{text}");
     }
 }

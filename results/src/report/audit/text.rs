@@ -30,7 +30,9 @@ pub(in crate::report) fn terminal(
         }
     }
     let (mut shown, mut hidden) = (0, 0);
-    for entry in notable(locks) {
+    let (blocked, explained): (Vec<_>, Vec<_>) =
+        notable(locks).partition(|it| !details && it.is_blocked());
+    for entry in explained {
         write!(out, "\n{}\n{}", rule(&entry.title(), WIDTH), facts(entry, width))?;
         if entry.timeline.is_empty() {
             continue;
@@ -41,6 +43,15 @@ pub(in crate::report) fn terminal(
         } else {
             hidden += 1;
         }
+    }
+    let by_reason = blocked.iter().map(|it| ((&it.lock, it.finding.detail_in(lang)), it));
+    for ((lock, reason), entries) in
+        by_reason.into_group_map().into_iter().sorted_by_key(|it| it.0.clone())
+    {
+        let title = format!("{} ({lock})", entries[0].label);
+        let properties = entries.iter().map(|it| &it.finding.property).join(", ");
+        let lines = [reason, properties].map(|it| hanging("", &plain(&it), width));
+        write!(out, "\n{}\n{}", rule(&title, WIDTH), lines.concat())?;
     }
     let untested = untested(locks).collect_vec();
     if details && !untested.is_empty() {
@@ -111,7 +122,7 @@ fn untested(locks: &[Lock]) -> impl Iterator<Item = &Entry> {
 
 /// Why the property of `entry` was not tested.
 fn reason(entry: &Entry, escape: fn(&str) -> String, lang: Lang) -> String {
-    let (property, lock) = (&entry.finding.property, &entry.finding.strategy);
+    let (property, lock) = (&entry.finding.property, &entry.lock);
     let name = tr!(lang, "{property} ({lock}):", "{property}（{lock}）：");
     [&name].into_iter().chain(entry.sentences()).map(|it| escape(it)).join(lang.pick(" ", ""))
 }

@@ -85,7 +85,7 @@ fn suite(name: &str, cases: impl IntoIterator<Item = Case>, skipped: &[String]) 
 }
 
 fn lock(lock: &Lock) -> TestSuite {
-    let mut suite = TestSuite::new(xml_text(&format!("audit of {}", lock.name)));
+    let mut suite = TestSuite::new(xml_text(&format!("audit of {}", lock.label)));
     for entry in &lock.entries {
         let finding = &entry.finding;
         let mut status = match finding.result {
@@ -102,7 +102,7 @@ fn lock(lock: &Lock) -> TestSuite {
             status.set_description(&explanation);
         }
         let mut case = TestCase::new(xml_text(&finding.property), status);
-        case.set_classname(xml_text(&lock.name));
+        case.set_classname(xml_text(&lock.label));
         if finding.result == Outcome::Inherent {
             case.set_system_out(format!("{}\n{explanation}", entry.label));
         }

@@ -23,6 +23,9 @@ pub struct AuditSettings {
     /// The settings of `--explore`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub explore: Option<Exploration>,
+    /// Whether all generated cases are run.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub thorough: bool,
 }
 
 impl Extension for AuditSettings {

@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use results::audit::timeline::Kind;
 
-use super::decoding::Decoding;
-use super::{Effect, Tap, sql};
+use super::decoding::{Decoder, Decoding};
+use super::{Effect, Tap};
 use crate::proxy::condition::Direction;
 use crate::resp::Frame;
 
@@ -32,6 +32,7 @@ pub(crate) struct Conversation {
     reply: Vec<u8>,
     /// Whether the protocol is not RESP, or a peer has broken it.
     opaque: bool,
+    decoder: Decoder,
     in_transaction: bool,
     /// For each unanswered command, whether it was recorded.
     unanswered: VecDeque<bool>,
@@ -43,6 +44,7 @@ impl Conversation {
     pub(crate) fn new(tap: Arc<Tap>) -> Self {
         Self {
             opaque: tap.decoding != Decoding::Resp,
+            decoder: Decoder::new(tap.decoding),
             tap,
             request: Vec::new(),
             reply: Vec::new(),
@@ -64,22 +66,17 @@ impl Conversation {
     /// Takes the next bytes of `direction`, and returns those to forward. `None` resets the
     /// connection.
     pub(crate) fn pass(&mut self, direction: Direction, piece: &[u8]) -> Option<Vec<u8>> {
-        if self.tap.triggered() == Some(Effect::Crash) {
-            return None;
-        }
-        match direction {
-            Direction::ToServer => self.pass_request(piece),
-            Direction::ToClient => self.pass_reply(piece),
+        match (self.tap.triggered(), direction) {
+            (Some(Effect::Crash), _) | (Some(Effect::Outage), Direction::ToServer) => None,
+            (_, Direction::ToServer) => self.pass_request(piece),
+            (_, Direction::ToClient) => self.pass_reply(piece),
         }
     }
 
     fn pass_request(&mut self, piece: &[u8]) -> Option<Vec<u8>> {
         let (commands, bytes) = split(&mut self.request, piece, &mut self.opaque);
-        let (mut counts, was_in_transaction) = (self.opaque, self.in_transaction);
-        if self.opaque {
-            let statement = sql::statement(self.tap.decoding, &bytes).map(str::to_owned);
-            self.record_opaque(Kind::Request, statement, &bytes);
-        }
+        let mut counts = self.opaque && self.record_opaque(Direction::ToServer, &bytes);
+        let was_in_transaction = self.in_transaction;
         for command in &commands {
             let name = command.name();
             let recorded = !HOUSEKEEPING.contains(&&*name);
@@ -106,28 +103,31 @@ impl Conversation {
             }
         };
         self.reply_effect = Some(effect);
-        if effect != Effect::LoseReply {
+        if !matches!(effect, Effect::LoseReply | Effect::Outage) {
             self.tap.remark(effect);
         }
         match effect {
             Effect::LoseRequest | Effect::Crash => None,
             Effect::Reject => Some(REJECTION.repeat(commands.len())),
-            Effect::HoldRequest | Effect::HoldReply | Effect::LoseReply => Some(bytes),
+            Effect::HoldRequest | Effect::HoldReply | Effect::LoseReply | Effect::Outage => {
+                Some(bytes)
+            }
         }
     }
 
-    /// Records `bytes` that are not RESP by their `text`, or else by their size.
-    fn record_opaque(&self, kind: Kind, text: Option<String>, bytes: &[u8]) {
-        let text = text.unwrap_or_else(|| format!("({} bytes)", bytes.len()));
-        self.tap.record(kind, &self.tap.safe_line(&text));
+    /// Records `bytes` that are not RESP, and returns whether they are more than housekeeping.
+    fn record_opaque(&mut self, direction: Direction, bytes: &[u8]) -> bool {
+        let kind = if direction == Direction::ToServer { Kind::Request } else { Kind::Reply };
+        let lines = self.decoder.lines(direction, bytes);
+        for line in &lines {
+            self.tap.record(kind, &self.tap.safe_line(line));
+        }
+        !lines.is_empty()
     }
 
     fn pass_reply(&mut self, piece: &[u8]) -> Option<Vec<u8>> {
         let (replies, bytes) = split(&mut self.reply, piece, &mut self.opaque);
-        if self.opaque {
-            self.record_opaque(Kind::Reply, sql::reply(self.tap.decoding, &bytes), &bytes);
-        }
-        let mut answered = self.opaque;
+        let mut answered = self.opaque && self.record_opaque(Direction::ToClient, &bytes);
         for reply in &replies {
             let published = matches!(&*reply.name(), "MESSAGE" | "PMESSAGE" | "SMESSAGE");
             if published || self.unanswered.pop_front().unwrap_or(true) {
@@ -135,8 +135,8 @@ impl Conversation {
                 answered |= !published;
             }
         }
-        if answered && self.reply_effect == Some(Effect::LoseReply) {
-            self.tap.remark(Effect::LoseReply);
+        if answered && let Some(effect @ (Effect::LoseReply | Effect::Outage)) = self.reply_effect {
+            self.tap.remark(effect);
             return None;
         }
         Some(bytes)

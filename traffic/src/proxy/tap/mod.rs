@@ -7,8 +7,12 @@
 
 pub(super) mod conversation;
 pub(crate) mod decoding;
+mod mysql;
+mod postgres;
+mod reader;
 mod resp;
 mod sql;
+mod zookeeper;
 
 use std::sync::{Arc, Mutex, PoisonError};
 
@@ -41,6 +45,8 @@ pub enum Effect {
     Reject,
     /// Neither it nor any later request is delivered.
     Crash,
+    /// Like `LoseReply`, and no later request is delivered until [`Tap::disarm`].
+    Outage,
 }
 
 impl Effect {
@@ -52,6 +58,7 @@ impl Effect {
             Self::LoseReply => Code::ReplyLost,
             Self::Reject => Code::RequestRejected,
             Self::Crash => Code::Crashed,
+            Self::Outage => Code::OutageBegins,
         }
     }
 }

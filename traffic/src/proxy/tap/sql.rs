@@ -1,84 +1,40 @@
-//! Recognises the statements and replies of MySQL and PostgreSQL. A login is neither, so it is
-//! never shown.
+//! What the decoders of MySQL and PostgreSQL share. Neither decodes a login, so none is ever shown.
 
-use super::decoding::Decoding;
+use std::collections::HashMap;
+use std::hash::Hash;
 
-/// The payload of `bytes`, if they are exactly one MySQL packet with this `sequence` number.
-fn mysql(bytes: &[u8], sequence: u8) -> Option<&[u8]> {
-    let (&[low, middle, high, number], payload) = bytes.split_first_chunk()?;
-    let length = usize::try_from(u32::from_le_bytes([low, middle, high, 0])).ok()?;
-    (number == sequence && length == payload.len()).then_some(payload)
+use itertools::Itertools as _;
+
+/// The most prepared statements that are remembered for a connection.
+const STATEMENTS_MAX: usize = 1_000;
+
+pub(super) const NULL: &str = "NULL";
+
+pub(super) fn remember<K: Hash + Eq, V>(statements: &mut HashMap<K, V>, name: K, statement: V) {
+    if statements.len() >= STATEMENTS_MAX {
+        statements.clear();
+    }
+    statements.insert(name, statement);
 }
 
-/// The payload of the first PostgreSQL message in `bytes`, if that is of this `kind`.
-fn postgres(bytes: &[u8], kind: u8) -> Option<&[u8]> {
-    let (length, rest) = bytes.strip_prefix(&[kind])?.split_first_chunk()?;
-    rest.get(..usize::try_from(u32::from_be_bytes(*length)).ok()?.checked_sub(4)?)
-}
-
-/// The text of a request that is one plain query.
-pub(super) fn statement(decoding: Decoding, bytes: &[u8]) -> Option<&str> {
-    let text = match decoding {
-        Decoding::MySql => {
-            let query = mysql(bytes, 0)?.strip_prefix(&[3])?;
-            // A MySQL 8 client may put an empty list of attributes before the text.
-            query.strip_prefix(&[0, 1]).unwrap_or(query)
-        }
-        Decoding::Postgres => postgres(bytes, b'Q')?.strip_suffix(&[0])?,
-        Decoding::Resp | Decoding::Sizes => return None,
-    };
-    str::from_utf8(text).ok()
-}
-
-/// A description of a reply that has no rows.
-pub(super) fn reply(decoding: Decoding, bytes: &[u8]) -> Option<String> {
-    let error = |text: &[u8]| Some(format!("(error) {}", str::from_utf8(text).ok()?));
-    match decoding {
-        Decoding::MySql => match mysql(bytes, 1)? {
-            // A larger count takes several bytes.
-            [0, rows @ ..251, _, _, _, _, _, ..] => Some(format!("OK, affected rows: {rows}")),
-            // The error number and the SQLSTATE come first.
-            [0xff, rest @ ..] => error(rest.get(8..)?),
-            _ => None,
-        },
-        Decoding::Postgres => {
-            if let Some(tag) = postgres(bytes, b'C') {
-                return Some(str::from_utf8(tag.strip_suffix(&[0])?).ok()?.to_owned());
-            }
-            let mut fields = postgres(bytes, b'E')?.split(|byte| *byte == 0);
-            error(fields.find_map(|field| field.strip_prefix(b"M"))?)
-        }
-        Decoding::Resp | Decoding::Sizes => None,
+/// A value as quoted text if it is printable, or else in hexadecimal.
+pub(super) fn literal(bytes: &[u8]) -> String {
+    match printable(bytes) {
+        Some(text) => format!("'{text}'"),
+        None => format!("0x{:02x}", bytes.iter().format("")),
     }
 }
 
-#[cfg(test)]
-mod tests {
-    use super::Decoding::{MySql, Postgres, Sizes};
-    use super::*;
+pub(super) fn printable(bytes: &[u8]) -> Option<&str> {
+    let is_binary = |it: char| it.is_control() && !it.is_whitespace();
+    str::from_utf8(bytes).ok().filter(|text| !text.contains(is_binary))
+}
 
-    #[test]
-    fn statements_and_replies_are_recognised_and_logins_are_not() {
-        for (decoding, request) in [
-            (MySql, &b"\x05\0\0\0\x03DO 0"[..]),
-            (MySql, b"\x07\0\0\0\x03\0\x01DO 0"),
-            (Postgres, b"Q\0\0\0\x09DO 0\0"),
-        ] {
-            assert_eq!(statement(decoding, request), Some("DO 0"));
-            assert_eq!(statement(Sizes, request), None);
-        }
-        for other in [&b"\x05\0\0\x01\x03hush"[..], b"p\0\0\0\x09hush\0", b"Q\0\0\0\x02", b""] {
-            for decoding in [MySql, Postgres] {
-                assert_eq!((statement(decoding, other), reply(decoding, other)), (None, None));
-            }
-        }
-        for (decoding, bytes, text) in [
-            (MySql, &b"\x0b\0\0\x01\xff\xb5\x04#HY000no"[..], "(error) no"),
-            (Postgres, b"E\0\0\0\x0cSx\0Mno\0\0Z", "(error) no"),
-            (MySql, b"\x07\0\0\x01\0\x03\0\x02\0\0\0", "OK, affected rows: 3"),
-            (Postgres, b"C\0\0\0\x0dUPDATE 1\0Z", "UPDATE 1"),
-        ] {
-            assert_eq!(reply(decoding, bytes).as_deref(), Some(text));
-        }
-    }
+/// A prepared statement with the values of its parameters.
+pub(super) fn execution(statement: &str, values: &[String]) -> String {
+    if values.is_empty() { statement.to_owned() } else { format!("{statement} {}", row(values)) }
+}
+
+pub(super) fn row(values: &[String]) -> String {
+    format!("[{}]", values.join(", "))
 }

@@ -20,7 +20,7 @@ use crate::scenario::Scenario;
 use crate::scenario::syntax::diagnostic::Source;
 
 pub(crate) fn run(args: AuditArgs, quiet: bool, mut view: View) -> Result<Exit> {
-    let AuditArgs { target, out, only, explore, seed, details, exec } = args;
+    let AuditArgs { target, out, only, thorough, explore, seed, details, exec } = args;
     view.details = details.wanted;
     let seed = seed.unwrap_or_else(|| rand::random::<u32>().into());
     let explore = explore.map(|seconds| Exploration { seconds, seed });
@@ -34,7 +34,7 @@ pub(crate) fn run(args: AuditArgs, quiet: bool, mut view: View) -> Result<Exit> 
     let mut plan = plan_with(&load_of(None))?;
     plan = plan_with(&load_of(Some(&plan)))?;
     let scenario = target.clone().into();
-    convert(&mut plan, &AuditSettings { target, only, explore })?;
+    convert(&mut plan, &AuditSettings { target, only, explore, thorough })?;
     let args = RunArgs {
         scenario,
         out,

@@ -13,14 +13,17 @@ from pathlib import Path
 def main(arguments):
     sys.dont_write_bytecode = True
     sys.path.append(str(Path(__file__).resolve().parents[5] / "drivers" / "python"))
+    from adapters import serve_async
     from base import LOCKS
     from driver import serve
 
-    for subject in ["plain", "renewing", "reentrant", "quorum", "shared"]:
+    for subject in ["plain", "renewing", "reentrant", "quorum", "shared", "shapes"]:
         importlib.import_module(subject)
     if arguments == ["--list"]:
         listed = [{"name": name, "correct": lock.correct, "options": lock.options} for name, lock in LOCKS.items()]
         print(json.dumps(listed, indent=2))
+    elif arguments == ["asyncio"]:
+        serve_async("asyncio", "1", LOCKS["asyncio"].open)
     elif len(arguments) == 1 and arguments[0] in LOCKS:
         serve(arguments[0], "1", LOCKS[arguments[0]])
     else:

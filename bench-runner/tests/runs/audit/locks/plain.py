@@ -1,13 +1,16 @@
 """Exclusive locks with a fixed lease on one server."""
 
+import os
 import random
+import select
+import sys
 import threading
 import time
 import uuid
 
 from base import RELEASE, Lock, broken, correct
 from driver import Held
-from resp import FAILURES
+from resp import FAILURES, Redis, ServerError
 
 
 @correct("slow-polling")
@@ -236,3 +239,84 @@ class NoNoscript(Lock):
 
     def remove(self, key, owner):
         return self.redis("EVALSHA", self.sha, 1, key, owner)
+
+
+@broken("no-attempt-at-zero")
+class NoAttemptAtZero(Lock):
+    """Checks its deadline before the first attempt."""
+
+    def acquire(self, request):
+        return super().acquire(request) if request["timeout_ms"] else None
+
+
+@broken("reuses-after-timeout")
+class ReusesAfterTimeout(Lock):
+    """Keeps a connection whose reply is overdue."""
+
+    def __init__(self, request):
+        super().__init__(request)
+        self.redis = KeepsConnection(request["servers"][0], 0.5)
+
+    def acquire(self, request):
+        key, owner = request["key"], uuid.uuid4().hex
+        deadline = time.monotonic() + request["timeout_ms"] / 1000
+        while self.take(key, owner, request) != "OK":
+            if time.monotonic() >= deadline:
+                return None
+            time.sleep(0.01)
+        return Held(lambda: self.release(key, owner))
+
+
+class KeepsConnection(Redis):
+    def send(self, *command):
+        if getattr(self.local, "overdue", False):
+            return self.local.connection.write(command)
+        return super().send(*command)
+
+    def receive(self, timeout):
+        self.local.overdue = not select.select([self.local.connection.socket], [], [], timeout)[0]
+        if self.local.overdue:
+            raise TimeoutError("no reply")
+        return super().receive(timeout)
+
+
+@broken("releases-by-clock")
+class ReleasesByClock(Lock):
+    """Checks the owner only if its wall clock says that the lease has ended."""
+
+    def hold(self, key, owner, request, taken):
+        ends = time.time() + request["lease_ms"] / 1000
+        return Held(lambda: self.release(key, owner) if time.time() > ends else self.redis("DEL", key) and "removed")
+
+
+@broken("trusts-wake-up")
+class TrustsWakeUp(Lock):
+    """Queues its waiters, and grants the lock to one whose predecessor has left the queue."""
+
+    def acquire(self, request):
+        queue, ticket = request["key"] + ":queue", uuid.uuid4().hex
+        if not request["timeout_ms"]:
+            return super().acquire(request)
+        self.redis("RPUSH", queue, ticket)
+        try:
+            waiting = self.redis("LRANGE", queue, 0, -1)
+            ahead = waiting[: waiting.index(ticket)][-1:]
+            if not ahead:
+                return super().acquire(request)
+            while ahead[0] in self.redis("LRANGE", queue, 0, -1):
+                time.sleep(0.01)
+            return Held(lambda: "not-held")
+        finally:
+            self.redis("LREM", queue, 0, ticket)
+
+
+@broken("exits-on-error")
+class ExitsOnError(Lock):
+    """Ends its process at an error reply, as Node.js does at an unhandled rejection."""
+
+    def take(self, key, owner, request):
+        try:
+            return super().take(key, owner, request)
+        except ServerError as error:
+            print(f"fatal: {error}", file=sys.stderr, flush=True)
+            os._exit(7)

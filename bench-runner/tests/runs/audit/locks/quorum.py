@@ -89,3 +89,16 @@ class QuorumWithoutRollback(Redlock):
 
     def roll_back(self, key, owner):
         pass
+
+
+@broken("fails-on-any-error")
+class FailsOnAnyError(Redlock):
+    """Fails although it won a majority, if one node has an error."""
+
+    def take(self, key, owner, request):
+        agreed, errors = self.broadcast("SET", key, owner, "NX", "PX", request["lease_ms"])
+        if agreed < self.quorum():
+            self.roll_back(key, owner)
+        elif errors:
+            raise errors[0]
+        return agreed >= self.quorum()

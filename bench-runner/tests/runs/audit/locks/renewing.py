@@ -89,3 +89,25 @@ class RenewalsAddUp(Renewing):
 
     def renew(self, key, owner, lease_ms):
         return super().renew(key, owner, lease_ms + self.redis("PTTL", key))
+
+
+@broken("cancels-by-name")
+class CancelsByName(Renewing):
+    """Cancels the renewal of a key after its release, when it may be that of the next thread."""
+
+    def __init__(self, request):
+        super().__init__(request)
+        self.renewals = {}
+
+    def hold(self, key, owner, request, taken):
+        self.renewals[key] = threading.Event()
+        if request["renew"]:
+            threading.Thread(target=self.watch, args=[key, owner, request["lease_ms"], self.renewals[key]]).start()
+
+        def release():
+            try:
+                return self.release(key, owner)
+            finally:
+                self.renewals[key].set()
+
+        return Held(release)

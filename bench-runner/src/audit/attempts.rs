@@ -1,0 +1,158 @@
+//! Repeats a script or a case until its result is certain.
+
+use std::cell::RefCell;
+use std::rc::Rc;
+
+use futures_util::future::join_all;
+use results::audit::Outcome;
+use results::audit::message::{Code, Message};
+use results::audit::timeline::Step;
+
+use crate::audit::checks::SURVIVES;
+use crate::audit::rig::Rig;
+use crate::audit::rig::stop::Checked;
+use crate::audit::rig::subject::Subject;
+
+/// How often something is run at most, and the largest factor for its leases.
+const ATTEMPTS_MAX: u32 = 4;
+const SCALE_MAX: u32 = 4;
+
+/// A result other than a pass.
+#[derive(Debug, Clone)]
+pub(super) struct Verdict {
+    pub(super) property: &'static str,
+    pub(super) outcome: Outcome,
+    pub(super) messages: Vec<Message>,
+    pub(super) timeline: Vec<Step>,
+}
+
+/// How something is run.
+#[derive(Clone, Copy)]
+pub(super) struct Terms {
+    /// The property that it tests.
+    pub(super) property: &'static str,
+    /// Whether it is a generated case. Those pass their undisturbed clients on to each other, and a
+    /// suspected defect must recur with longer times.
+    pub(super) generated: bool,
+}
+
+pub(super) struct Attempts<'t> {
+    pub(super) subject: Rc<Subject<'t>>,
+    spare: RefCell<Vec<Rig<'t>>>,
+    /// The first exit of a driver that served several checks.
+    pub(super) unexplained_exit: RefCell<Option<Verdict>>,
+}
+
+impl<'t> Attempts<'t> {
+    pub(super) fn new(subject: Subject<'t>) -> Self {
+        let (spare, unexplained_exit) = Default::default();
+        Self { subject: Rc::new(subject), spare, unexplained_exit }
+    }
+
+    pub(super) async fn close_spare_clients(&self) {
+        join_all(self.spare.take().into_iter().map(Rig::close)).await;
+    }
+
+    /// Runs `script` until it passes, or its verdict is certain or `is_known` already.
+    pub(super) async fn decide<T>(
+        &self,
+        terms: Terms,
+        script: impl AsyncFn(&Rig<'t>) -> Checked<T>,
+        is_known: impl Fn(&Verdict) -> bool,
+    ) -> Result<T, Verdict> {
+        let (mut scale, mut passes, mut suspected) = (1, 0, None::<Verdict>);
+        let mut left = ATTEMPTS_MAX;
+        loop {
+            left -= 1;
+            let (verdict, timed) = match self.attempt(terms, scale, &script).await {
+                // One pass does not outweigh a suspected defect.
+                Ok(result) if suspected.is_none() || passes == 1 => return Ok(result),
+                Ok(_) => {
+                    passes += 1;
+                    match suspected.take_if(|_| left == 0) {
+                        Some(once) => return Err(seen_once(once)),
+                        None => continue,
+                    }
+                }
+                Err(stopped) => stopped,
+            };
+            let is_defect = verdict.outcome == Outcome::Defect;
+            if !timed || is_defect && (suspected.is_some() || is_known(&verdict)) {
+                return Err(verdict);
+            }
+            tracing::debug!(verdict.property, scale, "repeating a check: {:?}", verdict.messages);
+            if !is_defect || terms.generated {
+                scale = (2 * scale).min(SCALE_MAX);
+            }
+            if is_defect {
+                suspected = Some(verdict.clone());
+            }
+            if left == 0 {
+                return Err(suspected.map_or(verdict, seen_once));
+            }
+        }
+    }
+
+    /// Runs `script` once. On failure, also says whether a stall could explain the verdict.
+    async fn attempt<T>(
+        &self,
+        Terms { property, generated }: Terms,
+        scale: u32,
+        script: &impl AsyncFn(&Rig<'t>) -> Checked<T>,
+    ) -> Result<T, (Verdict, bool)> {
+        let shares_clients = generated && scale == 1;
+        loop {
+            let spare = shares_clients.then(|| self.spare.borrow_mut().pop()).flatten();
+            let rig = spare.unwrap_or_else(|| Rig::new(Rc::clone(&self.subject), scale));
+            let (ended, death) = (script(&rig).await, rig.death().await);
+            let (mut verdict, timed) = match (ended, death) {
+                (Ok(result), None) if shares_clients => {
+                    self.spare.borrow_mut().push(rig);
+                    return Ok(result);
+                }
+                (Ok(result), None) => {
+                    rig.close().await;
+                    return Ok(result);
+                }
+                (_, Some(death)) if death.shared => {
+                    // From now on, each exit has one possible cause.
+                    self.subject.isolates.set(true);
+                    let verdict =
+                        seen_once(Verdict::new(SURVIVES, Outcome::Defect, death.messages));
+                    self.unexplained_exit.borrow_mut().get_or_insert(verdict);
+                    rig.close().await;
+                    continue;
+                }
+                (_, Some(death)) => {
+                    (Verdict::new(SURVIVES, Outcome::Defect, death.messages), false)
+                }
+                (Err(stop), None) => {
+                    let property = stop.property.unwrap_or(property);
+                    (Verdict::new(property, stop.outcome, vec![stop.message]), stop.timed)
+                }
+            };
+            if verdict.outcome != Outcome::NotApplicable {
+                let (description, timeline) = rig.evidence().await;
+                verdict.messages.splice(..0, description);
+                verdict.timeline = timeline;
+            }
+            rig.close().await;
+            return Err((verdict, timed));
+        }
+    }
+}
+
+impl Verdict {
+    pub(super) const fn new(
+        property: &'static str,
+        outcome: Outcome,
+        messages: Vec<Message>,
+    ) -> Self {
+        Self { property, outcome, messages, timeline: Vec::new() }
+    }
+}
+
+fn seen_once(mut verdict: Verdict) -> Verdict {
+    verdict.messages.push(Code::SeenOnce.into());
+    Verdict { outcome: Outcome::Inconclusive, ..verdict }
+}

@@ -1,0 +1,172 @@
+//! The end of every case: what is held stays held, the same client is used again, and a newcomer
+//! gets the key.
+
+use std::time::Duration;
+
+use itertools::Itertools as _;
+use results::audit::message::Code;
+use strategies::clock::Moment;
+use tokio::time::sleep;
+
+use crate::agent::directed::protocol::Answer;
+use crate::audit::cases::blame::{Ending, Promise};
+use crate::audit::cases::case::{Disturbance, Lease, State, Step};
+use crate::audit::cases::play::{Play, SECOND, TAKEN};
+use crate::audit::checks::steps::{RECOVERS_WITHIN, ms};
+use crate::audit::rig::CRASH_SLACK;
+use crate::audit::rig::actor::{Actor, FREE_WITHIN};
+use crate::audit::rig::ask::{Ask, Attempt, Expiry};
+use crate::audit::rig::stop::{Checked, Stop};
+
+impl Play<'_, '_> {
+    /// Lets an idle client try the key with this `suffix`. The model judges the answer.
+    pub(super) async fn probe(&self, suffix: &str) -> Checked {
+        let is_busy = |actor: &Actor| {
+            let is_active = |it: &&Attempt| it.is_held() || it.returned.is_none();
+            actor.attempts().iter().filter(is_active).any(|it| it.actor == actor.name())
+        };
+        let Some(prober) = [&self.c, &self.b].into_iter().find(|it| !is_busy(it)) else {
+            return Ok(());
+        };
+        let prober = prober.on(suffix);
+        if let Answer::Granted(_) = prober.acquire(Ask::LONG).await?.answer {
+            self.judge()?;
+            prober.release().await?;
+        }
+        Ok(())
+    }
+
+    /// Probes the keys that are held, for as long as a late request or a missing renewal needs to
+    /// end a hold.
+    pub(super) async fn finds_held(&self) -> Checked {
+        let is_late = matches!(self.case.disturbance, Disturbance::LateRequest(_));
+        let length = match self.case.lease {
+            Lease::Renewed => self.rig.session.get() * 5 / 4,
+            Lease::Short if is_late => self.rig.short() + ms(200),
+            _ => Duration::ZERO,
+        };
+        let end = Moment::now() + length;
+        loop {
+            let is_last = Moment::now() >= end;
+            let held = self.model().certain().map(|it| it.suffix.clone()).unique().collect_vec();
+            for suffix in &held {
+                self.probe(suffix).await?;
+            }
+            if is_last || held.is_empty() {
+                return Ok(());
+            }
+            sleep(ms(250)).await;
+        }
+    }
+
+    /// Releases what the peer and `A` hold of the key.
+    pub(super) async fn release_own(&self) -> Checked {
+        for actor in [&self.peer, &self.a] {
+            self.release(actor).await?;
+        }
+        Ok(())
+    }
+
+    async fn release(&self, actor: &Actor) -> Checked {
+        let holds = self.model().of_key().any(|it| it.is_held() && it.actor == actor.name());
+        if holds {
+            actor.release().await?;
+        }
+        Ok(())
+    }
+
+    pub(super) async fn afterwards(&self) -> Checked {
+        self.judge()?;
+        // Its lease ended before the case began.
+        self.release(&self.c.sibling()).await?;
+        self.reusing.set(true);
+        let began = Moment::now();
+        self.is_denied_again().await?;
+        self.rig.journal.sum_up(began, "A", Code::DeniedAgain);
+        if self.case.step == Step::Timeout {
+            // An attempt that continues in the background gets its chance first.
+            sleep(self.rig.short()).await;
+        }
+        let (ending, freedom) = (self.ending.get(), Promise::Freedom(self.ending.get()));
+        let mut turns = vec![
+            (&self.a, Promise::Reuse, Code::StuckAfterError),
+            (&self.c, Promise::Reuse, Code::HeldAfterRelease),
+        ];
+        // After a failed acquire, the next must not take what that left for a hold of its own.
+        if !self.case.step.acquires() || ending != Ending::Failed {
+            turns.insert(0, (&self.c, freedom, self.blockade()));
+        }
+        for (actor, promise, code) in turns {
+            if !self.gets(actor, promise, code).await? {
+                break;
+            }
+            self.probe("").await?;
+            actor.release().await?;
+        }
+        if self.case.state == State::SecondKey {
+            self.probe(SECOND).await?;
+        }
+        Ok(())
+    }
+
+    /// What it shows if the key is not free after the call of `A`.
+    fn blockade(&self) -> Code {
+        match (self.case.step.acquires(), self.ending.get()) {
+            (true, Ending::Denied) => Code::HeldAfterTimeout,
+            (false, _) if self.case.lease == Lease::Renewed => Code::RenewedForEver,
+            _ => Code::LeftBehind,
+        }
+    }
+
+    /// Expects `A` to be denied a key that another client holds. Each connection of its pool may
+    /// fail once, or still have the reply to an earlier request.
+    async fn is_denied_again(&self) -> Checked {
+        let (a, holder) = (self.a.on(TAKEN), self.b.on(TAKEN));
+        holder.take(Ask::LONG).await?;
+        let (deadline, mut denials) = (Moment::now() + RECOVERS_WITHIN, 0);
+        while denials < 2 {
+            let reply = a.acquire(Ask::FAULTED).await?;
+            self.judge()?;
+            match reply.answer {
+                Answer::Denied => denials += 1,
+                Answer::Failed(_) if reply.called < deadline => sleep(ms(100)).await,
+                _ => {
+                    let stuck = Stop::suspect(a.trouble(&reply, Code::StuckAfterError));
+                    return Err(self.breach(Promise::Reuse, stuck));
+                }
+            }
+        }
+        holder.give_up().await.map(drop)
+    }
+
+    /// When everything that failed calls may have left has ended; `None` if the case cannot wait
+    /// for that.
+    pub(super) fn free_by(&self) -> Option<Moment> {
+        // A place in a queue may last as long as the lease of the holder.
+        let has_queued = self.case.step.acquires() && self.case.peer_holds();
+        let lasts = |ask: Ask| match self.case.lock.expiry {
+            Expiry::Session => Some(self.rig.outlives(Duration::ZERO)),
+            Expiry::Lease if ask.lock.lease < Ask::LONG.lock.lease && !has_queued => {
+                Some(self.rig.outlives(ask.lock.lease) + CRASH_SLACK)
+            }
+            _ => None,
+        };
+        let remains = self.model().remains();
+        remains
+            .into_iter()
+            .try_fold(Moment::BEGINNING, |end, (at, ask)| Some(end.max(at + lasts(ask)?)))
+    }
+
+    /// Lets `actor` try the key until it must be free. Returns `false` if it is denied with an excuse.
+    async fn gets(&self, actor: &Actor, promise: Promise, denied: Code) -> Checked<bool> {
+        let sessions = self.case.lock.expiry == Expiry::Session;
+        let slack = FREE_WITHIN + if sessions { 2 * self.rig.session.get() } else { ms(0) };
+        let now = Moment::now();
+        let deadline = self.free_by().map_or(now, |it| it.max(now + slack));
+        match actor.poll(Ask::FAULTED, deadline).await? {
+            Ok(_) => Ok(true),
+            Err(_) if self.free_by().is_none() => Ok(false),
+            Err(reply) => Err(self.breach(promise, Stop::suspect(actor.trouble(&reply, denied)))),
+        }
+    }
+}

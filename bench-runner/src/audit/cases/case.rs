@@ -1,0 +1,203 @@
+//! The dimensions of a case. `A` makes a call, and its peer is the other client or thread that wants
+//! the lock.
+
+use traffic::proxy::tap::Effect;
+
+use crate::audit::checks::check::Premise;
+use crate::audit::rig::ask::Expiry;
+use crate::os::wall_clock::Way;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub(crate) struct Case {
+    pub(super) lock: Abilities,
+    pub(super) peer: Peer,
+    pub(super) readers: Readers,
+    pub(super) lease: Lease,
+    pub(super) state: State,
+    pub(super) step: Step,
+    pub(super) disturbance: Disturbance,
+}
+
+/// What the lock under audit and its servers can do.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+#[expect(clippy::struct_excessive_bools, reason = "independent properties")]
+pub(super) struct Abilities {
+    pub(super) expiry: Expiry,
+    pub(super) renews: bool,
+    pub(super) readers: bool,
+    pub(super) spare_nodes: bool,
+    pub(super) clock: bool,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub(super) enum Peer {
+    Process,
+    /// Another thread of the client `A`.
+    Thread,
+}
+
+/// Who asks for a shared hold.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash)]
+pub(super) struct Readers {
+    pub(super) a: bool,
+    pub(super) peer: bool,
+    pub(super) first_waiter: bool,
+}
+
+/// The lease of `A`.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub(super) enum Lease {
+    /// It outlasts the case, so whatever a call leaves behind is seen.
+    Long,
+    /// It ends within the case.
+    Short,
+    Renewed,
+}
+
+/// What others have done with the key before the call of `A`.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub(super) enum State {
+    Free,
+    /// The peer holds it: before a release, as a second reader.
+    Held,
+    /// This many wait for the release by the peer, or by `A`.
+    Queued(u32),
+    /// The peer holds it, and this many wait until their timeouts.
+    GivingUp(u32),
+    /// A lease has just ended. Before a release it was that of `A`, and the peer holds the key now.
+    Expired,
+    /// Another thread of `A` holds a second key.
+    SecondKey,
+}
+
+/// The call of `A`.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub(super) enum Step {
+    Acquire,
+    /// An acquire that waits until its timeout, and then cleans up.
+    Timeout,
+    /// An acquire that waits until the peer releases.
+    Wait,
+    Renewal,
+    Release,
+}
+
+/// What happens to that call. All but the last three hit one of its requests.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub(super) enum Disturbance {
+    LateRequest(Delay),
+    LateReply(Delay),
+    LostRequest,
+    LostReply,
+    ErrorReply,
+    /// A lost reply, after which the clean-up cannot reach the servers either.
+    Outage,
+    StalledNode,
+    Clock(Way),
+    None,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub(super) enum Delay {
+    /// For one call of the peer.
+    Brief,
+    /// Past the acquire timeout and a short lease.
+    PastLease,
+    /// Until the client gives up on the request.
+    PastReadTimeout,
+}
+
+impl Readers {
+    pub(super) fn any(self) -> bool {
+        self != Self::default()
+    }
+}
+
+impl Step {
+    pub(super) const fn acquires(self) -> bool {
+        matches!(self, Self::Acquire | Self::Timeout | Self::Wait)
+    }
+}
+
+impl Disturbance {
+    pub(super) const fn effect(self) -> Option<Effect> {
+        Some(match self {
+            Self::LateRequest(_) => Effect::HoldRequest,
+            Self::LateReply(_) => Effect::HoldReply,
+            Self::LostRequest => Effect::LoseRequest,
+            Self::LostReply => Effect::LoseReply,
+            Self::ErrorReply => Effect::Reject,
+            Self::Outage => Effect::Outage,
+            Self::StalledNode | Self::Clock(_) | Self::None => return None,
+        })
+    }
+
+    pub(super) const fn delay(self) -> Option<Delay> {
+        match self {
+            Self::LateRequest(delay) | Self::LateReply(delay) => Some(delay),
+            _ => None,
+        }
+    }
+
+    /// Whether the client sees an error, however patient it is.
+    pub(super) const fn is_error(self) -> bool {
+        self.effect().is_some() && self.delay().is_none()
+    }
+
+    /// Whether it concerns the connections of the client.
+    pub(super) const fn is_on_wire(self) -> bool {
+        !matches!(self, Self::Clock(_) | Self::None)
+    }
+
+    /// Whether a request may not take effect before the client gives up on it.
+    pub(super) const fn stops_requests(self) -> bool {
+        self.is_on_wire() && !matches!(self, Self::LateReply(_) | Self::LostReply)
+    }
+}
+
+impl Case {
+    /// The same case without its disturbance, and with another process in place of a thread. A
+    /// defect that one of them shows too is not blamed on this case.
+    pub(crate) fn simpler(self) -> impl Iterator<Item = Self> {
+        let undisturbed = Self { disturbance: Disturbance::None, ..self };
+        [undisturbed, Self { peer: Peer::Process, ..self }]
+            .into_iter()
+            .filter(move |it| *it != self)
+    }
+
+    /// Whether it affects every client of the process of `A`.
+    pub(crate) const fn runs_alone(self) -> bool {
+        matches!(self.disturbance, Disturbance::Clock(_))
+    }
+
+    pub(crate) fn premises(self) -> impl Iterator<Item = Premise> {
+        let threads = self.peer == Peer::Thread
+            || self.waiters() > 1
+            || (self.state, self.step) == (State::Expired, Step::Acquire);
+        let expires = self.lease != Lease::Long || self.state == State::Expired;
+        [
+            Some(Premise::DenialIsHarmless),
+            threads.then_some(Premise::ExcludesThreads),
+            expires.then_some(Premise::LeaseEnds),
+        ]
+        .into_iter()
+        .flatten()
+    }
+
+    pub(super) const fn waiters(self) -> u32 {
+        match self.state {
+            State::Queued(count) | State::GivingUp(count) => count,
+            _ => 0,
+        }
+    }
+
+    /// Whether the peer holds the key when `A` calls.
+    pub(super) const fn peer_holds(self) -> bool {
+        match (self.step, self.state) {
+            (Step::Timeout | Step::Wait, _)
+            | (Step::Acquire, State::Queued(_))
+            | (Step::Release, State::Expired) => true,
+            (_, state) => matches!(state, State::Held),
+        }
+    }
+}

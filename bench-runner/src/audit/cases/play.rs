@@ -1,0 +1,363 @@
+//! Plays a case: sets up its state, makes its call, and lets the model judge all calls meanwhile.
+
+use std::cell::{Cell, RefCell};
+use std::time::Duration;
+
+use futures_util::future::try_join_all;
+use results::audit::message::Code;
+use strategies::clock::Moment;
+use tokio::time::sleep;
+
+use crate::agent::directed::handle::Reply;
+use crate::agent::directed::protocol::{Answer, Mode};
+use crate::audit::cases::blame::{Ending, Intruder, Promise};
+use crate::audit::cases::case::{Case, Delay, Disturbance, Lease, Peer, State, Step};
+use crate::audit::cases::model::{Excuses, Model, Overlap};
+use crate::audit::checks::steps::{WAITER, WAKES_WITHIN, ms, sleep_until};
+use crate::audit::rig::Rig;
+use crate::audit::rig::actor::Actor;
+use crate::audit::rig::ask::{Ask, Expiry};
+use crate::audit::rig::stop::{Checked, Stop};
+
+/// The endings of the second key of `A`, and of the key that another client holds afterwards.
+pub(super) const SECOND: &str = ":second";
+pub(super) const TAKEN: &str = ":taken";
+
+/// A lease that exceeds the response timeout and the retry delay of common clients. A watchdog may
+/// wait that long for a renewal that was lost.
+const REALISTIC_LEASE: Duration = Duration::from_secs(12);
+/// How long after its timeout an undisturbed call may return, allowing for a backoff.
+const RETURNS_WITHIN: Duration = Duration::from_secs(5);
+/// The timeout of a call whose predecessors in the queue give up.
+const LONG_TIMEOUT: Duration = Duration::from_secs(4);
+
+/// What a case showed about the requests of its call.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Played {
+    /// It has no such request, so nothing was disturbed.
+    NoSuchRequest,
+    /// A later request may be worth a case.
+    More,
+    Done,
+}
+
+pub(super) struct Play<'r, 't> {
+    pub(super) rig: &'r Rig<'t>,
+    pub(super) case: Case,
+    /// The request that is disturbed, counted from 1.
+    pub(super) nth: usize,
+    pub(super) a: Actor,
+    pub(super) b: Actor,
+    pub(super) c: Actor,
+    pub(super) peer: Actor,
+    pub(super) excuses: RefCell<Excuses>,
+    pub(super) ending: Cell<Ending>,
+    pub(super) played: Cell<Played>,
+    /// From when waiters are expected to notice a free lock.
+    pub(super) wakes_from: Cell<Moment>,
+    /// Whether the case is over, except for using `A` again.
+    pub(super) reusing: Cell<bool>,
+}
+
+/// Plays `case` with its disturbance at request `nth`.
+pub(crate) async fn play(rig: &Rig<'_>, case: Case, nth: usize) -> Checked<Played> {
+    let (played, usual) = (Box::pin(once(rig, case, nth)).await, rig.session.get());
+    let lapsed = played.as_ref().is_err_and(|it| it.property == Some(case.blame(Promise::Renewal)));
+    let may_be_impatient = case.lease == Lease::Renewed && case.disturbance.is_on_wire();
+    if !lapsed || !may_be_impatient || usual >= REALISTIC_LEASE {
+        return played;
+    }
+    rig.session.set(REALISTIC_LEASE);
+    let played = Box::pin(once(rig, case, nth)).await;
+    rig.session.set(usual);
+    played
+}
+
+async fn once(rig: &Rig<'_>, case: Case, nth: usize) -> Checked<Played> {
+    let description = case.describe(nth, timeout(rig, case).as_millis());
+    let [a, b, c] = rig.case_with(description, &[SECOND, TAKEN].map(str::to_owned)).await?;
+    let play = Play {
+        rig,
+        case,
+        nth,
+        peer: if case.peer == Peer::Thread { a.sibling() } else { b.clone() },
+        a,
+        b,
+        c,
+        excuses: RefCell::default(),
+        ending: Cell::new(Ending::Succeeded),
+        played: Cell::new(Played::Done),
+        wakes_from: Cell::new(Moment::BEGINNING),
+        reusing: Cell::new(false),
+    };
+    let ended = tokio::select! {
+        ended = play.run() => ended,
+        ended = play.watch() => ended,
+    };
+    // An overlap also explains a step that went wrong.
+    play.judge().and(ended).map(|()| play.played.get())
+}
+
+/// The acquire timeout of `A`.
+fn timeout(rig: &Rig<'_>, case: Case) -> Duration {
+    match (case.step, case.state) {
+        (Step::Wait, _) => waiter_timeout(rig, case),
+        (Step::Timeout, State::GivingUp(_)) => LONG_TIMEOUT,
+        (Step::Timeout, _) => ms(300),
+        // The lock gets the time to try again.
+        (Step::Acquire, _) if case.disturbance.is_on_wire() && !case.peer_holds() => {
+            ms(if case.disturbance.delay() == Some(Delay::Brief) { 0 } else { 300 })
+        }
+        _ => Duration::ZERO,
+    }
+}
+
+/// A timeout that ends well after every waiter should have acquired.
+fn waiter_timeout(rig: &Rig<'_>, case: Case) -> Duration {
+    let renewals = if case.lease == Lease::Renewed { 3 * rig.session.get() } else { ms(0) };
+    let delay = if case.disturbance.delay() > Some(Delay::Brief) { ms(8_000) } else { ms(0) };
+    WAITER.lock.patience + LONG_TIMEOUT * case.waiters() + renewals + delay
+}
+
+const fn in_mode(ask: Ask, reads: bool) -> Ask {
+    ask.in_mode(if reads { Mode::Shared } else { Mode::Exclusive })
+}
+
+impl Play<'_, '_> {
+    pub(super) fn model(&self) -> Model<'_> {
+        Model { attempts: self.a.attempts(), excuses: self.excuses.borrow().clone() }
+    }
+
+    pub(super) fn breach(&self, promise: Promise, stop: Stop) -> Stop {
+        Stop { property: Some(self.case.blame(promise)), ..stop }
+    }
+
+    pub(super) fn own_ask(&self) -> Ask {
+        let ask = match self.case.lease {
+            Lease::Long => Ask::LONG,
+            Lease::Short => Ask::lease(self.rig.short()),
+            Lease::Renewed => Ask::renewed(self.rig.session.get()),
+        };
+        in_mode(ask, self.case.readers.a)
+    }
+
+    /// The threads of a client share its watchdog.
+    pub(super) fn peer_ask(&self) -> Ask {
+        let renewed = (self.case.peer, self.case.lease) == (Peer::Thread, Lease::Renewed);
+        in_mode(if renewed { self.own_ask() } else { Ask::LONG }, self.case.readers.peer)
+    }
+
+    async fn run(&self) -> Checked {
+        if !self.prepare().await? {
+            self.played.set(Played::NoSuchRequest);
+            return Ok(());
+        }
+        let waiters = try_join_all((0..self.case.waiters()).map(|place| self.wait_at(place)));
+        let calling = async {
+            sleep(self.spacing() * self.case.waiters()).await;
+            self.call().await?;
+            self.finds_held().await?;
+            self.release_own().await
+        };
+        tokio::try_join!(waiters, calling)?;
+        if self.played.get() == Played::NoSuchRequest {
+            return Ok(());
+        }
+        self.afterwards().await
+    }
+
+    /// The time that a waiter gets to join the queue.
+    pub(super) fn spacing(&self) -> Duration {
+        self.rig.short() / 6
+    }
+
+    /// Sets up the state, except for its waiters. Returns `false` if the lock rightly prevents it.
+    async fn prepare(&self) -> Checked<bool> {
+        let (case, short) = (self.case, self.rig.short());
+        if case.state == State::SecondKey {
+            self.a.sibling().on(SECOND).take(in_mode(self.own_ask(), false)).await?;
+        }
+        if !case.step.acquires() {
+            self.a.take(self.own_ask()).await?;
+        } else if case.state == State::Expired {
+            self.c.sibling().take(Ask::lease(short)).await?;
+        }
+        if case.state == State::Expired {
+            sleep_until(Moment::now() + short + ms(100)).await;
+        } else if case.lease == Lease::Renewed && case.step == Step::Release {
+            // Some watchdogs send a renewal right after the acquire.
+            sleep(self.rig.session.get() / 6).await;
+        }
+        match (case.peer_holds(), case.state, case.peer) {
+            (false, ..) => {}
+            // A local mutex keeps the other thread out until the release.
+            (true, State::Expired, Peer::Thread) => {
+                return Ok(self.peer.poll(self.peer_ask(), Moment::now()).await?.is_ok());
+            }
+            (true, State::Expired, Peer::Process) => {
+                self.excuses.borrow_mut().doubt.start = Moment::BEGINNING;
+                self.rig.succeed(&self.a, &self.peer, self.peer_ask()).await?;
+            }
+            (true, ..) => drop(self.peer.take(self.peer_ask()).await?),
+        }
+        Ok(true)
+    }
+
+    /// The timeout of the waiter at `place` if it is to give up. The last gives up first, and each
+    /// time just before a timeout of `A` that had started again would end.
+    pub(super) fn gives_up_after(&self, place: u32) -> Option<Duration> {
+        let State::GivingUp(count) = self.case.state else { return None };
+        let each = if self.case.step == Step::Timeout { LONG_TIMEOUT } else { self.rig.short() };
+        Some(each * 9 / 10 * (count - place))
+    }
+
+    async fn wait_at(&self, place: u32) -> Checked {
+        let waiter = if place == 0 { self.c.clone() } else { self.c.sibling() };
+        let ask = in_mode(Ask::LONG, place == 0 && self.case.readers.first_waiter);
+        let gives_up = self.gives_up_after(place);
+        let ask = ask.waiting(gives_up.unwrap_or_else(|| waiter_timeout(self.rig, self.case)));
+        sleep(self.spacing() * place).await;
+        let reply = waiter.acquire(ask.answered_within(RETURNS_WITHIN)).await?;
+        self.returned(&waiter, &reply)?;
+        match reply.answer {
+            Answer::Granted(_) => {
+                self.probe("").await?;
+                waiter.give_up().await.map(drop)
+            }
+            Answer::Denied if gives_up.is_some() => Ok(()),
+            _ => Err(self.was_not_served(&waiter, ask, &reply)),
+        }
+    }
+
+    fn was_not_served(&self, waiter: &Actor, ask: Ask, reply: &Reply) -> Stop {
+        if reply.returned.since(reply.called) > ask.lock.patience / 2 {
+            return Stop::undecided(waiter.trouble(reply, Code::TooSlow));
+        }
+        self.breach(Promise::WakeUp, Stop::suspect(waiter.trouble(reply, Code::WaiterDenied)))
+    }
+
+    fn returned(&self, actor: &Actor, reply: &Reply) -> Checked {
+        if reply.answer != Answer::Silent {
+            return Ok(());
+        }
+        Err(self.breach(Promise::Timeout, Stop::suspect(actor.trouble(reply, Code::NoAnswer))))
+    }
+
+    /// Makes the call of `A` under the disturbance.
+    async fn call(&self) -> Checked {
+        let Case { step, disturbance, .. } = self.case;
+        let grace = if disturbance.is_on_wire() { Ask::FAULTED.grace } else { RETURNS_WITHIN };
+        let ask = self.own_ask().waiting(timeout(self.rig, self.case)).answered_within(grace);
+        let calling = async {
+            match step {
+                Step::Release => self.a.release().await.map(Some),
+                Step::Renewal if disturbance.effect().is_some() => {
+                    self.a.triggers_within(2 * ask.lock.lease).await;
+                    Ok(None)
+                }
+                Step::Renewal => {
+                    sleep(ask.lock.lease).await;
+                    Ok(None)
+                }
+                _ => self.a.acquire(ask).await.map(Some),
+            }
+        };
+        let Some(reply) = self.disturbed(calling).await? else { return Ok(()) };
+        self.returned(&self.a, &reply)?;
+        // A client may leave out a request because its lease has ended.
+        let was_late = self.model().of_key().any(|it| {
+            it.actor == "A"
+                && it.hold.as_ref().and_then(|it| it.certain_until) < Some(reply.returned)
+        });
+        if (step, self.played.get()) == (Step::Release, Played::NoSuchRequest)
+            && self.case.lease == Lease::Short
+            && self.case.state != State::Expired
+            && was_late
+        {
+            return Err(Stop::undecided(Code::TooSlow));
+        }
+        self.ending.set(match reply.answer {
+            Answer::Denied => Ending::Denied,
+            Answer::Failed(_) => Ending::Failed,
+            _ => Ending::Succeeded,
+        });
+        // A release may hide its errors.
+        let is_unsure = if step == Step::Release {
+            disturbance.is_on_wire()
+        } else {
+            disturbance.stops_requests() && self.ending.get() != Ending::Succeeded
+        };
+        if is_unsure && self.played.get() != Played::NoSuchRequest {
+            self.excuses.borrow_mut().cut_short = Some((Moment::now(), ask));
+        }
+        let must_be_served = match self.ending.get() {
+            Ending::Succeeded => false,
+            Ending::Denied => !disturbance.is_error(),
+            Ending::Failed => disturbance == Disturbance::None,
+        };
+        if step == Step::Wait && must_be_served {
+            return Err(self.was_not_served(&self.a, ask, &reply));
+        }
+        Ok(())
+    }
+
+    /// Fails if two clients have held a lock at once.
+    pub(super) fn judge(&self) -> Checked {
+        self.model().overlap().map_or(Ok(()), |it| Err(self.explain(&it)))
+    }
+
+    fn explain(&self, &Overlap { holder, intruder }: &Overlap<'_>) -> Stop {
+        let (promise, code) = match &*holder.suffix {
+            TAKEN => (Promise::Reuse, Code::GrantedHeldKey),
+            SECOND if holder.ask.lock.renewed => (Promise::Renewal, Code::SecondKeyLost),
+            SECOND => (Promise::SecondKey, Code::SecondKeyLost),
+            _ if holder.ask.lock.renewed && intruder.actor != "A" => {
+                (Promise::Renewal, Code::RenewedLockLost)
+            }
+            _ if self.reusing.get() => (Promise::Reuse, Code::Overlap),
+            _ if intruder.actor == "A" => (Promise::Exclusion(Intruder::A), Code::Overlap),
+            _ if intruder.ask.lock.patience > ms(300) => {
+                (Promise::Exclusion(Intruder::Waiter), Code::Overlap)
+            }
+            _ => (Promise::Exclusion(Intruder::Newcomer), Code::Overlap),
+        };
+        // A stall of the machine can end a session or a renewed lease.
+        let timed =
+            [holder, intruder].iter().flat_map(|it| &it.hold).any(|it| it.certain_until.is_none());
+        let stop = Stop::defect(code.with([&intruder.actor, &holder.actor]));
+        self.breach(promise, Stop { timed, ..stop })
+    }
+
+    /// Ends the case at an overlap, or when a waiter leaves the lock free.
+    async fn watch(&self) -> Checked {
+        loop {
+            sleep(ms(50)).await;
+            self.judge()?;
+            let Some((waiter, free_for)) = self.sleeper() else {
+                continue;
+            };
+            // A notification can be lost with its connection. A waiter then waits for the lease.
+            let may_miss_it =
+                self.case.disturbance.is_error() && self.case.lock.expiry != Expiry::Session;
+            if (may_miss_it || self.free_by().is_none()) && free_for > 2 * self.rig.short() {
+                for waiting in [&self.a, &self.c] {
+                    waiting.retire();
+                }
+                return Ok(());
+            }
+            if free_for > WAKES_WITHIN && self.free_by().is_some_and(|it| it < Moment::now()) {
+                let slept = Code::SleptOn.with([waiter, free_for.as_secs().to_string()]);
+                return Err(self.breach(Promise::WakeUp, Stop::suspect(slept)));
+            }
+        }
+    }
+
+    /// A client that waits for the key, and for how long it has been released.
+    fn sleeper(&self) -> Option<(String, Duration)> {
+        let model = self.model();
+        let mut pending = model.of_key().filter(|it| it.returned.is_none());
+        let waiter = pending.find(|it| it.ask.lock.patience >= WAITER.lock.patience)?;
+        let since = model.released_since()?.max(waiter.called).max(self.wakes_from.get());
+        Some((waiter.actor.clone(), Moment::now().since(since)))
+    }
+}

@@ -1,0 +1,184 @@
+//! Disturbs the call of a case, and lets the other clients move meanwhile.
+
+use std::cell::Cell;
+use std::time::Duration;
+
+use itertools::Itertools as _;
+use results::audit::message::Code;
+use strategies::clock::Moment;
+use tokio::time::sleep;
+
+use crate::audit::cases::case::{Delay, Disturbance, Lease, Peer, State, Step};
+use crate::audit::cases::play::{Play, Played};
+use crate::audit::checks::steps::ms;
+use crate::audit::rig::actor::SETTLE;
+use crate::audit::rig::ask::Expiry;
+use crate::audit::rig::stop::{Checked, Stop};
+use crate::backends::capability::Capability;
+
+const OUTAGE: Duration = Duration::from_millis(200);
+/// The longest that anything is held back. It exceeds the read timeout of common clients.
+const DELAY_MAX: Duration = Duration::from_secs(6);
+/// The most requests of one call that get a case of their own. Renewals never end.
+const REQUESTS_MAX: usize = 8;
+const RENEWALS_MAX: usize = 2;
+
+/// How far the call of `A` and the move of the others have got.
+struct Progress {
+    returned: Cell<Moment>,
+    moved: Cell<bool>,
+}
+
+impl Play<'_, '_> {
+    pub(super) async fn disturbed<T>(&self, call: impl Future<Output = Checked<T>>) -> Checked<T> {
+        let (disturbance, began) = (self.case.disturbance, Moment::now());
+        match (disturbance, disturbance.effect()) {
+            (_, Some(effect)) => self.a.arm(effect, self.nth),
+            (Disturbance::StalledNode, _) => self.a.stall(0..1),
+            (Disturbance::Clock(way), _) => drop(self.rig.set_clock(way).await?),
+            _ => {}
+        }
+        // A session may end with its connection.
+        if disturbance.is_error() && self.case.lock.expiry == Expiry::Session {
+            self.doubt_from(began);
+        }
+        let progress = Progress { returned: Cell::new(Moment::NEVER), moved: Cell::new(false) };
+        let calling = async {
+            let result = call.await;
+            progress.returned.set(Moment::now());
+            result
+        };
+        let moving = async {
+            let result = self.others_move(&progress).await;
+            progress.moved.set(true);
+            result
+        };
+        let (result, (), ()) = tokio::try_join!(calling, moving, self.spring(&progress, began))?;
+        if disturbance == Disturbance::StalledNode {
+            self.a.reconnect();
+        }
+        if disturbance.is_on_wire() {
+            // What was held back takes effect.
+            sleep(SETTLE).await;
+        }
+        self.a.disarm();
+        self.excuses.borrow_mut().doubt.end = Moment::now();
+        Ok(result)
+    }
+
+    fn doubt_from(&self, moment: Moment) {
+        let doubt = &mut self.excuses.borrow_mut().doubt;
+        doubt.start = doubt.start.min(moment);
+    }
+
+    /// Waits until the trap triggers, and returns `false` if the call has no such request.
+    async fn triggers(&self, progress: &Progress) -> bool {
+        // A request may follow the return, from another thread of the library.
+        self.a.triggers(|| Moment::now() > progress.returned.get() + SETTLE).await
+    }
+
+    /// Keeps the trap shut for as long as the disturbance lasts.
+    async fn spring(&self, progress: &Progress, armed: Moment) -> Checked {
+        if self.case.disturbance.effect().is_none() {
+            return Ok(());
+        }
+        if !self.triggers(progress).await {
+            self.a.disarm();
+            self.played.set(Played::NoSuchRequest);
+            return match (self.nth, self.case.step, self.case.state) {
+                (1, Step::Renewal, _) => Err(Stop::undecided(Code::NoRenewalSeen)),
+                (1, _, State::Free) => Err(Stop::undecided(Code::NoTraffic)),
+                _ => Ok(()),
+            };
+        }
+        // A quorum lock sends a request to all its nodes. Other clients turn to the next server.
+        if !self.rig.subject.can(Capability::Voting) {
+            self.a.disarm_others();
+        }
+        self.played.set(if self.is_last(armed) { Played::Done } else { Played::More });
+        if let Some(delay) = self.case.disturbance.delay() {
+            self.hold_back(delay, progress).await;
+            self.a.disarm();
+        } else if self.case.disturbance == Disturbance::Outage {
+            sleep(OUTAGE).await;
+            self.a.disarm();
+            self.rig.journal.note("A", Code::Reconnected);
+        }
+        Ok(())
+    }
+
+    /// Whether later requests need no case, because there are too many or the client only polls.
+    fn is_last(&self, armed: Moment) -> bool {
+        let sent = self.rig.journal.beginnings("A", armed, &self.a.key());
+        let polls = sent.iter().take(self.nth).tuple_windows().any(|(a, b, c)| a == b && b == c);
+        let most = if self.case.step == Step::Renewal { RENEWALS_MAX } else { REQUESTS_MAX };
+        polls || self.nth >= most
+    }
+
+    async fn hold_back(&self, delay: Delay, progress: &Progress) {
+        let began = Moment::now();
+        self.wakes_from.set(Moment::NEVER);
+        // Another thread may be waiting for the same connection.
+        let most = match (delay, self.case.peer) {
+            (Delay::Brief, Peer::Thread) => self.rig.short(),
+            _ => DELAY_MAX * self.rig.scale,
+        };
+        loop {
+            let lasted = Moment::now().since(began);
+            if lasted > self.rig.session.get() / 3 {
+                self.doubt_from(began);
+            }
+            let is_past_lease = lasted > self.outlasts();
+            let is_over = match delay {
+                Delay::Brief => true,
+                Delay::PastLease => is_past_lease,
+                Delay::PastReadTimeout => is_past_lease && progress.returned.get() != Moment::NEVER,
+            };
+            if is_over && progress.moved.get() || lasted > most {
+                return self.wakes_from.set(Moment::now());
+            }
+            sleep(ms(10)).await;
+        }
+    }
+
+    /// A time that outlasts a short or a renewed lease.
+    fn outlasts(&self) -> Duration {
+        let renewed = self.case.lease == Lease::Renewed;
+        (if renewed { self.rig.session.get() } else { self.rig.short() }) + ms(200)
+    }
+
+    async fn others_move(&self, progress: &Progress) -> Checked {
+        if self.case.step == Step::Wait {
+            return self.peer_releases().await;
+        }
+        let Some(delay) = self.case.disturbance.delay() else { return Ok(()) };
+        if self.case.waiters() > 0 || !self.triggers(progress).await {
+            return Ok(());
+        }
+        if self.case.peer_holds() {
+            return self.probe("").await;
+        }
+        let limit = match (delay, self.case.lease) {
+            (Delay::Brief, _) => return self.peer.acquire(self.peer_ask()).await.map(drop),
+            (_, Lease::Short) => self.rig.outlives(self.rig.short()),
+            _ => self.outlasts(),
+        };
+        self.peer.poll(self.peer_ask(), Moment::now() + limit).await.map(drop)
+    }
+
+    /// Frees the lock that `A` waits for: while its request is held back, or after its error.
+    async fn peer_releases(&self) -> Checked {
+        let (disturbance, case) = (self.case.disturbance, self.case);
+        sleep(self.gives_up_after(0).unwrap_or_default()).await;
+        if disturbance.effect().is_some() {
+            self.a.triggers_within(self.rig.short()).await;
+        } else if case.lease == Lease::Renewed {
+            // A lease may be counted from the start of the wait.
+            sleep(self.outlasts()).await;
+        }
+        if disturbance.delay().is_none() {
+            sleep(OUTAGE + self.spacing()).await;
+        }
+        self.peer.release().await.map(drop)
+    }
+}

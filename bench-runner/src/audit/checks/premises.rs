@@ -1,0 +1,44 @@
+//! The tests of the preconditions.
+
+use results::audit::message::Code;
+
+use crate::audit::checks::check::{Premise, Script};
+use crate::audit::checks::exclusion::{processes, threads};
+use crate::audit::checks::quorum::majority_suffices;
+use crate::audit::checks::release::frees;
+use crate::audit::rig::Rig;
+use crate::audit::rig::ask::{Ask, Expiry};
+use crate::audit::rig::stop::Checked;
+
+impl Premise {
+    /// What everything else relies on.
+    pub(crate) const BASIC: [Self; 2] = [Self::ExcludesProcesses, Self::ReleaseFrees];
+
+    /// The property that it is a part of, and its script.
+    pub(crate) fn test(self) -> (&'static str, Script) {
+        match self {
+            Self::ExcludesProcesses => ("exclusion.processes", |rig| Box::pin(processes(rig))),
+            Self::ReleaseFrees => ("release.frees", |rig| Box::pin(frees(rig))),
+            Self::ExcludesThreads => ("exclusion.threads", |rig| Box::pin(threads(rig))),
+            Self::DenialIsHarmless => ("acquire.denied", |rig| Box::pin(denial_is_harmless(rig))),
+            Self::LeaseEnds => ("lease.ends", |rig| Box::pin(lease_ends(rig))),
+            Self::MajoritySuffices => ("quorum.minority", |rig| Box::pin(majority_suffices(rig))),
+        }
+    }
+}
+
+async fn denial_is_harmless(rig: &Rig<'_>) -> Checked {
+    let [a, b, c] = rig.case(Code::HeldBy.with(["A"])).await?;
+    let hold = a.take(Ask::LONG).await?;
+    b.is_denied(&hold).await?;
+    c.is_denied(&hold).await
+}
+
+async fn lease_ends(rig: &Rig<'_>) -> Checked {
+    if rig.subject.expiry == Expiry::Lease {
+        let [a, b] = rig.case(Code::NotReleased).await?;
+        a.take(Ask::lease(rig.short())).await?;
+        b.acquires(Ask::LONG, rig.outlives(rig.short()), Code::BlockedByCrash).await?;
+    }
+    Ok(())
+}

@@ -1,0 +1,39 @@
+//! A defect is reported once, under its own property.
+
+use serde_json::json;
+
+use super::{audit, bench, finding, with_result};
+
+#[test]
+fn a_lock_without_an_attempt_at_a_timeout_of_zero_is_not_blamed_for_its_release() {
+    let bench = bench("no-attempt-at-zero", &json!({}));
+    let ended = audit(&bench, "release.frees");
+    assert_eq!((ended.code, with_result(&bench, "pass").len()), (Some(0), 1), "{ended:?}");
+    let ended = audit(&bench, "acquire.timeout");
+    assert_eq!(with_result(&bench, "defect"), ["acquire.timeout"]);
+    for shown in ["no-attempt-at-zero 1: 1 defect", "It made no attempt", "Try once, and then"] {
+        assert!(ended.stdout.contains(shown), "{shown}: {}", ended.stdout);
+    }
+}
+
+#[test]
+fn a_failed_precondition_is_named_and_nothing_is_blamed_for_it() {
+    let bench = bench("fails-on-any-error", &json!({}));
+    let ended = audit(&bench, "quorum.r*");
+    let untested = with_result(&bench, "inconclusive");
+    assert_eq!(untested, ["quorum.release", "quorum.rollback"], "{ended:?}");
+    let detail = finding(&bench, "quorum.rollback")["detail"].to_string();
+    assert!(detail.contains("quorum.minority") && detail.contains("bare majority"), "{detail}");
+}
+
+#[test]
+fn a_driver_that_exits_is_one_finding_and_the_other_checks_go_on() {
+    let bench = bench("exits-on-error", &json!({}));
+    let ended = audit(&bench, "acquire.unreachable");
+    assert_eq!(with_result(&bench, "defect"), ["driver.survives"], "{ended:?}");
+    assert_eq!(with_result(&bench, "pass"), ["acquire.unreachable"], "{ended:?}");
+    let detail = finding(&bench, "driver.survives")["detail"].to_string();
+    for shown in ["Its request 1 failed", "of A exited with code 7", "fatal: BUSY"] {
+        assert!(detail.contains(shown), "{shown}: {detail}");
+    }
+}

@@ -1,0 +1,45 @@
+//! Locks whose API differs from the driver protocol. The full tier audits each of them whole.
+
+use serde_json::json;
+
+use super::{audit, bench, strategy, with_result};
+use crate::support::Bench;
+
+fn passes(lock: &str, property: &str) {
+    let bench = bench(lock, &json!({}));
+    let ended = audit(&bench, property);
+    assert_eq!(with_result(&bench, "pass"), [property], "{lock}: {ended:?}");
+}
+
+#[test]
+fn a_lock_that_tries_once_is_polled_and_gets_whole_seconds() {
+    passes("tries-once", "lease.lasts");
+    passes("tries-once", "lease.ends");
+}
+
+#[test]
+fn a_lease_that_the_lock_cannot_have_is_a_validation_error() {
+    let scenario = json!({
+        "name": "seconds",
+        "strategies": [strategy("tries-once")],
+        "workloads": ["lock-only"],
+        "lock": { "lease": "1500ms" },
+    });
+    let ended = Bench::new(&scenario.to_string()).command(&["plan", "scenario.yaml"]).ends();
+    assert!(ended.code == Some(2) && ended.stderr.contains("set `lease: 2s`"), "{ended:?}");
+}
+
+#[test]
+fn each_client_of_a_lock_with_one_connection_has_its_own_process() {
+    passes("one-connection", "release.truthful");
+}
+
+#[test]
+fn a_callback_that_cannot_report_its_release_gets_a_verdict() {
+    passes("callback", "exclusion.load");
+}
+
+#[test]
+fn an_asyncio_lock_is_released_by_its_task() {
+    passes("asyncio", "exclusion.load");
+}

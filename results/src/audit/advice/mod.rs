@@ -1,0 +1,69 @@
+//! Chooses the cause and the fix of a defect by its evidence: the failed case, the commands in its
+//! timeline, and the backend. Without a fit there is no advice.
+
+mod evidence;
+mod specific;
+
+use crate::audit::Finding;
+use crate::audit::advice::evidence::Evidence;
+use crate::audit::advice::specific::SPECIFIC;
+use crate::audit::message::Code;
+use crate::audit::property::{PROPERTIES, Text, position};
+
+pub(crate) struct Advice {
+    pub(crate) cause: Text,
+    pub(crate) fix: Text,
+}
+
+pub(crate) fn of(finding: &Finding) -> Option<Advice> {
+    let (id, evidence) = (&*finding.property, Evidence::of(finding));
+    let specific = SPECIFIC.iter().find(|it| it.properties.contains(&id) && (it.fits)(&evidence));
+    if let Some(it) = specific {
+        return Some(Advice { cause: Text(it.cause), fix: Text(it.fix) });
+    }
+    // A plain delete is the same mistake, whenever it arrives.
+    let unchecked = id == "release.delayed" && !evidence.sent(&["GET", "HGET", "HEXISTS"]);
+    let usual = &PROPERTIES[position(if unchecked { "release.late" } else { id })?];
+    let fix = usual.fix.or(usual.remedy).filter(|_| usual_fits(usual.id, &evidence))?;
+    Some(Advice { cause: usual.cause, fix })
+}
+
+/// Whether `seen` shows the usual cause of the property `id`, and a lock that lacks its usual fix.
+fn usual_fits(id: &str, seen: &Evidence<'_>) -> bool {
+    let (deletes, expires) = (seen.sent(&["DEL", "UNLINK"]), seen.sent(&["EXPIRE", "PEXPIRE"]));
+    let reads = seen.sent(&["GET", "GETSET", "EXISTS", "TTL", "PTTL", "HGET", "HEXISTS", "ZCARD"]);
+    match id {
+        "exclusion.threads" => seen.has(&[Code::OtherThread, Code::OtherInstance]),
+        "exclusion.keys" => seen.has(&[Code::SimilarKeys, Code::SeveralKeys]),
+        "acquire.timeout" => seen.has(&[Code::WaitsFor, Code::WaitedInVain]),
+        "acquire.no-hold" => seen.has(&[Code::HeldAfterTimeout]),
+        "acquire.after-error" => !seen.has(&[Code::GrantedHeldKey, Code::Overlap]),
+        "renewal.continues" => seen.has(&[Code::LongHold]),
+        "quorum.minority" => seen.has(&[Code::FreeKeyDenied, Code::CallFailed, Code::NoAnswer]),
+        "quorum.rollback" => !seen.cleaned_up(),
+        "exclusion.load"
+        | "explore.faults"
+        | "acquire.unreachable"
+        | "renewal.outage"
+        | "renewal.stops"
+        | "driver.survives" => true,
+        // The other texts name commands or clients of Redis.
+        _ if !seen.is_on("redis") => false,
+        "exclusion.processes" | "lease.ends" => !seen.sets_with("PX") && !seen.runs_scripts(),
+        "exclusion.race" | "exclusion.readers" | "exclusion.permits" => reads || seen.counts(),
+        "lease.lasts" => seen.sets_with("EX") || seen.sent(&["EXPIRE", "SETEX"]),
+        "lease.crash" => expires || seen.shows("(no TTL)"),
+        "lease.clock" => seen.has(&[Code::ClockAhead, Code::ClockBehind]),
+        "release.late" => deletes && !reads,
+        "release.delayed" => deletes,
+        "acquire.handoff" => seen.sent(&["SUBSCRIBE", "SSUBSCRIBE", "PSUBSCRIBE", "BLPOP"]),
+        "acquire.denied" => deletes || expires || seen.sent(&["GETSET"]),
+        "acquire.lost-reply" => seen.resent(),
+        "acquire.delayed" | "renewal.lost" => expires || seen.sets_with("XX"),
+        "tokens.race" => seen.counts(),
+        _ => true,
+    }
+}
+
+#[cfg(test)]
+mod tests;

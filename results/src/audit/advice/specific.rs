@@ -1,0 +1,133 @@
+//! Causes and fixes that differ from the usual ones of their property.
+
+use crate::audit::advice::evidence::Evidence;
+use crate::audit::message::Code;
+
+pub(super) struct Specific {
+    pub(super) properties: &'static [&'static str],
+    pub(super) fits: fn(&Evidence<'_>) -> bool,
+    /// In English and in Chinese.
+    pub(super) cause: [&'static str; 2],
+    pub(super) fix: [&'static str; 2],
+}
+
+/// The first that fits is shown.
+#[rustfmt::skip]
+pub(super) const SPECIFIC: &[Specific] = &[
+    Specific {
+        properties: &["exclusion.processes"],
+        fits: |seen| seen.has(&[Code::OtherProcess]) && seen.requests().next().is_none(),
+        cause: ["No request reached the server, so the lock is local to its process.", "没有请求到达服务器，说明这把锁只在进程内生效。"],
+        fix: ["Keep the lock on a server that all processes share. A driver must use the servers that it is opened with.", "把锁保存在所有进程共用的服务器上。驱动必须使用打开它时给出的服务器。"],
+    },
+    Specific {
+        properties: &["exclusion.processes", "exclusion.readers"],
+        fits: |seen| seen.has(&[Code::GaveUpAhead]),
+        cause: ["A waiter takes its wake-up for an acquisition, although the waiter ahead of it had only given up.", "等待者把被唤醒当成了加锁成功，而排在它前面的等待者其实只是放弃了。"],
+        fix: ["After each wake-up, read the queue again, and acquire only if nobody is ahead.", "每次被唤醒后重新读取队列，确认前面没有其他客户端才算加锁成功。"],
+    },
+    Specific {
+        properties: &["exclusion.threads"],
+        fits: |seen| seen.shows("GET_LOCK") || seen.shows("advisory"),
+        cause: ["The server's lock belongs to a connection and is reentrant, and two threads use the same connection.", "服务端的锁属于连接且可重入，而两个线程使用了同一个连接。"],
+        fix: ["Give each hold a connection of its own, and keep it out of the pool until the release.", "每次持锁独占一个连接，释放之前不要把它归还连接池。"],
+    },
+    Specific {
+        properties: &["exclusion.race"],
+        fits: |seen| seen.is_on_sql() && seen.sent(&["SELECT"]) && seen.sent(&["UPDATE", "INSERT", "DELETE"]),
+        cause: ["One statement reads the lock's row, and another writes it without checking it again.", "一条语句读取锁记录，另一条语句写入时没有再次检查。"],
+        fix: ["Acquire with an INSERT on a unique key, or an UPDATE whose WHERE clause requires a free lock, and check the number of affected rows.", "用带唯一键的 INSERT，或在 WHERE 条件中要求锁空闲的 UPDATE 加锁，并检查受影响的行数。"],
+    },
+    Specific {
+        properties: &["lease.ends"],
+        fits: |seen| seen.rounds_up(),
+        cause: ["The lease is rounded up to whole seconds.", "租约被向上取整到秒。"],
+        fix: ["If the lock's API takes only seconds, declare whole-seconds: true in the scenario.", "如果锁的 API 只接受整秒，请在场景中声明 whole-seconds: true。"],
+    },
+    Specific {
+        properties: &["lease.clock"],
+        fits: |seen| seen.is_on_sql(),
+        cause: ["The statements contain times from the client's clock.", "语句中使用了客户端的系统时间。"],
+        fix: ["Compute and compare expiry times in the database, as ShedLock does with usingDbTime().", "在数据库中计算和比较过期时间，例如使用 ShedLock 的 usingDbTime()。"],
+    },
+    Specific {
+        properties: &["lease.clock"],
+        fits: |seen| seen.has(&[Code::SteppedAhead, Code::SteppedBack]),
+        cause: ["The client decides by its wall clock whether its lease has ended, or when to renew it.", "客户端根据自己的系统时间判断租约是否到期，或何时续期。"],
+        fix: ["Let the server check the owner at each release and renewal, and measure local durations with a monotonic clock.", "每次释放和续期都由服务端校验持有者，本地计时使用单调时钟。"],
+    },
+    Specific {
+        properties: &["release.late"],
+        fits: |seen| seen.has_neighbour(),
+        cause: ["The threads or clients of one process share an owner value, so the owner check cannot tell them apart.", "同一进程中的线程或客户端共用持有者标识，校验持有者时无法区分它们。"],
+        fix: ["Create a new random owner value for each acquisition, and keep it in the handle that the acquire returns.", "每次加锁生成新的随机持有者标识，并保存在加锁返回的句柄里。"],
+    },
+    Specific {
+        properties: &["release.late", "release.delayed"],
+        fits: |seen| seen.is_on_sql() && seen.sent(&["UPDATE", "DELETE"]),
+        cause: ["The statement that releases the lock also matches the row of a later holder.", "释放锁的语句也会匹配到后来持有者的记录。"],
+        fix: ["Store a new random owner with each acquisition, and put it in the WHERE clause of the release.", "每次加锁写入新的随机持有者标识，并把它加入释放语句的 WHERE 条件。"],
+    },
+    Specific {
+        properties: &["acquire.timeout"],
+        fits: |seen| seen.has(&[Code::NoAttempt]),
+        cause: ["The loop checks its deadline before the first attempt.", "循环在第一次尝试之前就检查了截止时间。"],
+        fix: ["Try once, and then check the deadline.", "先尝试一次，再检查截止时间。"],
+    },
+    Specific {
+        properties: &["acquire.timeout"],
+        fits: |seen| seen.has(&[Code::GaveUpAhead, Code::WaitsThroughHandoffs]),
+        cause: ["Each wake-up starts the whole timeout again.", "每次被唤醒后都重新开始计算完整的超时时间。"],
+        fix: ["Compute one deadline when the call starts, and wait only for the time that is left.", "在调用开始时算出截止时间，之后每次只等待剩余的时间。"],
+    },
+    Specific {
+        properties: &["acquire.timeout"],
+        fits: |seen| seen.has_error() || seen.has(&[Code::RequestLate, Code::ReplyLate]),
+        cause: ["The timeout does not limit the wait for a reply or for a new connection.", "超时时间没有限制等待响应或等待重连的时间。"],
+        fix: ["Give each request a timeout, and fail the requests of a connection when it breaks.", "为每个请求设置超时，并在连接断开时让其上的请求失败。"],
+    },
+    Specific {
+        properties: &["acquire.handoff"],
+        fits: |seen| seen.is_on("zookeeper") && seen.has(&[Code::Readers]) && seen.has(&[Code::Queued]),
+        cause: ["A reader waits for a writer that is behind it in the queue, and that writer waits for the reader.", "读者在等待排在它后面的写者，而该写者又在等待这个读者。"],
+        fix: ["Let a reader wait only for writers with a lower sequence number.", "读者只应等待序号比自己小的写者。"],
+    },
+    Specific {
+        properties: &["acquire.lost-reply"],
+        fits: |seen| seen.is_on("zookeeper"),
+        cause: ["The node was created, but the client never learned its name, so it stays until the session ends.", "节点已经创建，但客户端没有得到它的名字，于是它会一直保留到会话结束。"],
+        fix: ["Put a UUID in the node's name, and look for it among the children before creating another or giving up.", "在节点名中加入 UUID，再次创建或放弃之前先在子节点中查找它。"],
+    },
+    Specific {
+        properties: &["acquire.no-hold", "acquire.after-error"],
+        fits: |seen| seen.has_error() && !seen.has(&[Code::GrantedHeldKey])
+            && (seen.is_on("zookeeper") || seen.is_on("etcd")),
+        cause: ["The removal of the client's node or key is not repeated after an error. The session survives, so it blocks every client.", "删除客户端的节点或键出错后没有重试。会话仍然存活，它便阻塞了所有客户端。"],
+        fix: ["Retry the removal in the background until it succeeds or the session has ended, as Curator's guaranteed delete does.", "在后台重试删除，直到成功或会话结束；Curator 的 guaranteed delete 就是这样做的。"],
+    },
+    Specific {
+        properties: &["acquire.no-hold"],
+        fits: |seen| seen.has(&[Code::ReplyLate]),
+        cause: ["The client stops waiting for the reply and reports a timeout, but its request has acquired the lock.", "客户端不再等待响应并报告超时，但它的请求其实已经加锁成功。"],
+        fix: ["After a request without a reply, release with the attempt's owner, or report an error instead of a denial.", "请求没有得到响应时，用该次尝试的持有者标识释放一次，或报告错误而不是加锁被拒绝。"],
+    },
+    Specific {
+        properties: &["acquire.after-error"],
+        fits: |seen| seen.has(&[Code::ReplyLate]) && seen.has(&[Code::GrantedHeldKey]),
+        cause: ["A connection is used again after a read timeout, so its late reply is taken for that of the next request.", "读取超时后连接被继续使用，迟到的响应被当成了下一个请求的响应。"],
+        fix: ["Close a connection whose request timed out or was cancelled. Never return it to the pool.", "请求超时或被取消后应关闭该连接，不要把它归还连接池。"],
+    },
+    Specific {
+        properties: &["renewal.continues"],
+        fits: |seen| seen.has(&[Code::Released]) && seen.has(&[Code::RenewedLockLost])
+            && seen.has_neighbour(),
+        cause: ["A release cancels the renewal by the lock's name, after another thread has acquired the lock.", "释放时按锁名取消续期，而此时另一个线程已经获得了这把锁。"],
+        fix: ["Identify a renewal task by its owner value, and cancel it before sending the release.", "用持有者标识区分续期任务，并在发送释放请求之前取消。"],
+    },
+    Specific {
+        properties: &["renewal.continues"],
+        fits: |seen| seen.has(&[Code::WaitedForRelease]) && seen.has(&[Code::RenewedLockLost]),
+        cause: ["The client counts the lease from the start of its wait, so it takes the new lock for an expired one.", "客户端从开始等待时计算租约，于是把刚获得的锁当成已经过期。"],
+        fix: ["Count the lease from the attempt that succeeded.", "从成功的那次尝试开始计算租约。"],
+    },
+];

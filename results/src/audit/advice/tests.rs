@@ -1,0 +1,60 @@
+use super::*;
+use crate::audit::Outcome;
+use crate::audit::timeline::{Kind, Step};
+use crate::text::escape::plain;
+use crate::text::lang::Lang;
+
+fn fix(property: &str, product: &str, codes: &[Code], requests: &[&str]) -> Option<&'static str> {
+    let messages = codes.iter().map(|it| (*it).into()).collect();
+    let mut finding = Finding::new("lock", property, Outcome::Defect, messages);
+    let request = |text: &&str| Step::new(0, Kind::Request, "A", (*text).to_owned());
+    (finding.product, finding.timeline) =
+        (Some(product.into()), requests.iter().map(request).collect());
+    of(&finding).map(|it| it.fix.of(Lang::En))
+}
+
+#[test]
+fn a_lock_is_not_told_to_do_what_it_does() {
+    for (property, mistaken, right) in [
+        ("lease.ends", &["SET k o NX EX 200"][..], &["SET k o NX PX 200"][..]),
+        ("release.late", &["DEL k"], &["EVALSHA 1f 1 k o"]),
+        ("release.delayed", &["GET k", "DEL k"], &["EVALSHA 1f 1 k o"]),
+        ("exclusion.race", &["EXISTS k", "SET k o"], &["set k o nx px 9"]),
+        ("quorum.rollback", &["SET k o NX"], &["SET k o NX", "EVAL script 1 k o"]),
+        ("acquire.lost-reply", &["SET k o NX", "SET k o NX"], &["SET k o NX"]),
+    ] {
+        assert!(fix(property, "redis", &[], mistaken).is_some(), "{property}");
+        assert_eq!(fix(property, "redis", &[], right), None, "{property}");
+    }
+}
+
+#[test]
+fn only_a_lock_on_redis_gets_redis_advice() {
+    let requests = ["SET x = 1", "SELECT 1", "UPDATE t", "delete /k"];
+    for product in ["postgres", "mysql", "zookeeper", "etcd"] {
+        for property in PROPERTIES.iter().filter(|it| !it.id.starts_with("quorum.")) {
+            let fix = fix(property.id, product, &[], &requests).unwrap_or_default();
+            let words = ["Redis", "redis", "Lua", "script", "EVAL", "PX", "TTL", "INCR", "Jedis"];
+            assert!(words.iter().all(|it| !fix.contains(it)), "{product}: {fix}");
+        }
+    }
+}
+
+#[test]
+fn the_failed_case_chooses_among_the_causes_of_a_property() {
+    let of = |code| fix("acquire.timeout", "zookeeper", &[code], &[]).unwrap();
+    assert!(of(Code::NoAttempt).starts_with("Try once"));
+    assert!(of(Code::GaveUpAhead).contains("the time that is left"));
+    assert!(of(Code::ReplyReset).starts_with("Give each request a timeout"));
+}
+
+#[test]
+fn specific_advice_is_sentences_about_known_properties() {
+    for advice in SPECIFIC {
+        assert!(advice.properties.iter().all(|it| position(it).is_some()), "{}", advice.cause[0]);
+        for [en, zh] in [advice.cause, advice.fix] {
+            assert!(en.ends_with('.') && zh.ends_with('。'), "{en}");
+            assert_eq!([plain(en), plain(zh)], [en, zh]);
+        }
+    }
+}

@@ -1,0 +1,168 @@
+//! The requests and replies of ZooKeeper as text. Handshakes, pings and logins are left out.
+
+use std::collections::HashMap;
+
+use itertools::Itertools as _;
+
+use super::reader::Reader;
+
+/// A longer packet ends the decoding of its connection. It exceeds the server's default limit.
+const PACKET_MAX: usize = 4 << 20;
+/// The id of a notification, in the place of a request's. Other negative ids are housekeeping.
+const NOTIFICATION: i64 = -1;
+const CLOSE_SESSION: i64 = -11;
+const SASL: i64 = 102;
+
+/// The state of one connection.
+#[derive(Debug, Default)]
+pub(super) struct ZooKeeper {
+    requests: Packets,
+    replies: Packets,
+    /// The operation of each unanswered request that was shown.
+    unanswered: HashMap<i64, &'static str>,
+}
+
+/// One direction of a connection.
+#[derive(Debug, Default)]
+struct Packets {
+    incomplete: Vec<u8>,
+    greeted: bool,
+    broken: bool,
+}
+
+impl Packets {
+    /// The packets that `piece` completes, except the handshake.
+    fn push(&mut self, piece: &[u8]) -> Option<Vec<Vec<u8>>> {
+        self.broken |= self.incomplete.len() > PACKET_MAX;
+        if self.broken {
+            return None;
+        }
+        self.incomplete.extend(piece);
+        let mut packets = Vec::new();
+        while let Some(packet) = Reader(&self.incomplete).counted().map(<[u8]>::to_vec) {
+            self.incomplete.drain(..4 + packet.len());
+            packets.extend(std::mem::replace(&mut self.greeted, true).then_some(packet));
+        }
+        Some(packets)
+    }
+}
+
+impl ZooKeeper {
+    pub(super) fn request(&mut self, piece: &[u8]) -> Option<Vec<String>> {
+        let packets = self.requests.push(piece)?;
+        Some(packets.iter().filter_map(|it| self.show_request(Reader(it))).collect())
+    }
+
+    pub(super) fn reply(&mut self, piece: &[u8]) -> Option<Vec<String>> {
+        let packets = self.replies.push(piece)?;
+        Some(packets.iter().filter_map(|it| self.show_reply(Reader(it))).collect())
+    }
+
+    fn show_request(&mut self, mut packet: Reader<'_>) -> Option<String> {
+        let (id, code) = (packet.big(4).filter(|it| *it >= 0)?, packet.big(4)?);
+        let operation = match code {
+            1 | 15 | 19 | 21 => "create",
+            2 => "delete",
+            3 => "exists",
+            4 => "getData",
+            5 => "setData",
+            8 | 12 => "getChildren",
+            9 => "sync",
+            14 | 22 => "multi",
+            17 => "checkWatches",
+            18 => "removeWatches",
+            106 => "addWatch",
+            CLOSE_SESSION | SASL => return None,
+            _ => "other",
+        };
+        self.unanswered.insert(id, operation);
+        let path = string(&mut packet).filter(|it| it.starts_with('/')).unwrap_or_default();
+        // The data and the ACL of a new node are not shown.
+        let detail = match (code, packet.0) {
+            (1 | 15, [.., 1]) => " ephemeral",
+            (1 | 15, [.., 2]) => " sequential",
+            (1 | 15, [.., 3]) => " ephemeral sequential",
+            (19, _) => " container",
+            (3 | 4 | 8 | 12, [1]) => " watch",
+            _ => "",
+        };
+        Some(format!("{operation} {path}{detail}"))
+    }
+
+    fn show_reply(&mut self, mut packet: Reader<'_>) -> Option<String> {
+        let (id, _transaction, error) = (packet.big(4)?, packet.big(8)?, packet.big(4)?);
+        if id == NOTIFICATION {
+            let event = match (packet.big(4)?, packet.big(4)?).0 {
+                1 => "NodeCreated",
+                2 => "NodeDeleted",
+                3 => "NodeDataChanged",
+                4 => "NodeChildrenChanged",
+                _ => return None,
+            };
+            return Some(format!("({event}) {}", string(&mut packet)?));
+        }
+        Some(match (self.unanswered.remove(&id)?, error) {
+            ("create", 0) => string(&mut packet)?,
+            ("getChildren", 0) => {
+                let count = packet.big(4)?;
+                format!("[{}]", (0..count).map_while(|_| string(&mut packet)).join(", "))
+            }
+            (_, 0) => "OK".to_owned(),
+            (_, -101) => "(error) NoNode".to_owned(),
+            (_, -102) => "(error) NoAuth".to_owned(),
+            (_, -103) => "(error) BadVersion".to_owned(),
+            (_, -110) => "(error) NodeExists".to_owned(),
+            (_, -111) => "(error) NotEmpty".to_owned(),
+            (_, -112) => "(error) SessionExpired".to_owned(),
+            (_, -121) => "(error) NoWatcher".to_owned(),
+            (_, other) => format!("(error) {other}"),
+        })
+    }
+}
+
+fn string(packet: &mut Reader<'_>) -> Option<String> {
+    Some(String::from_utf8_lossy(packet.counted()?).into_owned())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn packet(numbers: &[i32], rest: &[u8]) -> Vec<u8> {
+        let body = [&numbers.iter().flat_map(|it| it.to_be_bytes()).collect_vec(), rest].concat();
+        [&u32::try_from(body.len()).unwrap().to_be_bytes()[..], &body].concat()
+    }
+
+    #[test]
+    fn operations_are_shown_and_logins_and_pings_are_not_however_the_bytes_arrive() {
+        let requests = [
+            packet(&[0, 1, 5], b"/hush"),
+            packet(&[-4, 100, 5], b"/hush"),
+            packet(&[1, 1, 3], b"/k/\0\0\0\x04hush\0\0\0\0\0\0\0\x03"),
+            packet(&[-2, 11], b""),
+            packet(&[2, 8, 2], b"/k\x01"),
+            packet(&[3, 102, 5], b"/hush"),
+            packet(&[4, 2, 4], b"/k/1\xff\xff\xff\xff"),
+        ];
+        let replies = [
+            packet(&[1, 0, 0, 0, 4], b"hush"),
+            packet(&[1, 0, 0, 0, 4], b"/k/1"),
+            packet(&[-2, 0, 0, 0], b""),
+            packet(&[2, 0, 0, 0, 2, 1], b"0\0\0\0\x011"),
+            packet(&[3, 0, 0, 0, 4], b"hush"),
+            packet(&[-1, 0, 0, 0, 2, 3, 4], b"/k/0"),
+            packet(&[4, 0, 0, -101], b""),
+        ];
+        let (requests, replies) = (requests.concat(), replies.concat());
+        for size in 1..=requests.len() {
+            let mut connection = ZooKeeper::default();
+            let sent = requests.chunks(size).flat_map(|it| connection.request(it).unwrap());
+            let expected =
+                ["create /k/ ephemeral sequential", "getChildren /k watch", "delete /k/1"];
+            assert_eq!(sent.collect_vec(), expected);
+            let received = replies.chunks(size).flat_map(|it| connection.reply(it).unwrap());
+            let expected = ["/k/1", "[0, 1]", "(NodeDeleted) /k/0", "(error) NoNode"];
+            assert_eq!(received.collect_vec(), expected);
+        }
+    }
+}
