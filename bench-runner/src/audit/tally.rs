@@ -101,7 +101,7 @@ impl Tally {
             let verdict =
                 entry.verdict.clone().unwrap_or_else(|| self.without_defect(property, entry));
             let mut finding = Finding::new(strategy, property, verdict.outcome, verdict.messages);
-            (finding.timeline, finding.cases) = (verdict.timeline, entry.cases);
+            (finding.timeline, finding.cases) = (verdict.timeline, entry.cases.try_into().ok());
             finding
         };
         decided.map(finding).collect()

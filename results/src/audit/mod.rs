@@ -6,6 +6,8 @@ pub mod message;
 pub mod property;
 pub mod timeline;
 
+use std::num::NonZeroU32;
+
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -71,9 +73,9 @@ pub struct Finding {
     /// The product of the lock's servers, such as `redis`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub product: Option<String>,
-    /// How many generated cases were run for this property.
-    #[serde(default)]
-    pub cases: u32,
+    /// How many generated cases were run for this property, if any.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cases: Option<NonZeroU32>,
 }
 
 impl Finding {
@@ -89,7 +91,7 @@ impl Finding {
             timeline: Vec::new(),
             library: None,
             product: None,
-            cases: 0,
+            cases: None,
         }
     }
 

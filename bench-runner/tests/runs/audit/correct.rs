@@ -19,7 +19,7 @@ fn redis_lua_has_only_the_limits_of_its_class() {
     let inherent = ["lease.late-reply", "lease.overrun", "servers.data-loss", "servers.failover"];
     assert_eq!(with_result(&bench, "inherent"), inherent);
     assert_eq!(with_result(&bench, "pass").len(), 25);
-    let cases: u64 = findings(&bench).iter().map(|it| it["cases"].as_u64().unwrap()).sum();
+    let cases: u64 = findings(&bench).iter().filter_map(|it| it["cases"].as_u64()).sum();
     let report = bench.command(&["report", "runs/latest"]).ends().stdout;
     assert!(cases > 100 && report.contains(&format!("cases: {cases})")), "{report}");
     let mut tested: Vec<_> = findings(&bench).iter().map(|it| it["property"].to_string()).collect();
@@ -63,7 +63,7 @@ fn every_combination_passes() {
     let ended = bench.command(&["audit", "scenario.yaml", "--thorough"]).ends_within(promised(600));
     assert_eq!(ended.code, Some(0), "{}{}", ended.stdout, ended.stderr);
     let found = findings(&bench);
-    assert!(found.iter().map(|it| it["cases"].as_u64().unwrap()).sum::<u64>() > 1_000);
+    assert!(found.iter().filter_map(|it| it["cases"].as_u64()).sum::<u64>() > 1_000);
     assert!(
         found.iter().filter_map(|it| it["command"].as_str()).all(|it| it.ends_with("--thorough"))
     );

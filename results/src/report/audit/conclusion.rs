@@ -50,7 +50,13 @@ fn sentence(run: &RunResult, lock: &Lock, lang: Lang) -> String {
         .filter(|(result, count, ..)| *count > 0 || *result == Outcome::Pass)
         .map(|(_, count, en, zh)| tr!(lang, "{count} {en}", "{count} 项{zh}"))
         .join(lang.pick(", ", "，"));
-    let others = match lock.entries.iter().map(|it| u64::from(it.finding.cases)).sum::<u64>() {
+    let others = match lock
+        .entries
+        .iter()
+        .filter_map(|it| it.finding.cases)
+        .map(|it| u64::from(it.get()))
+        .sum::<u64>()
+    {
         0 => others,
         cases => {
             tr!(lang, "{others}; generated cases: {cases}", "{others}；生成的用例：{cases} 个")
