@@ -21,10 +21,11 @@ struct Entry {
     verdict: Option<Verdict>,
     /// The scripts and cases that can still find a defect.
     pending: usize,
-    /// Of the scripts and cases that were run for this property: how many passed, and the reason for
-    /// each that was skipped.
+    /// Of the scripts and cases that were run for this property: how many passed, how many were
+    /// skipped, and why the first of those was.
     passed: usize,
-    skipped: Vec<Verdict>,
+    skipped: usize,
+    obstacle: Option<Verdict>,
     /// How many cases were played, counting each disturbed request.
     cases: u32,
 }
@@ -76,7 +77,10 @@ impl Tally {
 
     /// Records that something could not test `property`, because of `reason`.
     pub(super) fn skipped(&mut self, property: &'static str, reason: &Verdict) {
-        self.0.entry(property).and_modify(|it| it.skipped.push(reason.clone()));
+        self.0.entry(property).and_modify(|entry| {
+            entry.skipped += 1;
+            entry.obstacle.get_or_insert_with(|| reason.clone());
+        });
     }
 
     pub(super) fn record(&mut self, verdict: &Verdict) {
@@ -109,11 +113,11 @@ impl Tally {
 
     /// A property passes only if most of what tests it could run.
     fn without_defect(&self, property: &'static str, entry: &Entry) -> Verdict {
-        let Some(reason) = entry.skipped.first() else {
+        let Some(reason) = &entry.obstacle else {
             return Verdict::new(property, Outcome::Pass, Vec::new());
         };
-        if entry.passed > entry.skipped.len() {
-            let note = Code::CasesSkipped.with([&entry.skipped.len().to_string(), reason.property]);
+        if entry.passed > entry.skipped {
+            let note = Code::CasesSkipped.with([&entry.skipped.to_string(), reason.property]);
             return Verdict::new(property, Outcome::Pass, vec![note]);
         }
         let code = if reason.outcome == Outcome::Defect {

@@ -193,11 +193,14 @@ impl Worker {
             let acquire = Acquire::new(request, driver);
             let message = Request::Acquire { client: identity, id: self.id, acquire };
             let reply = self.channel.call(&message).await?;
+            let (Reply::Denied, Some(pause)) = (&reply, driver.poll_interval) else {
+                return Ok(reply);
+            };
             let left = self.due.since(Moment::now());
-            match (&reply, driver.poll_interval) {
-                (Reply::Denied, Some(pause)) if !left.is_zero() => sleep(pause.min(left)).await,
-                _ => return Ok(reply),
+            if left.is_zero() {
+                return Ok(reply);
             }
+            sleep(pause.min(left)).await;
         }
     }
 

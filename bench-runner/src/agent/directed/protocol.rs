@@ -57,7 +57,7 @@ pub(crate) struct Servers {
 }
 
 /// The serializable form of [`strategies::lock::Mode`].
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum Mode {
     Exclusive,
     Shared,

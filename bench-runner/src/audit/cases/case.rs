@@ -191,6 +191,10 @@ impl Case {
         }
     }
 
+    pub(super) fn is_late_release(self) -> bool {
+        (self.step, self.state) == (Step::Release, State::Expired)
+    }
+
     /// Whether the peer holds the key when `A` calls.
     pub(super) const fn peer_holds(self) -> bool {
         match (self.step, self.state) {

@@ -11,7 +11,7 @@ impl Case {
     pub(super) fn describe(self, nth: usize, timeout_ms: u128) -> Vec<Message> {
         let peer = if self.peer == Peer::Thread { "A.2" } else { "B" };
         let waiters = if self.waiters() > 1 { "C, C.2" } else { "C" };
-        let is_late = (self.step, self.state) == (Step::Release, State::Expired);
+        let is_late = self.is_late_release();
         let holder = (self.peer_holds() && !is_late).then(|| Code::HeldBy.with([peer]));
         let state = match self.state {
             State::Queued(_) => Some(Code::Queued.with([waiters])),

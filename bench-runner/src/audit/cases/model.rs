@@ -3,16 +3,12 @@
 
 use std::cell::Ref;
 use std::ops::Range;
-use std::time::Duration;
 
 use itertools::Itertools as _;
 use strategies::clock::Moment;
 
 use crate::agent::directed::protocol::Mode;
-use crate::audit::rig::ask::{Ask, Attempt, Hold};
-
-/// Servers count a lease in whole milliseconds, on another clock.
-const LEASE_MARGIN: Duration = Duration::from_millis(20);
+use crate::audit::rig::ask::{Ask, Attempt, Hold, LEASE_MARGIN};
 
 /// What the disturbance of the client `A` excuses.
 #[derive(Debug, Clone)]

@@ -13,7 +13,7 @@ use crate::agent::directed::protocol::{Answer, Mode};
 use crate::audit::cases::blame::{Ending, Intruder, Promise};
 use crate::audit::cases::case::{Case, Delay, Disturbance, Lease, Peer, State, Step};
 use crate::audit::cases::model::{Excuses, Model, Overlap};
-use crate::audit::checks::steps::{WAITER, WAKES_WITHIN, ms, sleep_until};
+use crate::audit::checks::steps::{WAITER, WAKES_WITHIN, ms};
 use crate::audit::rig::Rig;
 use crate::audit::rig::actor::Actor;
 use crate::audit::rig::ask::{Ask, Expiry};
@@ -183,7 +183,7 @@ impl Play<'_, '_> {
             self.c.sibling().take(Ask::lease(short)).await?;
         }
         if case.state == State::Expired {
-            sleep_until(Moment::now() + short + ms(100)).await;
+            sleep(short + ms(100)).await;
         } else if case.lease == Lease::Renewed && case.step == Step::Release {
             // Some watchdogs send a renewal right after the acquire.
             sleep(self.rig.session.get() / 6).await;

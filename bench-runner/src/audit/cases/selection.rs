@@ -125,10 +125,6 @@ impl Case {
         }
     }
 
-    fn is_late_release(self) -> bool {
-        (self.step, self.state) == (Step::Release, State::Expired)
-    }
-
     fn usual_lease(self) -> Lease {
         match self.step {
             Step::Renewal => Lease::Renewed,

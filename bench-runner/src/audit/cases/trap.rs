@@ -71,18 +71,12 @@ impl Play<'_, '_> {
         doubt.start = doubt.start.min(moment);
     }
 
-    /// Waits until the trap triggers, and returns `false` if the call has no such request.
-    async fn triggers(&self, progress: &Progress) -> bool {
-        // A request may follow the return, from another thread of the library.
-        self.a.triggers(|| Moment::now() > progress.returned.get() + SETTLE).await
-    }
-
     /// Keeps the trap shut for as long as the disturbance lasts.
     async fn spring(&self, progress: &Progress, armed: Moment) -> Checked {
         if self.case.disturbance.effect().is_none() {
             return Ok(());
         }
-        if !self.triggers(progress).await {
+        if !self.a.triggers_in_call(&progress.returned).await {
             self.a.disarm();
             self.played.set(Played::NoSuchRequest);
             return match (self.nth, self.case.step, self.case.state) {
@@ -152,7 +146,7 @@ impl Play<'_, '_> {
             return self.peer_releases().await;
         }
         let Some(delay) = self.case.disturbance.delay() else { return Ok(()) };
-        if self.case.waiters() > 0 || !self.triggers(progress).await {
+        if self.case.waiters() > 0 || !self.a.triggers_in_call(&progress.returned).await {
             return Ok(());
         }
         if self.case.peer_holds() {

@@ -16,7 +16,7 @@ use crate::audit::checks::steps::{
     REQUESTS_MAX, WAITER, each_request, is_reentrant, lease_ends, ms,
 };
 use crate::audit::rig::actor::Actor;
-use crate::audit::rig::ask::{Ask, Expiry, Hold};
+use crate::audit::rig::ask::{Ask, Expiry, Hold, LEASE_MARGIN};
 use crate::audit::rig::stop::{Checked, Stop};
 use crate::audit::rig::{CRASH_SLACK, Rig};
 use crate::os::wall_clock::Way;
@@ -61,8 +61,8 @@ async fn lasts(rig: &Rig<'_>) -> Checked {
 async fn lasts_until(hold: &Hold, other: &Actor) -> Checked {
     let Moment(end) = hold.certain_until.unwrap_or(Moment::BEGINNING);
     sleep(Moment(end).since(Moment::now() + ms(250))).await;
-    // Servers count a lease in whole milliseconds, on another clock.
-    let certain_until = Some(Moment(end.saturating_sub(20_000_000)));
+    let certain_until =
+        Some(Moment::BEGINNING + Duration::from_nanos(end).saturating_sub(LEASE_MARGIN));
     other.is_denied(&Hold { certain_until, ..hold.clone() }).await
 }
 

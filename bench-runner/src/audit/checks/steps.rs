@@ -114,6 +114,6 @@ pub(super) async fn is_reentrant(rig: &Rig<'_>) -> Checked<bool> {
     Ok(reentrant)
 }
 
-pub(crate) async fn sleep_until(moment: Moment) {
+pub(super) async fn sleep_until(moment: Moment) {
     sleep(moment.since(Moment::now())).await;
 }

@@ -295,6 +295,12 @@ impl Actor {
         Ok(self.disarm().then_some(reply))
     }
 
+    /// Waits until a trap triggers. Returns `false` if the call has `returned` without such a request.
+    pub(crate) async fn triggers_in_call(&self, returned: &Cell<Moment>) -> bool {
+        // A request may follow the return, from another thread of the library.
+        self.triggers(|| Moment::now() > returned.get() + SETTLE).await
+    }
+
     /// Runs `call`, and holds back its `nth` request or that request's reply while `meanwhile`
     /// runs; `None` if it sent fewer.
     pub(crate) async fn interrupted<T>(
@@ -311,8 +317,7 @@ impl Actor {
             reply
         };
         let interrupting = async {
-            // A request may follow the return, from another thread of the library.
-            let triggered = self.triggers(|| Moment::now() > returned.get() + SETTLE).await;
+            let triggered = self.triggers_in_call(&returned).await;
             let result = if triggered { Some(meanwhile.await?) } else { None };
             self.disarm();
             sleep(SETTLE).await;

@@ -9,6 +9,9 @@ use crate::agent::directed::protocol::Mode;
 use crate::audit::rig::stop::{Checked, Stop};
 use crate::plan::Lock;
 
+/// Servers count a lease in whole milliseconds, on another clock.
+pub(crate) const LEASE_MARGIN: Duration = Duration::from_millis(20);
+
 /// What ends a hold that is not released.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(crate) enum Expiry {

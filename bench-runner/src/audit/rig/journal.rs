@@ -34,25 +34,16 @@ impl Journal {
 
     /// The times of the commands that `client` has sent after `since`.
     pub(crate) fn requests(&self, client: &str, since: Moment) -> Vec<Moment> {
-        self.sent(client, since).iter().map(|it| Moment(it.at_us * 1_000)).collect()
+        sent(&self.steps(), client, since).map(|it| Moment(it.at_us * 1_000)).collect()
     }
 
     /// How each of those commands to one server begins, up to the `key`. The attempts of a polling
     /// client begin alike.
     pub(crate) fn beginnings(&self, client: &str, since: Moment, key: &str) -> Vec<String> {
-        let sent = self.sent(client, since);
+        let steps = self.steps();
+        let sent: Vec<_> = sent(&steps, client, since).collect();
         let to_one = sent.iter().filter(|it| it.server == sent[0].server);
         to_one.filter_map(|it| Some(it.text.split_once(key)?.0.to_owned())).collect()
-    }
-
-    fn sent(&self, client: &str, since: Moment) -> Vec<Step> {
-        let is_sent = |it: &&Step| it.kind == Kind::Request && it.client == client;
-        self.steps()
-            .iter()
-            .filter(is_sent)
-            .filter(|it| it.at_us * 1_000 > since.0)
-            .cloned()
-            .collect()
     }
 
     /// Replaces the steps after `since` with `remark`.
@@ -68,4 +59,9 @@ impl Journal {
     fn steps(&self) -> MutexGuard<'_, Vec<Step>> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
+}
+
+fn sent<'a>(steps: &'a [Step], client: &str, since: Moment) -> impl Iterator<Item = &'a Step> {
+    let requests = steps.iter().filter(move |it| it.kind == Kind::Request && it.client == client);
+    requests.filter(move |it| it.at_us * 1_000 > since.0)
 }

@@ -28,7 +28,7 @@ pub(crate) struct AuditArgs {
     /// Test only the properties that match this pattern (`*` and `?`), such as `release.*`.
     #[arg(long, value_name = "GLOB")]
     pub(crate) only: Option<String>,
-    /// Run every combination of the generated cases. This takes ten minutes or more.
+    /// Run every combination of the generated cases. This takes much longer.
     #[arg(long)]
     pub(crate) thorough: bool,
     /// Then run random sequences of faults for this long, such as `10m`.

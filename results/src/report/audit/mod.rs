@@ -153,7 +153,7 @@ impl Entry {
         };
         let expected = known("Expected", "预期", property.map(|it| it.claim));
         let repeat = command("Repeat", "复现", finding.command.clone());
-        let advice = advice::of(finding);
+        let advice = (finding.result == Outcome::Defect).then(|| advice::of(finding)).flatten();
         let mut facts = match finding.result {
             Outcome::Defect => vec![
                 expected,
