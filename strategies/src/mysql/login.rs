@@ -7,11 +7,19 @@ use std::panic::{self, AssertUnwindSafe};
 use std::sync::Once;
 use std::task::Poll;
 
-use mysql_async::{Conn, DriverError, Error, OptsBuilder};
+use mysql_async::{Conn, DriverError, Error, Opts};
+use tokio::io::AsyncReadExt as _;
+use tokio::net::TcpStream;
 
 /// The first byte of a packet that asks for another plugin, and of one that asks for another factor.
 const SWITCH: u8 = 0xfe;
 const NEXT_FACTOR: u8 = 0x02;
+
+const ER_ACCESS_DENIED_ERROR: u16 = 1045;
+
+/// `mysql_async` drops the last byte of a challenge if it is zero, so MariaDB rejects one in 256 logins with
+/// `ed25519` or `parsec`. MySQL has neither, and may lock an account after a few failures.
+const MARIADB_REPEATS: usize = 2;
 
 thread_local! {
     /// Whether this thread is running the client's login.
@@ -20,8 +28,28 @@ thread_local! {
 
 /// Connects with `options`. A login that the client cannot perform fails with an I/O error of the
 /// kind `Unsupported`.
-pub(super) async fn log_in(options: OptsBuilder) -> Result<Conn, Error> {
-    let Some(result) = without_panic(Conn::new(options)).await else {
+pub(super) async fn log_in(options: &Opts) -> Result<Conn, Error> {
+    for _ in 0..MARIADB_REPEATS {
+        match attempt(options).await {
+            Err(Error::Server(error))
+                if error.code == ER_ACCESS_DENIED_ERROR && is_mariadb(options).await => {}
+            other => return other,
+        }
+    }
+    attempt(options).await
+}
+
+/// Reads the version in a new greeting, which the client does not return after a failed login.
+async fn is_mariadb(options: &Opts) -> bool {
+    let address = (options.ip_or_hostname(), options.tcp_port());
+    let Ok(mut socket) = TcpStream::connect(address).await else { return false };
+    let mut greeting = [0; 256];
+    socket.read(&mut greeting).await.is_ok()
+        && String::from_utf8_lossy(&greeting).contains("MariaDB")
+}
+
+async fn attempt(options: &Opts) -> Result<Conn, Error> {
+    let Some(result) = without_panic(Conn::new(options.clone())).await else {
         return Err(unsupported(
             "access denied: the client could not complete the login; parsec needs a password, and \
              caching_sha2_password needs TLS if the password is longer than 213 bytes"

@@ -53,7 +53,7 @@ pub(crate) async fn connect(
         .wait_timeout(Some(usize::MAX >> 40));
     let meter = Meter::of(address)?;
     pace(meter.as_deref(), "").await;
-    let connection = login::log_in(options).await.map_err(convert)?;
+    let connection = login::log_in(&options.into()).await.map_err(convert)?;
     let mut session = MySql { connection, meter, rolls_back_on_timeout: false, has_nowait: true };
     let reply = session.query(&format!("{}; {BEHAVIOUR}", mysql_assignments())).await?;
     if let Some([[rolls_back, has_nowait]]) = reply.values::<String, 2>().as_deref() {

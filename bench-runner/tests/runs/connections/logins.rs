@@ -3,6 +3,8 @@
 use std::io::{self, Read, Write};
 use std::net::{TcpListener, TcpStream};
 
+use strategies::sql::connection::connect;
+use strategies::strategy::ServerAddress;
 use test_servers::{MySqlServer, PostgresServer, eventually};
 
 use super::{PASSWORD, bench, diagnosed, exits, works};
@@ -35,18 +37,24 @@ fn mysql_plugins_of_the_installed_server() {
     }
 }
 
-/// Greets `client` as MySQL does, and answers each of its packets with the next of `replies`.
-fn converse(mut client: TcpStream, replies: &[Vec<u8>]) -> io::Result<()> {
-    let greeting =
-        b"\x0a8.0.36\0\x01\0\0\0scramble\0\x09\x82\x21\x02\0\x08\0\x15\0\0\0\0\0\0\0\0\0\0\
+/// Greets `client` as a server of this `version` does, and answers each of its packets with the next of `replies`.
+fn converse(mut client: TcpStream, version: &str, replies: &[Vec<u8>]) -> io::Result<()> {
+    let rest = b"\0\x01\0\0\0scramble\0\x09\x82\x21\x02\0\x08\0\x15\0\0\0\0\0\0\0\0\0\0\
         scramble-end\0mysql_native_password\0";
+    let greeting = [b"\x0a", version.as_bytes(), rest].concat();
     let mut header = [0, 0, 0, u8::MAX];
-    for payload in [&greeting[..]].into_iter().chain(replies.iter().map(Vec::as_slice)) {
+    for (sent, payload) in [&greeting].into_iter().chain(replies).enumerate() {
+        if sent > 0 {
+            client.read_exact(&mut header)?;
+            client.read_exact(&mut vec![
+                0;
+                usize::from(u16::from_le_bytes([header[0], header[1]]))
+            ])?;
+        }
         let length = u8::try_from(payload.len()).unwrap();
-        client.write_all(&[&[length, 0, 0, header[3].wrapping_add(1)], payload].concat())?;
-        client.read_exact(&mut header)?;
-        client.read_exact(&mut vec![0; usize::from(u16::from_le_bytes([header[0], header[1]]))])?;
+        client.write_all(&[&[length, 0, 0, header[3].wrapping_add(1)], &payload[..]].concat())?;
     }
+    let _ = io::copy(&mut client, &mut io::sink());
     Ok(())
 }
 
@@ -59,7 +67,7 @@ fn switching_to(plugin: &str, replies: &[&[u8]]) -> u16 {
     let port = listener.local_addr().unwrap().port();
     std::thread::spawn(move || {
         for client in listener.incoming().flatten() {
-            let _ = converse(client, &replies);
+            let _ = converse(client, "8.0.36", &replies);
         }
     });
     port
@@ -86,6 +94,24 @@ fn mysql_plugins_of_other_servers() {
     named("u", parsec, "parsec needs a password");
     let without_key = switching_to("caching_sha2_password", &[b"\x01\x04", b"\x01"]);
     named("u:${PW}", without_key, "caching_sha2_password needs TLS");
+}
+
+#[tokio::test]
+async fn only_mariadb_gets_further_logins_after_a_rejected_one() {
+    for (version, expected) in [("5.5.5-10.11.6-MariaDB", "login 3"), ("8.0.36", "login 1")] {
+        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+        let url = format!("mysql://u:p@{}/shop", listener.local_addr().unwrap());
+        std::thread::spawn(move || {
+            let mut login = 1;
+            for client in listener.incoming().flatten() {
+                let denied =
+                    [&b"\xff\x15\x04#28000"[..], format!("login {login}").as_bytes()].concat();
+                login += usize::from(converse(client, version, &[denied]).is_ok());
+            }
+        });
+        let error = connect(&ServerAddress::new(url)).await.err().unwrap();
+        assert!(error.to_string().contains(expected), "{version}: {error}");
+    }
 }
 
 #[test]
