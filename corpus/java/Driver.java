@@ -1,0 +1,1 @@
+../../drivers/java/Driver.java

@@ -1,0 +1,8 @@
+# Redlock of pottery.
+# defect quorum.minority: a denied attempt waits for every node.
+name: pottery-3.0.1
+strategies:
+  - external:
+      command: [corpus/python/run, with_pottery.py, pottery==3.0.1, redis==8.2.1]
+      backend: redis-quorum
+      start-timeout: 10m
