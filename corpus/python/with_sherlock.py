@@ -1,0 +1,30 @@
+import redis
+import sherlock
+from driver import Held, redis_arguments, serve
+
+
+class Client:
+    def __init__(self, request):
+        self.redis = redis.Redis(**redis_arguments(request["servers"][0]))
+
+    def acquire(self, request):
+        expire, timeout = request["lease_ms"] // 1000, request["timeout_ms"] / 1000
+        lock = sherlock.RedisLock(request["key"], client=self.redis, expire=expire, timeout=timeout)
+        try:
+            lock.acquire()
+        except sherlock.LockTimeoutException:
+            return None
+        return Held(lambda: self.release(lock))
+
+    def release(self, lock):
+        try:
+            lock.release()
+            return "removed"
+        except sherlock.LockException:
+            return "not-held"
+
+    def close(self):
+        self.redis.close()
+
+
+serve("sherlock", "0.4.1", Client)
