@@ -40,15 +40,16 @@ test-full: ## Also cross products, long comparisons and other server versions; P
 check: ## Check formatting, lints and repository conventions
 	@scripts/setup tests
 	cargo fmt --all --check
-	$(target)/python-tools/bin/ruff check --no-cache $(python) bench-runner/tests/runs/drivers bench-runner/tests/runs/audit
+	$(target)/python-tools/bin/ruff check --no-cache $(python) bench-runner/tests/runs/drivers bench-runner/tests/runs/audit corpus/python
 	$(target)/python-tools/bin/mypy --strict --cache-dir=/dev/null $(python)
 	go vet -C drivers/go ./...
+	go vet -C corpus/go ./...
 	go test -C drivers/go ./...
 	$(lint_java) --file drivers/java -Dlibrary=project -Ddriver.target=$(abspath $(target))/java-project
-	for project in reproductions/*/pom.xml; do $(lint_java) --file $$project || exit; done
+	for project in corpus/java/pom.xml reproductions/*/pom.xml; do $(lint_java) --file $$project || exit; done
 	npm run --prefix results --silent check
 	npm run --prefix drivers/node --silent check
-	shellcheck scripts/audit-quality scripts/check-filters scripts/fetch-release scripts/move-major-tag scripts/fetch-servers scripts/fetch-zookeeper scripts/dist scripts/quick-jvm/java scripts/test .ci/run drivers/*/example/run drivers/python/run drivers/java/project/run
+	shellcheck scripts/audit-quality scripts/check-filters scripts/fetch-release scripts/move-major-tag scripts/fetch-servers scripts/fetch-zookeeper scripts/dist scripts/quick-jvm/java scripts/test .ci/run corpus/*/run drivers/*/example/run drivers/python/run drivers/java/project/run
 	cargo clippy --workspace --all-targets --locked -- -D warnings
 	cargo test --workspace --locked --test runner_tests tidy::
 

@@ -2,7 +2,7 @@
 # defect quorum.minority: it waits for every node, without a timeout.
 # defect release.truthful: the script reports success if the key is gone.
 # defect renewal.lost: a renewal sets the key if it is gone.
-# defect release.late: watchdogs are stored by key, so a late release cancels that of the client's next holder.
+# defect renewal.continues: watchdogs are stored by key, so a late release cancels that of the client's next holder.
 name: aioredlock-0.7.3
 strategies:
   - external:

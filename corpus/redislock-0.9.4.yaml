@@ -1,5 +1,5 @@
 # bsm/redislock for Go.
-# defect acquire.no-hold: a deadline during a request that took effect is reported like a timeout.
+# defect acquire.lost-reply: a deadline during a request that took effect is reported like a timeout.
 name: redislock-0.9.4
 strategies:
   - external:

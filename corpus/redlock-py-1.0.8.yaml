@@ -1,5 +1,7 @@
 # redlock-py.
 # defect quorum.minority: it asks one node after another, and raises if any fails.
+# inconclusive quorum.release: it relies on quorum.minority.
+# inconclusive quorum.rollback: the same.
 name: redlock-py-1.0.8
 strategies:
   - external:

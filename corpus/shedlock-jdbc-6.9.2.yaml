@@ -1,4 +1,4 @@
-# JdbcLockProvider of ShedLock, with HikariCP and Connector/J.
+# JdbcLockProvider of ShedLock, with HikariCP.
 # defect release.late: the UPDATE of a release has no owner check.
 # defect release.delayed: the same.
 # defect lease.clock: it compares lock_until with the client's clock.

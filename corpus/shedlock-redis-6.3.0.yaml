@@ -2,6 +2,7 @@
 # defect release.late: DEL has no owner check.
 # defect release.delayed: the same.
 # defect acquire.lost-reply: Lettuce resends SET NX, which fails on its own key.
+# defect lease.clock: after a step back, a release extends the lease until lockAtLeastUntil.
 name: shedlock-redis-6.3.0
 strategies:
   - external:

@@ -1,5 +1,5 @@
 # RedisLock of sherlock.
-# defect acquire.timeout: it counts its pauses, and not the time that its requests take.
+# missed acquire.timeout: it counts its pauses, and not the time that its requests take.
 name: sherlock-0.4.1
 strategies:
   - external:

@@ -29,7 +29,8 @@ record WithShedLock(LockProvider provider, Closeable connections) implements Dri
     private static WithShedLock onMySql(Driver.Open open) throws SQLException {
         Driver.Server server = open.servers().get(0);
         HikariDataSource pool = new HikariDataSource();
-        pool.setJdbcUrl("jdbc:mysql://%s:%d/%s".formatted(server.host(), server.port(), open.path()));
+        // Connector/J would send whole seconds to MariaDB, which shortens the lease.
+        pool.setJdbcUrl("jdbc:mariadb://%s:%d/%s".formatted(server.host(), server.port(), open.path()));
         pool.setUsername(server.username());
         pool.setPassword(server.password());
         pool.setMinimumIdle(0);

@@ -283,6 +283,20 @@ codes! {
     DriverExited: "the driver of {0} {1}", "{0} 的驱动{1}";
     DriverLog: "its log {0} ends with: {1}", "其日志 {0} 的结尾是：{1}";
     NoDriver: "the lock does not run in a driver", "该锁不在驱动中运行";
+
+    // Quorums and replicas.
+    DeniedThroughout: "A tried until its timeout, although only its own attempt can have held the key",
+        "A 一直尝试到超时，而占着该键的只可能是它自己的尝试";
+    TiedVote: "A had an even number of nodes, and B held the lock on half of them", "A 的节点数为偶数，B 在其中一半的节点上持有锁";
+    AcquiredAfterReplicasReturned: "A waited for the replicas at first; they disconnected and returned, and then the master died \
+        before A's next acquire was replicated",
+        "A 起初会等待从节点；从节点断开又恢复后，A 的下一次加锁尚未复制，主节点就已宕机";
+    NoReplicaWait: "the lock does not wait for replicas", "该锁不等待从节点";
+
+    // Connections that are closed in order.
+    ClosedBeforeReply: "the reply is lost, and the connection is closed", "响应丢失，连接被关闭";
+    ReplyClosed: "the connection was closed before the reply to its request {0}", "连接在其第 {0} 个请求的响应到达之前被关闭";
+    DeniedAlone: "A was denied again and again, but C acquired the lock at once", "A 一再被拒绝，而 C 立即加锁成功";
 }
 
 impl Code {

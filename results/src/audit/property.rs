@@ -298,8 +298,14 @@ pub const PROPERTIES: &[Property] = &[
         ["If WAIT confirms too few replicas, undo the attempt with a script that removes only this owner's entry, and then fail.", "WAIT 确认的从节点不足时，用只删除本持有者记录的脚本撤销该次尝试，再报告失败。"],
     ),
     required(
+        "servers.replica-wait",
+        ["A lock that waits for its replicas still does after the master had none, as after a failover.", "会等待从节点的锁，在主节点一度没有从节点（如故障转移之后）以后仍会等待。"],
+        ["The client remembers that the master had no replicas, and sends no WAIT from then on.", "客户端记住了主节点没有从节点，此后不再发送 WAIT。"],
+        ["Wait for a fixed number of replicas, or count them again while there are none. With Redisson, create a new client after a failover.", "等待固定数量的从节点，或在数量为零时重新统计。使用 Redisson 时，在故障转移后重新创建客户端。"],
+    ),
+    required(
         "quorum.majority",
-        ["Nothing is granted by half of the nodes or fewer.", "只有半数或更少的节点同意时，加锁不会成功。"],
+        ["An acquire that only half of the nodes or fewer grant is denied.", "只有半数或更少的节点同意时，加锁会被拒绝。"],
         ["The quorum is n / 2, is computed from the reachable nodes only, or counts errors as votes.", "法定数量取了 n / 2、只按可达的节点计算，或把出错的节点也算作同意。"],
         ["Require OK from n / 2 + 1 of all configured nodes.", "要求全部已配置节点中至少 n / 2 + 1 个返回 OK。"],
     ),

@@ -39,7 +39,9 @@ pub(crate) async fn proxy_connection(
         let tap = link.tap.clone().or_else(|| link.meters.track().as_ref().map(Track::tap));
         let tapped = tap.map(|tap| RefCell::new(Conversation::new(tap)));
         let pipe = Pipe { client, server, drop_reply: Cell::new(false), tapped };
-        if let Err(broken) = both_ways(&link, &pipe, &conditions).await {
+        if let Err(broken) = both_ways(&link, &pipe, &conditions).await
+            && pipe.tapped.as_ref().is_none_or(|it| !it.borrow().closes())
+        {
             reset_both_ends(&link, &pipe, broken, conditions).await;
         }
         if let Some((client, _)) = ports {

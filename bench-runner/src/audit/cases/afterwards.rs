@@ -41,7 +41,7 @@ impl Play<'_, '_> {
     pub(super) async fn finds_held(&self) -> Checked {
         let is_late = matches!(self.case.disturbance, Disturbance::LateRequest(_));
         let length = match self.case.lease {
-            Lease::Renewed => self.rig.session.get() * 5 / 4,
+            _ if self.case.has_renewals() => self.rig.session.get() * 5 / 4,
             Lease::Short if is_late => self.rig.short() + ms(200),
             _ => Duration::ZERO,
         };
@@ -93,7 +93,7 @@ impl Play<'_, '_> {
             (&self.c, Promise::Reuse, Code::HeldAfterRelease),
         ];
         // After a failed acquire, the next must not take what that left for a hold of its own.
-        if !self.case.step.acquires() || ending != Ending::Failed {
+        if !self.case.step.acquires() || ending != Ending::Failed && self.free_by().is_some() {
             turns.insert(0, (&self.c, freedom, self.blockade()));
         }
         for (actor, promise, code) in turns {
@@ -162,10 +162,21 @@ impl Play<'_, '_> {
         let sessions = self.case.lock.expiry == Expiry::Session;
         let slack = FREE_WITHIN + if sessions { 2 * self.rig.session.get() } else { ms(0) };
         let now = Moment::now();
-        let deadline = self.free_by().map_or(now, |it| it.max(now + slack));
+        let is_a = actor.name() == self.a.name();
+        let excused_from = if is_a { now + slack } else { now };
+        let deadline = self.free_by().map_or(excused_from, |it| it.max(now + slack));
         match actor.poll(Ask::FAULTED, deadline).await? {
             Ok(_) => Ok(true),
-            Err(_) if self.free_by().is_none() => Ok(false),
+            // What is left on the servers is no excuse if it does not keep a newcomer out.
+            Err(reply) if self.free_by().is_none() => {
+                let is_alone = is_a
+                    && reply.answer == Answer::Denied
+                    && matches!(self.c.acquire(Ask::LONG).await?.answer, Answer::Granted(_));
+                if is_alone {
+                    return Err(self.breach(promise, Stop::suspect(Code::DeniedAlone)));
+                }
+                Ok(false)
+            }
             Err(reply) => Err(self.breach(promise, Stop::suspect(actor.trouble(&reply, denied)))),
         }
     }

@@ -23,6 +23,8 @@ pub(super) enum Intruder {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Promise {
     Exclusion(Intruder),
+    /// The short lease that `A` acquires lasts.
+    Lease,
     /// A renewed hold lasts until its release.
     Renewal,
     /// The other locks of a client stay held.
@@ -61,7 +63,8 @@ impl Case {
             (Promise::Exclusion(Intruder::A), acquires),
             (Promise::Exclusion(Intruder::Waiter), self.waiters() > 0),
             (Promise::Exclusion(Intruder::Newcomer), true),
-            (Promise::Renewal, self.lease == Lease::Renewed),
+            (Promise::Lease, acquires && self.lease == Lease::Short),
+            (Promise::Renewal, self.has_renewals()),
             (Promise::SecondKey, self.state == State::SecondKey),
             (Promise::Freedom(Ending::Succeeded), true),
             (Promise::Freedom(Ending::Denied), acquires),
@@ -80,6 +83,7 @@ impl Case {
             (_, Disturbance::Clock(_)) => "lease.clock",
             (_, Disturbance::StalledNode) => "quorum.minority",
             (Promise::Exclusion(intruder), _) => self.blame_overlap(intruder),
+            (Promise::Lease, _) => "lease.lasts",
             (Promise::Renewal, _) if self.step == Step::Renewal && on_wire => "renewal.outage",
             (Promise::Renewal, _) => "renewal.continues",
             (Promise::SecondKey, _) => "exclusion.keys",
@@ -111,7 +115,7 @@ impl Case {
     fn blame_blockade(self, ending: Ending) -> &'static str {
         let gave_up_on_reply = matches!(
             self.disturbance,
-            Disturbance::LostReply | Disturbance::LateReply(Delay::PastReadTimeout)
+            Disturbance::LostReply(_) | Disturbance::LateReply(Delay::PastReadTimeout)
         );
         match (self.step.acquires(), ending) {
             (false, _) if self.lease == Lease::Renewed => "renewal.stops",

@@ -88,13 +88,20 @@ pub(super) enum Disturbance {
     LateRequest(Delay),
     LateReply(Delay),
     LostRequest,
-    LostReply,
+    LostReply(Cut),
     ErrorReply,
     /// A lost reply, after which the clean-up cannot reach the servers either.
     Outage,
     StalledNode,
     Clock(Way),
     None,
+}
+
+/// How a connection ends.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub(super) enum Cut {
+    Reset,
+    Close,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -125,7 +132,8 @@ impl Disturbance {
             Self::LateRequest(_) => Effect::HoldRequest,
             Self::LateReply(_) => Effect::HoldReply,
             Self::LostRequest => Effect::LoseRequest,
-            Self::LostReply => Effect::LoseReply,
+            Self::LostReply(Cut::Reset) => Effect::LoseReply,
+            Self::LostReply(Cut::Close) => Effect::CloseBeforeReply,
             Self::ErrorReply => Effect::Reject,
             Self::Outage => Effect::Outage,
             Self::StalledNode | Self::Clock(_) | Self::None => return None,
@@ -151,7 +159,7 @@ impl Disturbance {
 
     /// Whether a request may not take effect before the client gives up on it.
     pub(super) const fn stops_requests(self) -> bool {
-        self.is_on_wire() && !matches!(self, Self::LateReply(_) | Self::LostReply)
+        self.is_on_wire() && !matches!(self, Self::LateReply(_) | Self::LostReply(_))
     }
 }
 
@@ -193,6 +201,25 @@ impl Case {
 
     pub(super) fn is_late_release(self) -> bool {
         (self.step, self.state) == (Step::Release, State::Expired)
+    }
+
+    /// Whether nothing but the attempt whose reply is lost can keep `A` from the key.
+    pub(super) fn must_outlast_loss(self) -> bool {
+        matches!(self.disturbance, Disturbance::LostReply(_))
+            && (self.step, self.state) == (Step::Acquire, State::Free)
+            && (self.lock.expiry, self.lease) == (Expiry::Lease, Lease::Long)
+    }
+
+    /// Whether the peer asks for a renewed lease. The threads of a client share its watchdog.
+    pub(super) fn peer_renews(self) -> bool {
+        let succeeds_a = self.is_late_release() && self.disturbance == Disturbance::None;
+        self.peer == Peer::Thread
+            && (self.lease == Lease::Renewed || succeeds_a && self.lock.renews)
+    }
+
+    /// Whether any client asks for a renewed lease.
+    pub(super) fn has_renewals(self) -> bool {
+        self.lease == Lease::Renewed || self.peer_renews()
     }
 
     /// Whether the peer holds the key when `A` calls.

@@ -3,7 +3,7 @@
 use itertools::Itertools as _;
 use results::audit::message::{Code, Message};
 
-use crate::audit::cases::case::{Case, Delay, Disturbance, Lease, Peer, State, Step};
+use crate::audit::cases::case::{Case, Cut, Delay, Disturbance, Lease, Peer, State, Step};
 use crate::os::wall_clock::Way;
 
 impl Case {
@@ -44,7 +44,8 @@ impl Case {
             Disturbance::LateRequest(_) => Some(Code::RequestLate.with([nth])),
             Disturbance::LateReply(_) => Some(Code::ReplyLate.with([nth])),
             Disturbance::LostRequest => Some(Code::RequestReset.with([nth])),
-            Disturbance::LostReply => Some(Code::ReplyReset.with([nth])),
+            Disturbance::LostReply(Cut::Reset) => Some(Code::ReplyReset.with([nth])),
+            Disturbance::LostReply(Cut::Close) => Some(Code::ReplyClosed.with([nth])),
             Disturbance::ErrorReply => Some(Code::RequestRefused.with([nth])),
             Disturbance::Outage => Some(Code::ReplyOutage.with([nth])),
             Disturbance::StalledNode => Some(Code::NodeStalled.into()),

@@ -105,6 +105,7 @@ fn timeout(rig: &Rig<'_>, case: Case) -> Duration {
         (Step::Timeout, State::GivingUp(_)) => LONG_TIMEOUT,
         (Step::Timeout, _) => ms(300),
         // The lock gets the time to try again.
+        (Step::Acquire, _) if case.must_outlast_loss() => LONG_TIMEOUT,
         (Step::Acquire, _) if case.disturbance.is_on_wire() && !case.peer_holds() => {
             ms(if case.disturbance.delay() == Some(Delay::Brief) { 0 } else { 300 })
         }
@@ -141,10 +142,10 @@ impl Play<'_, '_> {
         in_mode(ask, self.case.readers.a)
     }
 
-    /// The threads of a client share its watchdog.
     pub(super) fn peer_ask(&self) -> Ask {
-        let renewed = (self.case.peer, self.case.lease) == (Peer::Thread, Lease::Renewed);
-        in_mode(if renewed { self.own_ask() } else { Ask::LONG }, self.case.readers.peer)
+        let ask =
+            if self.case.peer_renews() { Ask::renewed(self.rig.session.get()) } else { Ask::LONG };
+        in_mode(ask, self.case.readers.peer)
     }
 
     async fn run(&self) -> Checked {
@@ -156,7 +157,9 @@ impl Play<'_, '_> {
         let calling = async {
             sleep(self.spacing() * self.case.waiters()).await;
             self.call().await?;
-            self.finds_held().await?;
+            if self.played.get() != Played::NoSuchRequest {
+                self.finds_held().await?;
+            }
             self.release_own().await
         };
         tokio::try_join!(waiters, calling)?;
@@ -174,6 +177,10 @@ impl Play<'_, '_> {
     /// Sets up the state, except for its waiters. Returns `false` if the lock rightly prevents it.
     async fn prepare(&self) -> Checked<bool> {
         let (case, short) = (self.case, self.rig.short());
+        // An earlier case may have left the clock where this one is to move it.
+        if let (Disturbance::Clock(_), Some(clock)) = (case.disturbance, &self.rig.subject.clock) {
+            clock.borrow_mut().set_right().map_err(anyhow::Error::from)?;
+        }
         if case.state == State::SecondKey {
             self.a.sibling().on(SECOND).take(in_mode(self.own_ask(), false)).await?;
         }
@@ -290,6 +297,13 @@ impl Play<'_, '_> {
         if is_unsure && self.played.get() != Played::NoSuchRequest {
             self.excuses.borrow_mut().cut_short = Some((Moment::now(), ask));
         }
+        if self.case.must_outlast_loss()
+            && self.ending.get() == Ending::Denied
+            && self.polls(reply.called, usize::MAX)
+        {
+            let blocked = Stop::suspect(Code::DeniedThroughout);
+            return Err(self.breach(Promise::Freedom(Ending::Denied), blocked));
+        }
         let must_be_served = match self.ending.get() {
             Ending::Succeeded => false,
             Ending::Denied => !disturbance.is_error(),
@@ -315,6 +329,12 @@ impl Play<'_, '_> {
                 (Promise::Renewal, Code::RenewedLockLost)
             }
             _ if self.reusing.get() => (Promise::Reuse, Code::Overlap),
+            _ if holder.actor == "A"
+                && self.case.step.acquires()
+                && self.case.lease == Lease::Short =>
+            {
+                (Promise::Lease, Code::Overlap)
+            }
             _ if intruder.actor == "A" => (Promise::Exclusion(Intruder::A), Code::Overlap),
             _ if intruder.ask.lock.patience > ms(300) => {
                 (Promise::Exclusion(Intruder::Waiter), Code::Overlap)

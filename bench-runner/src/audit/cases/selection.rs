@@ -3,7 +3,7 @@
 use itertools::iproduct;
 
 use crate::audit::cases::case::{
-    Abilities, Case, Delay, Disturbance, Lease, Peer, Readers, State, Step,
+    Abilities, Case, Cut, Delay, Disturbance, Lease, Peer, Readers, State, Step,
 };
 use crate::audit::checks::check::Need;
 use crate::audit::rig::ask::Expiry;
@@ -24,14 +24,15 @@ const STATES: [State; 8] = [
 ];
 
 /// Undisturbed cases come first, because their defects explain those of the others.
-const DISTURBANCES: [Disturbance; 14] = [
+const DISTURBANCES: [Disturbance; 15] = [
     Disturbance::None,
     Disturbance::LateRequest(Delay::PastReadTimeout),
     Disturbance::LateReply(Delay::PastReadTimeout),
     Disturbance::StalledNode,
     Disturbance::LateRequest(Delay::PastLease),
     Disturbance::LateReply(Delay::PastLease),
-    Disturbance::LostReply,
+    Disturbance::LostReply(Cut::Reset),
+    Disturbance::LostReply(Cut::Close),
     Disturbance::ErrorReply,
     Disturbance::LostRequest,
     Disturbance::Outage,
@@ -169,7 +170,8 @@ impl Case {
                 usual && free && variations == 0
             }
             Disturbance::Clock(_) => usual && self.step != Step::Acquire,
-            Disturbance::LostReply if second_key => self.step != Step::Wait,
+            Disturbance::LostReply(Cut::Close) => usual && free && variations == 0,
+            Disturbance::LostReply(Cut::Reset) if second_key => self.step != Step::Wait,
             _ if (self.step, self.state) == (Step::Acquire, State::Expired) => false,
             _ => variations == 0 && (usual || free),
         }

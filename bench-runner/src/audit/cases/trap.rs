@@ -103,10 +103,14 @@ impl Play<'_, '_> {
 
     /// Whether later requests need no case, because there are too many or the client only polls.
     fn is_last(&self, armed: Moment) -> bool {
-        let sent = self.rig.journal.beginnings("A", armed, &self.a.key());
-        let polls = sent.iter().take(self.nth).tuple_windows().any(|(a, b, c)| a == b && b == c);
         let most = if self.case.step == Step::Renewal { RENEWALS_MAX } else { REQUESTS_MAX };
-        polls || self.nth >= most
+        self.polls(armed, self.nth) || self.nth >= most
+    }
+
+    /// Whether the first `count` requests of `A` after `since` have three alike in a row.
+    pub(super) fn polls(&self, since: Moment, count: usize) -> bool {
+        let sent = self.rig.journal.beginnings("A", since, &self.a.key());
+        sent.iter().take(count).tuple_windows().any(|(a, b, c)| a == b && b == c)
     }
 
     async fn hold_back(&self, delay: Delay, progress: &Progress) {
@@ -119,7 +123,8 @@ impl Play<'_, '_> {
         };
         loop {
             let lasted = Moment::now().since(began);
-            if lasted > self.rig.session.get() / 3 {
+            // A renewal may have been due just before the end of its lease.
+            if delay != Delay::Brief || lasted > self.rig.session.get() / 3 {
                 self.doubt_from(began);
             }
             let is_past_lease = lasted > self.outlasts();

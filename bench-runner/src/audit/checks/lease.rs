@@ -41,7 +41,7 @@ async fn lasts(rig: &Rig<'_>) -> Checked {
     for lease in fractional(rig, ms(450)) {
         let [a, b] = rig.case(Code::TriedBeforeEnd.with([lease.as_millis()])).await?;
         let hold = a.acquires(Ask::lease(lease), Duration::ZERO, Code::FreeKeyDenied).await?;
-        lasts_until(&hold, &b).await?;
+        lasts_until(rig, &hold, &b).await?;
     }
     let lease = rig.whole(rig.short() + ms(450));
     let [a, b, c] = rig.case(Code::TriedAfterWaiting.with([lease.as_millis()])).await?;
@@ -54,13 +54,13 @@ async fn lasts(rig: &Rig<'_>) -> Checked {
     let (reply, freed) = tokio::try_join!(a.acquire(ask), freeing)?;
     // A waiter that is denied is the subject of other checks.
     let Some(hold) = a.hold(ask, &reply) else { return Ok(()) };
-    lasts_until(&Hold { certain_until: Some(freed.called + lease), ..hold }, &b).await
+    lasts_until(rig, &Hold { certain_until: Some(freed.called + lease), ..hold }, &b).await
 }
 
 /// Expects `other` to be denied shortly before `hold` can end.
-async fn lasts_until(hold: &Hold, other: &Actor) -> Checked {
+async fn lasts_until(rig: &Rig<'_>, hold: &Hold, other: &Actor) -> Checked {
     let Moment(end) = hold.certain_until.unwrap_or(Moment::BEGINNING);
-    sleep(Moment(end).since(Moment::now() + ms(250))).await;
+    sleep(Moment(end).since(Moment::now() + ms(250) * rig.scale)).await;
     let certain_until =
         Some(Moment::BEGINNING + Duration::from_nanos(end).saturating_sub(LEASE_MARGIN));
     other.is_denied(&Hold { certain_until, ..hold.clone() }).await

@@ -6,6 +6,7 @@ use tokio::time::sleep;
 use traffic::proxy::condition::Condition;
 use traffic::proxy::tap::Effect;
 
+use crate::agent::directed::protocol::Answer;
 use crate::audit::checks::check::{Check, Need, Premise};
 use crate::audit::checks::steps::{REQUESTS_MAX, each_request, ms};
 use crate::audit::rig::Rig;
@@ -49,9 +50,21 @@ async fn majority(rig: &Rig<'_>) -> Checked {
     let [a, b] = rig.case(Code::MajorityHeld).await?;
     on_majority(&b);
     // A lock that needs more than a majority is the subject of `quorum.minority`.
-    match b.hold(Ask::FAULTED, &b.acquire(Ask::FAULTED).await?) {
-        Some(hold) => a.is_denied(&hold).await,
-        None => Ok(()),
+    let Some(hold) = b.hold(Ask::FAULTED, &b.acquire(Ask::FAULTED).await?) else { return Ok(()) };
+    a.is_denied(&hold).await?;
+    // A lock may reject fewer than three nodes.
+    if a.servers() < 5 {
+        return Ok(());
+    }
+    let a = rig.reopen_without(&a, 2 - a.servers() % 2).await?;
+    rig.describe(Code::TiedVote);
+    match a.acquire(Ask::LONG).await? {
+        reply if reply.answer == Answer::Silent => {
+            Err(Stop::suspect(a.trouble(&reply, Code::NoAnswer)))
+        }
+        reply => {
+            a.hold(Ask::LONG, &reply).map_or(Ok(()), |_| Err(hold.overlap("A", reply.returned)))
+        }
     }
 }
 

@@ -14,6 +14,7 @@ use crate::audit::checks::steps::{RECOVERS_WITHIN, hands_over, ms};
 use crate::audit::rig::Rig;
 use crate::audit::rig::actor::Actor;
 use crate::audit::rig::ask::{Ask, Expiry, Hold};
+use crate::audit::rig::servers::STALL_MAX;
 use crate::audit::rig::stop::{Checked, Stop};
 use crate::faults::redis::replication_links::{RESET, SILENT};
 
@@ -25,6 +26,8 @@ pub(super) const CHECKS: &[Check] = &[
     })
     .during(Phase::Alone),
     Check::new("servers.failover", &[Need::ReplicasOrLeader], |rig| Box::pin(failover(rig)))
+        .during(Phase::Alone),
+    Check::new("servers.replica-wait", &[Need::Replicas], |rig| Box::pin(replica_wait(rig)))
         .during(Phase::Alone),
     Check::new("servers.script-flush", &[Need::Scripts], |rig| Box::pin(script_flush(rig)))
         .during(Phase::Alone),
@@ -122,20 +125,40 @@ async fn failover(rig: &Rig<'_>) -> Checked {
     // A lock that waits for its replicas grants nothing while they stall. It may stop waiting once
     // the master reports that it has none.
     for how in [RESET, SILENT] {
-        let [a, mut b] = rig.case(Code::AcquiredBeforeFailover).await?;
-        let reply = rig.without_replicas((how, true), a.acquire(Ask::FAULTED)).await??;
-        if !rig.finds_master() {
-            b = rig.reopen(&b).await?;
-        }
-        works(rig, &b).await?;
-        if let Some(hold) = a.hold(Ask::FAULTED, &reply) {
-            survives(&hold, &b).await?;
-        }
-        // The next case has another master.
-        a.retire();
-        b.retire();
+        Box::pin(fails_over(rig, how, rig.case(Code::AcquiredBeforeFailover).await?)).await?;
     }
     Ok(())
+}
+
+/// Lets `a` acquire while nothing reaches the replicas, and `b` try the lock after a failover.
+async fn fails_over(rig: &Rig<'_>, how: &str, [a, mut b]: [Actor; 2]) -> Checked {
+    let reply = rig.without_replicas((how, true), a.acquire(Ask::FAULTED)).await??;
+    if !rig.finds_master() {
+        b = rig.reopen(&b).await?;
+    }
+    // The next case has another master.
+    a.retire();
+    b.retire();
+    works(rig, &b).await?;
+    let Some(hold) = a.hold(Ask::FAULTED, &reply) else { return Ok(()) };
+    survives(&hold, &b).await
+}
+
+async fn replica_wait(rig: &Rig<'_>) -> Checked {
+    rig.backend.set(BackendKind::RedisReplicated);
+    let [a, b] = rig.case(Code::AcquiredAfterReplicasReturned).await?;
+    let earlier = rig.elsewhere(&a).await?;
+    let reply = rig.without_replicas((SILENT, false), earlier.acquire(Ask::FAULTED)).await??;
+    if matches!(reply.answer, Answer::Granted(_))
+        && reply.returned.since(reply.called) < STALL_MAX / 2
+    {
+        return Err(Stop::certain(Outcome::NotApplicable, Code::NoReplicaWait));
+    }
+    rig.without_replicas((RESET, false), works(rig, &a)).await??;
+    Box::pin(fails_over(rig, SILENT, [a, b])).await.map_err(|stop| match stop.outcome {
+        Outcome::Inherent => Stop::suspect(stop.message),
+        _ => stop,
+    })
 }
 
 /// Acquires and releases once. A semaphore gets its permits with that.

@@ -153,10 +153,22 @@ impl<'t> Rig<'t> {
 
     /// Replaces the client of `old` with one that connects now, in the same case.
     pub(super) async fn reopen(&self, old: &Actor) -> Checked<Actor> {
+        self.reopen_on(old, &self.route().await?).await
+    }
+
+    /// Like [`Rig::reopen`], with a quorum that lacks its first `count` nodes.
+    pub(super) async fn reopen_without(&self, old: &Actor, count: usize) -> Checked<Actor> {
+        let mut route = self.route().await?;
+        route.nodes.drain(..count);
+        route.endpoints.redis_quorum.drain(..count);
+        self.reopen_on(old, &route).await.inspect(|it| it.retire())
+    }
+
+    async fn reopen_on(&self, old: &Actor, route: &Route) -> Checked<Actor> {
         let slot =
             CLIENTS.iter().position(|it| it.0 == old.client.name).context("no such client")?;
         old.retire();
-        Ok(actor(&self.client(slot, &self.route().await?).await?, &old.case))
+        Ok(actor(&self.client(slot, route).await?, &old.case))
     }
 
     /// The same thread as `actor`, working on a new key.

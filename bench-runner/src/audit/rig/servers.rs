@@ -25,7 +25,7 @@ use crate::os::wall_clock::Way;
 const JUMP: Duration = Duration::from_hours(1);
 
 /// Long enough for a library to give up one wait for its replicas, and to try again.
-const STALL_MAX: Duration = Duration::from_secs(4);
+pub(crate) const STALL_MAX: Duration = Duration::from_secs(4);
 
 impl Rig<'_> {
     pub(super) async fn nodes(&self) -> Vec<(String, ServerAddress)> {

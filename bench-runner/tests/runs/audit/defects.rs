@@ -1,6 +1,6 @@
 //! Each broken lock has a defect in the property that its mistake concerns.
 
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::{audit, bench, finding, locks, with_result};
 use crate::support::Bench;
@@ -112,14 +112,30 @@ fn further_mistakes_are_found() {
     assert_found(BLAMED);
 }
 
+fn assert_library_has(strategy: &Value, property: &str) {
+    let bench = Bench::new(&json!({ "name": "library", "strategies": [strategy] }).to_string());
+    let ended = audit(&bench, property);
+    assert_eq!(with_result(&bench, "defect"), [property], "{ended:?}");
+}
+
 #[test]
-fn further_mistakes_of_redisson_under_stalled_replicas_are_found() {
+fn further_mistakes_of_redisson_with_replicas_are_found() {
     test_servers::reserve_jvm_slot();
     for kind in ["semaphore", "fenced"] {
         let strategy = json!({ "java-redisson": { "version": "4.8.0", "kind": kind } });
-        let bench = Bench::new(&json!({ "name": kind, "strategies": [strategy] }).to_string());
-        let ended = audit(&bench, "servers.stalled-replicas");
-        assert_eq!(with_result(&bench, "defect"), ["servers.stalled-replicas"], "{ended:?}");
+        assert_library_has(&strategy, "servers.stalled-replicas");
+    }
+    let strategy =
+        json!({ "java-redisson": { "version": "4.8.0", "backend": "redis-replicated" } });
+    assert_library_has(&strategy, "servers.replica-wait");
+}
+
+#[test]
+fn further_mistakes_of_redlock_5_are_found() {
+    let strategy =
+        json!({ "node-redlock": { "version": "5.0.0-beta.2", "backend": "redis-quorum" } });
+    for property in ["renewal.continues", "acquire.lost-reply", "quorum.majority", "lease.clock"] {
+        assert_library_has(&strategy, property);
     }
 }
 

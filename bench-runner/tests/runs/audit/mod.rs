@@ -2,6 +2,7 @@
 
 mod blame;
 mod command;
+mod corpus;
 mod correct;
 mod defects;
 mod exploring;

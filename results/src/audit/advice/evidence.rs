@@ -20,7 +20,13 @@ impl<'a> Evidence<'a> {
 
     /// Whether a request or its reply was lost, or answered with an error.
     pub(super) fn has_error(&self) -> bool {
-        self.has(&[Code::RequestReset, Code::ReplyReset, Code::RequestRefused, Code::ReplyOutage])
+        self.has(&[
+            Code::RequestReset,
+            Code::ReplyReset,
+            Code::ReplyClosed,
+            Code::RequestRefused,
+            Code::ReplyOutage,
+        ])
     }
 
     /// Whether a sentence names the other thread of `A`, or the other client in its process.

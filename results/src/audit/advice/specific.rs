@@ -118,9 +118,21 @@ pub(super) const SPECIFIC: &[Specific] = &[
         fix: ["Close a connection whose request timed out or was cancelled. Never return it to the pool.", "请求超时或被取消后应关闭该连接，不要把它归还连接池。"],
     },
     Specific {
+        properties: &["acquire.after-error"],
+        fits: |seen| seen.has(&[Code::DeniedAlone]),
+        cause: ["The client keeps state from the failed attempt, such as a local mutex or a note that the lock's row exists.", "客户端保留了失败尝试的状态，例如本地互斥锁，或“锁的记录已存在”的标记。"],
+        fix: ["Reset local state after an error. Do not take every error for a sign that the lock is held.", "出错后重置本地状态。不要把所有错误都当作锁已被持有。"],
+    },
+    Specific {
+        properties: &["quorum.majority"],
+        fits: |seen| seen.has(&[Code::TiedVote]) && seen.has(&[Code::NoAnswer]),
+        cause: ["The client waits for a majority for or against, and a tie gives neither.", "客户端等待多数节点同意或多数节点拒绝，而平票时两者都不会出现。"],
+        fix: ["Deny the acquire as soon as a majority is out of reach, or use an odd number of nodes.", "一旦不可能获得多数同意就拒绝加锁，或使用奇数个节点。"],
+    },
+    Specific {
         properties: &["renewal.continues"],
-        fits: |seen| seen.has(&[Code::Released]) && seen.has(&[Code::RenewedLockLost])
-            && seen.has_neighbour(),
+        fits: |seen| seen.has(&[Code::Released, Code::LateRelease])
+            && seen.has(&[Code::RenewedLockLost]) && seen.has_neighbour(),
         cause: ["A release cancels the renewal by the lock's name, after another thread has acquired the lock.", "释放时按锁名取消续期，而此时另一个线程已经获得了这把锁。"],
         fix: ["Identify a renewal task by its owner value, and cancel it before sending the release.", "用持有者标识区分续期任务，并在发送释放请求之前取消。"],
     },

@@ -63,7 +63,12 @@ impl Conversation {
         }
     }
 
-    /// Takes the next bytes of `direction`, and returns those to forward. `None` resets the
+    /// Whether the trap closes the connection in order instead of resetting it.
+    pub(crate) fn closes(&self) -> bool {
+        self.reply_effect == Some(Effect::CloseBeforeReply)
+    }
+
+    /// Takes the next bytes of `direction`, and returns those to forward. `None` ends the
     /// connection.
     pub(crate) fn pass(&mut self, direction: Direction, piece: &[u8]) -> Option<Vec<u8>> {
         match (self.tap.triggered(), direction) {
@@ -103,15 +108,13 @@ impl Conversation {
             }
         };
         self.reply_effect = Some(effect);
-        if !matches!(effect, Effect::LoseReply | Effect::Outage) {
+        if !effect.loses_reply() {
             self.tap.remark(effect);
         }
         match effect {
             Effect::LoseRequest | Effect::Crash => None,
             Effect::Reject => Some(REJECTION.repeat(commands.len())),
-            Effect::HoldRequest | Effect::HoldReply | Effect::LoseReply | Effect::Outage => {
-                Some(bytes)
-            }
+            _ => Some(bytes),
         }
     }
 
@@ -135,7 +138,7 @@ impl Conversation {
                 answered |= !published;
             }
         }
-        if answered && let Some(effect @ (Effect::LoseReply | Effect::Outage)) = self.reply_effect {
+        if answered && let Some(effect) = self.reply_effect.filter(|it| it.loses_reply()) {
             self.tap.remark(effect);
             return None;
         }

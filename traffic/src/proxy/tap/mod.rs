@@ -47,6 +47,8 @@ pub enum Effect {
     Crash,
     /// Like `LoseReply`, and no later request is delivered until [`Tap::disarm`].
     Outage,
+    /// Like `LoseReply`, but its connection is closed in order. Some clients resend only then.
+    CloseBeforeReply,
 }
 
 impl Effect {
@@ -59,7 +61,12 @@ impl Effect {
             Self::Reject => Code::RequestRejected,
             Self::Crash => Code::Crashed,
             Self::Outage => Code::OutageBegins,
+            Self::CloseBeforeReply => Code::ClosedBeforeReply,
         }
+    }
+
+    const fn loses_reply(self) -> bool {
+        matches!(self, Self::LoseReply | Self::Outage | Self::CloseBeforeReply)
     }
 }
 
