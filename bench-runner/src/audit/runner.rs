@@ -95,11 +95,12 @@ fn schedule(
     for check in selected {
         tally.select(check.id, unmet(check));
     }
-    // The longest scripts start first, except among those that run alone.
+    // The longest scripts and cases start first, except among those that run alone.
     let scripts = checks::all().filter(|it| unmet(it).is_none()).sorted_by_key(|it| !it.slow);
     let scripts = scripts.filter_map(|it| Some(Work::Script(it, it.script?)));
     let (alone, together): (Vec<_>, Vec<_>) = scripts.partition(|it| it.phase() == Phase::Alone);
-    let cases = cases::selection::of(subject, thorough).map(Work::Case);
+    let cases = cases::selection::of(subject, thorough);
+    let cases = cases.sorted_by_key(|it| !it.may_need_longer_lease()).map(Work::Case);
     let works = together.into_iter().chain(cases).chain(alone);
     let works = works.filter(|it| tally.wants(&it.properties()));
     let works =

@@ -110,7 +110,7 @@ impl Drivers {
             let name = format!("driver-{}", self.started + 1);
             let clock = self.shim.as_ref().map(|shim| WallClock::new(shim, &name)).transpose()?;
             let mut process =
-                self.spawn(driver, clock.as_ref().map(WallClock::environment)).await?;
+                self.spawn(driver, clock.iter().flat_map(WallClock::environment).collect()).await?;
             process.greet(start_timeout(driver)).await?;
             process.clock = clock;
             self.active.push(process);
@@ -118,12 +118,12 @@ impl Drivers {
         Ok(())
     }
 
-    /// Starts a process of `driver` that is not part of the pool, and is not greeted yet. `clock` is
-    /// the environment of its wall clock.
+    /// Starts a process of `driver` that is not part of the pool, and is not greeted yet. It gets
+    /// the `further` environment variables too.
     pub(crate) async fn spawn(
         &mut self,
         driver: &Driver,
-        clock: Option<[(&'static str, OsString); 2]>,
+        further: Vec<(&str, OsString)>,
     ) -> Result<DriverProcess> {
         self.started += 1;
         let name = format!("driver-{}", self.started);
@@ -136,7 +136,7 @@ impl Drivers {
         // The name is unique to this run, so a driver can build once for all of its starts.
         env.extend(self.sockets.file_name().map(|it| ("LOCKBENCH_RUN", it.to_owned())));
         env.extend(config.map(|file| ("LOCKBENCH_CONFIG", file.into())));
-        env.extend(clock.into_iter().flatten());
+        env.extend(further);
         let log = self.logs.join(name + ".log");
         DriverProcess::spawn(&command, env, &directory, log, &self.secrets())
     }

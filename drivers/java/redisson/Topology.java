@@ -28,7 +28,13 @@ final class Topology {
     static Config configure(Driver.Open open, String version) throws IOException, ReflectiveOperationException {
         if (!open.options().has("config")) {
             Config config = new Config();
-            setCredentials(config, useEndpoints(config, open), open);
+            Object section = useEndpoints(config, open);
+            if (System.getenv("LOCKBENCH_AUDIT") != null) {
+                for (String pool : List.of("Connection", "MasterConnection", "SlaveConnection")) {
+                    set(section, "set" + pool + "MinimumIdleSize", open.workers());
+                }
+            }
+            setCredentials(config, section, open);
             return config;
         }
         Settings settings = new Settings(read(open.options()), version);
@@ -107,7 +113,7 @@ final class Topology {
     }
 
     /** Calls a setter if this version has it there. */
-    private static void set(Object target, String setter, String value) throws ReflectiveOperationException {
+    private static void set(Object target, String setter, Object value) throws ReflectiveOperationException {
         for (var method : target.getClass().getMethods()) {
             if (method.getName().equals(setter)) {
                 method.invoke(target, value);

@@ -29,7 +29,8 @@ pub(super) const ENTRY: Entry = Entry {
 
 const PAGE: &str = "\
 Runs Redisson 3.19 or later in a [driver](drivers.md), which Maven builds on first use with JDK 17 or later. A fixed lease
-is passed as `leaseTime`; a renewed one uses the watchdog.
+is passed as `leaseTime`; a renewed one uses the watchdog. Without a `config`, the checks of an audit keep two idle connections
+to each server instead of 24, so that clients start quickly.
 
 `config` is a Redisson YAML file, or a Spring `application.yml` or `application.properties` with a `spring.redis.redisson.config` block,
 in UTF-8, UTF-16 or GBK. `plan` and `doctor` check its syntax and shape, and that its server section matches `backend`. Settings under

@@ -217,6 +217,11 @@ impl Case {
             && (self.lease == Lease::Renewed || succeeds_a && self.lock.renews)
     }
 
+    /// Whether a patient watchdog can lose its lease in it, so that it is repeated with a longer one.
+    pub(crate) fn may_need_longer_lease(self) -> bool {
+        self.lease == Lease::Renewed && self.disturbance.is_on_wire()
+    }
+
     /// Whether any client asks for a renewed lease.
     pub(super) fn has_renewals(self) -> bool {
         self.lease == Lease::Renewed || self.peer_renews()

@@ -63,8 +63,7 @@ pub(super) struct Play<'r, 't> {
 pub(crate) async fn play(rig: &Rig<'_>, case: Case, nth: usize) -> Checked<Played> {
     let (played, usual) = (Box::pin(once(rig, case, nth)).await, rig.session.get());
     let lapsed = played.as_ref().is_err_and(|it| it.property == Some(case.blame(Promise::Renewal)));
-    let may_be_impatient = case.lease == Lease::Renewed && case.disturbance.is_on_wire();
-    if !lapsed || !may_be_impatient || usual >= REALISTIC_LEASE {
+    if !lapsed || !case.may_need_longer_lease() || usual >= REALISTIC_LEASE {
         return played;
     }
     rig.session.set(REALISTIC_LEASE);

@@ -62,7 +62,8 @@ async fn start_driver(
     clock: Option<[(&'static str, OsString); 2]>,
 ) -> Result<Option<Rc<DriverProcess>>> {
     let Some(driver) = cell.strategy.driver() else { return Ok(None) };
-    let mut process = testbed.lock().await.drivers.spawn(driver, clock).await?;
+    let env = clock.into_iter().flatten().chain([("LOCKBENCH_AUDIT", "1".into())]);
+    let mut process = testbed.lock().await.drivers.spawn(driver, env.collect()).await?;
     process.greet(start_timeout(driver)).await?;
     Ok(Some(Rc::new(process)))
 }
