@@ -3,13 +3,14 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 
-/** A TCP relay to a Redis server that can lose one reply. */
+/** A TCP relay to a Redis server that can lose or delay one reply. */
 final class Relay implements AutoCloseable {
     private final ServerSocket listener = new ServerSocket(0, 0, InetAddress.getLoopbackAddress());
-    private final AtomicBoolean armed = new AtomicBoolean();
+    private final AtomicReference<BooleanSupplier> armed = new AtomicReference<>();
     final int port = listener.getLocalPort();
 
     Relay(Redis target) throws IOException {
@@ -17,21 +18,29 @@ final class Relay implements AutoCloseable {
             while (!listener.isClosed()) {
                 Socket client = listener.accept();
                 Socket server = new Socket(InetAddress.getLoopbackAddress(), target.port);
-                var losing = new AtomicBoolean();
+                var pending = new AtomicReference<BooleanSupplier>();
                 background(() -> copy(client, server, request -> {
-                    if (request.contains("EVAL") && armed.getAndSet(false)) {
-                        losing.set(true);
+                    if (request.contains("EVAL")) {
+                        pending.set(armed.getAndSet(null));
                     }
                     return true;
                 }));
-                background(() -> copy(server, client, reply -> !losing.get()));
+                background(() -> copy(server, client, reply -> {
+                    BooleanSupplier passes = pending.getAndSet(null);
+                    return passes == null || passes.getAsBoolean();
+                }));
             }
         });
     }
 
     /** Delivers the next script call, and closes its connection instead of delivering the reply. */
     void loseNextReply() {
-        armed.set(true);
+        beforeNextReply(() -> false);
+    }
+
+    /** Delivers the next script call, and its reply once `passes` has returned true. */
+    void beforeNextReply(BooleanSupplier passes) {
+        armed.set(passes);
     }
 
     private static void copy(Socket from, Socket to, Predicate<String> passes) throws IOException {
