@@ -23,7 +23,7 @@ const STATES: [State; 8] = [
     State::SecondKey,
 ];
 
-/// Undisturbed cases come first, because their defects explain those of the others.
+/// Undisturbed cases come early, because their defects explain those of the others.
 const DISTURBANCES: [Disturbance; 15] = [
     Disturbance::None,
     Disturbance::LateRequest(Delay::PastReadTimeout),
