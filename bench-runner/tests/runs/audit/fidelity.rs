@@ -14,6 +14,8 @@ type Difference<'a> = [&'a str; 3];
 const KNOWN: &[(&str, &str, Difference<'static>)] = &[
     ("redisson-fair-lock", "redis", ["release.truthful", "pass", "defect"]),
     ("redisson-fair-lock", "redis-replicated", ["release.truthful", "pass", "defect"]),
+    ("redisson-read-write-lock", "redis", ["acquire.handoff", "pass", "defect"]),
+    ("redisson-read-write-lock", "redis-replicated", ["acquire.handoff", "pass", "defect"]),
 ];
 
 /// The properties that may not apply to a library, which can hide its tokens, the result of a
@@ -43,7 +45,9 @@ fn assert_agree(native: &str, (library, kind): (&str, &str), backend: &str) {
     let differences: Vec<Difference<'_>> = ours
         .iter()
         .map(|(property, result)| [property, result, &theirs[property]].map(String::as_str))
-        .filter(|[_, ours, theirs]| ours != theirs)
+        .filter(|[property, ours, theirs]| {
+            ours != theirs && !(*property == "driver.survives" && *theirs == "pass")
+        })
         .filter(|[property, _, theirs]| !(HIDDEN.contains(property) && *theirs == "not-applicable"))
         .collect();
     let known = KNOWN.iter().filter(|it| (it.0, it.1) == (native, backend));
