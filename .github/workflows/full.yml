@@ -21,7 +21,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [crates, runs, servers, mysql-sales, mysql-guards, postgres-sales, capacity, hosts, drivers, audit, audit-corpus, audit-fidelity, oldest, newest, valkey]
+        part: [crates, runs, servers, mysql-sales, mysql-guards, postgres-sales, capacity, hosts, drivers, audit, audit-corpus, audit-curator, audit-redisson, oldest, newest, valkey]
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     env:

@@ -21,7 +21,7 @@ pub(super) const CHECKS: &[Check] = &[
     Check::generated("acquire.no-hold", &[]),
     Check::generated("acquire.lost-reply", &[]),
     Check::generated("acquire.delayed", &[Need::Lease]),
-    Check::generated("acquire.after-error", &[Need::LeaseOrSession]),
+    Check::generated("acquire.after-error", &[]),
     Check::new("acquire.unreachable", &[], |rig| Box::pin(unreachable(rig))).slow(),
 ];
 

@@ -16,7 +16,7 @@ pub(super) const CHECKS: &[Check] = &[
     Check::new("release.late", &[Need::LeaseOrSession], |rig| Box::pin(late(rig)))
         .during(Phase::First),
     Check::generated("release.frees", &[]),
-    Check::generated("release.delayed", &[Need::LeaseOrSession]),
+    Check::generated("release.delayed", &[]),
     Check::new("release.truthful", &[Need::VerifiedRelease], |rig| Box::pin(truthful(rig)))
         .given(&[Premise::LeaseEnds]),
 ];
