@@ -1,5 +1,6 @@
 import redis
-from driver import Held, serve
+from driver import serve
+from holds import held
 from redis.lock import Lock, LockError
 
 
@@ -12,14 +13,7 @@ class Client:
         lock = Lock(self.redis, request["key"], timeout=request["lease_ms"] / 1000)
         if not lock.acquire(blocking_timeout=request["timeout_ms"] / 1000):
             return None
-        return Held(lambda: self.release(lock))
-
-    def release(self, lock):
-        try:
-            lock.release()
-            return "removed"
-        except LockError:
-            return "not-held"
+        return held(lock, LockError)
 
     def close(self):
         self.redis.connection_pool.disconnect()

@@ -1,6 +1,7 @@
 import redis
 import sherlock
-from driver import Held, redis_arguments, serve
+from driver import redis_arguments, serve
+from holds import held
 
 
 class Client:
@@ -14,14 +15,7 @@ class Client:
             lock.acquire()
         except sherlock.LockTimeoutException:
             return None
-        return Held(lambda: self.release(lock))
-
-    def release(self, lock):
-        try:
-            lock.release()
-            return "removed"
-        except sherlock.LockException:
-            return "not-held"
+        return held(lock, sherlock.LockException)
 
     def close(self):
         self.redis.close()
