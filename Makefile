@@ -40,17 +40,17 @@ test-full: ## Also cross products, long comparisons and other server versions; P
 check: ## Check formatting, lints and repository conventions
 	@scripts/setup tests
 	cargo fmt --all --check
-	$(target)/python-tools/bin/ruff check --no-cache $(python) bench-runner/tests/runs/drivers bench-runner/tests/runs/audit corpus/python
+	$(target)/python-tools/bin/ruff check --no-cache $(python) bench-runner/tests/runs/drivers bench-runner/tests/runs/audit bench-runner/tests/runs/applications corpus/python
 	$(target)/python-tools/bin/mypy --strict --cache-dir=/dev/null $(python)
 	go vet -C drivers/go ./...
 	go vet -C corpus/go ./...
 	go vet -C reproductions/redsync ./...
 	go test -C drivers/go ./...
 	$(lint_java) --file drivers/java -Dlibrary=project -Ddriver.target=$(abspath $(target))/java-project
-	for project in corpus/java/pom.xml reproductions/*/pom.xml; do $(lint_java) --file $$project || exit; done
+	for project in corpus/java/pom.xml examples/shop/pom.xml reproductions/*/pom.xml; do $(lint_java) --file $$project || exit; done
 	npm run --prefix results --silent check
 	npm run --prefix drivers/node --silent check
-	shellcheck scripts/audit-quality scripts/check-filters scripts/fetch-release scripts/move-major-tag scripts/fetch-servers scripts/fetch-zookeeper scripts/dist scripts/quick-jvm/java scripts/test .ci/run corpus/*/run drivers/*/example/run drivers/python/run drivers/java/project/run
+	shellcheck scripts/audit-quality scripts/check-filters scripts/fetch-release scripts/move-major-tag scripts/fetch-servers scripts/fetch-zookeeper scripts/dist scripts/quick-jvm/java scripts/test .ci/run corpus/*/run examples/shop/run drivers/*/example/run drivers/python/run drivers/java/project/run
 	cargo clippy --workspace --all-targets --locked -- -D warnings
 	cargo test --workspace --locked --test runner_tests tidy::
 
@@ -74,7 +74,7 @@ soak: build ## Test for false violations and resource leaks; takes hours, needs 
 gate-quality: build ## Measure the gate's false-positive rate and power (docs/ci.md); takes hours, needs python3
 	scripts/gate-quality.sh
 
-audit-quality: build ## Time the audit, and count its false findings (docs/audit.md); takes an hour, needs python3
+audit-quality: build ## Time the audit, and count its false findings (docs/audit.md); takes hours, needs python3
 	scripts/audit-quality
 
 libraries: build ## Audit every supported library, and rewrite the table of docs/libraries.md; takes half an hour

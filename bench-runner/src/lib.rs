@@ -2,6 +2,7 @@
 //! line.
 
 pub mod agent;
+mod application;
 mod audit;
 mod backends;
 mod ceilings;

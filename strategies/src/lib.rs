@@ -57,6 +57,7 @@
 //! write. No outage is hidden: every error is reported, and says whether the request may have taken
 //! effect. The crate does not depend on workloads or checkers.
 
+mod application;
 pub mod calibration;
 pub mod catalog;
 pub mod clock;

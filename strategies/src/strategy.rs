@@ -9,6 +9,7 @@ use std::time::Duration;
 use async_trait::async_trait;
 use serde_json::Value;
 
+use crate::application::Application;
 use crate::calibration::Calibration;
 use crate::lock::{LeasePolicy, LockError, LockInstance, Modes};
 pub use crate::net::address::{CLUSTER, REPLICATED, RedisAddress, SENTINEL, ServerAddress};
@@ -252,6 +253,12 @@ pub trait Strategy {
     /// The separate process (driver) that runs the lock, if there is one. The socket of a running
     /// driver must then be in [`Endpoints::folder`].
     fn driver(&self) -> Option<&Driver> {
+        None
+    }
+
+    /// The application that it stands for, whose locks are its own.
+    #[doc(hidden)]
+    fn application(&self) -> Option<&Application> {
         None
     }
 

@@ -16,6 +16,8 @@
 pub mod caller;
 pub mod catalog;
 mod compat;
+#[doc(hidden)]
+pub mod internal;
 pub mod keys;
 pub mod mistake;
 pub mod op;

@@ -14,5 +14,10 @@ pub(crate) fn within(
         return Ok(());
     }
     let message = format!("{number} is not between {} and {}", range.start(), range.end());
-    Err(OptionError { path: path.to_owned(), message })
+    invalid(path, message)
+}
+
+/// Fails because of the option at `path`.
+pub(crate) fn invalid<T>(path: &str, message: impl Into<String>) -> Result<T, OptionError> {
+    Err(OptionError { path: path.to_owned(), message: message.into() })
 }

@@ -1,5 +1,6 @@
 //! The definition of a workload: its catalogue entry, resource, operation and invariants.
 
+use std::any::Any;
 use std::collections::BTreeMap;
 use std::num::NonZeroU32;
 use std::time::Duration;
@@ -39,6 +40,12 @@ pub trait Workload {
     /// Options under which a missing lock is sure to cause violations: one key, and work longer
     /// than a round trip.
     fn exposed(&self) -> Value;
+
+    /// The workload as `Any`, if the controller has to know its type.
+    #[doc(hidden)]
+    fn as_any(&self) -> Option<&dyn Any> {
+        None
+    }
 
     /// The number of lock keys for this number of workers.
     fn keys(&self, workers: u32) -> u32;

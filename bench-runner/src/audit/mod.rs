@@ -1,6 +1,7 @@
 //! The checks of `lockbench audit`: generated cases and short scripts that direct a few real
 //! clients, and the proxies in front of them.
 
+pub(crate) mod application;
 mod attempts;
 mod cases;
 mod checks;

@@ -3,8 +3,10 @@
 use anyhow::Result;
 use itertools::Itertools as _;
 use results::audit::{EXPLORE, LOAD};
+use results::internal::audit::APPLICATION_PROPERTIES;
 use results::internal::extension::{AuditSettings, Extension as _};
 use serde_json::json;
+use strategies::internal::application::Application;
 use strategies::lock::Modes;
 use strategies::strategy::{BackendKind, Role};
 use traffic::address::host_and_port;
@@ -33,9 +35,12 @@ pub(crate) fn load_of(plan: Option<&Plan>) -> String {
     let modes =
         locks.map(|it| it.strategy.modes()).chain(plan.is_none().then_some(Modes::EXCLUSIVE));
     let workloads = modes.map(workload).unique_by(|it| it.0).map(|(name, it)| json!({ name: it }));
+    // The checks of an application send its requests. This load only has to fit every ceiling.
+    let is_application =
+        plan.is_none_or(|it| it.resolved().any(|cell| cell.application().is_some()));
     let load = json!({
         "workloads": workloads.collect_vec(),
-        "load": [{ "closed": { "think": "2ms", "spread": "jitter" } }],
+        "load": [{ "closed": { "think": if is_application { "1s" } else { "2ms" }, "spread": "jitter" } }],
         "clients": { "agents": 2, "instances": 2, "workers": 4 },
         "lock": { "lease": "10s", "acquire-timeout": "1s" },
         "warmup": "200ms",
@@ -49,7 +54,12 @@ pub(crate) fn load_of(plan: Option<&Plan>) -> String {
 
 /// Turns `plan`, whose load is from [`load_of`], into an audit with `settings`.
 pub(crate) fn convert(plan: &mut Plan, settings: &AuditSettings) -> Result<()> {
-    let ids = checks::all().map(|it| it.id).chain([LOAD, EXPLORE]).collect_vec();
+    let is_application = plan.resolved().any(|cell| cell.application().is_some());
+    let ids = if is_application {
+        APPLICATION_PROPERTIES.iter().map(|it| it.id).collect_vec()
+    } else {
+        checks::all().map(|it| it.id).chain([LOAD, EXPLORE]).collect_vec()
+    };
     if let Some(only) =
         settings.only.as_ref().filter(|_| !ids.iter().any(|it| selects(settings, it)))
     {
@@ -57,6 +67,10 @@ pub(crate) fn convert(plan: &mut Plan, settings: &AuditSettings) -> Result<()> {
         return Err(
             Misuse(format!("no property matches `{only}`; the properties are {ids}")).into()
         );
+    }
+    AuditSettings::set(&mut plan.effective, settings);
+    if is_application {
+        return convert_application(plan, settings);
     }
     check_exploration(settings, &ids)?;
     plan.cells.retain(|cell| {
@@ -71,8 +85,24 @@ pub(crate) fn convert(plan: &mut Plan, settings: &AuditSettings) -> Result<()> {
     if checks::all().any(|it| it.needs_replicas() && selects(settings, it.id)) {
         add_replicas(plan);
     }
-    AuditSettings::set(&mut plan.effective, settings);
     Ok(())
+}
+
+/// The checks of an application send all its requests, so no trial follows.
+fn convert_application(plan: &mut Plan, settings: &AuditSettings) -> Result<()> {
+    plan.cells.retain(|cell| cell.head.applicable);
+    (plan.trials, plan.controls) = (0, Vec::new());
+    let has_one_url = |it: &Application| it.urls.len() == 1;
+    let problem = if settings.explore.is_some() || settings.thorough {
+        "--explore and --thorough are for locks; omit them for an application"
+    } else if plan.resolved().any(|cell| cell.application().is_none()) {
+        "an application is audited by itself; move the locks to another scenario"
+    } else if plan.resolved().any(|cell| cell.strategy.application().is_some_and(has_one_url)) {
+        "an audit needs two instances; add one to `urls`"
+    } else {
+        return Ok(());
+    };
+    Err(Misuse(problem.to_owned()).into())
 }
 
 /// Rejects a selection among the properties `ids` that contradicts `--explore`.

@@ -93,11 +93,12 @@ impl Guard {
     /// Creates a guard for the controller's own use of a lock, outside the load. If the lock has a
     /// `driver`, rewrites the addresses in `endpoints` that have a ceiling to point at counting
     /// proxies.
-    pub(crate) async fn for_controller(endpoints: &mut Endpoints, driver: bool) -> Result<Self> {
+    pub(crate) async fn for_controller(endpoints: &mut [Endpoints], driver: bool) -> Result<Self> {
         let mut guard = Self::default();
-        let Endpoints { redis, redis_quorum, services, .. } = endpoints;
-        for address in redis.iter_mut().chain(redis_quorum).chain(services.values_mut()) {
-            *address = guard.route(address, std::slice::from_ref(address), driver).await?;
+        for Endpoints { redis, redis_quorum, services, .. } in endpoints {
+            for address in redis.iter_mut().chain(redis_quorum).chain(services.values_mut()) {
+                *address = guard.route(address, std::slice::from_ref(address), driver).await?;
+            }
         }
         Ok(guard)
     }

@@ -18,11 +18,12 @@ use results::history::injection::property::Property;
 use results::history::trial::AgentFacts;
 use results::history::trial::DriverFacts;
 use results::text::message::text;
+use strategies::driver::secrets::Mask;
 use strategies::program::Driver;
 
 use crate::drivers::build;
 use crate::drivers::inputs::DriverInputs;
-use crate::drivers::process::{DriverExit, DriverProcess};
+use crate::drivers::process::{DriverExit, DriverProcess, list_secrets};
 use crate::os::wall_clock::WallClock;
 use crate::plan::checks::unchecked;
 use crate::plan::resolved::ResolvedCell;
@@ -138,7 +139,11 @@ impl Drivers {
         env.extend(config.map(|file| ("LOCKBENCH_CONFIG", file.into())));
         env.extend(further);
         let log = self.logs.join(name + ".log");
-        DriverProcess::spawn(&command, env, &directory, log, &self.secrets())
+        let secrets = self.secrets();
+        let (listed, mask) = (list_secrets(&secrets, &directory)?, Mask::new(&secrets).into());
+        let mut process = DriverProcess::spawn(&command, env, &directory, log, mask)?;
+        process.secrets = Some(listed);
+        Ok(process)
     }
 
     /// Where a driver can read the settings of the `config` at `path`. They may have secrets, so

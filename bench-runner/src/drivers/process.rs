@@ -8,6 +8,7 @@ use std::os::unix::fs::symlink;
 use std::os::unix::process::CommandExt as _;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
+use std::sync::Arc;
 use std::thread::JoinHandle;
 use std::time::Duration;
 
@@ -52,7 +53,8 @@ pub(crate) struct DriverProcess {
     child: Child,
     guard: Option<GroupGuard>,
     directory: File,
-    _secrets: File,
+    /// The file of [`list_secrets`], which must stay open.
+    pub(super) secrets: Option<File>,
     pub(crate) log: PathBuf,
     /// The id of the process that listens on the driver's socket; a wrapper script may be its
     /// parent.
@@ -68,15 +70,14 @@ pub(crate) struct DriverProcess {
 
 impl DriverProcess {
     /// Starts `command` with its socket in `directory`. Its output goes to `log`, without
-    /// `secrets`.
+    /// the secrets in `mask`.
     pub(crate) fn spawn(
         command: &[String],
         env: Vec<(&str, OsString)>,
         directory: &Path,
         log: PathBuf,
-        secrets: &[String],
+        mask: Arc<Mask>,
     ) -> Result<Self> {
-        let (listed, mask) = (list_secrets(secrets, directory)?, Mask::new(secrets));
         let (directory, (output, input)) = (File::open(directory)?, io::pipe()?);
         let file = File::options().create(true).append(true).open(&log)?;
         let logging = std::thread::spawn(move || copy_log(output, file, &mask));
@@ -96,7 +97,7 @@ impl DriverProcess {
             guard: Some(GroupGuard::new(child.id())),
             child,
             directory,
-            _secrets: listed,
+            secrets: None,
             log,
             facts: DriverFacts::default(),
             digest: None,
@@ -217,7 +218,7 @@ fn short_path(file: &File) -> PathBuf {
 
 /// Makes `secrets` available to the load processes, which mask them in the driver's replies. They
 /// are written to an in-memory file; `directory` gets only a symlink to it.
-fn list_secrets(secrets: &[String], directory: &Path) -> Result<File> {
+pub(super) fn list_secrets(secrets: &[String], directory: &Path) -> Result<File> {
     let file = File::from(memfd_create(SECRETS, MFdFlags::MFD_CLOEXEC)?);
     serde_json::to_writer(&file, secrets)?;
     symlink(short_path(&file), directory.join(SECRETS))?;

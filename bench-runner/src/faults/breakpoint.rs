@@ -1,10 +1,15 @@
 //! Pauses an agent (a load process) at an injection point, only for as long as it takes to inject a
 //! fault. An injection point is a named step of an operation, such as `after-setnx`.
+//!
+//! An application has one point, `before-write`, at which the proxy behind an instance holds back
+//! its write. The instance is paused together with its agent.
 
 use anyhow::Result;
 use nix::sys::signal::Signal;
+use traffic::proxy::tap::Effect;
 use workloads::session::trap::Snap;
 
+use crate::application::wire::Target;
 use crate::faults::fault::{Hit, Scene};
 use crate::os::process::Process;
 use crate::plan;
@@ -57,7 +62,10 @@ impl Breakpoint {
             return Ok(Hit::agent(scene.agents, number));
         };
         self.racing = true;
-        scene.agents.start_race(point).await?;
+        match scene.testbed.application() {
+            Ok(running) => running.launch.wire.set_trap(None, Target::Write, Effect::HoldRequest),
+            Err(_) => scene.agents.start_race(point).await?,
+        }
         Ok(Hit::pending())
     }
 
@@ -78,7 +86,15 @@ impl Breakpoint {
     /// The number and process of the target agent, once the fault can be injected.
     pub(crate) fn caught(&mut self, scene: &mut Scene<'_>) -> Option<(usize, Process)> {
         if self.racing && self.victim.is_none() {
-            self.victim = scene.agents.winner();
+            self.victim = match scene.testbed.application() {
+                Ok(running) => running
+                    .launch
+                    .wire
+                    .caught()
+                    .first()
+                    .and_then(|it| scene.agents.declare_winner(*it)),
+                Err(_) => scene.agents.winner(),
+            };
             self.hit = self.victim.map(|(number, _)| Hit::agent(scene.agents, number));
         }
         let caught = self.victim.filter(|_| self.racing || self.has_come());
@@ -128,6 +144,7 @@ impl Breakpoint {
     pub async fn lift(&mut self, scene: &mut Scene<'_>) {
         let victim = self.victim.take();
         if std::mem::take(&mut self.racing) {
+            scene.testbed.application().iter().for_each(|it| it.release());
             return scene.agents.end_race().await;
         }
         let Some((number, process)) = victim else { return };

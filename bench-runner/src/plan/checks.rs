@@ -26,6 +26,9 @@ const WAKE_SLACK: Duration = Duration::from_millis(250);
 /// All checks to run on the histories of `cell`.
 pub(crate) fn checks(cell: &ResolvedCell) -> Vec<Check> {
     let (entry, workload) = (&cell.entry.refined(&*cell.strategy), &*cell.workload);
+    if cell.application().is_some() {
+        return workload.checks();
+    }
     let (exclusion, permits) = match workload.demand() {
         Demand::Alone => (Check::MutualExclusion, false),
         Demand::ReadWrite => (Check::ReaderWriterOverlap, false),

@@ -70,8 +70,11 @@ impl Plan {
     /// Describes the first setting that runs code chosen by the scenario, if there is one.
     pub(crate) fn executes(&self) -> Option<String> {
         let command = self.resolved().find_map(|cell| {
-            let (words, _) = cell.strategy.driver()?.command()?;
-            Some(format!("`external` runs the command {:?}", words[0]))
+            let words = match cell.strategy.application() {
+                Some(application) => &application.command,
+                None => cell.strategy.driver()?.command()?.0,
+            };
+            Some(format!("`{}` runs the command {:?}", cell.entry.name, words.first()?))
         });
         let mut all = self.cells.iter().map(|cell| self.backends_of(cell)).chain([&self.backends]);
         command.or_else(|| {

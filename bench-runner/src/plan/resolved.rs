@@ -5,8 +5,10 @@ use std::ops::Deref;
 use anyhow::anyhow;
 use serde_json::Value;
 use strategies::catalog::roster;
+use strategies::internal::application::Application;
 use strategies::sql::names::kind_of_table;
 use strategies::strategy::{BackendKind, Entry, Strategy};
+use workloads::internal::{HttpSale, http_sale};
 use workloads::register::guard::Guard;
 use workloads::register::{BOOK_COMMANDS, COMMANDS, FENCE_COMMANDS};
 use workloads::workload::Workload;
@@ -49,9 +51,19 @@ impl Plan {
 }
 
 impl ResolvedCell {
+    /// Its application and sale, if it tests a whole application.
+    pub(crate) fn application(&self) -> Option<(&Application, &HttpSale)> {
+        self.strategy.application().zip(http_sale(&*self.workload))
+    }
+
     /// The backend that stores its protected resource.
     pub(crate) fn store(&self) -> BackendKind {
         self.workload.database().unwrap_or(BackendKind::Witness)
+    }
+
+    /// Whether its clients may connect to the Redis resource store.
+    pub(crate) fn uses_witness(&self) -> bool {
+        self.workload.database().is_none() && self.application().is_none()
     }
 
     /// Whether its lock or its database is on the backend `kind`.

@@ -8,6 +8,7 @@ use crate::ceilings::CONNECTIONS_ASIDE;
 use crate::plan::demand::Demand;
 use crate::plan::resolved::ResolvedCell;
 use crate::plan::{Ceiling, Plan};
+use crate::planning::application;
 
 /// The number of Cluster masters that the estimate assumes, which is the minimum for automatic
 /// failover.
@@ -81,11 +82,14 @@ fn connections_to(cell: &ResolvedCell, kind: BackendKind) -> (u64, u64) {
 /// Whether a cell generates load on servers of this kind. Any cell without a database may use
 /// the resource store.
 pub(crate) fn uses(cell: &ResolvedCell, kind: BackendKind) -> bool {
-    kind == BackendKind::Witness && cell.workload.database().is_none() || cell.uses(kind)
+    kind == BackendKind::Witness && cell.uses_witness() || cell.uses(kind)
 }
 
 /// Whether `cell` stays within the ceilings of all external servers of `plan`.
 pub(crate) fn allows(plan: &Plan, cell: &ResolvedCell) -> bool {
+    if cell.application().is_some_and(|(own, sale)| !application::allows(own, sale, &cell.load)) {
+        return false;
+    }
     let mut used = plan.backends_of(cell).specs().filter(|(kind, _)| uses(cell, *kind));
     used.all(|(kind, spec)| {
         spec.external()

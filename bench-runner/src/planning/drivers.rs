@@ -37,24 +37,24 @@ pub(crate) fn errors(
         .iter()
         .filter(|(_, it)| it.for_driver && !contains_value(resumed, it.value()));
     let mut errors: Vec<_> = exposed
-        .map(|(place, _)| {
-            ValidationError::at(
-                *place,
-                "this looks like a secret, and what a driver is \
-                 given is saved with the results",
-            )
-            .remedy(
-                "write env: { NAME: \"${VARIABLE}\" } beside command, and read NAME in the \
-                 driver; if it is no secret, rename it",
-            )
+        .map(|(place, secret)| {
+            let (reader, remedy) = if secret.for_application {
+                ("an application", "write \"${VARIABLE}\" in `env` or `headers`, or put it in the `users` file")
+            } else {
+                ("a driver", "write env: { NAME: \"${VARIABLE}\" } beside command, and read NAME in the driver")
+            };
+            let problem = format!("this looks like a secret, and what {reader} is given is saved with the results");
+            ValidationError::at(*place, problem).remedy(format!("{remedy}; if it is no secret, rename it"))
         })
         .collect();
     let versions = scenario.versions.iter().map(|it| &it.scenario);
     let all = versions.chain(scenario.versions.is_empty().then_some(scenario));
-    for (version, wanted) in all.flat_map(|version| repeat(version).zip(&version.strategies)) {
+    for (version, wanted) in
+        all.flat_map(|it| repeat(it).zip(it.strategies.iter().chain(&it.workloads)))
+    {
         let option = |name| wanted.options.as_ref()?.get(name).filter(|it| !it.is_empty());
-        match (wanted.name, option("env"), option("config")) {
-            ("external", Some(Node { shape: Shape::Map(pairs), .. }), _) => {
+        match (wanted.name, option("env").or_else(|| option("headers")), option("config")) {
+            ("external" | "app" | "http-sale", Some(Node { shape: Shape::Map(pairs), .. }), _) => {
                 for node in pairs.iter().map(|it| &it.value) {
                     if let Shape::Scalar(value) = &node.shape {
                         expand(&value.text, node.place, environment, &mut errors);
@@ -122,13 +122,19 @@ pub(crate) fn inputs(plan: &Plan, environment: Environment<'_>) -> Result<Driver
     let (mut inputs, used_values) = (DriverInputs::default(), RefCell::new(Vec::new()));
     let recorded =
         |name: &str| environment(name).inspect(|it| used_values.borrow_mut().push(it.clone()));
-    for driver in plan.resolved().filter_map(|cell| cell.strategy.driver().cloned()) {
-        for (name, written) in driver.env {
-            let value = expand(&written, Place::default(), &recorded, &mut Vec::new())
-                .ok_or_else(|| anyhow!("a variable in env.{name} is not set"))?;
-            inputs.values.insert(written, value);
+    for cell in plan.resolved() {
+        let driver = cell.strategy.driver();
+        let of_application = cell.application().into_iter();
+        let of_application =
+            of_application.flat_map(|(own, sale)| own.env.values().chain(sale.headers()));
+        for written in driver.into_iter().flat_map(|it| it.env.values()).chain(of_application) {
+            let value = expand(written, Place::default(), &recorded, &mut Vec::new())
+                .ok_or_else(|| anyhow!("a variable in `env` or `headers` is not set"))?;
+            inputs.values.insert(written.clone(), value);
         }
-        if let Some(path) = driver.config.filter(|it| !inputs.configs.contains_key(it)) {
+        if let Some(path) =
+            driver.and_then(|it| it.config.clone()).filter(|it| !inputs.configs.contains_key(it))
+        {
             let Settings { text, .. } = settings(&path, environment)
                 .map_err(|problem| anyhow!("{}; {}", problem.located(&path), problem.remedy))?;
             inputs.secrets.extend(secrets::in_config(&text));

@@ -23,6 +23,7 @@ use crate::faults::{CLIENT, OF};
 use crate::plan::backend_spec::BackendSpec;
 use crate::plan::session_length;
 use crate::plan::{Fault, Setting, server_name};
+use crate::planning::application;
 use crate::planning::fit::NO_POINT;
 use crate::planning::matrix::pairs::Pair;
 use crate::scenario::Scenario;
@@ -175,7 +176,7 @@ fn backend_with(
 /// The names of the servers among which a fault chooses.
 fn servers_of(scenario: &Scenario, wanted: &WantedFault, pair: &Pair) -> Vec<String> {
     let chooses = matches!(wanted.entry.target, Target::Link | Target::Process | Target::Leader);
-    let database = pair.workload.database();
+    let database = pair.database();
     if let Some(kind) = database.filter(|_| wanted.word(LINK.name) == Some(REGISTER)) {
         // `LinkFault` affects the server that follows the resource store's name.
         return [BackendKind::Witness, kind].map(|it| server_name(it, 1)).into();
@@ -204,14 +205,18 @@ pub fn nonsense(scenario: &Scenario, fault: &FaultAt, pair: &Pair) -> Option<&'s
     } else {
         "it has no server under test"
     };
+    let of_application = |wanted| application::unavailable(pair.strategy.application()?, wanted);
+    if let Some(reason) = fault.wanted.iter().find_map(of_application) {
+        return Some(reason);
+    }
     fault.wanted.iter().find_map(|wanted| match wanted.entry.target {
         Target::Clock if wanted.word(OF.name) == Some(CLIENT) => {
             let go = pair.strategy.driver()?.runs(Package::Redsync);
             go.then_some("Go does not read its clock through libc, so that clock cannot be set")
         }
-        Target::Link if wanted.word(LINK.name) == Some(REGISTER) => {
-            (!pair.workload.register()).then_some("its workload has no protected resource")
-        }
+        Target::Link if wanted.word(LINK.name) == Some(REGISTER) => (!pair.workload.register()
+            && pair.database().is_none())
+        .then_some("its workload has no protected resource"),
         Target::Scripts if !pair.needs.is_empty() && !sends_scripts(pair) => {
             Some("it does not use server-side scripts")
         }
@@ -235,15 +240,16 @@ pub fn nonsense(scenario: &Scenario, fault: &FaultAt, pair: &Pair) -> Option<&'s
 fn has_point(pair: &Pair, point: Point) -> bool {
     match point {
         Point::AfterGrant | Point::BeforeRelease => true,
-        Point::BeforeWrite => pair.workload.register(),
+        Point::BeforeWrite => pair.workload.register() || pair.strategy.application().is_some(),
         own => pair.strategy.points().contains(&own),
     }
 }
 
 /// Whether the lock of `pair` uses the server's script cache.
 fn sends_scripts(pair: &Pair) -> bool {
+    let is_unknown = pair.strategy.driver().is_some() || pair.strategy.application().is_some();
     (pair.strategy_entry.commands)(&pair.strategy_options).contains(&"EVALSHA")
-        || (pair.strategy.driver().is_some() && pair.needs(BackendKind::Redis))
+        || (is_unknown && pair.needs(BackendKind::Redis))
 }
 
 /// The problems, with their remedies, of a fault that is due this many `times` in a trial.

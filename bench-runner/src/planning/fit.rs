@@ -21,6 +21,9 @@ pub(super) const NO_LOSS_SIGNAL: &str = "its client does not signal lock loss";
 pub(super) const NEEDS_NO_LOCK: &str = "an atomic update needs no lock";
 pub(super) const NO_TOKENS: &str = "this lock has no fencing tokens";
 pub(super) const NO_TOKEN_ISSUER: &str = "there is no lock to issue fencing tokens";
+pub(super) const NEEDS_HTTP: &str = "an application needs an HTTP workload";
+pub(super) const NEEDS_APPLICATION: &str = "an HTTP workload needs an application";
+pub(super) const ONLY_BEFORE_WRITE: &str = "the only fault point of an application is before-write";
 pub(super) const NO_SNAPSHOTS: &str = "its workload has no SQL store, and so no snapshots";
 
 /// One value of an axis.
@@ -127,6 +130,9 @@ fn remedy(axis: Field, reason: &str) -> &'static str {
         NO_LOSS_SIGNAL if axis == Field::Caller => {
             "add a lock that renews, as in redisson-lock: { lease: { renewed: 30s } }, or remove it"
         }
+        NEEDS_HTTP => "add the workload http-sale; `lockbench init --from app` writes an example",
+        NEEDS_APPLICATION => "add the strategy app; `lockbench init --from app` writes an example",
+        ONLY_BEFORE_WRITE => "set point: before-write",
         NO_SNAPSHOTS => {
             "add a workload that has one, as in seckill: { store: mysql }, or remove it"
         }

@@ -4,6 +4,7 @@
 //! *Controls* are extra cells with a known verdict. A *version* is the scenario with one variant
 //! and one combination of swept values applied.
 
+pub(crate) mod application;
 pub(crate) mod base;
 pub(crate) mod ceilings;
 pub(crate) mod cleanup_time;
@@ -54,6 +55,9 @@ pub const OVERHEAD: Duration = Duration::from_millis(500);
 
 /// The default time limit for warming up a backend.
 const SERVER_WARMUP: Duration = Duration::from_secs(90);
+
+/// The same if the scenario has an application, whose JVMs may keep compiling for minutes.
+const APPLICATION_WARMUP: Duration = Duration::from_secs(20);
 
 impl Plan {
     /// Plans `scenario`, or returns all its validation errors, sorted by location.
@@ -222,7 +226,7 @@ fn draft(
         prefix: scenario.prefix.clone(),
         own_clocks: false,
         warmup: scenario.warmup,
-        server_warmup: scenario.server_warmup.unwrap_or(SERVER_WARMUP),
+        server_warmup: scenario.server_warmup.unwrap_or(default_warmup(&pairs)),
         measure: scenario.measure,
         trials: scenario.trials.unwrap_or(DEFAULT_TRIALS),
         repeat: scenario.repeat,
@@ -240,6 +244,12 @@ fn draft(
     };
     plan.effective = effective::effective(scenario, &plan, &pairs);
     Some(plan)
+}
+
+fn default_warmup(pairs: &[Vec<Option<Pair>>]) -> Duration {
+    let has_application =
+        pairs.iter().flatten().flatten().any(|it| it.strategy.application().is_some());
+    if has_application { APPLICATION_WARMUP } else { SERVER_WARMUP }
 }
 
 /// Pairs every strategy with every workload. If one axis is empty, the other is still built to collect its validation errors.

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use itertools::Itertools;
 use results::internal::extension::{Extension as _, HostCount};
+use strategies::internal::application::Application;
 use strategies::strategy::BackendKind;
 
 use crate::failure::Misuse;
@@ -42,7 +43,7 @@ fn problems(plan: &Plan, hosts: u32) -> Vec<String> {
     let mut problems = Vec::new();
     for (_, part) in plan.parts() {
         let part = part.narrowed();
-        let in_witness = part.resolved().any(|cell| cell.store() == BackendKind::Witness);
+        let in_witness = part.resolved().any(|cell| cell.uses_witness());
         let used =
             part.backends.specs().filter(|(kind, _)| in_witness || *kind != BackendKind::Witness);
         let managed = used.filter(|(_, spec)| spec.external().is_empty());
@@ -57,6 +58,14 @@ fn problems(plan: &Plan, hosts: u32) -> Vec<String> {
         if cell.strategy.name == "control-flock" {
             problems
                 .push("strategies: control-flock locks a file on one host; remove it".to_owned());
+        }
+        if cell
+            .resolve()
+            .is_ok_and(|it| it.strategy.application().is_some_and(Application::is_started))
+        {
+            problems.push(
+                "strategies: hosts cannot reach the `command` of app; give its `urls`".to_owned(),
+            );
         }
         if cell.clients.instances < hosts {
             problems.push(format!(

@@ -23,6 +23,9 @@ use crate::scenario::syntax::diagnostic::{Source, ValidationError};
 /// Files that a process opens besides its connections: libraries, pipes, logs, timers.
 const EXTRA_FILES: u64 = 64;
 
+/// The connections to each server that are allowed for in an instance of an application.
+const APPLICATION_POOL: u64 = 120;
+
 /// Connections over all agents that a cell opens to the Redis under test.
 pub fn connections(cell: &Cell) -> u64 {
     cell.resolve().map_or(cell.clients.total().into(), |cell| cell.connections())
@@ -34,7 +37,9 @@ pub fn most_connections(plan: &Plan) -> u64 {
     plan.resolved()
         .map(|cell| {
             let most = cell.connections().max(cell.connections_to(cell.store()));
-            most.max(cell.clients.total().into())
+            let started = cell.strategy.application().filter(|it| it.is_started());
+            let pools = started.map_or(0, |_| u64::from(cell.clients.agents) * APPLICATION_POOL);
+            most.max(cell.clients.total().into()).max(pools)
         })
         .max()
         .unwrap_or_default()

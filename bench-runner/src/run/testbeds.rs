@@ -7,6 +7,7 @@ use std::path::Path;
 use anyhow::Context as _;
 use results::internal::extension::{AuditSettings, Extension as _};
 
+use crate::application::files::Files;
 use crate::audit::runner::CONNECTIONS;
 use crate::backends::provider::Setup;
 use crate::failure::Failure;
@@ -65,6 +66,7 @@ impl Testbeds {
             })
             .await?;
             testbed.drivers.inputs = inputs.clone();
+            testbed.applications.files = Files::read(&plan)?;
             all.push(Servers {
                 prefix,
                 backends,

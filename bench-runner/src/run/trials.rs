@@ -11,6 +11,7 @@ use results::text::message::text;
 use strategies::strategy::Role;
 use tracing::debug;
 
+use crate::audit::application;
 use crate::audit::runner::audit;
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -81,7 +82,14 @@ impl Trials<'_> {
                 break;
             }
             let ((mut context, _), tag) = (self.context(cell, None), number.to_string());
-            audit(&mut context, (plan, settings), (cell, &tag), &mut |it| ledger.found(it)).await?;
+            let (resolved, found) = (cell.resolve()?, &mut |it| ledger.found(it));
+            if resolved.application().is_some() {
+                let warnings =
+                    application::audit(&mut context, plan, settings, &resolved, found).await?;
+                ledger.warn(warnings);
+            } else {
+                audit(&mut context, (plan, settings), (cell, &tag), found).await?;
+            }
             ledger.save(&run_file)?;
         }
         Ok(())
@@ -184,6 +192,10 @@ async fn run_trial(
         return Ok(());
     };
     let folder = context.directory.trial(&job.cell.head.id, job.trial);
+    let signals = context.signals.clone();
+    let starting = async { Ok(context.testbed.start_application(&job.cell).await?) };
+    ledger.warn(interruptible(signals, "the application was ready", starting).await?);
+    ledger.warn(Vec::from_iter(Box::pin(warmup::application::warm(context, plan, job)).await?));
     ledger.warn(context.testbed.company().await);
     if let Some(fleet) = fleet {
         Box::pin(drivers::warm_remote(context, plan, job, fleet)).await?;

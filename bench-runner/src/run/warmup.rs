@@ -4,6 +4,7 @@
 //! compiler has become idle under load. Throughput alone does not show that, because it plateaus
 //! while the compiler is still working.
 
+pub(super) mod application;
 pub(crate) mod load;
 
 use std::collections::{BTreeMap, BTreeSet};

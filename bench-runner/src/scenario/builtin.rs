@@ -14,6 +14,7 @@ macro_rules! embed {
 pub(crate) const SCENARIOS: &[(&str, &str)] = embed![
     "ap-vs-cp",
     "ap-vs-cp-faults",
+    "app",
     "back-office",
     "back-to-back",
     "capacity",

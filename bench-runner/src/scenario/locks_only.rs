@@ -36,6 +36,14 @@ const LOAD_KEYS: [&str; 20] = [
     "gates",
 ];
 
+/// Those of them that describe an application: its requests, and its lease.
+const SALE_KEYS: [&str; 2] = ["workloads", "lock"];
+
+fn names_application(root: &Node) -> bool {
+    let Some(Node { shape: Shape::List(all), .. }) = root.get("strategies") else { return false };
+    all.iter().any(|it| it.get("app").is_some())
+}
+
 impl Scenario {
     /// The scenario in `source`, with the YAML mapping `load` in place of its own load. Relative
     /// paths of its drivers start from `directory`, if one is given.
@@ -51,9 +59,12 @@ impl Scenario {
             return Self::parse(&source.file, &source.text, environment);
         };
         normalise::scenario(&mut root, &mut errors);
+        let is_application = names_application(&root);
         if let Shape::Map(pairs) = &mut root.shape {
-            pairs.retain(|it| !LOAD_KEYS.contains(&&*it.key));
-            pairs.extend(load);
+            let is_kept =
+                |key: &str| !LOAD_KEYS.contains(&key) || is_application && SALE_KEYS.contains(&key);
+            pairs.retain(|it| is_kept(&it.key));
+            pairs.extend(load.into_iter().filter(|it| !is_kept(&it.key)));
         }
         if let Some(directory) = directory {
             locate(&mut root, directory, false);
@@ -61,7 +72,7 @@ impl Scenario {
         let mut scenario = Self::empty(&source.file, &source.text);
         scenario.read(&root, environment, &mut errors);
         scenario.complaints = errors;
-        for strategy in &mut scenario.strategies {
+        for strategy in scenario.strategies.iter_mut().filter(|_| !is_application) {
             strategy.overrides = Overrides::default();
         }
         scenario
@@ -111,12 +122,19 @@ fn flow(node: &Node) -> String {
     }
 }
 
-/// Prefixes `directory` to each word of a `command` or `config` that names a file in it.
+/// Prefixes `directory` to each word of an option for paths, such as `command`, that names a file in it.
 fn locate(node: &mut Node, directory: &Path, is_path: bool) {
     match &mut node.shape {
         Shape::Map(pairs) => {
-            for pair in pairs.iter_mut().filter(|it| !matches!(&*it.key, "options" | "env")) {
-                locate(&mut pair.value, directory, matches!(&*pair.key, "command" | "config"));
+            for pair in pairs
+                .iter_mut()
+                .filter(|it| !matches!(&*it.key, "options" | "env" | "json" | "form"))
+            {
+                locate(
+                    &mut pair.value,
+                    directory,
+                    matches!(&*pair.key, "command" | "config" | "schema" | "users" | "ca"),
+                );
             }
         }
         Shape::List(items) => items.iter_mut().for_each(|it| locate(it, directory, is_path)),

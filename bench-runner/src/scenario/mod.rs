@@ -35,7 +35,6 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use workloads::caller::Caller;
-use workloads::catalog::WORKLOADS;
 use workloads::register::guard::Guard;
 
 use crate::plan::neighbour::Neighbour;
@@ -288,7 +287,7 @@ impl Scenario {
             self.strategies = axes::wanted("strategy", &known, node, errors);
         }
         if let Some(node) = fields.take("workloads") {
-            let known: Vec<&str> = WORKLOADS.iter().map(|entry| entry.name).collect();
+            let known: Vec<&str> = workloads::internal::all().map(|entry| entry.name).collect();
             self.workloads = axes::wanted("workload", &known, node, errors);
         }
         if let Some(node) = fields.take("load") {

@@ -4,7 +4,6 @@ use serde_json::{Map, Value, json};
 use strategies::internal::homes::{quorum_kind, runs_on};
 use strategies::probe::Point;
 use strategies::strategy::BackendKind;
-use workloads::catalog::WORKLOADS;
 use workloads::register::guard::Guard;
 
 use crate::backends::catalog;
@@ -60,9 +59,9 @@ fn items(axis: &str, definitions: &mut Map<String, Value>) -> Value {
         "strategies" => strategies::catalog::all()
             .map(|entry| (entry.name.to_owned(), Some((entry.schema)())))
             .collect(),
-        "workloads" => {
-            WORKLOADS.iter().map(|entry| (entry.name.to_owned(), Some((entry.schema)()))).collect()
-        }
+        "workloads" => workloads::internal::all()
+            .map(|entry| (entry.name.to_owned(), Some((entry.schema)())))
+            .collect(),
         "faults" => std::iter::once((NONE.to_owned(), None))
             .chain(ALL_FAULTS.iter().map(|entry| (entry.name.to_owned(), Some(fault_block(entry)))))
             .collect(),

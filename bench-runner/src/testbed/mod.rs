@@ -3,6 +3,7 @@
 //! A link is a proxy between clients and a server, which adds latency or network faults. The
 //! resource store (`witness`) is the Redis that holds the data protected by the locks.
 
+mod application;
 mod deletion;
 mod leftovers;
 mod log;
@@ -40,6 +41,7 @@ use crate::os::wall_clock::WallClock;
 use crate::plan::Network;
 use crate::plan::server_name;
 use crate::supervisor::client::SupervisorLink;
+use crate::testbed::application::Applications;
 
 /// The key in a counter snapshot for the CPU time of the active drivers (client library processes).
 pub(crate) const DRIVERS: &str = "drivers";
@@ -60,6 +62,7 @@ pub struct Testbed {
     /// Servers under test that are paused by a fault.
     paused: Vec<Process>,
     pub(crate) drivers: Drivers,
+    pub(crate) applications: Applications,
 }
 
 impl Testbed {
@@ -108,8 +111,9 @@ impl Testbed {
         backends.sort_by_key(|backend| backend.kind() == BackendKind::Witness);
 
         let drivers = Drivers::new(setup.plan.secrets(), link.folder(), setup.logs, shim.clone());
+        let (paused, applications) = (Vec::new(), Applications::logging_to(setup.logs));
         let testbed =
-            Self { link, backends, links, shim, clocks, pids, paused: Vec::new(), drivers };
+            Self { link, backends, links, shim, clocks, pids, paused, drivers, applications };
         testbed.check_resource_store()?;
         Ok(testbed)
     }
@@ -143,6 +147,7 @@ impl Testbed {
             clocks: BTreeMap::new(),
             pids: BTreeMap::new(),
             paused: Vec::new(),
+            applications: Applications::default(),
         })
     }
 
@@ -251,8 +256,8 @@ impl Testbed {
 
     /// Warnings about other users of external servers. Called while no agent is running.
     pub async fn company(&mut self) -> Vec<String> {
-        let mut warnings = Vec::new();
-        for backend in self.backends_mut() {
+        let (mut warnings, is_free) = (Vec::new(), self.applications.running.is_none());
+        for backend in self.backends_mut().filter(|_| is_free) {
             warnings.extend(backend.company().await);
         }
         warnings
@@ -270,7 +275,9 @@ impl Testbed {
         for clock in self.clocks.values_mut() {
             clock.set_right()?;
         }
-        for backend in self.backends_mut() {
+        // An application keeps its connections and its data. Its `reset` decides what is deleted.
+        let is_free = self.applications.running.is_none();
+        for backend in self.backends_mut().filter(|_| is_free) {
             backend.refresh().await.map_err(Failure::environment)?;
         }
         Ok(())
@@ -360,7 +367,7 @@ impl Testbed {
 
     /// Stops the managed servers and removes their directories.
     pub async fn end(self) {
-        drop(self.drivers);
+        drop((self.drivers, self.applications));
         self.link.end().await;
     }
 

@@ -73,7 +73,10 @@ impl Load<'_> {
         let job = self.job;
         let shim = testbed.clocks_of_agents(&format!("clocks-{}-{}", job.tag, job.trial))?;
         let groups: Vec<_> = testbed.drivers.active.iter().map(DriverProcess::group).collect();
-        let extras = (&groups[..], !job.cell.faults.is_empty());
+        let instances = testbed.application().into_iter().flat_map(|it| &it.instances);
+        let instances = instances.filter_map(|it| Some(it.group()?.pid()));
+        let joined: Vec<_> = groups.iter().copied().chain(instances).collect();
+        let extras = (&joined[..], !job.cell.faults.is_empty() && job.cell.application().is_none());
         let mut assignments = self.assignments.to_vec();
         let nodes: Vec<_> = testbed.backends().flat_map(Backend::nodes).map(|it| it.1).collect();
         let mut guard = Guard::open(&mut assignments, &nodes, &groups).await?;

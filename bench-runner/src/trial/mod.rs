@@ -15,6 +15,7 @@ pub mod partial;
 pub mod permit_count;
 pub mod progress;
 mod remote;
+mod sale;
 pub(crate) mod sampling;
 pub mod schedule;
 pub(crate) mod spec;
@@ -57,6 +58,7 @@ use crate::trial::load::{Load, Loaded};
 use crate::trial::monitor::{Timetable, View, Watched};
 use crate::trial::names::{TrialNames, locked_keys};
 use crate::trial::neighbour::Visitor;
+use crate::trial::sale::Sale;
 use crate::trial::schedule::Job;
 use crate::trial::spec::TrialSpec;
 pub use crate::trial::stage::Stage;
@@ -178,7 +180,9 @@ async fn measure(
     })?;
     let visitor = visitor(context, job);
     let quiet = neighbour::quiet(visitor.as_ref(), context.signals).await?;
-    let assignments = assignments(context.testbed, &context.directory.journal().run, job, names);
+    let mut assignments =
+        assignments(context.testbed, &context.directory.journal().run, job, names);
+    let sale = Sale::open(context.testbed, job, &names.folder, &mut assignments).await?;
     let schedule = FaultSchedule::of(&job.cell.faults, job.measure);
     let load = Load {
         job,
@@ -197,14 +201,10 @@ async fn measure(
             None => load.run_locally(view, context.program).await?,
         };
     debug!(interrupted = watched.interrupted, "the load has ended; reading the final state");
-    if job.cell.strategy.needs_every_server() {
-        for injection in &mut watched.harm.injections {
-            injection.away |=
-                faults::find(&injection.fault).is_some_and(|it| it.target == Target::Process);
-        }
-    }
+    mark_outages(job, &mut watched);
 
-    let agents = ends.iter().map(|end| end.facts.clone()).collect();
+    let agents: Vec<_> = ends.iter().map(|end| end.facts.clone()).collect();
+    let crash = sale::unexpected_exit(context.testbed, &agents).await;
     let keys =
         used.insert(footprint::used_keys(&names.folder, agents, fleet.is_some(), names.keys).await);
     if let Some(facts) = neighbour::facts(quiet, probe).await {
@@ -217,7 +217,7 @@ async fn measure(
     let cut_off = driver.is_some() && exceeded.is_some();
     let errors = Box::pin(aftermath::save(context, job, names, (!cut_off).then_some(keys))).await?;
     watched.troubles.extend(errors.permits.map(|error| text!("run-permits-uncounted", error)));
-    let hopeless = hopeless(context, &watched, &ends).await;
+    let hopeless = hopeless(context, &watched, &ends).await.or(crash);
     // The remedy for an exceeded ceiling goes only into the error that stops the run.
     let cause = exceeded.as_ref().map(|it| &it.cause).or(hopeless.as_ref());
     let cause = cause.or(driver.as_ref().and_then(|it| it.failure.as_ref()));
@@ -227,10 +227,23 @@ async fn measure(
     let known =
         TrialFacts { partial, driver, driver_cpu_us, ..outline(context, job, names, timetable) };
     let facts = facts(context, job, known, &watched, &ends).await?;
+    if let Some(sale) = sale {
+        watched.troubles.extend(Box::pin(sale.close(context, &names.folder, &facts)).await?);
+    }
     write_json(&names.folder.join(TRIAL_FILE), &facts)?;
     let told = |trouble: &String| format!("{}: {trouble}", id(job));
     let warnings = watched.troubles.iter().map(told).collect();
     Ok(Taken { facts, hopeless, warnings })
+}
+
+/// A lock that needs every server is unavailable while any is down.
+fn mark_outages(job: &TrialSpec, watched: &mut Watched) {
+    if job.cell.strategy.needs_every_server() {
+        for injection in &mut watched.harm.injections {
+            injection.away |=
+                faults::find(&injection.fault).is_some_and(|it| it.target == Target::Process);
+        }
+    }
 }
 
 fn id(job: &TrialSpec) -> String {

@@ -14,6 +14,9 @@ const HEAD_START: Duration = Duration::from_millis(50);
 /// The time allowed for the final response to a client whose acquire times out.
 const LAST_ANSWER: Duration = Duration::from_millis(100);
 
+/// The longest wait for the last replies of an application.
+const APPLICATION_DRAIN: Duration = Duration::from_secs(5);
+
 /// The time allowed for agents to flush to disk after the last operation. A busy machine can be
 /// slow.
 const GRACE: Duration = Duration::from_secs(3);
@@ -21,6 +24,9 @@ const GRACE: Duration = Duration::from_secs(3);
 /// How long operations in flight may continue after the measured window: the acquire timeout,
 /// clamped so that the trial ends on time, plus time for the final response.
 pub(crate) fn drain(job: &TrialSpec) -> Duration {
+    if let Some((_, sale)) = job.cell.application() {
+        return sale.timeout().min(APPLICATION_DRAIN) + LAST_ANSWER;
+    }
     let patience = job.cell.lock.patience;
     patience.clamp(Duration::from_millis(200), Duration::from_secs(1)) + LAST_ANSWER
 }

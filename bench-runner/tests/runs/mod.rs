@@ -1,5 +1,6 @@
 //! End-to-end runs of `lockbench` against real servers, with one folder per subject.
 
+mod applications;
 mod audit;
 mod capacity;
 mod connections;

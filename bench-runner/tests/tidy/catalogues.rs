@@ -1,7 +1,5 @@
 //! Catalogue names, files and pages agree, and strategies and workloads do not name each other.
 
-use workloads::catalog::WORKLOADS;
-
 use super::tree::{code, expect_none, files, lines_with_word, sources};
 use crate::support::all_faults;
 
@@ -18,8 +16,8 @@ fn strategy_entries() -> Vec<Listed> {
 }
 
 fn workload_entries() -> Vec<Listed> {
-    let listed = |e: &&workloads::workload::Entry| (e.name, e.summary, e.page);
-    WORKLOADS.iter().map(listed).map(Listed::from).collect()
+    let listed = |e: &workloads::workload::Entry| (e.name, e.summary, e.page);
+    workloads::internal::all().map(listed).map(Listed::from).collect()
 }
 
 fn fault_entries() -> Vec<Listed> {

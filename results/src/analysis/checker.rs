@@ -13,6 +13,7 @@ use crate::history::hold::Hold;
 use crate::history::host::HostFacts;
 use crate::history::injection::Injection;
 use crate::history::verdict::{Finding, ViolationKind};
+use crate::http_sale::HttpSale;
 
 /// The maximum number of violations that a finding describes. The rest are only counted.
 pub const EVIDENCE_LIMIT: usize = 5;
@@ -89,6 +90,11 @@ impl History {
 
     pub(crate) fn queued(&self) -> &[Queued] {
         self.encounters.arrays.as_ref().map_or(&self.queued, |it| &it.queued)
+    }
+
+    /// The sale of an application, whose history has no holds.
+    pub(crate) fn http_sale(&self) -> Option<&HttpSale> {
+        self.encounters.http_sale.as_deref()
     }
 
     /// The holds of one key, sorted by start.

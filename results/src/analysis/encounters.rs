@@ -5,10 +5,12 @@
 //! The converse does not hold. Two clients can hold the same lock and never meet at the resource.
 
 use std::collections::{HashMap, HashSet};
+use std::sync::Arc;
 
 use crate::analysis::arrays::Arrays;
 use crate::history::event::{Nanos, OpId};
 use crate::history::hold::Hold;
+use crate::http_sale::HttpSale;
 
 /// The maximum number of encounters kept. A bug in lockbench would already show in the first ones.
 const ENCOUNTERS_MAX: usize = 100_000;
@@ -27,6 +29,8 @@ pub struct Encounters {
     same_stock: HashMap<u32, [OpId; 2]>,
     /// The arrays of the history that this belongs to; read them with `History::holds`.
     pub(crate) arrays: Option<Arrays>,
+    /// Likewise; read it with `History::http_sale`.
+    pub(crate) http_sale: Option<Arc<HttpSale>>,
 }
 
 impl Encounters {

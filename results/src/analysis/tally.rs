@@ -94,8 +94,18 @@ impl Tally {
         at: Nanos,
         describe: impl FnOnce() -> (String, Vec<Event>),
     ) {
+        self.violations_at(1, at, describe);
+    }
+
+    /// Counts `count` violations with one cause, which occurred at time `at`.
+    pub(crate) fn violations_at(
+        &mut self,
+        count: u64,
+        at: Nanos,
+        describe: impl FnOnce() -> (String, Vec<Event>),
+    ) {
         self.0.instants.push(at);
-        self.violation(1, describe);
+        self.violation(count, describe);
     }
 
     /// Counts an overlap that began at `at`. `within_lease` is `None` if it is unknown whether both

@@ -297,6 +297,49 @@ codes! {
     ClosedBeforeReply: "the reply is lost, and the connection is closed", "响应丢失，连接被关闭";
     ReplyClosed: "the connection was closed before the reply to its request {0}", "连接在其第 {0} 个请求的响应到达之前被关闭";
     DeniedAlone: "A was denied again and again, but C acquired the lock at once", "A 一再被拒绝，而 C 立即加锁成功";
+
+    // The situation of a case in an application.
+    BuyersAtOnce: "buyers asked all instances for an item at once", "多个买家同时向所有实例购买同一商品";
+    SameBuyerAtOnce: "one buyer asked two instances at once", "同一买家同时请求两个实例";
+    RivalBuys: "a second buyer asked another instance while a command of the first was held back", "第一个买家的一条命令被扣住期间，第二个买家请求另一实例";
+    RivalBuysAtCommit: "a second buyer asked another instance while the COMMIT of the first was held back", "第一个买家的 COMMIT 被扣住期间，第二个买家请求另一实例";
+    SameBuyerBuys: "a buyer asked another instance while a command of their first request was held back", "买家第一个请求的一条命令被扣住期间，同一买家请求另一实例";
+    RivalWaits: "a second buyer waited while the write of the first was held back, within its lease", "第一个买家的写入在租约内被扣住，第二个买家在此期间等待";
+    RivalBuysAfterLease: "a second buyer came while the write of the first was held back past its lease", "第一个买家的写入被扣住至租约过期，随后第二个买家到来";
+    RivalBuysAfterFailover: "a second buyer came after a failover, before the write of the first arrived", "故障转移之后、第一个买家的写入到达之前，第二个买家到来";
+    CommitReplyLost: "the reply to a purchase's COMMIT or last write was lost, and the sale went on", "一次购买的 COMMIT 或最后一次写入的响应丢失，随后秒杀继续";
+    KilledAtWrite: "instance {0} was killed before its last write, and started again", "实例 {0} 在最后一次写入之前被杀死，随后重新启动";
+    ServerStalls: "{0} does not answer", "{0} 无响应";
+    ServerResets: "{0} is down", "{0} 宕机";
+    ServerIsBack: "{0} answers again", "{0} 恢复响应";
+    ReplacedByReplica: "Redis is replaced by one that lacks its last writes", "Redis 被替换为缺少最近写入的节点";
+    Paused: "pauses for {0} ms", "停顿 {0} 毫秒";
+
+    // What it showed, and why.
+    SaleViolated: "violation `{0}`: {1}", "违规 `{0}`：{1}";
+    NoLockCommand: "a single request sends no lock command", "单个请求没有发送任何加锁命令";
+    KeysDiffer: "the two requests lock different keys, {0} and {1}", "两个请求锁的是不同的键：{0} 和 {1}";
+    ReleasedBeforeCommit: "a request releases {0} before its write is committed", "请求在写入提交之前就释放了 {0}";
+    ReadBeforeAcquire: "a request acts on what it read before it acquired {0}", "请求依据的是获得 {0} 之前读到的数据";
+    WroteAfterTimeout: "instance {0} wrote while {1} still held {2}, {3} ms after its first attempt to acquire it", "实例 {0} 在 {1} 仍持有 {2} 时写入，距其首次尝试加锁 {3} 毫秒";
+    WroteAfterError: "both requests wrote without the lock, while {0} could not be reached", "{0} 不可达期间，两个请求都在没有锁的情况下写入";
+    RemovedForeignLock: "instance {0} deleted {2}, which {1} held", "实例 {0} 删除了 {1} 持有的 {2}";
+    LockWithoutTtl: "the lock {0} has no TTL", "锁 {0} 没有 TTL";
+    ItemStuck: "no other buyer got the item within {0} s", "{0} 秒内没有其他买家买到该商品";
+    InstanceStuck: "instance {0} sold nothing for {1} s after the fault had ended", "故障结束后 {1} 秒内，实例 {0} 没有售出任何商品";
+
+    // Why it was not decided, or does not apply.
+    LeaseMayHaveEnded: "a lease may have ended meanwhile; state it in `lock.lease`, and repeat the check", "租约可能已在此期间过期；请用 `lock.lease` 说明租约时长后重新检查";
+    LeaseMayBeLonger: "the lease may be longer than `lock.lease` states", "实际租约可能比 `lock.lease` 更长";
+    NeverContended: "no item was sold while its requests overlapped on two instances", "没有商品在两个实例并发处理其请求时售出";
+    NoWriteSeen: "no write to the tables or keys of `remaining` and `orders` was seen; TLS or a view hides it", "未看到对 `remaining` 和 `orders` 的表或键的写入；TLS 或视图会隐藏写入";
+    StepNotReached: "the request did not send the command that was to be held back", "请求没有发送预定要扣住的命令";
+    NeedsCommand: "it needs the processes and proxies of a `command`", "该检查需要 `command` 启动的进程及其代理";
+    NeedsManagedRedis: "it needs a managed Redis", "该检查需要托管的 Redis";
+    NoCommit: "a request sends no COMMIT", "请求不发送 COMMIT";
+    NoLimitPerUser: "the scenario sets no `per-user`", "场景未设置 `per-user`";
+    TakesNoLock: "a request takes no lock on a server", "请求不在服务器上加锁";
+    UsesNoServer: "a request uses no such server", "请求不使用此类服务器";
 }
 
 impl Code {

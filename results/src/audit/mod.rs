@@ -1,6 +1,8 @@
 //! The result of `lockbench audit`: one finding for each property of each lock.
 
 pub(crate) mod advice;
+pub(crate) mod application;
+pub(crate) mod catalogue;
 pub(crate) mod layout;
 pub mod message;
 pub mod property;

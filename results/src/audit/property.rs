@@ -29,25 +29,20 @@ pub struct Property {
     pub remedy: Option<Text>,
 }
 
-/// The position of the property `id` in [`PROPERTIES`]; `None` if only a later version knows it.
-pub(crate) fn position(id: &str) -> Option<usize> {
-    PROPERTIES.iter().position(|it| it.id == id)
-}
-
 /// The area and the name of the property `id`.
 pub fn area_and_name(id: &str) -> (&str, &str) {
     id.split_once('.').unwrap_or(("", id))
 }
 
-type Pair = [&'static str; 2];
+pub(super) type Pair = [&'static str; 2];
 
 /// A property that a correct lock has.
-const fn required(id: &'static str, claim: Pair, cause: Pair, fix: Pair) -> Property {
+pub(super) const fn required(id: &'static str, claim: Pair, cause: Pair, fix: Pair) -> Property {
     Property { id, claim: Text(claim), cause: Text(cause), fix: Some(Text(fix)), remedy: None }
 }
 
 /// A property that a whole class of locks lacks.
-const fn inherent(id: &'static str, claim: Pair, cause: Pair, remedy: Pair) -> Property {
+pub(super) const fn inherent(id: &'static str, claim: Pair, cause: Pair, remedy: Pair) -> Property {
     Property { id, claim: Text(claim), cause: Text(cause), fix: None, remedy: Some(Text(remedy)) }
 }
 
@@ -346,28 +341,3 @@ pub const PROPERTIES: &[Property] = &[
         ["Run the saved scenario with --trace-wire, and read the requests before its first violation.", "加上 --trace-wire 运行保存的场景，查看第一次违规之前的请求。"],
     ),
 ];
-
-#[cfg(test)]
-mod tests {
-    use itertools::Itertools as _;
-
-    use super::*;
-    use crate::text::escape::plain;
-
-    #[test]
-    fn ids_are_unique_and_each_area_is_contiguous() {
-        assert!(PROPERTIES.iter().map(|it| it.id).all_unique());
-        assert!(PROPERTIES.iter().map(|it| area_and_name(it.id).0).dedup().all_unique());
-        assert!(position(crate::audit::LOAD).is_some());
-    }
-
-    #[test]
-    fn texts_are_sentences_that_no_format_truncates() {
-        let texts =
-            PROPERTIES.iter().flat_map(|it| [Some(it.claim), Some(it.cause), it.fix, it.remedy]);
-        for Text([en, zh]) in texts.flatten() {
-            assert!(en.ends_with('.') && zh.ends_with('。'), "{en}");
-            assert_eq!([plain(en), plain(zh)], [en, zh]);
-        }
-    }
-}

@@ -1,5 +1,6 @@
 //! Checks a trial from its saved files, and saves and loads the result.
 
+mod http_sale;
 pub(crate) mod open_checks;
 mod usage;
 
@@ -31,6 +32,7 @@ use crate::history::event::{Nanos, flags};
 use crate::history::trial::TrialFacts;
 use crate::history::verdict::kind::OpenKind;
 use crate::history::verdict::{Finding, Verdict};
+use crate::http_sale::books::BOOKS_FILE;
 use crate::metrics::latency::{Latencies, LatencySet};
 use crate::metrics::service::ServiceTally;
 use crate::paging::scratch::Scratch;
@@ -179,15 +181,16 @@ fn check(directory: &Path) -> Result<CheckedTrial, CheckError> {
         .or_else(|| false_grants(contradictions))
         .or_else(|| unexplained_accesses(&history));
     findings[..counted].iter().for_each(|finding| figures.series.violations(finding));
-    let contended = history.holds().iter().filter(|hold| hold.contended).count() as u64;
-    for finding in &mut findings {
-        cap_opportunities(finding, contended);
-    }
+    cap_opportunities(&mut findings, &history);
     let (mut figures, latencies) = without_contenders(&mut history, |it| figures.finish(it));
     figures.service = Some(service.finish(figures.offered));
-    failures::explain(&history, &figures, &mut findings);
-    figures.impact = impact::measure(&facts, &history, &findings, &losses);
-    usage::add(&mut figures, &facts, &history);
+    if let Some(sale) = history.http_sale() {
+        http_sale::measure(sale, &facts, &mut figures);
+    } else {
+        failures::explain(&history, &figures, &mut findings);
+        figures.impact = impact::measure(&facts, &history, &findings, &losses);
+        usage::add(&mut figures, &facts, &history);
+    }
     faulted::apply(&facts, &history, &mut figures, &mut findings, counted);
     figures.hosts = by_host;
     if history.truncated.is_none() {
@@ -218,6 +221,9 @@ fn findings(
     facts: &TrialFacts,
     history: &mut History,
 ) -> Result<Vec<Finding>, CheckError> {
+    if let Some(books) = read_optional(directory.join(BOOKS_FILE))? {
+        http_sale::attach(history, books, directory, facts)?;
+    }
     let mut findings = hosts::findings(facts, history);
     if let Some(fresh) = read_optional::<FreshClient>(directory.join(FRESH_CLIENT_FILE))? {
         fresh.amend(facts, history, &mut findings);
@@ -298,9 +304,13 @@ fn only_uncontended(facts: &TrialFacts, counted: &[Finding]) -> bool {
 }
 
 /// For a finding about the protected data, such as lost updates, caps the number of opportunities
-/// for a violation at the number of `contended` holds. An uncontended write cannot corrupt data.
-fn cap_opportunities(finding: &mut Finding, contended: u64) {
-    if finding.kind.is_damage() {
+/// for a violation at the number of contended holds. An uncontended write cannot corrupt data.
+fn cap_opportunities(findings: &mut [Finding], history: &History) {
+    if history.http_sale().is_some() {
+        return;
+    }
+    let contended = history.holds().iter().filter(|hold| hold.contended).count() as u64;
+    for finding in findings.iter_mut().filter(|it| it.kind.is_damage()) {
         finding.exposures = finding.exposures.min(contended.max(finding.count));
         if finding.exposures == 0 {
             finding.doubt_contention(&text!("unknown-no-rival"));

@@ -17,6 +17,7 @@ use crate::history::injection::{Injection, unconfirmed_reason};
 use crate::history::trial::TrialFacts;
 use crate::history::verdict::{Finding, Promise, Verdict};
 use crate::metrics::trial_series::FaultOutcome;
+use crate::text::message::text;
 
 /// Counts the injections that were opportunities for a violation, and those that caused one. A
 /// finding cannot be `valid` if there was no opportunity, if a fault of a sequence had none, or if
@@ -49,7 +50,9 @@ pub(super) fn apply(
     injections.hit = tested.len() as u64;
 
     let doubt = unconfirmed_reason(&history.injections).or_else(|| {
-        if tested.is_empty() {
+        if tested.is_empty() && history.http_sale().is_some() {
+            Some(text!("sale-fault-untested"))
+        } else if tested.is_empty() {
             Some(advice::untested(&history.injections, injections.locks, facts.window_end))
         } else {
             let untested = untested_fault(&history.injections, &tested);

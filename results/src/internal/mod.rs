@@ -1,6 +1,8 @@
 //! Items for the other crates of this workspace. They may change in any release.
 
+pub mod audit;
 pub mod capacity;
 pub mod extension;
 pub mod findings;
+pub mod sale;
 pub mod trials;

@@ -3,6 +3,7 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::http_sale::Discrepancies;
 use crate::metrics::open_findings::{OpenFinding, OpenSummary};
 
 /// Per-second time series of one trial's measured window, by event time.
@@ -48,6 +49,10 @@ pub struct Activity {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(skip)]
     pub(crate) open_findings: Vec<OpenFinding>,
+    /// Those of an application's trial; a cell has them in `per_trial`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(skip)]
+    pub(crate) discrepancies: Option<Discrepancies>,
     /// Those of a cell, which saves them as a field of its own.
     #[serde(skip)]
     pub(crate) open_violations: Vec<OpenSummary>,

@@ -1,12 +1,15 @@
 //! The report columns of each workload: its results and its data anomalies.
 
 use crate::history::verdict::ViolationKind;
+use crate::http_sale::balance::Anomaly;
 use crate::metrics::latency::LatencyKind;
 use crate::report::column::Column;
 use crate::report::pace::Cap;
 use crate::report::value::Value;
 use crate::run::CellResult;
-use crate::run::extension::serving::{DEADLOCK_MEDIAN_US, DEADLOCKED_SHARE};
+use crate::run::extension::serving::{
+    DEADLOCK_MEDIAN_US, DEADLOCKED_SHARE, REJECTED_ORDERS, UNORDERED,
+};
 use crate::stats::percentiles::Percentile;
 
 /// The number of violations of `kind`. `business` holds the results of the workload that the column
@@ -41,8 +44,11 @@ pub(super) fn outcome_columns(cells: &[&CellResult]) -> Vec<&'static Column> {
         &["peak concurrency", "permit limit"],
         &["re-entered", "self-blocked"],
     ];
-    const UNLESS_ZERO: [&str; 11] = [
+    const UNLESS_ZERO: [&str; 14] = [
         "orders stored twice",
+        "lost orders",
+        "deducted without order",
+        "orders of rejected buyers",
         "undersold",
         "stale overwrites",
         "gaps",
@@ -128,6 +134,33 @@ pub(super) const BUSINESS: &[Column] = &[
         name: ["orders stored twice", "重复订单"],
         meaning: ["Orders stored more than once.", "被写入多次的订单。"],
         read: |cell| Value::count(cell.sale.map(|sale| sale.duplicates)),
+    },
+    Column {
+        name: ["lost orders", "丢失订单"],
+        meaning: [
+            "Sales that an application confirmed and did not store.",
+            "应用已确认却未保存的订单。",
+        ],
+        read: |cell| {
+            let lost = cell.findings().find(|(kind, _)| kind.name() == Anomaly::LostOrder.name());
+            Value::count(lost.map(|(_, found)| found.count))
+        },
+    },
+    Column {
+        name: ["deducted without order", "扣减但无订单"],
+        meaning: [
+            "Units that an application deducted without an order. Not a violation.",
+            "应用已扣减却没有对应订单的件数，不算违规。",
+        ],
+        read: |cell| Value::count(cell.trial_total(UNORDERED)),
+    },
+    Column {
+        name: ["orders of rejected buyers", "被拒买家的订单"],
+        meaning: [
+            "Orders of buyers whom an application only rejected. Not a violation.",
+            "只收到拒绝响应的买家却有订单，不算违规。",
+        ],
+        read: |cell| Value::count(cell.trial_total(REJECTED_ORDERS)),
     },
     Column {
         name: ["undersold", "少卖"],

@@ -186,6 +186,7 @@ impl<'r> Report<'r> {
             let first = group.cells[0];
             let cost = first.head.fault == "none"
                 && !first.head.has_database()
+                && !first.head.is_application()
                 && first.deadlocks().is_none();
             let optional = [&SLO_ATTAINMENT].into_iter().filter(|it| group.has(it));
             let mut outcomes = outcome_columns(&self.cells_like(first));

@@ -25,6 +25,7 @@ use crate::history::injection::Injection;
 use crate::history::trial::TrialFacts;
 use crate::history::verdict::kind::Kind;
 use crate::history::verdict::{Violation, ViolationKind};
+use crate::http_sale::books::BOOKS_FILE;
 use crate::text::escape::{plain, shell};
 use crate::text::lang::{Lang, tr};
 use crate::text::message::text;
@@ -134,6 +135,10 @@ impl<'a> Trace<'a> {
             if overlap.is_some_and(|it| causes::is_double_grant(&trace.lanes, it.from, term)) {
                 trace.add_sentence(&text!(lang, "trace-double-grant"));
             }
+        }
+        if directory.join(BOOKS_FILE).exists() {
+            trace.moments = moment::requests(&trace.lanes, lang);
+            trace.add_sentence(&text!(lang, "trace-audit-explains"));
         }
         if omitted > 0 {
             trace.add_sentence(&text!(lang, "trace-holders-omitted", count = omitted));

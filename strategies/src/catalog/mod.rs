@@ -1,6 +1,7 @@
 //! The catalogue of strategies, in the order used by listings and documents. To add one, create a
 //! file here and add its `mod` line and its entry below.
 
+mod app;
 mod control_flock;
 mod control_in_process;
 mod control_none;
@@ -142,7 +143,7 @@ pub(crate) fn homes(entry: &Entry) -> Homes {
 
 /// Every strategy that a scenario may name.
 pub fn all() -> impl Iterator<Item = &'static Entry> {
-    STRATEGIES.iter().chain(DRIVERS).copied()
+    STRATEGIES.iter().chain(DRIVERS).copied().chain([&app::ENTRY])
 }
 
 /// Looks up a strategy by name.

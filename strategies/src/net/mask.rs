@@ -1,9 +1,11 @@
 //! Masks secrets in the output of servers and drivers, including their escaped and encoded forms.
 
+use std::collections::BTreeSet;
 use std::ops::Range;
 
 use base64::Engine as _;
 use base64::prelude::{BASE64_STANDARD, BASE64_URL_SAFE};
+use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 
 /// The most backslashes skipped before a character. Three levels of quoting turn one into eight.
 const BACKSLASHES_MAX: usize = 8;
@@ -12,7 +14,22 @@ const BACKSLASHES_MAX: usize = 8;
 const WORD_MIN: usize = 4;
 
 /// Replaces secrets with `***`.
-pub struct Mask(Vec<Vec<Letter>>);
+pub struct Mask(Vec<Vec<Letter>>, Tokens);
+
+/// Secrets that are too many to be searched for one by one.
+#[derive(Default)]
+struct Tokens {
+    all: BTreeSet<String>,
+    lengths: BTreeSet<usize>,
+}
+
+impl Tokens {
+    /// The end offset of the longest token at offset `start` of `text`.
+    fn end_at(&self, text: &str, start: usize) -> Option<usize> {
+        let mut ends = self.lengths.iter().rev().map(|length| start + length);
+        ends.find(|end| text.get(start..*end).is_some_and(|it| self.all.contains(it)))
+    }
+}
 
 /// One character of a secret, and its escapes.
 struct Letter(String, Vec<String>);
@@ -27,14 +44,27 @@ impl Mask {
         }
         all.sort();
         all.dedup();
-        Self(all.iter().map(|secret| secret.chars().map(Letter::new).collect()).collect())
+        let letters = all.iter().map(|secret| secret.chars().map(Letter::new).collect());
+        Self(letters.collect(), Tokens::default())
+    }
+
+    /// Also masks `tokens`, as they are, in a URL and in JSON. The cost hardly depends on their
+    /// number.
+    pub(crate) fn with_tokens(self, tokens: impl Iterator<Item = String>) -> Self {
+        let forms = tokens.filter(|it| it.len() >= WORD_MIN).flat_map(|token| {
+            let json = serde_json::Value::from(token.as_str()).to_string();
+            let url = utf8_percent_encode(&token, NON_ALPHANUMERIC).to_string();
+            [json[1..json.len() - 1].to_owned(), url, token]
+        });
+        let all: BTreeSet<String> = forms.collect();
+        Self(self.0, Tokens { lengths: all.iter().map(String::len).collect(), all })
     }
 
     /// A mask for `secret` alone, without its other forms. It is cheap enough to build for each
     /// failed request.
     pub(crate) fn literal(secret: &str) -> Self {
         let letters: Vec<_> = secret.chars().map(|it| Letter(it.into(), Vec::new())).collect();
-        Self(Vec::from_iter((!letters.is_empty()).then_some(letters)))
+        Self(Vec::from_iter((!letters.is_empty()).then_some(letters)), Tokens::default())
     }
 
     /// `text` without the secrets.
@@ -53,7 +83,7 @@ impl Mask {
                 let bytes: usize = secret.iter().map(|letter| letter.0.len()).sum();
                 (bytes >= WORD_MIN || !inside).then_some(end)
             });
-            let Some(end) = ends.max() else { continue };
+            let Some(end) = ends.chain(self.1.end_at(text, start)).max() else { continue };
             match found.last_mut() {
                 Some(last) if start < last.end => last.end = last.end.max(end),
                 _ => found.push(start..end),

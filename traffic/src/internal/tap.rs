@@ -6,6 +6,7 @@ use strategies::driver::secrets::Mask;
 
 use crate::proxy::recording::Track;
 pub use crate::proxy::tap::decoding::Decoding;
+pub use crate::proxy::tap::observer::{Attention, Content, Observed, Observer};
 use crate::proxy::tap::{Sink, Tap};
 
 /// Like [`Tap::new`], for a server whose traffic has this `decoding`.
@@ -23,4 +24,9 @@ pub fn tap(
 pub const fn track(mut track: Track, decoding: Decoding) -> Track {
     track.decoding = decoding;
     track
+}
+
+/// Lets `observer` choose what `tap` records and traps, unless it has one.
+pub fn observe(tap: &Tap, observer: Observer) {
+    tap.observer.get_or_init(|| observer);
 }

@@ -5,6 +5,7 @@ use crate::workload::Entry;
 
 mod cache_rebuild;
 mod concurrency_limit;
+pub(crate) mod http_sale;
 mod lock_only;
 mod order_states;
 mod rate_limit;
@@ -15,7 +16,10 @@ mod seckill;
 mod serial_number;
 mod transfer;
 
-/// Every workload, in display order.
+/// The workloads of an application.
+pub(crate) static OVER_HTTP: &[&Entry] = &[&http_sale::ENTRY];
+
+/// Every workload of a lock, in display order.
 pub static WORKLOADS: &[&Entry] = &[
     &lock_only::ENTRY,
     &seckill::ENTRY,
@@ -32,5 +36,5 @@ pub static WORKLOADS: &[&Entry] = &[
 
 /// The entry of that name.
 pub fn find(name: &str) -> Option<&'static Entry> {
-    WORKLOADS.iter().copied().find(|entry| entry.name == name)
+    WORKLOADS.iter().chain(OVER_HTTP).copied().find(|entry| entry.name == name)
 }

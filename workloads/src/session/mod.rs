@@ -9,6 +9,7 @@ mod mistakes;
 mod modes;
 pub mod recorder;
 mod release;
+mod request;
 mod transaction;
 pub mod trap;
 

@@ -140,6 +140,11 @@ impl Recorder {
         self.sink.borrow_mut().push(event);
     }
 
+    /// Counts the success of a request to an application, whose acquisitions are not recorded.
+    pub(crate) fn count_success(&self) {
+        count(&self.gauge.granted);
+    }
+
     fn count_end(&self, code: u64) {
         let code = usize::try_from(code).unwrap_or(usize::MAX);
         if let Some(sum) = self.tally.borrow_mut().outcomes.get_mut(code) {

@@ -92,6 +92,14 @@ impl Agents {
         self.race.won.then_some(claimant)
     }
 
+    /// Pauses agent `number`, because its application has reached the injection point. Returns it
+    /// once it is paused.
+    pub(crate) fn declare_winner(&mut self, number: usize) -> Option<(usize, Process)> {
+        let process = self.all[number].process()?;
+        self.race.won = process.signal(Signal::SIGSTOP).is_ok() && process.stands_still();
+        self.race.won.then_some((number, process))
+    }
+
     /// Whether a client of another host reached the point first.
     pub(crate) fn race_is_lost(&self) -> bool {
         let inbox = self.relay.as_ref().map(Relay::inbox);

@@ -2,6 +2,7 @@
 
 use bytesize::ByteSize;
 use comfy_table::{ContentArrangement, Table, presets};
+use itertools::Itertools as _;
 use results::gate::weakness::weakness;
 use results::text::escape;
 use results::text::lang::Lang;
@@ -10,6 +11,7 @@ use std::collections::BTreeSet;
 use std::fmt::Write as _;
 use std::time::Duration;
 
+use crate::application::files::Files;
 use crate::backends::catalog;
 use crate::ceilings;
 use crate::cli::arguments::{PlanArgs, PlanFormat};
@@ -50,6 +52,7 @@ pub(crate) fn run_with(args: &PlanArgs, hosts: Option<u32>) -> anyhow::Result<Ex
     let weak = plan.gates.iter().filter_map(|rule| weakness(rule, &plan.effective, Lang::En));
     plan.warnings.extend(weak);
     plan.warnings.extend(ceilings::warnings(&plan));
+    plan.warnings.extend(Files::read(&plan).err().map(|error| format!("{error:#}")));
     let text = match args.format {
         PlanFormat::Text => text(&plan),
         PlanFormat::Needs => needs(&plan).into_iter().flat_map(|name| [name, "\n"]).collect(),
@@ -146,7 +149,7 @@ fn text(plan: &Plan) -> String {
         ));
     }
     plan.executes().into_iter().for_each(|what| line(format!("needs --allow-exec: {what}")));
-    for words in loads(plan) {
+    for words in statements(plan).into_iter().chain(loads(plan)) {
         line(words);
     }
     for gate in &plan.gates {
@@ -175,6 +178,20 @@ fn needs(plan: &Plan) -> BTreeSet<&'static str> {
         plan.resolved().filter_map(|cell| Some(cell.strategy.driver()?.package.as_ref()?.0));
     names.extend(packages.map(|it| Recipe::of(it).toolchain.name()));
     names
+}
+
+/// The statements of the scenario that lockbench will run on the servers of an application.
+fn statements(plan: &Plan) -> Vec<String> {
+    let mut lines = Vec::new();
+    for cell in plan.resolved() {
+        let Some((application, sale)) = cell.application() else { continue };
+        lines.extend(application.schema.iter().map(|path| format!("runs schema: {path}")));
+        lines.extend(sale.statements.all().map(|it| {
+            let backend = it.backend.map(|kind| format!(" on {}", kind.backend_name()));
+            format!("runs {}{}: {}", it.option, backend.unwrap_or_default(), it.text)
+        }));
+    }
+    lines.into_iter().unique().collect()
 }
 
 fn whole_seconds(duration: Duration) -> String {

@@ -6,6 +6,7 @@ use results::report::model::View;
 use tokio::runtime::Builder;
 use tokio::task::JoinSet;
 
+use crate::application::files::Files;
 use crate::cli::arguments::RunArgs;
 use crate::cli::flags::{Launch, RunFlags};
 use crate::cli::usage::{Misuse, read_traced, variable};
@@ -109,6 +110,7 @@ pub(super) fn start(
         distribute(&mut plan, hosts)?;
     }
     respect_ceilings(&plan, source)?;
+    Files::read(&plan).map_err(|error| Misuse(format!("{error:#}")))?;
     plan.server_warmup = args.server_warmup.map_or(plan.server_warmup, Into::into);
     let scenario = secrets::removed(&source.text);
     let original = args.scenario.to_str().filter(|it| *it != "-" && scenario != source.text);

@@ -1,7 +1,8 @@
 //! Pages under `docs/` that are generated from the code, so that they stay up to date.
 
 use itertools::Itertools as _;
-use results::audit::property::{PROPERTIES, area_and_name};
+use results::audit::property::area_and_name;
+use results::internal::audit::all_properties;
 use results::text::lang::Lang;
 use strategies::strategy::Entry;
 
@@ -94,9 +95,10 @@ fn audit_properties() -> String {
         "# Audit properties\n\n{GENERATED_NOTICE}\n\n\
          `lockbench audit` tests these properties, and `--only` selects them by id. \
          *Inherent* marks what a whole class of locks cannot provide, and gives the remedy. \
-         The examples are for Redis and Java.\n"
+         The examples are for Redis and Java. The areas `race`, `holder` and `lock-server` are those of \
+         an [application](applications.md).\n"
     );
-    for (area, properties) in &PROPERTIES.iter().chunk_by(|it| area_and_name(it.id).0) {
+    for (area, properties) in &all_properties().chunk_by(|it| area_and_name(it.id).0) {
         let head = "| id | holds if | usual cause | fix |\n|---|---|---|---|";
         push(&mut text, format_args!("\n## {area}\n\n{head}\n"));
         for property in properties {

@@ -9,7 +9,6 @@ use strategies::lock::Modes;
 use strategies::probe::Point;
 use strategies::strategy::{self, Role};
 use workloads::caller::Caller;
-use workloads::catalog::WORKLOADS;
 use workloads::register::guard::Guard;
 
 use crate::cli::arguments::Kind;
@@ -115,8 +114,7 @@ fn is_word(name: &str) -> bool {
 pub fn of(kind: Kind) -> Vec<Word> {
     match kind {
         Kind::Strategies => strategies::catalog::all().map(of_strategy).collect(),
-        Kind::Workloads => WORKLOADS
-            .iter()
+        Kind::Workloads => workloads::internal::all()
             .map(|entry| Word {
                 kind,
                 name: entry.name.to_owned(),

@@ -7,6 +7,7 @@ use std::time::Duration;
 use serde_json::{Value, json};
 use strategies::strategy::Role;
 use workloads::caller::Caller;
+use workloads::internal::http_sale;
 use workloads::register::guard::Guard;
 use workloads::workload::Workload;
 
@@ -30,6 +31,10 @@ pub fn controls(
     workload: &dyn Workload,
     place: Place,
 ) -> Result<Vec<Control>, ValidationError> {
+    // The probe of an application takes their place.
+    if http_sale(workload).is_some() {
+        return Ok(Vec::new());
+    }
     let exposed = workload.exposed();
     let entry = workloads::catalog::find(name)
         .ok_or_else(|| ValidationError::at(place, format!("unknown workload `{name}`")))?;

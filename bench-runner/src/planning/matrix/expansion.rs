@@ -10,13 +10,13 @@ use workloads::caller::Caller;
 
 use crate::plan::load::Load;
 use crate::plan::{Cell, Chosen, Fault};
-use crate::planning::faults;
 use crate::planning::fit::{Fit, Misfit};
 use crate::planning::loads::resolve;
 use crate::planning::matrix::cells::{Point, cell};
 use crate::planning::matrix::names::{cell_id, labels};
 use crate::planning::matrix::pairs::Pair;
 use crate::planning::sense::{endless, impossible, modeless, nonsense};
+use crate::planning::{application, faults};
 use crate::scenario::Scenario;
 use crate::scenario::faults::FaultAt;
 use crate::scenario::syntax::diagnostic::ValidationError;
@@ -138,6 +138,12 @@ fn points(
 fn misfit(scenario: &Scenario, pair: &Pair, (point, fault): (&Point, &FaultAt)) -> Option<Misfit> {
     let terms = (point.caller, point.guard);
     let workload = pair.workload.as_ref();
+    if let Some(misfit) = application::misfit(&*pair.strategy, workload) {
+        return Some(misfit);
+    }
+    if pair.strategy.application().is_some() && point.caller != Caller::Naive {
+        return Some(Misfit::of(Field::Caller, "an application has its own callers"));
+    }
     if pair.strategy.driver().is_some() && point.caller != Caller::Naive {
         return Some(Misfit::of(
             Field::Caller,

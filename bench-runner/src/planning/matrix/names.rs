@@ -1,5 +1,7 @@
 //! Names of runs and cells that are safe as file names.
 
+use results::internal::sale::endpoint;
+
 use crate::scenario::syntax::yaml::{Node, Shape};
 
 /// Longest slug before its hash, in characters.
@@ -69,7 +71,15 @@ pub fn labels(values: &[(&str, Option<&Node>)]) -> Vec<String> {
         let same = values.iter().zip(&options).filter(|((other, _), _)| other == name);
         let alone = same.clone().count() == 1;
         let differing = own.iter().filter(|part| !same.clone().all(|(_, all)| all.contains(part)));
-        let label = if alone { (*name).to_owned() } else { format!("{name}{}", suffix(differing)) };
+        let is_unique = |own: &String| {
+            same.clone().filter(|((_, it), _)| endpoint_word(*it).as_ref() == Some(own)).count()
+                == 1
+        };
+        let label = match endpoint_word(*block).filter(is_unique) {
+            _ if alone => (*name).to_owned(),
+            Some(endpoint) => format!("{name}+{endpoint}"),
+            None => format!("{name}{}", suffix(differing)),
+        };
         let label = if labels.contains(&label) {
             format!("{label}-{}", hash(&format!("{block:?}")))
         } else {
@@ -78,6 +88,12 @@ pub fn labels(values: &[(&str, Option<&Node>)]) -> Vec<String> {
         labels.push(label);
     }
     labels
+}
+
+/// The endpoint of an HTTP workload, which names it better than its many options.
+fn endpoint_word(block: Option<&Node>) -> Option<String> {
+    let Shape::Scalar(request) = &block?.get("request")?.shape else { return None };
+    Some(word(&endpoint(&request.text)))
 }
 
 fn suffix<'p>(words: impl Iterator<Item = &'p String>) -> String {

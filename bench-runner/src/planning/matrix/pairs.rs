@@ -6,9 +6,12 @@ use std::time::Duration;
 use results::text::message::text;
 use serde_json::{Value, json};
 use strategies::strategy::{self, BackendKind, Role, Strategy};
+use workloads::internal::http_sale;
 use workloads::workload::{self, Workload};
 
+use crate::application::commands::is_sql;
 use crate::plan::{Ceiling, Lock};
+use crate::planning::application::Subject;
 use crate::planning::matrix::entries::build;
 use crate::planning::matrix::homes::{needs, scattered};
 use crate::planning::refusal::explain;
@@ -51,10 +54,18 @@ impl Pair {
         self.needs.contains(&backend)
     }
 
+    /// The SQL backend that stores the resource of its workload or its application.
+    pub(crate) fn database(&self) -> Option<BackendKind> {
+        let own =
+            self.strategy.application().and(self.needs.iter().copied().find(|it| is_sql(*it)));
+        self.workload.database().or(own)
+    }
+
     /// The options of the strategy with every default, plus `backend` if it is not the usual one.
     pub fn all_strategy_options(&self) -> Value {
         let mut options = self.strategy.options();
         if self.needs != self.strategy_entry.backends()
+            && self.strategy.application().is_none()
             && let (Some(block), [home]) = (options.as_object_mut(), self.needs.as_slice())
         {
             block.insert(homes::KEY.to_owned(), home.backend_name().into());
@@ -108,11 +119,17 @@ pub fn pair(
     let (workload_options, built_workload) = built_workload?;
     let lock = Lock { lease: lease_length?, renewed: lease.renewed, patience: patience? };
     let warning = short_lease(strategy_entry, &asked, (lock, work?), workload, errors);
-    let needs = needs(strategy_entry, strategy).map_err(|why| errors.push(why)).ok()?;
+    let mut needs = needs(strategy_entry, strategy).map_err(|why| errors.push(why)).ok()?;
     let (strategy_options, built_strategy) = with_session(strategy_entry, built_strategy?, lock)?;
     let unsuited = built_strategy.suits(lock.policy()).err();
     errors.extend(unsuited.map(|error| explain(strategy, &error).1));
     errors.extend(scattered(strategy, built_strategy.as_ref()));
+    if let Some((application, sale)) = built_strategy.application().zip(http_sale(&*built_workload))
+    {
+        let subject = Subject { application, sale, strategy, workload };
+        needs = subject.needs(scenario).map_err(|why| errors.push(why)).ok()?;
+        errors.extend(subject.errors(scenario, &needs));
+    }
     Some(Pair {
         strategy_entry,
         needs,

@@ -37,6 +37,12 @@ pub(crate) fn convert(plan: &mut Plan, mut settings: Settings) -> Result<()> {
         .filter(|cell| ids.insert(cell.head.id.clone()))
     {
         let resolved = cell.resolve().map_err(|failure| failure.error)?;
+        if resolved.application().is_some() && settings.target.is_some() {
+            return Err(Misuse(
+                "--target needs hold times, which an application does not report; omit it".into(),
+            )
+            .into());
+        }
         if resolved.workload.lapses() {
             cell.head.applicable = false;
             cell.head.reason = Some(text!("skipped-no-capacity"));
@@ -113,6 +119,7 @@ fn shape(plan: &Plan, mut cell: ResolvedCell, target: Option<f64>) -> Shape {
     // Start at a third of the throughput that the keys would allow if each operation held its lock
     // for the work time plus one millisecond.
     let guess = f64::from(keys.min(workers)) / (cell.workload.work().as_secs_f64() + 1e-3) / 3.0;
+    let guess = if cell.application().is_some() { APPLICATION_START } else { guess };
     let lease = match (cell.strategy.session_option(), cell.strategy.lapses(), cell.lock.renewed) {
         (Some(_), ..) | (_, true, true) => Some(Lease::Renewed),
         (None, expires, _) => expires.then_some(Lease::Fixed),
@@ -135,6 +142,9 @@ fn shape(plan: &Plan, mut cell: ResolvedCell, target: Option<f64>) -> Shape {
         closed_loop: unlimited && !cell.head.options["sweep"]["clients.workers"].is_null(),
     }
 }
+
+/// The first rate for an application, whose work is unknown.
+const APPLICATION_START: f64 = 50.0;
 
 pub(super) const CLOSED: Load =
     Load::Closed { think: std::time::Duration::ZERO, spread: Spread::None };

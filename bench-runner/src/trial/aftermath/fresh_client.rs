@@ -120,7 +120,7 @@ impl Visit<'_> {
 
     async fn try_all(&mut self, keys: &mut [Progress], evidence: &FreshClient) -> Result<()> {
         let mut endpoints = self.testbed.endpoints(&self.cell.needs, Reach::Direct);
-        let _proxies = Guard::for_controller(&mut endpoints, true).await?;
+        let _proxies = Guard::for_controller(std::slice::from_mut(&mut endpoints), true).await?;
         let identity = format!("{}:fresh", self.prefix).into();
         let setup = InstanceSetup { endpoints, identity, workers: 2, seed: 0 };
         let instance = answer(self.cell.strategy.open(&setup, Rc::new(Silent))).await?;

@@ -122,10 +122,13 @@ async fn read(
                 patience,
             };
             let driver = job.cell.strategy.driver().is_some();
-            let counted = match Guard::for_controller(&mut census.endpoints, driver).await {
-                Ok(_proxies) => permit_count::try_count(pools.clone(), census).await,
-                Err(error) => Err(error),
-            };
+            let counted =
+                match Guard::for_controller(std::slice::from_mut(&mut census.endpoints), driver)
+                    .await
+                {
+                    Ok(_proxies) => permit_count::try_count(pools.clone(), census).await,
+                    Err(error) => Err(error),
+                };
             Some(noting(counted, &mut errors.permits).unwrap_or(pools))
         }
         uncounted => uncounted,

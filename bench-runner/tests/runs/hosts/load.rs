@@ -12,6 +12,7 @@ use serde_json::Value;
 use test_servers::{EtcdCluster, PostgresServer, RedisServer, ZooKeeperEnsemble};
 
 use super::rig::{Rig, exits};
+use crate::runs::applications::{Instance, sale};
 use crate::support::lists::exactly;
 use crate::support::{files, json, single};
 
@@ -262,4 +263,18 @@ fn the_controller_deletes_only_the_keys_that_its_hosts_used() {
         let received = stats.lines().find_map(|it| it.strip_prefix("total_net_input_bytes:"));
         assert!(received.unwrap().parse::<u64>().unwrap() < 200_000, "{stats}");
     }
+}
+
+#[test]
+fn hosts_send_requests_to_a_running_application() {
+    let (rig, redis) = (Rig::loopback(2), RedisServer::start(&[]));
+    let instances = [(); 2].map(|()| Instance::start(&redis.url(), None));
+    let cells = rig.cells(&[
+        &format!("strategies: [app: {{ urls: {:?} }}]", instances.each_ref().map(|it| &it.url)),
+        &format!("workloads: [{}]", sale("script")),
+        &format!("backends: {{ redis: {{ address: {:?}, disposable: true }} }}", redis.url()),
+        "load: [closed: { think: 10ms }]",
+        "clients: { instances: 2, workers: 4 }",
+    ]);
+    assert_valid(&exactly(1, cells)[0]);
 }

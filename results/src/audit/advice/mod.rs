@@ -7,8 +7,10 @@ mod specific;
 use crate::audit::Finding;
 use crate::audit::advice::evidence::Evidence;
 use crate::audit::advice::specific::SPECIFIC;
+use crate::audit::application::CAUSES;
+use crate::audit::catalogue::find;
 use crate::audit::message::Code;
-use crate::audit::property::{PROPERTIES, Text, position};
+use crate::audit::property::Text;
 
 pub(crate) struct Advice {
     pub(crate) cause: Text,
@@ -17,13 +19,16 @@ pub(crate) struct Advice {
 
 pub(crate) fn of(finding: &Finding) -> Option<Advice> {
     let (id, evidence) = (&*finding.property, Evidence::of(finding));
+    if let Some((_, cause, fix)) = CAUSES.iter().find(|(code, ..)| evidence.has(&[*code])) {
+        return Some(Advice { cause: Text(*cause), fix: Text(*fix) });
+    }
     let specific = SPECIFIC.iter().find(|it| it.properties.contains(&id) && (it.fits)(&evidence));
     if let Some(it) = specific {
         return Some(Advice { cause: Text(it.cause), fix: Text(it.fix) });
     }
     // A plain delete is the same mistake, whenever it arrives.
     let unchecked = id == "release.delayed" && !evidence.sent(&["GET", "HGET", "HEXISTS"]);
-    let usual = &PROPERTIES[position(if unchecked { "release.late" } else { id })?];
+    let (_, usual) = find(if unchecked { "release.late" } else { id })?;
     let fix = usual.fix.or(usual.remedy).filter(|_| usual_fits(usual.id, &evidence))?;
     Some(Advice { cause: usual.cause, fix })
 }
@@ -40,6 +45,7 @@ fn usual_fits(id: &str, seen: &Evidence<'_>) -> bool {
         "acquire.after-error" => !seen.has(&[Code::GrantedHeldKey, Code::Overlap]),
         "renewal.continues" => seen.has(&[Code::LongHold]),
         "quorum.minority" => seen.has(&[Code::FreeKeyDenied, Code::CallFailed, Code::NoAnswer]),
+        "holder.lost-commit" | "holder.crash" => seen.has(&[Code::SaleViolated]),
         "quorum.rollback" => !seen.cleaned_up(),
         "exclusion.load"
         | "explore.faults"

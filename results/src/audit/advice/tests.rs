@@ -1,5 +1,6 @@
 use super::*;
 use crate::audit::Outcome;
+use crate::audit::property::PROPERTIES;
 use crate::audit::timeline::{Kind, Step};
 use crate::text::escape::plain;
 use crate::text::lang::Lang;
@@ -51,7 +52,7 @@ fn the_failed_case_chooses_among_the_causes_of_a_property() {
 #[test]
 fn specific_advice_is_sentences_about_known_properties() {
     for advice in SPECIFIC {
-        assert!(advice.properties.iter().all(|it| position(it).is_some()), "{}", advice.cause[0]);
+        assert!(advice.properties.iter().all(|it| find(it).is_some()), "{}", advice.cause[0]);
         for [en, zh] in [advice.cause, advice.fix] {
             assert!(en.ends_with('.') && zh.ends_with('。'), "{en}");
             assert_eq!([plain(en), plain(zh)], [en, zh]);

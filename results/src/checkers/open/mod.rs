@@ -3,11 +3,15 @@
 use crate::checkers::open::entry::Entry;
 use crate::history::verdict::kind::Kind;
 
+mod duplicate_order;
 pub(crate) mod entry;
+mod lost_order;
 #[cfg(test)]
 pub(crate) mod order_limit;
 
 pub(crate) static OPEN_CHECKERS: &[&Entry] = &[
+    &duplicate_order::ENTRY,
+    &lost_order::ENTRY,
     #[cfg(test)]
     &order_limit::ENTRY,
 ];

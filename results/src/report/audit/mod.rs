@@ -7,9 +7,10 @@ pub(super) mod text;
 
 use itertools::Itertools;
 
+use crate::audit::catalogue::find;
 use crate::audit::layout::{self, Row};
 use crate::audit::message::{Code, sentences};
-use crate::audit::property::{PROPERTIES, Text, area_and_name, position};
+use crate::audit::property::{Text, area_and_name};
 use crate::audit::{Finding, LOAD, Outcome, advice};
 use crate::report::commands;
 use crate::run::RunResult;
@@ -61,8 +62,13 @@ pub(crate) fn locks(run: &RunResult, lang: Lang) -> Vec<Lock> {
         return Vec::new();
     }
     let findings = run.audit();
-    let planned = run.cells.iter().map(|cell| cell.head.strategy_label());
-    let labels = planned.chain(findings.iter().map(|it| &*it.strategy)).unique().collect_vec();
+    let planned = run.cells.iter().map(|cell| cell.head.audit_label()).collect_vec();
+    let labels = planned
+        .iter()
+        .map(String::as_str)
+        .chain(findings.iter().map(|it| &*it.strategy))
+        .unique()
+        .collect_vec();
     let libraries = labels.iter().map(|label| library(run, &findings, label)).collect_vec();
     let lock = |(label, library): (&&str, &Option<String>)| {
         let name = match library {
@@ -72,7 +78,9 @@ pub(crate) fn locks(run: &RunResult, lang: Lang) -> Vec<Lock> {
         };
         let own = findings.iter().enumerate().filter(|(_, it)| it.strategy == *label);
         let entries = own
-            .sorted_by_key(|(_, it)| position(&it.property).unwrap_or(usize::MAX))
+            .sorted_by_key(|(_, it)| {
+                find(&it.property).map_or(usize::MAX, |(position, _)| position)
+            })
             .map(|(number, it)| Entry::new(run, &name, it, number, lang))
             .collect();
         Lock { label: (*label).to_owned(), name, entries }
@@ -92,8 +100,12 @@ fn library(run: &RunResult, findings: &[Finding], label: &str) -> Option<String>
 }
 
 /// The entries of `locks` that need an explanation: defects, then inconclusive and inherent ones.
+/// A pass follows if it has the trace of an application's request.
 pub(crate) fn notable(locks: &[Lock]) -> impl Iterator<Item = &Entry> {
-    OUTCOMES[..3].iter().flat_map(move |result| locks.iter().flat_map(|lock| lock.with(*result)))
+    let all = OUTCOMES[..4]
+        .iter()
+        .flat_map(move |result| locks.iter().flat_map(|lock| lock.with(*result)));
+    all.filter(|it| it.finding.result != Outcome::Pass || !it.timeline.is_empty())
 }
 
 /// The warnings of an audit without those about the machine and the speed of its load.
@@ -138,7 +150,7 @@ impl Lock {
 
 impl Entry {
     fn new(run: &RunResult, lock: &str, finding: &Finding, number: usize, lang: Lang) -> Self {
-        let property = position(&finding.property).map(|it| &PROPERTIES[it]);
+        let property = find(&finding.property).map(|(_, property)| property);
         let claim = property.map_or("", |it| it.claim.of(lang));
         let fact = |en, zh, texts| Fact { label: lang.pick(en, zh), texts, is_command: false };
         let known = |en, zh, text: Option<Text>| {

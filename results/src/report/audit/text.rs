@@ -14,6 +14,14 @@ use crate::text::lang::{Lang, tr};
 /// The summary shows the timelines of this many defects.
 const TIMELINES_MAX: usize = 3;
 
+/// The defects whose timelines are shown without `--details`. The locks take turns.
+fn with_timelines(locks: &[Lock]) -> Vec<&Entry> {
+    let ranked = locks.iter().flat_map(|lock| {
+        lock.with(Outcome::Defect).filter(|it| !it.timeline.is_empty()).enumerate()
+    });
+    ranked.sorted_by_key(|(rank, _)| *rank).map(|(_, entry)| entry).take(TIMELINES_MAX).collect()
+}
+
 /// Writes the overview of each lock, and explains the findings. With `details`, every text stays on
 /// one line, for grep.
 pub(in crate::report) fn terminal(
@@ -32,12 +40,17 @@ pub(in crate::report) fn terminal(
     let (mut shown, mut hidden) = (0, 0);
     let (blocked, explained): (Vec<_>, Vec<_>) =
         notable(locks).partition(|it| !details && it.is_blocked());
+    let chosen = with_timelines(locks);
     for entry in explained {
+        if entry.finding.result == Outcome::Pass && !details {
+            hidden += 1;
+            continue;
+        }
         write!(out, "\n{}\n{}", rule(&entry.title(), WIDTH), facts(entry, width))?;
         if entry.timeline.is_empty() {
             continue;
         }
-        if details || entry.finding.result == Outcome::Defect && shown < TIMELINES_MAX {
+        if details || chosen.iter().any(|it| std::ptr::eq(*it, entry)) {
             shown += 1;
             write!(out, "\n{}", layout::text(&entry.timeline, width))?;
         } else {

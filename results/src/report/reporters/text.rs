@@ -196,6 +196,12 @@ fn matrix(report: &Report<'_>, out: &mut dyn io::Write) -> io::Result<()> {
             "Latency covers committed orders. Counts cover all trials, with their warm-up.",
             "延迟只统计已提交的订单。计数为所有轮次（含预热）之和。",
         )
+    } else if report.run.cells.iter().all(|cell| cell.head.is_application()) {
+        report.lang.pick(
+            "served/s includes rejections. Latency covers successful requests.\n\
+             Counts cover all trials, with their warm-up.",
+            "处理请求/秒含业务拒绝。延迟只统计成功的请求。计数为所有轮次（含预热）之和。",
+        )
     } else {
         report.lang.pick(
             "served/s includes business rejections and cache hits. \

@@ -8,4 +8,4 @@ pub(super) mod open_violations;
 pub(crate) mod scenario;
 mod sequence;
 pub(crate) mod serving;
-mod workload;
+pub(crate) mod workload;

@@ -12,6 +12,9 @@ pub(crate) const WORKER_UTILISATION: &str = "utilisation.workers";
 pub(crate) const SERVER_UTILISATION: &str = "utilisation.server";
 /// Orders per second, in a flash sale.
 pub(crate) const ORDERS: &str = "orders";
+/// In an application: units deducted without an order, and orders of buyers who were only rejected.
+pub(crate) const UNORDERED: &str = "deducted-without-order";
+pub(crate) const REJECTED_ORDERS: &str = "orders-of-rejected";
 /// The releases that reported their effect, and those of them that found the lock not held.
 pub(crate) const RELEASES: &str = "releases";
 pub(crate) const RELEASES_NOT_HELD: &str = "releases.not-held";
@@ -26,7 +29,7 @@ pub(crate) const DEADLOCKED_SHARE: &str = "deadlocks.share";
 impl CellResult {
     /// The sum of the per-trial count `name`; `None` if no trial has it.
     #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "they are counts")]
-    fn trial_total(&self, name: &str) -> Option<u64> {
+    pub(crate) fn trial_total(&self, name: &str) -> Option<u64> {
         self.trial_values(name).into_iter().map(|it| it as u64).reduce(u64::saturating_add)
     }
 
@@ -104,7 +107,7 @@ impl CellResult {
 
     /// The fraction of the answered requests that never called acquire.
     pub(crate) fn unlocked_share(&self) -> Option<f64> {
-        let outcomes = self.outcomes?;
+        let outcomes = self.outcomes.filter(|_| !self.head.is_application())?;
         let answered = outcomes.granted.saturating_add(self.rejected());
         let waits = self.wait_us.iter().flat_map(|it| [it.granted, it.refused]).flatten();
         let locked =

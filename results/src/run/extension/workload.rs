@@ -1,5 +1,6 @@
 //! The options of workloads that change how results are read.
 
+use itertools::Itertools as _;
 use serde::{Deserialize, Serialize};
 
 use crate::run::cell::CellHead;
@@ -16,6 +17,13 @@ struct Mode;
 
 impl Extension for Mode {
     const KEY: &str = "mode";
+    type Data = String;
+}
+
+struct Request;
+
+impl Extension for Request {
+    const KEY: &str = "request";
     type Data = String;
 }
 
@@ -46,6 +54,13 @@ impl Extension for Rounds {
     type Data = Self;
 }
 
+/// The method, the path and the constant parameters of the option `request`.
+pub fn endpoint(request: &str) -> String {
+    let (path, query) = request.split_once('?').unwrap_or((request, ""));
+    let fixed = query.split('&').filter(|it| !it.contains("{{")).join("&");
+    [path, &fixed].into_iter().filter(|it| !it.is_empty()).join("?")
+}
+
 impl CellHead {
     fn workload_option<E: Extension>(&self) -> Option<E::Data> {
         E::of(&self.options["workload"])
@@ -54,6 +69,26 @@ impl CellHead {
     /// Whether its workload keeps the protected resource in a SQL database.
     pub(crate) fn has_database(&self) -> bool {
         self.workload_option::<Store>().is_some_and(|store| store != "redis")
+    }
+
+    /// Whether it tests a whole application, whose locks are not recorded.
+    pub(crate) fn is_application(&self) -> bool {
+        self.workload_option::<Request>().is_some()
+    }
+
+    /// What an audit calls it: the endpoint of an application, or else its strategy.
+    pub fn audit_label(&self) -> String {
+        let (strategy, request) = (self.strategy_label(), self.workload_option::<Request>());
+        let Some(request) = request else { return strategy.to_owned() };
+        // The label of a workload has its endpoint, unless another one has the same.
+        let method = request.split(' ').next().unwrap_or_default().to_lowercase();
+        let workload = self.workload_label();
+        let options = workload.split_once('+').map(|it| it.1).filter(|it| !it.starts_with(&method));
+        let others = Some(strategy).filter(|it| *it != self.strategy).into_iter().chain(options);
+        match (endpoint(&request), others.format(", ").to_string()) {
+            (endpoint, others) if others.is_empty() => endpoint,
+            (endpoint, others) => format!("{endpoint} ({others})"),
+        }
     }
 
     /// Whether the lock itself is its rate limiter: clients let their leases expire.

@@ -11,7 +11,7 @@ macro_rules! embed {
     ($folder:literal) => {
         embed!(
             $folder: "common" "checks" "traces" "gates" "reports" "run" "servers"
-            "inputs" "faults" "doctor"
+            "inputs" "faults" "doctor" "applications"
         )
     };
     ($folder:literal: $($subject:literal)+) => {

@@ -2,10 +2,12 @@
 
 use std::collections::VecDeque;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 
 use results::audit::timeline::Kind;
 
 use super::decoding::{Decoder, Decoding};
+use super::observer::{Content, Observed};
 use super::{Effect, Tap};
 use crate::proxy::condition::Direction;
 use crate::resp::Frame;
@@ -24,9 +26,14 @@ const REJECTION: &[u8] = b"*3\r\n$4\r\nEVAL\r\n$63\r\n\
 /// A frame that is longer than this ends the decoding of its connection.
 const FRAME_MAX: usize = 1 << 20;
 
+static CONNECTIONS: AtomicU64 = AtomicU64::new(0);
+
 #[derive(Debug)]
 pub(crate) struct Conversation {
     tap: Arc<Tap>,
+    connection: u64,
+    /// Whether the latest request that is not RESP was ignored.
+    ignored: bool,
     /// The bytes of the incomplete request, which are not forwarded yet, and of the incomplete reply.
     request: Vec<u8>,
     reply: Vec<u8>,
@@ -46,6 +53,8 @@ impl Conversation {
             opaque: tap.decoding != Decoding::Resp,
             decoder: Decoder::new(tap.decoding),
             tap,
+            connection: CONNECTIONS.fetch_add(1, Ordering::Relaxed),
+            ignored: false,
             request: Vec::new(),
             reply: Vec::new(),
             in_transaction: false,
@@ -84,7 +93,8 @@ impl Conversation {
         let was_in_transaction = self.in_transaction;
         for command in &commands {
             let name = command.name();
-            let recorded = !HOUSEKEEPING.contains(&&*name);
+            let recorded =
+                !HOUSEKEEPING.contains(&&*name) && self.attends(Content::Command(&command.words()));
             if recorded {
                 self.tap.record(Kind::Request, &command.as_command(&|it| self.tap.safe(it)));
             }
@@ -118,10 +128,20 @@ impl Conversation {
         }
     }
 
+    fn attends(&self, content: Content<'_>) -> bool {
+        let (connection, in_transaction) = (self.connection, self.decoder.in_transaction());
+        self.tap.attends(Observed { connection, in_transaction, content })
+    }
+
     /// Records `bytes` that are not RESP, and returns whether they are more than housekeeping.
     fn record_opaque(&mut self, direction: Direction, bytes: &[u8]) -> bool {
         let kind = if direction == Direction::ToServer { Kind::Request } else { Kind::Reply };
-        let lines = self.decoder.lines(direction, bytes);
+        let mut lines = self.decoder.lines(direction, bytes);
+        if direction == Direction::ToServer && !lines.is_empty() {
+            lines.retain(|line| self.attends(Content::Line(line)));
+            self.ignored = lines.is_empty();
+        }
+        lines.retain(|_| !self.ignored);
         for line in &lines {
             self.tap.record(kind, &self.tap.safe_line(line));
         }

@@ -60,6 +60,15 @@ impl Decoder {
         }
     }
 
+    /// Whether the last reply said that a SQL transaction is open.
+    pub(super) const fn in_transaction(&self) -> bool {
+        match self {
+            Self::MySql(it) => it.in_transaction,
+            Self::Postgres(it) => it.in_transaction,
+            Self::ZooKeeper(_) | Self::Sizes => false,
+        }
+    }
+
     /// The requests or replies in the next `piece` of `direction`: none if it only maintains the
     /// connection, and its size if it is not understood.
     pub(super) fn lines(&mut self, direction: Direction, piece: &[u8]) -> Vec<String> {
@@ -70,7 +79,7 @@ impl Decoder {
             (Self::MySql(it), Direction::ToServer) => it.request(piece).map(as_one),
             (Self::MySql(it), Direction::ToClient) => it.reply(piece),
             (Self::Postgres(it), Direction::ToServer) => it.request(piece).map(as_one),
-            (Self::Postgres(_), Direction::ToClient) => Postgres::reply(piece),
+            (Self::Postgres(it), Direction::ToClient) => it.reply(piece),
             (Self::ZooKeeper(it), Direction::ToServer) => it.request(piece),
             (Self::ZooKeeper(it), Direction::ToClient) => it.reply(piece),
             (Self::Sizes, _) => None,

@@ -8,13 +8,14 @@
 pub(super) mod conversation;
 pub(crate) mod decoding;
 mod mysql;
+pub(crate) mod observer;
 mod postgres;
 mod reader;
 mod resp;
 mod sql;
 mod zookeeper;
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
 use results::audit::message::Code;
 use results::audit::timeline::{Kind, Step};
@@ -23,6 +24,7 @@ use strategies::driver::secrets::Mask;
 use tokio::sync::watch;
 
 use decoding::Decoding;
+use observer::{Attention, Observed, Observer};
 
 /// The most characters that are recorded of one argument, and of a whole command or reply.
 const WORD_MAX: usize = 100;
@@ -80,6 +82,8 @@ pub struct Tap {
     server: String,
     sink: Sink,
     mask: Arc<Mask>,
+    /// Without one, every request is recorded.
+    pub(crate) observer: OnceLock<Observer>,
     /// The effect, and how many requests are left up to the one that triggers it.
     trap: Mutex<Option<(Effect, usize)>>,
     /// The effect of the trap, once it has triggered.
@@ -107,7 +111,8 @@ impl Tap {
     ) -> Arc<Self> {
         let (client, server) = (client.to_owned(), server.to_owned());
         let (trap, triggered) = (Mutex::default(), watch::Sender::new(None));
-        Arc::new(Self { decoding, client, server, sink, mask, trap, triggered })
+        let observer = OnceLock::new();
+        Arc::new(Self { decoding, client, server, sink, mask, observer, trap, triggered })
     }
 
     /// Applies `effect` to the `nth` request from now, counted from 1.
@@ -130,6 +135,15 @@ impl Tap {
     /// Changes whenever the trap triggers or is removed.
     pub(super) fn changes(&self) -> watch::Receiver<Option<Effect>> {
         self.triggered.subscribe()
+    }
+
+    /// Whether `request` is to be recorded. Sets the trap if the observer asks for it.
+    fn attends(&self, request: Observed<'_>) -> bool {
+        let attention = self.observer.get().map_or(Attention::Record, |observe| observe(request));
+        if let Attention::Trap(effect) = attention {
+            self.arm(effect, 1);
+        }
+        attention != Attention::Ignore
     }
 
     /// Counts a request, and returns the effect if it triggers the trap.

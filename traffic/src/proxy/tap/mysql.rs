@@ -19,6 +19,7 @@ pub(super) struct MySql {
     preparing: Option<String>,
     /// Whether the latest request was an execution, whose rows are binary.
     executed: bool,
+    pub(super) in_transaction: bool,
 }
 
 #[derive(Debug)]
@@ -62,6 +63,9 @@ impl MySql {
         let packets = packets(bytes, 1..=u8::MAX)?;
         let (first, rest) = packets.split_first()?;
         let mut body = Reader(first.0.get(1..)?);
+        if let Some(status) = packets.last().filter(|_| self.preparing.is_none()).and_then(status) {
+            self.in_transaction = status & 1 == 1;
+        }
         Some(vec![match (first.0[0], self.preparing.take()) {
             (0, Some(text)) => {
                 let (id, _columns, count) = (body.little(4)?, body.take(2)?, body.little(2)?);
@@ -131,6 +135,16 @@ fn packets(bytes: &[u8], mut numbers: impl Iterator<Item = u8>) -> Option<Vec<Re
         packets.push(Reader(rest.take(length)?));
     }
     Some(packets)
+}
+
+/// The low byte of the status flags, if `packet` is an OK or ends a result.
+fn status(packet: &Reader<'_>) -> Option<u8> {
+    let mut body = Reader(packet.0.get(1..)?);
+    match packet.0[0] {
+        0 => number(&mut body).and_then(|_| number(&mut body)).and_then(|_| body.byte()),
+        0xfe => packet.0.get(3).copied(),
+        _ => None,
+    }
 }
 
 fn text(bytes: &[u8]) -> Option<String> {

@@ -5,9 +5,13 @@ use std::collections::HashMap;
 use super::reader::Reader;
 use super::sql::{NULL, execution, literal, printable, remember, row};
 
-/// The state of one connection: its prepared statements by name.
+/// The state of one connection.
 #[derive(Debug, Default)]
-pub(super) struct Postgres(HashMap<String, String>);
+pub(super) struct Postgres {
+    /// Its prepared statements by name.
+    statements: HashMap<String, String>,
+    pub(super) in_transaction: bool,
+}
 
 impl Postgres {
     /// The statements that `bytes` prepare or execute.
@@ -18,14 +22,14 @@ impl Postgres {
                 b'Q' => executed.push(body.terminated()?.to_owned()),
                 b'P' => {
                     let (name, text) = (body.terminated()?, body.terminated()?);
-                    remember(&mut self.0, name.to_owned(), text.to_owned());
+                    remember(&mut self.statements, name.to_owned(), text.to_owned());
                     prepared.push(format!("PREPARE {text}"));
                 }
                 b'B' => {
                     let (_portal, name) = (body.terminated()?, body.terminated()?);
                     let formats = usize::try_from(body.big(2)?).ok()?;
                     body.take(2 * formats)?;
-                    executed.push(execution(self.0.get(name)?, &values(body)?));
+                    executed.push(execution(self.statements.get(name)?, &values(body)?));
                 }
                 // Describe, execute, sync, flush, close and terminate.
                 b'D' | b'E' | b'S' | b'H' | b'C' | b'X' => {}
@@ -36,7 +40,7 @@ impl Postgres {
     }
 
     /// The rows, command tags and errors in `bytes`.
-    pub(super) fn reply(bytes: &[u8]) -> Option<Vec<String>> {
+    pub(super) fn reply(&mut self, bytes: &[u8]) -> Option<Vec<String>> {
         let mut parts = Vec::new();
         for (kind, mut body) in messages(bytes)? {
             match kind {
@@ -46,6 +50,7 @@ impl Postgres {
                     let mut fields = std::iter::from_fn(|| body.terminated());
                     parts.push(format!("(error) {}", fields.find_map(|it| it.strip_prefix('M'))?));
                 }
+                b'Z' => self.in_transaction = body.byte()? != b'I',
                 // Authentication.
                 b'R' => return None,
                 _ => {}
@@ -108,7 +113,7 @@ mod tests {
 
     #[test]
     fn replies_show_rows_tags_and_errors() {
-        let shown = |messages: &[(u8, &[u8])]| Postgres::reply(&bytes(messages));
+        let shown = |messages: &[(u8, &[u8])]| Postgres::default().reply(&bytes(messages));
         let rows = [(b'2', &b""[..]), (b'D', b"\0\x01\0\0\0\x01t"), (b'C', b"SELECT 1\0")];
         assert_eq!(shown(&rows).unwrap(), ["['t'] SELECT 1"]);
         assert_eq!(shown(&[(b'E', b"Sx\0Mno\0\0"), (b'Z', b"I")]).unwrap(), ["(error) no"]);

@@ -16,6 +16,16 @@ impl Frame {
         }
     }
 
+    /// The words of a command.
+    pub(super) fn words(&self) -> Vec<&[u8]> {
+        let Self::List(_, items) = self else { return Vec::new() };
+        let blobs = items.iter().filter_map(|item| match item {
+            Self::Blob(_, word) => Some(&word[..]),
+            _ => None,
+        });
+        blobs.collect()
+    }
+
     /// The frame as `redis-cli` takes a command. `safe` masks and shortens each string.
     pub(super) fn as_command(&self, safe: &dyn Fn(&str) -> String) -> String {
         match self {

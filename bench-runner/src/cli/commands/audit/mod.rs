@@ -56,7 +56,7 @@ fn read(target: &str) -> Result<(Source, Option<&Path>)> {
         text: format!("{}\n", json!({ "name": target, "strategies": [strategy] })),
     };
     let names: Vec<&str> = strategies::catalog::all().map(|it| it.name).collect();
-    if names.contains(&target) {
+    if names.contains(&target) && target != "app" {
         return Ok((of_strategy(json!(target)), None));
     }
     let file = if path.is_dir() { path.join("scenario.yaml") } else { path.to_owned() };

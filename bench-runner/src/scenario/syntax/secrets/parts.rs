@@ -5,6 +5,7 @@ use std::ops::Range;
 
 use itertools::Itertools;
 use results::stats::intervals::union;
+use strategies::internal::application::variables;
 use strategies::net::protocol::{Login, PROTOCOLS, Protocol};
 
 use crate::backends::url_rules::{
@@ -17,7 +18,10 @@ pub(super) const WORD_MIN: usize = 4;
 
 /// Whether `name`, such as `sslKeystorePassword` or `--auth-token`, names a secret itself. `password-file` does not.
 pub(super) fn is_secret_name(name: &str) -> bool {
-    const ENDINGS: [&str; 13] = [
+    const ENDINGS: [&str; 16] = [
+        "authorization",
+        "cookie",
+        "sessionid",
         "password",
         "pasword",
         "passwd",
@@ -53,6 +57,17 @@ pub(super) fn is_harmless(value: &str) -> bool {
         .contains(&&*value.to_lowercase())
         || ["./", "../", "~/"].iter().any(|it| value.starts_with(it))
         || value.strip_prefix('$').is_some_and(|it| is_variable_name(it) && it == it.to_uppercase())
+        || only_labels_variables(value)
+}
+
+/// Whether each literal part of `value` only introduces a variable, as in `Bearer {{token}}` and
+/// `a=${A}; b=${B}`.
+fn only_labels_variables(value: &str) -> bool {
+    literals(value, 0..value.len()).into_iter().all(|part| {
+        let label = value[part.clone()].trim_start_matches([';', ' ']).strip_suffix([' ', '=']);
+        label.is_some_and(|it| is_variable_name(&it.replace('-', "")))
+            && ["${", "{{"].iter().any(|it| value[part.end..].starts_with(it))
+    })
 }
 
 /// Whether `name` has only the characters of an environment variable's name.
@@ -70,8 +85,13 @@ pub(super) fn literals(text: &str, range: Range<usize>) -> Vec<Range<usize>> {
         is_variable_name(default.map_or(inner, |it| it.0))
             .then(|| [start..end - default.map_or(0, |it| it.1.len()), end..end + 1])
     });
+    let placeholders = text.match_indices("{{").filter_map(|(start, _)| {
+        let name = variables(&text[start..]).next()?;
+        let end = start + text[start..].find("}}")?;
+        (text[start + 2..end].trim() == name).then_some(start..end + 2)
+    });
     let (mut parts, mut from) = (Vec::new(), range.start);
-    for syntax in references.flatten() {
+    for syntax in references.flatten().chain(placeholders).sorted_by_key(|it| it.start) {
         parts.push(from..syntax.start.min(range.end));
         from = from.max(syntax.end);
     }

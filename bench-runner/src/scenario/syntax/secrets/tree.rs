@@ -23,6 +23,8 @@ enum Zone {
     Backend,
     /// The block of an `external` strategy.
     Driver,
+    /// The block of `app` or of its workload.
+    Application,
     /// Text that appears in results: `name`, `prefix` and `gates`.
     Public,
     Other,
@@ -33,8 +35,10 @@ pub(crate) struct Secret {
     scalar: Scalar,
     /// The byte ranges of the secrets in the scalar's value.
     parts: Vec<Range<usize>>,
-    /// Whether the value is passed to a driver, the process of an `external` strategy.
+    /// Whether the value is passed to a driver, the process of an `external` strategy, or to an
+    /// application.
     pub(crate) for_driver: bool,
+    pub(crate) for_application: bool,
 }
 
 impl Secret {
@@ -167,11 +171,17 @@ impl Findings {
             return;
         }
         // YAML aliases can reach the same scalar from several zones, so merge the findings.
-        let new = || Secret { scalar: scalar.clone(), parts: Vec::new(), for_driver: false };
+        let new = || Secret {
+            scalar: scalar.clone(),
+            parts: Vec::new(),
+            for_driver: false,
+            for_application: false,
+        };
         let secret = self.secrets.entry(place).or_insert_with(new);
         parts.append(&mut secret.parts);
         secret.parts = merged(parts);
-        secret.for_driver |= zone == Zone::Driver;
+        secret.for_driver |= matches!(zone, Zone::Driver | Zone::Application);
+        secret.for_application |= zone == Zone::Application;
     }
 }
 
@@ -200,6 +210,9 @@ fn zone_of_value(zone: Zone, Pair { key, value, .. }: &Pair) -> (Zone, bool) {
         // A key under `sweep` is a dotted path, so check each of its segments.
         _ if zone == Zone::Driver || key.split('.').any(|it| is(it, "external")) => {
             (Zone::Driver, is_secret_name(key))
+        }
+        _ if zone == Zone::Application || key.split('.').any(|it| is(it, "app http-sale")) => {
+            (Zone::Application, is_secret_name(key))
         }
         _ => (Zone::Other, is_secret_name(key)),
     }

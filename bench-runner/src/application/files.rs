@@ -1,0 +1,151 @@
+//! Reads the files that an application's scenario names: its users and its schema.
+
+use std::collections::{BTreeMap, HashSet};
+use std::path::Path;
+
+use anyhow::{Context as _, Result, anyhow, bail, ensure};
+use encoding_rs::{Encoding, GB18030, UTF_8, WINDOWS_1252};
+use itertools::Itertools as _;
+use results::fs::regular_file;
+use results::text::message::text;
+use workloads::internal::{HttpSale, USER, Users};
+
+use crate::plan::Plan;
+
+const BYTES_MAX: u64 = 64 << 20;
+const SEPARATORS: [char; 3] = [',', ';', '\t'];
+
+/// The contents of those files, by their paths.
+#[derive(Clone, Default)]
+pub(crate) struct Files {
+    pub(crate) users: BTreeMap<String, Users>,
+    pub(crate) schemas: BTreeMap<String, String>,
+}
+
+impl Files {
+    pub(crate) fn read(plan: &Plan) -> Result<Self> {
+        let mut files = Self::default();
+        for cell in plan.resolved() {
+            let Some((application, sale)) = cell.application() else { continue };
+            if let Some(path) = application.schema.as_ref() {
+                files.schemas.insert(path.clone(), read(path, "schema")?);
+            }
+            let Some(path) = sale.users() else { continue };
+            if !files.users.contains_key(path) {
+                let users = parse(&read(path, "users")?).with_context(|| path.to_owned())?;
+                files.users.insert(path.to_owned(), users);
+            }
+            fit(&files.users[path], sale).with_context(|| path.to_owned())?;
+        }
+        Ok(files)
+    }
+}
+
+fn read(path: &str, option: &str) -> Result<String> {
+    let bytes = regular_file::read(Path::new(path), BYTES_MAX + 1)
+        .map_err(|error| anyhow!(text!("app-file-unreadable", option, path, error)))?;
+    ensure!(bytes.len() as u64 <= BYTES_MAX, text!("app-file-too-long", path, count = BYTES_MAX));
+    Ok(decode(&bytes))
+}
+
+/// Without a byte order mark, a spreadsheet saves in the encoding of its locale.
+fn decode(bytes: &[u8]) -> String {
+    if let Some((encoding, _)) = Encoding::for_bom(bytes) {
+        return encoding.decode_with_bom_removal(bytes).0.into();
+    }
+    let exact =
+        |it: &&'static Encoding| it.decode_without_bom_handling_and_without_replacement(bytes);
+    let text = [UTF_8, GB18030].iter().find_map(exact);
+    text.unwrap_or_else(|| WINDOWS_1252.decode_without_bom_handling(bytes).0).into()
+}
+
+/// Errors name a row, and never a value: the first row may be a user's too.
+fn parse(text: &str) -> Result<Users> {
+    let first = text.split(['\r', '\n']).next().unwrap_or_default();
+    // Excel reads and writes a first line such as `sep=;`.
+    let declared = first.trim_matches('"').strip_prefix("sep=");
+    let separator =
+        SEPARATORS.into_iter().max_by_key(|it| declared.unwrap_or(first).matches(*it).count());
+    let mut reader = csv::ReaderBuilder::new()
+        .delimiter(separator.map_or(b',', |it| it as u8))
+        .has_headers(false)
+        .flexible(true)
+        .trim(csv::Trim::All)
+        .from_reader(text.as_bytes());
+    let records: Vec<_> = reader.records().skip(declared.iter().count()).try_collect()?;
+    let mut records = (1..).zip(&records).filter(|(_, it)| it.iter().any(|cell| !cell.is_empty()));
+    let header = records.next().into_iter().flat_map(|(_, names)| names);
+    let name =
+        |it: &str| if it.eq_ignore_ascii_case(USER) { USER.to_owned() } else { it.to_owned() };
+    let mut users = Users { columns: header.map(name).collect(), rows: Vec::new() };
+    let Some(id) = users.columns.iter().position(|it| it == USER) else {
+        bail!(text!("app-users-no-header"));
+    };
+    let mut seen = HashSet::new();
+    for (count, record) in records {
+        let mut row = record.iter().map(str::to_owned).collect_vec();
+        let fits = row.iter().skip(users.columns.len()).all(String::is_empty);
+        row.resize(users.columns.len(), String::new());
+        ensure!(fits && !row[id].is_empty(), text!("app-users-bad-row", count));
+        ensure!(!is_rounded(&row[id]), text!("app-users-rounded", count));
+        ensure!(seen.insert(row[id].clone()), text!("app-users-repeated", count));
+        users.rows.push(row);
+    }
+    Ok(users)
+}
+
+/// Whether a spreadsheet has turned a long id into a number such as `1.38E+10`.
+fn is_rounded(id: &str) -> bool {
+    id.contains("E+") && id.replace(',', ".").parse::<f64>().is_ok()
+}
+
+/// Checks that `users` have what `sale` needs.
+fn fit(users: &Users, sale: &HttpSale) -> Result<()> {
+    for name in sale.columns() {
+        let column = users.columns.iter().position(|it| it == name);
+        let column = column.with_context(|| text!("app-users-no-column", name))?;
+        let is_bad =
+            |row: &Vec<String>| row[column].is_empty() || row[column].contains(char::is_control);
+        if let Some(index) = users.rows.iter().position(is_bad) {
+            bail!(text!("app-users-bad-value", name, count = index + 1));
+        }
+    }
+    let (count, count_buyers) = (users.rows.len(), sale.buyers());
+    ensure!(count >= count_buyers as usize, text!("app-users-too-few", count, count_buyers));
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_users_file_is_read_however_it_was_saved() {
+        let utf16 =
+            "\u{feff}user\ttoken\r\n张三\ta,b\r\n".encode_utf16().flat_map(u16::to_le_bytes);
+        let files = [
+            "user,token\n张三,\"a,b\"".as_bytes().to_vec(),
+            "\u{feff}User;token\r\n 张三 ;a,b;\r\n;\r\n".as_bytes().to_vec(),
+            "sep=;\ruser;token\r张三;a,b\r".as_bytes().to_vec(),
+            GB18030.encode("user,token\r\n张三,\"a,b\"\r\n").0.to_vec(),
+            utf16.collect(),
+        ];
+        for file in files {
+            let Users { columns, rows } = parse(&decode(&file)).unwrap();
+            assert_eq!([columns, rows.concat()], [["user", "token"], ["张三", "a,b"]]);
+        }
+    }
+
+    #[test]
+    fn errors_name_the_row_and_no_value() {
+        for (file, expected) in [
+            ("1,s3cret\n2,s3cret", "header"),
+            ("user,token\n1,a\n2,s3cret,x", "row 3"),
+            ("user,token\n1,s3cret\n1,b", "row 3"),
+            ("user,token\n1.38E+10,s3cret", "row 2"),
+        ] {
+            let error = parse(file).unwrap_err().to_string();
+            assert!(error.contains(expected) && !error.contains("s3cret"), "{error}");
+        }
+    }
+}

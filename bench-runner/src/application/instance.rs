@@ -1,0 +1,236 @@
+//! One instance of an application: its process, and its own tapped proxy to each server.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::Duration;
+
+use anyhow::{Context as _, Result, bail};
+use itertools::Itertools as _;
+use results::text::message::text;
+use server_setup::port::free_port;
+use strategies::clock::Moment;
+use strategies::driver::secrets::Mask;
+use strategies::internal::application::{Application, Syntax, fill};
+use strategies::strategy::{BackendKind, ServerAddress};
+use tokio::net::TcpStream;
+use tokio::time::sleep;
+use traffic::address::{host_and_port, with_hosts};
+use traffic::internal::tap::{Decoding, observe, tap};
+use traffic::proxy::adapter::Adapter;
+use traffic::proxy::condition::Condition;
+use traffic::proxy::tap::Tap;
+use traffic::proxy::{Order, Proxy};
+
+use crate::application::variables;
+use crate::application::wire::Wire;
+use crate::drivers::process::DriverProcess;
+use crate::os::local_ports;
+use crate::os::process::{Process, cpu_us};
+
+const POLL: Duration = Duration::from_millis(50);
+
+/// An instance has finished starting if it uses less than a fiftieth of this time.
+const QUIET: Duration = Duration::from_secs(3);
+
+/// What all instances of an application are started with.
+#[derive(Clone)]
+pub(crate) struct Launch {
+    pub(crate) application: Application,
+    /// The values of its `env`, with environment variables expanded.
+    pub(crate) expanded: BTreeMap<String, String>,
+    pub(crate) mask: Arc<Mask>,
+    pub(crate) wire: Wire,
+    /// A private folder, and that of the logs.
+    pub(crate) folder: PathBuf,
+    pub(crate) logs: PathBuf,
+}
+
+struct Route {
+    backend: BackendKind,
+    proxy: Proxy,
+    tap: Arc<Tap>,
+}
+
+pub(crate) struct Instance {
+    /// Dropped first, so that it does not log the end of its proxies.
+    process: Option<DriverProcess>,
+    number: usize,
+    port: u16,
+    pub(crate) url: String,
+    /// The addresses that it is given, by the names of their backends.
+    addresses: BTreeMap<&'static str, ServerAddress>,
+    routes: Vec<Route>,
+}
+
+/// The name of an instance in messages and timelines: `A`, `B` and so on.
+pub(crate) fn name(number: usize) -> String {
+    ('A'..='Z').nth(number).map_or_else(|| (number + 1).to_string(), String::from)
+}
+
+impl Instance {
+    /// Starts the proxies to `servers`. One that cannot be proxied is reached directly.
+    pub(super) fn new(
+        number: usize,
+        launch: &Launch,
+        servers: Vec<(BackendKind, ServerAddress)>,
+    ) -> Result<Self> {
+        let (mut addresses, mut routes) = (BTreeMap::new(), Vec::new());
+        for (backend, mut address) in servers {
+            let nodes = address.hosts().map(|host| host_and_port(&with_hosts(&address, host)));
+            if let Ok(nodes) = nodes.collect::<Result<Vec<_>>>()
+                && address.socket().is_none()
+            {
+                let open = |server| Route::open(number, launch, backend, &address, server);
+                let opened: Vec<_> = nodes.into_iter().map(open).try_collect()?;
+                let hosts =
+                    opened.iter().map(|it| format!("127.0.0.1:{}", it.proxy.port())).join(",");
+                address = with_hosts(&address, &hosts);
+                routes.extend(opened);
+            }
+            addresses.insert(backend.backend_name(), address);
+        }
+        Ok(Self {
+            process: None,
+            number,
+            port: free_port()?,
+            url: String::new(),
+            addresses,
+            routes,
+        })
+    }
+
+    pub(crate) fn is_running(&self) -> bool {
+        self.process.as_ref().is_some_and(|it| it.ended().is_none())
+    }
+
+    /// Starts its process, and waits until that listens.
+    pub(super) async fn start(&mut self, launch: &Launch) -> Result<()> {
+        self.process = None;
+        self.release();
+        self.set(None, &Condition::default());
+        let Launch { application, expanded, mask, folder, logs, .. } = launch;
+        let value = |variable: &str| match variable.split_once('.') {
+            Some((backend, part)) => variables::of_backend(&self.addresses[backend], part).into(),
+            None if variable == "port" => self.port.to_string().into(),
+            None => self.number.to_string().into(),
+        };
+        let filled = |text: &String| fill(text, Syntax::Plain, value);
+        let command = application.command.iter().map(filled).collect_vec();
+        let env = application.env.iter();
+        let env = env.map(|(key, it)| (&**key, filled(expanded.get(it).unwrap_or(it)).into()));
+        let log = logs.join(format!("app-{}.log", name(self.number)));
+        let process = DriverProcess::spawn(&command, env.collect(), folder, log, Arc::clone(mask));
+        self.process = Some(process?);
+        match self.wait_until_listening(application.start_timeout.0).await {
+            Ok(url) => self.url = url,
+            Err(why) => bail!(self.with_log(&why.to_string()).await),
+        }
+        Ok(())
+    }
+
+    /// Its base URL.
+    async fn wait_until_listening(&self, limit: Duration) -> Result<String> {
+        let (began, count_port) = (Moment::now(), self.port);
+        let (mut sampled, mut cpu) = (began, 0);
+        loop {
+            for host in ["127.0.0.1", "[::1]"].map(|it| format!("{it}:{count_port}")) {
+                if TcpStream::connect(&host).await.is_ok() {
+                    return Ok(format!("http://{host}"));
+                }
+            }
+            if let Some(what) = self.exit() {
+                let bypassed = self.silent_backends().next().is_some();
+                bail!(if bypassed { text!("app-ended-unconnected", what) } else { what });
+            }
+            if Moment::now().since(sampled) > QUIET {
+                let members = self.group().into_iter().flat_map(Process::members);
+                let now: u64 = members.filter_map(|pid| cpu_us(pid.unsigned_abs())).sum();
+                let is_quiet = Duration::from_micros(now.abs_diff(cpu)) < QUIET / 50;
+                (sampled, cpu) = (Moment::now(), now);
+                let ports = self.ports().0;
+                if is_quiet && !ports.is_empty() {
+                    bail!(text!("app-other-port", ports = ports.iter().join(", "), count_port));
+                }
+            }
+            if Moment::now().since(began) > limit {
+                bail!(text!("app-not-listening", count_port, count = limit.as_secs()));
+            }
+            sleep(POLL).await;
+        }
+    }
+
+    /// How it exited; `None` while it is running, or after it was killed.
+    pub(crate) fn exit(&self) -> Option<String> {
+        Some(text!("app-ended", what = self.process.as_ref()?.ended()?))
+    }
+
+    /// `problem` with the name of this instance, and the lines of its log that may explain it.
+    pub(crate) async fn with_log(&self, problem: &str) -> String {
+        let Some(process) = &self.process else { return problem.to_owned() };
+        let (name, path) = (name(self.number), process.log.display());
+        text!("app-instance-failed", name, why = problem, path) + &process.logged_errors().await
+    }
+
+    /// Its process group.
+    pub(crate) fn group(&self) -> Option<Process> {
+        let process = self.process.as_ref()?;
+        Some(Process::now(process.pid)?.with_group(Some(process.group())))
+    }
+
+    pub(crate) fn kill(&mut self) {
+        self.process = None;
+    }
+
+    /// The ports that it listens on, and those that it has connected to past its proxies.
+    pub(super) fn ports(&self) -> (BTreeSet<u16>, BTreeSet<u16>) {
+        let sockets = self.group().and_then(|it| local_ports::connections(it).ok());
+        let sockets = sockets.unwrap_or_default();
+        let listening = local_ports::select(0, &sockets);
+        let is_known = |remote: u16| {
+            sockets.iter().any(|(_, own)| *own == remote)
+                || self.routes.iter().any(|it| it.proxy.port() == remote)
+        };
+        let outgoing = sockets.iter().filter(|(_, local)| !listening.contains(local));
+        let direct = outgoing.map(|(remote, _)| *remote).filter(|it| !is_known(*it)).collect();
+        (listening, direct)
+    }
+
+    /// The proxied backends that it has never connected to.
+    pub(super) fn silent_backends(&self) -> impl Iterator<Item = BackendKind> {
+        let is_used = |it: &&Route| it.proxy.counts().connections.accepted > 0;
+        let used = self.routes.iter().filter(is_used).map(|it| it.backend).collect_vec();
+        self.routes.iter().map(|it| it.backend).dedup().filter(move |it| !used.contains(it))
+    }
+
+    /// Sets the condition of its proxies to `backend`, or to all.
+    pub(crate) fn set(&self, backend: Option<BackendKind>, condition: &Condition) {
+        for route in self.routes.iter().filter(|it| backend.is_none_or(|kind| kind == it.backend)) {
+            route.proxy.set(condition.clone());
+        }
+    }
+
+    /// Delivers what its taps hold back.
+    pub(crate) fn release(&self) {
+        for route in &self.routes {
+            route.tap.disarm();
+        }
+    }
+}
+
+impl Route {
+    fn open(
+        instance: usize,
+        Launch { wire, mask, .. }: &Launch,
+        backend: BackendKind,
+        address: &ServerAddress,
+        server: String,
+    ) -> Result<Self> {
+        let (decoding, client) = (Decoding::of(address), name(instance));
+        let tap = tap(decoding, &client, backend.backend_name(), wire.sink(), Arc::clone(mask));
+        observe(&tap, wire.observer(instance, backend));
+        let order = Order { server, seed: 0, condition: Condition::default() };
+        let proxy = Proxy::tapped(order, Adapter::default(), Some(Arc::clone(&tap)));
+        Ok(Self { backend, proxy: proxy.context("could not start a proxy")?, tap })
+    }
+}

@@ -1,0 +1,72 @@
+//! The application that runs on a testbed. There is one at a time, because two would share their
+//! queues and caches.
+
+use std::collections::BTreeSet;
+
+use anyhow::Result;
+use nix::sys::signal::Signal;
+use strategies::strategy::{BackendKind, Endpoints, ServerAddress};
+
+use crate::application::instance::{Instance, Launch};
+use crate::ceilings::guard::Guard;
+
+pub(crate) struct Running {
+    pub(crate) launch: Launch,
+    /// Empty for an application at `urls`.
+    pub(crate) instances: Vec<Instance>,
+    /// Keeps the instances within the ceilings of their servers.
+    _guard: Guard,
+    /// The options of the workloads that passed the probe since an instance was last started.
+    pub(crate) probed: BTreeSet<String>,
+    /// Whether the instances were warmed up since then.
+    pub(crate) warmed: bool,
+}
+
+/// The address of the backend `kind` among `endpoints`.
+pub(crate) fn address(endpoints: &Endpoints, kind: BackendKind) -> Option<ServerAddress> {
+    let redis = endpoints.redis.as_ref().filter(|_| kind == BackendKind::Redis);
+    redis.or(endpoints.services.get(&kind)).cloned()
+}
+
+impl Running {
+    /// Prepares one instance for each of `endpoints`, which lead to the `backends` in its variables.
+    pub(crate) async fn new(
+        launch: Launch,
+        backends: &[BackendKind],
+        mut endpoints: Vec<Endpoints>,
+    ) -> Result<Self> {
+        let guard = Guard::for_controller(&mut endpoints, true).await?;
+        let instance = |(number, own): (usize, &Endpoints)| {
+            let servers = backends.iter().filter_map(|kind| Some((*kind, address(own, *kind)?)));
+            Instance::new(number, &launch, servers.collect())
+        };
+        let instances = endpoints.iter().enumerate().map(instance).collect::<Result<_>>()?;
+        Ok(Self { launch, instances, _guard: guard, probed: BTreeSet::new(), warmed: false })
+    }
+
+    /// Starts the instances that are not running, one after another, so that only the first
+    /// migrates the schema.
+    pub(crate) async fn start(&mut self) -> Result<()> {
+        for instance in self.instances.iter_mut().filter(|it| !it.is_running()) {
+            (self.probed, self.warmed) = (BTreeSet::new(), false);
+            instance.start(&self.launch).await?;
+        }
+        Ok(())
+    }
+
+    /// The base URL of each instance.
+    pub(crate) fn urls(&self) -> Vec<String> {
+        let started = self.instances.iter().map(|it| &it.url);
+        started.chain(&self.launch.application.urls).cloned().collect()
+    }
+
+    /// Removes all traps, delivers what they hold back, and resumes paused instances.
+    pub(crate) fn release(&self) {
+        self.launch.wire.remove_traps();
+        for instance in &self.instances {
+            instance.release();
+            // An instance that has exited is reported elsewhere.
+            let _ = instance.group().map(|it| it.signal(Signal::SIGCONT));
+        }
+    }
+}

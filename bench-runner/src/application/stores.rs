@@ -1,0 +1,175 @@
+//! Runs the statements and queries of a scenario on the servers of its application.
+
+use std::borrow::Cow;
+use std::sync::Arc;
+use std::time::Duration;
+
+use anyhow::{Context as _, Result, anyhow};
+use itertools::Itertools as _;
+use redis::Value;
+use results::text::message::text;
+use strategies::driver::secrets::Mask;
+use strategies::internal::application::{Syntax, fill};
+use strategies::net::ceiling::batch_size;
+use strategies::sql::dialect::{Dialect, Isolation};
+use strategies::sql::session::SqlSession;
+use strategies::strategy::{BackendKind, ServerAddress};
+use traffic::proxy::tap::shortened;
+use workloads::internal::Statement;
+
+use crate::network::redis_connection::connect;
+
+/// The most statements in one request.
+const BATCH: usize = 200;
+
+/// A schema or a reset may take long.
+const TIMEOUT: Duration = Duration::from_mins(1);
+
+/// The rows of a query. That of a Redis command has the item and one value.
+pub(crate) type Table = Vec<Vec<String>>;
+
+/// Each call connects anew, because a fault may have restarted a server.
+pub(crate) struct Stores {
+    pub(crate) addresses: Vec<(BackendKind, ServerAddress)>,
+    pub(crate) mask: Arc<Mask>,
+}
+
+impl Stores {
+    /// The address of `backend`, or else of the SQL server.
+    pub(crate) fn address(&self, backend: Option<BackendKind>) -> Result<&ServerAddress> {
+        let found = self.addresses.iter().find(|(kind, address)| match backend {
+            Some(backend) => *kind == backend,
+            None => Dialect::of(address).is_some(),
+        });
+        Ok(&found.context("the plan lacks a backend of the application")?.1)
+    }
+
+    async fn session(&self, backend: Option<BackendKind>) -> Result<SqlSession> {
+        let session = SqlSession::open(self.address(backend)?, TIMEOUT).await?;
+        if session.dialect() == Dialect::Postgres {
+            session.query("SET standard_conforming_strings = on").await?;
+        }
+        Ok(session)
+    }
+
+    pub(crate) async fn create_schema(&self, path: &str, statements: &str) -> Result<()> {
+        let creating = async { anyhow::Ok(self.session(None).await?.query(statements).await?) };
+        let failed = |error| anyhow!(text!("app-schema-failed", path, error = self.shown(&error)));
+        creating.await.map(drop).map_err(failed)
+    }
+
+    fn shown(&self, error: &anyhow::Error) -> String {
+        self.mask.apply(&error.to_string()).split_whitespace().join(" ")
+    }
+
+    /// `result`, with the option and the text of `statement` in its error.
+    fn blame<T>(&self, statement: &Statement, result: Result<T>) -> Result<T> {
+        result.map_err(|error| {
+            let (option, error) = (statement.option, self.shown(&error));
+            let written = shortened(&statement.text.split_whitespace().join(" "), 200);
+            anyhow!("{}\n  {written}", text!("app-statement-failed", option, error))
+        })
+    }
+
+    /// Runs each of `statements` for each of `subjects`, which has the `value` of each variable.
+    pub(crate) async fn run<'v, T>(
+        &self,
+        statements: &[Statement],
+        subjects: &[T],
+        value: impl Fn(&T, &str) -> Cow<'v, str>,
+    ) -> Result<()> {
+        for statement in statements {
+            let ran = if statement.words.is_empty() {
+                self.run_sql(statement, subjects, &value).await
+            } else {
+                self.run_redis(statement, subjects, &value).await.map(drop)
+            };
+            self.blame(statement, ran)?;
+        }
+        Ok(())
+    }
+
+    async fn run_sql<'v, T>(
+        &self,
+        statement: &Statement,
+        subjects: &[T],
+        value: impl Fn(&T, &str) -> Cow<'v, str>,
+    ) -> Result<()> {
+        let session = self.session(statement.backend).await?;
+        let escapes = session.dialect() == Dialect::MySql;
+        let syntax = if escapes { Syntax::SqlWithEscapes } else { Syntax::Sql };
+        // One commit for all is faster, but some statements cannot run in a transaction.
+        if subjects.len() > 1 {
+            session.begin().await?;
+        }
+        for batch in subjects.chunks(batch_size(self.address(statement.backend)?, BATCH)) {
+            let mut all =
+                batch.iter().map(|it| fill(&statement.text, syntax, |name| value(it, name)));
+            // A statement may end in a comment.
+            session.query(&all.join("\n;")).await?;
+        }
+        Ok(session.finish().await?)
+    }
+
+    async fn run_redis<'v, T>(
+        &self,
+        statement: &Statement,
+        subjects: &[T],
+        value: impl Fn(&T, &str) -> Cow<'v, str>,
+    ) -> Result<Vec<Value>> {
+        let (address, mut replies) = (self.address(statement.backend)?, Vec::new());
+        let mut connection = connect(address).await.map_err(|error| anyhow!("{error}"))?;
+        for batch in subjects.chunks(batch_size(address, BATCH)) {
+            let mut pipeline = redis::pipe();
+            for subject in batch {
+                let word = |it: &String| fill(it, Syntax::Plain, |name| value(subject, name));
+                let words = statement.words.iter().map(word).collect_vec();
+                pipeline.cmd(&words[0]).arg(&words[1..]);
+            }
+            replies.extend(pipeline.query_async::<Vec<Value>>(&mut connection).await?);
+        }
+        Ok(replies)
+    }
+
+    /// The rows of `queries`, read in this order. Those in one database share a snapshot.
+    pub(crate) async fn read(&self, queries: [&Statement; 2], items: &[u64]) -> Result<[Table; 2]> {
+        let (mut tables, mut open) = (<[Table; 2]>::default(), None);
+        for (query, table) in queries.into_iter().zip(&mut tables) {
+            let rows = if query.words.is_empty() {
+                self.select(query, &mut open).await
+            } else {
+                self.list(query, items).await
+            };
+            *table = self.blame(query, rows)?;
+        }
+        Ok(tables)
+    }
+
+    async fn select(&self, query: &Statement, open: &mut Option<SqlSession>) -> Result<Table> {
+        let dialect = Dialect::of(self.address(query.backend)?);
+        let session = match open.take().filter(|it| Some(it.dialect()) == dialect) {
+            Some(session) => open.insert(session),
+            None => open.insert(self.session(query.backend).await?),
+        };
+        session.set_isolation(Some(Isolation::RepeatableRead));
+        session.begin().await?;
+        Ok(session.query(&query.text).await?.rows)
+    }
+
+    async fn list(&self, query: &Statement, items: &[u64]) -> Result<Table> {
+        let replies = self.run_redis(query, items, |item, _| item.to_string().into()).await?;
+        let mut rows = Table::new();
+        for (item, reply) in items.iter().zip(replies) {
+            let values: Vec<Vec<u8>> = match reply {
+                Value::Nil => Vec::new(),
+                Value::Int(number) => vec![number.to_string().into()],
+                Value::BulkString(value) => vec![value],
+                list => redis::from_redis_value(list)?,
+            };
+            // A JSON serialiser quotes strings.
+            let text = |it: &Vec<u8>| String::from_utf8_lossy(it).trim_matches('"').to_owned();
+            rows.extend(values.iter().map(|value| vec![item.to_string(), text(value)]));
+        }
+        Ok(rows)
+    }
+}

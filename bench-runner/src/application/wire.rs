@@ -1,0 +1,180 @@
+//! What the taps behind an application's instances record, and the traps that they wait with.
+
+use std::collections::HashSet;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use results::audit::timeline::Step;
+use strategies::strategy::BackendKind;
+use traffic::internal::tap::{Attention, Content, Observed, Observer};
+use traffic::proxy::tap::{Effect, Sink, now_us};
+
+use crate::application::commands::{Data, Shape, Verb};
+
+/// The most steps in one recording, which only a client without pauses reaches.
+const STEPS_MAX: usize = 20_000;
+
+/// One recorded command.
+#[derive(Debug, Clone)]
+pub(crate) struct Sent {
+    pub(crate) instance: usize,
+    pub(crate) at_us: u64,
+    pub(crate) connection: u64,
+    /// Whether its connection had a transaction open before it.
+    pub(crate) in_transaction: bool,
+    pub(crate) shape: Shape,
+    /// Its Redis key, which may have a secret.
+    pub(crate) key: Vec<u8>,
+}
+
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Recording {
+    pub(crate) sent: Vec<Sent>,
+    pub(crate) steps: Vec<Step>,
+}
+
+/// The command that a trap waits for.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum Target {
+    /// The next write of stock or orders.
+    Write,
+    /// One of this shape, after so many others of it.
+    Like(Shape, usize),
+}
+
+struct Trap {
+    /// `None` for whichever instance comes first.
+    instance: Option<usize>,
+    target: Target,
+    effect: Effect,
+}
+
+#[derive(Default)]
+struct State {
+    data: Data,
+    recording: Option<Recording>,
+    /// The commands of background jobs, which are not recorded.
+    background: HashSet<Shape>,
+    traps: Vec<Trap>,
+    caught: Vec<usize>,
+    /// The connections whose open transaction has written stock or orders.
+    writers: HashSet<u64>,
+}
+
+/// Shared by all taps of one application.
+#[derive(Clone, Default)]
+pub(crate) struct Wire(Arc<Mutex<State>>);
+
+impl Wire {
+    fn state(&self) -> MutexGuard<'_, State> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Starts over for a sale whose stock and orders are in `data`.
+    pub(crate) fn reset(&self, data: Data) {
+        *self.state() = State { data, ..State::default() };
+    }
+
+    pub(super) fn sink(&self) -> Sink {
+        let wire = self.clone();
+        Arc::new(move |step| wire.add(step))
+    }
+
+    pub(super) fn observer(&self, instance: usize, backend: BackendKind) -> Observer {
+        let wire = self.clone();
+        Box::new(move |request| wire.state().observe(instance, backend, request))
+    }
+
+    /// Adds `step` to the recording, if there is one.
+    pub(crate) fn add(&self, step: Step) {
+        if let Some(recording) = &mut self.state().recording
+            && recording.steps.len() < STEPS_MAX
+        {
+            recording.steps.push(step);
+        }
+    }
+
+    pub(crate) fn start_recording(&self) {
+        self.state().recording = Some(Recording::default());
+    }
+
+    /// The commands that were recorded so far.
+    pub(crate) fn sent(&self) -> Vec<Sent> {
+        self.state().recording.as_ref().map(|it| it.sent.clone()).unwrap_or_default()
+    }
+
+    pub(crate) fn end_recording(&self) -> Recording {
+        self.state().recording.take().unwrap_or_default()
+    }
+
+    /// Leaves the commands of an `idle` application out of later recordings. A request may send the
+    /// same for its stock, its orders and its transaction, so those stay.
+    pub(crate) fn ignore(&self, idle: Recording) {
+        let shapes = idle.sent.into_iter().map(|it| it.shape);
+        let is_shared = |it: &Shape| it.is_data() || it.is_sql() && it.verb != Verb::Read;
+        self.state().background =
+            shapes.filter(|it| !is_shared(it) && it.verb != Verb::Unknown).collect();
+    }
+
+    pub(crate) fn set_trap(&self, instance: Option<usize>, target: Target, effect: Effect) {
+        self.state().traps.push(Trap { instance, target, effect });
+    }
+
+    /// The instances that were caught, in order.
+    pub(crate) fn caught(&self) -> Vec<usize> {
+        self.state().caught.clone()
+    }
+
+    pub(super) fn remove_traps(&self) {
+        let mut state = self.state();
+        state.traps.clear();
+        state.caught.clear();
+    }
+}
+
+impl State {
+    fn observe(&mut self, instance: usize, backend: BackendKind, seen: Observed<'_>) -> Attention {
+        if self.recording.is_none() && self.traps.is_empty() {
+            return Attention::Ignore;
+        }
+        let Observed { connection, in_transaction, content } = seen;
+        let (mut shape, key) = self.data.classify(backend, content);
+        if matches!(shape.verb, Verb::Commit | Verb::End) && !self.writers.remove(&connection) {
+            shape.verb = Verb::End;
+        } else if shape.is_write() && shape.is_sql() {
+            self.writers.insert(connection);
+        }
+        if self.background.contains(&shape) {
+            return Attention::Ignore;
+        }
+        let attention = match (self.spring(instance, &shape), content) {
+            (Some(effect), _) => Attention::Trap(effect),
+            // A login is not worth showing, nor is the preparation of a statement that follows.
+            (None, Content::Line(line)) if shape.is_sql() => {
+                let is_routine =
+                    shape.verb == Verb::Unknown || line == "PING" || line.starts_with("PREPARE ");
+                if is_routine { Attention::Ignore } else { Attention::Record }
+            }
+            (None, _) => Attention::Record,
+        };
+        if let Some(recording) = self.recording.as_mut().filter(|it| it.sent.len() < STEPS_MAX) {
+            let at_us = now_us();
+            recording.sent.push(Sent { instance, at_us, connection, in_transaction, shape, key });
+        }
+        attention
+    }
+
+    /// The effect of the trap that a command of this `shape` triggers, if any.
+    fn spring(&mut self, instance: usize, shape: &Shape) -> Option<Effect> {
+        let index = self.traps.iter_mut().position(|trap| {
+            trap.instance.is_none_or(|it| it == instance)
+                && match &mut trap.target {
+                    Target::Write => shape.is_write(),
+                    Target::Like(wanted, before) => {
+                        wanted == shape && std::mem::replace(before, before.saturating_sub(1)) == 0
+                    }
+                }
+        })?;
+        self.caught.push(instance);
+        Some(self.traps.remove(index).effect)
+    }
+}

@@ -1,0 +1,156 @@
+//! What planning adds for an application: its backends, what its owner allows, and its faults.
+
+use itertools::Itertools as _;
+use results::gate::rule::Field;
+use strategies::internal::application::Application;
+use strategies::probe::Point;
+use strategies::strategy::{BackendKind, Strategy};
+use traffic::assignment::kinds::named;
+use workloads::internal::{HttpSale, http_sale};
+use workloads::workload::Workload;
+
+use crate::application::commands::is_sql;
+use crate::backends::catalog::provider;
+use crate::faults::fault::Target;
+use crate::faults::{CLIENT, OF};
+use crate::plan::Load;
+use crate::planning::fit::{self, Misfit};
+use crate::planning::loads;
+use crate::scenario::Scenario;
+use crate::scenario::axes::Wanted;
+use crate::scenario::faults::WantedFault;
+use crate::scenario::options::find;
+use crate::scenario::syntax::diagnostic::{Place, ValidationError};
+use crate::scenario::syntax::fields::left_out;
+
+/// An application with its sale, and where the scenario names them.
+pub(super) struct Subject<'a> {
+    pub(super) application: &'a Application,
+    pub(super) sale: &'a HttpSale,
+    pub(super) strategy: &'a Wanted,
+    pub(super) workload: &'a Wanted,
+}
+
+fn place(wanted: &Wanted, option: &str) -> Place {
+    let block = wanted.options.as_ref().filter(|it| it.get(option).is_some());
+    block.map_or(wanted.place, |it| find(it, option))
+}
+
+impl Subject<'_> {
+    /// The backends in the variables and statements, with the databases last. Without a variable,
+    /// SQL is for the database that `scenario` names.
+    pub(super) fn needs(&self, scenario: &Scenario) -> Result<Vec<BackendKind>, ValidationError> {
+        let used = self.application.backends().filter_map(|it| named(it).ok());
+        let mut kinds =
+            used.chain(self.sale.statements.all().filter_map(|it| it.backend)).collect_vec();
+        let mut stores = self.stores();
+        if let Some((_, place)) = stores.find(|(backend, _)| backend.is_none()) {
+            if !kinds.iter().any(|it| is_sql(*it)) {
+                kinds.extend(scenario.backends.named().filter(|it| is_sql(*it)));
+            }
+            if kinds.iter().copied().filter(|it| is_sql(*it)).unique().count() != 1 {
+                return Err(ValidationError::at(place, "it is not clear which database this is for")
+                    .remedy("use the variables of one database, as in \"{{mysql.jdbc}}\", or name one in `backends`"));
+            }
+        }
+        if let Some(name) =
+            kinds.iter().find(|it| provider(**it).is_none()).map(|it| it.backend_name())
+        {
+            return Err(left_out(self.strategy.place, name, name));
+        }
+        Ok(kinds.into_iter().sorted_by_key(|it| (is_sql(*it), *it)).dedup().collect())
+    }
+
+    /// The backend of each statement and of the schema, with its position.
+    fn stores(&self) -> impl Iterator<Item = (Option<BackendKind>, Place)> {
+        let schema =
+            self.application.schema.as_ref().map(|_| (None, place(self.strategy, "schema")));
+        let statements = self.sale.statements.all();
+        statements.map(|it| (it.backend, place(self.workload, it.option))).chain(schema)
+    }
+
+    /// The statements that may not run on their server, and a load beyond the ceiling.
+    pub(super) fn errors(
+        &self,
+        scenario: &Scenario,
+        needs: &[BackendKind],
+    ) -> Vec<ValidationError> {
+        let backends = scenario.backends.resolve(|kind| needs.contains(&kind));
+        let database = needs.iter().copied().find(|it| is_sql(*it));
+        let stores = self.stores().filter_map(|(kind, place)| Some((kind.or(database)?, place)));
+        let errors = stores.unique_by(|(kind, _)| *kind).filter_map(|(kind, place)| {
+            let (name, spec) = (kind.backend_name(), backends.spec(kind)?);
+            let (problem, remedy) = match spec.external().first() {
+                Some(server) if !server.disposable => (
+                    format!(
+                        "this would run on {name} at {}, which is not disposable",
+                        server.address
+                    ),
+                    "set disposable: true next to its address if all its data may be lost"
+                        .to_owned(),
+                ),
+                None if !self.application.is_started() => (
+                    format!("an application at `urls` cannot use a managed {name}"),
+                    format!("set backends: {{ {name}: {{ address: .., disposable: true }} }}"),
+                ),
+                _ => return None,
+            };
+            Some(ValidationError::at(place, problem).remedy(remedy))
+        });
+        let rate = loads::highest_rate(scenario);
+        errors.chain(self.too_many_connections(scenario)).chain(self.too_fast(rate)).collect()
+    }
+
+    fn too_many_connections(&self, scenario: &Scenario) -> Option<ValidationError> {
+        let (limit, threads) = (self.application.ceiling?.connections, scenario.clients.instances);
+        let needed = threads as usize * self.application.urls.len();
+        (needed > limit as usize).then(|| {
+            let problem = format!("{needed} connections are needed, but the ceiling is {limit}");
+            ValidationError::at(place(self.strategy, "ceiling"), problem)
+                .remedy("lower clients.instances, or ask the application's owner for more")
+        })
+    }
+
+    /// An error if the ceiling would delay an open-loop load of up to `rate` arrivals per second.
+    fn too_fast(&self, rate: f64) -> Option<ValidationError> {
+        let highest = highest_rate(self.application, self.sale).filter(|it| rate > *it)?;
+        let problem =
+            format!("a load of {rate}/s is above the {highest}/s that this ceiling allows");
+        let remedy = "lower the rate; the ceiling also covers repeated buyers and bursts";
+        Some(ValidationError::at(place(self.strategy, "ceiling"), problem).remedy(remedy))
+    }
+}
+
+/// The most arrivals per second that the ceiling of `application` admits, if it has one.
+fn highest_rate(application: &Application, sale: &HttpSale) -> Option<f64> {
+    Some((application.ceiling?.steady_rate() / sale.requests_per_arrival()).floor())
+}
+
+/// Whether the ceiling of `application` admits `load`. A closed loop is slowed down to it.
+pub(super) fn allows(application: &Application, sale: &HttpSale, load: &Load) -> bool {
+    highest_rate(application, sale).zip(load.highest_rate()).is_none_or(|(most, rate)| rate <= most)
+}
+
+/// Why `strategy` and `workload` do not go together, if only one is for an application.
+pub(super) fn misfit(strategy: &dyn Strategy, workload: &dyn Workload) -> Option<Misfit> {
+    match (strategy.application(), http_sale(workload)) {
+        (Some(_), None) => Some(Misfit::of(Field::Strategy, fit::NEEDS_HTTP)),
+        (None, Some(_)) => Some(Misfit::of(Field::Workload, fit::NEEDS_APPLICATION)),
+        _ => None,
+    }
+}
+
+/// Why `fault` cannot be injected into `application`, whatever its servers are.
+pub(super) fn unavailable(application: &Application, fault: &WantedFault) -> Option<&'static str> {
+    let of_client = fault.word(OF.name) == Some(CLIENT);
+    match fault.entry.target {
+        Target::Data | Target::Scripts => None,
+        _ if !application.is_started() => {
+            Some("an application at `urls` has no process or proxy here")
+        }
+        Target::Session => Some("the sessions of an application are not known"),
+        Target::Clock if of_client => Some("the clock of an application cannot be set"),
+        _ if fault.point.is_some_and(|it| it != Point::BeforeWrite) => Some(fit::ONLY_BEFORE_WRITE),
+        _ => None,
+    }
+}

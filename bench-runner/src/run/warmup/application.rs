@@ -1,0 +1,60 @@
+//! Starts the application of a trial, and warms up its JVMs.
+
+use std::time::Duration;
+
+use results::history::injection::property::Property;
+use results::text::message::text;
+use strategies::clock::Moment;
+
+use crate::application::instance::Instance;
+use crate::failure::Failure;
+use crate::os::process::Process;
+use crate::plan::{Cell, Plan};
+use crate::run::jit;
+use crate::trial::run_spec;
+use crate::trial::spec::TrialSpec;
+use crate::trial::stage::TrialContext;
+
+const ROUND: Duration = Duration::from_secs(4);
+
+/// The instances are warm if their compilers use less than this share of a round.
+const COMPILER_IDLE: f64 = 0.05;
+
+/// Repeats the load of `job` without its faults, until the JVMs of its application have stopped
+/// compiling. Returns a warning if they have not.
+pub(crate) async fn warm(
+    context: &mut TrialContext<'_>,
+    plan: &Plan,
+    job: &TrialSpec,
+) -> Result<Option<String>, Failure> {
+    let Ok(running) = context.testbed.application_mut() else { return Ok(None) };
+    let groups = running.instances.iter().filter_map(Instance::group);
+    let pids: Vec<_> = groups.flat_map(Process::members).collect();
+    let compiled = || {
+        let times = pids.iter().filter_map(|pid| jit::compile_time(pid.unsigned_abs()));
+        times.reduce(|sum, time| sum + time)
+    };
+    // An instance that is killed in every trial would be warmed up for each.
+    let kills = job.cell.faults.iter().any(|it| it.has(Property::KillsClient));
+    if kills || compiled().is_none() || std::mem::replace(&mut running.warmed, true) {
+        return Ok(None);
+    }
+    let cell = Cell { faults: Vec::new(), ..job.cell.saved.clone() }.resolve()?;
+    let round = TrialSpec {
+        warmup: Duration::ZERO,
+        measure: ROUND,
+        rehearsal: true,
+        ..TrialSpec::new(job.job(), cell.into())
+    };
+    let (deadline, count) = (Moment::now() + plan.server_warmup, plan.server_warmup.as_secs());
+    let label = context.display.relabel(text!("app-progress-warming", count));
+    let mut is_warm = false;
+    while !is_warm && Moment::now() < deadline && context.signals.exit().is_none() {
+        let before = compiled().unwrap_or_default();
+        run_spec(context, &round, None).await?;
+        is_warm =
+            compiled().unwrap_or_default().saturating_sub(before) < ROUND.mul_f64(COMPILER_IDLE);
+    }
+    context.display.relabel(label);
+    Ok((!is_warm).then(|| text!("app-not-warm", count)))
+}

@@ -1,0 +1,142 @@
+//! Starts the application of a cell on the servers of a testbed.
+
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use anyhow::{Context as _, Result};
+use itertools::Itertools as _;
+use strategies::driver::secrets::Mask;
+use strategies::internal::application::{Application, mask};
+use workloads::internal::{Briefing, HttpSale};
+
+use crate::application::commands::Data;
+use crate::application::files::Files;
+use crate::application::instance::Launch;
+use crate::application::probe::probe;
+use crate::application::running::{Running, address};
+use crate::application::storefront::Storefront;
+use crate::application::stores::Stores;
+use crate::application::wire::Wire;
+use crate::network::links::Reach;
+use crate::plan::resolved::ResolvedCell;
+use crate::testbed::Testbed;
+
+/// What a testbed knows about the applications of its cells.
+#[derive(Default)]
+pub(crate) struct Applications {
+    pub(crate) files: Files,
+    pub(crate) running: Option<Running>,
+    logs: PathBuf,
+    /// The schemas that were created.
+    schemas: BTreeSet<String>,
+}
+
+impl Applications {
+    pub(super) fn logging_to(logs: &Path) -> Self {
+        Self { logs: logs.to_owned(), ..Self::default() }
+    }
+}
+
+impl std::fmt::Debug for Applications {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Applications").finish_non_exhaustive()
+    }
+}
+
+impl Testbed {
+    /// Ensures that the application of `cell` runs and has passed the probe, and that no other one
+    /// runs. Returns warnings.
+    pub(crate) async fn start_application(&mut self, cell: &ResolvedCell) -> Result<Vec<String>> {
+        let Some((application, sale)) = cell.application() else {
+            self.applications.running = None;
+            return Ok(Vec::new());
+        };
+        let count = if application.is_started() { cell.clients.agents as usize } else { 0 };
+        let is_own =
+            |it: &Running| it.launch.application == *application && it.instances.len() == count;
+        if self.applications.running.as_ref().is_none_or(|it| !is_own(it)) {
+            self.applications.running = None;
+            self.applications.running =
+                Some(self.launch_application(cell, application, count).await?);
+        }
+        let running = self.application_mut()?;
+        running.start().await?;
+        running.launch.wire.reset(Data::of(&sale.statements));
+        if !running.probed.insert(cell.workload.options().to_string()) {
+            return Ok(Vec::new());
+        }
+        probe(&self.storefront(cell, sale)?, &self.application()?.instances).await
+    }
+
+    pub(crate) fn application(&self) -> Result<&Running> {
+        self.applications.running.as_ref().context("no application is running")
+    }
+
+    pub(crate) fn application_mut(&mut self) -> Result<&mut Running> {
+        self.applications.running.as_mut().context("no application is running")
+    }
+
+    /// Creates the schema, and prepares `count` instances.
+    async fn launch_application(
+        &mut self,
+        cell: &ResolvedCell,
+        application: &Application,
+        count: usize,
+    ) -> Result<Running> {
+        let tokens = self.applications.files.users.values().flat_map(|it| it.secrets().cloned());
+        let mask = Arc::new(mask(&self.drivers.secrets(), tokens));
+        if let Some(path) = &application.schema {
+            let schema = self.applications.files.schemas[path].clone();
+            if self.applications.schemas.insert(schema.clone()) {
+                self.stores(cell, Arc::clone(&mask)).create_schema(path, &schema).await?;
+            }
+        }
+        let launch = Launch {
+            application: application.clone(),
+            expanded: self.drivers.inputs.values.clone(),
+            mask,
+            wire: Wire::default(),
+            folder: self.link.folder().to_owned(),
+            logs: self.applications.logs.clone(),
+        };
+        let is_named = |name| application.backends().contains(name);
+        let used =
+            cell.needs.iter().copied().filter(|it| is_named(it.backend_name())).collect_vec();
+        let routes = (0..count).map(|agent| self.endpoints(&used, Reach::ThroughLinks(agent)));
+        Running::new(launch, &used, routes.collect()).await
+    }
+
+    fn stores(&self, cell: &ResolvedCell, mask: Arc<Mask>) -> Stores {
+        let endpoints = self.endpoints(&cell.needs, Reach::Direct);
+        let addresses =
+            cell.needs.iter().filter_map(|kind| Some((*kind, address(&endpoints, *kind)?)));
+        Stores { addresses: addresses.collect(), mask }
+    }
+
+    /// The `sale` of `cell`, whose application runs.
+    pub(crate) fn storefront<'a>(
+        &self,
+        cell: &ResolvedCell,
+        sale: &'a HttpSale,
+    ) -> Result<Storefront<'a>> {
+        let (running, inputs) = (self.application()?, &self.drivers.inputs);
+        let Launch { application, mask, .. } = &running.launch;
+        let mut expanded = inputs.values.clone();
+        expanded.retain(|written, _| sale.headers().contains(written));
+        let is_sent = |secret: &&String| expanded.values().any(|it| it.contains(*secret));
+        let briefing = Briefing {
+            urls: running.urls(),
+            ca: application.ca.clone(),
+            ceiling: application.ceiling,
+            secrets: inputs.secrets.iter().filter(is_sent).cloned().collect(),
+            expanded,
+            users: sale
+                .users()
+                .map(|it| self.applications.files.users[it].clone())
+                .unwrap_or_default(),
+            ..Briefing::default()
+        };
+        Storefront::new(sale, self.stores(cell, Arc::clone(mask)), briefing)
+    }
+}

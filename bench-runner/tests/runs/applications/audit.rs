@@ -1,0 +1,121 @@
+//! `lockbench audit` finds each mistake of the shop and names its cause.
+
+use std::collections::BTreeSet;
+
+use serde_json::Value;
+
+use super::{assert_has, exits, scenario};
+use crate::support::Bench;
+use crate::support::lists::exactly;
+
+/// The codes of the messages that explain a defect.
+const CAUSES: [&str; 8] = [
+    "no-lock-command",
+    "keys-differ",
+    "released-before-commit",
+    "read-before-acquire",
+    "wrote-after-timeout",
+    "wrote-after-error",
+    "removed-foreign-lock",
+    "lock-without-ttl",
+];
+
+/// The findings for the endpoint `design` in the latest audit.
+fn findings(bench: &Bench, design: &str) -> Vec<Value> {
+    let all = bench.run_json()["audit"].as_array().unwrap().clone();
+    all.into_iter().filter(|it| it["strategy"] == format!("POST /{design}")).collect()
+}
+
+/// Asserts that `design` has a defect in `property`, and that its defects name no other causes
+/// than `cause`.
+#[track_caller]
+pub(super) fn assert_defect(bench: &Bench, design: &str, property: &str, cause: Option<&str>) {
+    let defects = findings(bench, design).into_iter().filter(|it| it["result"] == "defect");
+    let defects: Vec<_> = defects.collect();
+    let messages = defects.iter().flat_map(|it| it["messages"].as_array().unwrap());
+    let named = messages.filter_map(|it| it["code"].as_str()).filter(|it| CAUSES.contains(it));
+    assert_eq!(BTreeSet::from_iter(named), BTreeSet::from_iter(cause), "{design}: {defects:#?}");
+    assert!(defects.iter().any(|it| it["property"] == property), "{design}: {defects:#?}");
+}
+
+/// Asserts that `design` passes every check that applies, except for the `inherent` ones.
+#[track_caller]
+pub(super) fn assert_correct(bench: &Bench, design: &str, inherent: &[&str]) {
+    for finding in exactly(11, findings(bench, design)) {
+        let is_inherent = inherent.iter().any(|it| finding["property"] == *it);
+        let allowed = if is_inherent { &["inherent"][..] } else { &["pass", "not-applicable"] };
+        assert!(allowed.iter().any(|it| finding["result"] == *it), "{design}: {finding:#}");
+    }
+}
+
+/// A mistake: its endpoint, a property that it lacks, and the cause.
+type Mistake<'a> = (&'a str, &'a str, Option<&'a str>);
+
+/// Audits the properties that match `only`, and returns the report.
+fn assert_found(database: &str, only: &str, mistakes: &[Mistake<'_>]) -> (Bench, String) {
+    let designs: Vec<_> = mistakes.iter().map(|it| it.0).collect();
+    let bench = Bench::new(&scenario(Some(database), &designs).to_string());
+    let report = exits(&bench, &["audit", "--only", only], 1);
+    for (design, property, cause) in mistakes {
+        assert_defect(&bench, design, property, *cause);
+    }
+    (bench, report)
+}
+
+#[test]
+fn races_are_explained_by_single_requests() {
+    let mistakes = [
+        ("early-release", "race.commit", Some("released-before-commit")),
+        ("local-lock", "race.commit", Some("no-lock-command")),
+        ("user-key", "race.commit", Some("keys-differ")),
+        ("early-read", "race.commit", Some("read-before-acquire")),
+    ];
+    let (bench, report) = assert_found("postgres", "race.commit", &mistakes);
+    let statement = "→ UPDATE goods SET stock = $1 WHERE id = $2";
+    assert_has(&report, &["releases lock:{{item}} before its write is committed", statement]);
+    let chinese = bench.command(&["report", "runs/latest", "--lang", "zh"]).ends().stdout;
+    assert_has(&chinese, &["请求在写入提交之前就释放了 lock:{{item}}", "库存"]);
+}
+
+#[test]
+fn a_local_lock_for_each_user_admits_a_repeated_buyer() {
+    let mistake = ("local-user-lock", "race.same-buyer", Some("no-lock-command"));
+    assert_has(&assert_found("mysql", "race.same-buyer", &[mistake]).1, &["`duplicate-order`"]);
+}
+
+#[test]
+fn a_write_without_the_lock_is_explained_by_what_preceded_it() {
+    for (design, property, cause) in [
+        ("ignored-timeout", "holder.slow", "wrote-after-timeout"),
+        ("ignored-error", "lock-server.down", "wrote-after-error"),
+        ("foreign-release", "race.commit", "removed-foreign-lock"),
+    ] {
+        assert_found("mysql", property, &[(design, property, Some(cause))]);
+    }
+}
+
+#[test]
+fn a_crash_shows_a_missing_lease_and_orders_in_memory() {
+    let mistakes =
+        [("no-lease", "holder.crash", Some("lock-without-ttl")), ("queued", "holder.crash", None)];
+    assert_has(&assert_found("mysql", "holder.crash", &mistakes).1, &["`lost-order`"]);
+}
+
+#[test]
+fn a_retry_after_a_lost_commit_orders_twice() {
+    assert_found("postgres", "holder.lost-commit", &[("blind-retry", "holder.lost-commit", None)]);
+}
+
+#[test]
+fn an_error_after_the_commit_is_no_defect() {
+    let bench = Bench::new(&scenario(Some("postgres"), &["error-after-commit"]).to_string());
+    exits(&bench, &["audit"], 0);
+    assert_correct(&bench, "error-after-commit", &["holder.overrun", "lock-server.failover"]);
+}
+
+#[test]
+fn an_early_release_around_an_atomic_update_is_no_defect() {
+    let bench = Bench::new(&scenario(Some("mysql"), &["atomic-early-release"]).to_string());
+    exits(&bench, &["audit"], 0);
+    assert_correct(&bench, "atomic-early-release", &[]);
+}

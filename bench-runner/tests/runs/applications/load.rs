@@ -1,0 +1,114 @@
+//! Verdicts and totals of an application under load.
+
+use serde_json::{Value, json};
+use test_servers::MySqlServer;
+
+use super::{assert_has, exits, options, scenario};
+use crate::support::Bench;
+use crate::support::faulted::{count, proved};
+
+/// Enough workers without pauses for every race to occur.
+fn crowded(mut scenario: Value) -> Value {
+    scenario["load"] = json!([{ "closed": { "think": "20ms" } }]);
+    scenario["clients"] = json!({ "instances": 2, "workers": 4 });
+    scenario
+}
+
+fn open_count(cell: &Value, kind: &str) -> u64 {
+    let found = cell["open_violations"].as_array().unwrap().iter().find(|it| it["kind"] == kind);
+    found.and_then(|it| it["count"].as_u64()).unwrap_or_else(|| panic!("{kind}: {cell}"))
+}
+
+#[test]
+fn totals_equal_an_independent_query() {
+    let server = MySqlServer::start(&[]);
+    let mut scenario = crowded(scenario(Some("mysql"), &["unlocked"]));
+    scenario["backends"] = json!({ "mysql": { "address": server.url(), "disposable": true } });
+    options(&mut scenario)["reset"] = json!(["DELETE FROM orders", "DELETE FROM goods"]);
+    let bench = Bench::new(&scenario.to_string());
+    exits(&bench, &["run"], 1);
+
+    let ask = |query: &str| server.ask(query)[0].parse::<u64>().unwrap();
+    let excess = |over: &str, group: &str| {
+        ask(&format!(
+            "SELECT SUM(GREATEST(n, 0)) FROM (SELECT COUNT(*) - {over} AS n \
+             FROM orders JOIN goods ON id = goods_id GROUP BY {group}) AS groups_of_orders"
+        ))
+    };
+    let cell = &bench.cells(1)[0];
+    assert_eq!(cell["sale"]["sold"], ask("SELECT COUNT(*) FROM orders"));
+    let reported =
+        [count(cell, "oversell"), count(cell, "lost-update"), open_count(cell, "duplicate-order")];
+    let stored = [excess("5", "id"), excess("(5 - MIN(stock))", "id"), excess("1", "id, user_id")];
+    assert!(reported == stored && !stored.contains(&0), "{reported:?} and {stored:?}");
+
+    let id = cell["id"].as_str().unwrap();
+    let trace = bench.command(&["history", "runs/latest", id, "--trial", "1", "--violation", "1"]);
+    let expected = ["orders for a stock of 5", "asks instance 2", "the reply matches `sold`"];
+    assert_has(&trace.ends().stdout, &expected);
+    let judged = bench.command(&["judge", "runs/latest"]).ends();
+    assert!(judged.code == Some(1) && bench.cells(1)[0]["violations"] == cell["violations"]);
+}
+
+#[test]
+fn failed_replies_and_queued_orders_are_no_violations_and_lost_orders_are() {
+    let designs = ["error-after-commit", "queued", "forgetful"];
+    let bench = Bench::new(&crowded(scenario(Some("postgres"), &designs)).to_string());
+    let report = exits(&bench, &["run"], 1);
+    let cells = bench.cells(3);
+    for cell in &cells[..2] {
+        assert_eq!(cell["verdict"], "valid", "{cell}");
+    }
+    assert!(open_count(&cells[2], "lost-order") > 0, "{}", cells[2]);
+    assert_has(&report, &["http-sale+post-forgetful", "HTTP 500 errors", "could not be sent"]);
+}
+
+#[test]
+fn a_sale_that_cannot_show_an_oversell_is_unknown() {
+    let mut plenty = scenario(None, &["script"]);
+    (options(&mut plenty)["stock"], options(&mut plenty)["buyers"]) = (5_000.into(), 9_000.into());
+    let mut alone = scenario(None, &["script"]);
+    alone["clients"] = json!({ "agents": 1 });
+    for (scenario, reason) in [(plenty, "no item sold out"), (alone, "two instances must sell")] {
+        let bench = Bench::new(&scenario.to_string());
+        assert_has(&exits(&bench, &["run", "--details"], 1), &[reason]);
+        assert_eq!(bench.cells(1)[0]["verdict"], "unknown");
+    }
+}
+
+#[test]
+fn an_instance_is_paused_or_killed_at_its_write() {
+    let mut scenario = crowded(scenario(None, &["script"]));
+    scenario["measure"] = "3s".into();
+    scenario["faults"] = json!([
+        { "pause-client": { "point": "before-write", "for": "500ms" } },
+        { "kill-client": { "point": "before-write" } },
+    ]);
+    (scenario["trials"], scenario["gates"]) = (2.into(), json!(["violations == 0"]));
+    let bench = Bench::new(&scenario.to_string());
+    exits(&bench, &["run"], 0);
+    for cell in bench.cells(2) {
+        assert!(cell["verdict"] == "valid" && proved(&cell) == (2, 2), "{cell}");
+    }
+}
+
+#[test]
+fn a_change_that_oversells_fails_against_its_base_also_after_a_resume() {
+    let mut scenario = crowded(scenario(Some("postgres"), &["deployed"]));
+    let mut base = scenario["strategies"].clone();
+    base[0]["app"]["env"]["CHECKOUT"] = "base".into();
+    scenario["variants"] = json!({ "base": { "strategies": base }, "candidate": {} });
+    scenario["gates"] = json!(["violations == 0 where variant == candidate"]);
+    let bench = Bench::new(&scenario.to_string());
+    let commit = "git init -q && echo /locked > design && git add design && \
+                  git -c user.name=test -c user.email=test@test.invalid commit -qm base";
+    assert_eq!(bench.paste(&format!("{commit} && echo /local-lock > design")).code, Some(0));
+    let verdicts = || bench.cells(2).iter().map(|it| it["verdict"].clone()).collect::<Vec<_>>();
+
+    exits(&bench, &["run", "--base", "HEAD"], 1);
+    assert_eq!(verdicts(), ["valid", "violated"]);
+    let id = bench.cells(2)[1]["id"].as_str().unwrap().to_owned();
+    std::fs::remove_dir_all(bench.latest().join("cells").join(id)).unwrap();
+    exits(&bench, &["run", "--base", "HEAD", "--resume", "runs/latest"], 1);
+    assert_eq!(verdicts(), ["valid", "violated"]);
+}

@@ -1,0 +1,117 @@
+//! Whole applications over HTTP: the small shop in `shop/`, and the Spring example.
+
+mod audit;
+mod load;
+mod probe;
+mod safety;
+mod spring;
+
+use std::net::TcpStream;
+use std::path::Path;
+use std::process::Command;
+
+use serde_json::{Value, json};
+use test_servers::{eventually, free_port};
+
+use crate::support::{Bench, Ended, Running, promised};
+
+const SHOP: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/runs/applications/shop");
+const PYTHON: &str = concat!(env!("CARGO_TARGET_TMPDIR"), "/../python-tools/bin/python");
+
+/// The command of the shop, without its arguments.
+fn command() -> [String; 3] {
+    assert!(Path::new(PYTHON).exists(), "run `scripts/setup tests`");
+    [PYTHON.into(), "-B".into(), format!("{SHOP}/main.py")]
+}
+
+/// The sale of the endpoint `design`.
+pub(super) fn sale(design: &str) -> Value {
+    let mut sale = json!({
+        "request": format!("POST /{design}?item={{{{item}}}}&user={{{{user}}}}"),
+        "sold": { "$.code": 0 },
+        "refused": { "$.code": [40001, 40002] },
+        "busy": { "$.code": 42900 },
+        "each-item": "INSERT INTO goods VALUES ({{item}}, {{stock}})",
+        "remaining": "SELECT id, stock FROM goods",
+        "orders": "SELECT goods_id, user_id FROM orders",
+        "per-user": 1,
+    });
+    if matches!(design, "script" | "queued") {
+        sale["each-item"] = json!({ "redis": "SET stock:{{item}} {{stock}}" });
+        sale["remaining"] = json!({ "redis": "GET stock:{{item}}" });
+    }
+    if design == "script" {
+        sale["orders"] = json!({ "redis": "SMEMBERS buyers:{{item}}" });
+    }
+    json!({ "http-sale": sale })
+}
+
+/// A short run of `designs`. The shop gets Redis, and the backend `database` if there is one.
+fn scenario(database: Option<&str>, designs: &[&str]) -> Value {
+    let [python, flag, main] = command();
+    let mut app = json!({
+        "command": [python, flag, main, "{{port}}"],
+        "env": { "REDIS_URL": "{{redis.url}}" },
+    });
+    if let Some(name) = database {
+        app["env"]["DATABASE_URL"] = format!("{{{{{name}.url}}}}").into();
+        app["schema"] = format!("{SHOP}/schema.sql").into();
+    }
+    json!({
+        "name": "shop",
+        "strategies": [{ "app": app }],
+        "workloads": designs.iter().map(|it| sale(it)).collect::<Vec<_>>(),
+        "lock": { "lease": "10s" },
+        "load": [{ "constant": { "rate": "60/s", "arrivals": "poisson" } }],
+        "warmup": "0s",
+        "measure": "2s",
+        "trials": 1,
+    })
+}
+
+/// The options of the first workload of `scenario`.
+fn options(scenario: &mut Value) -> &mut Value {
+    &mut scenario["workloads"][0]["http-sale"]
+}
+
+/// Runs `subcommand` on the scenario of `bench`, and asserts its exit code. Returns all its output.
+#[track_caller]
+fn exits(bench: &Bench, subcommand: &[&str], code: i32) -> String {
+    let arguments = [subcommand, &["scenario.yaml", "--allow-exec"]].concat();
+    let Ended { code: actual, stdout, stderr } =
+        bench.command(&arguments).ends_within(promised(120));
+    assert_eq!(actual, Some(code), "{stdout}{stderr}");
+    stdout + &stderr
+}
+
+/// Asserts that `output` has each of `parts`, wherever its lines are wrapped.
+#[track_caller]
+fn assert_has(output: &str, parts: &[&str]) {
+    let unwrapped = output.split_whitespace().collect::<Vec<_>>().join(" ");
+    for part in parts {
+        assert!(unwrapped.contains(part), "`{part}` is missing:\n{output}");
+    }
+}
+
+/// An instance of the shop that lockbench has not started.
+pub(super) struct Instance {
+    pub(super) url: String,
+    home: Bench,
+    _running: Running,
+}
+
+impl Instance {
+    /// It uses HTTPS if there is a folder of `certificates`.
+    pub(super) fn start(redis: &str, certificates: Option<&Path>) -> Self {
+        let ([python, arguments @ ..], port, home) = (command(), free_port(), Bench::new(""));
+        let files = certificates
+            .into_iter()
+            .flat_map(|it| ["server.crt", "server.key"].map(|name| it.join(name)));
+        let mut command = Command::new(python);
+        command.args(arguments).arg(port.to_string()).args(files).env("REDIS_URL", redis);
+        let running = home.spawn(&mut command);
+        eventually("the shop listens", || TcpStream::connect(("127.0.0.1", port)).is_ok());
+        let scheme = if certificates.is_some() { "https" } else { "http" };
+        Self { url: format!("{scheme}://127.0.0.1:{port}"), home, _running: running }
+    }
+}

@@ -1,0 +1,95 @@
+//! What an application's scenario may not do, and what its results may not show.
+
+use std::fs;
+
+use itertools::Itertools as _;
+use serde_json::{Value, json};
+use test_servers::RedisServer;
+
+use super::{Instance, assert_has, exits, options, scenario};
+use crate::runs::redis::transport::certificates;
+use crate::support::{Bench, files};
+
+/// The errors of `plan`, which connects to nothing.
+fn rejection(change: impl FnOnce(&mut Value)) -> String {
+    let mut scenario = scenario(None, &["script"]);
+    change(&mut scenario);
+    let ended = Bench::new(&scenario.to_string()).command(&["plan", "scenario.yaml"]).ends();
+    assert_eq!(ended.code, Some(2), "{ended:?}");
+    ended.stderr
+}
+
+#[test]
+fn a_scenario_that_could_do_harm_is_rejected() {
+    let shared = rejection(|it| it["backends"] = json!({ "redis": "redis://127.0.0.1:1" }));
+    assert_has(&shared, &["which is not disposable"]);
+    let remote = json!({ "urls": ["http://a.invalid", "http://b.invalid"] });
+    assert_has(
+        &rejection(|it| it["strategies"][0]["app"] = remote.clone()),
+        &["is not on this host", "ceiling"],
+    );
+    let too_fast = rejection(|it| {
+        it["strategies"][0]["app"] = remote;
+        it["strategies"][0]["app"]["ceiling"] = json!({ "operations": "50/s", "connections": 8 });
+    });
+    assert_has(&too_fast, &["a load of 60/s is above the 37/s that this ceiling allows"]);
+    let token =
+        rejection(|it| options(it)["headers"] = json!({ "Authorization": "Bearer hush-1234" }));
+    assert!(token.contains("looks like a secret") && !token.contains("hush"), "{token}");
+
+    let bench = Bench::new(&scenario(None, &["script"]).to_string());
+    let ended = bench.run(&[]).ends();
+    assert!(ended.code == Some(2) && ended.stderr.contains("--allow-exec"), "{ended:?}");
+}
+
+#[test]
+fn tokens_are_sent_and_never_shown_and_odd_users_stay_text() {
+    let mut scenario = scenario(Some("mysql"), &["error-after-commit"]);
+    let sale = options(&mut scenario);
+    sale["request"] = "POST /error-after-commit".into();
+    sale["json"] = json!({ "item": "{{item}}", "name": "{{user}}" });
+    sale["headers"] = json!({ "Authorization": "Bearer {{token}}" });
+    sale["users"] = "users.csv".into();
+    sale["each-user"] =
+        json!(["DO {{user}}", "DO '{{user}}'", { "redis": "SET session:{{token}} {{user}}" }]);
+    let bench = Bench::new(&scenario.to_string());
+    let rows = (0..40).map(|it| format!("o'{it}\\ &;hush-o'{it}\\ &")).join("\r\n");
+    let saved = format!("\u{feff}sep=;\r\nUser;token\r\n{rows}\r\n;\r\n");
+    let bytes = saved.encode_utf16().flat_map(u16::to_le_bytes).collect_vec();
+    fs::write(bench.folder.path().join("users.csv"), bytes).unwrap();
+
+    let output = exits(&bench, &["run", "--details"], 0);
+    assert!(output.contains("HTTP 500 errors") && !output.contains("hush"), "{output}");
+    assert_eq!(bench.cells(1)[0]["verdict"], "valid");
+    let saved = files(&bench.latest());
+    assert!(saved.iter().any(|it| it.ends_with("app-A.log")));
+    for file in saved {
+        assert!(!String::from_utf8_lossy(&fs::read(&file).unwrap()).contains("hush"), "{file:?}");
+    }
+}
+
+#[test]
+fn running_instances_are_reached_over_https_within_their_ceiling() {
+    let (redis, certificates) = (RedisServer::start(&[]), certificates());
+    let instances = [(); 2].map(|()| Instance::start(&redis.url(), Some(certificates.path())));
+    let mut scenario = scenario(None, &["script"]);
+    scenario["strategies"][0]["app"] = json!({
+        "urls": instances.each_ref().map(|it| &it.url),
+        "ceiling": { "operations": "60/s", "connections": 16 },
+    });
+    scenario["backends"] = json!({ "redis": { "address": redis.url(), "disposable": true } });
+    (scenario["load"], scenario["measure"]) = (json!(["closed"]), "4s".into());
+    let untrusted = exits(&Bench::new(&scenario.to_string()), &["run"], 3);
+    assert_has(&untrusted, &["invalid peer certificate"]);
+
+    scenario["strategies"][0]["app"]["ca"] = json!(certificates.path().join("ca.crt"));
+    let bench = Bench::new(&scenario.to_string());
+    exits(&bench, &["run"], 0);
+    let log = |it: &Instance| fs::read_to_string(it.home.folder.path().join("stdout")).unwrap();
+    let requests = instances.iter().map(log).join("").lines().count();
+    assert!((40..=4 + 60 * 5).contains(&requests), "{requests}");
+
+    exits(&bench, &["audit"], 0);
+    let results = bench.run_json()["audit"].as_array().unwrap().clone();
+    assert_eq!(results.iter().filter(|it| it["result"] == "pass").count(), 2, "{results:?}");
+}

@@ -1,0 +1,50 @@
+"""A flash sale that starts within a second: main.py PORT [CERTIFICATE KEY].
+
+A request names its item and user in the query, a form or JSON. With `Authorization: Bearer hush-USER`, the token
+names the user. Each request is logged with its time and its headers.
+"""
+
+import json
+import ssl
+import sys
+import time
+import traceback
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from urllib.parse import parse_qsl, urlsplit
+
+from designs import DESIGNS
+
+
+class Handler(BaseHTTPRequestHandler):
+    protocol_version = "HTTP/1.1"
+    disable_nagle_algorithm = True
+
+    def do_POST(self):
+        url, token = urlsplit(self.path), self.headers.get("Authorization", "")
+        body = self.rfile.read(int(self.headers["Content-Length"])).decode()
+        fields = dict(parse_qsl(url.query)) | (json.loads(body) if body[:1] == "{" else dict(parse_qsl(body)))
+        sys.stdout.write(f"{time.monotonic()} {token}\n")
+        sys.stdout.flush()
+        try:
+            user = token.removeprefix("Bearer hush-") or str(fields["user"])
+            reply = {"code": DESIGNS[url.path](int(fields["item"]), user), "padding": "x" * int(fields.get("pad", 0))}
+            self.answer(200, reply)
+        except Exception as error:
+            traceback.print_exc()
+            self.answer(500, {"error": repr(error), "token": token})
+
+    def answer(self, status, reply):
+        body = json.dumps(reply).encode()
+        self.send_response_only(status)
+        self.send_header("Content-Length", len(body))
+        self.end_headers()
+        self.wfile.write(body)
+
+
+ThreadingHTTPServer.request_queue_size = 256
+server = ThreadingHTTPServer(("127.0.0.1", int(sys.argv[1])), Handler)
+if certificate := sys.argv[2:]:
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    context.load_cert_chain(*certificate)
+    server.socket = context.wrap_socket(server.socket, server_side=True)
+server.serve_forever()

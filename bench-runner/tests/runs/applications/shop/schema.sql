@@ -1,0 +1,3 @@
+CREATE TABLE IF NOT EXISTS goods (id BIGINT PRIMARY KEY, stock INT NOT NULL);
+CREATE TABLE IF NOT EXISTS orders (goods_id BIGINT NOT NULL, user_id VARCHAR(99) NOT NULL);
+CREATE INDEX orders_of_goods ON orders (goods_id);

@@ -1,0 +1,77 @@
+### Applications that are tested over HTTP.
+
+## Violations
+
+# These two are also literals in the code.
+sale-requirement-duplicate = A buyer must not get more orders than are allowed
+sale-requirement-lost = A sale that was confirmed must have an order
+sale-oversold = item { $count_item } has { $count } orders for a stock of { $count_stock }
+sale-overpromised = { $count } buyers were told that they had bought item { $count_item }, whose stock was { $count_stock }
+sale-duplicate-order = buyer { $count_buyer } has { $count } orders for item { $count_item }, with a limit of { $count_limit }
+sale-lost-order = buyer { $count_buyer } was told that item { $count_item } was sold to them, and has no order
+sale-lost-update = item { $count_item } has { $count } orders, but its stock only went from { $count_stock } to { $count_remaining }
+sale-assuming-settled = { $what }, assuming that no write arrives after { $count } ms without one (`settle`)
+
+## Traces
+
+trace-buyer-asks = buyer { $count } asks instance { $count_instance } of the application
+trace-reply-sold = the reply matches `sold`
+trace-reply-unknown = there is no reply that matches a rule
+trace-audit-explains = `lockbench audit` shows the commands behind such requests, and names the cause.
+
+## Why a sale has no verdict
+
+sale-rows-unread = the rows could not be read: { $error }
+sale-unsettled = orders or deductions were missing, and the rows were still changing; lower the load, or raise `settle`
+sale-too-few-sellers = two instances must sell, and { $count } did; check the replies, `clients.agents` and `urls`
+sale-not-contended = no item sold out while its requests overlapped on two instances; raise the load or `buyers`
+sale-no-repeated-buyer = no buyer with an order had requests on two instances at once; raise the load or `clients.workers`
+sale-excused = orders without a deduction ({ $count }) may be those of requests with an unknown outcome
+sale-fault-untested = no request was in flight at an injection while another instance answered; raise the load, or use `point: before-write`
+sale-bad-header = the header { $name } has a character that is not allowed
+
+## Files
+
+app-file-unreadable = could not read the `{ $option }` file { $path }: { $error }; give its path relative to the current directory
+app-file-too-long = { $path } is longer than { $count } bytes; shorten it
+app-users-no-header = the first row must be a header with the column `user`, as in user,token
+app-users-bad-row = row { $count } has no user, or more cells than the header; correct it
+app-users-rounded = row { $count } has a user that a spreadsheet has rounded; format the column as text, and enter it again
+app-users-repeated = row { $count } repeats an earlier user; list each user once
+app-users-no-column = there is no column `{ $name }`; add it to the header, or correct the variable
+app-users-bad-value = the `{ $name }` of user number { $count } is empty, or has a line break; correct it
+app-users-too-few = there are { $count } users, and each item needs { $count_buyers }; add users, or lower `buyers`
+
+## Instances
+
+app-instance-failed = instance { $name } of the application: { $why }; see { $path }
+app-ended = its command { $what }
+app-ended-unconnected = { $what } before it connected to every server in its variables, so check that it takes their addresses from there
+app-other-port = it listens on { $ports } instead of port { $count_port }, so check how the port is passed to it
+app-not-listening = it did not listen on port { $count_port } within its `start-timeout` of { $count } s
+app-no-match = its reply matches no rule
+app-bypasses-proxy = it bypasses lockbench's proxy: it has not connected to the { $name } in its variables, and is connected to port { $ports } instead. Take that address out of its source, or use `urls`; if the request needs no { $name }, remove the variables
+app-backend-unused = the application has not connected to the { $name } in its variables; if it has another address in its source, faults and traces miss that server
+app-progress-warming = warming up the application, for up to { $count } s
+app-not-warm = the JVMs of the application were still compiling after a warm-up of { $count } s, so its first trials are slower; raise `server-warmup`
+app-items-ran-out = all { $count } items were used, so later buyers may have found no stock; add a think time, or use an open-loop load
+
+## Statements
+
+app-schema-failed = the schema { $path } failed: { $error }
+app-statement-failed = a statement of `{ $option }` failed: { $error }
+app-two-columns = `{ $option }` must select two columns, the item first, and selects { $count }
+app-stock-not-a-number = `remaining` must give a number, and gave "{ $value }"
+
+## The probe
+
+app-probe-failed = the probe of instance { $name } failed: { $why }
+app-probe-no-stock = `each-item` created item { $count_item } with one unit, and `remaining` does not show that unit
+app-probe-early-order = `orders` shows an order for a new item; it must select one row of item and user for each order
+app-probe-no-reply = its request got no reply
+app-probe-no-rule = the reply must match `{ $option }`, and matches no rule
+app-probe-other-rule = the reply must match only `{ $option }`, and matches: { $names }
+app-probe-no-order = the reply matches `sold`, and `orders` shows no order. Correct the query or the rule, or raise `settle` if orders are queued
+app-probe-other-order = `orders` must show one row for the buyer, with the value of `user` in its second column
+app-probe-not-deducted = one unit was sold, and `remaining` does not show 0. Correct the query, or raise `settle` if the stock is updated later
+app-probe-sold-too-wide = `sold` also matches the reply to a buyer who got no order; add a condition on the body

@@ -1,0 +1,76 @@
+### 通过 HTTP 测试的应用。
+
+## 违规
+
+sale-requirement-duplicate = 买家的订单数不得超过限购数
+sale-requirement-lost = 已确认的售出必须有对应的订单
+sale-oversold = 商品 { $count_item } 的库存为 { $count_stock }，却有 { $count } 个订单
+sale-overpromised = 商品 { $count_item } 的库存为 { $count_stock }，却有 { $count } 个买家收到购买成功的响应
+sale-duplicate-order = 买家 { $count_buyer } 对商品 { $count_item } 有 { $count } 个订单，限购 { $count_limit } 个
+sale-lost-order = 买家 { $count_buyer } 收到商品 { $count_item } 购买成功的响应，却没有订单
+sale-lost-update = 商品 { $count_item } 有 { $count } 个订单，库存却只从 { $count_stock } 变为 { $count_remaining }
+sale-assuming-settled = { $what }（假定连续 { $count } 毫秒没有写入后不会再有写入，见 `settle`）
+
+## Traces
+
+trace-buyer-asks = 买家 { $count } 请求应用的第 { $count_instance } 个实例
+trace-reply-sold = 响应符合 `sold`
+trace-reply-unknown = 没有符合任何规则的响应
+trace-audit-explains = `lockbench audit` 会显示此类请求背后的命令，并指出原因。
+
+## 无法判定的原因
+
+sale-rows-unread = 无法读取数据：{ $error }
+sale-unsettled = 缺少订单或扣减，且数据仍在变化；请降低负载或增大 `settle`
+sale-too-few-sellers = 需要两个实例都有售出，实际为 { $count } 个；请检查响应、`clients.agents` 和 `urls`
+sale-not-contended = 没有商品在两个实例并发处理其请求时售罄；请提高负载或增大 `buyers`
+sale-no-repeated-buyer = 没有已下单的买家同时向两个实例发出请求；请提高负载或增大 `clients.workers`
+sale-excused = 未扣减库存的订单（{ $count } 个）可能来自结果未知的请求
+sale-fault-untested = 没有一次注入满足“有请求在途且另一实例作出响应”；请提高负载，或使用 `point: before-write`
+sale-bad-header = 请求头 { $name } 含有不允许的字符
+
+## 文件
+
+app-file-unreadable = 无法读取 `{ $option }` 文件 { $path }：{ $error }；请给出相对于当前目录的路径
+app-file-too-long = { $path } 超过 { $count } 字节；请缩小该文件
+app-users-no-header = 第一行必须是包含 `user` 列的表头，例如 user,token
+app-users-bad-row = 第 { $count } 行没有用户，或单元格多于表头；请修正
+app-users-rounded = 第 { $count } 行的用户已被电子表格舍入；请把该列设为文本格式后重新输入
+app-users-repeated = 第 { $count } 行的用户与前面重复；每个用户只能出现一次
+app-users-no-column = 没有 `{ $name }` 列；请在表头中添加，或修正变量名
+app-users-bad-value = 第 { $count } 个用户的 `{ $name }` 为空或含有换行；请修正
+app-users-too-few = 只有 { $count } 个用户，而每个商品需要 { $count_buyers } 个；请增加用户或减小 `buyers`
+
+## 实例
+
+app-instance-failed = 应用的实例 { $name }：{ $why }；参见 { $path }
+app-ended = 其命令{ $what }
+app-ended-unconnected = { $what }，此时尚未连接变量中的全部服务器，请确认它从这些变量获取地址
+app-other-port = 它监听的是 { $ports } 而不是端口 { $count_port }，请检查端口的传入方式
+app-not-listening = 它未在 `start-timeout`（{ $count } 秒）内监听端口 { $count_port }
+app-no-match = 其响应不匹配任何规则
+app-bypasses-proxy = 它绕过了 lockbench 的代理：没有连接变量中的 { $name }，而是连接了端口 { $ports }。请把该地址移出源码，或改用 `urls`；若该请求不需要 { $name }，请删除这些变量
+app-backend-unused = 应用没有连接变量中的 { $name }；若其源码中写有别的地址，故障注入和追踪都不会作用于那台服务器
+app-progress-warming = 正在预热应用，最多 { $count } 秒
+app-not-warm = 预热 { $count } 秒后应用的 JVM 仍在编译，最初几轮会偏慢；请增大 `server-warmup`
+app-items-ran-out = { $count } 个商品已全部用完，之后的买家可能遇不到库存；请增加思考时间，或改用开环负载
+
+## 语句
+
+app-schema-failed = 建表文件 { $path } 执行失败：{ $error }
+app-statement-failed = `{ $option }` 中的语句执行失败：{ $error }
+app-two-columns = `{ $option }` 必须查询两列且第一列为商品，实际为 { $count } 列
+app-stock-not-a-number = `remaining` 必须返回数字，实际返回 "{ $value }"
+
+## 探测
+
+app-probe-failed = 实例 { $name } 的探测失败：{ $why }
+app-probe-no-stock = `each-item` 创建了库存为一件的商品 { $count_item }，但 `remaining` 没有查到这一件
+app-probe-early-order = `orders` 查到了新商品的订单；它必须为每个订单返回一行“商品、用户”
+app-probe-no-reply = 请求没有得到响应
+app-probe-no-rule = 响应应当匹配 `{ $option }`，实际不匹配任何规则
+app-probe-other-rule = 响应应当只匹配 `{ $option }`，实际匹配：{ $names }
+app-probe-no-order = 响应匹配 `sold`，但 `orders` 没有查到订单。请修正查询或规则；若订单经队列异步写入，请增大 `settle`
+app-probe-other-order = `orders` 必须为该买家返回一行，且第二列是 `user` 的值
+app-probe-not-deducted = 已售出一件，但 `remaining` 不是 0。请修正查询；若库存稍后才更新，请增大 `settle`
+app-probe-sold-too-wide = 没有得到订单的买家，其响应也匹配 `sold`；请增加针对响应体的条件

@@ -1,0 +1,135 @@
+//! The properties that an audit tests in an application, and the fix for each cause that it names.
+
+use crate::audit::message::Code;
+use crate::audit::property::{Pair, Property, inherent, required};
+
+const RACE: Pair = [
+    "The check and the write of two requests are not kept apart.",
+    "两个请求的检查和写入没有被隔开。",
+];
+const LOCK_OR_UPDATE: Pair = [
+    "Hold one lock for the item from before the transaction until after its commit, or subtract with UPDATE … WHERE stock > 0 and check the affected rows.",
+    "用该商品的同一把锁包住整个事务（从开始之前到提交之后），或用 UPDATE … WHERE stock > 0 扣减并检查受影响的行数。",
+];
+const FAILS_OPEN: Pair = [
+    "The code catches the error of the acquire, and continues without the lock.",
+    "代码捕获了加锁时的异常，随后在没有锁的情况下继续执行。",
+];
+const FAIL_CLOSED: Pair = [
+    "Reject the request if the acquire fails, or protect the rows themselves with a conditional UPDATE and a unique key.",
+    "加锁失败时拒绝请求，或用带条件的 UPDATE 和唯一键保护数据本身。",
+];
+const IGNORES_TIMEOUT: Pair = [
+    "The result of the acquire is ignored, or the code continues after its timeout.",
+    "忽略了加锁的返回值，或加锁超时后继续执行。",
+];
+const CHECK_ACQUIRE: Pair = [
+    "Reject the request unless the acquire succeeded: if (!lock.tryLock(…)) return busy.",
+    "加锁未成功就拒绝请求：if (!lock.tryLock(…)) return busy。",
+];
+const PROTECT_ROWS: Pair = [
+    "Protect the rows too: UPDATE … WHERE stock > 0 or a version column, and a unique key on item and user.",
+    "同时保护数据本身：使用 UPDATE … WHERE stock > 0 或版本号，并在商品和用户上建唯一键。",
+];
+
+/// Every property of an application, in the order of reports.
+#[rustfmt::skip]
+pub const APPLICATION_PROPERTIES: &[Property] = &[
+    required(
+        "race.interleaved",
+        ["A second buyer on another instance causes no violation, whichever step the first has reached.", "无论第一个买家进行到哪一步，另一实例上的第二个买家都不会造成违规。"],
+        RACE, LOCK_OR_UPDATE,
+    ),
+    required(
+        "race.commit",
+        ["A delayed COMMIT causes no violation.", "COMMIT 被延迟不会造成违规。"],
+        RACE, LOCK_OR_UPDATE,
+    ),
+    required(
+        "race.same-buyer",
+        ["One buyer on two instances at once gets no more orders than are allowed.", "同一买家同时请求两个实例，订单数不超过限购数。"],
+        RACE,
+        ["Check for an earlier order under a lock that all instances share, and add a unique key on item and user.", "在所有实例共用的锁内检查是否已下单，并在商品和用户上建唯一键。"],
+    ),
+    required(
+        "race.contention",
+        ["Many buyers at once cause no violation.", "大量买家同时购买不会造成违规。"],
+        RACE, LOCK_OR_UPDATE,
+    ),
+    required(
+        "holder.slow",
+        ["A buyer whose wait for the lock times out does not write.", "等锁超时的买家不会写入。"],
+        IGNORES_TIMEOUT, CHECK_ACQUIRE,
+    ),
+    inherent(
+        "holder.overrun",
+        ["A write that is held back past the lease causes no violation.", "写入被延迟到租约过期之后，也不会造成违规。"],
+        ["The next buyer gets the lock, and the late write is based on an old read.", "下一个买家获得了锁，而迟到的写入基于过时的读取结果。"],
+        PROTECT_ROWS,
+    ),
+    required(
+        "holder.lost-commit",
+        ["A lost reply to a COMMIT or a write causes no violation, also when the buyer tries again.", "COMMIT 或写入的响应丢失不会造成违规，即使买家随后重试。"],
+        ["The code takes the error for a rollback, and repeats the write or returns the unit to the stock.", "代码把该错误当作回滚，于是重复写入或把这一件退回库存。"],
+        ["Look for the order before a retry or a compensation, and add a unique key on item and user.", "重试或补偿之前先查询订单，并在商品和用户上建唯一键。"],
+    ),
+    required(
+        "holder.crash",
+        ["After an instance is killed at its write, the sale continues and no confirmed order is lost.", "实例在写入时被杀死后，秒杀仍能继续，已确认的订单不丢失。"],
+        ["The lock has no TTL, or orders wait in the memory of the instance.", "锁没有 TTL，或订单在实例的内存中排队。"],
+        ["Give the lock a lease, and keep a queued order in Redis or a broker until it is stored.", "给锁设置租约；排队的订单在保存之前应留在 Redis 或消息队列中。"],
+    ),
+    required(
+        "lock-server.slow",
+        ["While the lock's server does not answer there is no violation, and the sale continues afterwards.", "锁服务器无响应期间没有违规，恢复后秒杀继续。"],
+        FAILS_OPEN, FAIL_CLOSED,
+    ),
+    required(
+        "lock-server.down",
+        ["While the lock's server is down there is no violation, and the sale continues afterwards.", "锁服务器宕机期间没有违规，恢复后秒杀继续。"],
+        FAILS_OPEN, FAIL_CLOSED,
+    ),
+    inherent(
+        "lock-server.failover",
+        ["A failover that loses the last writes of Redis causes no violation.", "故障转移丢失 Redis 最近的写入，也不会造成违规。"],
+        ["Redis replicates asynchronously, so a promoted replica can lack a lock or a deduction.", "Redis 的复制是异步的，被提升的从节点可能缺少锁或扣减记录。"],
+        PROTECT_ROWS,
+    ),
+];
+
+/// The cause and the fix that go with a sentence of a finding.
+#[rustfmt::skip]
+pub(super) const CAUSES: &[(Code, Pair, Pair)] = &[
+    (
+        Code::NoLockCommand,
+        ["There is no lock, or it is local to one process, as synchronized and ReentrantLock are.", "没有加锁，或锁只在进程内生效，如 synchronized 和 ReentrantLock。"],
+        LOCK_OR_UPDATE,
+    ),
+    (
+        Code::KeysDiffer,
+        ["The key names the user, the request or the instance, so the two requests do not exclude each other.", "锁的键包含用户、请求或实例，因此两个请求互不排斥。"],
+        ["Lock what both requests change: the item for its stock, and the user for a limit per user.", "锁住两个请求共同修改的对象：库存按商品加锁，限购按用户加锁。"],
+    ),
+    (
+        Code::ReleasedBeforeCommit,
+        ["The lock is inside the transaction. With @Transactional, Spring commits after the method has returned.", "锁位于事务内部。使用 @Transactional 时，Spring 在方法返回之后才提交。"],
+        ["Acquire before the transaction begins, and release after its commit: take the lock in the caller of the transactional method.", "在事务开始之前加锁、提交之后释放：把锁移到事务方法的调用方。"],
+    ),
+    (
+        Code::ReadBeforeAcquire,
+        ["A value from before the lock is used, or the first read has fixed the snapshot of the transaction.", "使用了加锁之前读到的值，或第一次读取已经固定了事务的快照。"],
+        ["Acquire first. Then begin the transaction, and read again.", "先加锁，再开始事务并重新读取。"],
+    ),
+    (Code::WroteAfterTimeout, IGNORES_TIMEOUT, CHECK_ACQUIRE),
+    (Code::WroteAfterError, FAILS_OPEN, FAIL_CLOSED),
+    (
+        Code::RemovedForeignLock,
+        ["The release also runs after a failed acquire, and does not check the owner.", "加锁失败后仍会执行释放，且释放时不校验持有者。"],
+        ["Acquire before the try block, and release with a script that compares the owner.", "在 try 块之前加锁，并用校验持有者的脚本释放。"],
+    ),
+    (
+        Code::LockWithoutTtl,
+        ["The lock has no lease, so only its holder can remove it.", "锁没有租约，只有持有者才能删除它。"],
+        ["Acquire with SET key owner NX PX lease.", "用 SET key owner NX PX lease 加锁。"],
+    ),
+];

@@ -1,0 +1,18 @@
+//! `lost-order`: an application confirmed a sale, and stored no order.
+
+use std::borrow::Cow;
+
+use super::entry::Entry;
+use crate::checkers::data::http_sale;
+use crate::history::verdict::ViolationKind;
+use crate::history::verdict::kind::OpenKind;
+use crate::http_sale::balance::Anomaly;
+
+pub(super) static ENTRY: Entry = Entry {
+    kind: OpenKind {
+        name: Cow::Borrowed(Anomaly::LostOrder.name()),
+        requirement: Cow::Borrowed("A sale that was confirmed must have an order"),
+        like: ViolationKind::LostUpdate,
+    },
+    check: |tally, history, _| Ok(http_sale::check(tally, history, Anomaly::LostOrder)),
+};

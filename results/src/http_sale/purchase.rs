@@ -1,0 +1,89 @@
+//! One request of a buyer, and how a history records it.
+
+use std::collections::HashMap;
+use std::path::Path;
+
+use crate::history::HistoryError;
+use crate::history::event::{Event, EventKind, Nanos, OpId, Outcome, StepOutcome};
+use crate::history::trial::TrialFacts;
+use crate::history::trial_files::readers;
+use crate::paging::array::Paged;
+
+/// The most items in one trial.
+pub const ITEMS_MAX: u32 = 1 << 24;
+
+/// A request that was sent, or may have been.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Purchase {
+    /// The index of the item within its trial.
+    pub item: u32,
+    /// The number of the buyer, from 1.
+    pub buyer: u32,
+    /// The instance of the application that it went to.
+    pub instance: u8,
+    /// The operation that sent it.
+    pub op: OpId,
+    /// When it was about to be sent.
+    pub sent: Nanos,
+    /// When it ended; `sent` if the history stops before that.
+    pub ended: Nanos,
+    /// `Granted` means sold, `Refused` sold out or already ordered, and `Denied` busy.
+    pub outcome: Outcome,
+}
+
+impl Purchase {
+    /// A request whose end is not known.
+    pub const fn new(item: u32, buyer: u32, instance: u8, sent: Nanos) -> Self {
+        Self { item, buyer, instance, op: OpId(0), sent, ended: sent, outcome: Outcome::Unknown }
+    }
+
+    /// The `arg` of the `Write` event that precedes the request.
+    pub fn argument(&self) -> u64 {
+        u64::from(self.instance) << 56 | u64::from(self.item) << 32 | u64::from(self.buyer)
+    }
+
+    #[expect(clippy::cast_possible_truncation, reason = "the casts select the fields")]
+    pub(crate) const fn of_event(&Event { arg: argument, op, at: sent, .. }: &Event) -> Self {
+        let (item, instance) = ((argument >> 32) as u32 % ITEMS_MAX, (argument >> 56) as u8);
+        Self { op, ..Self::new(item, argument as u32, instance, sent) }
+    }
+
+    /// The event that precedes it.
+    pub(crate) fn event(&self) -> Event {
+        let (kind, outcome, arg) = (EventKind::Write, StepOutcome::Info, self.argument());
+        Event { at: self.sent, op: self.op, key: 0, kind, outcome, flags: 0, arg, seq: 0 }
+    }
+
+    /// Whether a reply matched a rule.
+    pub const fn was_answered(&self) -> bool {
+        matches!(self.outcome, Outcome::Granted | Outcome::Refused | Outcome::Denied)
+    }
+}
+
+/// The requests in the histories of a trial, except those that certainly were not sent.
+pub(crate) fn read(directory: &Path, facts: &TrialFacts) -> Result<Paged<Purchase>, HistoryError> {
+    let (mut all, mut open) = (Paged::default(), HashMap::new());
+    for event in readers(directory, facts)?.into_iter().flat_map(|(_, events)| events) {
+        match event.kind {
+            EventKind::Write => {
+                open.insert(event.op, Purchase::of_event(&event));
+            }
+            EventKind::Finish => {
+                let outcome = Outcome::from_code(event.arg).unwrap_or(Outcome::Unknown);
+                let sent = open.remove(&event.op).filter(|_| outcome != Outcome::Error);
+                all.extend(sent.map(|it| Purchase { ended: event.at, outcome, ..it }));
+            }
+            _ => {}
+        }
+    }
+    all.extend(open.into_values());
+    Ok(all)
+}
+
+/// The requests in the histories of a trial, sorted by item and time.
+pub fn purchases(
+    directory: &Path,
+    facts: &TrialFacts,
+) -> Result<impl std::ops::Deref<Target = [Purchase]> + use<>, HistoryError> {
+    Ok(read(directory, facts)?.sorted_by_key(|it| (it.item, it.sent)))
+}

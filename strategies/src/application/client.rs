@@ -1,0 +1,212 @@
+//! An HTTP/1.1 client for the instances of an application. It keeps connections alive, and neither
+//! resends a request nor follows a redirect.
+
+use std::cell::RefCell;
+use std::error::Error;
+use std::sync::Arc;
+use std::time::Duration;
+
+use http_body_util::{BodyExt as _, Full, LengthLimitError, Limited};
+use hyper::body::Bytes;
+use hyper::client::conn::http1::{SendRequest, handshake};
+use hyper::header::{HOST, HeaderMap, HeaderValue};
+use hyper::{Method, Uri};
+use hyper_util::rt::TokioIo;
+use rustls::pki_types::ServerName;
+use tokio::io::{AsyncRead, AsyncWrite};
+use tokio::net::TcpStream;
+use tokio::time::{Instant, timeout_at};
+use tokio_rustls::TlsConnector;
+
+use crate::application::ceiling::{Ceiling, Limiter};
+use crate::net::address::{ServerAddress, is_loopback};
+use crate::net::tls;
+
+/// The longest body of a reply, in bytes.
+const BODY_MAX: usize = 1 << 20;
+
+/// An older connection is not reused. If the server closed it just as a request left, the outcome of
+/// that request would be unknown.
+const IDLE_MAX: Duration = Duration::from_secs(1);
+
+type Connection = SendRequest<Full<Bytes>>;
+type Cause = Box<dyn Error + Send + Sync>;
+
+/// A request, for any instance.
+#[derive(Debug, Clone)]
+pub struct Request {
+    /// Its method.
+    pub method: Method,
+    /// Its path and query, after the path of the base URL.
+    pub target: String,
+    /// Its headers. `Host` defaults to that of the base URL.
+    pub headers: HeaderMap,
+    /// Its body, which may be empty.
+    pub body: String,
+}
+
+/// A complete reply.
+#[derive(Debug, Clone)]
+pub struct Reply {
+    /// Its status code.
+    pub status: u16,
+    /// Its body.
+    pub body: Bytes,
+}
+
+/// Why there is no reply.
+#[derive(Debug, Clone, thiserror::Error)]
+pub enum Failure {
+    /// The request had no effect.
+    #[error("{0}")]
+    NotSent(String),
+    /// It may have had one.
+    #[error("{0}")]
+    Unanswered(String),
+}
+
+/// The base URL of an instance.
+#[derive(Debug, Clone)]
+pub struct BaseUrl(Uri);
+
+impl BaseUrl {
+    /// Parses `url`. The error is the remedy, and does not quote `url`, which may have a password.
+    pub fn parse(url: &str) -> Result<Self, &'static str> {
+        let uri = url.parse::<Uri>().ok().filter(|it| {
+            let valid_port = |host: &str| {
+                it.port_u16().is_some() || it.authority().is_some_and(|all| all == host)
+            };
+            matches!(it.scheme_str(), Some("http" | "https")) && it.host().is_some_and(valid_port)
+        });
+        match uri {
+            _ if url.contains('@') => {
+                Err("a URL must not have credentials; send them in `headers`")
+            }
+            Some(uri) if uri.query().is_none() => Ok(Self(uri)),
+            _ => Err("write a URL as http://host:port or https://host, with an optional path"),
+        }
+    }
+
+    fn host(&self) -> &str {
+        self.0.host().unwrap_or_default().trim_matches(['[', ']'])
+    }
+
+    /// Whether it is on this machine.
+    pub fn is_loopback(&self) -> bool {
+        is_loopback(self.host())
+    }
+
+    fn is_encrypted(&self) -> bool {
+        self.0.scheme_str() == Some("https")
+    }
+}
+
+struct Instance {
+    url: BaseUrl,
+    tls: Option<TlsConnector>,
+    /// With the time of their last reply, which is latest at the end.
+    idle: RefCell<Vec<(Connection, Instant)>>,
+}
+
+/// The connections of one thread to all instances.
+pub struct Client {
+    instances: Vec<Instance>,
+    limiter: Option<Limiter>,
+    timeout: Duration,
+}
+
+impl Client {
+    /// A client that has not connected yet. `ca` is the path of trusted certificates.
+    pub fn new(
+        urls: &[String],
+        ca: Option<&str>,
+        ceiling: Option<Ceiling>,
+        timeout: Duration,
+    ) -> Result<Self, String> {
+        let instance = |text: &String| {
+            let url = BaseUrl::parse(text)?;
+            let config = || tls::config(&ServerAddress::new(text).with_option(tls::CA, ca));
+            let tls = url.is_encrypted().then(config).transpose().map_err(|it| it.to_string())?;
+            Ok(Instance { url, tls: tls.map(|it| Arc::new(it).into()), idle: RefCell::default() })
+        };
+        let instances = urls.iter().map(instance).collect::<Result<_, String>>()?;
+        Ok(Self { instances, limiter: ceiling.map(|it| Limiter::new(it, urls.len())), timeout })
+    }
+
+    /// Sends `request` to the instance with this index. Dropping the future closes the connection.
+    pub async fn send(&self, instance: usize, request: Request) -> Result<Reply, Failure> {
+        let _in_flight = match &self.limiter {
+            Some(limiter) => limiter.admit().await,
+            None => None,
+        };
+        let (instance, deadline) = (&self.instances[instance], Instant::now() + self.timeout);
+        let late = |what| format!("no {what} within {}", humantime::format_duration(self.timeout));
+        let not_sent = |why| Failure::NotSent(format!("{}: {why}", instance.url.0));
+        let request = instance.address(request).map_err(|it| not_sent(describe(&*it)))?;
+        let connected = timeout_at(deadline, instance.connection()).await;
+        let connected = connected.map_err(|_| not_sent(late("connection")))?;
+        let mut connection = connected.map_err(|it| not_sent(describe(&*it)))?;
+        let replied = timeout_at(deadline, exchange(&mut connection, request)).await;
+        let replied = replied.map_err(|_| Failure::Unanswered(late("reply")))?;
+        let reply = replied.map_err(|it| Failure::Unanswered(describe(&*it)))?;
+        instance.idle.borrow_mut().push((connection, Instant::now()));
+        Ok(reply)
+    }
+}
+
+impl Instance {
+    fn address(&self, request: Request) -> Result<hyper::Request<Full<Bytes>>, Cause> {
+        let Request { method, target, mut headers, body } = request;
+        let authority = self.url.0.authority().map_or("", |it| it.as_str());
+        headers.entry(HOST).or_insert(HeaderValue::from_str(authority)?);
+        let path = [self.url.0.path().trim_end_matches('/'), &target].concat();
+        let mut request = hyper::Request::builder().method(method).uri(path).body(body.into())?;
+        *request.headers_mut() = headers;
+        Ok(request)
+    }
+
+    async fn connection(&self) -> Result<Connection, Cause> {
+        let latest = || self.idle.borrow_mut().pop().filter(|it| it.1.elapsed() < IDLE_MAX);
+        while let Some((mut connection, _)) = latest() {
+            if connection.ready().await.is_ok() {
+                return Ok(connection);
+            }
+        }
+        self.idle.borrow_mut().retain(|it| it.1.elapsed() < IDLE_MAX);
+        Box::pin(self.connect()).await
+    }
+
+    async fn connect(&self) -> Result<Connection, Cause> {
+        let port = self.url.0.port_u16().unwrap_or(if self.tls.is_some() { 443 } else { 80 });
+        let stream = TcpStream::connect((self.url.host(), port)).await?;
+        stream.set_nodelay(true)?;
+        let Some(tls) = &self.tls else { return start(stream).await };
+        start(tls.connect(ServerName::try_from(self.url.host().to_owned())?, stream).await?).await
+    }
+}
+
+async fn start(
+    stream: impl AsyncRead + AsyncWrite + Send + Unpin + 'static,
+) -> Result<Connection, Cause> {
+    let (connection, task) = handshake(TokioIo::new(stream)).await?;
+    #[expect(clippy::disallowed_methods, reason = "it ends with the connection")]
+    tokio::spawn(task);
+    Ok(connection)
+}
+
+async fn exchange(
+    connection: &mut Connection,
+    request: hyper::Request<Full<Bytes>>,
+) -> Result<Reply, Cause> {
+    let (head, body) = connection.send_request(request).await?.into_parts();
+    let body = Limited::new(body, BODY_MAX).collect().await?.to_bytes();
+    Ok(Reply { status: head.status.as_u16(), body })
+}
+
+fn describe(error: &(dyn Error + 'static)) -> String {
+    if error.is::<LengthLimitError>() {
+        return format!("the reply is longer than {BODY_MAX} bytes");
+    }
+    let causes = std::iter::successors(Some(error), |it| (*it).source());
+    causes.map(ToString::to_string).collect::<Vec<_>>().join(": ")
+}

@@ -1,0 +1,147 @@
+//! `app`: a user's whole application, reached over HTTP. Its locks are its own.
+
+use std::rc::Rc;
+use std::time::Duration;
+
+use async_trait::async_trait;
+use serde_json::Value;
+
+use crate::application::Application;
+use crate::application::client::BaseUrl;
+use crate::application::template::variables;
+use crate::entry_base::BASE;
+use crate::lock::{LeasePolicy, LockError, LockInstance};
+use crate::net::protocol::PROTOCOLS;
+use crate::options;
+use crate::probe::Probe;
+use crate::strategy::{Entry, InstanceSetup, OptionError, Strategy};
+
+pub(super) const ENTRY: Entry = Entry {
+    name: "app",
+    summary: "your whole application, over HTTP",
+    page: PAGE,
+    renews: true,
+    schema: options::schema::<Application>,
+    build,
+    ..BASE
+};
+
+const PAGE: &str = "\
+Starts one instance of `command` for each agent, which needs `--allow-exec`, or sends requests to the running \
+instances at `urls`. It applies only to HTTP workloads. See [Testing an application](applications.md).
+
+`command` and `env` take the variables `{{port}}` and `{{instance}}`, and those of a backend, such as \
+`{{redis.host}}`: `host`, `port`, `address`, `url`, `user`, `password`, `database` and `jdbc`. The variables select the \
+backends. `lease` only states the lease of the application, for timing faults.
+
+**Limitations.** lockbench sees replies and stored rows, not holds, so it reports no hold times and no \
+`mutual-exclusion`.
+";
+
+/// A history records the instance of a request in one byte.
+const URLS_MAX: usize = 256;
+
+fn invalid<T>(path: &str, message: impl Into<String>) -> Result<T, OptionError> {
+    Err(OptionError { path: path.to_owned(), message: message.into() })
+}
+
+fn build(block: &Value) -> Result<Box<dyn Strategy>, OptionError> {
+    let application: Application = options::read(block)?;
+    match (application.is_started(), application.urls.is_empty()) {
+        (true, true) => check_command(&application)?,
+        (false, false) => check_urls(&application)?,
+        (true, false) => return invalid("urls", "set either `command` or `urls`"),
+        (false, true) => {
+            let example = "[java, -jar, shop.jar, \"--server.port={{port}}\"]";
+            return invalid("command", format!("set `command`, as in {example}, or `urls`"));
+        }
+    }
+    Ok(Box::new(App { application, unlocked: super::no_lock::build(&Value::Null)? }))
+}
+
+fn check_command(application: &Application) -> Result<(), OptionError> {
+    let is_known = |name: &str| match name.split_once('.') {
+        None => Application::OF_INSTANCE.contains(&name),
+        Some((product, part)) => {
+            PROTOCOLS.iter().any(|it| it.product == product)
+                && Application::OF_BACKEND.contains(&part)
+        }
+    };
+    let words = application.command.iter().map(|it| ("command".to_owned(), it));
+    let values = application.env.iter().map(|(name, it)| (format!("env.{name}"), it));
+    for (path, text) in words.chain(values) {
+        if let Some(name) = variables(text).find(|it| !is_known(it)) {
+            let mut products: Vec<_> = PROTOCOLS.iter().map(|it| it.product).collect();
+            products.dedup();
+            let (products, parts) = (products.join(", "), Application::OF_BACKEND.join(", "));
+            let known = format!("port, instance, or a backend ({products}) with one of {parts}");
+            return invalid(&path, format!("`{name}` is not a variable; use {known}"));
+        }
+    }
+    if application.env.keys().any(|name| name.is_empty() || name.contains(['=', '\0'])) {
+        return invalid("env", "the name of a variable must not be empty or contain =");
+    }
+    if !application.variables().any(|name| name == "port") {
+        let remedy = "pass {{port}} in `command` or `env`, as in \"--server.port={{port}}\"";
+        return invalid("command", format!("each instance needs a port of its own; {remedy}"));
+    }
+    if application.ceiling.is_some() {
+        return invalid("ceiling", "only `urls` have a ceiling; remove it");
+    }
+    Ok(())
+}
+
+fn check_urls(application: &Application) -> Result<(), OptionError> {
+    let Application { urls, env, ceiling, .. } = application;
+    if !env.is_empty() {
+        return invalid("env", "only `command` has an environment; remove it");
+    }
+    if urls.len() > URLS_MAX {
+        return invalid("urls", format!("there may be at most {URLS_MAX}"));
+    }
+    for (index, url) in urls.iter().enumerate() {
+        let parsed = BaseUrl::parse(url).or_else(|remedy| invalid("urls", remedy))?;
+        if urls[..index].contains(url) {
+            return invalid("urls", format!("{url} is listed twice; name each instance once"));
+        }
+        if !parsed.is_loopback() && ceiling.is_none() {
+            let remedy =
+                "set what its owner allows: ceiling: { operations: 500/s, connections: 50 }";
+            return invalid("urls", format!("{url} is not on this host; {remedy}"));
+        }
+    }
+    Ok(())
+}
+
+struct App {
+    application: Application,
+    /// Its workloads acquire nothing.
+    unlocked: Box<dyn Strategy>,
+}
+
+#[async_trait(?Send)]
+impl Strategy for App {
+    async fn open(
+        &self,
+        setup: &InstanceSetup,
+        probe: Rc<dyn Probe>,
+    ) -> Result<Box<dyn LockInstance>, LockError> {
+        self.unlocked.open(setup, probe).await
+    }
+
+    fn application(&self) -> Option<&Application> {
+        Some(&self.application)
+    }
+
+    fn options(&self) -> Value {
+        options::filled(&self.application)
+    }
+
+    fn objects(&self, _: &str) -> Vec<String> {
+        Vec::new()
+    }
+
+    fn wake_bound(&self, _: LeasePolicy) -> Option<Duration> {
+        None
+    }
+}

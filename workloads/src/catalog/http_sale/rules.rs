@@ -1,0 +1,166 @@
+//! The rules that say what a reply means.
+
+use std::cell::LazyCell;
+
+use results::history::event::Outcome;
+use serde_json::{Map, Value};
+use strategies::internal::application::Reply;
+use strategies::strategy::OptionError;
+
+use super::settings::{Options, Several};
+use crate::range::invalid;
+
+/// A test that passes for any of its values.
+#[derive(Debug, Clone)]
+enum Condition {
+    Status(Vec<u64>),
+    Contains(Vec<String>),
+    /// A JSON pointer, and its values as text.
+    Field(String, Vec<String>),
+}
+
+/// A rule holds if all of its conditions do.
+#[derive(Debug, Clone)]
+struct Rule {
+    option: &'static str,
+    outcome: Outcome,
+    conditions: Vec<Condition>,
+}
+
+#[derive(Debug, Clone)]
+pub(super) struct Rules(Vec<Rule>);
+
+impl Rules {
+    pub(super) fn new(options: &Options) -> Result<Self, OptionError> {
+        let mut rules = Vec::new();
+        for (option, outcome, written) in [
+            ("sold", Outcome::Granted, &options.sold),
+            ("refused", Outcome::Refused, &options.refused),
+            ("busy", Outcome::Denied, &options.busy),
+        ] {
+            for block in Several::of(written.as_ref()) {
+                let conditions = conditions(block).or_else(|why| invalid(option, why))?;
+                rules.push(Rule { option, outcome, conditions });
+            }
+        }
+        if !rules.iter().any(|it| it.outcome == Outcome::Granted) {
+            return invalid("sold", "a rule is required, as in sold: { status: 200, $.code: 0 }");
+        }
+        Ok(Self(rules))
+    }
+
+    /// The options whose rules `reply` matches, with their outcomes.
+    pub(super) fn matching(&self, reply: &Reply) -> Vec<(&'static str, Outcome)> {
+        let json = LazyCell::new(|| {
+            let text = reply.body.strip_prefix("\u{feff}".as_bytes()).unwrap_or(&reply.body);
+            serde_json::from_slice::<Value>(text).ok()
+        });
+        let has = |text: &str, words: &[String]| words.iter().any(|it| text.contains(it));
+        let holds = |condition: &Condition| match condition {
+            Condition::Status(codes) => codes.contains(&reply.status.into()),
+            // JSON may escape any character.
+            Condition::Contains(words) => {
+                has(&String::from_utf8_lossy(&reply.body), words)
+                    || reply.body.contains(&b'\\')
+                        && json.as_ref().is_some_and(|it| has(&it.to_string(), words))
+            }
+            Condition::Field(pointer, values) => {
+                let field = json.as_ref().and_then(|it| it.pointer(pointer));
+                field.is_some_and(|it| values.contains(&as_text(it)))
+            }
+        };
+        let matching = self.0.iter().filter(|rule| rule.conditions.iter().all(holds));
+        let mut found: Vec<_> = matching.map(|rule| (rule.option, rule.outcome)).collect();
+        found.dedup();
+        found
+    }
+}
+
+/// `0` and `"0"` are the same.
+pub(super) fn as_text(value: &Value) -> String {
+    value.as_str().map_or_else(|| value.to_string(), str::to_owned)
+}
+
+fn conditions(block: &Map<String, Value>) -> Result<Vec<Condition>, String> {
+    if block.is_empty() {
+        return Err(
+            "a rule needs a condition: `status`, `contains` or a field, as in $.code".into()
+        );
+    }
+    block.iter().map(|(key, value)| condition(key, value)).collect()
+}
+
+fn condition(key: &str, value: &Value) -> Result<Condition, String> {
+    let values = value.as_array().map_or(std::slice::from_ref(value), Vec::as_slice);
+    if values.is_empty() || values.iter().any(|it| it.is_array() || it.is_object()) {
+        return Err(format!("`{key}` takes a value, or a list of values"));
+    }
+    let texts = values.iter().map(as_text);
+    match key {
+        "status" => {
+            let codes = texts.map(|it| it.parse().ok().filter(|code| (100..600).contains(code)));
+            let codes = codes.collect::<Option<_>>().ok_or("a status is a number, such as 200")?;
+            Ok(Condition::Status(codes))
+        }
+        "contains" => Ok(Condition::Contains(texts.collect())),
+        _ => {
+            let unknown = "use `status`, `contains` or a field, as in $.data.items[0].code";
+            let pointer = pointer(key).ok_or_else(|| format!("`{key}` is no condition; {unknown}"));
+            Ok(Condition::Field(pointer?, texts.collect()))
+        }
+    }
+}
+
+/// The JSON pointer for a path such as `$.data[0].code`.
+fn pointer(path: &str) -> Option<String> {
+    let path = path.strip_prefix('$').filter(|it| !it.contains(['*', '?', '\'', '"']))?;
+    let mut steps = path.split(['.', '[']).map(|it| it.trim_end_matches(']'));
+    steps.next().filter(|it| it.is_empty())?;
+    let step = |it: &str| (!it.is_empty()).then(|| it.replace('~', "~0").replace('/', "~1"));
+    steps.map(|it| Some(format!("/{}", step(it)?))).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    fn rules(block: &Value) -> Result<Rules, OptionError> {
+        Rules::new(&strategies::options::read(block).unwrap())
+    }
+
+    #[test]
+    fn a_reply_matches_all_conditions_of_a_rule_and_any_of_their_values() {
+        let rules = rules(&json!({
+            "sold": { "status": 200, "$.data[0].ok": true },
+            "refused": [{ "$.code": [1, 2] }, { "contains": "库存不足" }],
+            "busy": { "status": 429 },
+        }));
+        let matched = |status, body: &'static str| {
+            let found = rules.as_ref().unwrap().matching(&Reply { status, body: body.into() });
+            found.iter().map(|it| it.0).collect::<Vec<_>>().join(" ")
+        };
+        assert_eq!(matched(200, r#"{"data":[{"ok":true}]}"#), "sold");
+        assert_eq!(matched(500, r#"{"data":[{"ok":true}]}"#), "");
+        assert_eq!(matched(200, r#"{"code":"2","msg":"库存不足"}"#), "refused");
+        assert_eq!(matched(200, r#"{"msg":"\u5e93\u5b58\u4e0d\u8db3"}"#), "refused");
+        assert_eq!(matched(429, r#"{"code":1}"#), "refused busy");
+        assert_eq!(matched(200, "<html>"), "");
+    }
+
+    #[test]
+    fn a_malformed_rule_is_rejected() {
+        let malformed = [
+            json!({}),
+            json!([]),
+            json!({ "code": 0 }),
+            json!({ "$..code": 0 }),
+            json!({ "$code": 0 }),
+            json!({ "status": "2xx" }),
+            json!({ "$.data": { "ok": true } }),
+        ];
+        let paths = malformed.map(|rule| rules(&json!({ "sold": rule })).unwrap_err().path);
+        assert_eq!(paths, ["sold"; 7]);
+    }
+}

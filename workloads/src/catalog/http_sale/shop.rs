@@ -1,0 +1,110 @@
+//! Sends the requests of buyers, and reads the replies.
+
+use std::borrow::Cow;
+use std::time::Duration;
+
+use results::history::event::Outcome;
+use results::text::message::text;
+use serde_json::Value;
+use strategies::driver::secrets::Mask;
+use strategies::internal::application::{Client, Failure, Reply, Request, mask};
+
+use super::briefing::Briefing;
+use super::request::Template;
+use super::rules::Rules;
+
+/// The most characters that are shown of a body, and the most bytes that they are taken from.
+const SHOWN_MAX: usize = 200;
+const SCANNED_MAX: usize = 16 << 10;
+
+/// Fields that differ in every error reply, and would keep equal errors from being counted as one.
+const VOLATILE: [&str; 6] = ["timestamp", "time", "path", "trace", "traceId", "requestId"];
+
+/// A client of the application for one thread.
+pub struct Shop {
+    client: Client,
+    template: Template,
+    rules: Rules,
+    mask: Mask,
+}
+
+/// The result of one request.
+#[derive(Debug, Clone)]
+pub struct Answer {
+    /// The reply, or why there is none.
+    pub reply: Result<Reply, Failure>,
+    /// The options whose rules the reply matches.
+    pub matched: Vec<&'static str>,
+    /// `Unknown` unless exactly one matches, or nothing was sent.
+    pub outcome: Outcome,
+}
+
+impl Shop {
+    pub(super) fn new(
+        mut template: Template,
+        rules: Rules,
+        briefing: &Briefing,
+        timeout: Duration,
+    ) -> Result<Self, String> {
+        let Briefing { urls, ca, ceiling, expanded, secrets, users, .. } = briefing;
+        template.expand(expanded);
+        let client = Client::new(urls, ca.as_deref(), *ceiling, timeout)?;
+        Ok(Self { client, template, rules, mask: mask(secrets, users.secrets().cloned()) })
+    }
+
+    /// The request for `item`. `user` gives the values of the other variables.
+    pub fn request<'v>(
+        &self,
+        item: u64,
+        user: impl Fn(&str) -> Cow<'v, str>,
+    ) -> Result<Request, Failure> {
+        let value = |name: &str| if name == "item" { item.to_string().into() } else { user(name) };
+        self.template.fill(value).map_err(|name| Failure::NotSent(text!("sale-bad-header", name)))
+    }
+
+    /// Sends `request` to the instance with this index.
+    pub async fn send(&self, instance: u8, request: Result<Request, Failure>) -> Answer {
+        let reply = match request {
+            Ok(request) => self.client.send(instance.into(), request).await,
+            Err(failure) => Err(failure),
+        };
+        let matched = reply.as_ref().map(|it| self.rules.matching(it)).unwrap_or_default();
+        let outcome = match (&reply, &matched[..]) {
+            (Err(Failure::NotSent(_)), _) => Outcome::Error,
+            (_, [(_, outcome)]) => *outcome,
+            _ => Outcome::Unknown,
+        };
+        Answer { reply, matched: matched.into_iter().map(|it| it.0).collect(), outcome }
+    }
+
+    /// `request` in one line, without headers and secrets.
+    pub fn show_request(&self, Request { method, target, body, .. }: &Request) -> String {
+        format!("{method} {} {}", self.mask.apply(target), self.excerpt(body)).trim().to_owned()
+    }
+
+    /// The status and the start of the body, or the failure, without secrets.
+    pub fn show(&self, answer: &Answer) -> String {
+        let Reply { status, body } = match &answer.reply {
+            Ok(reply) => reply,
+            Err(failure) => return self.mask.apply(&failure.to_string()),
+        };
+        let text = match serde_json::from_slice(body) {
+            Ok(Value::Object(mut fields)) => {
+                fields.retain(|name, _| !VOLATILE.contains(&name.as_str()));
+                Value::Object(fields).to_string().into()
+            }
+            _ => String::from_utf8_lossy(body),
+        };
+        format!("{status} {}", self.excerpt(&text)).trim().to_owned()
+    }
+
+    fn excerpt(&self, text: &str) -> String {
+        let masked = self.mask.apply(&text[..text.floor_char_boundary(SCANNED_MAX)]);
+        let words = masked.split(|it: char| it.is_whitespace() || it.is_control());
+        let line = words.filter(|it| !it.is_empty()).collect::<Vec<_>>().join(" ");
+        match line.char_indices().nth(SHOWN_MAX) {
+            Some((end, _)) => format!("{}…", &line[..end]),
+            None => line,
+        }
+    }
+}

@@ -1,0 +1,129 @@
+//! The statements and queries that the controller runs for a sale.
+
+use strategies::internal::application::variables;
+use strategies::net::protocol::{MYSQL, POSTGRES, REDIS};
+use strategies::strategy::{BackendKind, OptionError};
+
+use super::request::tightened;
+use super::settings::{self, Options, Several, Written};
+use crate::range::invalid;
+
+/// The backends that take statements.
+const STORES: [(&str, BackendKind); 3] = [
+    (REDIS.product, BackendKind::Redis),
+    (MYSQL.product, BackendKind::MYSQL),
+    (POSTGRES.product, BackendKind::Postgres),
+];
+
+/// A statement of the scenario.
+#[derive(Debug, Clone)]
+pub struct Statement {
+    /// The option that it is in.
+    pub option: &'static str,
+    /// Its backend; `None` for the one SQL backend of the application.
+    pub backend: Option<BackendKind>,
+    /// Its text, with variables.
+    pub text: String,
+    /// The words of a Redis command; empty for SQL.
+    pub words: Vec<String>,
+}
+
+/// All statements of a sale.
+#[derive(Debug, Clone)]
+pub struct Statements {
+    /// Those that precede a trial.
+    pub reset: Vec<Statement>,
+    /// Those that create an item.
+    pub each_item: Vec<Statement>,
+    /// Those that create a user.
+    pub each_user: Vec<Statement>,
+    /// The query for the stock.
+    pub remaining: Statement,
+    /// The query for the orders.
+    pub orders: Statement,
+}
+
+impl Statements {
+    pub(super) fn new(options: &Options) -> Result<Self, OptionError> {
+        let list = |option, written: &settings::Statements, allowed: Option<&[&str]>| {
+            let all = Several::of(written.as_ref()).iter();
+            all.map(|it| Statement::new(option, it, allowed)).collect::<Result<Vec<_>, _>>()
+        };
+        let each_item = list("each-item", &options.each_item, Some(&["item", "stock"]))?;
+        if ["item", "stock"].iter().any(|name| !each_item.iter().any(|it| it.uses(name))) {
+            let example = "INSERT INTO goods (id, stock) VALUES ({{item}}, {{stock}})";
+            return invalid("each-item", format!("create each item with its stock: {example}"));
+        }
+        Ok(Self {
+            reset: list("reset", &options.reset, Some(&[]))?,
+            each_item,
+            each_user: list("each-user", &options.each_user, None)?,
+            remaining: query("remaining", options.remaining.as_ref(), "id, stock FROM goods")?,
+            orders: query("orders", options.orders.as_ref(), "goods_id, user_id FROM orders")?,
+        })
+    }
+
+    /// Every statement, in the order in which they run.
+    pub fn all(&self) -> impl Iterator<Item = &Statement> {
+        let changes = [&self.reset, &self.each_user, &self.each_item].into_iter().flatten();
+        changes.chain([&self.orders, &self.remaining])
+    }
+}
+
+fn query(
+    option: &'static str,
+    written: Option<&Written>,
+    example: &str,
+) -> Result<Statement, OptionError> {
+    let Some(written) = written else {
+        return invalid(option, format!("a query is required, as in {option}: SELECT {example}"));
+    };
+    let query = Statement::new(option, written, Some(&["item"]))?;
+    match (query.words.is_empty(), query.uses("item")) {
+        (true, true) => invalid(option, format!("select all items at once: SELECT {example}")),
+        (false, false) => invalid(option, "a Redis command runs for each item, and needs {{item}}"),
+        _ => Ok(query),
+    }
+}
+
+impl Statement {
+    /// `allowed` are the variables that it may use; `None` for those of a user.
+    fn new(
+        option: &'static str,
+        written: &Written,
+        allowed: Option<&[&str]>,
+    ) -> Result<Self, OptionError> {
+        let (backend, text) = match written {
+            Written::Sql(text) => (None, text),
+            Written::On(map) => {
+                let named = STORES.iter().find_map(|(name, kind)| Some((*kind, map.get(*name)?)));
+                let Some((kind, text)) = named.filter(|_| map.len() == 1) else {
+                    let known = STORES.map(|it| it.0).join(", ");
+                    let remedy = "and put SQL that contains `: ` in quotes";
+                    return invalid(option, format!("name one backend of {known}, {remedy}"));
+                };
+                (Some(kind), text)
+            }
+        };
+        let is_allowed = |name: &&str| match allowed {
+            Some(names) => names.contains(name),
+            None => !["item", "stock"].contains(name),
+        };
+        if let Some(name) = variables(text).find(|it| !is_allowed(it)) {
+            return invalid(option, format!("`{name}` is not a variable of `{option}`"));
+        }
+        let text = text.trim().trim_end_matches(';').to_owned();
+        let words = match backend {
+            Some(BackendKind::Redis) => shlex::split(&tightened(&text)).filter(|it| !it.is_empty()),
+            _ => (!text.is_empty()).then(Vec::new),
+        };
+        match words {
+            Some(words) => Ok(Self { option, backend, text, words }),
+            None => invalid(option, "a statement is empty, or has an unclosed quote"),
+        }
+    }
+
+    fn uses(&self, name: &str) -> bool {
+        variables(&self.text).any(|it| it == name)
+    }
+}

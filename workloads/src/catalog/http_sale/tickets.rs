@@ -1,0 +1,70 @@
+//! Which buyer asks which instance for which item.
+//!
+//! Requests are numbered by *tickets*. Consecutive tickets go to different instances and are for
+//! the same item, so the instances contend for every item.
+
+use std::cell::Cell;
+
+use results::internal::sale::Purchase;
+use strategies::clock::Moment;
+
+use super::briefing::Briefing;
+use super::settings::Options;
+use crate::op::{Attempt, Op};
+
+/// With `per-user`, one in this many buyers submits once too often.
+const REPEATING: u64 = 5;
+
+/// The tickets of one thread.
+#[derive(Debug)]
+pub(super) struct Tickets {
+    buyers: u64,
+    per_user: Option<u64>,
+    /// Under closed-loop load: how many were drawn, and one that is to be submitted again.
+    drawn: Cell<u64>,
+    repeated: Cell<Option<u64>>,
+}
+
+impl Tickets {
+    pub(super) fn new(options: &Options) -> Self {
+        Self {
+            buyers: options.buyers.into(),
+            per_user: options.per_user.map(u64::from),
+            drawn: Cell::new(0),
+            repeated: Cell::new(None),
+        }
+    }
+
+    /// Whether `ticket` is submitted twice. It is the last that its buyer is entitled to.
+    pub(super) fn repeats(&self, ticket: u64) -> bool {
+        self.per_user.is_some_and(|limit| ticket % self.buyers % (REPEATING * limit) == limit - 1)
+    }
+
+    /// The ticket of `op`, and whether this is its second submission.
+    fn draw(&self, op: &Op, closed: Option<(u32, u32)>) -> (u64, bool) {
+        let Some((threads, workers)) = closed else {
+            return (op.arrival, op.attempt == Attempt::Double);
+        };
+        // The next free worker repeats it, while the first submission is in flight.
+        if let Some(ticket) = self.repeated.take() {
+            return (ticket, true);
+        }
+        // Threads run at different speeds, so each has its own items.
+        let drawn = self.drawn.replace(self.drawn.get() + 1);
+        let item = drawn / self.buyers * u64::from(threads) + u64::from(op.id.worker() / workers);
+        let ticket = item * self.buyers + drawn % self.buyers;
+        self.repeated.set(self.repeats(ticket).then_some(ticket));
+        (ticket, false)
+    }
+
+    /// The request of `op`. If the items run out, they are asked for again.
+    #[expect(clippy::cast_possible_truncation, reason = "each is a remainder of a narrow number")]
+    pub(super) fn purchase(&self, op: &Op, briefing: &Briefing) -> Purchase {
+        let (ticket, again) = self.draw(op, briefing.closed);
+        let (item, slot) = (ticket / self.buyers, ticket % self.buyers);
+        let buyer = briefing.users.buyer(item * self.buyers + slot / self.per_user.unwrap_or(1));
+        let instance = (ticket + u64::from(again)) % briefing.urls.len() as u64;
+        let item = item % u64::from(briefing.items);
+        Purchase::new(item as u32, buyer, instance as u8, Moment::now().0)
+    }
+}

@@ -1,0 +1,34 @@
+//! A client's requests to an application, which has its own locks.
+
+use results::history::event::{EventKind, StepOutcome};
+use results::internal::sale::Purchase;
+use strategies::clock::Moment;
+use strategies::internal::application::Failure;
+
+use super::{Held, Session};
+use crate::op::Op;
+
+impl Session {
+    /// Records `purchase` before it is sent, so that it is known even if this process is killed.
+    pub(crate) fn record_request(&self, op: &Op, purchase: &Purchase) {
+        let step = (EventKind::Write, StepOutcome::Info, 0);
+        let unlocked = Held { op: op.id, key: op.key, flags: 0 };
+        self.record_at(Moment(purchase.sent), &unlocked, step, (purchase.argument(), 0));
+    }
+
+    /// Counts a successful request for the progress line.
+    pub(crate) fn count_successful_request(&self) {
+        self.around.recorder.count_success();
+    }
+
+    /// Counts a request that failed, or whose reply with this `status` matched no single rule.
+    pub(crate) fn record_failed_request(&self, status: Result<u16, &Failure>, shown: &str) {
+        let (class, request) = match status {
+            Ok(status) => ("unmatched-reply", format!("HTTP {status}")),
+            Err(Failure::NotSent(_)) => ("unreachable", "connect".to_owned()),
+            Err(Failure::Unanswered(_)) => ("lost", "HTTP".to_owned()),
+        };
+        self.around.recorder.error(class);
+        self.around.recorder.request_failed(&request, &shown);
+    }
+}
