@@ -2,13 +2,37 @@
 //! queues and caches.
 
 use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
 
 use anyhow::Result;
 use nix::sys::signal::Signal;
 use strategies::strategy::{BackendKind, Endpoints, ServerAddress};
 
+use crate::application::files::Files;
 use crate::application::instance::{Instance, Launch};
 use crate::ceilings::guard::Guard;
+
+/// What a testbed knows about the applications of its cells.
+#[derive(Default)]
+pub(crate) struct Applications {
+    pub(crate) files: Files,
+    pub(crate) running: Option<Running>,
+    pub(crate) logs: PathBuf,
+    /// The schemas that were created.
+    pub(crate) schemas: BTreeSet<String>,
+}
+
+impl Applications {
+    pub(crate) fn logging_to(logs: &Path) -> Self {
+        Self { logs: logs.to_owned(), ..Self::default() }
+    }
+}
+
+impl std::fmt::Debug for Applications {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Applications").finish_non_exhaustive()
+    }
+}
 
 pub(crate) struct Running {
     pub(crate) launch: Launch,

@@ -15,7 +15,6 @@ use crate::faults::fault::Target;
 use crate::faults::{CLIENT, OF};
 use crate::plan::Load;
 use crate::planning::fit::{self, Misfit};
-use crate::planning::loads;
 use crate::scenario::Scenario;
 use crate::scenario::axes::Wanted;
 use crate::scenario::faults::WantedFault;
@@ -97,7 +96,7 @@ impl Subject<'_> {
             };
             Some(ValidationError::at(place, problem).remedy(remedy))
         });
-        let rate = loads::highest_rate(scenario);
+        let rate = scenario.highest_rate();
         errors.chain(self.too_many_connections(scenario)).chain(self.too_fast(rate)).collect()
     }
 

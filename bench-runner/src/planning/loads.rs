@@ -26,11 +26,7 @@ pub fn resolve(load: &LoadAt, pair: &Pair, errors: &mut Vec<ValidationError>) ->
 
 /// The most operations per second that any schedule asks for; 0 if there is none.
 pub fn highest_rate(scenario: &Scenario) -> f64 {
-    let rates = scenario.loads.iter().filter_map(|load| match &load.value {
-        WantedLoad::Scheduled(load) => load.highest_rate(),
-        WantedLoad::Closed { .. } => None,
-    });
-    rates.fold(0.0, f64::max)
+    scenario.highest_rate()
 }
 
 /// Validation errors for schedules that extend beyond the measured window.

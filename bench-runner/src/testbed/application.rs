@@ -1,7 +1,5 @@
 //! Starts the application of a cell on the servers of a testbed.
 
-use std::collections::BTreeSet;
-use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use anyhow::{Context as _, Result};
@@ -11,7 +9,6 @@ use strategies::internal::application::{Application, mask};
 use workloads::internal::{Briefing, HttpSale};
 
 use crate::application::commands::Data;
-use crate::application::files::Files;
 use crate::application::instance::Launch;
 use crate::application::probe::probe;
 use crate::application::running::{Running, address};
@@ -21,28 +18,6 @@ use crate::application::wire::Wire;
 use crate::network::links::Reach;
 use crate::plan::resolved::ResolvedCell;
 use crate::testbed::Testbed;
-
-/// What a testbed knows about the applications of its cells.
-#[derive(Default)]
-pub(crate) struct Applications {
-    pub(crate) files: Files,
-    pub(crate) running: Option<Running>,
-    logs: PathBuf,
-    /// The schemas that were created.
-    schemas: BTreeSet<String>,
-}
-
-impl Applications {
-    pub(super) fn logging_to(logs: &Path) -> Self {
-        Self { logs: logs.to_owned(), ..Self::default() }
-    }
-}
-
-impl std::fmt::Debug for Applications {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("Applications").finish_non_exhaustive()
-    }
-}
 
 impl Testbed {
     /// Ensures that the application of `cell` runs and has passed the probe, and that no other one

@@ -22,6 +22,7 @@ use results::text::message::text;
 use strategies::net::address::ServerAddress;
 use strategies::strategy::{BackendKind, Endpoints};
 
+use crate::application::running::Applications;
 use crate::backends::backend::{Backend, Counters, Snapshot};
 use crate::backends::capability::Capability;
 use crate::backends::catalog::{ping, provider, supports};
@@ -41,7 +42,6 @@ use crate::os::wall_clock::WallClock;
 use crate::plan::Network;
 use crate::plan::server_name;
 use crate::supervisor::client::SupervisorLink;
-use crate::testbed::application::Applications;
 
 /// The key in a counter snapshot for the CPU time of the active drivers (client library processes).
 pub(crate) const DRIVERS: &str = "drivers";

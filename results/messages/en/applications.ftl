@@ -2,8 +2,9 @@
 
 ## Violations
 
-# These two are also literals in the code.
+# Also a literal in the code.
 sale-requirement-duplicate = A buyer must not get more orders than are allowed
+# Also a literal in the code.
 sale-requirement-lost = A sale that was confirmed must have an order
 sale-oversold = item { $count_item } has { $count } orders for a stock of { $count_stock }
 sale-overpromised = { $count } buyers were told that they had bought item { $count_item }, whose stock was { $count_stock }

@@ -10,6 +10,7 @@ use http_body_util::{BodyExt as _, Full, LengthLimitError, Limited};
 use hyper::body::Bytes;
 use hyper::client::conn::http1::{SendRequest, handshake};
 use hyper::header::{HOST, HeaderMap, HeaderValue};
+use hyper::http::uri::Scheme;
 use hyper::{Method, Uri};
 use hyper_util::rt::TokioIo;
 use rustls::pki_types::ServerName;
@@ -76,7 +77,8 @@ impl BaseUrl {
             let valid_port = |host: &str| {
                 it.port_u16().is_some() || it.authority().is_some_and(|all| all == host)
             };
-            matches!(it.scheme_str(), Some("http" | "https")) && it.host().is_some_and(valid_port)
+            [Some(&Scheme::HTTP), Some(&Scheme::HTTPS)].contains(&it.scheme())
+                && it.host().is_some_and(valid_port)
         });
         match uri {
             _ if url.contains('@') => {
@@ -97,7 +99,7 @@ impl BaseUrl {
     }
 
     fn is_encrypted(&self) -> bool {
-        self.0.scheme_str() == Some("https")
+        self.0.scheme() == Some(&Scheme::HTTPS)
     }
 }
 

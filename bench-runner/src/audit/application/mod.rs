@@ -11,6 +11,7 @@ mod stage;
 use anyhow::Result;
 use results::audit::message::Code;
 use results::audit::{Finding, Outcome};
+use results::internal::audit::audit_label;
 use results::internal::extension::AuditSettings;
 use results::text::message::text;
 
@@ -93,7 +94,7 @@ pub(crate) async fn audit(
     cell: &ResolvedCell,
     found: &mut dyn FnMut(Finding),
 ) -> Result<Vec<String>> {
-    let (label, mut signals) = (cell.head.audit_label(), context.signals.clone());
+    let (label, mut signals) = (audit_label(&cell.head), context.signals.clone());
     let checking = async {
         context.display.status(text!("audit-starting", lock = label));
         let warnings = context.testbed.start_application(cell).await?;

@@ -353,9 +353,10 @@ mod tests {
     fn session_options_default_to_the_lease() {
         let mut count = 0;
         for entry in strategies::catalog::all() {
-            // `external` has no default command.
-            let built = (entry.build)(&Value::Null)
-                .or_else(|_| (entry.build)(&serde_json::json!({ "command": ["true"] })));
+            // `external` and `app` have no default command.
+            let built = (entry.build)(&Value::Null).or_else(|_| {
+                (entry.build)(&serde_json::json!({ "command": ["true", "{{port}}"] }))
+            });
             let Some(name) = built.unwrap().session_option() else { continue };
             let option = of_strategy(entry).options.into_iter().find(|it| it.path == name);
             assert_eq!(option.unwrap().default, "the scenario's lease", "{}", entry.name);

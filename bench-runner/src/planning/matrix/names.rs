@@ -92,7 +92,8 @@ pub fn labels(values: &[(&str, Option<&Node>)]) -> Vec<String> {
 
 /// The endpoint of an HTTP workload, which names it better than its many options.
 fn endpoint_word(block: Option<&Node>) -> Option<String> {
-    let Shape::Scalar(request) = &block?.get("request")?.shape else { return None };
+    const OPTION: &str = "request";
+    let Shape::Scalar(request) = &block?.get(OPTION)?.shape else { return None };
     Some(word(&endpoint(&request.text)))
 }
 

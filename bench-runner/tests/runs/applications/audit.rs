@@ -34,7 +34,11 @@ pub(super) fn assert_defect(bench: &Bench, design: &str, property: &str, cause: 
     let defects: Vec<_> = defects.collect();
     let messages = defects.iter().flat_map(|it| it["messages"].as_array().unwrap());
     let named = messages.filter_map(|it| it["code"].as_str()).filter(|it| CAUSES.contains(it));
-    assert_eq!(BTreeSet::from_iter(named), BTreeSet::from_iter(cause), "{design}: {defects:#?}");
+    assert_eq!(
+        named.collect::<BTreeSet<_>>(),
+        BTreeSet::from_iter(cause),
+        "{design}: {defects:#?}"
+    );
     assert!(defects.iter().any(|it| it["property"] == property), "{design}: {defects:#?}");
 }
 

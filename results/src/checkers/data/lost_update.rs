@@ -6,7 +6,7 @@ use crate::analysis::checker::{Checker, EVIDENCE_LIMIT, History};
 use crate::analysis::evidence;
 use crate::analysis::op_set::OpSet;
 use crate::analysis::tally::{Named, Tally};
-use crate::checkers::data::http_sale;
+use crate::checkers::http_sale;
 use crate::history::books::Pool;
 use crate::history::event::OpId;
 use crate::history::hold::Hold;

@@ -3,7 +3,6 @@
 pub(super) mod balance;
 pub(super) mod double_run;
 pub(super) mod duplicate_rebuild;
-pub(super) mod http_sale;
 pub(super) mod lost_update;
 pub(super) mod over_admission;
 pub(super) mod overcrowding;

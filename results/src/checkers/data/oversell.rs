@@ -3,7 +3,7 @@
 use crate::analysis::checker::{Checker, History};
 use crate::analysis::op_set::OpSet;
 use crate::analysis::tally::{Tally, ended, granted};
-use crate::checkers::data::http_sale;
+use crate::checkers::http_sale;
 use crate::history::verdict::{Finding, ViolationKind};
 use crate::http_sale::balance::Anomaly;
 use crate::text::message::text;

@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 
 use super::entry::Entry;
-use crate::checkers::data::http_sale;
+use crate::checkers::http_sale;
 use crate::history::verdict::ViolationKind;
 use crate::history::verdict::kind::OpenKind;
 use crate::http_sale::balance::Anomaly;

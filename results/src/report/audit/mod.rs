@@ -14,6 +14,7 @@ use crate::audit::property::{Text, area_and_name};
 use crate::audit::{Finding, LOAD, Outcome, advice};
 use crate::report::commands;
 use crate::run::RunResult;
+use crate::run::extension::workload::audit_label;
 use crate::text::lang::Lang;
 
 /// The results, in the order in which they matter to the reader.
@@ -62,7 +63,7 @@ pub(crate) fn locks(run: &RunResult, lang: Lang) -> Vec<Lock> {
         return Vec::new();
     }
     let findings = run.audit();
-    let planned = run.cells.iter().map(|cell| cell.head.audit_label()).collect_vec();
+    let planned = run.cells.iter().map(|cell| audit_label(&cell.head)).collect_vec();
     let labels = planned
         .iter()
         .map(String::as_str)

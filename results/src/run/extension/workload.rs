@@ -61,6 +61,21 @@ pub fn endpoint(request: &str) -> String {
     [path, &fixed].into_iter().filter(|it| !it.is_empty()).join("?")
 }
 
+/// What an audit calls the cell `head`: the endpoint of an application, or else its strategy.
+pub fn audit_label(head: &CellHead) -> String {
+    let (strategy, request) = (head.strategy_label(), head.workload_option::<Request>());
+    let Some(request) = request else { return strategy.to_owned() };
+    // The label of a workload has its endpoint, unless another one has the same.
+    let method = request.split(' ').next().unwrap_or_default().to_lowercase();
+    let workload = head.workload_label();
+    let options = workload.split_once('+').map(|it| it.1).filter(|it| !it.starts_with(&method));
+    let others = Some(strategy).filter(|it| *it != head.strategy).into_iter().chain(options);
+    match (endpoint(&request), others.format(", ").to_string()) {
+        (endpoint, others) if others.is_empty() => endpoint,
+        (endpoint, others) => format!("{endpoint} ({others})"),
+    }
+}
+
 impl CellHead {
     fn workload_option<E: Extension>(&self) -> Option<E::Data> {
         E::of(&self.options["workload"])
@@ -74,21 +89,6 @@ impl CellHead {
     /// Whether it tests a whole application, whose locks are not recorded.
     pub(crate) fn is_application(&self) -> bool {
         self.workload_option::<Request>().is_some()
-    }
-
-    /// What an audit calls it: the endpoint of an application, or else its strategy.
-    pub fn audit_label(&self) -> String {
-        let (strategy, request) = (self.strategy_label(), self.workload_option::<Request>());
-        let Some(request) = request else { return strategy.to_owned() };
-        // The label of a workload has its endpoint, unless another one has the same.
-        let method = request.split(' ').next().unwrap_or_default().to_lowercase();
-        let workload = self.workload_label();
-        let options = workload.split_once('+').map(|it| it.1).filter(|it| !it.starts_with(&method));
-        let others = Some(strategy).filter(|it| *it != self.strategy).into_iter().chain(options);
-        match (endpoint(&request), others.format(", ").to_string()) {
-            (endpoint, others) if others.is_empty() => endpoint,
-            (endpoint, others) => format!("{endpoint} ({others})"),
-        }
     }
 
     /// Whether the lock itself is its rate limiter: clients let their leases expire.

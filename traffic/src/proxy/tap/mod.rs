@@ -7,6 +7,7 @@
 
 pub(super) mod conversation;
 pub(crate) mod decoding;
+mod effect;
 mod mysql;
 pub(crate) mod observer;
 mod postgres;
@@ -17,60 +18,18 @@ mod zookeeper;
 
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
-use results::audit::message::Code;
 use results::audit::timeline::{Kind, Step};
 use strategies::clock::Moment;
 use strategies::driver::secrets::Mask;
 use tokio::sync::watch;
 
 use decoding::Decoding;
+pub use effect::Effect;
 use observer::{Attention, Observed, Observer};
 
 /// The most characters that are recorded of one argument, and of a whole command or reply.
 const WORD_MAX: usize = 100;
 const LINE_MAX: usize = 400;
-
-/// What a tap does to the request that triggers its trap.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
-pub enum Effect {
-    /// It and all later requests of the client are held back until [`Tap::disarm`].
-    HoldRequest,
-    /// It is delivered, and the replies on its connection are held back until [`Tap::disarm`].
-    HoldReply,
-    /// It is dropped, and its connection is reset.
-    LoseRequest,
-    /// It is delivered, its reply is dropped, and its connection is reset.
-    LoseReply,
-    /// It gets an error reply, and is not executed. Within a transaction, or in a protocol other
-    /// than RESP, it is lost instead.
-    Reject,
-    /// Neither it nor any later request is delivered.
-    Crash,
-    /// Like `LoseReply`, and no later request is delivered until [`Tap::disarm`].
-    Outage,
-    /// Like `LoseReply`, but its connection is closed in order. Some clients resend only then.
-    CloseBeforeReply,
-}
-
-impl Effect {
-    const fn remark(self) -> Code {
-        match self {
-            Self::HoldRequest => Code::RequestHeld,
-            Self::HoldReply => Code::ReplyHeld,
-            Self::LoseRequest => Code::RequestLost,
-            Self::LoseReply => Code::ReplyLost,
-            Self::Reject => Code::RequestRejected,
-            Self::Crash => Code::Crashed,
-            Self::Outage => Code::OutageBegins,
-            Self::CloseBeforeReply => Code::ClosedBeforeReply,
-        }
-    }
-
-    const fn loses_reply(self) -> bool {
-        matches!(self, Self::LoseReply | Self::Outage | Self::CloseBeforeReply)
-    }
-}
 
 /// Receives the steps that a tap records, with times of `CLOCK_MONOTONIC`.
 pub type Sink = Arc<dyn Fn(Step) + Send + Sync>;

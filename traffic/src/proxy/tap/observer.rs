@@ -1,6 +1,6 @@
 //! Lets the owner of a tap choose, by their content, the requests that it records and traps.
 
-use super::Effect;
+use super::effect::Effect;
 
 /// What a client sends.
 #[derive(Debug, Clone, Copy)]

@@ -1,0 +1,45 @@
+//! The effects of a trap.
+
+use results::audit::message::Code;
+
+/// What a tap does to the request that triggers its trap.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Effect {
+    /// It and all later requests of the client are held back until `Tap::disarm`.
+    HoldRequest,
+    /// It is delivered, and the replies on its connection are held back until `Tap::disarm`.
+    HoldReply,
+    /// It is dropped, and its connection is reset.
+    LoseRequest,
+    /// It is delivered, its reply is dropped, and its connection is reset.
+    LoseReply,
+    /// It gets an error reply, and is not executed. Within a transaction, or in a protocol other
+    /// than RESP, it is lost instead.
+    Reject,
+    /// Neither it nor any later request is delivered.
+    Crash,
+    /// Like `LoseReply`, and no later request is delivered until `Tap::disarm`.
+    Outage,
+    /// Like `LoseReply`, but its connection is closed in order. Some clients resend only then.
+    CloseBeforeReply,
+}
+
+impl Effect {
+    pub(super) const fn remark(self) -> Code {
+        match self {
+            Self::HoldRequest => Code::RequestHeld,
+            Self::HoldReply => Code::ReplyHeld,
+            Self::LoseRequest => Code::RequestLost,
+            Self::LoseReply => Code::ReplyLost,
+            Self::Reject => Code::RequestRejected,
+            Self::Crash => Code::Crashed,
+            Self::Outage => Code::OutageBegins,
+            Self::CloseBeforeReply => Code::ClosedBeforeReply,
+        }
+    }
+
+    pub(super) const fn loses_reply(self) -> bool {
+        matches!(self, Self::LoseReply | Self::Outage | Self::CloseBeforeReply)
+    }
+}
