@@ -17,7 +17,7 @@ pub mod fs;
 pub mod gate;
 pub mod history;
 pub mod hosts;
-mod http_sale;
+mod http;
 #[doc(hidden)]
 pub mod internal;
 pub mod metrics;

@@ -1,11 +1,12 @@
 //! Items for the other crates of this workspace. They are not part of the released API.
 
-pub use crate::catalog::http_sale::HttpSale;
-pub use crate::catalog::http_sale::briefing::Briefing;
-pub use crate::catalog::http_sale::shop::{Answer, Shop};
-pub use crate::catalog::http_sale::statements::{Statement, Statements};
-pub use crate::catalog::http_sale::users::{USER, Users};
 use crate::catalog::{OVER_HTTP, WORKLOADS};
+pub use crate::http::HttpWorkload;
+pub use crate::http::briefing::Briefing;
+pub use crate::http::sender::{Answer, Sender};
+pub use crate::http::statements::Statement;
+pub use crate::http::terms::Terms;
+pub use crate::http::users::{USER, Users};
 use crate::workload::{Entry, Workload};
 
 /// Every workload that a scenario may name.
@@ -13,7 +14,7 @@ pub fn all() -> impl Iterator<Item = &'static Entry> {
     WORKLOADS.iter().chain(OVER_HTTP).copied()
 }
 
-/// `workload`, if it is `http-sale`.
-pub fn http_sale(workload: &dyn Workload) -> Option<&HttpSale> {
+/// `workload`, if it is one for an application.
+pub fn over_http(workload: &dyn Workload) -> Option<&HttpWorkload> {
     workload.as_any()?.downcast_ref()
 }

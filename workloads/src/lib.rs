@@ -16,6 +16,7 @@
 pub mod caller;
 pub mod catalog;
 mod compat;
+mod http;
 #[doc(hidden)]
 pub mod internal;
 pub mod keys;

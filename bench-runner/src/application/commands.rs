@@ -1,10 +1,11 @@
 //! Says what a command of an application does. The two queries of the scenario show which tables
-//! and keys hold its stock and its orders.
+//! and keys hold its stock and its orders. The rebuild of a cache counts as a write of its stock.
 
+use itertools::Itertools as _;
 use strategies::sql::dialect::Dialect;
 use strategies::strategy::BackendKind;
 use traffic::internal::tap::Content;
-use workloads::internal::{Statement, Statements};
+use workloads::internal::{HttpWorkload, Statement, Terms};
 
 /// The Redis commands that change nothing, or only wait.
 const READS: &str = "BITCOUNT EXISTS GET GETBIT HEXISTS HGET HGETALL HKEYS HLEN HMGET HVALS KEYS \
@@ -88,7 +89,7 @@ impl Source {
             let key = key.split("{{item}}").map(str::to_owned).collect();
             return Self { key, ..Self::default() };
         }
-        let text = query.text.to_lowercase().replace(['`', '"'], "");
+        let text = normalised(&query.text);
         let words: Vec<_> = text.split(|it| !is_in_name(it) && it != '.').collect();
         let words: Vec<_> = words.into_iter().filter(|it| !it.is_empty()).collect();
         let named =
@@ -114,13 +115,40 @@ fn is_in_name(sign: char) -> bool {
     sign.is_alphanumeric() || sign == '_'
 }
 
-/// Where the stock and the orders are.
+/// Where the stock and the orders are, or what rebuilds a cache.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct Data([Source; 2]);
+pub(crate) struct Data {
+    sources: [Source; 2],
+    /// The parts of the pattern between its wildcards.
+    rebuild: Vec<String>,
+    /// The item that a rebuild must name.
+    pub(super) item: String,
+}
+
+/// `sql` in lower case, without quotes around names and with single spaces.
+fn normalised(sql: &str) -> String {
+    sql.to_lowercase().replace(['`', '"'], "").split_whitespace().join(" ")
+}
 
 impl Data {
-    pub(crate) fn of(statements: &Statements) -> Self {
-        Self([&statements.remaining, &statements.orders].map(Source::of))
+    pub(crate) fn of(workload: &HttpWorkload) -> Self {
+        let source =
+            |option| workload.statements_of(option).next().map(Source::of).unwrap_or_default();
+        let rebuild = match &workload.terms {
+            Terms::Cache { rebuild, .. } => normalised(&rebuild.replace("{{item}}", "*"))
+                .split('*')
+                .map(str::to_owned)
+                .collect(),
+            _ => Vec::new(),
+        };
+        Self { sources: ["remaining", "orders"].map(source), rebuild, item: String::new() }
+    }
+
+    fn is_rebuild(&self, line: &str) -> bool {
+        let after = |rest, part: &String| Some(str::split_once(rest, part.as_str())?.1);
+        !self.rebuild.is_empty()
+            && line.contains(&self.item)
+            && self.rebuild.iter().try_fold(&*normalised(line), after).is_some()
     }
 
     /// The shape of `content`, and its key. Every `COMMIT` is taken for a [`Verb::Commit`].
@@ -154,7 +182,7 @@ impl Data {
         };
         // A script without keys builds their names itself.
         let hides_keys = verb == Verb::Script && word(2) == b"0";
-        let accesses = self.0.each_ref().map(|source| {
+        let accesses = self.sources.each_ref().map(|source| {
             words.iter().any(|it| source.has_key(it)) || hides_keys && !source.key.is_empty()
         });
         (
@@ -175,7 +203,9 @@ impl Data {
         let has = |names: &[&str]| firsts.iter().any(|it| names.contains(it));
         let changes = ["update", "insert", "replace", "delete", "merge"];
         let verb = match () {
-            () if has(&["call"]) => return (Verb::Write, [true; 2]),
+            () if has(&["call"]) => {
+                return (Verb::Write, [self.rebuild.is_empty() || self.is_rebuild(line); 2]);
+            }
             () if has(&changes) => Verb::Write,
             () if has(&["commit"]) => Verb::Commit,
             () if has(&["rollback"]) => Verb::End,
@@ -185,8 +215,11 @@ impl Data {
             () if words(line).any(|it| it == "from") => Verb::Read,
             () => Verb::Other,
         };
+        if matches!(verb, Verb::Read | Verb::Guard | Verb::Write) && self.is_rebuild(line) {
+            return (Verb::Write, [true, false]);
+        }
         let is_named = |table: &String| verb != Verb::Other && words(line).any(|it| it == table);
-        (verb, self.0.each_ref().map(|source| source.tables.iter().any(is_named)))
+        (verb, self.sources.each_ref().map(|source| source.tables.iter().any(is_named)))
     }
 }
 
@@ -202,7 +235,8 @@ mod tests {
             words: words.iter().map(ToString::to_string).collect(),
         };
         let orders = query("SELECT a, b FROM shop.`Orders` o JOIN (SELECT 1) x", &[]);
-        Data([Source::of(&query("", &["GET", "stock:{{item}}"])), Source::of(&orders)])
+        let sources = [Source::of(&query("", &["GET", "stock:{{item}}"])), Source::of(&orders)];
+        Data { sources, ..Data::default() }
     }
 
     #[test]

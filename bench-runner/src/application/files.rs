@@ -8,7 +8,7 @@ use encoding_rs::{Encoding, GB18030, UTF_8, WINDOWS_1252};
 use itertools::Itertools as _;
 use results::fs::regular_file;
 use results::text::message::text;
-use workloads::internal::{HttpSale, USER, Users};
+use workloads::internal::{HttpWorkload, USER, Users};
 
 use crate::plan::Plan;
 
@@ -26,16 +26,16 @@ impl Files {
     pub(crate) fn read(plan: &Plan) -> Result<Self> {
         let mut files = Self::default();
         for cell in plan.resolved() {
-            let Some((application, sale)) = cell.application() else { continue };
+            let Some((application, workload)) = cell.application() else { continue };
             if let Some(path) = application.schema.as_ref() {
                 files.schemas.insert(path.clone(), read(path, "schema")?);
             }
-            let Some(path) = sale.users() else { continue };
+            let Some(path) = workload.users() else { continue };
             if !files.users.contains_key(path) {
                 let users = parse(&read(path, "users")?).with_context(|| path.to_owned())?;
                 files.users.insert(path.to_owned(), users);
             }
-            fit(&files.users[path], sale).with_context(|| path.to_owned())?;
+            fit(&files.users[path], workload).with_context(|| path.to_owned())?;
         }
         Ok(files)
     }
@@ -99,9 +99,9 @@ fn is_rounded(id: &str) -> bool {
     id.contains("E+") && id.replace(',', ".").parse::<f64>().is_ok()
 }
 
-/// Checks that `users` have what `sale` needs.
-fn fit(users: &Users, sale: &HttpSale) -> Result<()> {
-    for name in sale.columns() {
+/// Checks that `users` have what `workload` needs.
+fn fit(users: &Users, workload: &HttpWorkload) -> Result<()> {
+    for name in workload.columns() {
         let column = users.columns.iter().position(|it| it == name);
         let column = column.with_context(|| text!("app-users-no-column", name))?;
         let is_bad =
@@ -110,7 +110,7 @@ fn fit(users: &Users, sale: &HttpSale) -> Result<()> {
             bail!(text!("app-users-bad-value", name, count = index + 1));
         }
     }
-    let (count, count_buyers) = (users.rows.len(), sale.buyers());
+    let (count, count_buyers) = (users.rows.len(), workload.terms.users());
     ensure!(count >= count_buyers as usize, text!("app-users-too-few", count, count_buyers));
     Ok(())
 }

@@ -74,7 +74,7 @@ impl Stores {
     /// Runs each of `statements` for each of `subjects`, which has the `value` of each variable.
     pub(crate) async fn run<'v, T>(
         &self,
-        statements: &[Statement],
+        statements: impl Iterator<Item = &Statement>,
         subjects: &[T],
         value: impl Fn(&T, &str) -> Cow<'v, str>,
     ) -> Result<()> {
@@ -132,9 +132,13 @@ impl Stores {
     }
 
     /// The rows of `queries`, read in this order. Those in one database share a snapshot.
-    pub(crate) async fn read(&self, queries: [&Statement; 2], items: &[u64]) -> Result<[Table; 2]> {
+    pub(crate) async fn read(
+        &self,
+        queries: impl Iterator<Item = &Statement>,
+        items: &[u64],
+    ) -> Result<[Table; 2]> {
         let (mut tables, mut open) = (<[Table; 2]>::default(), None);
-        for (query, table) in queries.into_iter().zip(&mut tables) {
+        for (query, table) in queries.zip(&mut tables) {
             let rows = if query.words.is_empty() {
                 self.select(query, &mut open).await
             } else {

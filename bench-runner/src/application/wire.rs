@@ -1,17 +1,23 @@
 //! What the taps behind an application's instances record, and the traps that they wait with.
 
 use std::collections::HashSet;
+use std::ops::Range;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use results::audit::timeline::Step;
+use results::internal::http::{CacheLog, Rebuild};
+use strategies::clock::Moment;
 use strategies::strategy::BackendKind;
 use traffic::internal::tap::{Attention, Content, Observed, Observer};
 use traffic::proxy::tap::{Effect, Sink, now_us};
 
-use crate::application::commands::{Data, Shape, Verb};
+use crate::application::commands::{Data, Shape, Verb, is_sql};
 
 /// The most steps in one recording, which only a client without pauses reaches.
 const STEPS_MAX: usize = 20_000;
+
+/// SQL statements are counted in this many slices of each second.
+const SLICES: u64 = 10;
 
 /// One recorded command.
 #[derive(Debug, Clone)]
@@ -56,8 +62,14 @@ struct State {
     background: HashSet<Shape>,
     traps: Vec<Trap>,
     caught: Vec<usize>,
+    /// The numbers in the command that was caught last.
+    numbers: Vec<u64>,
     /// The connections whose open transaction has written stock or orders.
     writers: HashSet<u64>,
+    /// During the load of a cache.
+    cache: Option<CacheLog>,
+    /// The current slice of time, and its statements.
+    slice: (u64, u64),
 }
 
 /// Shared by all taps of one application.
@@ -69,9 +81,19 @@ impl Wire {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Starts over for a sale whose stock and orders are in `data`.
+    /// Starts over for a workload with this `data`.
     pub(crate) fn reset(&self, data: Data) {
         *self.state() = State { data, ..State::default() };
+    }
+
+    /// Lets only statements for `item` count as rebuilds.
+    pub(super) fn focus(&self, item: u64) {
+        self.state().data.item = item.to_string();
+    }
+
+    /// Adds rebuilds and other statements to `log` from now on. Returns the previous one.
+    pub(crate) fn count_into(&self, log: Option<CacheLog>) -> Option<CacheLog> {
+        std::mem::replace(&mut self.state().cache, log)
     }
 
     pub(super) fn sink(&self) -> Sink {
@@ -124,6 +146,12 @@ impl Wire {
         self.state().caught.clone()
     }
 
+    /// The instance that is held back, and the one of `items` that its command names.
+    pub(crate) fn caught_item(&self, items: &Range<u64>) -> Option<(usize, u64)> {
+        let state = self.state();
+        Some((*state.caught.last()?, *state.numbers.iter().find(|it| items.contains(it))?))
+    }
+
     pub(super) fn remove_traps(&self) {
         let mut state = self.state();
         state.traps.clear();
@@ -131,9 +159,19 @@ impl Wire {
     }
 }
 
+fn numbers(content: Content<'_>) -> Vec<u64> {
+    let words = match content {
+        Content::Command(words) => words,
+        Content::Line(line) => &[line.as_bytes()],
+    };
+    let digits = words.iter().flat_map(|word| word.split(|it| !it.is_ascii_digit()));
+    digits.filter_map(|it| str::from_utf8(it).ok()?.parse().ok()).collect()
+}
+
 impl State {
     fn observe(&mut self, instance: usize, backend: BackendKind, seen: Observed<'_>) -> Attention {
-        if self.recording.is_none() && self.traps.is_empty() {
+        let is_watched = self.recording.is_some() || !self.traps.is_empty();
+        if !is_watched && (self.cache.is_none() || !is_sql(backend)) {
             return Attention::Ignore;
         }
         let Observed { connection, in_transaction, content } = seen;
@@ -143,11 +181,15 @@ impl State {
         } else if shape.is_write() && shape.is_sql() {
             self.writers.insert(connection);
         }
-        if self.background.contains(&shape) {
+        self.count(instance, &shape);
+        if !is_watched || self.background.contains(&shape) {
             return Attention::Ignore;
         }
         let attention = match (self.spring(instance, &shape), content) {
-            (Some(effect), _) => Attention::Trap(effect),
+            (Some(effect), _) => {
+                self.numbers = numbers(content);
+                Attention::Trap(effect)
+            }
             // A login is not worth showing, nor is the preparation of a statement that follows.
             (None, Content::Line(line)) if shape.is_sql() => {
                 let is_routine =
@@ -161,6 +203,17 @@ impl State {
             recording.sent.push(Sent { instance, at_us, connection, in_transaction, shape, key });
         }
         attention
+    }
+
+    fn count(&mut self, instance: usize, shape: &Shape) {
+        let is_statement =
+            shape.is_sql() && matches!(shape.verb, Verb::Read | Verb::Guard | Verb::Write);
+        let Some(log) = self.cache.as_mut().filter(|_| is_statement) else { return };
+        let (at, instance) = (Moment::now().0, instance.try_into().unwrap_or(u8::MAX));
+        log.rebuilds.extend(shape.is_write().then_some(Rebuild { at, instance }));
+        let slice = at / (1_000_000_000 / SLICES);
+        self.slice = (slice, if self.slice.0 == slice { self.slice.1 + 1 } else { 1 });
+        log.peak_statements = log.peak_statements.max(self.slice.1 * SLICES);
     }
 
     /// The effect of the trap that a command of this `shape` triggers, if any.

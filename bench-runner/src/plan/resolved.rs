@@ -8,7 +8,7 @@ use strategies::catalog::roster;
 use strategies::internal::application::Application;
 use strategies::sql::names::kind_of_table;
 use strategies::strategy::{BackendKind, Entry, Strategy};
-use workloads::internal::{HttpSale, http_sale};
+use workloads::internal::{HttpWorkload, over_http};
 use workloads::register::guard::Guard;
 use workloads::register::{BOOK_COMMANDS, COMMANDS, FENCE_COMMANDS};
 use workloads::workload::Workload;
@@ -51,9 +51,9 @@ impl Plan {
 }
 
 impl ResolvedCell {
-    /// Its application and sale, if it tests a whole application.
-    pub(crate) fn application(&self) -> Option<(&Application, &HttpSale)> {
-        self.strategy.application().zip(http_sale(&*self.workload))
+    /// Its application and workload, if it tests a whole application.
+    pub(crate) fn application(&self) -> Option<(&Application, &HttpWorkload)> {
+        self.strategy.application().zip(over_http(&*self.workload))
     }
 
     /// The backend that stores its protected resource.

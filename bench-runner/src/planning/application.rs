@@ -6,7 +6,7 @@ use strategies::internal::application::Application;
 use strategies::probe::Point;
 use strategies::strategy::{BackendKind, Strategy};
 use traffic::assignment::kinds::named;
-use workloads::internal::{HttpSale, http_sale};
+use workloads::internal::{HttpWorkload, Terms, over_http};
 use workloads::workload::Workload;
 
 use crate::application::commands::is_sql;
@@ -18,14 +18,15 @@ use crate::planning::fit::{self, Misfit};
 use crate::scenario::Scenario;
 use crate::scenario::axes::Wanted;
 use crate::scenario::faults::WantedFault;
+use crate::scenario::loads;
 use crate::scenario::options::find;
 use crate::scenario::syntax::diagnostic::{Place, ValidationError};
 use crate::scenario::syntax::fields::left_out;
 
-/// An application with its sale, and where the scenario names them.
+/// An application with its workload, and where the scenario names them.
 pub(super) struct Subject<'a> {
     pub(super) application: &'a Application,
-    pub(super) sale: &'a HttpSale,
+    pub(super) http: &'a HttpWorkload,
     pub(super) strategy: &'a Wanted,
     pub(super) workload: &'a Wanted,
 }
@@ -41,7 +42,7 @@ impl Subject<'_> {
     pub(super) fn needs(&self, scenario: &Scenario) -> Result<Vec<BackendKind>, ValidationError> {
         let used = self.application.backends().filter_map(|it| named(it).ok());
         let mut kinds =
-            used.chain(self.sale.statements.all().filter_map(|it| it.backend)).collect_vec();
+            used.chain(self.http.statements.iter().filter_map(|it| it.backend)).collect_vec();
         let mut stores = self.stores();
         if let Some((_, place)) = stores.find(|(backend, _)| backend.is_none()) {
             if !kinds.iter().any(|it| is_sql(*it)) {
@@ -64,7 +65,7 @@ impl Subject<'_> {
     fn stores(&self) -> impl Iterator<Item = (Option<BackendKind>, Place)> {
         let schema =
             self.application.schema.as_ref().map(|_| (None, place(self.strategy, "schema")));
-        let statements = self.sale.statements.all();
+        let statements = self.http.statements.iter();
         statements.map(|it| (it.backend, place(self.workload, it.option))).chain(schema)
     }
 
@@ -96,8 +97,21 @@ impl Subject<'_> {
             };
             Some(ValidationError::at(place, problem).remedy(remedy))
         });
-        let rate = scenario.highest_rate();
-        errors.chain(self.too_many_connections(scenario)).chain(self.too_fast(rate)).collect()
+        let rate = loads::highest_rate(&scenario.loads);
+        errors
+            .chain(self.without_proxies())
+            .chain(self.too_many_connections(scenario))
+            .chain(self.too_fast(rate))
+            .collect()
+    }
+
+    /// An error if the statements of a cache cannot be counted.
+    fn without_proxies(&self) -> Option<ValidationError> {
+        let has_database = self.application.backends().filter_map(|it| named(it).ok()).any(is_sql);
+        (matches!(self.http.terms, Terms::Cache { .. }) && !has_database).then(|| {
+            ValidationError::at(place(self.workload, "rebuild"), "rebuilds are counted in a proxy to the database")
+                .remedy("start the application with `command`, and give it a database, as in \"{{mysql.jdbc}}\"")
+        })
     }
 
     fn too_many_connections(&self, scenario: &Scenario) -> Option<ValidationError> {
@@ -112,7 +126,7 @@ impl Subject<'_> {
 
     /// An error if the ceiling would delay an open-loop load of up to `rate` arrivals per second.
     fn too_fast(&self, rate: f64) -> Option<ValidationError> {
-        let highest = highest_rate(self.application, self.sale).filter(|it| rate > *it)?;
+        let highest = highest_rate(self.application, self.http).filter(|it| rate > *it)?;
         let problem =
             format!("a load of {rate}/s is above the {highest}/s that this ceiling allows");
         let remedy = "lower the rate; the ceiling also covers repeated buyers and bursts";
@@ -121,18 +135,18 @@ impl Subject<'_> {
 }
 
 /// The most arrivals per second that the ceiling of `application` admits, if it has one.
-fn highest_rate(application: &Application, sale: &HttpSale) -> Option<f64> {
-    Some((application.ceiling?.steady_rate() / sale.requests_per_arrival()).floor())
+fn highest_rate(application: &Application, http: &HttpWorkload) -> Option<f64> {
+    Some((application.ceiling?.steady_rate() / http.requests_per_arrival()).floor())
 }
 
 /// Whether the ceiling of `application` admits `load`. A closed loop is slowed down to it.
-pub(super) fn allows(application: &Application, sale: &HttpSale, load: &Load) -> bool {
-    highest_rate(application, sale).zip(load.highest_rate()).is_none_or(|(most, rate)| rate <= most)
+pub(super) fn allows(application: &Application, http: &HttpWorkload, load: &Load) -> bool {
+    highest_rate(application, http).zip(load.highest_rate()).is_none_or(|(most, rate)| rate <= most)
 }
 
 /// Why `strategy` and `workload` do not go together, if only one is for an application.
 pub(super) fn misfit(strategy: &dyn Strategy, workload: &dyn Workload) -> Option<Misfit> {
-    match (strategy.application(), http_sale(workload)) {
+    match (strategy.application(), over_http(workload)) {
         (Some(_), None) => Some(Misfit::of(Field::Strategy, fit::NEEDS_HTTP)),
         (None, Some(_)) => Some(Misfit::of(Field::Workload, fit::NEEDS_APPLICATION)),
         _ => None,

@@ -87,7 +87,10 @@ pub(crate) fn uses(cell: &ResolvedCell, kind: BackendKind) -> bool {
 
 /// Whether `cell` stays within the ceilings of all external servers of `plan`.
 pub(crate) fn allows(plan: &Plan, cell: &ResolvedCell) -> bool {
-    if cell.application().is_some_and(|(own, sale)| !application::allows(own, sale, &cell.load)) {
+    if cell
+        .application()
+        .is_some_and(|(own, workload)| !application::allows(own, workload, &cell.load))
+    {
         return false;
     }
     let mut used = plan.backends_of(cell).specs().filter(|(kind, _)| uses(cell, *kind));

@@ -54,7 +54,11 @@ pub(crate) fn errors(
     {
         let option = |name| wanted.options.as_ref()?.get(name).filter(|it| !it.is_empty());
         match (wanted.name, option("env").or_else(|| option("headers")), option("config")) {
-            ("external" | "app" | "http-sale", Some(Node { shape: Shape::Map(pairs), .. }), _) => {
+            (
+                "external" | "app" | "http-workload" | "http-rate-limit" | "http-cache",
+                Some(Node { shape: Shape::Map(pairs), .. }),
+                _,
+            ) => {
                 for node in pairs.iter().map(|it| &it.value) {
                     if let Shape::Scalar(value) = &node.shape {
                         expand(&value.text, node.place, environment, &mut errors);
@@ -126,7 +130,7 @@ pub(crate) fn inputs(plan: &Plan, environment: Environment<'_>) -> Result<Driver
         let driver = cell.strategy.driver();
         let of_application = cell.application().into_iter();
         let of_application =
-            of_application.flat_map(|(own, sale)| own.env.values().chain(sale.headers()));
+            of_application.flat_map(|(own, workload)| own.env.values().chain(workload.headers()));
         for written in driver.into_iter().flat_map(|it| it.env.values()).chain(of_application) {
             let value = expand(written, Place::default(), &recorded, &mut Vec::new())
                 .ok_or_else(|| anyhow!("a variable in `env` or `headers` is not set"))?;

@@ -26,7 +26,7 @@ pub fn resolve(load: &LoadAt, pair: &Pair, errors: &mut Vec<ValidationError>) ->
 
 /// The most operations per second that any schedule asks for; 0 if there is none.
 pub fn highest_rate(scenario: &Scenario) -> f64 {
-    scenario.highest_rate()
+    crate::scenario::loads::highest_rate(&scenario.loads)
 }
 
 /// Validation errors for schedules that extend beyond the measured window.

@@ -254,3 +254,12 @@ fn missing(item: &Item<'_>, key: &str) -> ValidationError {
 fn example(load: &str) -> &'static str {
     LOADS.iter().find(|(name, _)| *name == load).map_or("", |(_, example)| example)
 }
+
+/// The most operations per second that any schedule in `loads` asks for; 0 if there is none.
+pub(crate) fn highest_rate(loads: &[LoadAt]) -> f64 {
+    let rates = loads.iter().filter_map(|load| match &load.value {
+        WantedLoad::Scheduled(load) => load.highest_rate(),
+        WantedLoad::Closed { .. } => None,
+    });
+    rates.fold(0.0, f64::max)
+}

@@ -49,7 +49,7 @@ use axes::Wanted;
 use backends::{WantedBackends, read_backends};
 use faults::FaultAt;
 use gates::read_gates;
-use loads::{LoadAt, WantedLoad};
+use loads::LoadAt;
 use neighbours::read_neighbour;
 use network::read_network;
 use versions::{Swept, Tree, versions};
@@ -137,15 +137,6 @@ pub const DEFAULT_TRIALS: u32 = 3;
 pub const DEFAULT_GATE: &str = results::gate::DEFAULT_GATE;
 
 impl Scenario {
-    /// The most operations per second that any schedule asks for; 0 if there is none.
-    pub(crate) fn highest_rate(&self) -> f64 {
-        let rates = self.loads.iter().filter_map(|load| match &load.value {
-            WantedLoad::Scheduled(load) => load.highest_rate(),
-            WantedLoad::Closed { .. } => None,
-        });
-        rates.fold(0.0, f64::max)
-    }
-
     /// Reads the file `path`. Fails only on I/O errors; validation errors go to `complaints`.
     pub fn open(path: &Path, environment: Environment<'_>) -> anyhow::Result<Self> {
         let file = path.display().to_string();

@@ -6,7 +6,7 @@ use anyhow::{Context as _, Result};
 use itertools::Itertools as _;
 use strategies::driver::secrets::Mask;
 use strategies::internal::application::{Application, mask};
-use workloads::internal::{Briefing, HttpSale};
+use workloads::internal::{Briefing, HttpWorkload};
 
 use crate::application::commands::Data;
 use crate::application::instance::Launch;
@@ -23,7 +23,7 @@ impl Testbed {
     /// Ensures that the application of `cell` runs and has passed the probe, and that no other one
     /// runs. Returns warnings.
     pub(crate) async fn start_application(&mut self, cell: &ResolvedCell) -> Result<Vec<String>> {
-        let Some((application, sale)) = cell.application() else {
+        let Some((application, workload)) = cell.application() else {
             self.applications.running = None;
             return Ok(Vec::new());
         };
@@ -37,11 +37,11 @@ impl Testbed {
         }
         let running = self.application_mut()?;
         running.start().await?;
-        running.launch.wire.reset(Data::of(&sale.statements));
+        running.launch.wire.reset(Data::of(workload));
         if !running.probed.insert(cell.workload.options().to_string()) {
             return Ok(Vec::new());
         }
-        probe(&self.storefront(cell, sale)?, &self.application()?.instances).await
+        probe(&self.storefront(cell, workload)?, &self.application()?.instances).await
     }
 
     pub(crate) fn application(&self) -> Result<&Running> {
@@ -89,16 +89,16 @@ impl Testbed {
         Stores { addresses: addresses.collect(), mask }
     }
 
-    /// The `sale` of `cell`, whose application runs.
+    /// The `workload` of `cell`, whose application runs.
     pub(crate) fn storefront<'a>(
         &self,
         cell: &ResolvedCell,
-        sale: &'a HttpSale,
+        workload: &'a HttpWorkload,
     ) -> Result<Storefront<'a>> {
         let (running, inputs) = (self.application()?, &self.drivers.inputs);
         let Launch { application, mask, .. } = &running.launch;
         let mut expanded = inputs.values.clone();
-        expanded.retain(|written, _| sale.headers().contains(written));
+        expanded.retain(|written, _| workload.headers().contains(written));
         let is_sent = |secret: &&String| expanded.values().any(|it| it.contains(*secret));
         let briefing = Briefing {
             urls: running.urls(),
@@ -106,12 +106,17 @@ impl Testbed {
             ceiling: application.ceiling,
             secrets: inputs.secrets.iter().filter(is_sent).cloned().collect(),
             expanded,
-            users: sale
+            users: workload
                 .users()
                 .map(|it| self.applications.files.users[it].clone())
                 .unwrap_or_default(),
             ..Briefing::default()
         };
-        Storefront::new(sale, self.stores(cell, Arc::clone(mask)), briefing)
+        Storefront::new(
+            workload,
+            self.stores(cell, Arc::clone(mask)),
+            briefing,
+            running.launch.wire.clone(),
+        )
     }
 }

@@ -2,6 +2,7 @@
 //! the results, and deletes the trial's keys.
 
 mod aftermath;
+mod application;
 mod assignment;
 pub mod barrier;
 pub(crate) mod footprint;
@@ -15,7 +16,6 @@ pub mod partial;
 pub mod permit_count;
 pub mod progress;
 mod remote;
-mod sale;
 pub(crate) mod sampling;
 pub mod schedule;
 pub(crate) mod spec;
@@ -53,12 +53,12 @@ use crate::plan::checks::checks;
 use crate::plan::session_length::{as_granted, asked};
 use crate::store::run_directory::write_json;
 use crate::testbed::Attempt;
+use crate::trial::application::ApplicationTrial;
 use crate::trial::assignment::{Names, assignments};
 use crate::trial::load::{Load, Loaded};
 use crate::trial::monitor::{Timetable, View, Watched};
 use crate::trial::names::{TrialNames, locked_keys};
 use crate::trial::neighbour::Visitor;
-use crate::trial::sale::Sale;
 use crate::trial::schedule::Job;
 use crate::trial::spec::TrialSpec;
 pub use crate::trial::stage::Stage;
@@ -182,7 +182,8 @@ async fn measure(
     let quiet = neighbour::quiet(visitor.as_ref(), context.signals).await?;
     let mut assignments =
         assignments(context.testbed, &context.directory.journal().run, job, names);
-    let sale = Sale::open(context.testbed, job, &names.folder, &mut assignments).await?;
+    let mut application =
+        ApplicationTrial::open(context.testbed, job, &names.folder, &mut assignments).await?;
     let schedule = FaultSchedule::of(&job.cell.faults, job.measure);
     let load = Load {
         job,
@@ -198,13 +199,19 @@ async fn measure(
     let Loaded { timetable, mut watched, exceeded, ends, driver, driver_cpu_us, digests, probe } =
         match fleet {
             Some(fleet) => Box::pin(remote::run(load, view, fleet, &logs)).await?,
-            None => load.run_locally(view, context.program).await?,
+            None => {
+                Box::pin(ApplicationTrial::beside(
+                    application.as_mut(),
+                    load.run_locally(view, context.program),
+                ))
+                .await?
+            }
         };
     debug!(interrupted = watched.interrupted, "the load has ended; reading the final state");
     mark_outages(job, &mut watched);
 
     let agents: Vec<_> = ends.iter().map(|end| end.facts.clone()).collect();
-    let crash = sale::unexpected_exit(context.testbed, &agents).await;
+    let crash = application::unexpected_exit(context.testbed, &agents).await;
     let keys =
         used.insert(footprint::used_keys(&names.folder, agents, fleet.is_some(), names.keys).await);
     if let Some(facts) = neighbour::facts(quiet, probe).await {
@@ -227,8 +234,8 @@ async fn measure(
     let known =
         TrialFacts { partial, driver, driver_cpu_us, ..outline(context, job, names, timetable) };
     let facts = facts(context, job, known, &watched, &ends).await?;
-    if let Some(sale) = sale {
-        watched.troubles.extend(Box::pin(sale.close(context, &names.folder, &facts)).await?);
+    if let Some(application) = application {
+        watched.troubles.extend(Box::pin(application.close(context, &names.folder, &facts)).await?);
     }
     write_json(&names.folder.join(TRIAL_FILE), &facts)?;
     let told = |trouble: &String| format!("{}: {trouble}", id(job));

@@ -24,8 +24,8 @@ const GRACE: Duration = Duration::from_secs(3);
 /// How long operations in flight may continue after the measured window: the acquire timeout,
 /// clamped so that the trial ends on time, plus time for the final response.
 pub(crate) fn drain(job: &TrialSpec) -> Duration {
-    if let Some((_, sale)) = job.cell.application() {
-        return sale.timeout().min(APPLICATION_DRAIN) + LAST_ANSWER;
+    if let Some((_, workload)) = job.cell.application() {
+        return workload.timeout().min(APPLICATION_DRAIN) + LAST_ANSWER;
     }
     let patience = job.cell.lock.patience;
     patience.clamp(Duration::from_millis(200), Duration::from_secs(1)) + LAST_ANSWER

@@ -15,8 +15,8 @@ sale-assuming-settled = { $what }, assuming that no write arrives after { $count
 
 ## Traces
 
-trace-buyer-asks = buyer { $count } asks instance { $count_instance } of the application
-trace-reply-sold = the reply matches `sold`
+trace-buyer-asks = user { $count } asks instance { $count_instance } of the application
+trace-reply-sold = the request succeeds
 trace-reply-unknown = there is no reply that matches a rule
 trace-audit-explains = `lockbench audit` shows the commands behind such requests, and names the cause.
 
@@ -41,7 +41,7 @@ app-users-rounded = row { $count } has a user that a spreadsheet has rounded; fo
 app-users-repeated = row { $count } repeats an earlier user; list each user once
 app-users-no-column = there is no column `{ $name }`; add it to the header, or correct the variable
 app-users-bad-value = the `{ $name }` of user number { $count } is empty, or has a line break; correct it
-app-users-too-few = there are { $count } users, and each item needs { $count_buyers }; add users, or lower `buyers`
+app-users-too-few = there are { $count } users, and the workload needs { $count_buyers }; add users
 
 ## Instances
 
@@ -76,3 +76,12 @@ app-probe-no-order = the reply matches `sold`, and `orders` shows no order. Corr
 app-probe-other-order = `orders` must show one row for the buyer, with the value of `user` in its second column
 app-probe-not-deducted = one unit was sold, and `remaining` does not show 0. Correct the query, or raise `settle` if the stock is updated later
 app-probe-sold-too-wide = `sold` also matches the reply to a buyer who got no order; add a condition on the body
+app-probe-no-rebuild = no statement matched `rebuild` after `expire` had run; correct one of them
+app-probe-not-cached = a statement matched `rebuild` although the entry was fresh; narrow the pattern, or check that the reply is cached
+
+## Rate limiters and caches
+
+limit-exceeded = user { $count_user } was admitted { $count } times within { $count_ms } ms, with a limit of { $count_limit } in { $count_window } ms
+limit-not-tested = no user asked two instances clearly more often than the quota allows; raise the load, or lower `active-users`
+cache-rebuilt-often = one expiry was followed by { $count } rebuilds, with a limit of { $count_limit }
+cache-not-tested = no rebuild had readers on two instances; raise the load

@@ -13,8 +13,8 @@ sale-assuming-settled = { $what }（假定连续 { $count } 毫秒没有写入�
 
 ## Traces
 
-trace-buyer-asks = 买家 { $count } 请求应用的第 { $count_instance } 个实例
-trace-reply-sold = 响应符合 `sold`
+trace-buyer-asks = 用户 { $count } 请求应用的第 { $count_instance } 个实例
+trace-reply-sold = 请求成功
 trace-reply-unknown = 没有符合任何规则的响应
 trace-audit-explains = `lockbench audit` 会显示此类请求背后的命令，并指出原因。
 
@@ -39,7 +39,7 @@ app-users-rounded = 第 { $count } 行的用户已被电子表格舍入；请把
 app-users-repeated = 第 { $count } 行的用户与前面重复；每个用户只能出现一次
 app-users-no-column = 没有 `{ $name }` 列；请在表头中添加，或修正变量名
 app-users-bad-value = 第 { $count } 个用户的 `{ $name }` 为空或含有换行；请修正
-app-users-too-few = 只有 { $count } 个用户，而每个商品需要 { $count_buyers } 个；请增加用户或减小 `buyers`
+app-users-too-few = 只有 { $count } 个用户，而该负载需要 { $count_buyers } 个；请增加用户
 
 ## 实例
 
@@ -74,3 +74,12 @@ app-probe-no-order = 响应匹配 `sold`，但 `orders` 没有查到订单。请
 app-probe-other-order = `orders` 必须为该买家返回一行，且第二列是 `user` 的值
 app-probe-not-deducted = 已售出一件，但 `remaining` 不是 0。请修正查询；若库存稍后才更新，请增大 `settle`
 app-probe-sold-too-wide = 没有得到订单的买家，其响应也匹配 `sold`；请增加针对响应体的条件
+app-probe-no-rebuild = 执行 `expire` 之后没有语句符合 `rebuild`；请修正其中之一
+app-probe-not-cached = 缓存项尚未过期，却有语句符合 `rebuild`；请缩小模式的范围，或确认响应确实被缓存
+
+## 限流器与缓存
+
+limit-exceeded = 用户 { $count_user } 在 { $count_ms } 毫秒内被放行 { $count } 次，限额为每 { $count_window } 毫秒 { $count_limit } 次
+limit-not-tested = 没有用户向两个实例发出明显超过限额的请求；请提高负载，或减小 `active-users`
+cache-rebuilt-often = 一次过期之后发生了 { $count } 次重建，上限为 { $count_limit } 次
+cache-not-tested = 没有哪次重建期间两个实例都有读者；请提高负载

@@ -13,7 +13,7 @@ use crate::history::hold::Hold;
 use crate::history::host::HostFacts;
 use crate::history::injection::Injection;
 use crate::history::verdict::{Finding, ViolationKind};
-use crate::http_sale::HttpSale;
+use crate::http::HttpTrial;
 
 /// The maximum number of violations that a finding describes. The rest are only counted.
 pub const EVIDENCE_LIMIT: usize = 5;
@@ -93,8 +93,8 @@ impl History {
     }
 
     /// The sale of an application, whose history has no holds.
-    pub(crate) fn http_sale(&self) -> Option<&HttpSale> {
-        self.encounters.http_sale.as_deref()
+    pub(crate) fn http_trial(&self) -> Option<&HttpTrial> {
+        self.encounters.http_trial.as_deref()
     }
 
     /// The holds of one key, sorted by start.

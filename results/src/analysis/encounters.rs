@@ -10,7 +10,7 @@ use std::sync::Arc;
 use crate::analysis::arrays::Arrays;
 use crate::history::event::{Nanos, OpId};
 use crate::history::hold::Hold;
-use crate::http_sale::HttpSale;
+use crate::http::HttpTrial;
 
 /// The maximum number of encounters kept. A bug in lockbench would already show in the first ones.
 const ENCOUNTERS_MAX: usize = 100_000;
@@ -29,8 +29,8 @@ pub struct Encounters {
     same_stock: HashMap<u32, [OpId; 2]>,
     /// The arrays of the history that this belongs to; read them with `History::holds`.
     pub(crate) arrays: Option<Arrays>,
-    /// Likewise; read it with `History::http_sale`.
-    pub(crate) http_sale: Option<Arc<HttpSale>>,
+    /// Likewise; read it with `History::http_trial`.
+    pub(crate) http_trial: Option<Arc<HttpTrial>>,
 }
 
 impl Encounters {

@@ -32,6 +32,27 @@ const PROTECT_ROWS: Pair = [
     "同时保护数据本身：使用 UPDATE … WHERE stock > 0 或版本号，并在商品和用户上建唯一键。",
 ];
 
+const NOT_ATOMIC: Pair = [
+    "The limiter checks and counts in separate commands, so requests in between see the same count.",
+    "限流器的检查和计数是两条命令，其间到来的请求看到的是同一个计数。",
+];
+const ONE_SCRIPT: Pair = [
+    "Count, check and set the expiry in one Lua script.",
+    "在同一个 Lua 脚本中完成计数、检查和设置过期时间。",
+];
+const UNGUARDED_REBUILD: Pair = [
+    "Every reader that finds the entry expired queries the database.",
+    "每个发现缓存项过期的读者都会查询数据库。",
+];
+const MUTEX: Pair = [
+    "Rebuild under a lock that all instances share, and read the cache again after the acquire.",
+    "在所有实例共用的锁内重建，并在加锁之后再次读取缓存。",
+];
+const SECOND_LOOK: Pair = [
+    "A reader that missed before the rebuild gets the lock after it, and rebuilds again.",
+    "在重建之前未命中的读者，于重建之后获得锁，又重建了一次。",
+];
+
 /// Every property of an application, in the order of reports.
 #[rustfmt::skip]
 pub const APPLICATION_PROPERTIES: &[Property] = &[
@@ -95,6 +116,62 @@ pub const APPLICATION_PROPERTIES: &[Property] = &[
         ["Redis replicates asynchronously, so a promoted replica can lack a lock or a deduction.", "Redis 的复制是异步的，被提升的从节点可能缺少锁或扣减记录。"],
         PROTECT_ROWS,
     ),
+    required(
+        "limiter.quota",
+        ["A user who asks all instances is admitted no more often than the quota allows.", "同时请求所有实例的用户，放行次数不超过限额。"],
+        ["The limiter has another limit or algorithm, or its key differs between requests.", "限流器的限额或算法与场景不符，或其键在不同请求之间不一致。"],
+        ["Compare its settings with `limit`, `window` and `algorithm`, and its keys in the timeline.", "把它的配置与 `limit`、`window` 和 `algorithm` 对照，并检查时间线中的键。"],
+    ),
+    required(
+        "limiter.interleaved",
+        ["A delay between the commands of the limiter admits no request too many.", "限流器的命令之间出现延迟，也不会多放行请求。"],
+        NOT_ATOMIC, ONE_SCRIPT,
+    ),
+    required(
+        "limiter.edge",
+        ["Bursts on both sides of a window's edge stay within the promise.", "窗口边界两侧的突发请求不超过承诺的限额。"],
+        ["The limiter counts in fixed windows, which admit twice the limit around an edge.", "限流器按固定窗口计数，在边界附近会放行两倍的限额。"],
+        ["Keep the times of admissions in a sorted set, or use a token bucket.", "用有序集合记录放行的时间，或使用令牌桶。"],
+    ),
+    required(
+        "limiter.crash",
+        ["After an instance is killed between its commands, the user is admitted again in a later window.", "实例在两条命令之间被杀死后，用户在之后的窗口中仍能被放行。"],
+        ["INCR and EXPIRE are separate commands, and a counter without expiry blocks its user for ever.", "INCR 和 EXPIRE 是两条命令，没有过期时间的计数器会永远限制该用户。"],
+        ONE_SCRIPT,
+    ),
+    inherent(
+        "limiter.server-down",
+        ["While its server is down, the limiter keeps its promise and admits requests.", "服务器宕机期间，限流器既遵守限额，又放行请求。"],
+        ["Without its server, a limiter must choose between its quota and its users.", "没有服务器时，限流器只能在限额和可用性之间二选一。"],
+        ["Fail closed where the quota protects money or accounts. Otherwise fall back to a limit in each instance.", "限额关乎资金或账号安全时应拒绝请求；否则降级为各实例的本地限流。"],
+    ),
+    required(
+        "cache.slow-rebuild",
+        ["Readers that come during a slow rebuild do not rebuild the entry too.", "缓慢的重建期间到来的读者不会再次重建。"],
+        UNGUARDED_REBUILD, MUTEX,
+    ),
+    required(
+        "cache.second-look",
+        ["A reader that gets the lock after a rebuild does not rebuild again.", "在重建之后才获得锁的读者不会再次重建。"],
+        SECOND_LOOK, MUTEX,
+    ),
+    required(
+        "cache.contention",
+        ["Many readers of an expired entry cause one rebuild.", "大量读者请求已过期的缓存项，只引起一次重建。"],
+        UNGUARDED_REBUILD, MUTEX,
+    ),
+    inherent(
+        "cache.overrun",
+        ["A rebuild that outlasts its lease stays the only one.", "重建超过租约时长，也不会出现第二次重建。"],
+        ["The next reader gets the lock while the first statement still runs.", "第一条语句尚未结束，下一个读者就获得了锁。"],
+        ["Renew the lease, or give the statement a timeout below it.", "为租约续期，或给该语句设置短于租约的超时。"],
+    ),
+    required(
+        "cache.crash",
+        ["After the instance that rebuilds is killed, another one rebuilds the entry.", "正在重建的实例被杀死后，另一个实例会重建该缓存项。"],
+        ["The lock has no TTL.", "锁没有 TTL。"],
+        ["Acquire with SET key owner NX PX lease.", "用 SET key owner NX PX lease 加锁。"],
+    ),
 ];
 
 /// The cause and the fix that go with a sentence of a finding.
@@ -132,4 +209,17 @@ pub(super) const CAUSES: &[(Code, Pair, Pair)] = &[
         ["The lock has no lease, so only its holder can remove it.", "锁没有租约，只有持有者才能删除它。"],
         ["Acquire with SET key owner NX PX lease.", "用 SET key owner NX PX lease 加锁。"],
     ),
+    (
+        Code::NoLimiterCommand,
+        ["Each instance counts by itself, as Guava's RateLimiter does, so the quota grows with their number.", "每个实例各自计数（如 Guava 的 RateLimiter），限额随实例数成倍增加。"],
+        ["Count in Redis, with one Lua script or Redisson's RRateLimiter.", "在 Redis 中计数：使用一个 Lua 脚本，或 Redisson 的 RRateLimiter。"],
+    ),
+    (Code::ReadsThenCounts, NOT_ATOMIC, ONE_SCRIPT),
+    (Code::RebuildsInOneInstance, UNGUARDED_REBUILD, MUTEX),
+    (
+        Code::RebuildsInEachInstance,
+        ["The lock is local to one process, as synchronized and @Cacheable(sync = true) are.", "锁只在进程内生效，如 synchronized 和 @Cacheable(sync = true)。"],
+        ["Use a lock that all instances share, or set `allowed` to the number of instances.", "使用所有实例共用的锁，或把 `allowed` 设为实例数。"],
+    ),
+    (Code::NoSecondLook, SECOND_LOOK, MUTEX),
 ];

@@ -3,6 +3,7 @@
 pub(crate) mod advice;
 pub(crate) mod application;
 pub(crate) mod catalogue;
+mod codes;
 pub(crate) mod layout;
 pub mod message;
 pub mod property;

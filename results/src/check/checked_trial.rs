@@ -1,6 +1,6 @@
 //! Checks a trial from its saved files, and saves and loads the result.
 
-mod http_sale;
+mod http;
 pub(crate) mod open_checks;
 mod usage;
 
@@ -32,7 +32,7 @@ use crate::history::event::{Nanos, flags};
 use crate::history::trial::TrialFacts;
 use crate::history::verdict::kind::OpenKind;
 use crate::history::verdict::{Finding, Verdict};
-use crate::http_sale::books::BOOKS_FILE;
+use crate::http::books::BOOKS_FILE;
 use crate::metrics::latency::{Latencies, LatencySet};
 use crate::metrics::service::ServiceTally;
 use crate::paging::scratch::Scratch;
@@ -184,8 +184,8 @@ fn check(directory: &Path) -> Result<CheckedTrial, CheckError> {
     cap_opportunities(&mut findings, &history);
     let (mut figures, latencies) = without_contenders(&mut history, |it| figures.finish(it));
     figures.service = Some(service.finish(figures.offered));
-    if let Some(sale) = history.http_sale() {
-        http_sale::measure(sale, &facts, &mut figures);
+    if let Some(sale) = history.http_trial() {
+        http::measure(sale, &facts, &mut figures);
     } else {
         failures::explain(&history, &figures, &mut findings);
         figures.impact = impact::measure(&facts, &history, &findings, &losses);
@@ -222,7 +222,7 @@ fn findings(
     history: &mut History,
 ) -> Result<Vec<Finding>, CheckError> {
     if let Some(books) = read_optional(directory.join(BOOKS_FILE))? {
-        http_sale::attach(history, books, directory, facts)?;
+        http::attach(history, books, directory, facts)?;
     }
     let mut findings = hosts::findings(facts, history);
     if let Some(fresh) = read_optional::<FreshClient>(directory.join(FRESH_CLIENT_FILE))? {
@@ -306,7 +306,7 @@ fn only_uncontended(facts: &TrialFacts, counted: &[Finding]) -> bool {
 /// For a finding about the protected data, such as lost updates, caps the number of opportunities
 /// for a violation at the number of contended holds. An uncontended write cannot corrupt data.
 fn cap_opportunities(findings: &mut [Finding], history: &History) {
-    if history.http_sale().is_some() {
+    if history.http_trial().is_some() {
         return;
     }
     let contended = history.holds().iter().filter(|hold| hold.contended).count() as u64;

@@ -50,7 +50,7 @@ pub(super) fn apply(
     injections.hit = tested.len() as u64;
 
     let doubt = unconfirmed_reason(&history.injections).or_else(|| {
-        if tested.is_empty() && history.http_sale().is_some() {
+        if tested.is_empty() && history.http_trial().is_some() {
             Some(text!("sale-fault-untested"))
         } else if tested.is_empty() {
             Some(advice::untested(&history.injections, injections.locks, facts.window_end))

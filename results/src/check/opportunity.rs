@@ -11,7 +11,7 @@ use crate::history::event::{Nanos, OpId, flags};
 use crate::history::hold::Hold;
 use crate::history::injection::Injection;
 use crate::history::injection::property::Property;
-use crate::http_sale::purchase::Purchase;
+use crate::http::request::HttpRequest;
 use crate::paging::array::Paged;
 
 /// The assumed transit time of a request. An unanswered acquire counts only if it was called at
@@ -93,7 +93,7 @@ pub(super) fn tested<'a>(
         let violation = violations.get(violations.partition_point(|it| *it < at));
         violation.is_some_and(|it| *it < next(sequential))
             || refused(injection, history)
-            || history.http_sale().is_some_and(|it| disturbed(injection, at, &it.purchases))
+            || history.http_trial().is_some_and(|it| disturbed(injection, at, &it.requests))
             || acquires.test(injection, at, next(false))
     });
     tested.collect()
@@ -102,12 +102,12 @@ pub(super) fn tested<'a>(
 /// Whether an application had a request in flight during `injection`, which took effect at `at`, and
 /// then answered a client that it did not affect. The fault of a server affects all, so any later
 /// answer counts.
-fn disturbed(injection: &Injection, at: Nanos, requests: &[Purchase]) -> bool {
+fn disturbed(injection: &Injection, at: Nanos, requests: &[HttpRequest]) -> bool {
     let (ended, of_client) = (injection.ended.unwrap_or(at), injection.workers.is_some());
     let until = if of_client && !injection.has(Property::KillsClient) { ended } else { Nanos::MAX };
     // The end of a request whose agent was killed is not recorded.
-    let is_open = |it: &Purchase| it.ended >= at || it.ended == it.sent;
-    let is_rival = |it: &Purchase| !of_client || !injection.concerns(it.op.worker());
+    let is_open = |it: &HttpRequest| it.ended >= at || it.ended == it.sent;
+    let is_rival = |it: &HttpRequest| !of_client || !injection.concerns(it.op.worker());
     requests.iter().any(|it| it.sent <= ended && is_open(it))
         && requests
             .iter()

@@ -15,7 +15,7 @@ use crate::history::verdict::Finding;
 use crate::paging::parallel;
 
 mod data;
-mod http_sale;
+mod http;
 pub(crate) mod lock;
 pub(crate) mod open;
 

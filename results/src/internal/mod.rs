@@ -4,5 +4,5 @@ pub mod audit;
 pub mod capacity;
 pub mod extension;
 pub mod findings;
-pub mod sale;
+pub mod http;
 pub mod trials;

@@ -1,9 +1,10 @@
 //! Time series of a trial.
 
+use std::collections::BTreeMap;
+
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::http_sale::Discrepancies;
 use crate::metrics::open_findings::{OpenFinding, OpenSummary};
 
 /// Per-second time series of one trial's measured window, by event time.
@@ -49,10 +50,10 @@ pub struct Activity {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(skip)]
     pub(crate) open_findings: Vec<OpenFinding>,
-    /// Those of an application's trial; a cell has them in `per_trial`.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    /// What only an application's trial counts, by the keys that a cell has for them in `per_trial`.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(skip)]
-    pub(crate) discrepancies: Option<Discrepancies>,
+    pub(crate) counts: BTreeMap<String, u64>,
     /// Those of a cell, which saves them as a field of its own.
     #[serde(skip)]
     pub(crate) open_violations: Vec<OpenSummary>,

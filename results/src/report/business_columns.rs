@@ -1,14 +1,14 @@
 //! The report columns of each workload: its results and its data anomalies.
 
 use crate::history::verdict::ViolationKind;
-use crate::http_sale::balance::Anomaly;
+use crate::http::balance::Anomaly;
 use crate::metrics::latency::LatencyKind;
 use crate::report::column::Column;
 use crate::report::pace::Cap;
 use crate::report::value::Value;
 use crate::run::CellResult;
 use crate::run::extension::serving::{
-    DEADLOCK_MEDIAN_US, DEADLOCKED_SHARE, REJECTED_ORDERS, UNORDERED,
+    DEADLOCK_MEDIAN_US, DEADLOCKED_SHARE, EXPIRIES, PEAK_STATEMENTS, REJECTED_ORDERS, UNORDERED,
 };
 use crate::stats::percentiles::Percentile;
 
@@ -35,7 +35,7 @@ pub(super) fn outcome_columns(cells: &[&CellResult]) -> Vec<&'static Column> {
     const ALWAYS: [&[&str]; 10] = [
         &["sold", "oversold"],
         &["admitted", "over limit"],
-        &["rebuilds", "duplicate rebuilds"],
+        &["rebuilds", "duplicate rebuilds", "rebuilds per expiry", "peak SQL/s"],
         &["numbers drawn", "out of order"],
         &["ticks run", "run twice"],
         &["transitions", "stale transitions"],
@@ -65,6 +65,7 @@ pub(super) fn outcome_columns(cells: &[&CellResult]) -> Vec<&'static Column> {
     };
     let shown = |column: &&Column| match column.name[0] {
         name if name == SELL_OUT.name[0] => cells.iter().any(|cell| Cap::is_stock(cell)),
+        "wrongly rejected" | "reader wait p99" => cells.iter().any(|it| it.head.is_application()),
         name if UNLESS_ZERO.contains(&name) => occurred(column),
         name => ALWAYS.iter().any(|names| names.contains(&name)),
     };
@@ -207,6 +208,25 @@ pub(super) const BUSINESS: &[Column] = &[
         read: |cell| anomalies(cell, cell.cache, ViolationKind::DuplicateRebuild),
     },
     Column {
+        name: ["rebuilds per expiry", "每次过期的重建"],
+        meaning: [
+            "Statements that rebuilt an application's entry, for each expiry.",
+            "应用的缓存项每过期一次，平均发出的重建语句数。",
+        ],
+        read: |cell| {
+            let both = cell.cache.zip(cell.trial_total(EXPIRIES).filter(|it| *it > 0));
+            Value::number(both.map(|(cache, expiries)| cache.rebuilds as f64 / expiries as f64))
+        },
+    },
+    Column {
+        name: ["peak SQL/s", "SQL 峰值/秒"],
+        meaning: [
+            "An application's highest rate of SQL statements within 100 ms.",
+            "应用在任意 100 毫秒内的最高 SQL 语句速率。",
+        ],
+        read: |cell| Value::number(cell.trial_values(PEAK_STATEMENTS).into_iter().reduce(f64::max)),
+    },
+    Column {
         name: ["stale overwrites", "旧值覆盖"],
         meaning: ["Cached values written over a newer one.", "覆盖了较新值的缓存写入。"],
         read: |cell| Value::count(cell.cache.map(|cache| cache.stale_overwrites)),
@@ -304,8 +324,8 @@ pub(super) const BUSINESS: &[Column] = &[
     Column {
         name: ["reader wait p99", "读等待 p99"],
         meaning: [
-            "Lock wait of readers; for a cache, of those that found the value rebuilt.",
-            "读者的等锁时间；缓存负载只统计等到他人重建结果的读者。",
+            "Lock wait of readers; for a cache, of those that found the value rebuilt; for an application, their latency during a rebuild.",
+            "读者的等锁时间；缓存负载只统计等到他人重建结果的读者；应用则是重建期间读者的延迟。",
         ],
         read: reader_wait,
     },

@@ -101,7 +101,7 @@ impl<'a> CellSummary<'a> {
         }
         let deadlocks = serving::deadlocks(self.head, &trial.result);
         let fenced_off = serving::fenced_off(self.head, &trial.result);
-        let own = deadlocks.into_iter().chain(serving::discrepancies(self.head, &trial.result));
+        let own = deadlocks.into_iter().chain(serving::of_application(self.head, &trial.result));
         for (name, value) in serving.into_iter().chain(own).chain(fenced_off) {
             let value = value.filter(|_| self.head.applicable);
             self.per_trial.entry(name.to_owned()).or_default().push(value);
@@ -179,7 +179,7 @@ fn activity(trials: &[CheckedTrial]) -> Option<Activity> {
     let mut all = trials.iter().map(|trial| trial.result.figures.activity.as_ref());
     let first = all.clone().next()??.clone();
     let sequential = all.all(|activity| activity.is_some_and(|it| it.sequential));
-    Some(Activity { open_findings: Vec::new(), discrepancies: None, sequential, ..first })
+    Some(Activity { open_findings: Vec::new(), counts: BTreeMap::new(), sequential, ..first })
 }
 
 fn measure(cell: &mut CellResult, metrics: &[&TrialMetrics]) {

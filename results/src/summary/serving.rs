@@ -6,9 +6,9 @@ use crate::check::trial_result::TrialResult;
 use crate::metrics::deadlocks::Deadlocks;
 use crate::run::cell::CellHead;
 use crate::run::extension::serving::{
-    DEADLOCK_MEDIAN_US, DEADLOCKED_SHARE, DEADLOCKS, FENCED_OFF, ORDERS, REJECTED_ORDERS, RELEASES,
-    RELEASES_NOT_HELD, REQUESTS, SERVED, SERVER_UTILISATION, SLO_ATTAINMENT, UNORDERED,
-    WORKER_UTILISATION,
+    DEADLOCK_MEDIAN_US, DEADLOCKED_SHARE, DEADLOCKS, EXPIRIES, FENCED_OFF, ORDERS, PEAK_STATEMENTS,
+    REJECTED_ORDERS, RELEASES, RELEASES_NOT_HELD, REQUESTS, SERVED, SERVER_UTILISATION,
+    SLO_ATTAINMENT, UNORDERED, WORKER_UTILISATION,
 };
 
 /// The entries of one trial for `CellResult::per_trial`. Rates and utilisations need the whole
@@ -54,15 +54,12 @@ pub(super) fn fenced_off(
         .then_some((FENCED_OFF, Some(result.figures.turned_away as f64)))
 }
 
-/// The entries of one trial of an application for what its sale shows besides violations.
-pub(super) fn discrepancies(
+/// The entries that only the trial of an application has.
+pub(super) fn of_application(
     head: &CellHead,
     result: &TrialResult,
-) -> impl Iterator<Item = (&'static str, Option<f64>)> + use<> {
-    let found = result.figures.activity.as_ref().and_then(|it| it.discrepancies);
-    let entries = [
-        (UNORDERED, found.map(|it| it.unordered as f64)),
-        (REJECTED_ORDERS, found.map(|it| it.rejected_orders as f64)),
-    ];
-    head.is_application().then_some(entries).into_iter().flatten()
+) -> Vec<(&'static str, Option<f64>)> {
+    let count = |name| Some(*result.figures.activity.as_ref()?.counts.get(name)? as f64);
+    let names = [UNORDERED, REJECTED_ORDERS, EXPIRIES, PEAK_STATEMENTS].into_iter();
+    names.filter(|_| head.is_application()).map(|name| (name, count(name))).collect()
 }

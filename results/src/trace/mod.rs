@@ -25,7 +25,7 @@ use crate::history::injection::Injection;
 use crate::history::trial::TrialFacts;
 use crate::history::verdict::kind::Kind;
 use crate::history::verdict::{Violation, ViolationKind};
-use crate::http_sale::books::BOOKS_FILE;
+use crate::http::books::BOOKS_FILE;
 use crate::text::escape::{plain, shell};
 use crate::text::lang::{Lang, tr};
 use crate::text::message::text;

@@ -8,7 +8,7 @@ use itertools::Itertools as _;
 
 use crate::history::event::{Event, EventKind, Nanos, Outcome, Released, StepOutcome, flags};
 use crate::history::verdict::{Violation, ViolationKind};
-use crate::http_sale::purchase::Purchase;
+use crate::http::request::HttpRequest;
 use crate::text::lang::{Lang, tr};
 use crate::text::message::text;
 use crate::trace::breach::Breach;
@@ -96,7 +96,7 @@ pub(super) fn requests(lanes: &[Lane], lang: Lang) -> Vec<Moment> {
     let moment = |lane, event: &Event| {
         let (sign, label, words) = match event.kind {
             EventKind::Write => {
-                let Purchase { buyer: count, instance, .. } = Purchase::of_event(event);
+                let HttpRequest { buyer: count, instance, .. } = HttpRequest::of_event(event);
                 let words = text!(
                     lang,
                     "trace-buyer-asks",
@@ -106,7 +106,7 @@ pub(super) fn requests(lanes: &[Lane], lang: Lang) -> Vec<Moment> {
                 (Sign::Asked, lang.pick("request", "请求"), words)
             }
             EventKind::Finish if event.arg == Outcome::Granted as u64 => {
-                (Sign::Write, lang.pick("sold", "售出"), text!(lang, "trace-reply-sold"))
+                (Sign::Write, lang.pick("succeeded", "成功"), text!(lang, "trace-reply-sold"))
             }
             EventKind::Finish => {
                 (Sign::Refused, lang.pick("unknown", "未知"), text!(lang, "trace-reply-unknown"))

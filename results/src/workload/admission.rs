@@ -5,6 +5,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::analysis::checker::History;
 use crate::history::books::Admissions;
+use crate::history::event::{Nanos, Outcome};
+use crate::http::HttpTrial;
 use crate::workload::allowance::{Decision, replay};
 use crate::workload::lapse::denials;
 
@@ -40,6 +42,9 @@ impl Admission {
 /// The rate limiter results of one trial; `None` if the workload is not a rate limiter, or if the
 /// resource could not be read.
 pub(crate) fn admission(history: &History) -> Option<Admission> {
+    if let Some(trial) = history.http_trial() {
+        return of_application(trial, history.clocks.widest);
+    }
     let sets = history.aftermath.admissions.as_ref().filter(|sets| !sets.is_empty())?;
     let admitted = sets.iter().map(|set| set.admitted.len() as u64).sum();
     let users = sets.len() as u64;
@@ -53,6 +58,20 @@ pub(crate) fn admission(history: &History) -> Option<Admission> {
         admitted,
         refused: sets.iter().map(|set| set.refused.len() as u64).sum(),
         wrongly_refused: known.then(|| sets.iter().map(wrongly_refused).sum()),
+    })
+}
+
+fn of_application(trial: &HttpTrial, margin: Nanos) -> Option<Admission> {
+    let (quota, requests) = (trial.books.quota?, &trial.requests);
+    let count = |outcome| requests.iter().filter(|it| it.outcome == outcome).count() as u64;
+    let since = requests.iter().map(|it| it.sent).min().unwrap_or_default();
+    Some(Admission {
+        users: trial.groups().count() as u64,
+        admitted: count(Outcome::Granted),
+        refused: count(Outcome::Refused),
+        wrongly_refused: Some(
+            trial.groups().map(|it| quota.wrongly_limited(it, since, margin)).sum(),
+        ),
     })
 }
 

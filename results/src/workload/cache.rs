@@ -8,6 +8,8 @@ use crate::analysis::op_set::OpSet;
 use crate::analysis::window::Window;
 use crate::history::event::{Nanos, Outcome};
 use crate::history::operation::Operation;
+use crate::http::HttpTrial;
+use crate::http::request::HttpRequest;
 use crate::paging::array::Paged;
 use crate::stats::percentiles::Percentiles;
 use crate::workload::rebuilds::{Kind, duplicates};
@@ -69,6 +71,9 @@ pub(crate) fn cache(
     reads: Reads,
     window: Window,
 ) -> Option<(Cache, Paged<Nanos>)> {
+    if let Some(trial) = history.http_trial() {
+        return of_application(trial, window);
+    }
     let entries = history.aftermath.cache.as_ref()?;
     let rebuilds = || entries.iter().flat_map(|entry| &entry.rebuilds);
     let rebuilders: OpSet = rebuilds().map(|rebuild| rebuild.op).collect();
@@ -91,6 +96,24 @@ pub(crate) fn cache(
         stale_overwrites: rebuilds().filter(|rebuild| rebuild.overwrote).count() as u64,
         ..Cache::default()
     };
+    Some((cache, waits))
+}
+
+/// A read counts as a miss if it was sent between an expiry and the end of its first rebuild.
+fn of_application(trial: &HttpTrial, window: Window) -> Option<(Cache, Paged<Nanos>)> {
+    let log = trial.books.cache.as_ref()?;
+    let is_read = |it: &&HttpRequest| it.outcome == Outcome::Granted && window.holds(it.sent);
+    let (mut cache, mut waits) = (Cache::default(), Paged::default());
+    for epoch in log.epochs(&trial.requests) {
+        waits.extend(epoch.readers.iter().filter(is_read).map(|it| it.ended - it.sent));
+        let late = epoch.rebuilds.iter().filter(|it| it.at > epoch.rebuilt).count() as u64;
+        cache.serial_duplicates += late.min(epoch.duplicates);
+        cache.concurrent_duplicates += epoch.duplicates.saturating_sub(late);
+        cache.rebuilds += epoch.rebuilds.len() as u64;
+    }
+    cache.missed = waits.len() as u64;
+    cache.hits =
+        (trial.requests.iter().filter(is_read).count() as u64).saturating_sub(cache.missed);
     Some((cache, waits))
 }
 

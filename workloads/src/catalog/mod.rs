@@ -5,7 +5,9 @@ use crate::workload::Entry;
 
 mod cache_rebuild;
 mod concurrency_limit;
-pub(crate) mod http_sale;
+mod http_cache;
+mod http_rate_limit;
+mod http_sale;
 mod lock_only;
 mod order_states;
 mod rate_limit;
@@ -17,7 +19,8 @@ mod serial_number;
 mod transfer;
 
 /// The workloads of an application.
-pub(crate) static OVER_HTTP: &[&Entry] = &[&http_sale::ENTRY];
+pub(crate) static OVER_HTTP: &[&Entry] =
+    &[&http_sale::ENTRY, &http_rate_limit::ENTRY, &http_cache::ENTRY];
 
 /// Every workload of a lock, in display order.
 pub static WORKLOADS: &[&Entry] = &[

@@ -1,7 +1,7 @@
 //! A client's requests to an application, which has its own locks.
 
 use results::history::event::{EventKind, StepOutcome};
-use results::internal::sale::Purchase;
+use results::internal::http::HttpRequest;
 use strategies::clock::Moment;
 use strategies::internal::application::Failure;
 
@@ -10,7 +10,7 @@ use crate::op::Op;
 
 impl Session {
     /// Records `purchase` before it is sent, so that it is known even if this process is killed.
-    pub(crate) fn record_request(&self, op: &Op, purchase: &Purchase) {
+    pub(crate) fn record_request(&self, op: &Op, purchase: &HttpRequest) {
         let step = (EventKind::Write, StepOutcome::Info, 0);
         let unlocked = Held { op: op.id, key: op.key, flags: 0 };
         self.record_at(Moment(purchase.sent), &unlocked, step, (purchase.argument(), 0));

@@ -10,7 +10,7 @@ use anyhow::Result;
 use itertools::Itertools as _;
 use results::audit::Outcome;
 use results::audit::message::{Code, Message};
-use results::internal::sale::Anomaly;
+use results::internal::http::Anomaly;
 use strategies::strategy::BackendKind;
 use tokio::time::sleep;
 
@@ -39,11 +39,11 @@ pub(super) struct Trace {
 
 pub(super) struct Anatomy {
     /// The first buyer of an item.
-    first: Trace,
+    pub(super) first: Trace,
     /// The next buyer, on another instance. No cache of the item is empty any more.
     pub(super) next: Trace,
     /// The first buyer again, on that instance.
-    again: Trace,
+    pub(super) again: Trace,
     /// How long a request takes.
     pub(super) latency: Duration,
 }
@@ -76,6 +76,23 @@ impl Trace {
 
     fn shapes(&self) -> impl DoubleEndedIterator<Item = &Shape> {
         self.recording.sent.iter().map(|it| &it.shape)
+    }
+
+    /// Each command, and what a trap for it waits for.
+    pub(super) fn steps(&self) -> impl Iterator<Item = (&Shape, Target)> {
+        self.shapes().enumerate().map(|(index, shape)| {
+            let before = self.shapes().take(index).filter(|it| *it == shape).count();
+            (shape, Target::Like(shape.clone(), before))
+        })
+    }
+
+    /// Its first lock, if it reads nothing from Redis between that and its write.
+    pub(super) fn lock_without_second_look(&self) -> Option<&str> {
+        let lock = self.locks.first()?;
+        let mut between = self.shapes().skip(lock.acquired + 1).take_while(|it| !it.is_write());
+        between
+            .all(|it| it.is_sql() || !matches!(it.verb, Verb::Read | Verb::Script))
+            .then_some(&lock.name)
     }
 
     /// Whether a command that is not understood could be a lock.
@@ -132,9 +149,13 @@ impl Anatomy {
         for (instance, buyer) in
             [(0, buyer), (stage.other(0), stage.buyer()), (stage.other(0), buyer)]
         {
+            stage.front.expire(&sale.books).await?;
             stage.wire.start_recording();
-            let bought = stage.buy(&sale, instance, buyer).await.purchase;
-            latency = latency.min(Duration::from_nanos(bought.ended - bought.sent));
+            let asked = stage.ask(&sale, instance, buyer).await.request;
+            latency = latency.min(Duration::from_nanos(asked.ended - asked.sent));
+            if sale.books.cache.is_some() {
+                stage.front.rebuilds(true).await;
+            }
             // A queued order is written later.
             let recording = stage.close(sale.clone()).await?.recording;
             traces.push(Trace::of(stage, recording, &sale.books.first_item.to_string()).await?);
@@ -149,12 +170,11 @@ impl Anatomy {
 
     /// The commands of a request whose effect another one can see.
     pub(super) fn steps(&self) -> Vec<(Verb, Target)> {
-        let changes = self.first.shapes().filter(|it| it.is_change()).collect_vec();
-        let step = |(index, shape): (usize, &&Shape)| {
-            let before = changes[..index].iter().filter(|it| *it == shape).count();
-            (shape.verb, Target::Like((*shape).clone(), before))
-        };
-        changes.iter().enumerate().map(step).collect()
+        self.first
+            .steps()
+            .filter(|(shape, _)| shape.is_change())
+            .map(|(shape, step)| (shape.verb, step))
+            .collect()
     }
 
     pub(super) fn last_write(&self) -> Option<Target> {

@@ -4,7 +4,7 @@ use anyhow::Result;
 use futures_util::future::join_all;
 use results::audit::Outcome;
 use results::audit::message::Code;
-use results::internal::sale::Anomaly;
+use results::internal::http::Anomaly;
 use traffic::proxy::tap::Effect;
 
 use crate::application::commands::Verb;
@@ -43,8 +43,9 @@ pub(super) async fn contention(stage: &Stage<'_>, anatomy: Option<&Anatomy>) -> 
     for item in 0..ITEMS {
         let mut sold = 0;
         for _ in 0..ROUNDS {
-            let buy = |number| stage.buy_item(&sale, item, number % stage.count(), stage.buyer());
-            sold += join_all((0..AT_ONCE).map(buy)).await.iter().filter(|it| it.is_sold()).count();
+            let buy = |number| stage.ask_for(&sale, item, number % stage.count(), stage.buyer());
+            sold +=
+                join_all((0..AT_ONCE).map(buy)).await.iter().filter(|it| it.succeeded()).count();
             if sold >= STOCK as usize {
                 break;
             }
@@ -55,13 +56,13 @@ pub(super) async fn contention(stage: &Stage<'_>, anatomy: Option<&Anatomy>) -> 
 
 /// For an application whose commands cannot be held back.
 pub(super) async fn repeated_buyers(stage: &Stage<'_>) -> Result<Ending> {
-    let Some(limit) = stage.front.sale.per_user() else {
+    let Some(limit) = stage.front.workload.terms.per_user() else {
         return Ok(Ending::not_applicable(Code::NoLimitPerUser));
     };
     let sale = stage.offer(ITEMS, limit + STOCK).await?;
     for item in 0..ITEMS {
         let buyer = stage.buyer();
-        let buy = |number| stage.buy_item(&sale, item, number % stage.count(), buyer);
+        let buy = |number| stage.ask_for(&sale, item, number % stage.count(), buyer);
         join_all((0..=limit as usize).map(buy)).await;
     }
     Ok(undirected(&stage.close(sale).await?, Anomaly::DuplicateOrder, Code::SameBuyerAtOnce, None))
@@ -77,13 +78,15 @@ pub(super) async fn lost_commit(stage: &Stage<'_>, anatomy: &Anatomy) -> Result<
     for step in steps {
         let (sale, buyer) = (stage.offer(1, STOCK).await?, stage.buyer());
         stage.wire.set_trap(None, step, Effect::LoseReply);
-        let is_sold = stage.buy(&sale, 0, buyer).await.is_sold();
-        reached |= until(stage.front.sale.settle(), || stage.wire.caught().pop()).await.is_some();
+        let is_sold = stage.ask(&sale, 0, buyer).await.succeeded();
+        reached |= until(stage.front.workload.terms.settle(), || stage.wire.caught().pop())
+            .await
+            .is_some();
         tokio::time::sleep(PAUSE).await;
         stage.release();
         let again = Some(buyer).filter(|_| !is_sold);
         for buyer in again.into_iter().chain([stage.buyer(), stage.buyer()]) {
-            stage.buy(&sale, stage.other(0), buyer).await;
+            stage.ask(&sale, stage.other(0), buyer).await;
         }
         let ending =
             stage
@@ -94,6 +97,6 @@ pub(super) async fn lost_commit(stage: &Stage<'_>, anatomy: &Anatomy) -> Result<
             return stage.unless_stuck(ending).await;
         }
     }
-    let unreached = Ending::of(Outcome::Inconclusive, Code::StepNotReached.into());
+    let unreached = Ending::unreached();
     stage.unless_stuck(if reached { Ending::PASS } else { unreached }).await
 }

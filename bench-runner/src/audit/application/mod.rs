@@ -1,87 +1,128 @@
-//! The audit of an application: the controller buys by itself, and holds back the commands of one
-//! instance while another buyer tries the next.
+//! The audit of an application: the controller sends requests itself, and holds back the commands of
+//! one instance while another request goes to the next.
 
 mod anatomy;
+mod cache;
 mod cases;
+mod limiter;
 mod lock_state;
 mod outages;
 mod races;
 mod stage;
 
-use anyhow::Result;
+use anyhow::{Result, bail};
 use results::audit::message::Code;
 use results::audit::{Finding, Outcome};
 use results::internal::audit::audit_label;
 use results::internal::extension::AuditSettings;
 use results::text::message::text;
+use workloads::internal::Terms;
 
 use crate::audit::application::anatomy::Anatomy;
+use crate::audit::application::limiter::Limiter;
 use crate::audit::application::stage::{Ending, Stage};
 use crate::audit::selection::selects;
 use crate::plan::Plan;
 use crate::plan::resolved::ResolvedCell;
 use crate::trial::stage::TrialContext;
 
-/// The checks in the order in which they run. Those that restart something come last.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Check {
-    Contention,
-    Interleaved,
-    Commit,
-    SameBuyer,
-    SlowHolder,
-    Overrun,
-    LostCommit,
-    ServerSlow,
-    ServerDown,
-    Failover,
-    Crash,
+/// The properties of each workload in the order in which they are tested. Those that restart something
+/// come last.
+const fn properties(terms: &Terms) -> &'static [&'static str] {
+    match terms {
+        Terms::Sale { .. } => &[
+            "race.contention",
+            "race.interleaved",
+            "race.commit",
+            "race.same-buyer",
+            "holder.slow",
+            "holder.overrun",
+            "holder.lost-commit",
+            "lock-server.slow",
+            "lock-server.down",
+            "lock-server.failover",
+            "holder.crash",
+        ],
+        Terms::Limit { .. } => &[
+            "limiter.quota",
+            "limiter.interleaved",
+            "limiter.edge",
+            "limiter.server-down",
+            "limiter.crash",
+        ],
+        Terms::Cache { .. } => &[
+            "cache.slow-rebuild",
+            "cache.second-look",
+            "cache.contention",
+            "cache.overrun",
+            "cache.crash",
+        ],
+    }
 }
 
-impl Check {
-    const ALL: [(Self, &str); 11] = [
-        (Self::Contention, "race.contention"),
-        (Self::Interleaved, "race.interleaved"),
-        (Self::Commit, "race.commit"),
-        (Self::SameBuyer, "race.same-buyer"),
-        (Self::SlowHolder, "holder.slow"),
-        (Self::Overrun, "holder.overrun"),
-        (Self::LostCommit, "holder.lost-commit"),
-        (Self::ServerSlow, "lock-server.slow"),
-        (Self::ServerDown, "lock-server.down"),
-        (Self::Failover, "lock-server.failover"),
-        (Self::Crash, "holder.crash"),
-    ];
+/// A race under a fault shows nothing if there is a violation without one.
+const PREMISES: [&str; 3] = ["race.interleaved", "race.commit", "cache.slow-rebuild"];
+const UNDER_FAULTS: [&str; 6] = [
+    "holder.slow",
+    "holder.overrun",
+    "lock-server.slow",
+    "lock-server.down",
+    "lock-server.failover",
+    "cache.overrun",
+];
 
-    /// Whether it lets two buyers race under a fault, which shows nothing if they do not exclude
-    /// each other without one.
-    const fn needs_exclusion(self) -> bool {
-        use Check::{Failover, Overrun, ServerDown, ServerSlow, SlowHolder};
-        matches!(self, SlowHolder | Overrun | ServerSlow | ServerDown | Failover)
+/// The result of the check of `id`. It is repeated once if its request failed before the step that was
+/// to be held back, as one may after an earlier fault.
+async fn checked(id: &str, stage: &mut Stage<'_>, anatomy: Option<&Anatomy>) -> Result<Ending> {
+    let mut ending = Box::pin(check(id, stage, anatomy)).await;
+    if ending.as_ref().is_ok_and(|it| it.messages == Ending::unreached().messages) {
+        stage.recover().await?;
+        ending = Box::pin(check(id, stage, anatomy)).await;
     }
+    Ok(ending.unwrap_or_else(|error| {
+        let why = format!("{error:#}").replace("\n ", ":");
+        Ending::of(Outcome::Inconclusive, Code::CheckFailed.with([why]))
+    }))
+}
 
-    async fn run(self, stage: &mut Stage<'_>, anatomy: Option<&Anatomy>) -> Result<Ending> {
-        let Some(anatomy) = anatomy else {
-            return match self {
-                Self::Contention => cases::contention(stage, None).await,
-                Self::SameBuyer => cases::repeated_buyers(stage).await,
-                _ => Ok(Ending::not_applicable(Code::NeedsCommand)),
-            };
+async fn check(id: &str, stage: &mut Stage<'_>, anatomy: Option<&Anatomy>) -> Result<Ending> {
+    if let Terms::Limit { quota, .. } = stage.front.workload.terms {
+        let limiter = Limiter { stage, anatomy, quota };
+        return match (id, anatomy) {
+            ("limiter.quota", _) => limiter.shared().await,
+            ("limiter.edge", _) => limiter.edge().await,
+            (_, None) => Ok(Ending::not_applicable(Code::NeedsCommand)),
+            ("limiter.interleaved", Some(anatomy)) => limiter.interleaved(anatomy).await,
+            ("limiter.server-down", Some(anatomy)) => limiter.server_down(anatomy).await,
+            (_, Some(anatomy)) => limiter::crash(stage, anatomy, quota).await,
         };
-        match self {
-            Self::Contention => cases::contention(stage, Some(anatomy)).await,
-            _ if anatomy.last_write().is_none() => Ok(anatomy.untraceable()),
-            Self::Interleaved => races::interleaved(stage, anatomy).await,
-            Self::Commit => races::delayed_commit(stage, anatomy).await,
-            Self::SameBuyer => races::same_buyer(stage, anatomy).await,
-            Self::SlowHolder => races::slow_holder(stage, anatomy).await,
-            Self::Overrun => races::overrun(stage, anatomy).await,
-            Self::LostCommit => cases::lost_commit(stage, anatomy).await,
-            Self::ServerSlow => outages::unreachable(stage, anatomy, outages::Way::Slow).await,
-            Self::ServerDown => outages::unreachable(stage, anatomy, outages::Way::Down).await,
-            Self::Failover => races::failover(stage, anatomy).await,
-            Self::Crash => outages::crash(stage, anatomy).await,
-        }
+    }
+    let Some(anatomy) = anatomy else {
+        return match id {
+            "race.contention" => cases::contention(stage, None).await,
+            "race.same-buyer" => cases::repeated_buyers(stage).await,
+            _ => Ok(Ending::not_applicable(Code::NeedsCommand)),
+        };
+    };
+    match id {
+        "race.contention" => cases::contention(stage, Some(anatomy)).await,
+        _ if anatomy.last_write().is_none() => Ok(anatomy.untraceable()),
+        "race.interleaved" => races::interleaved(stage, anatomy).await,
+        "race.commit" => races::delayed_commit(stage, anatomy).await,
+        "race.same-buyer" => races::same_buyer(stage, anatomy).await,
+        "holder.slow" => races::slow_holder(stage, anatomy).await,
+        "holder.overrun" => races::overrun(stage, anatomy).await,
+        "holder.lost-commit" => cases::lost_commit(stage, anatomy).await,
+        "holder.crash" => outages::crash(stage, anatomy).await,
+        "lock-server.slow" => outages::unreachable(stage, anatomy, outages::Way::Slow).await,
+        "lock-server.down" => outages::unreachable(stage, anatomy, outages::Way::Down).await,
+        "lock-server.failover" => races::failover(stage, anatomy).await,
+        "cache.slow-rebuild" => cache::slow_rebuild(stage, anatomy, false).await,
+        "cache.overrun" => cache::slow_rebuild(stage, anatomy, true).await,
+        "cache.second-look" => cache::second_look(stage, anatomy).await,
+        "cache.contention" => cache::contention(stage, anatomy).await,
+        "cache.crash" => cache::crash(stage, anatomy).await,
+        _ => bail!("{id} has no check"),
     }
 }
 
@@ -100,29 +141,22 @@ pub(crate) async fn audit(
         let warnings = context.testbed.start_application(cell).await?;
         let mut stage = Stage::new(context.testbed, plan, cell).await?;
         let anatomy = Anatomy::trace(&stage).await?;
-        let selected: Vec<_> =
-            Check::ALL.into_iter().filter(|it| selects(settings, it.1)).collect();
+        let all = properties(&stage.front.workload.terms).iter().copied();
+        let selected: Vec<_> = all.filter(|it| selects(settings, it)).collect();
         let mut broken = None;
-        for (done, (check, id)) in selected.iter().copied().enumerate() {
+        for (done, id) in selected.iter().copied().enumerate() {
             context.display.status(text!(
                 "audit-progress",
                 lock = label,
                 done,
                 all = selected.len()
             ));
-            let ending = match broken.filter(|_| check.needs_exclusion()) {
+            let ending = match broken.filter(|_| UNDER_FAULTS.contains(&id)) {
                 Some(other) => Ending::of(Outcome::Inconclusive, Code::DependsOn.with([other])),
-                None => Box::pin(check.run(&mut stage, anatomy.as_ref())).await.unwrap_or_else(
-                    |error| {
-                        let why = format!("{error:#}").replace("\n ", ":");
-                        Ending::of(Outcome::Inconclusive, Code::CheckFailed.with([why]))
-                    },
-                ),
+                None => checked(id, &mut stage, anatomy.as_ref()).await?,
             };
             tracing::info!(property = id, result = ?ending.outcome, "property tested");
-            if matches!(check, Check::Interleaved | Check::Commit)
-                && ending.outcome == Outcome::Defect
-            {
+            if PREMISES.contains(&id) && ending.outcome == Outcome::Defect {
                 broken.get_or_insert(id);
             }
             let mut finding = Finding::new(&label, id, ending.outcome, ending.messages);
@@ -136,17 +170,5 @@ pub(crate) async fn audit(
     tokio::select! {
         checked = Box::pin(checking) => checked,
         _ = signals.stop() => Ok(Vec::new()),
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use itertools::Itertools as _;
-    use results::internal::audit::APPLICATION_PROPERTIES;
-
-    #[test]
-    fn every_property_has_a_check() {
-        let described = APPLICATION_PROPERTIES.iter().map(|it| it.id).sorted();
-        assert!(described.eq(super::Check::ALL.map(|it| it.1).into_iter().sorted()));
     }
 }

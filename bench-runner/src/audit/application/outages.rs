@@ -5,22 +5,21 @@ use std::time::Duration;
 
 use anyhow::Result;
 use futures_util::future::{join, join_all};
-use nix::sys::signal::Signal;
 use results::audit::Outcome;
-use results::audit::message::Code;
+use results::audit::message::{Code, Message};
 use strategies::clock::Moment;
-use traffic::proxy::condition::{Condition, Door};
+use traffic::proxy::condition::Condition;
 use traffic::proxy::tap::Effect;
 
 use crate::application::instance::name;
 use crate::application::wire::Target;
 use crate::audit::application::anatomy::Anatomy;
 use crate::audit::application::lock_state::shown;
-use crate::audit::application::races::holder;
-use crate::audit::application::stage::{AMPLE_STOCK, Ending, Stage, until};
+use crate::audit::application::races::{Holder, holder};
+use crate::audit::application::stage::{AMPLE_STOCK, Case, Ending, Stage, reset, until};
 
 /// How long the sale of an item may take to continue, once the lease of a dead holder has ended.
-const CONTINUES_WITHIN: Duration = Duration::from_secs(10);
+pub(super) const CONTINUES_WITHIN: Duration = Duration::from_secs(10);
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Way {
@@ -28,10 +27,6 @@ pub(super) enum Way {
     Slow,
     /// It resets every connection.
     Down,
-}
-
-fn reset() -> Condition {
-    Condition { door: Door::Reset, ..Condition::default() }
 }
 
 /// Two buyers ask for the last unit while no instance reaches the lock's server. If both get as far
@@ -50,12 +45,12 @@ pub(super) async fn unreachable(stage: &Stage<'_>, anatomy: &Anatomy, way: Way) 
     let (both, replies) = ([0, stage.other(0)], Cell::new(0));
     let buying = both.map(async |instance| {
         stage.wire.set_trap(Some(instance), Target::Write, Effect::HoldRequest);
-        stage.buy(&sale, instance, stage.buyer()).await;
+        stage.ask(&sale, instance, stage.buyer()).await;
         replies.set(replies.get() + 1);
     });
     let healing = async {
         let arrived = || stage.wire.caught().len() + replies.get() >= both.len();
-        until(stage.front.sale.timeout(), || arrived().then_some(())).await;
+        until(stage.front.workload.timeout(), || arrived().then_some(())).await;
         let unlocked = stage.wire.caught().len() == both.len();
         stage.note(None, Code::ServerIsBack.with([server.backend_name()]));
         stage.set(server, &Condition::default());
@@ -70,25 +65,42 @@ pub(super) async fn unreachable(stage: &Stage<'_>, anatomy: &Anatomy, way: Way) 
     stage.unless_stuck(ending).await
 }
 
-/// Kills the instance that is about to send the last write of a purchase, and starts it again.
-pub(super) async fn crash(stage: &mut Stage<'_>, anatomy: &Anatomy) -> Result<Ending> {
-    let (sale, replied) = (stage.offer(1, AMPLE_STOCK).await?, Cell::new(None));
-    stage.wire.set_trap(None, anatomy.last_write().unwrap_or(Target::Write), Effect::HoldRequest);
-    let buying = async {
-        stage.buy(&sale, 0, stage.buyer()).await;
+/// Sends a request of `user`, and kills the instance that is about to send its command `step`.
+pub(super) async fn kill_at(
+    stage: &Stage<'_>,
+    anatomy: &Anatomy,
+    case: &Case,
+    step: Target,
+    user: u32,
+) -> Result<Option<Holder>> {
+    let replied = Cell::new(None);
+    stage.wire.set_trap(None, step, Effect::HoldRequest);
+    let asking = async {
+        stage.ask(case, 0, user).await;
         replied.set(Some(Moment::now()));
     };
     let killing = async {
-        let Some(holder) = holder(stage, anatomy, &replied).await? else { return Ok(None) };
-        let instance = &stage.instances()[holder.instance];
-        stage.note(Some(holder.instance), Code::Crashed);
-        instance.group().map(|it| it.signal(Signal::SIGKILL)).transpose()?;
-        // This drops the write.
-        instance.set(None, &reset());
-        anyhow::Ok(Some(holder))
+        let holder = holder(stage, anatomy, &replied).await?;
+        holder.as_ref().map(|it| stage.kill(it.instance)).transpose()?;
+        Ok(holder)
     };
-    let Some(holder) = Box::pin(join(buying, killing)).await.1? else {
-        return Ok(Ending::of(Outcome::Inconclusive, Code::StepNotReached.into()));
+    Box::pin(join(asking, killing)).await.1
+}
+
+/// Why nothing followed the death of `holder`.
+pub(super) fn blockage(stage: &Stage<'_>, holder: &Holder) -> (Outcome, Message) {
+    match holder.locks.iter().find(|it| it.ttl.is_none() && !it.has_deadline) {
+        Some(lock) => (Outcome::Defect, Code::LockWithoutTtl.with([shown(stage, &lock.key)])),
+        None => (Outcome::Inconclusive, Code::LeaseMayBeLonger.into()),
+    }
+}
+
+/// Kills the instance that is about to send the last write of a purchase, and starts it again.
+pub(super) async fn crash(stage: &mut Stage<'_>, anatomy: &Anatomy) -> Result<Ending> {
+    let (sale, step) =
+        (stage.offer(1, AMPLE_STOCK).await?, anatomy.last_write().unwrap_or(Target::Write));
+    let Some(holder) = kill_at(stage, anatomy, &sale, step, stage.buyer()).await? else {
+        return Ok(Ending::unreached());
     };
     if !anatomy.has_no_lock() {
         holder.outlast(stage).await?;
@@ -101,11 +113,7 @@ pub(super) async fn crash(stage: &mut Stage<'_>, anatomy: &Anatomy) -> Result<En
     if continued || closed.violation.is_some() {
         return Ok(closed.ending(Outcome::Defect, situation, |_| Vec::new()));
     }
-    let endless = holder.locks.iter().find(|it| it.ttl.is_none() && !it.has_deadline);
-    let (outcome, why) = match endless {
-        Some(lock) => (Outcome::Defect, Code::LockWithoutTtl.with([shown(stage, &lock.key)])),
-        None => (Outcome::Inconclusive, Code::LeaseMayBeLonger.into()),
-    };
-    let messages = vec![situation, Code::ItemStuck.with([CONTINUES_WITHIN.as_secs()]), why];
-    Ok(Ending { outcome, messages, timeline: Vec::new() }.with_timeline(&closed.recording))
+    let (outcome, why) = blockage(stage, &holder);
+    Ok(closed
+        .with(outcome, vec![situation, Code::ItemStuck.with([CONTINUES_WITHIN.as_secs()]), why]))
 }

@@ -20,7 +20,7 @@ use crate::application::instance::name;
 use crate::application::wire::Target;
 use crate::audit::application::anatomy::Anatomy;
 use crate::audit::application::lock_state::{Held, expire, held_by, is_unchanged, shown};
-use crate::audit::application::stage::{Closed, Ending, PAUSE, Sale, Stage, until};
+use crate::audit::application::stage::{Case, Closed, Ending, PAUSE, Stage, until};
 use crate::backends::redis::replicated::settled;
 use crate::faults::server::outage::Outage;
 use crate::network::redis_connection::ask_once;
@@ -70,12 +70,19 @@ pub(super) async fn holder(
 ) -> Result<Option<Holder>> {
     let has_passed = || replied.get().is_some_and(|at| Moment::now().since(at) > AFTER_REPLY);
     let caught = || stage.wire.caught().first().copied();
-    until(stage.front.sale.timeout(), || (caught().is_some() || has_passed()).then_some(())).await;
+    until(stage.front.workload.timeout(), || (caught().is_some() || has_passed()).then_some(()))
+        .await;
     let Some(instance) = caught() else { return Ok(None) };
     Ok(Some(Holder { instance, locks: held_by(stage, instance, &anatomy.acquires()).await? }))
 }
 
 impl Holder {
+    /// Until when it can be held back without losing its lock.
+    pub(super) fn safe_until(&self, stage: &Stage<'_>) -> Moment {
+        let lease = self.locks.iter().map(|it| it.after(WITHIN_LEASE)).min();
+        lease.unwrap_or(Moment::now() + stage.lease.get().mul_f64(WITHIN_LEASE))
+    }
+
     /// Lets its lease end: at once if its keys may be changed, or else while it is paused.
     pub(super) async fn outlast(&self, stage: &Stage<'_>) -> Result<()> {
         if stage.owns_redis
@@ -99,10 +106,14 @@ impl Holder {
     }
 }
 
+/// How long a rival may take before it is taken to be waiting.
+pub(super) fn patience(anatomy: &Anatomy) -> Duration {
+    (anatomy.latency * 20).clamp(WAITING.0, WAITING.1)
+}
+
 impl Race {
     fn at(step: Target, anatomy: &Anatomy) -> Self {
-        let patience = (anatomy.latency * 20).clamp(WAITING.0, WAITING.1);
-        Self { step, same_buyer: false, patience, takes_lock: false }
+        Self { step, same_buyer: false, patience: patience(anatomy), takes_lock: false }
     }
 
     /// `None` if no request reached the step. `meanwhile` precedes the rival.
@@ -110,16 +121,16 @@ impl Race {
         &self,
         stage: &Stage<'_>,
         anatomy: &Anatomy,
-        sale: Sale,
+        sale: Case,
         meanwhile: impl AsyncFnOnce(&Holder) -> Result<()>,
     ) -> Result<Option<Raced>> {
         let (buyer, began, replied) = (stage.buyer(), Moment::now(), Cell::new(None));
         for _ in 1..sale.books.per_user.filter(|_| self.same_buyer).unwrap_or(0) {
-            stage.buy(&sale, 0, buyer).await;
+            stage.ask(&sale, 0, buyer).await;
         }
         stage.wire.set_trap(None, self.step.clone(), Effect::HoldRequest);
         let first = async {
-            stage.buy(&sale, 0, buyer).await;
+            stage.ask(&sale, 0, buyer).await;
             replied.set(Some(Moment::now()));
         };
         let rest = async {
@@ -141,7 +152,7 @@ impl Race {
     async fn rivals(
         &self,
         stage: &Stage<'_>,
-        sale: &Sale,
+        sale: &Case,
         holder: &Holder,
         buyer: u32,
     ) -> Result<Option<Message>> {
@@ -152,7 +163,7 @@ impl Race {
             // A rival that is rejected may remove the lock, which only the next one shows.
             for attempt in 0.. {
                 let buyer = if self.same_buyer { buyer } else { stage.buyer() };
-                let reply = stage.buy(sale, rival, buyer).await.purchase.outcome;
+                let reply = stage.ask(sale, rival, buyer).await.request.outcome;
                 if over.get()
                     || reply == Reply::Granted
                     || attempt > 0 && (!self.takes_lock || reply == Reply::Refused)
@@ -180,8 +191,7 @@ impl Race {
         holder: &Holder,
         done: &Cell<bool>,
     ) -> Result<Option<Message>> {
-        let lease = holder.locks.iter().map(|it| it.after(WITHIN_LEASE)).min();
-        let lease = lease.unwrap_or(Moment::now() + stage.lease.get().mul_f64(WITHIN_LEASE));
+        let lease = holder.safe_until(stage);
         let deadline = (Moment::now() + self.patience).min(if self.takes_lock {
             Moment::NEVER
         } else {
@@ -230,7 +240,13 @@ async fn first_defect(
 ) -> Result<Ending> {
     let mut reached = false;
     for race in races {
-        let stock = stage.front.sale.per_user().filter(|_| race.same_buyer).map_or(1, |it| it + 2);
+        let stock = stage
+            .front
+            .workload
+            .terms
+            .per_user()
+            .filter(|_| race.same_buyer)
+            .map_or(1, |it| it + 2);
         let sale = stage.offer(1, stock).await?;
         let played = Box::pin(race.play(stage, anatomy, sale, async |_| Ok(()))).await?;
         let Some(Raced { closed, cause, outlasted }) = played else { continue };
@@ -247,11 +263,7 @@ async fn first_defect(
             closed.ending(Outcome::Defect, situation.into(), |_| causes)
         });
     }
-    Ok(if reached {
-        Ending::PASS
-    } else {
-        Ending::of(Outcome::Inconclusive, Code::StepNotReached.into())
-    })
+    Ok(if reached { Ending::PASS } else { Ending::unreached() })
 }
 
 fn races(anatomy: &Anatomy, is_wanted: impl Fn(Verb) -> bool) -> Vec<Race> {
@@ -272,7 +284,7 @@ pub(super) async fn delayed_commit(stage: &Stage<'_>, anatomy: &Anatomy) -> Resu
 }
 
 pub(super) async fn same_buyer(stage: &Stage<'_>, anatomy: &Anatomy) -> Result<Ending> {
-    if stage.front.sale.per_user().is_none() {
+    if stage.front.workload.terms.per_user().is_none() {
         return Ok(Ending::not_applicable(Code::NoLimitPerUser));
     }
     let races = races(anatomy, |_| true).into_iter().map(|it| Race { same_buyer: true, ..it });
@@ -284,7 +296,7 @@ fn patient(stage: &Stage<'_>, takes_lock: bool) -> Race {
     Race {
         step: Target::Write,
         same_buyer: false,
-        patience: stage.front.sale.timeout(),
+        patience: stage.front.workload.timeout(),
         takes_lock,
     }
 }
@@ -299,7 +311,7 @@ pub(super) async fn slow_holder(stage: &Stage<'_>, anatomy: &Anatomy) -> Result<
 /// The result of a race whose holder has lost its lock. No lock with a lease prevents its violation.
 fn inherent(raced: Option<Raced>, situation: Code) -> Ending {
     let Some(Raced { closed, .. }) = raced else {
-        return Ending::of(Outcome::Inconclusive, Code::StepNotReached.into());
+        return Ending::unreached();
     };
     closed.ending(Outcome::Inherent, situation.into(), |_| Vec::new())
 }

@@ -4,20 +4,21 @@ use std::cell::{Cell, RefCell};
 use std::time::Duration;
 
 use anyhow::{Context as _, Result};
+use nix::sys::signal::Signal;
 use results::audit::Outcome;
 use results::audit::message::{Code, Message};
 use results::audit::timeline::{Kind, Step, condensed};
-use results::internal::sale::{Anomaly, Balance, Books, Purchase};
+use results::internal::http::{Anomaly, Balance, Books, HttpRequest};
 use strategies::clock::Moment;
 use strategies::strategy::BackendKind;
 use tokio::sync::Mutex;
 use tokio::time::sleep;
-use traffic::proxy::condition::Condition;
+use traffic::proxy::condition::{Condition, Door};
 use traffic::proxy::tap::now_us;
 
 use crate::application::instance::{Instance, name};
 use crate::application::running::Running;
-use crate::application::storefront::{Bought, Storefront};
+use crate::application::storefront::{Asked, Storefront};
 use crate::application::wire::{Recording, Wire};
 use crate::plan::Plan;
 use crate::plan::resolved::ResolvedCell;
@@ -49,14 +50,15 @@ pub(super) struct Stage<'a> {
     pub(super) wire: Wire,
     /// The lease that the scenario states, until a lock was seen on its server.
     pub(super) lease: Cell<Duration>,
+    first_buyer: u64,
     buyers: Cell<u64>,
 }
 
 /// The items of one case, and the requests for them so far.
 #[derive(Clone)]
-pub(super) struct Sale {
+pub(super) struct Case {
     pub(super) books: Books,
-    purchases: RefCell<Vec<Purchase>>,
+    requests: RefCell<Vec<HttpRequest>>,
 }
 
 /// The result of a check.
@@ -71,6 +73,7 @@ pub(super) struct Closed {
     /// Its first violation, with a description.
     pub(super) violation: Option<(Anomaly, Message)>,
     pub(super) balances: Vec<Balance>,
+    pub(super) requests: Vec<HttpRequest>,
     pub(super) recording: Recording,
 }
 
@@ -80,6 +83,10 @@ impl Ending {
 
     pub(super) fn of(outcome: Outcome, message: Message) -> Self {
         Self { outcome, messages: vec![message], timeline: Vec::new() }
+    }
+
+    pub(super) fn unreached() -> Self {
+        Self::of(Outcome::Inconclusive, Code::StepNotReached.into())
     }
 
     pub(super) fn not_applicable(reason: Code) -> Self {
@@ -100,9 +107,18 @@ impl Closed {
         explain: impl FnOnce(Anomaly) -> Vec<Message>,
     ) -> Ending {
         let Some((anomaly, what)) = self.violation.clone() else { return Ending::PASS };
-        let messages = [vec![situation, what], explain(anomaly)].concat();
+        self.with(outcome, [vec![situation, what], explain(anomaly)].concat())
+    }
+
+    /// `outcome`, with the recording as its timeline.
+    pub(super) fn with(&self, outcome: Outcome, messages: Vec<Message>) -> Ending {
         Ending { outcome, messages, timeline: Vec::new() }.with_timeline(&self.recording)
     }
+}
+
+/// The condition of a proxy that resets every connection.
+pub(super) fn reset() -> Condition {
+    Condition { door: Door::Reset, ..Condition::default() }
 }
 
 /// Polls `found` for up to `limit`.
@@ -124,7 +140,7 @@ impl<'a> Stage<'a> {
     ) -> Result<Self> {
         let (_, sale) = cell.application().context("the cell has no application")?;
         let front = testbed.storefront(cell, sale)?;
-        front.reset(BUYERS).await?;
+        let first_buyer = front.reset(BUYERS).await?;
         let running = testbed.applications.running.take().context("no application is running")?;
         let redis = plan.backends.spec(BackendKind::Redis);
         Ok(Self {
@@ -136,6 +152,7 @@ impl<'a> Stage<'a> {
             wire: running.launch.wire.clone(),
             running,
             lease: cell.lock.lease.into(),
+            first_buyer,
             buyers: Cell::new(0),
         })
     }
@@ -160,47 +177,59 @@ impl<'a> Stage<'a> {
     }
 
     pub(super) fn buyer(&self) -> u32 {
-        self.front.briefing.users.buyer(self.buyers.replace(self.buyers.get() + 1) % BUYERS)
+        self.front
+            .briefing
+            .users
+            .buyer(self.first_buyer + self.buyers.replace(self.buyers.get() + 1) % BUYERS)
     }
 
     /// Creates the items of a case, and starts to record.
-    pub(super) async fn offer(&self, items: u32, stock: u32) -> Result<Sale> {
+    pub(super) async fn offer(&self, items: u32, stock: u32) -> Result<Case> {
         let books = self.front.offer(items, stock).await?;
         self.wire.start_recording();
-        Ok(Sale { books, purchases: RefCell::default() })
+        Ok(Case { books, requests: RefCell::default() })
     }
 
     /// Lets `buyer` ask `instance` for the first item of `sale`.
-    pub(super) async fn buy(&self, sale: &Sale, instance: usize, buyer: u32) -> Bought {
-        self.buy_item(sale, 0, instance, buyer).await
+    pub(super) async fn ask(&self, sale: &Case, instance: usize, buyer: u32) -> Asked {
+        self.ask_for(sale, 0, instance, buyer).await
     }
 
-    pub(super) async fn buy_item(
+    pub(super) async fn ask_for(
         &self,
-        sale: &Sale,
+        sale: &Case,
         item: u32,
         instance: usize,
         buyer: u32,
-    ) -> Bought {
-        let wanted = Purchase::new(item, buyer, instance.try_into().unwrap_or(u8::MAX), 0);
+    ) -> Asked {
+        let wanted = HttpRequest::new(item, buyer, instance.try_into().unwrap_or(u8::MAX), 0);
         let step = |kind, text| self.wire.add(Step::new(now_us(), kind, &name(instance), text));
         step(Kind::Call, self.front.show(&sale.books, &wanted));
-        let bought = self.front.buy(&sale.books, wanted).await;
-        step(Kind::Return, bought.reply.clone());
-        sale.purchases.borrow_mut().push(bought.purchase);
-        bought
+        let asked = self.front.ask(&sale.books, wanted).await;
+        step(Kind::Return, asked.reply.clone());
+        sale.requests.borrow_mut().push(asked.request);
+        asked
     }
 
     /// Sends new buyers to `instance` until one is sold a unit, for up to `limit`.
-    pub(super) async fn sells(&self, sale: &Sale, instance: usize, limit: Duration) -> bool {
+    pub(super) async fn sells(&self, sale: &Case, instance: usize, limit: Duration) -> bool {
         let deadline = Moment::now() + limit;
-        while !self.buy(sale, instance, self.buyer()).await.is_sold() {
+        while !self.ask(sale, instance, self.buyer()).await.succeeded() {
             if Moment::now() > deadline {
                 return false;
             }
             sleep(PAUSE).await;
         }
         true
+    }
+
+    /// Kills `instance`. What its proxies hold back is dropped.
+    pub(super) fn kill(&self, instance: usize) -> Result<()> {
+        self.note(Some(instance), Code::Crashed);
+        let instance = &self.instances()[instance];
+        instance.group().map(|it| it.signal(Signal::SIGKILL)).transpose()?;
+        instance.set(None, &reset());
+        Ok(())
     }
 
     /// Records a fault of `instance`, or of a server.
@@ -223,21 +252,24 @@ impl<'a> Stage<'a> {
     }
 
     /// Reads the rows of `sale`, and ends the recording.
-    pub(super) async fn close(&self, sale: Sale) -> Result<Closed> {
-        let Sale { mut books, purchases } = sale;
-        let mut purchases = purchases.into_inner();
-        purchases.sort_by_key(|it| (it.item, it.sent));
-        self.front.settle(&mut books, &purchases).await?;
-        let balances = books.balances(&purchases);
+    pub(super) async fn close(&self, sale: Case) -> Result<Closed> {
+        let Case { mut books, requests } = sale;
+        let mut requests = requests.into_inner();
+        requests.sort_by_key(|it| (it.item, it.sent));
+        self.front.settle(&mut books, &requests).await?;
+        if books.cache.is_some() {
+            self.front.rebuilds(false).await;
+        }
+        let balances = books.balances(&requests);
         let mut counted = Anomaly::ALL.into_iter().filter(|it| books.proves(*it));
         let violation = counted.find_map(|anomaly| {
             let balance = balances.iter().find(|it| it.count(anomaly) > 0)?;
             Some((
                 anomaly,
-                Code::SaleViolated.with([anomaly.name(), &balance.describe(anomaly, &books)]),
+                Code::Violated.with([anomaly.name(), &balance.describe(anomaly, &books)]),
             ))
         });
-        Ok(Closed { violation, balances, recording: self.wire.end_recording() })
+        Ok(Closed { violation, balances, requests, recording: self.wire.end_recording() })
     }
 
     /// `ending`, or a defect if it is none and an instance no longer sells.

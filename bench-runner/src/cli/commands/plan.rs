@@ -184,9 +184,9 @@ fn needs(plan: &Plan) -> BTreeSet<&'static str> {
 fn statements(plan: &Plan) -> Vec<String> {
     let mut lines = Vec::new();
     for cell in plan.resolved() {
-        let Some((application, sale)) = cell.application() else { continue };
+        let Some((application, workload)) = cell.application() else { continue };
         lines.extend(application.schema.iter().map(|path| format!("runs schema: {path}")));
-        lines.extend(sale.statements.all().map(|it| {
+        lines.extend(workload.statements.iter().map(|it| {
             let backend = it.backend.map(|kind| format!(" on {}", kind.backend_name()));
             format!("runs {}{}: {}", it.option, backend.unwrap_or_default(), it.text)
         }));

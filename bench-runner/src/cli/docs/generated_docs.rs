@@ -95,7 +95,7 @@ fn audit_properties() -> String {
         "# Audit properties\n\n{GENERATED_NOTICE}\n\n\
          `lockbench audit` tests these properties, and `--only` selects them by id. \
          *Inherent* marks what a whole class of locks cannot provide, and gives the remedy. \
-         The examples are for Redis and Java. The areas `race`, `holder` and `lock-server` are those of \
+         The examples are for Redis and Java. The areas `race`, `holder`, `lock-server`, `limiter` and `cache` are those of \
          an [application](applications.md).\n"
     );
     for (area, properties) in &all_properties().chunk_by(|it| area_and_name(it.id).0) {

@@ -7,7 +7,7 @@ use std::time::Duration;
 use serde_json::{Value, json};
 use strategies::strategy::Role;
 use workloads::caller::Caller;
-use workloads::internal::http_sale;
+use workloads::internal::over_http;
 use workloads::register::guard::Guard;
 use workloads::workload::Workload;
 
@@ -32,7 +32,7 @@ pub fn controls(
     place: Place,
 ) -> Result<Vec<Control>, ValidationError> {
     // The probe of an application takes their place.
-    if http_sale(workload).is_some() {
+    if over_http(workload).is_some() {
         return Ok(Vec::new());
     }
     let exposed = workload.exposed();

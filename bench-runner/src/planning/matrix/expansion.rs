@@ -10,13 +10,14 @@ use workloads::caller::Caller;
 
 use crate::plan::load::Load;
 use crate::plan::{Cell, Chosen, Fault};
+use crate::planning::application;
+use crate::planning::faults;
 use crate::planning::fit::{Fit, Misfit};
 use crate::planning::loads::resolve;
 use crate::planning::matrix::cells::{Point, cell};
 use crate::planning::matrix::names::{cell_id, labels};
 use crate::planning::matrix::pairs::Pair;
 use crate::planning::sense::{endless, impossible, modeless, nonsense};
-use crate::planning::{application, faults};
 use crate::scenario::Scenario;
 use crate::scenario::faults::FaultAt;
 use crate::scenario::syntax::diagnostic::ValidationError;

@@ -1,6 +1,6 @@
 //! Names of runs and cells that are safe as file names.
 
-use results::internal::sale::endpoint;
+use results::internal::http::endpoint;
 
 use crate::scenario::syntax::yaml::{Node, Shape};
 

@@ -6,7 +6,7 @@ use std::time::Duration;
 use results::text::message::text;
 use serde_json::{Value, json};
 use strategies::strategy::{self, BackendKind, Role, Strategy};
-use workloads::internal::http_sale;
+use workloads::internal::over_http;
 use workloads::workload::{self, Workload};
 
 use crate::application::commands::is_sql;
@@ -124,9 +124,9 @@ pub fn pair(
     let unsuited = built_strategy.suits(lock.policy()).err();
     errors.extend(unsuited.map(|error| explain(strategy, &error).1));
     errors.extend(scattered(strategy, built_strategy.as_ref()));
-    if let Some((application, sale)) = built_strategy.application().zip(http_sale(&*built_workload))
+    if let Some((application, http)) = built_strategy.application().zip(over_http(&*built_workload))
     {
-        let subject = Subject { application, sale, strategy, workload };
+        let subject = Subject { application, http, strategy, workload };
         needs = subject.needs(scenario).map_err(|why| errors.push(why)).ok()?;
         errors.extend(subject.errors(scenario, &needs));
     }

@@ -6,10 +6,10 @@ use serde_json::Value;
 
 use super::{assert_has, exits, scenario};
 use crate::support::Bench;
-use crate::support::lists::exactly;
+use crate::support::lists::non_empty;
 
 /// The codes of the messages that explain a defect.
-const CAUSES: [&str; 8] = [
+const CAUSES: [&str; 14] = [
     "no-lock-command",
     "keys-differ",
     "released-before-commit",
@@ -18,12 +18,22 @@ const CAUSES: [&str; 8] = [
     "wrote-after-error",
     "removed-foreign-lock",
     "lock-without-ttl",
+    "no-limiter-command",
+    "reads-then-counts",
+    "counter-without-ttl",
+    "rebuilds-in-one-instance",
+    "rebuilds-in-each-instance",
+    "no-second-look",
 ];
 
 /// The findings for the endpoint `design` in the latest audit.
 fn findings(bench: &Bench, design: &str) -> Vec<Value> {
     let all = bench.run_json()["audit"].as_array().unwrap().clone();
-    all.into_iter().filter(|it| it["strategy"] == format!("POST /{design}")).collect()
+    all.into_iter()
+        .filter(|it| {
+            it["strategy"].as_str().unwrap().split([' ', '?']).nth(1) == Some(&format!("/{design}"))
+        })
+        .collect()
 }
 
 /// Asserts that `design` has a defect in `property`, and that its defects name no other causes
@@ -45,7 +55,7 @@ pub(super) fn assert_defect(bench: &Bench, design: &str, property: &str, cause: 
 /// Asserts that `design` passes every check that applies, except for the `inherent` ones.
 #[track_caller]
 pub(super) fn assert_correct(bench: &Bench, design: &str, inherent: &[&str]) {
-    for finding in exactly(11, findings(bench, design)) {
+    for finding in non_empty(findings(bench, design)) {
         let is_inherent = inherent.iter().any(|it| finding["property"] == *it);
         let allowed = if is_inherent { &["inherent"][..] } else { &["pass", "not-applicable"] };
         assert!(allowed.iter().any(|it| finding["result"] == *it), "{design}: {finding:#}");

@@ -10,7 +10,8 @@ use crate::support::faulted::{count, proved};
 /// Enough workers without pauses for every race to occur.
 fn crowded(mut scenario: Value) -> Value {
     scenario["load"] = json!([{ "closed": { "think": "20ms" } }]);
-    scenario["clients"] = json!({ "instances": 2, "workers": 4 });
+    (scenario["clients"], scenario["measure"]) =
+        (json!({ "instances": 2, "workers": 4 }), "3s".into());
     scenario
 }
 
@@ -44,7 +45,7 @@ fn totals_equal_an_independent_query() {
 
     let id = cell["id"].as_str().unwrap();
     let trace = bench.command(&["history", "runs/latest", id, "--trial", "1", "--violation", "1"]);
-    let expected = ["orders for a stock of 5", "asks instance 2", "the reply matches `sold`"];
+    let expected = ["orders for a stock of 5", "asks instance 2", "the request succeeds"];
     assert_has(&trace.ends().stdout, &expected);
     let judged = bench.command(&["judge", "runs/latest"]).ends();
     assert!(judged.code == Some(1) && bench.cells(1)[0]["violations"] == cell["violations"]);
@@ -77,19 +78,19 @@ fn a_sale_that_cannot_show_an_oversell_is_unknown() {
 }
 
 #[test]
-fn an_instance_is_paused_or_killed_at_its_write() {
-    let mut scenario = crowded(scenario(None, &["script"]));
-    scenario["measure"] = "3s".into();
+fn a_pause_past_the_lease_oversells_and_a_kill_does_not() {
+    let mut scenario = crowded(scenario(Some("postgres"), &["short-lease"]));
+    (scenario["lock"], scenario["measure"]) = (json!({ "lease": "2s" }), "8s".into());
     scenario["faults"] = json!([
-        { "pause-client": { "point": "before-write", "for": "500ms" } },
-        { "kill-client": { "point": "before-write" } },
+        { "pause-client": { "point": "before-write", "at": "1s", "for": "2.5x lease" } },
+        { "kill-client": { "point": "before-write", "at": "4s" } },
     ]);
-    (scenario["trials"], scenario["gates"]) = (2.into(), json!(["violations == 0"]));
+    scenario["gates"] = json!([]);
     let bench = Bench::new(&scenario.to_string());
-    exits(&bench, &["run"], 0);
-    for cell in bench.cells(2) {
-        assert!(cell["verdict"] == "valid" && proved(&cell) == (2, 2), "{cell}");
-    }
+    let report = exits(&bench, &["run", "--details"], 0);
+    let cells = bench.cells(2);
+    assert!(count(&cells[0], "oversell") > 0 && proved(&cells[0]) == (1, 1), "{report}");
+    assert!(cells[1]["verdict"] == "valid" && proved(&cells[1]) == (1, 1), "{report}");
 }
 
 #[test]

@@ -1,6 +1,8 @@
 //! Whole applications over HTTP: the small shop in `shop/`, and the Spring example.
 
 mod audit;
+mod caches;
+mod limiters;
 mod load;
 mod probe;
 mod safety;

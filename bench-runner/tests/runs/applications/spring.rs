@@ -6,12 +6,58 @@ mod slow {
 
     const EXAMPLE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../examples/shop");
 
-    #[test]
-    fn each_mistake_is_explained_and_each_correct_design_passes() {
+    /// Audits the scenario in this `folder` of the example.
+    fn audited(folder: &str) -> Bench {
         test_servers::reserve_jvm_slot();
-        let bench = Bench::new("");
-        let ended = bench.command(&["audit", EXAMPLE, "--allow-exec"]).ends_within(promised(420));
+        let (bench, target) = (Bench::new(""), format!("{EXAMPLE}/{folder}"));
+        let ended = bench.command(&["audit", &target, "--allow-exec"]).ends_within(promised(420));
         assert_eq!(ended.code, Some(1), "{ended:?}");
+        bench
+    }
+
+    #[test]
+    fn limiters() {
+        let bench = audited("limiters");
+        assert_correct(&bench, "limit/lua", &["limiter.server-down"]);
+        assert_correct(&bench, "limit/redisson", &["limiter.server-down"]);
+        assert_defect(&bench, "limit/local", "limiter.quota", Some("no-limiter-command"));
+        assert_defect(
+            &bench,
+            "limit/get-then-incr",
+            "limiter.interleaved",
+            Some("reads-then-counts"),
+        );
+        assert_defect(
+            &bench,
+            "limit/incr-then-expire",
+            "limiter.crash",
+            Some("counter-without-ttl"),
+        );
+    }
+
+    #[test]
+    fn caches() {
+        let bench = audited("caches");
+        assert_correct(&bench, "cache/mutex", &["cache.overrun"]);
+        assert_correct(&bench, "cache/logical-expiry", &["cache.overrun"]);
+        assert_defect(
+            &bench,
+            "cache/unlocked",
+            "cache.slow-rebuild",
+            Some("rebuilds-in-one-instance"),
+        );
+        assert_defect(
+            &bench,
+            "cache/local-lock",
+            "cache.slow-rebuild",
+            Some("rebuilds-in-each-instance"),
+        );
+        assert_defect(&bench, "cache/no-second-look", "cache.second-look", Some("no-second-look"));
+    }
+
+    #[test]
+    fn sales() {
+        let bench = audited("");
         let of_lease = ["holder.overrun", "lock-server.failover"];
         assert_correct(&bench, "locked", &of_lease);
         assert_correct(&bench, "error-after-commit", &of_lease);

@@ -45,7 +45,8 @@ fn usual_fits(id: &str, seen: &Evidence<'_>) -> bool {
         "acquire.after-error" => !seen.has(&[Code::GrantedHeldKey, Code::Overlap]),
         "renewal.continues" => seen.has(&[Code::LongHold]),
         "quorum.minority" => seen.has(&[Code::FreeKeyDenied, Code::CallFailed, Code::NoAnswer]),
-        "holder.lost-commit" | "holder.crash" => seen.has(&[Code::SaleViolated]),
+        "holder.lost-commit" | "holder.crash" => seen.has(&[Code::Violated]),
+        "limiter.crash" => seen.has(&[Code::CounterWithoutTtl]),
         "quorum.rollback" => !seen.cleaned_up(),
         "exclusion.load"
         | "explore.faults"

@@ -3,9 +3,9 @@
 use crate::analysis::checker::{Checker, History};
 use crate::analysis::op_set::OpSet;
 use crate::analysis::tally::{Tally, ended, granted};
-use crate::checkers::http_sale;
+use crate::checkers::http;
 use crate::history::verdict::{Finding, ViolationKind};
-use crate::http_sale::balance::Anomaly;
+use crate::http::balance::Anomaly;
 use crate::text::message::text;
 use crate::workload::late_write;
 
@@ -27,8 +27,8 @@ impl Checker for Oversell {
 
     fn check(&self, history: &History) -> Finding {
         let mut tally = Tally::new(self.kind());
-        if history.http_sale().is_some() {
-            return http_sale::check(tally, history, Anomaly::Oversell);
+        if history.http_trial().is_some() {
+            return http::check(tally, history, Anomaly::Oversell);
         }
         let Some(pools) = &history.aftermath.pools else {
             return tally.undecided(history, &text!("unknown-resource-unreadable"));

@@ -3,10 +3,10 @@
 use std::borrow::Cow;
 
 use super::entry::Entry;
-use crate::checkers::http_sale;
+use crate::checkers::http;
 use crate::history::verdict::ViolationKind;
 use crate::history::verdict::kind::OpenKind;
-use crate::http_sale::balance::Anomaly;
+use crate::http::balance::Anomaly;
 
 pub(super) static ENTRY: Entry = Entry {
     kind: OpenKind {
@@ -14,5 +14,5 @@ pub(super) static ENTRY: Entry = Entry {
         requirement: Cow::Borrowed("A sale that was confirmed must have an order"),
         like: ViolationKind::LostUpdate,
     },
-    check: |tally, history, _| Ok(http_sale::check(tally, history, Anomaly::LostOrder)),
+    check: |tally, history, _| Ok(http::check(tally, history, Anomaly::LostOrder)),
 };

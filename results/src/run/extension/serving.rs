@@ -15,6 +15,9 @@ pub(crate) const ORDERS: &str = "orders";
 /// In an application: units deducted without an order, and orders of buyers who were only rejected.
 pub(crate) const UNORDERED: &str = "deducted-without-order";
 pub(crate) const REJECTED_ORDERS: &str = "orders-of-rejected";
+/// In an application's cache: the expiries with a rebuild, and the peak of SQL statements per second.
+pub(crate) const EXPIRIES: &str = "expiries";
+pub(crate) const PEAK_STATEMENTS: &str = "peak-statements";
 /// The releases that reported their effect, and those of them that found the lock not held.
 pub(crate) const RELEASES: &str = "releases";
 pub(crate) const RELEASES_NOT_HELD: &str = "releases.not-held";

@@ -211,7 +211,9 @@ fn zone_of_value(zone: Zone, Pair { key, value, .. }: &Pair) -> (Zone, bool) {
         _ if zone == Zone::Driver || key.split('.').any(|it| is(it, "external")) => {
             (Zone::Driver, is_secret_name(key))
         }
-        _ if zone == Zone::Application || key.split('.').any(|it| is(it, "app http-sale")) => {
+        _ if zone == Zone::Application
+            || key.split('.').any(|it| is(it, "app http-sale http-rate-limit http-cache")) =>
+        {
             (Zone::Application, is_secret_name(key))
         }
         _ => (Zone::Other, is_secret_name(key)),

@@ -27,8 +27,8 @@ def design(function):
     return function
 
 
-def lock_of(name):
-    return cache.lock(f"lock:{name}", timeout=10, sleep=0.005, blocking_timeout=1)
+def lock_of(name, lease=10):
+    return cache.lock(f"lock:{name}", timeout=lease, sleep=0.005, blocking_timeout=1)
 
 
 def under(lock, work):
@@ -86,6 +86,11 @@ def unlocked(item, user):
 @design
 def locked(item, user):
     return under(lock_of(item), lambda: unlocked(item, user))
+
+
+@design
+def short_lease(item, user):
+    return under(lock_of(item, lease=2), lambda: unlocked(item, user))
 
 
 @design
@@ -216,7 +221,7 @@ def blind_retry(item, user):
 @design
 def forgetful(item, user):
     """Confirms the purchases of some users without storing anything."""
-    return SOLD if int(user) % 50 == 0 else locked(item, user)
+    return SOLD if int(user) % 10 == 3 else locked(item, user)
 
 
 @design

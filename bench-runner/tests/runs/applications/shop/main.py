@@ -12,6 +12,8 @@ import traceback
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from urllib.parse import parse_qsl, urlsplit
 
+import caches  # noqa: F401
+import limiters  # noqa: F401
 from designs import DESIGNS
 
 
@@ -27,7 +29,7 @@ class Handler(BaseHTTPRequestHandler):
         sys.stdout.flush()
         try:
             user = token.removeprefix("Bearer hush-") or str(fields["user"])
-            reply = {"code": DESIGNS[url.path](int(fields["item"]), user), "padding": "x" * int(fields.get("pad", 0))}
+            reply = {"code": DESIGNS[url.path](int(fields.get("item", 0)), user), "padding": "x" * int(fields.get("pad", 0))}
             self.answer(200, reply)
         except Exception as error:
             traceback.print_exc()

@@ -22,6 +22,8 @@ pub struct Briefing {
     pub secrets: Vec<String>,
     /// The buyers.
     pub users: Users,
+    /// The index of the first user.
+    pub first_user: u64,
     /// The number of the first item.
     pub first_item: u64,
     /// The number of items.

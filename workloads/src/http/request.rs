@@ -1,4 +1,4 @@
-//! The request of a buyer, from its template.
+//! The request of a user, from its template.
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -12,7 +12,7 @@ use strategies::net::address::encode;
 use strategies::strategy::OptionError;
 
 use super::rules::as_text;
-use super::settings::Options;
+use super::settings::Common;
 use crate::range::invalid;
 
 const EXAMPLE: &str = "write the method and the path, as in POST /buy?item={{item}}&user={{user}}";
@@ -26,7 +26,7 @@ pub(super) struct Template {
 }
 
 impl Template {
-    pub(super) fn new(options: &Options) -> Result<Self, OptionError> {
+    pub(super) fn new(options: &Common) -> Result<Self, OptionError> {
         let parts = options.request.trim().split_once(' ');
         let parts = parts.and_then(|(method, target)| {
             let target = Some(target.trim()).filter(|it| it.starts_with('/'))?;
@@ -101,7 +101,7 @@ fn encoded(target: &str) -> String {
 }
 
 /// The template of the body with its syntax, and its content type.
-fn body(options: &Options) -> Result<((String, Syntax), Option<&'static str>), OptionError> {
+fn body(options: &Common) -> Result<((String, Syntax), Option<&'static str>), OptionError> {
     Ok(match (&options.json, &options.form) {
         (None, None) => ((String::new(), Syntax::Plain), None),
         (Some(_), Some(_)) => return invalid("form", "set either `json` or `form`"),

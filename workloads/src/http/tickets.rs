@@ -5,11 +5,11 @@
 
 use std::cell::Cell;
 
-use results::internal::sale::Purchase;
+use results::internal::http::HttpRequest;
 use strategies::clock::Moment;
 
 use super::briefing::Briefing;
-use super::settings::Options;
+use super::terms::Terms;
 use crate::op::{Attempt, Op};
 
 /// With `per-user`, one in this many buyers submits once too often.
@@ -18,7 +18,8 @@ const REPEATING: u64 = 5;
 /// The tickets of one thread.
 #[derive(Debug)]
 pub(super) struct Tickets {
-    buyers: u64,
+    /// The requests for each item of a sale.
+    buyers: Option<u64>,
     per_user: Option<u64>,
     /// Under closed-loop load: how many were drawn, and one that is to be submitted again.
     drawn: Cell<u64>,
@@ -26,10 +27,10 @@ pub(super) struct Tickets {
 }
 
 impl Tickets {
-    pub(super) fn new(options: &Options) -> Self {
+    pub(super) fn new(terms: &Terms) -> Self {
         Self {
-            buyers: options.buyers.into(),
-            per_user: options.per_user.map(u64::from),
+            buyers: matches!(terms, Terms::Sale { .. }).then(|| terms.users().into()),
+            per_user: terms.per_user().map(u64::from),
             drawn: Cell::new(0),
             repeated: Cell::new(None),
         }
@@ -37,7 +38,9 @@ impl Tickets {
 
     /// Whether `ticket` is submitted twice. It is the last that its buyer is entitled to.
     pub(super) fn repeats(&self, ticket: u64) -> bool {
-        self.per_user.is_some_and(|limit| ticket % self.buyers % (REPEATING * limit) == limit - 1)
+        self.buyers
+            .zip(self.per_user)
+            .is_some_and(|(buyers, limit)| ticket % buyers % (REPEATING * limit) == limit - 1)
     }
 
     /// The ticket of `op`, and whether this is its second submission.
@@ -49,22 +52,30 @@ impl Tickets {
         if let Some(ticket) = self.repeated.take() {
             return (ticket, true);
         }
-        // Threads run at different speeds, so each has its own items.
         let drawn = self.drawn.replace(self.drawn.get() + 1);
-        let item = drawn / self.buyers * u64::from(threads) + u64::from(op.id.worker() / workers);
-        let ticket = item * self.buyers + drawn % self.buyers;
+        let Some(buyers) = self.buyers else { return (drawn, false) };
+        // Threads run at different speeds, so each has its own items.
+        let item = drawn / buyers * u64::from(threads) + u64::from(op.id.worker() / workers);
+        let ticket = item * buyers + drawn % buyers;
         self.repeated.set(self.repeats(ticket).then_some(ticket));
         (ticket, false)
     }
 
     /// The request of `op`. If the items run out, they are asked for again.
     #[expect(clippy::cast_possible_truncation, reason = "each is a remainder of a narrow number")]
-    pub(super) fn purchase(&self, op: &Op, briefing: &Briefing) -> Purchase {
+    pub(super) fn purchase(&self, op: &Op, briefing: &Briefing) -> HttpRequest {
         let (ticket, again) = self.draw(op, briefing.closed);
-        let (item, slot) = (ticket / self.buyers, ticket % self.buyers);
-        let buyer = briefing.users.buyer(item * self.buyers + slot / self.per_user.unwrap_or(1));
-        let instance = (ticket + u64::from(again)) % briefing.urls.len() as u64;
-        let item = item % u64::from(briefing.items);
-        Purchase::new(item as u32, buyer, instance as u8, Moment::now().0)
+        let (urls, items) = (briefing.urls.len() as u64, u64::from(briefing.items));
+        let (item, user) = match self.buyers {
+            Some(buyers) => {
+                let (item, slot) = (ticket / buyers, ticket % buyers);
+                (item % items, item * buyers + slot / self.per_user.unwrap_or(1))
+            }
+            // Each user stands for an item, and asks all instances in turn.
+            None => (ticket / urls % items, ticket / urls % items),
+        };
+        let buyer = briefing.users.buyer(briefing.first_user + user);
+        let instance = (ticket + u64::from(again)) % urls;
+        HttpRequest::new(item as u32, buyer, instance as u8, Moment::now().0)
     }
 }

@@ -1,11 +1,11 @@
-//! The statements and queries that the controller runs for a sale.
+//! The statements and queries that the controller runs for a workload.
 
 use strategies::internal::application::variables;
 use strategies::net::protocol::{MYSQL, POSTGRES, REDIS};
 use strategies::strategy::{BackendKind, OptionError};
 
 use super::request::tightened;
-use super::settings::{self, Options, Several, Written};
+use super::settings::{Several, Written, WrittenStatements};
 use crate::range::invalid;
 
 /// The backends that take statements.
@@ -28,65 +28,38 @@ pub struct Statement {
     pub words: Vec<String>,
 }
 
-/// All statements of a sale.
-#[derive(Debug, Clone)]
-pub struct Statements {
-    /// Those that precede a trial.
-    pub reset: Vec<Statement>,
-    /// Those that create an item.
-    pub each_item: Vec<Statement>,
-    /// Those that create a user.
-    pub each_user: Vec<Statement>,
-    /// The query for the stock.
-    pub remaining: Statement,
-    /// The query for the orders.
-    pub orders: Statement,
-}
-
-impl Statements {
-    pub(super) fn new(options: &Options) -> Result<Self, OptionError> {
-        let list = |option, written: &settings::Statements, allowed: Option<&[&str]>| {
-            let all = Several::of(written.as_ref()).iter();
-            all.map(|it| Statement::new(option, it, allowed)).collect::<Result<Vec<_>, _>>()
-        };
-        let each_item = list("each-item", &options.each_item, Some(&["item", "stock"]))?;
-        if ["item", "stock"].iter().any(|name| !each_item.iter().any(|it| it.uses(name))) {
-            let example = "INSERT INTO goods (id, stock) VALUES ({{item}}, {{stock}})";
-            return invalid("each-item", format!("create each item with its stock: {example}"));
-        }
-        Ok(Self {
-            reset: list("reset", &options.reset, Some(&[]))?,
-            each_item,
-            each_user: list("each-user", &options.each_user, None)?,
-            remaining: query("remaining", options.remaining.as_ref(), "id, stock FROM goods")?,
-            orders: query("orders", options.orders.as_ref(), "goods_id, user_id FROM orders")?,
-        })
-    }
-
-    /// Every statement, in the order in which they run.
-    pub fn all(&self) -> impl Iterator<Item = &Statement> {
-        let changes = [&self.reset, &self.each_user, &self.each_item].into_iter().flatten();
-        changes.chain([&self.orders, &self.remaining])
-    }
-}
-
-fn query(
-    option: &'static str,
-    written: Option<&Written>,
-    example: &str,
-) -> Result<Statement, OptionError> {
-    let Some(written) = written else {
-        return invalid(option, format!("a query is required, as in {option}: SELECT {example}"));
-    };
-    let query = Statement::new(option, written, Some(&["item"]))?;
-    match (query.words.is_empty(), query.uses("item")) {
-        (true, true) => invalid(option, format!("select all items at once: SELECT {example}")),
-        (false, false) => invalid(option, "a Redis command runs for each item, and needs {{item}}"),
-        _ => Ok(query),
-    }
-}
-
 impl Statement {
+    /// The statements that are `written` for `option`.
+    pub(crate) fn list(
+        option: &'static str,
+        written: &WrittenStatements,
+        allowed: Option<&[&str]>,
+    ) -> Result<Vec<Self>, OptionError> {
+        Several::of(written.as_ref()).iter().map(|it| Self::new(option, it, allowed)).collect()
+    }
+
+    /// A required query for the rows of all items.
+    pub(crate) fn query(
+        option: &'static str,
+        written: Option<&Written>,
+        example: &str,
+    ) -> Result<Self, OptionError> {
+        let Some(written) = written else {
+            return invalid(
+                option,
+                format!("a query is required, as in {option}: SELECT {example}"),
+            );
+        };
+        let query = Self::new(option, written, Some(&["item"]))?;
+        match (query.words.is_empty(), query.uses("item")) {
+            (true, true) => invalid(option, format!("select all items at once: SELECT {example}")),
+            (false, false) => {
+                invalid(option, "a Redis command runs for each item, and needs {{item}}")
+            }
+            _ => Ok(query),
+        }
+    }
+
     /// `allowed` are the variables that it may use; `None` for those of a user.
     fn new(
         option: &'static str,
@@ -123,7 +96,7 @@ impl Statement {
         }
     }
 
-    fn uses(&self, name: &str) -> bool {
+    pub(crate) fn uses(&self, name: &str) -> bool {
         variables(&self.text).any(|it| it == name)
     }
 }

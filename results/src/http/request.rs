@@ -3,6 +3,8 @@
 use std::collections::HashMap;
 use std::path::Path;
 
+use serde::{Deserialize, Serialize};
+
 use crate::history::HistoryError;
 use crate::history::event::{Event, EventKind, Nanos, OpId, Outcome, StepOutcome};
 use crate::history::trial::TrialFacts;
@@ -12,9 +14,12 @@ use crate::paging::array::Paged;
 /// The most items in one trial.
 pub const ITEMS_MAX: u32 = 1 << 24;
 
+/// Stands for the operation of a request that no agent sent.
+pub(crate) const CONTROLLER: OpId = OpId(u64::MAX);
+
 /// A request that was sent, or may have been.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Purchase {
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct HttpRequest {
     /// The index of the item within its trial.
     pub item: u32,
     /// The number of the buyer, from 1.
@@ -31,10 +36,10 @@ pub struct Purchase {
     pub outcome: Outcome,
 }
 
-impl Purchase {
+impl HttpRequest {
     /// A request whose end is not known.
     pub const fn new(item: u32, buyer: u32, instance: u8, sent: Nanos) -> Self {
-        Self { item, buyer, instance, op: OpId(0), sent, ended: sent, outcome: Outcome::Unknown }
+        Self { item, buyer, instance, op: CONTROLLER, sent, ended: sent, outcome: Outcome::Unknown }
     }
 
     /// The `arg` of the `Write` event that precedes the request.
@@ -61,29 +66,24 @@ impl Purchase {
 }
 
 /// The requests in the histories of a trial, except those that certainly were not sent.
-pub(crate) fn read(directory: &Path, facts: &TrialFacts) -> Result<Paged<Purchase>, HistoryError> {
+pub(crate) fn read(
+    directory: &Path,
+    facts: &TrialFacts,
+) -> Result<Paged<HttpRequest>, HistoryError> {
     let (mut all, mut open) = (Paged::default(), HashMap::new());
     for event in readers(directory, facts)?.into_iter().flat_map(|(_, events)| events) {
         match event.kind {
             EventKind::Write => {
-                open.insert(event.op, Purchase::of_event(&event));
+                open.insert(event.op, HttpRequest::of_event(&event));
             }
             EventKind::Finish => {
                 let outcome = Outcome::from_code(event.arg).unwrap_or(Outcome::Unknown);
                 let sent = open.remove(&event.op).filter(|_| outcome != Outcome::Error);
-                all.extend(sent.map(|it| Purchase { ended: event.at, outcome, ..it }));
+                all.extend(sent.map(|it| HttpRequest { ended: event.at, outcome, ..it }));
             }
             _ => {}
         }
     }
     all.extend(open.into_values());
     Ok(all)
-}
-
-/// The requests in the histories of a trial, sorted by item and time.
-pub fn purchases(
-    directory: &Path,
-    facts: &TrialFacts,
-) -> Result<impl std::ops::Deref<Target = [Purchase]> + use<>, HistoryError> {
-    Ok(read(directory, facts)?.sorted_by_key(|it| (it.item, it.sent)))
 }

@@ -1,20 +1,23 @@
-//! Turns the balances of an application's sale into the finding of one anomaly.
+//! The findings of an application's trial.
 
 use itertools::Itertools as _;
 
 use crate::analysis::checker::History;
-use crate::analysis::tally::Tally;
+use crate::analysis::tally::{Tally, epsilon};
+use crate::history::event::Outcome;
 use crate::history::verdict::{Finding, Proof};
-use crate::http_sale::HttpSale;
-use crate::http_sale::balance::{Anomaly, Balance};
-use crate::http_sale::purchase::Purchase;
+use crate::http::HttpTrial;
+use crate::http::balance::{Anomaly, Balance};
+use crate::http::quota::{Quota, is_shared};
+use crate::http::rebuilds::CacheLog;
+use crate::http::request::HttpRequest;
 use crate::text::message::text;
 
 /// The most requests in the evidence of a violation.
 const SHOWN: usize = 6;
 
 pub(crate) fn check(mut tally: Tally, history: &History, anomaly: Anomaly) -> Finding {
-    let Some(sale) = history.http_sale() else {
+    let Some(sale) = history.http_trial() else {
         return tally.undecided(history, &text!("unknown-resource-unreadable"));
     };
     // A missing request may be the one that excuses a missing deduction.
@@ -24,10 +27,10 @@ pub(crate) fn check(mut tally: Tally, history: &History, anomaly: Anomaly) -> Fi
     for balance in sale.balances.iter().filter(|it| is_final && it.count(anomaly) > 0) {
         let describe = || {
             let involved =
-                sale.purchases.iter().filter(|it| balance.involves(anomaly, &sale.books, it));
+                sale.requests.iter().filter(|it| balance.involves(anomaly, &sale.books, it));
             (
                 balance.describe(anomaly, &sale.books),
-                involved.tail(SHOWN).map(Purchase::event).collect(),
+                involved.tail(SHOWN).map(HttpRequest::event).collect(),
             )
         };
         tally.violations_at(balance.count(anomaly), balance.at, describe);
@@ -42,7 +45,7 @@ pub(crate) fn check(mut tally: Tally, history: &History, anomaly: Anomaly) -> Fi
 }
 
 /// Why it proves nothing that `anomaly` was not seen.
-fn doubt(sale: &HttpSale, anomaly: Anomaly) -> Option<String> {
+fn doubt(sale: &HttpTrial, anomaly: Anomaly) -> Option<String> {
     let books = &sale.books;
     let undeducted = sale.total(Balance::undeducted);
     Some(if books.rows.is_none() {
@@ -59,4 +62,46 @@ fn doubt(sale: &HttpSale, anomaly: Anomaly) -> Option<String> {
     } else {
         return None;
     })
+}
+
+pub(crate) fn over_admission(
+    mut tally: Tally,
+    history: &History,
+    trial: &HttpTrial,
+    quota: &Quota,
+) -> Finding {
+    let margin = history.clocks.widest + epsilon(history);
+    for requests in trial.groups() {
+        if is_shared(requests) {
+            tally.add_opportunities(quota.opportunities(requests, margin));
+        }
+        let Some(excess) = quota.excess(requests, margin) else { continue };
+        let admitted =
+            requests.iter().filter(|it| it.outcome == Outcome::Granted && it.ended <= excess.at);
+        tally.by(Proof::ClockBounds).violations_at(excess.count, excess.at, || {
+            (quota.describe(&excess), admitted.tail(SHOWN).map(HttpRequest::event).collect())
+        });
+    }
+    tally.conclude(history, &text!("limit-not-tested"))
+}
+
+pub(crate) fn duplicate_rebuild(
+    mut tally: Tally,
+    history: &History,
+    trial: &HttpTrial,
+    log: &CacheLog,
+) -> Finding {
+    for epoch in log.epochs(&trial.requests) {
+        tally.add_opportunities(epoch.is_opportunity(log.allowed).into());
+        if let Some(last) = epoch.rebuilds.last().filter(|_| epoch.duplicates > 0) {
+            tally.by(Proof::Server).violations_at(epoch.duplicates, last.at, || {
+                let readers = epoch.readers.iter().take(SHOWN).map(HttpRequest::event);
+                (log.describe(epoch.rebuilds.len()), readers.collect())
+            });
+        }
+    }
+    match &trial.books.error {
+        Some(error) => tally.undecided(history, error),
+        None => tally.conclude(history, &text!("cache-not-tested")),
+    }
 }

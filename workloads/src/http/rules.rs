@@ -7,7 +7,7 @@ use serde_json::{Map, Value};
 use strategies::internal::application::Reply;
 use strategies::strategy::OptionError;
 
-use super::settings::{Options, Several};
+use super::settings::{Several, WrittenRules};
 use crate::range::invalid;
 
 /// A test that passes for any of its values.
@@ -28,25 +28,26 @@ struct Rule {
 }
 
 #[derive(Debug, Clone)]
-pub(super) struct Rules(Vec<Rule>);
+pub(crate) struct Rules(Vec<Rule>);
 
 impl Rules {
-    pub(super) fn new(options: &Options) -> Result<Self, OptionError> {
+    /// `all` has each option with its outcome. The first is required.
+    pub(crate) fn new(all: &[(&'static str, Outcome, &WrittenRules)]) -> Result<Self, OptionError> {
         let mut rules = Vec::new();
-        for (option, outcome, written) in [
-            ("sold", Outcome::Granted, &options.sold),
-            ("refused", Outcome::Refused, &options.refused),
-            ("busy", Outcome::Denied, &options.busy),
-        ] {
+        for &(option, outcome, written) in all {
             for block in Several::of(written.as_ref()) {
                 let conditions = conditions(block).or_else(|why| invalid(option, why))?;
                 rules.push(Rule { option, outcome, conditions });
             }
         }
         if !rules.iter().any(|it| it.outcome == Outcome::Granted) {
-            return invalid("sold", "a rule is required, as in sold: { status: 200, $.code: 0 }");
+            return invalid(all[0].0, "a rule is required, such as { status: 200, $.code: 0 }");
         }
         Ok(Self(rules))
+    }
+
+    pub(super) fn option_for(&self, outcome: Outcome) -> Option<&'static str> {
+        self.0.iter().find(|it| it.outcome == outcome).map(|it| it.option)
     }
 
     /// The options whose rules `reply` matches, with their outcomes.
@@ -127,7 +128,14 @@ mod tests {
     use super::*;
 
     fn rules(block: &Value) -> Result<Rules, OptionError> {
-        Rules::new(&strategies::options::read(block).unwrap())
+        let written = ["sold", "refused", "busy"]
+            .map(|it| serde_json::from_value(block[it].clone()).unwrap());
+        let [sold, refused, busy] = written.each_ref();
+        Rules::new(&[
+            ("sold", Outcome::Granted, sold),
+            ("refused", Outcome::Refused, refused),
+            ("busy", Outcome::Denied, busy),
+        ])
     }
 
     #[test]

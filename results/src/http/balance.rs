@@ -7,8 +7,8 @@ use itertools::Itertools as _;
 
 use crate::history::event::{Nanos, Outcome};
 use crate::history::verdict::ViolationKind;
-use crate::http_sale::books::{Books, Rows};
-use crate::http_sale::purchase::Purchase;
+use crate::http::books::{Books, Rows};
+use crate::http::request::HttpRequest;
 use crate::text::message::text;
 
 /// A violation in a sale.
@@ -83,15 +83,15 @@ impl Books {
         !anomaly.is_absence() || self.unchanged_ms.is_some()
     }
 
-    /// The balance of each item of `purchases`, which are sorted by item and time.
-    pub fn balances(&self, purchases: &[Purchase]) -> Vec<Balance> {
-        let by_item = purchases.chunk_by(|one, next| one.item == next.item);
-        by_item.map(|requests| Balance::new(self, requests)).collect()
+    /// The balance of each item of `requests`, which are sorted by item and time.
+    pub fn balances(&self, requests: &[HttpRequest]) -> Vec<Balance> {
+        let by_item = requests.chunk_by(|one, next| one.item == next.item);
+        by_item.filter(|_| self.is_sale()).map(|requests| Balance::new(self, requests)).collect()
     }
 }
 
 impl Balance {
-    fn new(books: &Books, requests: &[Purchase]) -> Self {
+    fn new(books: &Books, requests: &[HttpRequest]) -> Self {
         let (index, none) = (requests[0].item, Rows::default());
         let rows = books.rows.as_ref().map(|all| all.get(&index).unwrap_or(&none));
         let sold = requests.iter().filter(|it| it.outcome == Outcome::Granted);
@@ -115,7 +115,7 @@ impl Balance {
         balance
     }
 
-    fn add_buyer(&mut self, buyer: u32, requests: &[&Purchase], orders: Option<u64>) {
+    fn add_buyer(&mut self, buyer: u32, requests: &[&HttpRequest], orders: Option<u64>) {
         let count = |outcome| requests.iter().filter(|it| it.outcome == outcome).count() as u64;
         let sold = count(Outcome::Granted);
         let unknown = requests.iter().filter(|it| !it.was_answered()).count() as u64;
@@ -184,7 +184,7 @@ impl Balance {
     }
 
     /// Whether `request` may have contributed to an `anomaly` of this item.
-    pub(crate) fn involves(&self, anomaly: Anomaly, books: &Books, request: &Purchase) -> bool {
+    pub(crate) fn involves(&self, anomaly: Anomaly, books: &Books, request: &HttpRequest) -> bool {
         let buyer = match anomaly {
             Anomaly::DuplicateOrder => self.duplicated.0,
             Anomaly::LostOrder => self.lost_buyer,
@@ -227,7 +227,7 @@ impl Balance {
 }
 
 /// Whether two of `requests`, which are sorted by time, overlapped on different instances.
-fn overlap<'a>(mut requests: impl Iterator<Item = &'a Purchase>) -> bool {
+fn overlap<'a>(mut requests: impl Iterator<Item = &'a HttpRequest>) -> bool {
     let mut busy_until = BTreeMap::new();
     requests.any(|request| {
         let until = busy_until.entry(request.instance).or_insert(0);
@@ -243,10 +243,10 @@ mod tests {
 
     /// An item with a stock of 2. The requests all overlap, and alternate between two instances.
     fn balance(replies: &[(u32, Outcome)], remaining: i64, orders: &[u32]) -> Balance {
-        let request = |(sent, &(buyer, outcome)): (u8, &(u32, Outcome))| Purchase {
+        let request = |(sent, &(buyer, outcome)): (u8, &(u32, Outcome))| HttpRequest {
             ended: 100,
             outcome,
-            ..Purchase::new(0, buyer, sent % 2, sent.into())
+            ..HttpRequest::new(0, buyer, sent % 2, sent.into())
         };
         let rows = Rows { remaining: Some(remaining), orders: orders.to_vec() };
         let rows = Some([(0, rows)].into());
@@ -301,7 +301,8 @@ mod tests {
 
     #[test]
     fn requests_contend_only_at_the_same_time_on_different_instances() {
-        let at = |instance, sent, ended| Purchase { ended, ..Purchase::new(0, 1, instance, sent) };
+        let at =
+            |instance, sent, ended| HttpRequest { ended, ..HttpRequest::new(0, 1, instance, sent) };
         assert!(overlap([at(0, 0, 9), at(0, 1, 2), at(1, 5, 6)].iter()));
         assert!(!overlap([at(0, 0, 5), at(0, 1, 4), at(1, 5, 6)].iter()));
     }

@@ -21,7 +21,7 @@ const SCANNED_MAX: usize = 16 << 10;
 const VOLATILE: [&str; 6] = ["timestamp", "time", "path", "trace", "traceId", "requestId"];
 
 /// A client of the application for one thread.
-pub struct Shop {
+pub struct Sender {
     client: Client,
     template: Template,
     rules: Rules,
@@ -39,7 +39,7 @@ pub struct Answer {
     pub outcome: Outcome,
 }
 
-impl Shop {
+impl Sender {
     pub(super) fn new(
         mut template: Template,
         rules: Rules,

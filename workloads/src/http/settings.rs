@@ -1,10 +1,13 @@
-//! The options of `http-sale`.
+//! The options that all HTTP workloads have.
 
 use std::collections::BTreeMap;
 
 use schemars::JsonSchema;
+use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
+use strategies::options;
+use strategies::strategy::OptionError;
 use strategies::units::Period;
 
 use super::briefing::Briefing;
@@ -13,13 +16,13 @@ use super::briefing::Briefing;
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 #[serde(untagged, expecting = "expected one such value, or a list of them")]
 #[schemars(inline)]
-pub(super) enum Several<T> {
+pub(crate) enum Several<T> {
     Many(Vec<T>),
     One(T),
 }
 
 impl<T> Several<T> {
-    pub(super) fn of(option: Option<&Self>) -> &[T] {
+    pub(crate) fn of(option: Option<&Self>) -> &[T] {
         match option {
             None => &[],
             Some(Self::Many(all)) => all,
@@ -31,17 +34,17 @@ impl<T> Several<T> {
 /// SQL for the database, or the name of a backend with a statement for it.
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
 #[serde(untagged, expecting = "expected SQL as text, or a command as in { redis: GET key }")]
-pub(super) enum Written {
+pub(crate) enum Written {
     Sql(String),
     On(BTreeMap<String, String>),
 }
 
-pub(super) type Rules = Option<Several<Map<String, Value>>>;
-pub(super) type Statements = Option<Several<Written>>;
+pub(crate) type WrittenRules = Option<Several<Map<String, Value>>>;
+pub(crate) type WrittenStatements = Option<Several<Written>>;
 
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields, default, rename_all = "kebab-case")]
-pub(super) struct Options {
+#[serde(default, rename_all = "kebab-case")]
+pub(crate) struct Common {
     /// The method, path and query, as in `POST /buy?item={{item}}&user={{user}}`. Required.
     pub(super) request: String,
     /// Headers of the request. Pass a secret as `${NAME}`, or as a column of `users`.
@@ -52,39 +55,19 @@ pub(super) struct Options {
     pub(super) form: Option<Map<String, Value>>,
     /// A CSV file with a header row and the column `user`. Each column is a variable.
     pub(super) users: Option<String>,
-    /// The replies that promise an order. Required.
-    pub(super) sold: Rules,
-    /// The replies for sold out and already ordered.
-    pub(super) refused: Rules,
-    /// The replies for a lock timeout or a rate limit.
-    pub(super) busy: Rules,
     /// Statements that run before each trial.
-    pub(super) reset: Statements,
-    /// Statements that create `{{item}}` with `{{stock}}` units. Required.
-    pub(super) each_item: Statements,
+    pub(super) reset: WrittenStatements,
     /// Statements that create `{{user}}`, or its session.
-    pub(super) each_user: Statements,
-    /// A query for the stock: rows of item and units, or a Redis command for `{{item}}`. Required.
-    pub(super) remaining: Option<Written>,
-    /// A query for the orders: rows of item and user, or a Redis command that lists the users of `{{item}}`. Required.
-    pub(super) orders: Option<Written>,
-    /// The most orders of one user for one item.
-    pub(super) per_user: Option<u32>,
-    /// The units of each item.
-    pub(super) stock: u32,
-    /// The requests for each item, without repeated ones.
-    pub(super) buyers: u32,
+    pub(super) each_user: WrittenStatements,
     /// How long a reply may take.
     pub(super) timeout: Period,
-    /// How long the rows must stay unchanged before a missing order or deduction counts.
-    pub(super) settle: Period,
     /// Set by the controller for the agents of a trial, and never saved.
     #[serde(skip_serializing)]
     #[schemars(skip)]
     pub(super) briefing: Option<Briefing>,
 }
 
-impl Default for Options {
+impl Default for Common {
     fn default() -> Self {
         Self {
             request: String::new(),
@@ -92,20 +75,39 @@ impl Default for Options {
             json: None,
             form: None,
             users: None,
-            sold: None,
-            refused: None,
-            busy: None,
             reset: None,
-            each_item: None,
             each_user: None,
-            remaining: None,
-            orders: None,
-            per_user: None,
-            stock: 5,
-            buyers: 10,
             timeout: Period::millis(10_000),
-            settle: Period::millis(2_000),
             briefing: None,
         }
     }
+}
+
+/// The schema of a workload whose own options are `T`.
+pub(crate) fn schema<T: JsonSchema>() -> Value {
+    let (mut all, own) = (options::schema::<Common>(), options::schema::<T>());
+    for part in ["properties", "$defs"] {
+        for (name, value) in own[part].as_object().into_iter().flatten() {
+            all[part][name] = value.clone();
+        }
+    }
+    all["additionalProperties"] = false.into();
+    all
+}
+
+/// The common options in `block`, and the others.
+pub(crate) fn read<T: DeserializeOwned + Default>(
+    block: &Value,
+) -> Result<(Common, T), OptionError> {
+    let (common, mut rest): (Common, _) = (options::read(block)?, block.clone());
+    let known = options::filled(&common);
+    if let Some(all) = rest.as_object_mut() {
+        all.retain(|name, _| known.get(name).is_none() && name != "briefing");
+    }
+    Ok((common, options::read(&rest)?))
+}
+
+/// The rule for replies with this status.
+pub(crate) fn status(code: u16) -> Several<Map<String, Value>> {
+    Several::One(Map::from_iter([("status".to_owned(), code.into())]))
 }

@@ -1,0 +1,62 @@
+//! The parts of checking a trial that differ for an application, whose history has no holds.
+
+use std::path::Path;
+
+use crate::analysis::checker::History;
+use crate::analysis::window::Window;
+use crate::check::trial_result::TrialMetrics;
+use crate::history::HistoryError;
+use crate::history::event::Outcome;
+use crate::history::trial::TrialFacts;
+use crate::http::HttpTrial;
+use crate::http::balance::{Anomaly, Balance};
+use crate::http::books::Books;
+use crate::http::request::CONTROLLER;
+use crate::run::extension::serving::{EXPIRIES, PEAK_STATEMENTS, REJECTED_ORDERS, UNORDERED};
+use crate::workload::sale::Sale;
+
+/// Adds the trial with these `books` to `history`.
+pub(super) fn attach(
+    history: &mut History,
+    books: Books,
+    directory: &Path,
+    facts: &TrialFacts,
+) -> Result<(), HistoryError> {
+    let trial = HttpTrial::read(directory, facts, books)?;
+    history.encounters.http_trial = Some(trial.into());
+    Ok(())
+}
+
+/// Counts successful requests in place of acquisitions, and removes the metrics that need those.
+pub(super) fn measure(trial: &HttpTrial, facts: &TrialFacts, figures: &mut TrialMetrics) {
+    let window = Window { start: facts.window_start, end: facts.window_end };
+    let sold =
+        trial.requests.iter().filter(|it| it.outcome == Outcome::Granted && it.op != CONTROLLER);
+    figures.grants = sold.filter(|it| window.holds(it.ended)).count() as u64;
+    figures.throughput = figures.grants as f64 / window.seconds();
+    (figures.locks, figures.locks_seen) = (None, None);
+    (figures.jain, figures.availability) = (None, None);
+    (figures.commands, figures.bytes, figures.server_cpu_us) = (None, None, None);
+    (figures.syncs, figures.sync_us, figures.watches) = (None, None, None);
+    (figures.agent_cpu_us, figures.server_requests) = (None, None);
+    let mut count = |name: &str, count| {
+        figures.activity.get_or_insert_default().counts.insert(name.to_owned(), count);
+    };
+    if let Some(log) = &trial.books.cache {
+        count(EXPIRIES, log.epochs(&trial.requests).count() as u64);
+        count(PEAK_STATEMENTS, log.peak_statements);
+    }
+    if trial.books.rows.is_none() {
+        return;
+    }
+    count(UNORDERED, trial.total(Balance::unordered));
+    count(REJECTED_ORDERS, trial.total(|it| it.rejected_orders));
+    figures.sale = Some(Sale {
+        sold: trial.total(|it| it.orders),
+        rounds: trial.balances.len() as u64,
+        orders_per_second: Some(figures.throughput),
+        undersold: trial.total(Balance::undersold),
+        duplicates: trial.total(|it| it.count(Anomaly::DuplicateOrder)),
+        ..Sale::default()
+    });
+}

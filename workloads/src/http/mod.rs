@@ -1,0 +1,249 @@
+//! What the workloads of an application share: requests from a template, rules for their replies,
+//! and statements for the controller.
+
+pub(crate) mod briefing;
+mod request;
+pub(crate) mod rules;
+pub(crate) mod sender;
+pub(crate) mod settings;
+pub(crate) mod statements;
+pub(crate) mod terms;
+mod tickets;
+pub(crate) mod users;
+
+use std::any::Any;
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use async_trait::async_trait;
+use results::history::event::Outcome;
+use results::history::trial::Check;
+use results::internal::http::Anomaly;
+use serde::Serialize;
+use serde_json::Value;
+use strategies::internal::application::variables;
+use strategies::options;
+use strategies::strategy::OptionError;
+
+use crate::op::Op;
+use crate::range::invalid;
+use crate::register::guard::Guard;
+use crate::register::{RegisterError, RegisterSetup};
+use crate::session::Session;
+use crate::workload::Workload;
+use briefing::Briefing;
+use request::Template;
+use rules::Rules;
+use sender::Sender;
+use settings::Common;
+use statements::Statement;
+pub(crate) use terms::Terms;
+use tickets::Tickets;
+use users::USER;
+
+/// The pause of a worker that could not connect, without which a closed loop would spin.
+const RECONNECT_DELAY: Duration = Duration::from_millis(100);
+
+/// A workload over HTTP, which the controller also uses to prepare and check a trial.
+pub struct HttpWorkload {
+    common: Common,
+    /// All options, with their defaults.
+    filled: Value,
+    /// What the application promises.
+    pub terms: Terms,
+    template: Template,
+    rules: Rules,
+    /// What the controller runs, in order.
+    pub statements: Vec<Statement>,
+    tickets: Tickets,
+    /// In an agent: the trial, and the client of this thread.
+    trial: Option<(Briefing, Sender)>,
+}
+
+impl HttpWorkload {
+    /// The workload with the `common` options and its `own`, which have the other parts.
+    pub(crate) fn build(
+        mut common: Common,
+        own: &impl Serialize,
+        terms: Terms,
+        rules: Rules,
+        statements: Vec<Statement>,
+    ) -> Result<Box<dyn Workload>, OptionError> {
+        if common.timeout.0.is_zero() {
+            return invalid("timeout", "a reply needs some time; write a timeout such as 10s");
+        }
+        let (briefing, parts) =
+            (common.briefing.take(), [options::filled(&common), options::filled(own)]);
+        let filled =
+            parts.iter().filter_map(Value::as_object).flatten().filter(|it| !it.1.is_null());
+        let reset = Statement::list("reset", &common.reset, Some(&[]))?;
+        let mut workload = Self {
+            filled: filled.map(|(name, value)| (name, value.clone())).collect(),
+            template: Template::new(&common)?,
+            statements: [reset, Statement::list("each-user", &common.each_user, None)?, statements]
+                .concat(),
+            tickets: Tickets::new(&terms),
+            common,
+            terms,
+            rules,
+            trial: None,
+        };
+        workload.check_variables()?;
+        if let Some(briefing) = briefing {
+            let sender = workload.sender(&briefing, workload.timeout());
+            workload.trial = Some((briefing, sender.or_else(|why| invalid("request", why))?));
+        }
+        Ok(Box::new(workload))
+    }
+
+    fn check_variables(&self) -> Result<(), OptionError> {
+        if let Some(name) = self.columns().find(|it| *it != USER && self.users().is_none()) {
+            let remedy = "use item and user, or add `users`, a CSV file with that column";
+            return invalid("request", format!("`{name}` is not a variable; {remedy}"));
+        }
+        let problem = match (
+            &self.terms,
+            self.names_item(),
+            self.template.variables().any(|it| it != "item"),
+        ) {
+            (Terms::Sale { .. }, false, _) => "the request must name the item; put {{item}} in it",
+            (Terms::Limit { .. }, true, _) => "a rate limiter has no {{item}}; write a constant",
+            (Terms::Sale { .. } | Terms::Limit { .. }, _, false) => {
+                "the request must name the user; put {{user}} in it, or a column of `users`"
+            }
+            _ => return Ok(()),
+        };
+        invalid("request", problem)
+    }
+
+    /// Whether its request has the variable `item`.
+    pub fn names_item(&self) -> bool {
+        self.template.variables().any(|name| name == "item")
+    }
+
+    /// The statements of `option`.
+    pub fn statements_of(&self, option: &str) -> impl Iterator<Item = &Statement> {
+        self.statements.iter().filter(move |it| it.option == option)
+    }
+
+    /// The variables of a user that it uses, with repetitions.
+    pub fn columns(&self) -> impl Iterator<Item = &str> {
+        let statements = self.statements_of("each-user").flat_map(|it| variables(&it.text));
+        self.template.variables().filter(|name| *name != "item").chain(statements)
+    }
+
+    /// A client for the instances in `briefing`.
+    pub fn sender(&self, briefing: &Briefing, timeout: Duration) -> Result<Sender, String> {
+        Sender::new(self.template.clone(), self.rules.clone(), briefing, timeout)
+    }
+
+    /// The options `block` of this workload for the agents of a trial.
+    pub fn briefed(block: &Value, briefing: &Briefing) -> Value {
+        let mut block = block.clone();
+        block["briefing"] = options::filled(briefing);
+        block
+    }
+
+    /// The values of its headers, before environment variables are expanded.
+    pub fn headers(&self) -> impl Iterator<Item = &String> {
+        self.common.headers.values()
+    }
+
+    /// The path of its users file.
+    pub fn users(&self) -> Option<&str> {
+        self.common.users.as_deref()
+    }
+
+    /// The option whose rules give `outcome`, if it has any.
+    pub fn rule_for(&self, outcome: Outcome) -> Option<&'static str> {
+        self.rules.option_for(outcome)
+    }
+
+    /// The requests that each arrival causes on average.
+    pub fn requests_per_arrival(&self) -> f64 {
+        let repeated = (0..self.terms.users()).filter(|it| self.tickets.repeats((*it).into()));
+        1.0 + repeated.count() as f64 / f64::from(self.terms.users())
+    }
+
+    /// How long a reply may take.
+    pub const fn timeout(&self) -> Duration {
+        self.common.timeout.0
+    }
+}
+
+#[async_trait(?Send)]
+impl Workload for HttpWorkload {
+    fn options(&self) -> Value {
+        self.filled.clone()
+    }
+
+    fn exposed(&self) -> Value {
+        self.options()
+    }
+
+    fn as_any(&self) -> Option<&dyn Any> {
+        Some(self)
+    }
+
+    fn keys(&self, _: u32) -> u32 {
+        1
+    }
+
+    fn work(&self) -> Duration {
+        Duration::ZERO
+    }
+
+    fn register(&self) -> bool {
+        false
+    }
+
+    fn supports(&self, guard: Guard) -> Result<(), &'static str> {
+        if guard == Guard::None { Ok(()) } else { Err("an application has its own guards") }
+    }
+
+    async fn prepare(&self, _: &RegisterSetup) -> Result<(), RegisterError> {
+        Ok(())
+    }
+
+    async fn operate(&self, op: &Op, session: &mut Session) -> Outcome {
+        let Some((briefing, sender)) = &self.trial else { return Outcome::Error };
+        let purchase = self.tickets.purchase(op, briefing);
+        let item = briefing.first_item + u64::from(purchase.item);
+        let request = sender.request(item, |name| briefing.users.value(purchase.buyer, name));
+        session.record_request(op, &purchase);
+        let answer = sender.send(purchase.instance, request).await;
+        if matches!(answer.outcome, Outcome::Error | Outcome::Unknown) {
+            let shown = sender.show(&answer).replace(&item.to_string(), "{{item}}");
+            session.record_failed_request(answer.reply.as_ref().map(|it| it.status), &shown);
+        }
+        match answer.outcome {
+            Outcome::Granted => session.count_successful_request(),
+            Outcome::Error => session.work(RECONNECT_DELAY).await,
+            _ => {}
+        }
+        answer.outcome
+    }
+
+    fn doubles(&self, arrival: u64, _: u64) -> bool {
+        self.trial.as_ref().is_some_and(|it| it.0.closed.is_none()) && self.tickets.repeats(arrival)
+    }
+
+    fn commands(&self) -> &'static [&'static str] {
+        &[]
+    }
+
+    fn checks(&self) -> Vec<Check> {
+        match self.terms {
+            Terms::Sale { .. } => vec![Check::Oversell, Check::LostUpdate],
+            Terms::Limit { .. } => vec![Check::OverAdmission],
+            Terms::Cache { .. } => vec![Check::DuplicateRebuild],
+        }
+    }
+
+    fn open_checks(&self) -> BTreeMap<String, Value> {
+        let Terms::Sale { per_user, .. } = self.terms else { return BTreeMap::new() };
+        let kinds =
+            [Anomaly::LostOrder].into_iter().chain(per_user.map(|_| Anomaly::DuplicateOrder));
+        kinds.map(|kind| (kind.name().to_owned(), Value::Null)).collect()
+    }
+}

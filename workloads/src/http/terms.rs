@@ -1,0 +1,73 @@
+//! What an application promises, for each kind of HTTP workload.
+
+use std::time::Duration;
+
+use results::internal::http::{Books, CacheLog, Quota};
+
+/// An audit needs this many users of a rate limiter, because it uses each once.
+const FRESH_USERS: u32 = 50;
+
+/// The promise that a workload tests.
+#[derive(Debug, Clone)]
+pub enum Terms {
+    /// `http-sale`.
+    Sale {
+        /// The units of each item.
+        stock: u32,
+        /// The requests for each item, without repeated ones.
+        buyers: u32,
+        /// The most orders of one user for one item.
+        per_user: Option<u32>,
+        /// How long the rows must stay unchanged before what is missing counts.
+        settle: Duration,
+    },
+    /// `http-rate-limit`.
+    Limit {
+        /// The quota of each user.
+        quota: Quota,
+        /// The users who send requests.
+        users: u32,
+    },
+    /// `http-cache`.
+    Cache {
+        /// The pattern of the statement that rebuilds the entry.
+        rebuild: String,
+        /// The most rebuilds for one expiry.
+        allowed: u32,
+        /// The time between expiries.
+        every: Duration,
+    },
+}
+
+impl Terms {
+    /// The fewest users that a file must have.
+    pub fn users(&self) -> u32 {
+        match *self {
+            Self::Sale { buyers, .. } => buyers,
+            Self::Limit { users, .. } => users.max(FRESH_USERS),
+            Self::Cache { .. } => 1,
+        }
+    }
+
+    /// The most orders of one user for one item.
+    pub const fn per_user(&self) -> Option<u32> {
+        if let Self::Sale { per_user, .. } = self { *per_user } else { None }
+    }
+
+    /// How long the effect of a request may follow its reply.
+    pub const fn settle(&self) -> Duration {
+        if let Self::Sale { settle, .. } = self { *settle } else { Duration::from_secs(2) }
+    }
+
+    /// The books of a trial, before anything has happened.
+    pub fn books(&self) -> Books {
+        let empty = Books::default();
+        match *self {
+            Self::Sale { stock, per_user, .. } => Books { stock, per_user, ..empty },
+            Self::Limit { quota, .. } => Books { quota: Some(quota), ..empty },
+            Self::Cache { allowed, .. } => {
+                Books { cache: Some(CacheLog { allowed, ..CacheLog::default() }), ..empty }
+            }
+        }
+    }
+}
