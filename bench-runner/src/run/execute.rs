@@ -5,6 +5,7 @@ use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
 use anyhow::Context;
+use itertools::Itertools as _;
 use results::report::model::View;
 use results::text::message::text;
 use serde_json::Value;
@@ -144,7 +145,7 @@ async fn execute_on(
     // Free the reserve, so that the stop reason can be saved even on a full disk.
     drop(reserve);
     // A warning is one line, but an error may quote a driver's log on indented lines.
-    ledger.warn(stopped.iter().map(|it| it.to_string().replace("\n  ", " ")).collect());
+    ledger.warn(stopped.iter().map(|it| it.to_string().lines().map(str::trim).join(" ")).collect());
     conclude(&directory, &ledger, stopped, interrupted, view)
 }
 

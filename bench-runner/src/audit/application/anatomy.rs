@@ -13,6 +13,7 @@ use results::audit::message::{Code, Message};
 use results::internal::http::Anomaly;
 use strategies::strategy::BackendKind;
 use tokio::time::sleep;
+use workloads::internal::USER;
 
 use crate::application::commands::{Shape, Verb};
 use crate::application::wire::{Recording, Sent, Target};
@@ -44,6 +45,8 @@ pub(super) struct Anatomy {
     pub(super) next: Trace,
     /// The first buyer again, on that instance.
     pub(super) again: Trace,
+    /// The value of `user` for the first buyer.
+    pub(super) user: String,
     /// How long a request takes.
     pub(super) latency: Duration,
 }
@@ -160,10 +163,12 @@ impl Anatomy {
             let recording = stage.close(sale.clone()).await?.recording;
             traces.push(Trace::of(stage, recording, &sale.books.first_item.to_string()).await?);
         }
+        let user = stage.front.briefing.users.value(buyer, USER).into_owned();
         Ok(traces.into_iter().collect_tuple().map(|(first, next, again)| Self {
             first,
             next,
             again,
+            user,
             latency,
         }))
     }

@@ -48,6 +48,15 @@ const fn window(quota: &Quota) -> Duration {
     Duration::from_nanos(quota.window_ns)
 }
 
+/// A case in which no request was limited has not tested the quota.
+fn pass_if_limited(closed: &Closed) -> Ending {
+    if closed.requests.iter().any(|it| it.outcome == Reply::Refused) {
+        Ending::PASS
+    } else {
+        Ending::of(Outcome::Inconclusive, Code::NeverLimited.into())
+    }
+}
+
 fn too_long() -> Ending {
     Ending::of(Outcome::NotApplicable, Code::WindowTooLong.with([WINDOW_MAX.as_secs()]))
 }
@@ -70,7 +79,8 @@ impl Limiter<'_, '_> {
 
     /// What single requests show that explains an excess.
     fn causes(&self) -> Option<Message> {
-        let sent = &self.anatomy?.again.recording.sent;
+        let Anatomy { again, user, .. } = self.anatomy?;
+        let sent = &again.recording.sent;
         if sent.iter().all(|it| !it.shape.is_change() && it.shape.verb != Verb::Unknown) {
             return Some(Code::NoLimiterCommand.into());
         }
@@ -78,7 +88,7 @@ impl Limiter<'_, '_> {
         let (read, _) = pairs.find(|(read, change): &(&Sent, &Sent)| {
             read.shape.verb == Verb::Read && change.shape.is_change() && read.key == change.key
         })?;
-        Some(Code::ReadsThenCounts.with([shown(self.stage, &read.key)]))
+        Some(Code::ReadsThenCounts.with([shown(self.stage, &read.key).replace(user, "{{user}}")]))
     }
 
     /// The sentence for an excess over `quota` in `closed`.
@@ -118,12 +128,7 @@ impl Limiter<'_, '_> {
                 )
             });
         }
-        let was_limited = closed.requests.iter().any(|it| it.outcome == Reply::Refused);
-        Ok(if was_limited {
-            Ending::PASS
-        } else {
-            Ending::of(Outcome::Inconclusive, Code::NeverLimited.into())
-        })
+        Ok(pass_if_limited(&closed))
     }
 
     pub(super) async fn shared(&self) -> Result<Ending> {
@@ -140,22 +145,34 @@ impl Limiter<'_, '_> {
 
     /// Holds back each change of a user's first and second request, while they use up their quota.
     pub(super) async fn interleaved(&self, anatomy: &Anatomy) -> Result<Ending> {
-        let mut ending = Ending::not_applicable(Code::UsesNoServer);
+        let (mut ending, reached) = (Ending::not_applicable(Code::UsesNoServer), Cell::new(false));
         for (earlier, trace) in [(0, &anatomy.first), (1, &anatomy.again)] {
             for (_, step) in
                 trace.steps().filter(|it| it.0.is_change() && earlier < self.quota.burst)
             {
-                let play = async || Box::pin(self.race(anatomy, earlier, step.clone())).await;
+                let play =
+                    async || Box::pin(self.race(anatomy, earlier, step.clone(), &reached)).await;
                 ending = self.judge(Code::LimiterHeld, play).await?;
                 if ending.outcome != Outcome::Pass {
                     return Ok(ending);
                 }
             }
         }
-        Ok(ending)
+        Ok(if ending.outcome == Outcome::Pass && !reached.get() {
+            Ending::unreached()
+        } else {
+            ending
+        })
     }
 
-    async fn race(&self, anatomy: &Anatomy, earlier: u32, step: Target) -> Result<Closed> {
+    /// Sets `reached` if the request that follows `earlier` ones sends the command `step`.
+    async fn race(
+        &self,
+        anatomy: &Anatomy,
+        earlier: u32,
+        step: Target,
+        reached: &Cell<bool>,
+    ) -> Result<Closed> {
         let Self { stage, quota, .. } = self;
         let (case, user, replied) = (stage.offer(1, 0).await?, stage.buyer(), Cell::new(None));
         let (others, done) = ([stage.other(0)], Cell::new(false));
@@ -181,7 +198,8 @@ impl Limiter<'_, '_> {
             join(bursting, releasing).await;
             held
         };
-        join(first, rest).await.1?;
+        let was_held = join(first, rest).await.1?.is_some();
+        reached.set(reached.get() || was_held);
         burst(stage, quota, &case, user, &others).await;
         stage.close(case).await
     }
@@ -201,8 +219,10 @@ impl Limiter<'_, '_> {
             }
             case
         });
+        let mut ending = Ending::PASS;
         for case in join_all(playing).await {
-            if let Some(what) = self.violation(quota, &stage.close(case).await?) {
+            let closed = stage.close(case).await?;
+            if let Some(what) = self.violation(quota, &closed) {
                 let messages = [Code::BurstsAtEdge.into(), what].into_iter().chain(self.causes());
                 return Ok(Ending {
                     outcome: Outcome::Defect,
@@ -210,8 +230,9 @@ impl Limiter<'_, '_> {
                     timeline: Vec::new(),
                 });
             }
+            ending = pass_if_limited(&closed);
         }
-        Ok(Ending::PASS)
+        Ok(ending)
     }
 
     /// Says what the limiter does without its server.
