@@ -1,33 +1,25 @@
 //! The checks of a cache. Each case expires the entry of a new item once, and counts its rebuilds.
 
-use std::cell::Cell;
-
 use anyhow::Result;
-use futures_util::future::{join, join_all};
+use futures_util::future::join_all;
 use itertools::Itertools as _;
 use results::audit::Outcome;
 use results::audit::message::{Code, Message};
 use results::history::verdict::ViolationKind;
 use strategies::clock::Moment;
 use tokio::time::sleep;
-use traffic::proxy::tap::Effect;
 
 use crate::application::instance::name;
 use crate::application::wire::Target;
 use crate::audit::application::anatomy::Anatomy;
-use crate::audit::application::outages::{CONTINUES_WITHIN, blockage, kill_at};
-use crate::audit::application::races::{holder, patience};
-use crate::audit::application::stage::{Case, Ending, PAUSE, Stage, until};
+use crate::audit::application::holder::{Hold, Holder, patience};
+use crate::audit::application::outages::{CONTINUES_WITHIN, blockage};
+use crate::audit::application::stage::{Case, Ending, PAUSE, Stage};
 
 const ROUNDS: usize = 5;
 
 /// The readers on each instance, beyond the rebuilds that are allowed.
 const READERS: usize = 2;
-
-struct Hold {
-    step: Target,
-    past_lease: bool,
-}
 
 /// A new item whose entry was filled, and has expired.
 async fn expired(stage: &Stage<'_>) -> Result<Case> {
@@ -78,49 +70,19 @@ async fn judge(
     Ok(closed.with(outcome, [situation.into(), what].into_iter().chain(why).collect()))
 }
 
-/// Holds back `step` of a reader on the first instance, until `meanwhile` has ended or is waiting.
-/// With `past_lease`, its lease ends first. Returns whether it reached that step.
-async fn hold(
+/// Runs `readers` and the rebuilds that they cause, while `holder` is held back until `safe` at most.
+async fn beside(
     stage: &Stage<'_>,
     anatomy: &Anatomy,
-    case: &Case,
-    Hold { step, past_lease }: Hold,
-    meanwhile: impl Future<Output = ()>,
-) -> Result<bool> {
-    let (replied, done) = (Cell::new(None), Cell::new(false));
-    stage.wire.set_trap(Some(0), step, Effect::HoldRequest);
-    let first = async {
-        stage.ask(case, 0, stage.buyer()).await;
-        replied.set(Some(Moment::now()));
+    holder: &Holder,
+    safe: Moment,
+    readers: impl Future,
+) {
+    let others = async {
+        readers.await;
+        stage.front.rebuilds(false).await;
     };
-    let rest = async {
-        let Some(holder) = holder(stage, anatomy, &replied).await? else { return Ok(false) };
-        let safe = if past_lease {
-            holder.outlast(stage).await.map(|()| Moment::NEVER)?
-        } else {
-            holder.safe_until(stage)
-        };
-        let releasing = async {
-            until(patience(anatomy).min(safe.since(Moment::now())), || done.get().then_some(()))
-                .await;
-            stage.note(Some(0), Code::Delivered);
-            stage.release();
-        };
-        let others = async {
-            meanwhile.await;
-            stage.front.rebuilds(false).await;
-            done.set(true);
-        };
-        join(others, releasing).await;
-        Ok(true)
-    };
-    let ((), reached) = Box::pin(join(first, async {
-        let reached = rest.await;
-        stage.release();
-        reached
-    }))
-    .await;
-    reached
+    holder.deliver_after(stage, patience(anatomy).min(safe.since(Moment::now())), others).await;
 }
 
 /// Readers come while the statement of a rebuild is held back, within its lease or past it.
@@ -133,9 +95,17 @@ pub(super) async fn slow_rebuild(
         return Ok(Ending::not_applicable(Code::TakesNoLock));
     }
     let (case, began) = (expired(stage).await?, Moment::now());
-    if !hold(stage, anatomy, &case, Hold { step: Target::Write, past_lease }, crowd(stage, &case))
-        .await?
-    {
+    let crowding = async |holder: Holder| {
+        let safe = if past_lease {
+            holder.outlast(stage).await.map(|()| Moment::NEVER)?
+        } else {
+            holder.safe_until(stage)
+        };
+        beside(stage, anatomy, &holder, safe, crowd(stage, &case)).await;
+        Ok(())
+    };
+    let hold = Hold { case: &case, user: stage.buyer(), step: Target::Write };
+    if hold.run(stage, anatomy, crowding).await?.is_none() {
         return Ok(Ending::unreached());
     }
     if past_lease {
@@ -156,19 +126,16 @@ pub(super) async fn second_look(stage: &Stage<'_>, anatomy: &Anatomy) -> Result<
         return Ok(Ending::not_applicable(Code::TakesNoLock));
     };
     let case = expired(stage).await?;
-    let rival = async {
-        stage.ask(&case, stage.other(0), stage.buyer()).await;
-        stage.front.rebuilds(true).await;
+    let overtaking = async |holder: Holder| {
+        let rival = async {
+            stage.ask(&case, stage.other(0), stage.buyer()).await;
+            stage.front.rebuilds(true).await;
+        };
+        beside(stage, anatomy, &holder, Moment::NEVER, rival).await;
+        Ok(())
     };
-    if !hold(
-        stage,
-        anatomy,
-        &case,
-        Hold { step: Target::Like(acquire, 0), past_lease: false },
-        rival,
-    )
-    .await?
-    {
+    let hold = Hold { case: &case, user: stage.buyer(), step: Target::Like(acquire, 0) };
+    if hold.run(stage, anatomy, overtaking).await?.is_none() {
         return Ok(Ending::unreached());
     }
     judge(stage, anatomy, case, Outcome::Defect, Code::AcquireHeld).await
@@ -191,7 +158,8 @@ pub(super) async fn contention(stage: &Stage<'_>, anatomy: &Anatomy) -> Result<E
 /// Kills the instance that rebuilds. Another one must do it then.
 pub(super) async fn crash(stage: &mut Stage<'_>, anatomy: &Anatomy) -> Result<Ending> {
     let case = expired(stage).await?;
-    let Some(holder) = kill_at(stage, anatomy, &case, Target::Write, stage.buyer()).await? else {
+    let hold = Hold { case: &case, user: stage.buyer(), step: Target::Write };
+    let Some(holder) = hold.kill(stage, anatomy).await? else {
         return Ok(Ending::unreached());
     };
     if !anatomy.has_no_lock() {

@@ -4,7 +4,7 @@ use std::cell::Cell;
 use std::time::Duration;
 
 use anyhow::Result;
-use futures_util::future::{join, join_all};
+use futures_util::future::join_all;
 use itertools::Itertools as _;
 use results::audit::Outcome;
 use results::audit::message::{Code, Message};
@@ -15,16 +15,14 @@ use strategies::clock::Moment;
 use strategies::strategy::BackendKind;
 use tokio::time::{Instant, sleep_until, timeout};
 use traffic::proxy::condition::Condition;
-use traffic::proxy::tap::Effect;
 
 use crate::application::commands::Verb;
 use crate::application::storefront::Asked;
 use crate::application::wire::{Recording, Sent, Target};
 use crate::audit::application::anatomy::Anatomy;
+use crate::audit::application::holder::{Hold, Holder, patience};
 use crate::audit::application::lock_state::{look, shown};
-use crate::audit::application::outages::kill_at;
-use crate::audit::application::races::{holder, patience};
-use crate::audit::application::stage::{Case, Closed, Ending, Stage, reset, until};
+use crate::audit::application::stage::{Case, Closed, Ending, Stage, reset};
 
 /// The longest window that is waited for.
 const WINDOW_MAX: Duration = Duration::from_mins(1);
@@ -174,32 +172,18 @@ impl Limiter<'_, '_> {
         reached: &Cell<bool>,
     ) -> Result<Closed> {
         let Self { stage, quota, .. } = self;
-        let (case, user, replied) = (stage.offer(1, 0).await?, stage.buyer(), Cell::new(None));
-        let (others, done) = ([stage.other(0)], Cell::new(false));
+        let (case, user, others) = (stage.offer(1, 0).await?, stage.buyer(), [stage.other(0)]);
         for _ in 0..earlier {
             stage.ask(&case, 0, user).await;
         }
-        stage.wire.set_trap(Some(0), step, Effect::HoldRequest);
-        let first = async {
-            stage.ask(&case, 0, user).await;
-            replied.set(Some(Moment::now()));
+        let bursting = async |holder: Holder| {
+            holder
+                .deliver_after(stage, patience(anatomy), burst(stage, quota, &case, user, &others))
+                .await;
+            reached.set(true);
+            Ok(())
         };
-        let rest = async {
-            let held = holder(stage, anatomy, &replied).await;
-            let bursting = async {
-                burst(stage, quota, &case, user, &others).await;
-                done.set(true);
-            };
-            let releasing = async {
-                until(patience(anatomy), || done.get().then_some(())).await;
-                stage.note(Some(0), Code::Delivered);
-                stage.release();
-            };
-            join(bursting, releasing).await;
-            held
-        };
-        let was_held = join(first, rest).await.1?.is_some();
-        reached.set(reached.get() || was_held);
+        Hold { case: &case, user, step }.run(stage, anatomy, bursting).await?;
         burst(stage, quota, &case, user, &others).await;
         stage.close(case).await
     }
@@ -276,7 +260,7 @@ pub(super) async fn crash(
     let mut victims = Vec::new();
     for (_, step) in steps {
         let (case, user) = (stage.offer(1, 0).await?, stage.buyer());
-        let Some(killed) = kill_at(stage, anatomy, &case, step, user).await? else {
+        let Some(killed) = (Hold { case: &case, user, step }).kill(stage, anatomy).await? else {
             return Ok(Ending::unreached());
         };
         burst(stage, &quota, &case, user, &[stage.other(killed.instance)]).await;

@@ -4,6 +4,7 @@
 mod anatomy;
 mod cache;
 mod cases;
+mod holder;
 mod limiter;
 mod lock_state;
 mod outages;

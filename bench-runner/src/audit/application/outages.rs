@@ -7,16 +7,15 @@ use anyhow::Result;
 use futures_util::future::{join, join_all};
 use results::audit::Outcome;
 use results::audit::message::{Code, Message};
-use strategies::clock::Moment;
 use traffic::proxy::condition::Condition;
 use traffic::proxy::tap::Effect;
 
 use crate::application::instance::name;
 use crate::application::wire::Target;
 use crate::audit::application::anatomy::Anatomy;
+use crate::audit::application::holder::{Hold, Holder};
 use crate::audit::application::lock_state::shown;
-use crate::audit::application::races::{Holder, holder};
-use crate::audit::application::stage::{AMPLE_STOCK, Case, Ending, Stage, reset, until};
+use crate::audit::application::stage::{AMPLE_STOCK, Ending, Stage, reset, until};
 
 /// How long the sale of an item may take to continue, once the lease of a dead holder has ended.
 pub(super) const CONTINUES_WITHIN: Duration = Duration::from_secs(10);
@@ -65,28 +64,6 @@ pub(super) async fn unreachable(stage: &Stage<'_>, anatomy: &Anatomy, way: Way) 
     stage.unless_stuck(ending).await
 }
 
-/// Sends a request of `user`, and kills the instance that is about to send its command `step`.
-pub(super) async fn kill_at(
-    stage: &Stage<'_>,
-    anatomy: &Anatomy,
-    case: &Case,
-    step: Target,
-    user: u32,
-) -> Result<Option<Holder>> {
-    let replied = Cell::new(None);
-    stage.wire.set_trap(None, step, Effect::HoldRequest);
-    let asking = async {
-        stage.ask(case, 0, user).await;
-        replied.set(Some(Moment::now()));
-    };
-    let killing = async {
-        let holder = holder(stage, anatomy, &replied).await?;
-        holder.as_ref().map(|it| stage.kill(it.instance)).transpose()?;
-        Ok(holder)
-    };
-    Box::pin(join(asking, killing)).await.1
-}
-
 /// Why nothing followed the death of `holder`.
 pub(super) fn blockage(stage: &Stage<'_>, holder: &Holder) -> (Outcome, Message) {
     match holder.locks.iter().find(|it| it.ttl.is_none() && !it.has_deadline) {
@@ -99,7 +76,9 @@ pub(super) fn blockage(stage: &Stage<'_>, holder: &Holder) -> (Outcome, Message)
 pub(super) async fn crash(stage: &mut Stage<'_>, anatomy: &Anatomy) -> Result<Ending> {
     let (sale, step) =
         (stage.offer(1, AMPLE_STOCK).await?, anatomy.last_write().unwrap_or(Target::Write));
-    let Some(holder) = kill_at(stage, anatomy, &sale, step, stage.buyer()).await? else {
+    let Some(holder) =
+        (Hold { case: &sale, user: stage.buyer(), step }).kill(stage, anatomy).await?
+    else {
         return Ok(Ending::unreached());
     };
     if !anatomy.has_no_lock() {

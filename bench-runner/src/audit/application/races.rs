@@ -5,7 +5,6 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result};
 use futures_util::future::join;
-use nix::sys::signal::Signal;
 use results::audit::Outcome;
 use results::audit::message::{Code, Message};
 use results::history::event::Outcome as Reply;
@@ -19,24 +18,13 @@ use crate::application::commands::Verb;
 use crate::application::instance::name;
 use crate::application::wire::Target;
 use crate::audit::application::anatomy::Anatomy;
-use crate::audit::application::lock_state::{Held, expire, held_by, is_unchanged, shown};
+use crate::audit::application::holder::{Hold, Holder, WAITING, patience};
+use crate::audit::application::lock_state::{is_unchanged, shown};
 use crate::audit::application::stage::{Case, Closed, Ending, PAUSE, Stage, until};
 use crate::backends::redis::replicated::settled;
 use crate::faults::server::outage::Outage;
 use crate::network::redis_connection::ask_once;
 use crate::plan::server_name;
-
-/// A rival that has not finished within 20 times the usual latency, and these bounds, is waiting.
-const WAITING: (Duration, Duration) = (Duration::from_millis(600), Duration::from_millis(1_500));
-
-/// The share of its lease for which a holder is held back, unless the lease is to end.
-const WITHIN_LEASE: f64 = 0.7;
-
-/// How long after its reply a request may still reach a command, as a queued order does.
-const AFTER_REPLY: Duration = Duration::from_secs(1);
-
-/// The longest lease that is waited out.
-const LEASE_MAX: Duration = Duration::from_mins(1);
 
 #[derive(Clone)]
 struct Race {
@@ -48,67 +36,12 @@ struct Race {
     takes_lock: bool,
 }
 
-/// A request that is held back.
-pub(super) struct Holder {
-    pub(super) instance: usize,
-    pub(super) locks: Vec<Held>,
-}
-
 struct Raced {
     closed: Closed,
     /// What was seen of a rival while the holder had its lock.
     cause: Option<Message>,
     /// Whether it took so long that a lease may have ended.
     outlasted: bool,
-}
-
-/// The instance that a trap has caught, and its locks. `replied` says when the request has ended.
-pub(super) async fn holder(
-    stage: &Stage<'_>,
-    anatomy: &Anatomy,
-    replied: &Cell<Option<Moment>>,
-) -> Result<Option<Holder>> {
-    let has_passed = || replied.get().is_some_and(|at| Moment::now().since(at) > AFTER_REPLY);
-    let caught = || stage.wire.caught().first().copied();
-    until(stage.front.workload.timeout(), || (caught().is_some() || has_passed()).then_some(()))
-        .await;
-    let Some(instance) = caught() else { return Ok(None) };
-    Ok(Some(Holder { instance, locks: held_by(stage, instance, &anatomy.acquires()).await? }))
-}
-
-impl Holder {
-    /// Until when it can be held back without losing its lock.
-    pub(super) fn safe_until(&self, stage: &Stage<'_>) -> Moment {
-        let lease = self.locks.iter().map(|it| it.after(WITHIN_LEASE)).min();
-        lease.unwrap_or(Moment::now() + stage.lease.get().mul_f64(WITHIN_LEASE))
-    }
-
-    /// Lets its lease end: at once if its keys may be changed, or else while it is paused.
-    pub(super) async fn outlast(&self, stage: &Stage<'_>) -> Result<()> {
-        if stage.owns_redis
-            && !self.locks.is_empty()
-            && self.locks.iter().all(|it| it.ttl.is_some())
-        {
-            stage.note(Some(self.instance), Code::Aged);
-            for lock in &self.locks {
-                expire(stage, lock).await?;
-            }
-            return Ok(());
-        }
-        let length = (stage.lease.get() + PAUSE).min(LEASE_MAX);
-        stage.note(Some(self.instance), Code::Paused.with([length.as_millis()]));
-        stage.instances()[self.instance]
-            .group()
-            .map(|it| it.signal(Signal::SIGSTOP))
-            .transpose()?;
-        sleep(length).await;
-        Ok(())
-    }
-}
-
-/// How long a rival may take before it is taken to be waiting.
-pub(super) fn patience(anatomy: &Anatomy) -> Duration {
-    (anatomy.latency * 20).clamp(WAITING.0, WAITING.1)
 }
 
 impl Race {
@@ -124,26 +57,16 @@ impl Race {
         sale: Case,
         meanwhile: impl AsyncFnOnce(&Holder) -> Result<()>,
     ) -> Result<Option<Raced>> {
-        let (buyer, began, replied) = (stage.buyer(), Moment::now(), Cell::new(None));
+        let (buyer, began) = (stage.buyer(), Moment::now());
         for _ in 1..sale.books.per_user.filter(|_| self.same_buyer).unwrap_or(0) {
             stage.ask(&sale, 0, buyer).await;
         }
-        stage.wire.set_trap(None, self.step.clone(), Effect::HoldRequest);
-        let first = async {
-            stage.ask(&sale, 0, buyer).await;
-            replied.set(Some(Moment::now()));
+        let racing = async |holder: Holder| {
+            meanwhile(&holder).await?;
+            self.rivals(stage, &sale, &holder, buyer).await
         };
-        let rest = async {
-            let raced = async {
-                let Some(holder) = holder(stage, anatomy, &replied).await? else { return Ok(None) };
-                meanwhile(&holder).await?;
-                self.rivals(stage, &sale, &holder, buyer).await.map(Some)
-            };
-            let raced = raced.await;
-            stage.release();
-            raced
-        };
-        let Some(cause) = join(first, rest).await.1? else { return Ok(None) };
+        let hold = Hold { case: &sale, user: buyer, step: self.step.clone() };
+        let Some(cause) = hold.run(stage, anatomy, racing).await? else { return Ok(None) };
         let outlasted = Moment::now().since(began) >= stage.lease.get();
         Ok(Some(Raced { closed: stage.close(sale).await?, cause, outlasted }))
     }

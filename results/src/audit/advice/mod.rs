@@ -46,6 +46,8 @@ fn usual_fits(id: &str, seen: &Evidence<'_>) -> bool {
         "renewal.continues" => seen.has(&[Code::LongHold]),
         "quorum.minority" => seen.has(&[Code::FreeKeyDenied, Code::CallFailed, Code::NoAnswer]),
         "holder.lost-commit" | "holder.crash" => seen.has(&[Code::Violated]),
+        // Only the commands of a request tell their causes apart.
+        "cache.contention" | "cache.slow-rebuild" => false,
         "limiter.crash" => seen.has(&[Code::CounterWithoutTtl]),
         "quorum.rollback" => !seen.cleaned_up(),
         "exclusion.load"

@@ -1,0 +1,135 @@
+//! A request whose command is held back in a proxy, with the locks that it has by then.
+
+use std::cell::Cell;
+use std::time::Duration;
+
+use anyhow::Result;
+use futures_util::FutureExt as _;
+use futures_util::future::join;
+use nix::sys::signal::Signal;
+use results::audit::message::Code;
+use strategies::clock::Moment;
+use tokio::time::sleep;
+use traffic::proxy::tap::Effect;
+
+use crate::application::wire::Target;
+use crate::audit::application::anatomy::Anatomy;
+use crate::audit::application::lock_state::{Held, expire, held_by};
+use crate::audit::application::stage::{Case, PAUSE, Stage, until};
+
+/// A rival that has not finished within 20 times the usual latency, and these bounds, is waiting.
+pub(super) const WAITING: (Duration, Duration) =
+    (Duration::from_millis(600), Duration::from_millis(1_500));
+
+/// The share of its lease for which a holder is held back, unless the lease is to end.
+const WITHIN_LEASE: f64 = 0.7;
+
+/// How long after its reply a request may still reach a command, as a queued order does.
+const AFTER_REPLY: Duration = Duration::from_secs(1);
+
+/// The longest lease that is waited out.
+const LEASE_MAX: Duration = Duration::from_mins(1);
+
+/// A request to the first instance, and the command of it that is to be held back.
+pub(super) struct Hold<'a> {
+    pub(super) case: &'a Case,
+    pub(super) user: u32,
+    pub(super) step: Target,
+}
+
+pub(super) struct Holder {
+    pub(super) instance: usize,
+    pub(super) locks: Vec<Held>,
+}
+
+impl Hold<'_> {
+    /// Sends the request. If it reaches its step, calls `then`, which must deliver that or kill its
+    /// instance.
+    pub(super) async fn run<T>(
+        self,
+        stage: &Stage<'_>,
+        anatomy: &Anatomy,
+        then: impl AsyncFnOnce(Holder) -> Result<T>,
+    ) -> Result<Option<T>> {
+        let replied = Cell::new(None);
+        stage.wire.set_trap(None, self.step, Effect::HoldRequest);
+        let asking = async {
+            stage.ask(self.case, 0, self.user).await;
+            replied.set(Some(Moment::now()));
+        };
+        let holding = async {
+            let has_passed =
+                || replied.get().is_some_and(|at| Moment::now().since(at) > AFTER_REPLY);
+            let caught = || stage.wire.caught().first().copied();
+            until(stage.front.workload.timeout(), || {
+                (caught().is_some() || has_passed()).then_some(())
+            })
+            .await;
+            let Some(instance) = caught() else { return Ok(None) };
+            let locks = held_by(stage, instance, &anatomy.acquires()).await?;
+            then(Holder { instance, locks }).await.map(Some)
+        };
+        let releasing = holding.inspect(|result| {
+            if !matches!(result, Ok(Some(_))) {
+                stage.release();
+            }
+        });
+        Box::pin(join(asking, releasing)).await.1
+    }
+
+    /// Sends the request, and kills the instance that reaches its step.
+    pub(super) async fn kill(self, stage: &Stage<'_>, anatomy: &Anatomy) -> Result<Option<Holder>> {
+        self.run(stage, anatomy, async |holder| stage.kill(holder.instance).map(|()| holder)).await
+    }
+}
+
+impl Holder {
+    /// Runs `others`, and delivers its command when they have ended, or after `patience`.
+    pub(super) async fn deliver_after(
+        &self,
+        stage: &Stage<'_>,
+        patience: Duration,
+        others: impl Future<Output = ()>,
+    ) {
+        let done = Cell::new(false);
+        let delivering = async {
+            until(patience, || done.get().then_some(())).await;
+            stage.note(Some(self.instance), Code::Delivered);
+            stage.release();
+        };
+        join(others.map(|()| done.set(true)), delivering).await;
+    }
+
+    /// Until when it can be held back without losing its lock.
+    pub(super) fn safe_until(&self, stage: &Stage<'_>) -> Moment {
+        let lease = self.locks.iter().map(|it| it.after(WITHIN_LEASE)).min();
+        lease.unwrap_or(Moment::now() + stage.lease.get().mul_f64(WITHIN_LEASE))
+    }
+
+    /// Lets its lease end: at once if its keys may be changed, or else while it is paused.
+    pub(super) async fn outlast(&self, stage: &Stage<'_>) -> Result<()> {
+        if stage.owns_redis
+            && !self.locks.is_empty()
+            && self.locks.iter().all(|it| it.ttl.is_some())
+        {
+            stage.note(Some(self.instance), Code::Aged);
+            for lock in &self.locks {
+                expire(stage, lock).await?;
+            }
+            return Ok(());
+        }
+        let length = (stage.lease.get() + PAUSE).min(LEASE_MAX);
+        stage.note(Some(self.instance), Code::Paused.with([length.as_millis()]));
+        stage.instances()[self.instance]
+            .group()
+            .map(|it| it.signal(Signal::SIGSTOP))
+            .transpose()?;
+        sleep(length).await;
+        Ok(())
+    }
+}
+
+/// How long a rival may take before it is taken to be waiting.
+pub(super) fn patience(anatomy: &Anatomy) -> Duration {
+    (anatomy.latency * 20).clamp(WAITING.0, WAITING.1)
+}
