@@ -1,6 +1,6 @@
 # Does my application oversell?
 # A template for a flash sale over HTTP. Fill in your command, request and tables; see docs/applications.md.
-#   lockbench audit FILE --allow-exec    look for races, and explain them; about 2 minutes
+#   lockbench audit FILE --allow-exec    look for races, and explain them; about a minute
 #   lockbench run FILE --allow-exec      measure throughput and latency; about 2 minutes
 name: flash sale
 strategies:

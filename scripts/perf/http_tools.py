@@ -23,7 +23,7 @@ SECONDS, IN_FLIGHT = 4, 16
 NGINX = """daemon off; master_process off; pid nginx.pid; error_log error.log;
 events {{ worker_connections 1000; }}
 http {{
-  access_log requests.log buffer=1k if=$arg_logged; keepalive_requests 100000000;
+  access_log requests.log combined buffer=1k if=$arg_logged; keepalive_requests 100000000;
   client_body_temp_path .; proxy_temp_path .; fastcgi_temp_path .; uwsgi_temp_path .; scgi_temp_path .;
   server {{ listen 127.0.0.1:{port}; default_type application/json; return 200 '{{"code":0,"message":"ok"}}'; }}
 }}

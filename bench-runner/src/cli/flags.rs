@@ -37,7 +37,7 @@ pub(crate) struct Details {
 
 #[derive(Debug, Default, Args)]
 pub(crate) struct Exec {
-    /// Let the scenario run its own code: `external` commands, and a server's `binary` or `config`.
+    /// Let the scenario run its own code: a `command`, and a server's `binary` or `config`.
     #[arg(id = "allow-exec", long)]
     pub(super) allowed: bool,
 }
