@@ -119,7 +119,8 @@ fn shape(plan: &Plan, mut cell: ResolvedCell, target: Option<f64>) -> Shape {
     // Start at a third of the throughput that the keys would allow if each operation held its lock
     // for the work time plus one millisecond.
     let guess = f64::from(keys.min(workers)) / (cell.workload.work().as_secs_f64() + 1e-3) / 3.0;
-    let guess = if cell.application().is_some() { APPLICATION_START } else { guess };
+    let has_holds = cell.application().is_none();
+    let guess = if has_holds { guess } else { APPLICATION_START };
     let lease = match (cell.strategy.session_option(), cell.strategy.lapses(), cell.lock.renewed) {
         (Some(_), ..) | (_, true, true) => Some(Lease::Renewed),
         (None, expires, _) => expires.then_some(Lease::Fixed),
@@ -138,7 +139,7 @@ fn shape(plan: &Plan, mut cell: ResolvedCell, target: Option<f64>) -> Shape {
         workers,
         pool: scarce_connections(&*cell.strategy, clients)
             .map(|pool| pool * u64::from(clients.instances)),
-        lease: lease.filter(|_| cell.needs.iter().any(|kind| kind.is_lock_server())),
+        lease: lease.filter(|_| has_holds && cell.needs.iter().any(|kind| kind.is_lock_server())),
         closed_loop: unlimited && !cell.head.options["sweep"]["clients.workers"].is_null(),
     }
 }
@@ -159,4 +160,17 @@ pub(crate) fn widest(plan: &Plan) -> Plan {
         clients.workers = clients.workers.max(most / clients.instances.max(1));
     }
     widest
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::scenario::{Scenario, builtin};
+
+    #[test]
+    fn an_application_gets_no_advice_on_its_lease() {
+        let scenario = Scenario::parse("app.yaml", builtin::find("app").unwrap(), &|_| None);
+        let plan = Plan::from_scenario(&scenario).unwrap();
+        assert!(shape(&plan, plan.cells[0].resolve().unwrap(), None).lease.is_none());
+    }
 }
