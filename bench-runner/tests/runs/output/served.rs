@@ -46,7 +46,7 @@ fn rejections_and_cache_hits_count_as_served() {
         ("text", "rebuilds  duplicates".to_owned()),
         ("markdown", "does not show the speed of the lock; use served".to_owned()),
         ("markdown", "| served/s | in SLO |".to_owned()),
-        ("csv", "served_median,served_min,served_max,slo_attainment\n".to_owned()),
+        ("csv", "served_median,served_min,served_max,slo_attainment,".to_owned()),
         ("csv", format!(",{served},{served},{served},")),
         ("openmetrics", "lockbench_slo_attainment_ratio{".to_owned()),
     ] {
