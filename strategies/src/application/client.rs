@@ -8,9 +8,9 @@ use std::time::Duration;
 
 use http_body_util::{BodyExt as _, Full, LengthLimitError, Limited};
 use hyper::body::Bytes;
-use hyper::client::conn::http1::{SendRequest, handshake};
+use hyper::client::conn::http1::{Builder, SendRequest};
 use hyper::header::{HOST, HeaderMap, HeaderValue};
-use hyper::http::uri::Scheme;
+use hyper::http::uri::{Authority, Scheme};
 use hyper::{Method, Uri};
 use hyper_util::rt::TokioIo;
 use rustls::pki_types::ServerName;
@@ -105,6 +105,7 @@ impl BaseUrl {
 
 struct Instance {
     url: BaseUrl,
+    host: HeaderValue,
     tls: Option<TlsConnector>,
     /// With the time of their last reply, which is latest at the end.
     idle: RefCell<Vec<(Connection, Instant)>>,
@@ -129,7 +130,14 @@ impl Client {
             let url = BaseUrl::parse(text)?;
             let config = || tls::config(&ServerAddress::new(text).with_option(tls::CA, ca));
             let tls = url.is_encrypted().then(config).transpose().map_err(|it| it.to_string())?;
-            Ok(Instance { url, tls: tls.map(|it| Arc::new(it).into()), idle: RefCell::default() })
+            let authority = url.0.authority().map_or("", Authority::as_str);
+            let host = HeaderValue::from_str(authority).map_err(|error| error.to_string())?;
+            Ok(Instance {
+                url,
+                host,
+                tls: tls.map(|it| Arc::new(it).into()),
+                idle: RefCell::default(),
+            })
         };
         let instances = urls.iter().map(instance).collect::<Result<_, String>>()?;
         Ok(Self { instances, limiter: ceiling.map(|it| Limiter::new(it, urls.len())), timeout })
@@ -141,16 +149,23 @@ impl Client {
             Some(limiter) => limiter.admit().await,
             None => None,
         };
-        let (instance, deadline) = (&self.instances[instance], Instant::now() + self.timeout);
+        let (instance, now) = (&self.instances[instance], Instant::now());
         let late = |what| format!("no {what} within {}", humantime::format_duration(self.timeout));
         let not_sent = |why| Failure::NotSent(format!("{}: {why}", instance.url.0));
         let request = instance.address(request).map_err(|it| not_sent(describe(&*it)))?;
-        let connected = timeout_at(deadline, instance.connection()).await;
-        let connected = connected.map_err(|_| not_sent(late("connection")))?;
-        let mut connection = connected.map_err(|it| not_sent(describe(&*it)))?;
-        let replied = timeout_at(deadline, exchange(&mut connection, request)).await;
-        let replied = replied.map_err(|_| Failure::Unanswered(late("reply")))?;
-        let reply = replied.map_err(|it| Failure::Unanswered(describe(&*it)))?;
+        let mut sent = false;
+        let attempt = async {
+            let connected = instance.connection(now).await;
+            let mut connection = connected.map_err(|error| not_sent(describe(&*error)))?;
+            sent = true;
+            let replied = exchange(&mut connection, request).await;
+            Ok((connection, replied.map_err(|error| Failure::Unanswered(describe(&*error)))?))
+        };
+        let (connection, reply) = match timeout_at(now + self.timeout, attempt).await {
+            Ok(exchanged) => exchanged?,
+            Err(_) if sent => return Err(Failure::Unanswered(late("reply"))),
+            Err(_) => return Err(not_sent(late("connection"))),
+        };
         instance.idle.borrow_mut().push((connection, Instant::now()));
         Ok(reply)
     }
@@ -158,23 +173,25 @@ impl Client {
 
 impl Instance {
     fn address(&self, request: Request) -> Result<hyper::Request<Full<Bytes>>, Cause> {
-        let Request { method, target, mut headers, body } = request;
-        let authority = self.url.0.authority().map_or("", |it| it.as_str());
-        headers.entry(HOST).or_insert(HeaderValue::from_str(authority)?);
-        let path = [self.url.0.path().trim_end_matches('/'), &target].concat();
-        let mut request = hyper::Request::builder().method(method).uri(path).body(body.into())?;
+        let Request { method, mut target, mut headers, body } = request;
+        headers.entry(HOST).or_insert_with(|| self.host.clone());
+        target.insert_str(0, self.url.0.path().trim_end_matches('/'));
+        let mut request = hyper::Request::new(body.into());
+        *request.method_mut() = method;
+        *request.uri_mut() = target.try_into()?;
         *request.headers_mut() = headers;
         Ok(request)
     }
 
-    async fn connection(&self) -> Result<Connection, Cause> {
-        let latest = || self.idle.borrow_mut().pop().filter(|it| it.1.elapsed() < IDLE_MAX);
+    async fn connection(&self, now: Instant) -> Result<Connection, Cause> {
+        let is_fresh = |(_, replied): &(Connection, Instant)| now - *replied < IDLE_MAX;
+        let latest = || self.idle.borrow_mut().pop().filter(is_fresh);
         while let Some((mut connection, _)) = latest() {
             if connection.ready().await.is_ok() {
                 return Ok(connection);
             }
         }
-        self.idle.borrow_mut().retain(|it| it.1.elapsed() < IDLE_MAX);
+        self.idle.borrow_mut().retain(is_fresh);
         Box::pin(self.connect()).await
     }
 
@@ -190,7 +207,8 @@ impl Instance {
 async fn start(
     stream: impl AsyncRead + AsyncWrite + Send + Unpin + 'static,
 ) -> Result<Connection, Cause> {
-    let (connection, task) = handshake(TokioIo::new(stream)).await?;
+    // A request is short, so copying it costs less than a vectored write.
+    let (connection, task) = Builder::new().writev(false).handshake(TokioIo::new(stream)).await?;
     #[expect(clippy::disallowed_methods, reason = "it ends with the connection")]
     tokio::spawn(task);
     Ok(connection)

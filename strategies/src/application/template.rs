@@ -26,8 +26,10 @@ pub enum Syntax {
 
 /// Splits `text` at its first variable: the text before it, its name, and the rest.
 fn next(text: &str) -> Option<(&str, &str, &str)> {
-    text.match_indices("}}").find_map(|(end, _)| {
-        let start = text[..end].rfind("{{")?;
+    // A search for a string takes longer to set up than these texts take to scan.
+    let pairs = |end| text.as_bytes()[..end].windows(2);
+    pairs(text.len()).enumerate().filter(|(_, pair)| pair == b"}}").find_map(|(end, _)| {
+        let start = pairs(end).rposition(|pair| pair == b"{{")?;
         let name = text[start + 2..end].trim();
         let is_name = !name.is_empty() && !name.contains(['{', '}', '"', '\'', ':', ',']);
         is_name.then(|| (&text[..start], name, &text[end + 2..]))

@@ -1,5 +1,6 @@
 //! Commands and scripts shared by the locks that use a plain Redis key.
 
+use std::borrow::Cow;
 use std::time::Duration;
 
 use crate::clock::Moment;
@@ -23,7 +24,10 @@ impl Line<'_> {
         lease: &Lease,
         rest: &[&str],
     ) -> Result<bool, LockError> {
-        self.ask(script, &lease.key, &[&[&*lease.owner], rest].concat()).await
+        let owner = [&*lease.owner];
+        let arguments =
+            if rest.is_empty() { Cow::from(&owner) } else { [&owner, rest].concat().into() };
+        self.ask(script, &lease.key, &arguments).await
     }
 
     /// Runs a script on `key`, and returns its reply of 1 or 0 as a `bool`.

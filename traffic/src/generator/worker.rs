@@ -70,12 +70,12 @@ pub struct Worker {
 
 /// Runs closed-loop load: each operation starts after the previous one and the think time.
 pub async fn closed(mut worker: Worker, shift: Rc<Shift>, mut thinking: Thinking) {
-    let mut due = shift.start;
+    let (mut due, mut now) = (shift.start, Moment::now());
     loop {
         if due >= shift.end {
             return;
         }
-        let Some(Moment(taken)) = wait(&shift, worker.slot, due).await else { return };
+        let Some(Moment(taken)) = wait(&shift, worker.slot, now, due).await else { return };
         // Without think time, there is no scheduled start that the worker could be late for.
         let intended = if thinking.is_none() { taken } else { due.0 };
         let arrival = OpId::new(worker.number, worker.begun).0;
@@ -91,7 +91,8 @@ pub async fn closed(mut worker: Worker, shift: Rc<Shift>, mut thinking: Thinking
             )
             .await;
         }
-        due = Moment::now() + thinking.time();
+        now = Moment::now();
+        due = now + thinking.time();
     }
 }
 
@@ -99,14 +100,15 @@ pub async fn closed(mut worker: Worker, shift: Rc<Shift>, mut thinking: Thinking
 async fn run_with_retries(worker: &mut Worker, shift: &Shift, mut due: Due) {
     while let Some(again) = run_once(worker, shift, due, due.released).await {
         let comes = Moment(again.intended);
-        let Some(Moment(released)) = wait(shift, worker.slot, comes).await else { return };
+        let Some(Moment(released)) = wait(shift, worker.slot, Moment::now(), comes).await else {
+            return;
+        };
         due = Due { released, ..again };
     }
 }
 
-/// Sleeps until `due` and returns the current time; `None` if the worker has to stop.
-async fn wait(shift: &Shift, slot: u32, due: Moment) -> Option<Moment> {
-    let mut now = Moment::now();
+/// Sleeps from `now` until `due` and returns the current time; `None` if the worker has to stop.
+async fn wait(shift: &Shift, slot: u32, mut now: Moment, due: Moment) -> Option<Moment> {
     if now < due {
         tokio::select! {
             biased;

@@ -15,8 +15,8 @@ use crate::range::invalid;
 enum Condition {
     Status(Vec<u64>),
     Contains(Vec<String>),
-    /// A JSON pointer, and its values as text.
-    Field(String, Vec<String>),
+    /// The steps of a path, and its values as text.
+    Field(Vec<String>, Vec<String>),
 }
 
 /// A rule holds if all of its conditions do.
@@ -65,8 +65,8 @@ impl Rules {
                     || reply.body.contains(&b'\\')
                         && json.as_ref().is_some_and(|it| has(&it.to_string(), words))
             }
-            Condition::Field(pointer, values) => {
-                let field = json.as_ref().and_then(|it| it.pointer(pointer));
+            Condition::Field(steps, values) => {
+                let field = json.as_ref().and_then(|json| steps.iter().try_fold(json, descend));
                 field.is_some_and(|it| values.contains(&as_text(it)))
             }
         };
@@ -106,19 +106,22 @@ fn condition(key: &str, value: &Value) -> Result<Condition, String> {
         "contains" => Ok(Condition::Contains(texts.collect())),
         _ => {
             let unknown = "use `status`, `contains` or a field, as in $.data.items[0].code";
-            let pointer = pointer(key).ok_or_else(|| format!("`{key}` is no condition; {unknown}"));
-            Ok(Condition::Field(pointer?, texts.collect()))
+            let steps = steps(key).ok_or_else(|| format!("`{key}` is no condition; {unknown}"));
+            Ok(Condition::Field(steps?, texts.collect()))
         }
     }
 }
 
-/// The JSON pointer for a path such as `$.data[0].code`.
-fn pointer(path: &str) -> Option<String> {
+/// The names and indices in a path such as `$.data[0].code`.
+fn steps(path: &str) -> Option<Vec<String>> {
     let path = path.strip_prefix('$').filter(|it| !it.contains(['*', '?', '\'', '"']))?;
     let mut steps = path.split(['.', '[']).map(|it| it.trim_end_matches(']'));
     steps.next().filter(|it| it.is_empty())?;
-    let step = |it: &str| (!it.is_empty()).then(|| it.replace('~', "~0").replace('/', "~1"));
-    steps.map(|it| Some(format!("/{}", step(it)?))).collect()
+    steps.map(|step| (!step.is_empty()).then(|| step.to_owned())).collect()
+}
+
+fn descend<'j>(parent: &'j Value, step: &String) -> Option<&'j Value> {
+    parent.get(step).or_else(|| parent.get(step.parse::<usize>().ok()?))
 }
 
 #[cfg(test)]

@@ -2,7 +2,8 @@
 //!
 //! The client library encodes commands and parses replies, but its own connection passes each of
 //! them through a separate task. Here, any caller that awaits a reply reads the socket and delivers
-//! the replies of the others.
+//! the replies of the others. Waking a caller costs more than a command, so one caller sends each
+//! batch, and one is registered with the socket.
 
 use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;
@@ -46,6 +47,7 @@ impl RedisSocket {
             answers: ReplyReader::new(),
             asked: VecDeque::new(),
             shared: false,
+            has_sender: false,
             response_timeout,
             timer: Box::pin(sleep(response_timeout)),
             broken: None,
@@ -68,14 +70,11 @@ impl RedisSocket {
         let pending = Rc::new(PendingCommand {
             due: Instant::now() + state.response_timeout,
             answer: Cell::default(),
-            waker: Cell::default(),
+            waker: RefCell::default(),
         });
         state.asked.push_back(Rc::clone(&pending));
-        Answer {
-            socket: self,
-            pending,
-            yield_first: state.shared && state.outgoing.len() < BATCH_BYTES,
-        }
+        let joins_batch = state.shared && state.outgoing.len() < BATCH_BYTES;
+        Answer { socket: self, pending, joins_batch, answered: false }
     }
 
     /// Sends the commands of `pipeline` together. The replies include those to `MULTI` and `EXEC`
@@ -98,38 +97,56 @@ impl RedisSocket {
 pub(crate) struct Answer<'a> {
     socket: &'a RedisSocket,
     pending: Rc<PendingCommand>,
-    /// Whether to yield once first, so that other callers can add their commands to the same
-    /// packet.
-    yield_first: bool,
+    /// Whether the first poll leaves the command queued, so that other callers can add theirs to the
+    /// same packet.
+    joins_batch: bool,
+    answered: bool,
 }
 
 impl Future for Answer<'_> {
     type Output = RedisResult<Value>;
 
     fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Self::Output> {
-        if let Some(answer) = self.pending.answer.take() {
+        if let Some(answer) = self.take() {
             return Poll::Ready(answer);
         }
-        if mem::take(&mut self.yield_first) {
+        let socket = self.socket;
+        let mut state = socket.0.borrow_mut();
+        if !mem::take(&mut self.joins_batch) {
+            // Delivering the own reply must not wake this task.
+            self.pending.waker.take();
+            state.advance(cx);
+            if let Some(answer) = self.take() {
+                state.hand_over();
+                return Poll::Ready(answer);
+            }
+        } else if !mem::replace(&mut state.has_sender, true) {
+            // The first caller of a batch sends it when the others have had their turn.
             cx.waker().wake_by_ref();
             return Poll::Pending;
         }
-        self.socket.0.borrow_mut().advance(cx);
-        if let Some(answer) = self.pending.answer.take() {
-            return Poll::Ready(answer);
-        }
-        self.pending.waker.set(Some(cx.waker().clone()));
+        self.pending.waker.replace(Some(cx.waker().clone()));
         Poll::Pending
     }
 }
 
+impl Answer<'_> {
+    fn take(&mut self) -> Option<RedisResult<Value>> {
+        let answer = self.pending.answer.take();
+        self.answered = answer.is_some();
+        answer
+    }
+}
+
 impl Drop for Answer<'_> {
-    /// Wakes another waiting caller to take over reading. The socket wakes only the task that
-    /// polled it last, which may be the one that is dropping this future.
+    /// A cancelled caller may be the one that sends or reads for the others, so it wakes one of them.
     fn drop(&mut self) {
-        self.pending.waker.take();
-        let state = self.socket.0.borrow();
-        state.asked.iter().any(|pending| pending.wake());
+        if !self.answered {
+            self.pending.waker.take();
+            let mut state = self.socket.0.borrow_mut();
+            state.has_sender = false;
+            state.asked.iter().any(|pending| pending.wake());
+        }
     }
 }
 
@@ -137,13 +154,18 @@ impl Drop for Answer<'_> {
 struct PendingCommand {
     due: Instant,
     answer: Cell<Option<RedisResult<Value>>>,
-    waker: Cell<Option<Waker>>,
+    waker: RefCell<Option<Waker>>,
 }
 
 impl PendingCommand {
     fn settle(&self, answer: RedisResult<Value>) {
         self.answer.set(Some(answer));
         self.wake();
+    }
+
+    /// The waker of the caller, unless it is running or has been woken.
+    fn waker(&self) -> Option<Waker> {
+        self.waker.borrow().clone()
     }
 
     /// Wakes the waiting task and returns whether there was one.
@@ -163,6 +185,8 @@ struct SocketState {
     asked: VecDeque<Rc<PendingCommand>>,
     /// Whether several callers have ever waited at the same time.
     shared: bool,
+    /// Whether a caller is about to send `outgoing`.
+    has_sender: bool,
     response_timeout: Duration,
     /// Fires no later than the deadline of the oldest pending command.
     timer: Pin<Box<Sleep>>,
@@ -178,6 +202,7 @@ impl SocketState {
 
     /// Sends and receives what it can. The task of `cx` is woken when there is more to do.
     fn advance(&mut self, cx: &mut Context<'_>) {
+        self.has_sender = false;
         let exchanged = match &self.broken {
             Some(error) => Err(error.clone()),
             None => self.send(cx).map_err(RedisError::from).and_then(|()| self.receive(cx)),
@@ -188,6 +213,19 @@ impl SocketState {
         }
         if !self.asked.is_empty() {
             self.expire(cx);
+        }
+    }
+
+    /// Registers the oldest waiting caller with the socket and the timer, without waking it. They wake
+    /// only the task that polled them last, which has its reply now.
+    fn hand_over(&mut self) {
+        while let Some(next) = self.asked.iter().find(|pending| pending.waker().is_some()).cloned()
+            && let Some(waker) = next.waker()
+        {
+            self.advance(&mut Context::from_waker(&waker));
+            if next.waker().is_some() {
+                return;
+            }
         }
     }
 
