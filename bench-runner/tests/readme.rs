@@ -1,30 +1,23 @@
-//! The scenarios in the READMEs are valid, and the index lists every shipped scenario.
+//! The scenarios in the reference are valid, and the index lists every shipped scenario.
 
 use std::path::Path;
 
 use bench_runner::plan::Plan;
 use bench_runner::scenario::Scenario;
 
-fn plan_examples(file: &str, page: &str) {
-    let blocks: Vec<&str> = page.split("```yaml\n").skip(1).collect();
-    assert!(!blocks.is_empty(), "{file} shows no scenario");
-    for block in blocks {
-        let text = block.split("```").next().expect("a block has an end");
-        let scenario = Scenario::parse(file, text, &|_| None);
+#[test]
+fn the_examples_of_the_scenario_reference_can_be_planned() {
+    let blocks = include_str!("../../docs/scenario.md").split("```yaml\n").skip(1);
+    let examples: Vec<_> = blocks.filter_map(|block| block.split("```").next()).collect();
+    assert_eq!(examples.len(), 4);
+    for example in examples {
+        let head = "name: x\nstrategies: [redis-lua]\nworkloads: [lock-only]\n";
+        let text = [if example.starts_with("name:") { "" } else { head }, example].concat();
+        let scenario = Scenario::parse("scenario.md", &text, &|_| Some("value".to_owned()));
         if let Err(errors) = Plan::from_scenario(&scenario) {
-            panic!("{file}: this scenario cannot be planned:\n{text}\n{errors:#?}");
+            panic!("this scenario cannot be planned:\n{text}\n{errors:#?}");
         }
     }
-}
-
-#[test]
-fn scenario_of_the_readme_can_be_planned() {
-    plan_examples("README.md", include_str!("../../README.md"));
-}
-
-#[test]
-fn scenario_of_the_chinese_readme_can_be_planned() {
-    plan_examples("README.zh-CN.md", include_str!("../../README.zh-CN.md"));
 }
 
 #[test]

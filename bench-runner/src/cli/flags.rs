@@ -55,7 +55,7 @@ pub(super) fn host_count() -> clap::builder::RangedI64ValueParser<u32> {
 
 #[derive(Default, Args)]
 pub(crate) struct RunFlags {
-    /// Record the Redis commands and replies through proxies, and show them with each violation.
+    /// Record the commands and replies through proxies, and show them with each violation.
     #[arg(id = "trace-wire", long)]
     pub(super) trace_wire: bool,
     /// Check out this git commit in ./base for the run, and remove it afterwards.

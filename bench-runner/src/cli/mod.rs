@@ -4,6 +4,7 @@ pub mod arguments;
 pub mod commands;
 pub(crate) mod docs;
 mod flags;
+mod help;
 pub mod usage;
 pub mod violations;
 pub mod which_violation;
@@ -26,7 +27,8 @@ use crate::{agent, supervisor};
 /// Runs the command in `arguments`, whose first item is the program name.
 pub fn run(arguments: impl IntoIterator<Item = OsString>) -> Exit {
     signals::survive_file_size_limit();
-    let matches = arguments::command().try_get_matches_from(arguments);
+    let arguments = Vec::from_iter(arguments);
+    let matches = arguments::command().try_get_matches_from(&arguments);
     let parse = |matches: ArgMatches| {
         Ok((AnyCommand::from_arg_matches(&matches)?, Global::from_arg_matches(&matches)?, matches))
     };
@@ -43,13 +45,7 @@ pub fn run(arguments: impl IntoIterator<Item = OsString>) -> Exit {
             }
         }
         Err(error) => {
-            // A failure to print is ignored, because there is nowhere left to report it.
-            let words = error.to_string();
-            if results::text::escape::for_terminal(&words) == words {
-                let _ = error.print();
-            } else {
-                crate::os::terminal::note(&words);
-            }
+            help::print(&error, &arguments);
             match error.kind() {
                 ErrorKind::DisplayHelp | ErrorKind::DisplayVersion => Exit::Pass,
                 _ => Exit::Usage,

@@ -16,6 +16,11 @@ pub(crate) fn lang() -> Lang {
     CHOSEN.get().copied().unwrap_or_default()
 }
 
+/// `english` in the chosen language, if it is help, a usage error or another message.
+pub(crate) fn show_usage(english: &str) -> String {
+    results::internal::messages::show_usage(lang(), english)
+}
+
 /// The language of a tag such as `zh-CN` or a locale such as `en_US.UTF-8`, if it is supported.
 pub(crate) fn of_tag(tag: &str) -> Option<Lang> {
     match tag.split(['-', '_', '.', '@']).next()?.to_ascii_lowercase().as_str() {

@@ -8,7 +8,7 @@ use indicatif::{ProgressBar, WeakProgressBar};
 use results::text::escape::for_terminal;
 use results::text::message::text;
 
-use crate::os::language::lang;
+use crate::os::language::{lang, show_usage};
 
 /// The progress bar that is on standard error, if any.
 static BAR: Mutex<Option<WeakProgressBar>> = Mutex::new(None);
@@ -30,6 +30,11 @@ pub fn print(text: &str) -> std::io::Result<()> {
             Error::new(error.kind(), format!("could not write to standard output: {error}"))
         }),
     }
+}
+
+/// Prints `english`, which no run saves, in the chosen language.
+pub(crate) fn print_usage(english: &str) -> std::io::Result<()> {
+    print(&show_usage(english))
 }
 
 /// Writes a note to standard error, ignoring write errors.
@@ -62,7 +67,8 @@ fn styled_note(text: &str) {
 
 /// Writes an error and its causes to standard error.
 pub fn error(error: &anyhow::Error) {
-    let message = for_terminal(&format!("{error:#}"));
+    let message = for_terminal(&show_usage(&format!("{error:#}")));
+    let (label, colon) = (lang().pick("error", "错误"), lang().colon());
     // `anstream` strips the colour codes if colour is disabled.
-    styled_note(&format!("\u{1b}[1;31merror\u{1b}[0m: {message}\n"));
+    styled_note(&format!("\u{1b}[1;31m{label}\u{1b}[0m{colon}{message}\n"));
 }

@@ -8,7 +8,7 @@ use super::tree::{File, expect_none, files};
 
 const FOLDER: &str = "results/messages/en/";
 
-/// Marks a message whose English text is also written in the code.
+/// Marks a message whose English text is also written in the code, as all in `usage/` are.
 const LITERAL: &str = "# Also a literal in the code.\n";
 
 /// A string, with its escapes.
@@ -27,7 +27,8 @@ fn messages(files: &[File]) -> BTreeMap<&str, Message<'_>> {
     for File { path, text } in files.iter().filter(|it| it.path.starts_with(FOLDER)) {
         for found in entry.captures_iter(text) {
             let [code, text] = [2, 3].map(|group| found.get(group).unwrap().as_str());
-            all.insert(code, Message { path, text, is_literal: found.get(1).is_some() });
+            let is_literal = found.get(1).is_some() || path.contains("/usage/");
+            all.insert(code, Message { path, text, is_literal });
         }
     }
     all
@@ -86,13 +87,14 @@ fn every_message_is_used() {
     let files = files();
     let sources = || files.iter().filter(|it| is_code(it) && !it.is_test()).map(|it| &*it.text);
     let called: BTreeSet<String> = sources().flat_map(calls).map(|it| it.0).collect();
-    let (continuation, all) = (Regex::new(r"\\\n\s*").unwrap(), sources().collect::<String>());
+    let (continuation, all) =
+        (Regex::new(r"\\\n\s*|\n\s*///").unwrap(), sources().collect::<String>());
     let all = continuation.replace_all(&all, "").replace("\\\"", "\"");
-    let syntax = Regex::new(r#"\{"."\}|\{ \$\w+ (\}|->)|\n *\*?\[\w+\]|\n *\}"#).unwrap();
+    let syntax = Regex::new(r#"\{"..?"\}|\{ \$\w+ (\}|->)|\n *\*?\[\w+\]|\n *\}"#).unwrap();
     let mut problems = Vec::new();
     for (code, Message { path, text, is_literal }) in messages(&files) {
         let longest = syntax.split(text).map(str::trim).max_by_key(|it| it.len()).unwrap();
-        if is_literal && !all.contains(longest) {
+        if is_literal && !all.contains(longest) && !path.ends_with("/parts.ftl") {
             problems.push(format!("{path}: no source has {longest:?}; update `{code}` to match"));
         } else if !is_literal && !called.contains(code) && !path.ends_with("/common.ftl") {
             problems.push(format!("{path}: no `text!` call uses `{code}`; remove it"));

@@ -82,6 +82,7 @@ app-probe-not-cached = a statement matched `rebuild` although the entry was fres
 ## Rate limiters and caches
 
 limit-exceeded = user { $count_user } was admitted { $count } times within { $count_ms } ms, with a limit of { $count_limit } in { $count_window } ms
+limit-with-burst = { $what } and a burst of { $count }
 limit-not-tested = no user asked two instances clearly more often than the quota allows; raise the load, or lower `active-users`
 cache-rebuilt-often = one expiry was followed by { $count } rebuilds, with a limit of { $count_limit }
 cache-not-tested = no rebuild had readers on two instances; raise the load

@@ -80,6 +80,7 @@ app-probe-not-cached = 缓存项尚未过期，却有语句符合 `rebuild`；�
 ## 限流器与缓存
 
 limit-exceeded = 用户 { $count_user } 在 { $count_ms } 毫秒内被放行 { $count } 次，限额为每 { $count_window } 毫秒 { $count_limit } 次
+limit-with-burst = { $what }，突发上限为 { $count } 次
 limit-not-tested = 没有用户向两个实例发出明显超过限额的请求；请提高负载，或减小 `active-users`
 cache-rebuilt-often = 一次过期之后发生了 { $count } 次重建，上限为 { $count_limit } 次
 cache-not-tested = 没有哪次重建期间两个实例都有读者；请提高负载

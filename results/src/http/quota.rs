@@ -135,7 +135,19 @@ impl Quota {
         let [count_ms, count_window] =
             [excess.within, self.window_ns].map(|it| it.div_ceil(1_000_000));
         let Excess { user: count_user, admitted: count, .. } = *excess;
-        text!("limit-exceeded", count_user, count, count_ms, count_limit = self.limit, count_window)
+        let what = text!(
+            "limit-exceeded",
+            count_user,
+            count,
+            count_ms,
+            count_limit = self.limit,
+            count_window
+        );
+        if self.burst == self.limit {
+            what
+        } else {
+            text!("limit-with-burst", what, count = self.burst)
+        }
     }
 }
 

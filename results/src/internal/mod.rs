@@ -5,4 +5,5 @@ pub mod capacity;
 pub mod extension;
 pub mod findings;
 pub mod http;
+pub mod messages;
 pub mod trials;

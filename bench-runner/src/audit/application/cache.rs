@@ -149,7 +149,7 @@ pub(super) async fn contention(stage: &Stage<'_>, anatomy: &Anatomy) -> Result<E
         if ending.outcome != Outcome::Pass {
             // Readers that happen to come one by one do not tell a local lock from none.
             ending.messages.retain(|it| *it != Code::RebuildsInEachInstance.into());
-            return Ok(ending.with_timeline(&anatomy.next.recording));
+            return Ok(ending);
         }
     }
     Ok(Ending::PASS.with_timeline(&anatomy.next.recording))

@@ -62,15 +62,25 @@ const fn properties(terms: &Terms) -> &'static [&'static str] {
 }
 
 /// A race under a fault shows nothing if there is a violation without one.
-const PREMISES: [&str; 3] = ["race.interleaved", "race.commit", "cache.slow-rebuild"];
-const UNDER_FAULTS: [&str; 6] = [
+const PREMISES: [&str; 4] =
+    ["race.interleaved", "race.commit", "cache.slow-rebuild", "limiter.quota"];
+const UNDER_FAULTS: [&str; 8] = [
     "holder.slow",
     "holder.overrun",
     "lock-server.slow",
     "lock-server.down",
     "lock-server.failover",
     "cache.overrun",
+    "limiter.interleaved",
+    "limiter.edge",
 ];
+
+/// Whether the checks in [`UNDER_FAULTS`] would only repeat this finding, and blame their own fault.
+/// A race between the commands of a limiter may exceed its quota too, but has a check of its own.
+fn is_broken_premise(id: &str, ending: &Ending) -> bool {
+    let is_race = ending.messages.iter().any(|message| message.code == Code::ReadsThenCounts);
+    PREMISES.contains(&id) && ending.outcome == Outcome::Defect && !is_race
+}
 
 /// The result of the check of `id`. It is repeated once if its request failed before the step that was
 /// to be held back, as one may after an earlier fault.
@@ -157,7 +167,7 @@ pub(crate) async fn audit(
                 None => checked(id, &mut stage, anatomy.as_ref()).await?,
             };
             tracing::info!(property = id, result = ?ending.outcome, "property tested");
-            if PREMISES.contains(&id) && ending.outcome == Outcome::Defect {
+            if is_broken_premise(id, &ending) {
                 broken.get_or_insert(id);
             }
             let mut finding = Finding::new(&label, id, ending.outcome, ending.messages);

@@ -43,7 +43,7 @@ const ENTRY: Entry = Entry {
     key: "backends.etcd",
     meaning: "an etcd cluster. `managed: { nodes: 3 }` starts 1 or 3 members that fsync every \
         write and allow session timeouts from 1s, in whole seconds. \
-        For an external cluster use `etcd://user:password@host:2379,host:2380`, or `etcds://` for \
+        For an external cluster use `etcd://user:password@host1:2379,host2:2379`, or `etcds://` for \
         TLS",
     sizes: &[1, 3],
     size: 3,

@@ -7,7 +7,7 @@ use clap::Args;
 use crate::cli::flags::{Details, Exec};
 use crate::scenario::syntax::values::DAY;
 
-/// Test each property of a lock, and explain its defects.
+/// Test each property of a lock or an application, and explain its defects.
 #[derive(Debug, Args)]
 #[command(
     display_order = 1,

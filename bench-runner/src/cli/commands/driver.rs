@@ -21,7 +21,7 @@ use crate::exit::Exit;
 use crate::failure::Misuse;
 use crate::network::links::Reach;
 use crate::os::signals::Signals;
-use crate::os::terminal::print;
+use crate::os::terminal::print_usage;
 use crate::plan::Plan;
 use crate::scenario::Scenario;
 use crate::scenario::syntax::diagnostic::printable;
@@ -56,7 +56,7 @@ fn new_for_project(language: Language, directory: &Path, project: &Path) -> Resu
     let driver = ProjectDriver::of(project, directory)
         .map_err(|error| Misuse(printable(&format!("{error:#}"))))?;
     create(&driver.files.iter().map(|(name, text)| (*name, &**text)).collect_vec(), directory)?;
-    print(&match driver.in_repository {
+    print_usage(&match driver.in_repository {
         Some(place) => format!(
             "Once the driver is merged, gate a pull request from the root of the repository:\n  \
              lockbench run {} --base origin/main --allow-exec\n",
@@ -79,7 +79,7 @@ fn create(files: &[(&str, &str)], directory: &Path) -> Result<Exit> {
     }
     sources::write(files, directory)?;
     let (main, place) = (directory.join(files[0].0), shell(directory.display()));
-    print(&format!(
+    print_usage(&format!(
         "Put your acquire and release into {}, and declare what the lock can do in {}. Then:\n  \
          lockbench driver check {place}\n  lockbench audit {place} --allow-exec\n  \
          cd {place} && lockbench run scenario.yaml --allow-exec\n",
@@ -135,12 +135,14 @@ fn check(backend: &str, mut command: Vec<String>) -> Result<Exit> {
         exit
     })?;
     if exit == Exit::Pass {
-        print(&format!("Next, find the lock's defects: lockbench audit {target} --allow-exec\n"))?;
+        print_usage(&format!(
+            "Next, find the lock's defects: lockbench audit {target} --allow-exec\n"
+        ))?;
     }
     if exit != Exit::Gate {
         return Ok(exit);
     }
-    print(&format!("log: {}/driver-1.log\n", logs.keep().display()))?;
+    print_usage(&format!("log: {}/driver-1.log\n", logs.keep().display()))?;
     Ok(Exit::Gate)
 }
 
@@ -171,7 +173,7 @@ async fn exercise(testbed: &mut Testbed, plan: &Plan) -> Result<bool> {
         if check == Check::Expiry
             && lock_supports(&*cell.strategy, &cell.needs, Capability::Sessions)
         {
-            print(&format!("skip  {name}: this backend has sessions\n"))?;
+            print_usage(&format!("skip  {name}: this backend has sessions\n"))?;
         } else {
             passed &= report(name, check.run(&*cell.strategy, &endpoints).await)?;
         }
@@ -184,9 +186,8 @@ async fn exercise(testbed: &mut Testbed, plan: &Plan) -> Result<bool> {
 
 fn report(name: &str, result: Result<()>) -> std::io::Result<bool> {
     match result {
-        Ok(()) => print(&format!("pass  {name}\n")).map(|()| true),
-        Err(error) => {
-            print(&format!("FAIL  {name}: {}\n", printable(&format!("{error:#}")))).map(|()| false)
-        }
+        Ok(()) => print_usage(&format!("pass  {name}\n")).map(|()| true),
+        Err(error) => print_usage(&format!("FAIL  {name}: {}\n", printable(&format!("{error:#}"))))
+            .map(|()| false),
     }
 }

@@ -18,7 +18,8 @@ use crate::cli::arguments::{PlanArgs, PlanFormat};
 use crate::cli::usage::read;
 use crate::drivers::recipe::Recipe;
 use crate::exit::Exit;
-use crate::os::terminal::{note, print};
+use crate::os::language::{lang, show_usage};
+use crate::os::terminal::{note, print, warn};
 use crate::plan::Plan;
 use crate::plan::backend_spec::BackendSpec;
 use crate::plan::load::{Leg, Load};
@@ -49,7 +50,8 @@ pub(crate) fn run_with(args: &PlanArgs, hosts: Option<u32>) -> anyhow::Result<Ex
     respect_ceilings(&plan, &source)?;
     // Warnings about weak pass/fail rules are added here, not during planning: reports generate
     // them in their own language, so a saved plan must not contain them.
-    let weak = plan.gates.iter().filter_map(|rule| weakness(rule, &plan.effective, Lang::En));
+    let lang = if args.format == PlanFormat::Text { lang() } else { Lang::En };
+    let weak = plan.gates.iter().filter_map(|rule| weakness(rule, &plan.effective, lang));
     plan.warnings.extend(weak);
     plan.warnings.extend(ceilings::warnings(&plan));
     plan.warnings.extend(Files::read(&plan).err().map(|error| format!("{error:#}")));
@@ -60,7 +62,7 @@ pub(crate) fn run_with(args: &PlanArgs, hosts: Option<u32>) -> anyhow::Result<Ex
     };
     print(&text)?;
     if let Some(words) = disk::warning(&plan, disk::usual_folder()) {
-        note(&format!("warning: {words}\n"));
+        warn(&words);
     }
     Ok(Exit::Pass)
 }
@@ -99,9 +101,8 @@ fn cleanup(plan: &Plan) -> Option<String> {
 
 fn text(plan: &Plan) -> String {
     let run = plan.cells.iter().filter(|cell| cell.head.applicable).count();
-    let mut text = format!(
-        "{}\n\napplicable cells: {run} of {}, {} each{}; {}\nabout {}, {} of it under load; about {} of histories\n",
-        escape::plain(&plan.name),
+    let totals = format!(
+        "applicable cells: {run} of {}, {} each{}; {}\nabout {}, {} of it under load; about {} of histories\n",
         plan.cells.len(),
         quantity(plan.trials, "trial"),
         plan.repeat.map_or_else(String::new, |repeat| format!(", {repeat} with a fault")),
@@ -110,8 +111,9 @@ fn text(plan: &Plan) -> String {
         whole_seconds(plan.loaded()),
         ByteSize(plan.history_bytes()).display().iec(),
     );
+    let mut text = format!("{}\n\n{}", escape::plain(&plan.name), show_usage(&totals));
     let mut line = |words: String| {
-        text.push_str(&escape::for_terminal(&words).replace('\n', "\\u{a}"));
+        text.push_str(&show_usage(&escape::for_terminal(&words).replace('\n', "\\u{a}")));
         text.push('\n');
     };
     for (kind, spec) in plan.backends.specs() {
@@ -224,30 +226,38 @@ fn shown(load: &Load) -> String {
 fn table(plan: &Plan) -> Table {
     let mut table = Table::new();
     table.load_style(presets::NOTHING).set_content_arrangement(ContentArrangement::Disabled);
-    table.set_header(["cell", "lease", "timeout", "clients", "runs"]);
+    let lang = lang();
+    table.set_header(
+        lang.pick("cell lease timeout clients runs", "单元 租约 超时 客户端 轮数").split(' '),
+    );
     for cell in &plan.cells {
-        let lease = if cell.lock.renewed { "renewed " } else { "" };
-        let runs = cell
-            .head
-            .reason
-            .as_ref()
-            .map_or_else(|| plan.trials_of(cell).to_string(), |reason| format!("- {reason}"));
+        let lease = if cell.lock.renewed { lang.pick("renewed ", "续期 ") } else { "" };
+        let runs = cell.head.reason.as_ref().map_or_else(
+            || plan.trials_of(cell).to_string(),
+            |reason| format!("- {}", show_usage(reason)),
+        );
+        // An application has its own acquire timeout.
+        let is_application = cell.resolve().is_ok_and(|cell| cell.application().is_some());
         table.add_row([
             cell.head.id.clone(),
             format!("{lease}{}", show(cell.lock.lease)),
-            show(cell.lock.patience),
+            if is_application { "-".to_owned() } else { show(cell.lock.patience) },
             cell.clients.total().to_string(),
             runs,
         ]);
     }
     for control in &plan.controls {
-        let must = if control.guilty { "fail" } else { "pass" };
+        let runs = if control.guilty {
+            lang.pick("1, must fail", "1，必须被检出")
+        } else {
+            lang.pick("1, must pass", "1，必须通过")
+        };
         table.add_row([
             control.cell.head.id.clone(),
             show(control.cell.lock.lease),
             show(control.cell.lock.patience),
             control.cell.clients.total().to_string(),
-            format!("1, must {must}"),
+            runs.to_owned(),
         ]);
     }
     table

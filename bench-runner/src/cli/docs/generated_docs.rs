@@ -10,7 +10,7 @@ use crate::cli::arguments::Kind;
 use crate::cli::docs::families::{FAMILIES, Family};
 use crate::cli::docs::glossary::{Word, of, of_strategy};
 use crate::cli::docs::option_lines::OptionLine;
-use crate::scenario::syntax::reference::{Form, keys};
+use crate::cli::docs::scenario_page;
 use crate::text::push;
 
 /// A page: its path below the root of the repository, and its text.
@@ -19,76 +19,16 @@ pub type Page = (&'static str, String);
 /// Every generated page.
 pub fn pages() -> Vec<Page> {
     vec![
-        ("docs/scenario.md", scenario()),
+        ("docs/scenario.md", scenario_page::text()),
         ("docs/strategies.md", strategies()),
-        ("docs/workloads.md", catalogue("Workloads", Kind::Workloads)),
-        ("docs/faults.md", catalogue("Faults", Kind::Faults)),
+        ("docs/workloads.md", workloads()),
+        ("docs/faults.md", faults()),
         ("docs/audit-properties.md", audit_properties()),
     ]
 }
 
-const GENERATED_NOTICE: &str = "<!-- Generated from the code. \
+pub(super) const GENERATED_NOTICE: &str = "<!-- Generated from the code. \
     Regenerate with `UPDATE=1 cargo test -p bench-runner --test runner_tests docs::`. -->";
-
-fn scenario() -> String {
-    let mut text = format!(
-        "# The scenario file\n\n\
-         {GENERATED_NOTICE}\n\n\
-         A scenario is one YAML file. Only `name`, `strategies` and `workloads` are required.\n\
-         `lockbench init` creates a commented example, `lockbench plan FILE` previews the run, and `lockbench schema` prints a JSON Schema for editors.\n\n\
-         Values need a unit: `250ms`, `1m 30s`, `800/s`. A duration marked *multiple* may also be `1.5x lease` or `2x work`.\n\
-         Names, numbers and units have [other accepted spellings](commands.md#accepted-spellings). Ambiguous values such as `yes` and `010` are rejected with a suggested fix. All validation errors are reported together, with file, line and column, before the run starts.\n\n\
-         | key | type | default | meaning |\n\
-         |---|---|---|---|\n"
-    );
-    for key in keys() {
-        let default = match key.default {
-            "" if key.form == Form::Block => "",
-            "" => "*required*",
-            default => default,
-        };
-        push(
-            &mut text,
-            format_args!(
-                "| `{}` | {} | {} | {} |\n",
-                key.path,
-                cell(&key.form.words()),
-                cell(default),
-                cell(key.meaning)
-            ),
-        );
-    }
-    for (heading, kind) in [
-        ("Loads", Kind::Loads),
-        ("Callers", Kind::Callers),
-        ("Guards", Kind::Guards),
-        ("Gate metrics", Kind::Gates),
-    ] {
-        push(&mut text, format_args!("\n## {heading}\n\n"));
-        for word in of(kind) {
-            push(&mut text, format_args!("- `{}`: {}\n", word.name, word.summary));
-            if !word.text.is_empty() {
-                push(&mut text, format_args!("  {}\n", word.text.split_whitespace().join(" ")));
-            }
-        }
-    }
-    text.push_str(CELLS);
-    text
-}
-
-const CELLS: &str = "
-## Cells
-
-A cell is one combination of the axes `strategies`, `workloads`, `load`, `callers`, `guards`, `faults`, `variants` and each path under `sweep`. Its id lists the values:
-`redis-lua.seckill.closed.naive.none.none`. If a name appears more than once in an axis, the differing options are appended: `redis-lua+lease-15ms`.
-The variant and swept values come last: `redis-lua.lock-only.closed.naive.none.none.now.workers-16`. Sweeping an option of one strategy,
-workload or load adds cells for that entry only.
-Inapplicable cells are listed with a reason and skipped: fencing with a lock that has no tokens, `atomic` under a lock, or `no-lock` without a guard
-(already covered by `control-none`). A value with no applicable cell is a validation error.
-
-With the guard `none`, every kind of violation counts. With any other guard, overlaps are reported but data anomalies decide the verdict. Leaks, starvation and lost
-wake-ups count only if the strategy claims to prevent them.
-";
 
 fn audit_properties() -> String {
     let mut text = format!(
@@ -112,19 +52,50 @@ fn audit_properties() -> String {
     text
 }
 
-fn catalogue(title: &str, kind: Kind) -> String {
-    let mut text = format!("# {title}\n\n{GENERATED_NOTICE}\n");
-    text.extend(of(kind).iter().map(page));
+/// A page with an index of `words` and a section for each. The index has a column for each of `facts`.
+fn catalogue(title: &str, introduction: &str, facts: &[&str], words: &[Word]) -> String {
+    let row = |cells: Vec<String>| format!("| {} |\n", cells.join(" | "));
+    let heads = ["name", "summary"].iter().chain(facts).map(ToString::to_string).collect_vec();
+    let mut text = format!("# {title}\n\n{GENERATED_NOTICE}\n\n{introduction}\n\n");
+    text.extend([row(heads.clone()), row(vec!["---".to_owned(); heads.len()])]);
+    for word in words {
+        let fact = |name: &&str| {
+            let mut all = word.facts.iter().filter_map(|fact| fact.split_once(": "));
+            all.find(|(label, _)| label == name).map_or("", |(_, value)| value).to_owned()
+        };
+        let first = [format!("[`{0}`](#{0})", word.name), cell(&word.summary)];
+        text.push_str(&row(first.into_iter().chain(facts.iter().map(fact)).collect()));
+    }
+    text.extend(words.iter().map(page));
     text
 }
 
+fn workloads() -> String {
+    let introduction = "A workload is the work under a lock, or the requests to an application.";
+    catalogue("Workloads", introduction, &[], &of(Kind::Workloads))
+}
+
+fn faults() -> String {
+    let is_timing = |option: &OptionLine| ["at", "every", "point"].contains(&&*option.path);
+    let mut words = of(Kind::Faults);
+    let shared = words.iter().flat_map(|word| &word.options).filter(|option| is_timing(option));
+    let shared = shared.unique_by(|option| &option.path).cloned().collect_vec();
+    for word in &mut words {
+        if word.options.iter().any(|option| option.path == "point") {
+            word.facts.push("takes `point`: yes".to_owned());
+        }
+        word.options.retain(|option| !shared.contains(option));
+    }
+    let introduction = "Every fault takes [`at` and `every`](#timing), and some a `point`.";
+    let text = catalogue("Faults", introduction, &["target", "takes `point`"], &words);
+    format!("{text}\n## Timing\n{}", options(&shared))
+}
+
 fn strategies() -> String {
-    let mut text = format!(
-        "# Strategies\n\n{GENERATED_NOTICE}\n\n\
-         Related strategies have [shared options](#shared-options). \
-         `lockbench explain NAME` lists all options of one strategy.\n"
-    );
-    text.extend(strategies::catalog::all().map(strategy));
+    let introduction = "Related strategies have [shared options](#shared-options). \
+        `lockbench explain NAME` lists all options of one strategy.";
+    let words = strategies::catalog::all().map(strategy).collect_vec();
+    let mut text = catalogue("Strategies", introduction, &["needs", "claims"], &words);
     text.push_str("\n## Shared options\n");
     for family in FAMILIES {
         push(&mut text, format_args!("\n### {}\n{}", family.heading, options(&family.options())));
@@ -133,7 +104,7 @@ fn strategies() -> String {
 }
 
 /// The section of one strategy. It links to its family's options and to its measured throughput.
-fn strategy(entry: &Entry) -> String {
+fn strategy(entry: &Entry) -> Word {
     let mut word = of_strategy(&Entry { calibration: None, ..entry.clone() });
     word.facts.extend(entry.calibration.map(|it| {
         format!(
@@ -146,7 +117,7 @@ fn strategy(entry: &Entry) -> String {
         word.text = format!("{}\n\n{sentence}", word.text.trim());
         word.options = own;
     }
-    page(&word)
+    word
 }
 
 fn page(word: &Word) -> String {
@@ -187,6 +158,6 @@ fn options(options: &[OptionLine]) -> String {
     text
 }
 
-fn cell(text: &str) -> String {
+pub(super) fn cell(text: &str) -> String {
     text.replace('|', "\\|")
 }

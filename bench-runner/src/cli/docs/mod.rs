@@ -4,3 +4,4 @@ mod families;
 pub mod generated_docs;
 pub mod glossary;
 pub mod option_lines;
+mod scenario_page;

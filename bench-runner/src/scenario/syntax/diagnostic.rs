@@ -2,6 +2,7 @@
 
 use std::ops::Range;
 
+use crate::os::language::show_usage;
 use crate::scenario::syntax::secrets;
 #[doc(hidden)]
 pub use crate::scenario::syntax::validation_error::ValidationError as Complaint;
@@ -43,12 +44,13 @@ impl Source {
             shown.render_one(&self.without_secrets(error, &secrets), &mut text);
         }
         let count = errors.len();
+        let mut totals = String::new();
         if count > MAX_SHOWN {
-            push(&mut text, format_args!("the other {} are not shown\n", count - MAX_SHOWN));
+            push(&mut totals, format_args!("the other {} are not shown\n", count - MAX_SHOWN));
         }
         let noun = if count == 1 { "validation error" } else { "validation errors" };
-        push(&mut text, format_args!("{count} {noun}; nothing was started\n"));
-        text
+        push(&mut totals, format_args!("{count} {noun}; nothing was started\n"));
+        text + &show_usage(&totals)
     }
 
     /// Masks the secrets in `error`. Its message is also searched by pattern, because it may quote
@@ -71,7 +73,7 @@ impl Source {
     }
 
     fn render_one(&self, error: &ValidationError, text: &mut String) {
-        let message = printable(&error.message);
+        let message = show_usage(&printable(&error.message));
         let Some(place) = error.place else {
             push(text, format_args!("{}: {message}\n", self.file));
             push_remedy(error, 2, text);
@@ -125,7 +127,7 @@ impl Source {
 
 fn push_remedy(error: &ValidationError, indent: usize, text: &mut String) {
     if let Some(remedy) = &error.remedy {
-        push(text, format_args!("{:indent$}= {}\n", "", printable(remedy)));
+        push(text, format_args!("{:indent$}= {}\n", "", show_usage(&printable(remedy))));
     }
     text.push('\n');
 }

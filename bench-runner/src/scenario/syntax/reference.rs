@@ -103,12 +103,7 @@ static KEYS: &[Key] = &[
         "",
         "axis: the work performed under the lock. Options may override the keys of `lock`; a strategy's override takes precedence",
     ),
-    key(
-        "load",
-        Form::Axis("loads"),
-        "[closed]",
-        "axis: the arrival pattern: `closed: { think: 0ms, spread: none | jitter | exponential }`, `constant: { rate: 800/s, arrivals: uniform | poisson }`, `ramp: { from: 100/s, to: 2000/s }`, `spike: { base: 100/s, times: 100x, at: 0s, for: 2s }` (or `peak: 10000/s`), `steps: { rates: [500/s, 1000/s], each: 5s }`; all open-loop loads accept `arrivals`",
-    ),
+    key("load", Form::Axis("loads"), "[closed]", "axis: the arrival pattern; see [loads](#loads)"),
     key("callers", Form::Axis("callers"), "[naive]", "axis: client behaviour under the lock"),
     key("guards", Form::Axis("guards"), "[none]", "axis: resource-side protection"),
     key(
@@ -121,13 +116,13 @@ static KEYS: &[Key] = &[
         "variants",
         Form::Variants,
         "none",
-        "axis: named sets of overrides, interleaved in one run: `variants: { now: {}, try-once: { lock: { acquire-timeout: 0ms } } }`. Mappings are merged by key and lists are replaced. Variants may change strategies, workloads, load, callers, guards, faults, clients, lock, network, measure and backends",
+        "axis: named sets of overrides, interleaved in one run. Mappings are merged by key and lists are replaced. Variants may change strategies, workloads, load, callers, guards, faults, clients, lock, network, measure and backends",
     ),
     key(
         "sweep",
         Form::Sweep,
         "none",
-        "additional axes, each a path to a scalar and a list of values, under the same keys that `variants` may change: `sweep: { clients.workers: [1, 4, 16, 64], lock.lease: [1s, 2s], load.constant.rate: [500/s, 1000/s] }`. List items are addressed by name. Swept values appear in the cell's id and `options`",
+        "additional axes, each a path to a scalar and a list of values, under the same keys that `variants` may change. List items are addressed by name. Swept values appear in the cell's id and `options`",
     ),
     key("clients", Form::Block, "", "the clients that contend for the lock"),
     key(
@@ -271,7 +266,7 @@ static KEYS: &[Key] = &[
         "backends.redis",
         Form::Backend,
         "managed",
-        "the Redis under test: `managed: { persistence: none | aof-everysec | aof-always }`, or an address. A plain URL is enough on loopback; other hosts need `{ address, disposable: false, ceiling: { operations: 20000/s, connections: 200 } }`. `operations` limits commands: a run that is estimated to exceed it is rejected, as is a closed-loop load without `think`, and a run that does exceed it is slowed down or stopped. Every external backend also takes `username`, `password` and `tls: { ca, cert, key, server-name }`. `${NAME}` expands an environment variable, under `backends` only",
+        "the Redis under test: `managed: { persistence: none | aof-everysec | aof-always }`, or an address. A plain URL is enough on loopback; other hosts need `{ address, disposable: false, ceiling: { operations: 20000/s, connections: 200 } }`. `operations` limits commands: a run that is estimated to exceed it is rejected, as is a closed-loop load without `think`, and a run that does exceed it is slowed down or stopped. Every external backend also takes `username`, `password` and `tls: { ca, cert, key, server-name }`. `${NAME}` expands an environment variable under `backends`, and in `env` and `headers`",
     ),
     key(
         "backends.redis-replicated",

@@ -64,3 +64,11 @@ fn a_script_has_no_defect_and_fails_closed() {
     assert_has(&exits(&bench, &["audit"], 0), &["The limiter fails closed"]);
     assert_correct(&bench, "lua-limiter", &["limiter.server-down"]);
 }
+
+#[test]
+fn a_wrong_quota_is_not_blamed_on_a_race_or_an_edge() {
+    let mut scenario = limiters("token-bucket", &["lua-limiter"]);
+    scenario["workloads"][0]["http-rate-limit"]["burst"] = 2.into();
+    let report = exits(&Bench::new(&scenario.to_string()), &["audit"], 1);
+    assert_has(&report, &["1 defect found", "burst of 2", "because limiter.quota has a defect"]);
+}

@@ -14,6 +14,7 @@ mod redisson_config;
 mod secrets;
 mod stuck;
 mod traces;
+mod tutorial;
 mod worktree;
 
 use std::fs;

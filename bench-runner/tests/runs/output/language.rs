@@ -1,4 +1,4 @@
-//! The choice of the language, and what a run and `doctor` print in Chinese.
+//! The choice of the language, and what the commands print in Chinese.
 
 use regex::Regex;
 
@@ -85,4 +85,63 @@ fn doctor_gives_its_findings_and_remedies_in_chinese() {
     let servers = in_locale(&bench, &[CHINESE], "doctor scenario.yaml");
     assert!(servers.stdout.contains("连接被拒绝；请启动服务器"), "{servers:?}");
     assert_chinese(&servers.stdout);
+}
+
+/// The lines of `text` that have two English words in a row, outside code.
+fn english_lines(text: &str) -> Vec<&str> {
+    let code =
+        Regex::new(r"`[^`]*`|'[^']*'|lockbench [ -~]*|^ *\d* \|.*|\b(?:docs|runs)/\S*").unwrap();
+    let prose = Regex::new(r"\b[A-Za-z]+ [a-z]{2,}\b").unwrap();
+    text.lines().filter(|line| prose.is_match(&code.replace_all(line, ""))).collect()
+}
+
+#[test]
+fn the_help_of_every_command_is_in_chinese() {
+    let (bench, mut pending) = (Bench::new(""), vec![String::new()]);
+    let name = Regex::new(r"(?m)^  ([a-z]+)  ").unwrap();
+    let mut seen = 0;
+    while let Some(command) = pending.pop() {
+        let short = in_locale(&bench, &[], &format!("{command}-h --lang=zh"));
+        let long = in_locale(&bench, &[CHINESE], &format!("{command}--help"));
+        for help in [&short, &long] {
+            assert!(help.code == Some(0) && help.stdout.contains("\n用法："), "{help:?}");
+            assert_eq!(english_lines(&help.stdout), [""; 0], "{command}");
+        }
+        let inner = name.captures_iter(&short.stdout).filter(|found| &found[1] != "help");
+        pending.extend(inner.map(|found| format!("{command}{} ", &found[1])));
+        seen += 1;
+    }
+    assert!(seen > 20, "{seen} commands");
+}
+
+#[test]
+fn usage_errors_plans_and_drivers_are_in_chinese() {
+    let bench = Bench::new(SCENARIO);
+    let invalid =
+        "name: x\nstrategies: [redis-lau, redlock: { node-timeout: 0s }]\nworkloads：[seckill]\n";
+    let mistaken =
+        SCENARIO.replace("2s", "2").replace("trials", "trails").replace("keys: 1", "keys: x");
+    std::fs::write(bench.folder.path().join("invalid.yaml"), invalid).unwrap();
+    std::fs::write(bench.folder.path().join("mistaken.yaml"), mistaken).unwrap();
+    for (command, code, expected) in [
+        ("run", 2, "错误：缺少以下必需的参数"),
+        ("run scenario.yaml --trial 0", 2, "的值 '0' 无效"),
+        ("run absent.yaml", 2, "无法打开场景 absent.yaml"),
+        ("audit redis-lau", 2, "是否想写 `redis-lua`？"),
+        ("plan invalid.yaml", 2, "这里有全角的 `：`"),
+        ("plan mistaken.yaml", 2, "`2` 没有单位"),
+        ("plan scenario.yaml", 0, "适用的单元：1 个中的 1 个"),
+        ("init --from app app.yaml", 0, "app.yaml"),
+        ("plan app.yaml", 0, "需要 --allow-exec"),
+        ("driver new python", 0, "请把加锁和释放锁的代码写入"),
+        ("driver new python", 2, "已存在"),
+        ("driver check -- false", 1, "失败  能启动并应答 hello"),
+    ] {
+        let ended = in_locale(&bench, &[CHINESE], command);
+        let text = format!("{}{}", ended.stdout, ended.stderr);
+        assert!(ended.code == Some(code) && text.contains(expected), "{command}: {ended:?}");
+        assert_eq!(english_lines(&text), [""; 0], "{command}");
+    }
+    let json = in_locale(&bench, &[CHINESE], "plan scenario.yaml --format json");
+    assert!(json.stdout.contains("controls are off") && !has_chinese(&json.stdout), "{json:?}");
 }

@@ -8,19 +8,36 @@ use fluent_bundle::{FluentArgs, FluentResource, FluentValue};
 use crate::text::lang::Lang;
 
 macro_rules! embed {
-    ($folder:literal) => {
-        embed!(
-            $folder: "common" "checks" "traces" "gates" "reports" "run" "servers"
-            "inputs" "faults" "doctor" "applications"
-        )
-    };
     ($folder:literal: $($subject:literal)+) => {
-        concat!($(include_str!(concat!("../../../messages/", $folder, "/", $subject, ".ftl"))),+)
+        LazyLock::new(|| {
+            parse(concat!($(include_str!(concat!("../../../messages/", $folder, "/", $subject, ".ftl"))),+))
+        })
+    };
+    ($($subject:literal)+) => {
+        Catalogue { english: embed!("en": $($subject)+), chinese: embed!("zh": $($subject)+) }
     };
 }
 
-pub(super) static ENGLISH: LazyLock<FluentResource> = LazyLock::new(|| parse(embed!("en")));
-pub(super) static CHINESE: LazyLock<FluentResource> = LazyLock::new(|| parse(embed!("zh")));
+/// Messages in both languages.
+pub(super) struct Catalogue {
+    pub(super) english: LazyLock<FluentResource>,
+    pub(super) chinese: LazyLock<FluentResource>,
+}
+
+/// The messages that a run may save.
+pub(super) static SAVED: Catalogue = embed!(
+    "common" "checks" "traces" "gates" "reports" "run" "servers" "inputs" "faults" "doctor"
+    "applications"
+);
+
+/// Help, validation errors and other text that is only printed. It is loaded only to translate that.
+pub(super) static USAGE: Catalogue = embed!(
+    "usage/backends" "usage/commands" "usage/gates" "usage/help" "usage/options" "usage/parts"
+    "usage/planning" "usage/syntax"
+);
+
+/// The beginning of the codes in [`USAGE`].
+pub(super) const USAGE_CODES: &str = "usage-";
 
 type Bundle = FluentBundle<&'static FluentResource>;
 
@@ -42,9 +59,14 @@ pub(super) fn render<'a>(
     code: &str,
     values: impl Iterator<Item = (&'a str, String)>,
 ) -> Option<String> {
-    static EN: LazyLock<Bundle> = LazyLock::new(|| bundle("en", &ENGLISH));
-    static ZH: LazyLock<Bundle> = LazyLock::new(|| bundle("zh-CN", &CHINESE));
-    let bundle = if lang == Lang::En { &EN } else { &ZH };
+    static EN: LazyLock<Bundle> = LazyLock::new(|| bundle("en", &SAVED.english));
+    static ZH: LazyLock<Bundle> = LazyLock::new(|| bundle("zh-CN", &SAVED.chinese));
+    static ZH_USAGE: LazyLock<Bundle> = LazyLock::new(|| bundle("zh-CN", &USAGE.chinese));
+    let bundle = match lang {
+        Lang::En => &EN,
+        Lang::Zh if code.starts_with(USAGE_CODES) => &ZH_USAGE,
+        Lang::Zh => &ZH,
+    };
     // Only 1 selects a singular. Other numbers stay text, so that Fluent does not reformat them.
     let value = |text: String| if text == "1" { FluentValue::from(1) } else { text.into() };
     let values: FluentArgs<'_> = values.map(|(name, text)| (name, value(text))).collect();

@@ -12,12 +12,14 @@ mod template;
 mod tests;
 
 use std::fmt::Display;
+use std::sync::LazyLock;
 
 use itertools::Itertools as _;
 
 use crate::text::lang::Lang;
 pub(crate) use coded::Message;
 use coded::{Value, is_message};
+use recognise::{OF_RUNS, WITH_USAGE, Wordings};
 
 /// Formats a message: `text!("code", name = value, other)` in English, or
 /// `text!(lang, "code", ...)` in `lang`.
@@ -58,7 +60,7 @@ pub fn format(lang: Lang, code: &str, values: &[(&str, &dyn Display)]) -> String
 impl Message {
     /// The message whose English text is `english`, if there is one.
     pub(crate) fn of(english: &str) -> Option<Self> {
-        recognise::message(english)
+        OF_RUNS.message(english)
     }
 
     /// Whether it, or a message in its values, has this `code`.
@@ -81,13 +83,22 @@ impl Lang {
     /// Translates the messages in `english`, line by line. Indentation stays, and so does any other
     /// text, such as the reply of a server.
     pub fn show(self, english: &str) -> String {
+        self.translate(english, &OF_RUNS)
+    }
+
+    /// Like [`Lang::show`], and also translates help, validation errors and other usage errors.
+    pub(crate) fn show_usage(self, english: &str) -> String {
+        self.translate(english, &WITH_USAGE)
+    }
+
+    fn translate(self, english: &str, wordings: &LazyLock<Wordings>) -> String {
         if self == Self::En {
             return english.to_owned();
         }
         let translate = |(index, line): (usize, &str)| {
             let text = line.trim();
-            let message = if index == 0 { Message::of } else { recognise::message_in_log };
-            let translated = message(text).and_then(|it| it.text(self));
+            let message = if index == 0 { Wordings::message } else { Wordings::message_in_log };
+            let translated = message(wordings, text).and_then(|it| it.text(self));
             translated.map_or_else(|| line.to_owned(), |it| line.replacen(text, &it, 1))
         };
         english.split('\n').enumerate().map(translate).join("\n")

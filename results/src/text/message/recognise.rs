@@ -5,7 +5,7 @@ use std::sync::LazyLock;
 
 use itertools::Itertools as _;
 
-use crate::text::message::catalogue;
+use crate::text::message::catalogue::{Catalogue, SAVED, USAGE, USAGE_CODES};
 use crate::text::message::coded::{Message, Value, is_message};
 use crate::text::message::template::{Template, templates};
 
@@ -18,8 +18,8 @@ const STEPS_MAX: usize = 20_000;
 /// A wording with fewer words is a *fragment*, which any program might write.
 const WORDS_MIN: usize = 3;
 /// The beginnings of the codes of the fragments that lockbench writes after a name.
-const LABELLED: [&str; 7] =
-    ["history-", "unknown-", "gate-", "comparison-", "request-", "sql-", "no-data"];
+const LABELLED: [&str; 8] =
+    ["history-", "unknown-", "gate-", "comparison-", "request-", "sql-", "no-data", USAGE_CODES];
 /// The values that quote a server, a library or a driver.
 const QUOTES: [&str; 4] = ["error", "reason", "answer", "other"];
 /// The messages whose `$why` is such a quote, unless it is one of the `DIAGNOSES`.
@@ -27,29 +27,40 @@ const CONNECTION_ERRORS: [&str; 2] = ["request-unreachable", "request-unanswered
 /// The beginnings of the codes that explain a failed connection.
 const DIAGNOSES: [&str; 5] = ["tls-", "request-", "sql-", "mysql-", "postgres-"];
 
-/// The message that accounts for the most letters of `text`, with the messages in its values.
-pub(super) fn message(text: &str) -> Option<Message> {
-    Some(read(text)?.found)
-}
+/// The English wordings among which a text is looked up.
+pub(super) struct Wordings(Vec<Template>);
 
-/// The same for a line that may come from a log, which is no message if it is only a fragment.
-pub(super) fn message_in_log(line: &str) -> Option<Message> {
-    Some(read(line).filter(Reading::stands_alone)?.found)
-}
+pub(super) static OF_RUNS: LazyLock<Wordings> = LazyLock::new(|| Wordings::of(&[&SAVED]));
+pub(super) static WITH_USAGE: LazyLock<Wordings> =
+    LazyLock::new(|| Wordings::of(&[&SAVED, &USAGE]));
 
-fn read(text: &str) -> Option<Reading<Message>> {
-    // On a tie, a message is preferred to punctuation that joins messages.
-    static ALL: LazyLock<Vec<Template>> = LazyLock::new(|| {
-        templates(&catalogue::ENGLISH).into_iter().sorted_by_key(|it| it.letters == 0).collect()
-    });
-    if text.len() > LENGTH_MAX {
-        return None;
+impl Wordings {
+    fn of(catalogues: &[&'static Catalogue]) -> Self {
+        let all = catalogues.iter().flat_map(|catalogue| templates(&catalogue.english));
+        // On a tie, a message is preferred to punctuation that joins messages.
+        Self(all.sorted_by_key(|template| template.letters == 0).collect())
     }
-    let possible = |it: &&Template| {
-        text.contains(&it.head) && it.rest.iter().all(|(_, after)| text.contains(after))
-    };
-    let templates = ALL.iter().filter(possible).collect_vec();
-    Search { templates: &templates, known: HashMap::new(), steps: 0 }.best(text)
+
+    /// The message that accounts for the most letters of `text`, with the messages in its values.
+    pub(super) fn message(&self, text: &str) -> Option<Message> {
+        Some(self.read(text)?.found)
+    }
+
+    /// The same for a line that may come from a log, which is no message if it is only a fragment.
+    pub(super) fn message_in_log(&self, line: &str) -> Option<Message> {
+        Some(self.read(line).filter(Reading::stands_alone)?.found)
+    }
+
+    fn read(&self, text: &str) -> Option<Reading<Message>> {
+        if text.len() > LENGTH_MAX {
+            return None;
+        }
+        let possible = |it: &&Template| {
+            text.contains(&it.head) && it.rest.iter().all(|(_, after)| text.contains(after))
+        };
+        let templates = self.0.iter().filter(possible).collect_vec();
+        Search { templates: &templates, known: HashMap::new(), steps: 0 }.best(text)
+    }
 }
 
 /// What a text was recognised as.

@@ -1,8 +1,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::catalogue::{CHINESE, ENGLISH};
+use super::catalogue::{SAVED, USAGE};
 use super::template::{Template, templates};
 use super::*;
+
+fn all(lang: Lang) -> Vec<Template> {
+    let files = [&SAVED, &USAGE].map(|it| if lang == Lang::En { &it.english } else { &it.chinese });
+    files.into_iter().flat_map(|file| templates(file)).collect()
+}
 
 fn variables(all: &[Template]) -> BTreeSet<(&str, BTreeSet<&str>)> {
     all.iter().map(|it| (it.code, it.rest.iter().map(|part| part.0).collect())).collect()
@@ -18,7 +23,7 @@ fn sample(template: &Template) -> (String, BTreeMap<String, Value>) {
 
 #[test]
 fn every_message_has_a_translation_with_the_same_values() {
-    let (english, chinese) = (templates(&ENGLISH), templates(&CHINESE));
+    let (english, chinese) = (all(Lang::En), all(Lang::Zh));
     let (english, chinese) = (variables(&english), variables(&chinese));
     assert_eq!(english.symmetric_difference(&chinese).collect_vec(), Vec::<&(_, _)>::new());
 }
@@ -26,7 +31,7 @@ fn every_message_has_a_translation_with_the_same_values() {
 #[test]
 fn no_translation_is_a_copy_of_the_english() {
     let untranslated = |it: &Template| sample(it).0.is_ascii();
-    let copies = templates(&CHINESE).into_iter().filter(untranslated).map(|it| it.code);
+    let copies = all(Lang::Zh).into_iter().filter(untranslated).map(|it| it.code);
     assert_eq!(copies.collect_vec(), Vec::<&str>::new());
 }
 
@@ -38,11 +43,11 @@ fn every_message_is_recognised_by_its_english_text() {
         let bare = template.head.is_empty() && template.rest.iter().all(|it| it.1.is_empty());
         let expected = Message { code: template.code.to_owned(), values };
         let has_words = text.contains(char::is_alphabetic);
-        let found = Message::of(&text);
+        let found = WITH_USAGE.message(&text);
         (bare || !separated || text.contains('\n') || has_words && found != Some(expected))
             .then(|| format!("{}: {text:?} is read as {found:?}", template.code))
     };
-    assert_eq!(templates(&ENGLISH).iter().filter_map(wrong).collect_vec(), Vec::<String>::new());
+    assert_eq!(all(Lang::En).iter().filter_map(wrong).collect_vec(), Vec::<String>::new());
 }
 
 #[test]

@@ -1,0 +1,31 @@
+//! The commands of the tutorial print what it shows.
+
+use itertools::Itertools as _;
+
+use crate::support::Bench;
+
+/// The words of `line` that are the same in every run.
+fn constant_words(line: &str) -> String {
+    let varies =
+        |word: &&str| word.contains(|sign: char| sign.is_ascii_digit() || "*─".contains(sign));
+    line.split_whitespace().filter(|word| !varies(word)).join(" ")
+}
+
+#[test]
+fn each_step_prints_what_the_tutorial_shows() {
+    let blocks = include_str!("../../../../docs/tutorial.md").split("```").skip(1).step_by(2);
+    let (bench, mut steps) = (Bench::new(""), 0);
+    for (commands, shown) in blocks.tuples() {
+        let commands = commands.strip_prefix("sh\n").expect("commands come first");
+        let shown = shown.strip_prefix("text\n").expect("their output follows");
+        let ended = bench.paste(&format!("set -e\n{commands}"));
+        let fails = shown.contains("DEFECT") || shown.contains("FAIL");
+        assert_eq!(ended.code, Some(fails.into()), "{commands}{ended:?}");
+        let printed = constant_words(&ended.stdout);
+        for line in shown.lines() {
+            assert!(printed.contains(&constant_words(line)), "no {line:?} in\n{}", ended.stdout);
+        }
+        steps += 1;
+    }
+    assert_eq!(steps, 8);
+}

@@ -1,0 +1,59 @@
+### Validation errors in `gates`.
+
+usage-lockbench-list-gates-lists = `lockbench list gates` lists the metrics
+usage-every-cell-has-fault = every cell has a fault, so the default gate matches none of them: { $default_gate }
+usage-set-gates-for-these = set gates for these faults, such as gates: [error-share < 5%], or gates: [] to disable them; or add `none` to faults
+usage-no-cell-matches-gate = no cell matches the gate `{ $value }`
+usage-correct-where-clause-run = correct the `where` clause; run `lockbench plan` without this gate to list the cells
+usage-versus-gate-cannot-be = a `versus` gate cannot be combined with `repeat`
+usage-use-trials-instead-of = use `trials` instead of `repeat`
+usage-cannot-detect-change-in = { $what } cannot detect a change in { $value }
+usage-set-trials-or-omit = set trials: { $needed }, or omit it
+usage-there-is-no-variant = there is no variant `{ $name }`
+usage-there-is-no-variant-besides = there is no variant besides `{ $name }`
+usage-add-another-variant-to = add another variant to compare with it
+usage-invalid-gate-rule = invalid gate rule
+usage-gates-must-be-list = gates must be a list, not { $what }
+usage-write-one-rule-per = write one rule per line, each after a dash; [] for none
+usage-a-gate = a gate
+usage-one-rule = one rule
+usage-percentage-such-as-5 = a percentage such as -5%
+usage-this-gate-block-has = this gate block has no `versus`
+usage-write-versus-variant-name = write versus: {"{"} variant: NAME {"}"} or versus: {"{"} baseline: RUN {"}"} in it
+usage-is-not-valid-name = `{ $name }` is not a valid name in a rule
+usage-name-without-spaces-and = a name without spaces and without < > = !
+usage-versus-has-both-variant = `versus` has both a variant and a baseline
+usage-write-one-block-for = write one block for each
+usage-versus-needs-variant-or = `versus` needs a variant or a baseline
+usage-write-versus-variant-name-or = write versus: {"{"} variant: NAME {"}"} or versus: {"{"} baseline: RUN {"}"}
+usage-rule-is-too-long = the rule is too long
+usage-at-most-1000-bytes = at most 1000 bytes
+usage-a-metric = a metric
+usage-see-lockbench-list-gates = see `lockbench list gates`
+usage-unknown-metric = unknown metric `{ $word }`
+usage-end-of-rule = the end of the rule
+usage-expected-comparison-found = expected a comparison, found `{ $what }`
+usage-write-one-of = write one of <, <=, ==, >=, >
+usage-a-value = a value
+usage-is-not = `{ $word }` is not { $what }
+usage-expected-or-end-of = expected `{ $joint }` or the end of the rule, found `{ $word }`
+usage-a-condition = a condition
+usage-unknown-field = unknown field `{ $word }`
+usage-names-can-only-be = names can only be compared with ==
+usage-exposures-can-only-be = exposures can only be compared with >=
+usage-a-number = a number
+usage-percentage-or-fraction = a percentage or fraction
+usage-duration-with-unit = a duration with a unit
+usage-use-value-such-as = use a value such as { $example }
+usage-metric-to-compare = the metric to compare
+usage-expected-versus-found = expected `versus`, found `{ $word }`
+usage-move-condition-to-rule = move the condition to a rule without `versus`
+usage-exposures-cannot-be-used = exposures cannot be used in a `versus` rule
+usage-cannot-be-compared-with = `{ $name }` cannot be compared with a base
+usage-the-allowed-change = the allowed change
+usage-is-not-valid-regression = `{ $word }` is not a valid regression tolerance for { $value }
+usage-variant-or-baseline = `variant` or `baseline`
+usage-name-of-base = the name of the base
+usage-write-versus-variant-name-or-versus = write versus variant NAME or versus baseline RUN
+usage-unknown-base-type = unknown base type `{ $word }`
+usage-is-missing = { $what } is missing

@@ -1,0 +1,57 @@
+usage-lockbench-list-gates-lists = `lockbench list gates` 可以列出指标
+usage-every-cell-has-fault = 每个单元都有故障，因此默认门禁不匹配任何单元：{ $default_gate }
+usage-set-gates-for-these = 请为这些故障设置门禁，例如 gates: [error-share < 5%]，或用 gates: [] 关闭门禁；也可以在 faults 中加入 `none`
+usage-no-cell-matches-gate = 没有单元匹配门禁 `{ $value }`
+usage-correct-where-clause-run = 请修正 `where` 子句；去掉此门禁后运行 `lockbench plan` 可以列出单元
+usage-versus-gate-cannot-be = `versus` 门禁不能与 `repeat` 同时使用
+usage-use-trials-instead-of = 请用 `trials` 代替 `repeat`
+usage-cannot-detect-change-in = { $what } 无法检测 { $value } 的变化
+usage-set-trials-or-omit = 请设置 trials: { $needed }，或省略它
+usage-there-is-no-variant = 没有变体 `{ $name }`
+usage-there-is-no-variant-besides = 除 `{ $name }` 之外没有其他变体
+usage-add-another-variant-to = 请再添加一个变体与它对比
+usage-invalid-gate-rule = 门禁规则无效
+usage-gates-must-be-list = gates 必须是列表，而不是{ $what }
+usage-write-one-rule-per = 请每行写一条规则，以短横线开头；没有规则时写 []
+usage-a-gate = 门禁
+usage-one-rule = 一条规则
+usage-percentage-such-as-5 = 百分比（例如 -5%）
+usage-this-gate-block-has = 这个门禁块缺少 `versus`
+usage-write-versus-variant-name = 请在其中写 versus: {"{"} variant: NAME {"}"} 或 versus: {"{"} baseline: RUN {"}"}
+usage-is-not-valid-name = `{ $name }` 不是规则中的有效名称
+usage-name-without-spaces-and = 名称不能包含空格和 < > = !
+usage-versus-has-both-variant = `versus` 同时有 variant 和 baseline
+usage-write-one-block-for = 请各写一个块
+usage-versus-needs-variant-or = `versus` 需要 variant 或 baseline
+usage-write-versus-variant-name-or = 请写 versus: {"{"} variant: NAME {"}"} 或 versus: {"{"} baseline: RUN {"}"}
+usage-rule-is-too-long = 规则太长
+usage-at-most-1000-bytes = 最多 1000 字节
+usage-a-metric = 指标
+usage-see-lockbench-list-gates = 见 `lockbench list gates`
+usage-unknown-metric = 未知的指标 `{ $word }`
+usage-end-of-rule = 规则的结尾
+usage-expected-comparison-found = 应为比较运算符，实际是 `{ $what }`
+usage-write-one-of = 请写 <、<=、==、>=、> 之一
+usage-a-value = 值
+usage-is-not = `{ $word }` 不是{ $what }
+usage-expected-or-end-of = 应为 `{ $joint }` 或规则的结尾，实际是 `{ $word }`
+usage-a-condition = 条件
+usage-unknown-field = 未知的字段 `{ $word }`
+usage-names-can-only-be = 名称只能用 == 比较
+usage-exposures-can-only-be = exposures 只能用 >= 比较
+usage-a-number = 数字
+usage-percentage-or-fraction = 百分比或小数
+usage-duration-with-unit = 带单位的时长
+usage-use-value-such-as = 请使用 { $example } 这样的值
+usage-metric-to-compare = 要对比的指标
+usage-expected-versus-found = 应为 `versus`，实际是 `{ $word }`
+usage-move-condition-to-rule = 请把此条件移到不含 `versus` 的规则中
+usage-exposures-cannot-be-used = `versus` 规则中不能使用 exposures
+usage-cannot-be-compared-with = `{ $name }` 不能与基准对比
+usage-the-allowed-change = 允许的变化
+usage-is-not-valid-regression = `{ $word }` 不是 { $value } 的有效回归容差
+usage-variant-or-baseline = `variant` 或 `baseline`
+usage-name-of-base = 基准的名称
+usage-write-versus-variant-name-or-versus = 请写 versus variant NAME 或 versus baseline RUN
+usage-unknown-base-type = 未知的基准类型 `{ $word }`
+usage-is-missing = 缺少{ $what }
