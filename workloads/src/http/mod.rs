@@ -2,6 +2,7 @@
 //! and statements for the controller.
 
 pub(crate) mod briefing;
+mod field;
 mod request;
 pub(crate) mod rules;
 pub(crate) mod sender;

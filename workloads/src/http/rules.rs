@@ -1,12 +1,11 @@
 //! The rules that say what a reply means.
 
-use std::cell::LazyCell;
-
 use results::history::event::Outcome;
 use serde_json::{Map, Value};
 use strategies::internal::application::Reply;
 use strategies::strategy::OptionError;
 
+use super::field::field;
 use super::settings::{Several, WrittenRules};
 use crate::range::invalid;
 
@@ -52,10 +51,7 @@ impl Rules {
 
     /// The options whose rules `reply` matches, with their outcomes.
     pub(super) fn matching(&self, reply: &Reply) -> Vec<(&'static str, Outcome)> {
-        let json = LazyCell::new(|| {
-            let text = reply.body.strip_prefix("\u{feff}".as_bytes()).unwrap_or(&reply.body);
-            serde_json::from_slice::<Value>(text).ok()
-        });
+        let json = reply.body.strip_prefix("\u{feff}".as_bytes()).unwrap_or(&reply.body);
         let has = |text: &str, words: &[String]| words.iter().any(|it| text.contains(it));
         let holds = |condition: &Condition| match condition {
             Condition::Status(codes) => codes.contains(&reply.status.into()),
@@ -63,11 +59,10 @@ impl Rules {
             Condition::Contains(words) => {
                 has(&String::from_utf8_lossy(&reply.body), words)
                     || reply.body.contains(&b'\\')
-                        && json.as_ref().is_some_and(|it| has(&it.to_string(), words))
+                        && field(json, &[]).is_some_and(|all| has(&all.to_string(), words))
             }
             Condition::Field(steps, values) => {
-                let field = json.as_ref().and_then(|json| steps.iter().try_fold(json, descend));
-                field.is_some_and(|it| values.contains(&as_text(it)))
+                field(json, steps).is_some_and(|value| values.contains(&as_text(&value)))
             }
         };
         let matching = self.0.iter().filter(|rule| rule.conditions.iter().all(holds));
@@ -118,10 +113,6 @@ fn steps(path: &str) -> Option<Vec<String>> {
     let mut steps = path.split(['.', '[']).map(|it| it.trim_end_matches(']'));
     steps.next().filter(|it| it.is_empty())?;
     steps.map(|step| (!step.is_empty()).then(|| step.to_owned())).collect()
-}
-
-fn descend<'j>(parent: &'j Value, step: &String) -> Option<&'j Value> {
-    parent.get(step).or_else(|| parent.get(step.parse::<usize>().ok()?))
 }
 
 #[cfg(test)]

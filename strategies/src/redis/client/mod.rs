@@ -3,6 +3,7 @@
 pub(crate) mod cluster;
 pub(crate) mod connection;
 pub mod dial;
+mod encoding;
 pub(crate) mod errors;
 pub mod link;
 pub mod links;

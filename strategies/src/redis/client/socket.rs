@@ -1,7 +1,7 @@
 //! A plain TCP connection to a Redis server, without a background task.
 //!
-//! The client library encodes commands and parses replies, but its own connection passes each of
-//! them through a separate task. Here, any caller that awaits a reply reads the socket and delivers
+//! The client library's own connection passes each command and reply through a separate task.
+//! Here, any caller that awaits a reply reads the socket and delivers
 //! the replies of the others. Waking a caller costs more than a command, so one caller sends each
 //! batch, and one is registered with the socket.
 
@@ -20,6 +20,7 @@ use tokio::time::{Instant, Sleep, sleep};
 
 use crate::net::address::{ServerAddress, split_host};
 use crate::net::ceiling::Pacer;
+use crate::redis::client::encoding::encode;
 use crate::redis::client::replies::ReplyReader;
 
 /// Once this many bytes of commands are queued, they are sent without waiting for other callers, so
@@ -66,7 +67,7 @@ impl RedisSocket {
 
     fn put(&self, command: &Cmd) -> Answer<'_> {
         let mut state = self.0.borrow_mut();
-        command.write_packed_command(&mut state.outgoing);
+        encode(command, &mut state.outgoing);
         let pending = Rc::new(PendingCommand {
             due: Instant::now() + state.response_timeout,
             answer: Cell::default(),
