@@ -2,13 +2,13 @@
 
 target := $(or $(CARGO_TARGET_DIR),target)
 lockbench := $(target)/release/lockbench
-python := scripts/perf/*.py drivers/python reproductions/redis-py scripts/libraries
+python := scripts/perf/*.py drivers/python reproductions/redis-py scripts/libraries scripts/site
 lint_java := mvn --quiet --batch-mode -Dmaven.compiler.failOnWarning compile
 
 # `scripts/setup` installs a Go here if that of the system is too old.
 export PATH := $(or $(XDG_DATA_HOME),$(HOME)/.local/share)/lockbench/go/bin:$(PATH)
 
-.PHONY: help setup build dist bench test-fast test test-full check check-features check-docs perf soak gate-quality audit-quality libraries
+.PHONY: help setup build dist bench test-fast test test-full check check-features check-docs docs perf soak gate-quality audit-quality libraries
 
 help: ## List the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "make %-14s %s\n", $$1, $$2 }' Makefile
@@ -37,7 +37,11 @@ test-full: ## Also cross products, long comparisons and other server versions; P
 	@scripts/setup tests
 	scripts/test $(or $(PART),full)
 
-check: ## Check formatting, lints and repository conventions
+docs: ## Build the manual as a site in target/manual/site, and check its links
+	@scripts/setup site
+	scripts/site
+
+check: docs ## Check formatting, lints and repository conventions
 	@scripts/setup tests
 	cargo fmt --all --check
 	$(target)/python-tools/bin/ruff check --no-cache $(python) bench-runner/tests/runs/drivers bench-runner/tests/runs/audit bench-runner/tests/runs/applications corpus/python
@@ -61,7 +65,7 @@ check-features: ## Check the build without the optional backends
 check-docs: ## Check the API documentation
 	RUSTDOCFLAGS="-D warnings" cargo doc --workspace --no-deps --locked
 
-perf: setup ## Measure lockbench itself (docs/performance.md); needs an idle machine and python3
+perf: setup ## Measure lockbench itself (docs/performance.md); needs an idle machine, python3 and valgrind
 	cargo bench --profile dist --locked --bench operation --bench record
 	@set -e; for script in scripts/perf/*.sh; do \
 	  case $$script in */lib.sh) continue;; esac; \

@@ -1,4 +1,59 @@
 //! Writes a history so that a killed process loses nothing it recorded.
+//!
+//! `history-<instance>.lbh` is little-endian and starts with a 4,096-byte header:
+//!
+//! | bytes | content |
+//! | --- | --- |
+//! | 0..8 | `LBHIST02` |
+//! | 8..12 | length of the header text |
+//! | 12..16 | CRC-32C of the header text |
+//! | 16.. | the header as JSON, then zeros up to byte 4096 |
+//!
+//! The **slot**, 65,536 bytes at offset 65,536, holds the block being filled. Full blocks follow
+//! every 65,536 bytes, starting with block 1 at 131,072. With the magic `LBHIST01`, the slot is at
+//! 4,096 and block 1 at 69,632.
+//!
+//! After checking a trial, the controller compresses each complete history under the same name,
+//! with the magic `LBHIST03` (see `packed.rs`). Agents do not write this format; `lockbench
+//! history` prints any of them as JSON lines.
+//! A block has a 40-byte header and up to 1,637 records of 40 bytes:
+//!
+//! | block header bytes | content |
+//! | --- | --- |
+//! | 0..4 | length of its records in bytes |
+//! | 4..8 | CRC-32C of everything from byte 8 to the end of its records |
+//! | 8..16 | number of the block, from 1 |
+//! | 16..20 | number of records |
+//! | 20..24 | 0 |
+//! | 24..32 | time of its first record |
+//! | 32..40 | 0 |
+//!
+//! | record bytes | content |
+//! | --- | --- |
+//! | 0..8 | time, nanoseconds of CLOCK_MONOTONIC |
+//! | 8..16 | operation |
+//! | 16..20 | index of the lock key |
+//! | 20 | kind |
+//! | 21 | outcome of the step |
+//! | 22..24 | flags |
+//! | 24..32 | `arg` |
+//! | 32..40 | `seq` |
+//!
+//! **Writing.** The open block has its number set, and zero length and checksum. The writer stores
+//! each record's kind last, so records are valid up to the first kind 0. With a shared mapping they
+//! survive SIGKILL.
+//! When the block is full, the writer stores checksum and length atomically, appends the block,
+//! clears the slot, and only then sets the next number. An agent that needs no crash safety may
+//! leave the slot zero and write only full blocks.
+//!
+//! **End marker.** In place of the next block, write a block header with the ASCII length `LBEN`,
+//! the checksum of its bytes 8..40, the next block number, 0 records, and the total record count in
+//! bytes 24..32. The slot's number is then 2^64 − 1.
+//!
+//! **Reading.** If the next block is missing or invalid, look for its number in the slot, open or
+//! full. Stop at the first invalid number, length, checksum, kind or outcome.
+//! Earlier records remain usable, but the history is truncated and cannot be `valid`. A missing end
+//! marker is accepted if an `obituary` proves that the writer was killed.
 
 use std::fs::{File, OpenOptions};
 use std::os::unix::fs::FileExt;

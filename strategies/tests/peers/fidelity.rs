@@ -1,5 +1,23 @@
 //! Verifies that lockbench sends the same commands in the same order as upstream, and that both
 //! match the snapshots.
+//!
+//! Two clients run these cases with a 60 s lease:
+//!
+//! - **First use** and **Free**: acquire and release, before and after the server has cached the
+//!   scripts.
+//! - **Nested**: one worker acquires twice and releases twice.
+//! - **Contended**: the second client waits, acquires and releases.
+//! - **Ten waiters**: ten of its threads do so. Only command counts are compared, and locks with
+//!   nondeterministic retries skip this case.
+//! - **Giving up**: the second client tries once, then times out after 2 s.
+//! - **Renewed**: a watchdog with a 4 s timeout renews the lock until release.
+//!
+//! Traces omit `PING`, collapse consecutive identical calls, and cover only the first server of a
+//! three-server lock. Indented lines ran inside a script, and times are in milliseconds.
+//! Placeholders replace variable values: `SHA` and `SCRIPT` (hash and text, which differ because
+//! lockbench has its own scripts), `HOLDER` and `OTHER` (`uuid:thread`),
+//! `LATCH` and `16..20s` (latch key and TTL), `TIME` (timestamp), `LEFT` (remaining lease) and
+//! `PERMIT` (permit ID). `""` is an empty argument.
 
 use std::rc::Rc;
 use std::time::Duration;

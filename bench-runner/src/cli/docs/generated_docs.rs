@@ -9,6 +9,7 @@ use strategies::strategy::Entry;
 use crate::cli::arguments::Kind;
 use crate::cli::docs::families::{FAMILIES, Family};
 use crate::cli::docs::glossary::{Word, of, of_strategy};
+use crate::cli::docs::markdown::{GENERATED_NOTICE, cell};
 use crate::cli::docs::option_lines::OptionLine;
 use crate::cli::docs::scenario_page;
 use crate::text::push;
@@ -26,9 +27,6 @@ pub fn pages() -> Vec<Page> {
         ("docs/audit-properties.md", audit_properties()),
     ]
 }
-
-pub(super) const GENERATED_NOTICE: &str = "<!-- Generated from the code. \
-    Regenerate with `UPDATE=1 cargo test -p bench-runner --test runner_tests docs::`. -->";
 
 fn audit_properties() -> String {
     let mut text = format!(
@@ -156,8 +154,4 @@ fn options(options: &[OptionLine]) -> String {
         );
     }
     text
-}
-
-pub(super) fn cell(text: &str) -> String {
-    text.replace('|', "\\|")
 }

@@ -3,5 +3,6 @@
 mod families;
 pub mod generated_docs;
 pub mod glossary;
+mod markdown;
 pub mod option_lines;
 mod scenario_page;

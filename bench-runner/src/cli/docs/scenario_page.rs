@@ -3,8 +3,8 @@
 use itertools::Itertools as _;
 
 use crate::cli::arguments::Kind;
-use crate::cli::docs::generated_docs::{GENERATED_NOTICE, cell};
 use crate::cli::docs::glossary::of;
+use crate::cli::docs::markdown::{GENERATED_NOTICE, cell};
 use crate::scenario::syntax::reference::{Form, Key, keys};
 use crate::text::push;
 

@@ -132,7 +132,6 @@ fn usage_errors_plans_and_drivers_are_in_chinese() {
         ("plan mistaken.yaml", 2, "`2` 没有单位"),
         ("plan scenario.yaml", 0, "适用的单元：1 个中的 1 个"),
         ("init --from app app.yaml", 0, "app.yaml"),
-        ("plan app.yaml", 0, "需要 --allow-exec"),
         ("driver new python", 0, "请把加锁和释放锁的代码写入"),
         ("driver new python", 2, "已存在"),
         ("driver check -- false", 1, "失败  能启动并应答 hello"),
@@ -142,6 +141,8 @@ fn usage_errors_plans_and_drivers_are_in_chinese() {
         assert!(ended.code == Some(code) && text.contains(expected), "{command}: {ended:?}");
         assert_eq!(english_lines(&text), [""; 0], "{command}");
     }
+    let application = in_locale(&bench, &[CHINESE], "plan app.yaml").stdout;
+    assert!(application.contains("执行 reset：DELETE FROM orders\n"), "{application}");
     let json = in_locale(&bench, &[CHINESE], "plan scenario.yaml --format json");
     assert!(json.stdout.contains("controls are off") && !has_chinese(&json.stdout), "{json:?}");
 }

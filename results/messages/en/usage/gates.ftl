@@ -28,16 +28,13 @@ usage-versus-needs-variant-or = `versus` needs a variant or a baseline
 usage-write-versus-variant-name-or = write versus: {"{"} variant: NAME {"}"} or versus: {"{"} baseline: RUN {"}"}
 usage-rule-is-too-long = the rule is too long
 usage-at-most-1000-bytes = at most 1000 bytes
-usage-a-metric = a metric
 usage-see-lockbench-list-gates = see `lockbench list gates`
 usage-unknown-metric = unknown metric `{ $word }`
 usage-end-of-rule = the end of the rule
 usage-expected-comparison-found = expected a comparison, found `{ $what }`
 usage-write-one-of = write one of <, <=, ==, >=, >
-usage-a-value = a value
 usage-is-not = `{ $word }` is not { $what }
 usage-expected-or-end-of = expected `{ $joint }` or the end of the rule, found `{ $word }`
-usage-a-condition = a condition
 usage-unknown-field = unknown field `{ $word }`
 usage-names-can-only-be = names can only be compared with ==
 usage-exposures-can-only-be = exposures can only be compared with >=
@@ -45,15 +42,10 @@ usage-a-number = a number
 usage-percentage-or-fraction = a percentage or fraction
 usage-duration-with-unit = a duration with a unit
 usage-use-value-such-as = use a value such as { $example }
-usage-metric-to-compare = the metric to compare
 usage-expected-versus-found = expected `versus`, found `{ $word }`
 usage-move-condition-to-rule = move the condition to a rule without `versus`
 usage-exposures-cannot-be-used = exposures cannot be used in a `versus` rule
 usage-cannot-be-compared-with = `{ $name }` cannot be compared with a base
-usage-the-allowed-change = the allowed change
 usage-is-not-valid-regression = `{ $word }` is not a valid regression tolerance for { $value }
-usage-variant-or-baseline = `variant` or `baseline`
-usage-name-of-base = the name of the base
 usage-write-versus-variant-name-or-versus = write versus variant NAME or versus baseline RUN
 usage-unknown-base-type = unknown base type `{ $word }`
-usage-is-missing = { $what } is missing

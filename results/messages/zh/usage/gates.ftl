@@ -26,16 +26,13 @@ usage-versus-needs-variant-or = `versus` 需要 variant 或 baseline
 usage-write-versus-variant-name-or = 请写 versus: {"{"} variant: NAME {"}"} 或 versus: {"{"} baseline: RUN {"}"}
 usage-rule-is-too-long = 规则太长
 usage-at-most-1000-bytes = 最多 1000 字节
-usage-a-metric = 指标
 usage-see-lockbench-list-gates = 见 `lockbench list gates`
 usage-unknown-metric = 未知的指标 `{ $word }`
 usage-end-of-rule = 规则的结尾
 usage-expected-comparison-found = 应为比较运算符，实际是 `{ $what }`
 usage-write-one-of = 请写 <、<=、==、>=、> 之一
-usage-a-value = 值
 usage-is-not = `{ $word }` 不是{ $what }
 usage-expected-or-end-of = 应为 `{ $joint }` 或规则的结尾，实际是 `{ $word }`
-usage-a-condition = 条件
 usage-unknown-field = 未知的字段 `{ $word }`
 usage-names-can-only-be = 名称只能用 == 比较
 usage-exposures-can-only-be = exposures 只能用 >= 比较
@@ -43,15 +40,10 @@ usage-a-number = 数字
 usage-percentage-or-fraction = 百分比或小数
 usage-duration-with-unit = 带单位的时长
 usage-use-value-such-as = 请使用 { $example } 这样的值
-usage-metric-to-compare = 要对比的指标
 usage-expected-versus-found = 应为 `versus`，实际是 `{ $word }`
 usage-move-condition-to-rule = 请把此条件移到不含 `versus` 的规则中
 usage-exposures-cannot-be-used = `versus` 规则中不能使用 exposures
 usage-cannot-be-compared-with = `{ $name }` 不能与基准对比
-usage-the-allowed-change = 允许的变化
 usage-is-not-valid-regression = `{ $word }` 不是 { $value } 的有效回归容差
-usage-variant-or-baseline = `variant` 或 `baseline`
-usage-name-of-base = 基准的名称
 usage-write-versus-variant-name-or-versus = 请写 versus variant NAME 或 versus baseline RUN
 usage-unknown-base-type = 未知的基准类型 `{ $word }`
-usage-is-missing = 缺少{ $what }
