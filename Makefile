@@ -2,7 +2,7 @@
 
 target := $(or $(CARGO_TARGET_DIR),target)
 lockbench := $(target)/release/lockbench
-python := scripts/perf/*.py drivers/python reproductions/redis-py scripts/libraries scripts/site
+python := scripts/perf/*.py drivers/python reproductions/redis-py scripts/ap-cp-summary scripts/libraries scripts/site
 lint_java := mvn --quiet --batch-mode -Dmaven.compiler.failOnWarning compile
 
 # `scripts/setup` installs a Go here if that of the system is too old.
@@ -45,7 +45,7 @@ check: docs ## Check formatting, lints and repository conventions
 	@scripts/setup tests
 	cargo fmt --all --check
 	$(target)/python-tools/bin/ruff check --no-cache $(python) bench-runner/tests/runs/drivers bench-runner/tests/runs/audit bench-runner/tests/runs/applications corpus/python
-	$(target)/python-tools/bin/mypy --strict --cache-dir=/dev/null $(python)
+	$(target)/python-tools/bin/mypy --strict --scripts-are-modules --cache-dir=/dev/null $(python)
 	go vet -C drivers/go ./...
 	go vet -C corpus/go ./...
 	go vet -C reproductions/redsync ./...

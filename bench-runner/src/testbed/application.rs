@@ -9,7 +9,7 @@ use strategies::internal::application::{Application, mask};
 use workloads::internal::{Briefing, HttpWorkload};
 
 use crate::application::commands::Data;
-use crate::application::instance::Launch;
+use crate::application::instance::{Instance, Launch};
 use crate::application::probe::probe;
 use crate::application::running::{Running, address};
 use crate::application::storefront::Storefront;
@@ -35,6 +35,21 @@ impl Testbed {
             self.applications.running =
                 Some(self.launch_application(cell, application, count).await?);
         }
+        let was_used = self.application()?.instances.iter().any(Instance::is_running);
+        let probed = self.start_and_probe(cell, workload).await;
+        if probed.is_ok() || !was_used {
+            return probed;
+        }
+        // An earlier fault may have left broken connections in the pools of the instances.
+        self.application_mut()?.instances.iter_mut().for_each(Instance::kill);
+        self.start_and_probe(cell, workload).await
+    }
+
+    async fn start_and_probe(
+        &mut self,
+        cell: &ResolvedCell,
+        workload: &HttpWorkload,
+    ) -> Result<Vec<String>> {
         let running = self.application_mut()?;
         running.start().await?;
         running.launch.wire.reset(Data::of(workload));

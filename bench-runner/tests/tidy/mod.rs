@@ -7,6 +7,7 @@ mod debug_log;
 mod extensions;
 mod folders;
 mod import_cycles;
+mod measurements;
 mod messages;
 mod pages;
 mod products;

@@ -72,3 +72,11 @@ fn a_wrong_quota_is_not_blamed_on_a_race_or_an_edge() {
     let report = exits(&Bench::new(&scenario.to_string()), &["audit"], 1);
     assert_has(&report, &["1 defect found", "burst of 2", "because limiter.quota has a defect"]);
 }
+
+#[test]
+fn instances_that_an_earlier_endpoint_has_broken_are_restarted() {
+    let scenario = limiters("fixed-window", &["local-limiter", "fragile-limiter"]);
+    let bench = Bench::new(&scenario.to_string());
+    let report = exits(&bench, &["audit", "--only", "limiter.quota"], 1);
+    assert_has(&report, &["pass: quota"]);
+}

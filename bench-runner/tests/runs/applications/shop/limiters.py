@@ -43,3 +43,10 @@ def incr_then_expire(_, user):
     if count == 1:
         cache.expire(f"count:{user}", WINDOW)
     return admit_if(count <= LIMIT)
+
+
+@design
+def fragile_limiter(item, user):
+    """Fails in a process that has served the local limiter, as if that had broken its pool."""
+    assert not COUNTS
+    return lua_limiter(item, user)
