@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Instructions per operation of an agent, counted by callgrind, which a noisy machine does not disturb: `redis-lua` with 16
 # workers on one connection. Prints the total and the costliest functions. Needs valgrind.
+# shellcheck source=scripts/perf/lib.sh
 . "$(dirname "$0")/lib.sh"
 build --bin lockbench
 start_server

@@ -1,14 +1,17 @@
 //! Tests that callers on a shared Redis connection get their own replies, whatever happens to the
 //! others.
 
+use std::future::poll_fn;
+use std::pin::pin;
 use std::rc::Rc;
+use std::task::Poll;
 use std::time::Duration;
 
 use nix::sys::signal::Signal;
 use redis::{Cmd, Value};
 use strategies::redis::client::link::{RedisLink, Transport};
 use test_servers::RedisServer;
-use tokio::task::{LocalSet, yield_now};
+use tokio::task::{JoinSet, LocalSet, yield_now};
 use tokio::time::timeout;
 
 use crate::support::{DEADLINE, address};
@@ -136,4 +139,36 @@ async fn each_command_has_its_own_timeout() {
     server.signal(Signal::SIGCONT);
     let again = async { while link.query::<String>(&echo("again")).await.is_err() {} };
     timeout(DEADLINE, again).await.expect("it never recovered");
+}
+
+#[tokio::test]
+async fn callers_get_their_replies_while_others_cancel_at_any_poll() {
+    let server = RedisServer::start(&[]);
+    let link = Rc::new(open(&server).await);
+    let (local, mut callers) = (LocalSet::new(), JoinSet::new());
+    for caller in 0..8_usize {
+        let link = Rc::clone(&link);
+        let calls = async move {
+            // Callers end at different times, so that the last ones depend on a hand-over.
+            for round in 0..100 + 40 * caller {
+                let text = format!("{caller} {round}").repeat(1 + round % 7 * caller * 10);
+                let command = echo(&text);
+                let mut asking = pin!(link.query::<String>(&command));
+                let mut polls = if caller % 2 == 0 { usize::MAX } else { round % 4 };
+                let reply = poll_fn(|cx| match (asking.as_mut().poll(cx), polls) {
+                    (Poll::Pending, 1..) => {
+                        polls -= 1;
+                        Poll::Pending
+                    }
+                    (reply, _) => Poll::Ready(reply),
+                });
+                if let Poll::Ready(reply) = reply.await {
+                    assert_eq!(reply.unwrap(), text);
+                }
+            }
+        };
+        callers.spawn_local_on(calls, &local);
+    }
+    let all = timeout(DEADLINE, local.run_until(callers.join_all())).await;
+    assert_eq!(all.expect("no caller is left asleep").len(), 8);
 }

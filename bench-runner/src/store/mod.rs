@@ -17,7 +17,7 @@
 //! - `driver-digests.json`: for a driver, the digests of the code that it loaded
 //! - `fresh-client.json`: for a driver, the attempts of a new client after the trial
 //! - `neighbour.json`: probe latencies, if the scenario has a `neighbour`
-//! - `result.json`, `latency.hlog`: verdicts and metrics; an HdrHistogram V2 interval log
+//! - `result.json`, `latency.hlog`: verdicts and metrics; an `HdrHistogram` V2 interval log
 //! - `wire.jsonl`: the commands and replies, with `--trace-wire`; deleted with the histories
 //! - `agent-<number>.log`: the agent's standard error
 //! - `replaced`: marks a trial that ended early with a violation, once the run is resumed

@@ -30,7 +30,7 @@
 //!
 //! | record bytes | content |
 //! | --- | --- |
-//! | 0..8 | time, nanoseconds of CLOCK_MONOTONIC |
+//! | 0..8 | time, nanoseconds of `CLOCK_MONOTONIC` |
 //! | 8..16 | operation |
 //! | 16..20 | index of the lock key |
 //! | 20 | kind |

@@ -18,7 +18,7 @@ fn header(kind: u8, length: usize, buffer: &mut Vec<u8>) {
     match u8::try_from(length) {
         Ok(short @ 0..10) => buffer.extend([kind, b'0' + short, b'\r', b'\n']),
         Ok(short @ 10..100) => {
-            buffer.extend([kind, b'0' + short / 10, b'0' + short % 10, b'\r', b'\n'])
+            buffer.extend([kind, b'0' + short / 10, b'0' + short % 10, b'\r', b'\n']);
         }
         _ => buffer.extend(format!("{}{length}\r\n", char::from(kind)).bytes()),
     }
