@@ -15,7 +15,7 @@ use strategies::probe::Silent;
 use strategies::strategy::{Endpoints, Entry, Role};
 
 use crate::support;
-use crate::support::{World, block_on, granted, is_denied, open, request, until};
+use crate::support::{World, block_on, generous_options, granted, is_denied, open, request, until};
 
 /// Negative controls, which violate mutual exclusion under long holds or contention, or between
 /// instances.
@@ -328,7 +328,7 @@ async fn contend(
 ) {
     let identity = format!("crowd{number}");
     let probe = Rc::new(Silent);
-    let opened = open(entry, &Value::Null, endpoints.clone(), &identity, probe).await;
+    let opened = open(entry, &generous_options(entry), endpoints.clone(), &identity, probe).await;
     let instance = opened.unwrap();
     let mut tasks = tokio::task::JoinSet::new();
     for worker in 0..4 {
