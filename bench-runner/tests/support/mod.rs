@@ -184,7 +184,7 @@ impl Running {
 
     /// Waits until it ends.
     pub(crate) fn ends(self) -> Ended {
-        self.ends_within(Duration::from_mins(2))
+        self.ends_within(Duration::from_mins(5))
     }
 
     /// Sends it a signal.

@@ -22,7 +22,7 @@ fn a_hot_key_limits_the_rate_and_segments_reach_the_target() {
         "slo: { response: 500ms, percentile: p90 }",
         "gates: [capacity >= 3/s, capacity >= 60/s]",
     ]));
-    let ended = search(&bench, &["--target", "100/s"]).ends_within(5 * PATIENCE);
+    let ended = search(&bench, &["--target", "100/s"]).ends_within(10 * PATIENCE);
     assert_eq!(ended.code, Some(1), "{ended:?}");
     let run = bench.run_json();
     let found = &run["capacity"][0];

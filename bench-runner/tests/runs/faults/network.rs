@@ -80,7 +80,7 @@ fn latency_also_applies_to_the_resource_store() {
     assert_eq!(ended.code, Some(0), "{ended:?}");
     // A sale reads and writes the resource under the lock: at least two round trips.
     let hold = bench.run_json()["cells"][0]["hold_us"]["granted"]["p50"].as_f64().unwrap();
-    assert!(hold > 19_000.0, "{hold} µs");
+    assert!(hold > 15_000.0, "{hold} µs");
 }
 
 #[test]

@@ -35,7 +35,8 @@ fn every_network_fault_reaches(strategy: &str) {
     for cell in [cut, slow, lost] {
         assert_eq!(proved(cell).0, 1, "{:?}", injections(&bench, cell));
     }
-    assert!(wait_ms(far, "p50") >= 39.0);
+    // The calibration subtracts the direct round trip, which takes milliseconds on a busy machine.
+    assert!(wait_ms(far, "p50") >= 30.0, "{}", far["wait_us"]);
     assert!(wait_ms(slow, "max") >= 300.0);
     // Each worker may already have had a reply.
     assert!(

@@ -11,7 +11,9 @@ use crate::support::faulted::{assert_harmless, count, injections, measured, over
 fn scenario(hold: &str, fault: &str) -> String {
     let text = crate::support::faulted::scenario("zookeeper-mutex", hold, fault);
     // Long enough that a session expires only by injection, even on a busy machine.
-    text.replace("lease: 400ms", "lease: { renewed: 8s }").replace("measure: 2500ms", "measure: 4s")
+    let text = text.replace("lease: 400ms", "lease: { renewed: 8s }");
+    // The first acquisition on cold servers can take over a second.
+    text.replace("warmup: 0ms", "warmup: 2s").replace("measure: 2500ms", "measure: 4s")
 }
 
 /// The proof of the first injection. Asserts that it was undone.
@@ -36,15 +38,14 @@ fn lost_quorum_grants_nothing_and_loses_no_lock() {
     // The fault lasts until the window ends. Otherwise the first servers to return would grant
     // locks before the recovery is confirmed.
     let fault = "lose-quorum: { point: after-grant, at: 1s, for: rest }";
-    let grants = |cell: &Value, phase: &str| cell["availability"][phase]["grants"].as_u64();
-    // On a busy machine the first grant may be the one that the fault waits for.
-    let begun = |cell: &Value| proved(cell) == (1, 1) && grants(cell, "before") > Some(0);
-    // The client that reaches the point keeps working until a majority of the servers is dead.
     let (bench, cell) = measured(&scenario("300ms", fault));
-    assert!(begun(&cell), "{cell}");
+    // The hit shows that the ensemble granted the lock before the fault.
+    assert_eq!(proved(&cell), (1, 1), "{cell}");
     let proof = proof(&bench, &cell);
     assert!(proof.contains("the ensemble stopped serving"), "{proof}");
-    assert!(grants(&cell, "during").unwrap() <= 4, "{}", cell["availability"]);
+    // The client that reaches the point keeps working until a majority of the servers is dead.
+    let availability = &cell["availability"];
+    assert!(availability["during"]["grants"].as_u64().unwrap() <= 4, "{availability}");
     assert_harmless(&cell);
 }
 
