@@ -36,22 +36,24 @@ impl Testbed {
                 Some(self.launch_application(cell, application, count).await?);
         }
         let was_used = self.application()?.instances.iter().any(Instance::is_running);
-        let probed = self.start_and_probe(cell, workload).await;
+        self.application_mut()?.start().await?;
+        let probed = self.probe_once(cell, workload).await;
         if probed.is_ok() || !was_used {
             return probed;
         }
         // An earlier fault may have left broken connections in the pools of the instances.
-        self.application_mut()?.instances.iter_mut().for_each(Instance::kill);
-        self.start_and_probe(cell, workload).await
+        let running = self.application_mut()?;
+        running.instances.iter_mut().for_each(Instance::kill);
+        running.start().await?;
+        self.probe_once(cell, workload).await
     }
 
-    async fn start_and_probe(
+    async fn probe_once(
         &mut self,
         cell: &ResolvedCell,
         workload: &HttpWorkload,
     ) -> Result<Vec<String>> {
         let running = self.application_mut()?;
-        running.start().await?;
         running.launch.wire.reset(Data::of(workload));
         if !running.probed.insert(cell.workload.options().to_string()) {
             return Ok(Vec::new());

@@ -50,10 +50,12 @@ impl Rules {
     }
 
     /// The options whose rules `reply` matches, with their outcomes.
-    pub(super) fn matching(&self, reply: &Reply) -> Vec<(&'static str, Outcome)> {
+    pub(super) fn matching<'a>(&'a self, reply: &Reply) -> Vec<(&'static str, Outcome)> {
         let json = reply.body.strip_prefix("\u{feff}".as_bytes()).unwrap_or(&reply.body);
         let has = |text: &str, words: &[String]| words.iter().any(|it| text.contains(it));
-        let holds = |condition: &Condition| match condition {
+        // The rules usually test the same field.
+        let mut last_read = None;
+        let mut holds = |condition: &'a Condition| match condition {
             Condition::Status(codes) => codes.contains(&reply.status.into()),
             // JSON may escape any character.
             Condition::Contains(words) => {
@@ -62,10 +64,13 @@ impl Rules {
                         && field(json, &[]).is_some_and(|all| has(&all.to_string(), words))
             }
             Condition::Field(steps, values) => {
-                field(json, steps).is_some_and(|value| values.contains(&as_text(&value)))
+                last_read.take_if(|(path, _)| *path != steps);
+                let read = || (steps, field(json, steps).as_ref().map(as_text));
+                let (_, text) = last_read.get_or_insert_with(read);
+                text.as_ref().is_some_and(|text| values.contains(text))
             }
         };
-        let matching = self.0.iter().filter(|rule| rule.conditions.iter().all(holds));
+        let matching = self.0.iter().filter(|rule| rule.conditions.iter().all(&mut holds));
         let mut found: Vec<_> = matching.map(|rule| (rule.option, rule.outcome)).collect();
         found.dedup();
         found

@@ -242,6 +242,11 @@ impl Limiter<'_, '_> {
     }
 }
 
+/// Whether `ending` blames a race between the limiter's commands, which has a check of its own.
+pub(super) fn is_race(ending: &Ending) -> bool {
+    ending.messages.iter().any(|message| message.code == Code::ReadsThenCounts)
+}
+
 /// Kills an instance before each command that follows the first change of a user's first request. The
 /// user then uses up their quota, and must be admitted in a later window.
 pub(super) async fn crash(

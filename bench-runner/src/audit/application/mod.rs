@@ -76,10 +76,8 @@ const UNDER_FAULTS: [&str; 8] = [
 ];
 
 /// Whether the checks in [`UNDER_FAULTS`] would only repeat this finding, and blame their own fault.
-/// A race between the commands of a limiter may exceed its quota too, but has a check of its own.
 fn is_broken_premise(id: &str, ending: &Ending) -> bool {
-    let is_race = ending.messages.iter().any(|message| message.code == Code::ReadsThenCounts);
-    PREMISES.contains(&id) && ending.outcome == Outcome::Defect && !is_race
+    PREMISES.contains(&id) && ending.outcome == Outcome::Defect && !limiter::is_race(ending)
 }
 
 /// The result of the check of `id`. It is repeated once if its request failed before the step that was

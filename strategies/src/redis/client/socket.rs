@@ -220,8 +220,8 @@ impl SocketState {
     /// Registers the oldest waiting caller with the socket and the timer, without waking it. They wake
     /// only the task that polled them last, which has its reply now.
     fn hand_over(&mut self) {
-        while let Some(next) = self.asked.iter().find(|pending| pending.waker().is_some()).cloned()
-            && let Some(waker) = next.waker()
+        while let Some((next, waker)) =
+            self.asked.iter().find_map(|next| next.waker().map(|waker| (next.clone(), waker)))
         {
             self.advance(&mut Context::from_waker(&waker));
             if next.waker().is_some() {
