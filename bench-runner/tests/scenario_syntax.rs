@@ -94,6 +94,7 @@ fn an_ambiguous_line_is_named_with_its_cause() {
         ("guards: [none，cas]", 1, "full-width `，`"),
         ("seed\u{200b}: 1", 1, "U+200B"),
         ("backends: { redis: ${URL} }", 1, "needs quotes"),
+        ("seed: {{port}}", 1, "put the whole value in quotes"),
         ("seed: 1\nSeed: 2", 2, "duplicate key"),
         ("seed: 1,5", 1, "not a whole number"),
         ("lock: { lease: 1M }", 1, "not a duration"),

@@ -301,7 +301,11 @@ impl<'t, 'c> Builder<'t, 'c> {
                     self.add(&mut pairs, Pair { key: text, place: key.place, value });
                 }
                 _ if self.dialect == Dialect::Foreign => {}
-                _ => return Err(ValidationError::at(key.place, "a key must be a single word")),
+                // YAML reads `{{port}}` as a mapping whose key is a mapping.
+                _ => {
+                    return Err(ValidationError::at(key.place, "a key must be a single word")
+                        .remedy("if this is a variable, put the whole value in quotes"));
+                }
             }
         }
     }

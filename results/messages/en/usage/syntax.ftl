@@ -137,6 +137,7 @@ usage-recursive-alias = recursive alias
 usage-more-than-values = more than { $count } values
 usage-nested-aliases-multiply-number = nested aliases multiply the number of values
 usage-key-must-be-single = a key must be a single word
+usage-quote-variable = if this is a variable, put the whole value in quotes
 usage-duplicate-key = duplicate key `{ $value }`
 usage-already-defined-on-line = already defined on line { $line }; remove one of them
 usage-can-only-merge-mappings = `<<` can only merge mappings

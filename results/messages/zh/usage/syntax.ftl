@@ -135,6 +135,7 @@ usage-recursive-alias = 别名引用了自身
 usage-more-than-values = 值超过 { $count } 个
 usage-nested-aliases-multiply-number = 嵌套的别名会使值的数量成倍增加
 usage-key-must-be-single = 键必须是一个单词
+usage-quote-variable = 如果这是变量，请给整个值加上引号
 usage-duplicate-key = 键 `{ $value }` 重复
 usage-already-defined-on-line = 第 { $line } 行已经定义过；请删除其中一个
 usage-can-only-merge-mappings = `<<` 只能合并映射
