@@ -1,6 +1,8 @@
 //! Which fault injections affected a held lock, and how soon its key was acquired again.
 
+use std::cell::LazyCell;
 use std::collections::BTreeSet;
+use std::ops::Range;
 
 use crate::analysis::by_key::by_key;
 use crate::analysis::checker::History;
@@ -13,7 +15,8 @@ use crate::history::injection::{Injection, Injections};
 /// Returns the fault injection counts of a trial and its recovery times. For each key held at an
 /// injection, the recovery time runs from the first moment, at or after the injection, when a
 /// client was waiting for the key, until any client acquired it again. A key that was never
-/// acquired again has no recovery time.
+/// acquired again has no recovery time, unless it was requested only while the servers were away or
+/// its holder was working, and other keys were granted again. Its time then ends when both were over.
 ///
 /// Each application instance has `per_instance` workers. No operation starts after `load_end`. The
 /// caller fills in `hit`: the number of injections that could have caused a violation, because
@@ -34,21 +37,28 @@ pub(crate) fn measure_recovery(
         let Some(at) = confirmed_at else { continue };
         counts.proved += 1;
         let (mut locks, mut instances) = (0, BTreeSet::new());
+        let resumed = LazyCell::new(|| service_resumed(injection, history, at));
         for (holds, waits) in by_key(history.holds(), history.waits()) {
             // Holds are sorted by start, so all holders at `at` come before `next`.
             let next = holds.partition_point(|hold| hold.start <= at);
-            let before = locks;
+            let mut released = None;
             for hold in injection.holders(holds, at) {
                 locks += 1;
                 instances.insert(hold.op.worker() / per_instance);
+                released = released.max(hold.release_call().or_else(|| Some(hold.end())));
             }
-            if locks > before {
-                match recovered(holds, next, next_fault(injections, at), load_end) {
-                    Some(next) => recoveries.push(next.start - first_demand(waits, next, at)),
-                    None => {
-                        counts.stuck +=
-                            u64::from(next < holds.len() || waits.iter().any(|wait| wait.to > at));
+            let Some(released) = released else { continue };
+            let is_wanted_after = |time| waits.iter().any(|wait| wait.to > time);
+            if let Some(next) = recovered(holds, next, next_fault(injections, at), load_end) {
+                recoveries.push(recovery_time(waits, next.wait_start()..next.start, at));
+            } else if next < holds.len() {
+                counts.stuck += 1;
+            } else if is_wanted_after(at) {
+                match resumed.map(|resumed| resumed.max(released)) {
+                    Some(free) if !is_wanted_after(free) => {
+                        recoveries.push(recovery_time(waits, free..free, at));
                     }
+                    _ => counts.stuck += 1,
                 }
             }
         }
@@ -56,6 +66,18 @@ pub(crate) fn measure_recovery(
         counts.sessions += instances.len() as u64;
     }
     (Some(counts), recoveries)
+}
+
+/// When any key was first granted to a request made after a server fault at `at`.
+fn service_resumed(injection: &Injection, history: &History, at: Nanos) -> Option<Nanos> {
+    if injection.workers.is_some() {
+        return None;
+    }
+    let firsts = by_key(history.holds(), history.waits()).filter_map(|(holds, _)| {
+        let later = &holds[holds.partition_point(|hold| hold.start <= at)..];
+        later.iter().find(|hold| hold.wait_start() >= at)
+    });
+    firsts.map(|hold| hold.start).min()
 }
 
 /// When the first fault after `at` took effect.
@@ -88,12 +110,11 @@ fn recovered(holds: &[Hold], mut next: usize, next_fault: Nanos, load_end: Nanos
     holds.get(next)
 }
 
-/// When a client first waited for the key, between the injection at `injected_at` and the
-/// acquisition `next`.
-fn first_demand(waits: &[Wait], next: &Hold, injected_at: Nanos) -> Nanos {
-    let unsuccessful = waits.iter().filter(|wait| wait.to > injected_at && wait.from < next.start);
-    let first = unsuccessful.map(|wait| wait.from).fold(next.wait_start(), Nanos::min);
-    first.max(injected_at)
+/// The time from the first request for the key after `injected_at`, until the end of `acquire`.
+fn recovery_time(waits: &[Wait], acquire: Range<Nanos>, injected_at: Nanos) -> Nanos {
+    let unsuccessful = waits.iter().filter(|wait| wait.to > injected_at && wait.from < acquire.end);
+    let first = unsuccessful.map(|wait| wait.from).fold(acquire.start, Nanos::min);
+    acquire.end - first.max(injected_at)
 }
 
 #[cfg(test)]
@@ -184,6 +205,23 @@ mod tests {
         };
         assert_eq!(stuck(vec![wait(1, 20, 200)]), (1, vec![]));
         assert_eq!(stuck(vec![wait(1, 20, 90)]), (0, vec![]), "nobody wanted it any more");
+    }
+
+    #[test]
+    fn a_key_is_not_stuck_if_it_was_wanted_only_before_it_could_be_granted() {
+        // Key 1 is held at the fault, and key 2 shows that the service is back at 400 ms.
+        let after = |workers, released: Nanos, last_request: Nanos| {
+            let mut holds = history(&[(0, 1, 10 * MS), (3, 2, 400 * MS)]).holds;
+            holds[0] = holds[0].with_release_call(released * MS);
+            let waits = vec![wait(1, 150 * MS, last_request * MS)];
+            let history = History::new(holds, waits, 4);
+            let found = measure_recovery(&[pause(100 * MS, workers)], &history, 2, Nanos::MAX);
+            (found.0.unwrap().stuck, found.1.iter().map(|time| time.div_ceil(MS)).collect())
+        };
+        assert_eq!(after(None, 200, 350), (0, vec![250]), "the servers were away");
+        assert_eq!(after(None, 600, 550), (0, vec![450]), "its holder was working");
+        assert_eq!(after(None, 200, 450), (1, vec![]));
+        assert_eq!(after(Some(vec![(0, 1)]), 600, 550), (1, vec![]), "its holder was paused");
     }
 
     #[test]

@@ -151,7 +151,8 @@ pub struct Injections {
     /// holding `locks / sessions` on average.
     #[serde(default)]
     pub sessions: u64,
-    /// Keys held at injection time that were requested but never acquired again.
+    /// Keys held at injection time that were requested when they should have been free, but never
+    /// acquired again.
     #[serde(default)]
     pub stuck: u64,
     /// Affected holders that learned of the lock loss only on release.

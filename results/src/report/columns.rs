@@ -83,9 +83,15 @@ fn handoff(cell: &CellResult) -> Value {
     Value::percentile(cell.hand_over_us.filter(|_| serial), Percentile::P50)
 }
 
-/// Returns `time`, or `Value::Never` if some key was never acquired again after a fault.
+/// Returns `time`, marked if some key was never acquired again after a fault.
 fn unless_stuck(cell: &CellResult, time: Value) -> Value {
-    if cell.injections.is_some_and(|it| it.stuck > 0) { Value::Never } else { time }
+    match (cell.injections.filter(|it| it.stuck > 0), time) {
+        (None, _) => time,
+        (Some(keys), Value::Micros(micros)) if keys.stuck < keys.locks => {
+            Value::Incomplete { micros, stuck: keys.stuck, held: keys.locks }
+        }
+        _ => Value::Never,
+    }
 }
 
 fn outage(cell: &CellResult) -> Value {

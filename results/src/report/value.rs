@@ -4,7 +4,7 @@ use crate::metrics::impact::Span;
 use crate::metrics::latency::LatencyKind;
 use crate::run::{CellResult, wording};
 use crate::stats::percentiles::{Percentile, Percentiles};
-use crate::text::lang::Lang;
+use crate::text::lang::{Lang, tr};
 
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub(crate) enum Value {
@@ -20,6 +20,12 @@ pub(crate) enum Value {
     Censored,
     /// A recovery that did not happen.
     Never,
+    /// A recovery time that leaves out `stuck` of the `held` keys, which were not acquired again.
+    Incomplete {
+        micros: f64,
+        stuck: u64,
+        held: u64,
+    },
     NoData,
 }
 
@@ -101,6 +107,14 @@ impl Value {
             Self::TooFewSamples => lang.pick(wording::FEW, "样本不足").to_owned(),
             Self::Censored => lang.pick("censored", "删失").to_owned(),
             Self::Never => lang.pick("never recovered", "始终未恢复").to_owned(),
+            Self::Incomplete { micros, stuck, held } => {
+                let time = wording::duration(micros);
+                tr!(
+                    lang,
+                    "{time}; {stuck} of {held} keys not acquired again",
+                    "{time}；{held} 个键中有 {stuck} 个未再加锁成功"
+                )
+            }
             Self::NoData => wording::DASH.to_owned(),
         }
     }

@@ -181,7 +181,7 @@ pub(super) fn worst_recovery(
         .filter_map(|(_, group)| Some(recovery(group).value(group.cell_of(strategy)?)))
         .filter(|value| *value != Value::NoData)
         .collect_vec();
-    if values.contains(&Value::Never) {
+    if values.iter().any(|value| matches!(value, Value::Never | Value::Incomplete { .. })) {
         return None;
     }
     let spans = values.into_iter().map(|value| Span {

@@ -69,11 +69,14 @@ fn a_key_that_never_recovered_has_no_recovery_time() {
     run.cells[0].injections.as_mut().unwrap().stuck = 1;
     let gate = Gate::parse("outage < 5s").unwrap().evaluate(&run, &Baselines::new());
     assert_eq!(gate.details[0].measured, "at least 990.00ms; keys that never recovered: 1");
-    let decision = decided(run).unwrap();
-    let row = decision.rows.iter().find(|row| row.topic == "recovery").unwrap();
-    assert_eq!((&*row.entries[0].text, row.entries[0].value), ("never recovered", None));
-    assert_eq!(row.entries[1].text, "990ms");
-    assert_eq!(decision.strategies[0].recovery, None);
+    for (held, text) in [(1, "never recovered"), (30, "990ms; 1 of 30 keys not acquired again")] {
+        run.cells[0].injections.as_mut().unwrap().locks = held;
+        let decision = decided(run.clone()).unwrap();
+        let row = decision.rows.iter().find(|row| row.topic == "recovery").unwrap();
+        assert_eq!((&*row.entries[0].text, row.entries[0].value), (text, None));
+        assert_eq!(row.entries[1].text, "990ms");
+        assert_eq!(decision.strategies[0].recovery, None);
+    }
 }
 
 #[test]
