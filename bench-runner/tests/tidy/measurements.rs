@@ -1,42 +1,67 @@
 //! The AP/CP tables show what `docs/ap-vs-cp.json` has saved of their runs.
 
-use regex::Regex;
+use itertools::Itertools as _;
 use serde_json::Value;
 
 use super::tree::read;
 
-const GUIDE: &str = "docs/choosing-a-lock.md";
-const EVERYWHERE: &[&str] = &[GUIDE, "README.md", "README.zh-CN.md"];
+const FAULTS: &str = "ap vs cp under faults";
+const BACK_TO_BACK: &str = "back-to-back failovers";
 
-/// A row of the decision matrix of a scenario, and the pages that show it.
+/// A saved row of a scenario.
+#[derive(Clone, Copy)]
 struct Shown {
     scenario: &'static str,
     row: &'static str,
-    pages: &'static [&'static str],
 }
 
-const ROWS: [Shown; 2] = [
-    Shown {
-        scenario: "back-to-back failovers",
-        row: "isolate-leader, failover, double grants",
-        pages: EVERYWHERE,
-    },
-    Shown {
-        scenario: "back-to-back failovers",
-        row: "isolate-leader, minority, new acquisitions",
-        pages: &[GUIDE],
-    },
+/// The rows of the guide, in order.
+const GUIDE: [Shown; 15] = [
+    Shown { scenario: FAULTS, row: "no-fault, acquisitions/s" },
+    Shown { scenario: FAULTS, row: "no-fault, round_trips_per_grant" },
+    Shown { scenario: FAULTS, row: "long-wait, commands_per_waiting_second" },
+    Shown { scenario: FAULTS, row: "holder-crash, recovery, recovery max" },
+    Shown { scenario: FAULTS, row: "holder-pause, consistency, violations" },
+    Shown { scenario: FAULTS, row: "holder-pause, guard fence, consistency, violations" },
+    Shown { scenario: FAULTS, row: "leader-crash, failover, double grants" },
+    Shown { scenario: FAULTS, row: "leader-crash, recovery, longest outage" },
+    Shown { scenario: FAULTS, row: "server-restart, consistency, violations" },
+    Shown { scenario: FAULTS, row: "leader-isolated, failover, double grants" },
+    Shown { scenario: FAULTS, row: "leader-isolated, minority, new acquisitions" },
+    Shown { scenario: FAULTS, row: "leader-isolated, majority, new acquisitions" },
+    Shown { scenario: FAULTS, row: "leader-isolated, majority, longest outage" },
+    Shown { scenario: BACK_TO_BACK, row: "isolate-leader, failover, double grants" },
+    Shown { scenario: BACK_TO_BACK, row: "isolate-leader, minority, new acquisitions" },
 ];
+const README: [Shown; 4] = [GUIDE[0], GUIDE[9], GUIDE[13], GUIDE[8]];
+
+/// The first figure of a saved entry, without its label and its bound.
+fn figure(entry: &str) -> &str {
+    let first = entry.split([';', '(']).next().unwrap();
+    first.rsplit(": ").next().unwrap().trim()
+}
+
+/// The cells of each row of the table in `page`, in the words of a report.
+fn table(page: &str) -> Vec<String> {
+    let text =
+        read(page).replace("no token", "not applicable").replace("无 token", "not applicable");
+    let rows = text.lines().skip_while(|line| !line.starts_with("| | Lua")).skip(2);
+    let cells = rows.map_while(|row| row.strip_suffix(" |")?.split_once(" | "));
+    cells.map(|(_, cells)| cells.replace(',', "").replace('/', " of ")).collect()
+}
 
 #[test]
 fn the_tables_show_the_saved_results() {
     let summary: Value = serde_json::from_str(&read("docs/ap-vs-cp.json")).unwrap();
-    let bound = Regex::new(r" \(<[\d.]+%\)").unwrap();
-    for Shown { scenario, row, pages } in ROWS {
-        let cells = bound.replace_all(summary[scenario]["rows"][row].as_str().expect(row), "");
-        for page in pages {
-            let text = read(page).replace(',', "").replace('/', " of ");
-            assert!(text.contains(&format!("| {cells} |\n")), "{page}: {row} should be {cells}");
-        }
+    let saved = |Shown { scenario, row }: &Shown| {
+        summary[scenario]["rows"][row].as_str().expect(row).split(" | ").map(figure).join(" | ")
+    };
+    for (page, rows) in [
+        ("docs/choosing-a-lock.md", &GUIDE[..]),
+        ("docs/zh-CN/choosing-a-lock.md", &GUIDE),
+        ("README.md", &README),
+        ("README.zh-CN.md", &README),
+    ] {
+        assert_eq!(table(page), rows.iter().map(saved).collect_vec(), "{page}");
     }
 }
