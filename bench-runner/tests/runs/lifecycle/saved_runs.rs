@@ -270,3 +270,40 @@ fn a_run_of_1eb65e7c_resumes() {
     let cells = run["cells"].as_array().unwrap();
     assert_eq!(cells.iter().filter(|cell| cell["served"]["median"].is_number()).count(), 10);
 }
+
+/// `finished` and `audit` of an application, and `gate` and `interrupted` with two variants, saved by
+/// commit 40a7f20c.
+pub(in crate::runs) fn fourth_release() -> Bench {
+    unpacked("run-format-1-40a7f20c")
+}
+
+#[test]
+fn runs_of_40a7f20c_open_whole_and_are_checked_again_with_the_same_results() {
+    let bench = fourth_release();
+    for (run, lock, cells, code) in [
+        ("finished", "app", 3, 0),
+        ("audit", "app", 0, 1),
+        ("gate", "redis-lua", 2, 0),
+        ("interrupted", "redis-lua", 2, 4),
+    ] {
+        assert_opens_whole(&bench, run, lock);
+        let [before, after] = checked_again(&bench, run, cells, code);
+        assert_eq!(before["audit"], after["audit"]);
+        assert_eq!(before["gates"][0]["outcome"], after["gates"][0]["outcome"]);
+    }
+    let sale = "app.http-sale.constant.naive.none.none";
+    let trace = output(&bench, &["history", "finished", sale, "--violation", "1"], 0);
+    assert!(trace.contains("violation 1: "), "{trace}");
+}
+
+#[test]
+fn a_run_of_40a7f20c_resumes() {
+    let bench = fourth_release();
+    let ended = bench.command(&["run", "scenario.yaml", "--resume", "interrupted"]).ends();
+    assert!(ended.stdout.contains("started by lockbench 0.3.0 and resumed by"), "{ended:?}");
+    let run = json(&bench.folder.path().join("interrupted/run.json"));
+    assert_eq!(run["partial"], false);
+    for cell in exactly(2, run["cells"].as_array().unwrap()) {
+        assert_eq!(cell["trials"], 5);
+    }
+}

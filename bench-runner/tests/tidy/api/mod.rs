@@ -9,6 +9,7 @@ use std::sync::LazyLock;
 use std::{env, fs};
 
 use itertools::Itertools as _;
+use regex::Regex;
 
 use super::tree::{CRATES, expect_none, read, root};
 use listing::listing;
@@ -26,7 +27,20 @@ fn source(path: &str) -> String {
     let (package, module) = path.split_once("::").unwrap_or((path, "lib"));
     let stem = format!("{}/src/{}", package.replace('_', "-"), module.replace("::", "/"));
     let in_folder = format!("{stem}/mod.rs");
-    read(&if root().join(&in_folder).exists() { in_folder } else { format!("{stem}.rs") })
+    let text =
+        read(&if root().join(&in_folder).exists() { in_folder } else { format!("{stem}.rs") });
+    if path == CODES { expand_codes(&text) } else { text }
+}
+
+/// The only module in which a macro writes a public item.
+const CODES: &str = "results::audit::codes";
+
+/// Appends the enum that `codes!` writes to the `text` of its module.
+fn expand_codes(text: &str) -> String {
+    let template = Regex::new(r"(?s)#\[derive.*?pub enum Code \{").unwrap();
+    let variant = Regex::new(r"(?m)^    ([A-Z]\w*):").unwrap();
+    let variants = variant.captures_iter(text).map(|found| found[1].to_owned()).join(", ");
+    format!("{text}{}{variants}}}", template.find(text).unwrap().as_str())
 }
 
 fn workspace_listing(source: &dyn Fn(&str) -> String) -> BTreeSet<String> {
@@ -62,6 +76,16 @@ fn a_derive_that_hold_loses_is_found() {
     });
     let lost = RELEASED.difference(&changed).collect_vec();
     assert_eq!(lost, ["results::history::hold::Hold implements FromZeros"]);
+}
+
+#[test]
+fn a_renamed_code_of_the_audit_is_found() {
+    let changed = workspace_listing(&|path| match path {
+        CODES => source(path).replace("RequestHeld", "Renamed"),
+        _ => source(path),
+    });
+    let lost = RELEASED.difference(&changed).collect_vec();
+    assert_eq!(lost, ["results::audit::message::Code::RequestHeld is unit variant"]);
 }
 
 /// The listings of a crate `a` before and after a change.

@@ -10,7 +10,7 @@ use crate::tidy::tree::{expect_none, read};
 const SHAPES: &str = "bench-runner/tests/released_shapes.rs";
 
 /// The items that the next release offers to users, with everything in them.
-const OFFERED: [&str; 1] = ["strategies::program::Driver::whole_lease"];
+const OFFERED: [&str; 0] = [];
 /// The traits among them that users implement.
 const IMPLEMENTED_BY_USERS: [&str; 0] = [];
 
