@@ -1,5 +1,8 @@
 //! The parts of a history that have an item per operation.
 
+mod derived;
+
+use crate::analysis::arrays::derived::Derived;
 use crate::analysis::contention;
 use crate::analysis::token_grant::TokenGrant;
 use crate::analysis::wait::Wait;
@@ -25,6 +28,8 @@ pub(crate) struct Arrays {
     pub(crate) waits: Paged<Wait>,
     pub(crate) tokens: Paged<TokenGrant>,
     pub(crate) queued: Paged<Queued>,
+    /// Read it with `History::derived`.
+    pub(crate) derived: Derived,
 }
 
 impl Arrays {
@@ -34,6 +39,6 @@ impl Arrays {
         let waits = self.waits.sorted_by_key(|wait| (wait.key, wait.from, wait.op));
         let queued = self.queued.sorted_by_key(|queued| (queued.key, queued.request_sent));
         contention::mark(&mut holds, &waits);
-        Self { holds, waits, tokens: self.tokens, queued }
+        Self { holds, waits, tokens: self.tokens, queued, derived: Derived::default() }
     }
 }

@@ -1,6 +1,9 @@
 //! A checker is a pure function from a history to a finding.
 #![expect(clippy::disallowed_fields, reason = "the accessors and derives of `History` are here")]
 
+use std::any::Any;
+use std::sync::Arc;
+
 use crate::analysis::arrays::Arrays;
 pub use crate::analysis::arrays::Queued;
 use crate::analysis::clocks::Clocks;
@@ -67,7 +70,8 @@ impl History {
 
     /// Moves the arrays of an assembled history to the public fields.
     pub(crate) fn in_memory(mut self) -> Self {
-        let Some(Arrays { holds, waits, tokens, queued }) = self.encounters.arrays.take() else {
+        let Some(Arrays { holds, waits, tokens, queued, .. }) = self.encounters.arrays.take()
+        else {
             return self;
         };
         let (holds, waits) = (holds.into_vec(), waits.into_vec());
@@ -90,6 +94,15 @@ impl History {
 
     pub(crate) fn queued(&self) -> &[Queued] {
         self.encounters.arrays.as_ref().map_or(&self.queued, |it| &it.queued)
+    }
+
+    /// The analysis of type `T`. It is computed once for a saved trial, and each time for a history
+    /// whose public fields may have changed.
+    pub(crate) fn derived<T: Any + Send + Sync>(&self, compute: impl FnOnce() -> T) -> Arc<T> {
+        match &self.encounters.arrays {
+            Some(arrays) => arrays.derived.get(compute),
+            None => Arc::new(compute()),
+        }
     }
 
     /// The sale of an application, whose history has no holds.

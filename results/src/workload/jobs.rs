@@ -4,6 +4,7 @@
 //! or got no reply.
 
 use std::collections::{BTreeMap, HashSet};
+use std::sync::Arc;
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -42,16 +43,12 @@ impl Runs {
 /// The job results of one trial; `None` if the workload has no scheduled jobs, or if the resource
 /// could not be read.
 pub(crate) fn runs(history: &History) -> Option<Runs> {
-    let jobs = history.aftermath.jobs.as_ref()?;
-    Runs::sum(jobs.iter().map(|job| {
-        let review = Review::of(job, history);
-        Runs {
-            ticks: review.ticks,
-            missed: review.missed,
-            doubled: review.doubled.len() as u64,
-            overlapping: review.doubled.iter().filter(|doubled| doubled.overlapping).count() as u64,
-            retried: review.retried,
-        }
+    Runs::sum(Review::all(history).iter().map(|review| Runs {
+        ticks: review.ticks,
+        missed: review.missed,
+        doubled: review.doubled.len() as u64,
+        overlapping: review.doubled.iter().filter(|doubled| doubled.overlapping).count() as u64,
+        retried: review.retried,
     }))
 }
 
@@ -77,7 +74,13 @@ pub(crate) struct Doubled {
 }
 
 impl Review {
-    pub(crate) fn of(job: &Job, history: &History) -> Self {
+    /// One for each job, in the order of `Aftermath::jobs`.
+    pub(crate) fn all(history: &History) -> Arc<Vec<Self>> {
+        let all = history.aftermath.jobs.iter().flatten();
+        history.derived(|| all.map(|job| Self::of(job, history)).collect())
+    }
+
+    fn of(job: &Job, history: &History) -> Self {
         let mut by_tick: BTreeMap<u64, Vec<Run>> = BTreeMap::new();
         for run in &job.runs {
             by_tick.entry(run.tick).or_default().push(*run);

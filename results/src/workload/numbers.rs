@@ -1,6 +1,8 @@
 //! Serial number results: duplicates, reordering and gaps, and which gaps are due to interrupted
 //! clients (those that died, were cancelled or got no reply).
 
+use std::sync::Arc;
+
 use roaring::RoaringTreemap;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -45,15 +47,12 @@ impl Numbers {
 /// resource could not be read.
 pub(crate) fn numbers(history: &History) -> Option<Numbers> {
     let serials = history.aftermath.serials.as_ref()?;
-    Numbers::sum(serials.iter().map(|series| {
-        let review = Review::of(series, history);
-        Numbers {
-            drawn: series.drawn.len() as u64,
-            issued: series.issued.len() as u64,
-            out_of_order: review.out_of_order.len() as u64,
-            gaps: review.gaps.len() as u64 + review.torn,
-            torn: review.torn,
-        }
+    Numbers::sum(serials.iter().zip(&*Review::all(history)).map(|(series, review)| Numbers {
+        drawn: series.drawn.len() as u64,
+        issued: series.issued.len() as u64,
+        out_of_order: review.out_of_order.len() as u64,
+        gaps: review.gaps.len() as u64 + review.torn,
+        torn: review.torn,
     }))
 }
 
@@ -70,7 +69,13 @@ pub(crate) struct Review {
 }
 
 impl Review {
-    pub(crate) fn of(series: &Series, history: &History) -> Self {
+    /// One for each series, in the order of `Aftermath::serials`.
+    pub(crate) fn all(history: &History) -> Arc<Vec<Self>> {
+        let all = history.aftermath.serials.iter().flatten();
+        history.derived(|| all.map(|series| Self::of(series, history)).collect())
+    }
+
+    fn of(series: &Series, history: &History) -> Self {
         let used: RoaringTreemap = series.issued.iter().map(|used| used.number).collect();
         let unused =
             Index::of(&series.drawn, |it| (!used.contains(it.number)).then_some(it.number));

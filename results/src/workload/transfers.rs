@@ -2,6 +2,8 @@
 //!
 //! An operation is *interrupted* if its client died, was cancelled or got no reply.
 
+use std::sync::Arc;
+
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -40,7 +42,7 @@ impl Transfers {
 /// be read.
 pub(crate) fn transfers(history: &History) -> Option<Transfers> {
     let accounts = history.aftermath.accounts.as_ref().filter(|accounts| !accounts.is_empty())?;
-    let review = Review::of(accounts, history);
+    let review = Review::all(history);
     let missing = accounts.iter().map(|account| account.initial.saturating_sub(account.balance));
     Some(Transfers {
         made: review.made,
@@ -75,7 +77,12 @@ pub(crate) struct Overwritten {
 }
 
 impl Review {
-    pub(crate) fn of(accounts: &[Account], history: &History) -> Self {
+    pub(crate) fn all(history: &History) -> Arc<Self> {
+        let accounts = history.aftermath.accounts.as_deref().unwrap_or_default();
+        history.derived(|| Self::of(accounts, history))
+    }
+
+    fn of(accounts: &[Account], history: &History) -> Self {
         let mut review = Self::default();
         for (index, account) in accounts.iter().enumerate() {
             chain(account, history, |before, after| {

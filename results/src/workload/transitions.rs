@@ -1,5 +1,7 @@
 //! Order state results: transitions made from a stale state.
 
+use std::sync::Arc;
+
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -35,8 +37,7 @@ impl Transitions {
 /// resource could not be read.
 pub(crate) fn transitions(history: &History) -> Option<Transitions> {
     let files = history.aftermath.orders.as_ref()?;
-    Transitions::sum(files.iter().map(|file| {
-        let review = Review::of(file, history);
+    Transitions::sum(files.iter().zip(&*Review::all(history)).map(|(file, review)| {
         let (made, stale) = (file.transitions.len() as u64, review.stale.len() as u64);
         Transitions { orders: review.orders, made, stale }
     }))
@@ -59,7 +60,13 @@ pub(crate) struct Stale {
 }
 
 impl Review {
-    pub(crate) fn of(file: &OrderFile, history: &History) -> Self {
+    /// One for each key, in the order of `Aftermath::orders`.
+    pub(crate) fn all(history: &History) -> Arc<Vec<Self>> {
+        let all = history.aftermath.orders.iter().flatten();
+        history.derived(|| all.map(|file| Self::of(file, history)).collect())
+    }
+
+    fn of(file: &OrderFile, history: &History) -> Self {
         let steps = &file.transitions;
         let (mut orders, mut stale) = (0, Paged::default());
         for of_order in Index::of(steps, |step| Some(step.order)).groups() {

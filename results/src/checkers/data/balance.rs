@@ -28,7 +28,7 @@ impl Checker for Balance {
         let Some(accounts) = &history.aftermath.accounts else {
             return tally.undecided(history, &text!("unknown-resources-unreadable"));
         };
-        let review = Review::of(accounts, history);
+        let review = Review::all(history);
         for overwritten in &*review.overwritten {
             let ops = [overwritten.before, overwritten.after].into_iter().flatten();
             let ops: Vec<OpId> = ops.map(|step| step.op).collect();

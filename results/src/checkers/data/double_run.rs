@@ -25,8 +25,7 @@ impl Checker for DoubleRun {
         let Some(jobs) = &history.aftermath.jobs else {
             return tally.undecided(history, &text!("unknown-resource-unreadable"));
         };
-        for job in jobs {
-            let review = Review::of(job, history);
+        for (job, review) in jobs.iter().zip(&*Review::all(history)) {
             tally.add_opportunities(review.ticks);
             for doubled in &review.doubled {
                 tally.violation(1, || {

@@ -29,16 +29,15 @@ impl Checker for SerialNumber {
         let Some(serials) = &history.aftermath.serials else {
             return tally.undecided(history, &text!("unknown-resource-unreadable"));
         };
-        for series in serials {
-            check_series(history, series, &mut tally);
+        for (series, review) in serials.iter().zip(&*Review::all(history)) {
+            check_series(history, series, review, &mut tally);
         }
         tally.conclude(history, &text!("unknown-no-number"))
     }
 }
 
-fn check_series(history: &History, series: &Series, tally: &mut Tally) {
+fn check_series(history: &History, series: &Series, review: &Review, tally: &mut Tally) {
     tally.add_opportunities(series.drawn.len() as u64);
-    let review = Review::of(series, history);
     if let Some(first) = review.out_of_order.first() {
         let count = review.out_of_order.len();
         tally.violation(count as u64, || {

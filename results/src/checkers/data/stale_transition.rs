@@ -27,9 +27,9 @@ impl Checker for StaleTransition {
         let Some(files) = &history.aftermath.orders else {
             return tally.undecided(history, &text!("unknown-resource-unreadable"));
         };
-        for file in files {
+        for (file, review) in files.iter().zip(&*Review::all(history)) {
             tally.add_opportunities(file.transitions.len() as u64);
-            for stale in &*Review::of(file, history).stale {
+            for stale in &*review.stale {
                 tally.violation(1, || {
                     let ops = stale.before.map(|before| before.op).into_iter();
                     let ops: Vec<OpId> = ops.chain([stale.step.op]).collect();
