@@ -1,22 +1,22 @@
 //! Which fault injections affected a held lock, and how soon its key was acquired again.
 
 use std::cell::LazyCell;
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, HashMap};
 use std::ops::Range;
 
 use crate::analysis::by_key::by_key;
 use crate::analysis::checker::History;
 use crate::analysis::lockouts::leftover;
 use crate::analysis::wait::Wait;
-use crate::history::event::Nanos;
+use crate::check::impact::outage::{Acquires, outage};
+use crate::history::event::{Nanos, flags};
 use crate::history::hold::Hold;
 use crate::history::injection::{Injection, Injections};
 
 /// Returns the fault injection counts of a trial and its recovery times. For each key held at an
 /// injection, the recovery time runs from the first moment, at or after the injection, when a
 /// client was waiting for the key, until any client acquired it again. A key that was never
-/// acquired again has no recovery time, unless it was requested only while the servers were away or
-/// its holder was working, and other keys were granted again. Its time then ends when both were over.
+/// acquired again is stuck, unless [`Resumption::available_at`] has an estimate for it.
 ///
 /// Each application instance has `per_instance` workers. No operation starts after `load_end`. The
 /// caller fills in `hit`: the number of injections that could have caused a violation, because
@@ -37,7 +37,7 @@ pub(crate) fn measure_recovery(
         let Some(at) = confirmed_at else { continue };
         counts.proved += 1;
         let (mut locks, mut instances) = (0, BTreeSet::new());
-        let resumed = LazyCell::new(|| service_resumed(injection, history, at));
+        let resumed = LazyCell::new(|| Resumption::after(injection, history));
         for (holds, waits) in by_key(history.holds(), history.waits()) {
             // Holds are sorted by start, so all holders at `at` come before `next`.
             let next = holds.partition_point(|hold| hold.start <= at);
@@ -48,17 +48,14 @@ pub(crate) fn measure_recovery(
                 released = released.max(hold.release_call().or_else(|| Some(hold.end())));
             }
             let Some(released) = released else { continue };
-            let is_wanted_after = |time| waits.iter().any(|wait| wait.to > time);
             if let Some(next) = recovered(holds, next, next_fault(injections, at), load_end) {
                 recoveries.push(recovery_time(waits, next.wait_start()..next.start, at));
             } else if next < holds.len() {
                 counts.stuck += 1;
-            } else if is_wanted_after(at) {
-                match resumed.map(|resumed| resumed.max(released)) {
-                    Some(free) if !is_wanted_after(free) => {
-                        recoveries.push(recovery_time(waits, free..free, at));
-                    }
-                    _ => counts.stuck += 1,
+            } else if waits.iter().any(|wait| wait.to > at) {
+                match resumed.as_ref().and_then(|resumed| resumed.available_at(released, waits)) {
+                    Some(free) => recoveries.push(recovery_time(waits, free..free, at)),
+                    None => counts.stuck += 1,
                 }
             }
         }
@@ -68,16 +65,28 @@ pub(crate) fn measure_recovery(
     (Some(counts), recoveries)
 }
 
-/// When any key was first granted to a request made after a server fault at `at`.
-fn service_resumed(injection: &Injection, history: &History, at: Nanos) -> Option<Nanos> {
-    if injection.workers.is_some() {
-        return None;
+/// The end of the outage that a server fault caused.
+struct Resumption {
+    at: Nanos,
+    /// When each worker's next acquire returned. It may have used a connection that the fault broke.
+    first_returns: HashMap<u32, Nanos>,
+}
+
+impl Resumption {
+    fn after(injection: &Injection, history: &History) -> Option<Self> {
+        let at = outage(injection, history)?.end?;
+        Some(Self { at, first_returns: Acquires::all(history).first_returns(at) })
     }
-    let firsts = by_key(history.holds(), history.waits()).filter_map(|(holds, _)| {
-        let later = &holds[holds.partition_point(|hold| hold.start <= at)..];
-        later.iter().find(|hold| hold.wait_start() >= at)
-    });
-    firsts.map(|hold| hold.start).min()
+
+    /// Estimates when a key that was not acquired again became available: once the outage was over,
+    /// its holder had `released` it, and its `waits` had ended. `None` if one of them shows otherwise.
+    fn available_at(&self, released: Nanos, waits: &[Wait]) -> Option<Nanos> {
+        let free = self.at.max(released);
+        waits.iter().filter(|wait| wait.to > free).try_fold(free, |available, wait| {
+            let is_first = self.first_returns.get(&wait.op.worker()) == Some(&wait.to);
+            (is_first && wait.flags & flags::ACQUIRE_FAILED != 0).then(|| available.max(wait.to))
+        })
+    }
 }
 
 /// When the first fault after `at` took effect.
@@ -121,7 +130,7 @@ fn recovery_time(waits: &[Wait], acquire: Range<Nanos>, injected_at: Nanos) -> N
 #[expect(clippy::disallowed_fields, reason = "the tests build their histories in memory")]
 mod tests {
     use super::*;
-    use crate::history::event::{OpId, flags};
+    use crate::history::event::OpId;
     use crate::history::injection::tests::pause;
 
     const MS: Nanos = 1_000_000;
@@ -222,6 +231,22 @@ mod tests {
         assert_eq!(after(None, 600, 550), (0, vec![450]), "its holder was working");
         assert_eq!(after(None, 200, 450), (1, vec![]));
         assert_eq!(after(Some(vec![(0, 1)]), 600, 550), (1, vec![]), "its holder was paused");
+    }
+
+    #[test]
+    fn only_the_first_failure_of_a_worker_can_be_a_stale_connection() {
+        let failed =
+            |key, to| Wait { flags: flags::ACQUIRE_FAILED, ..wait(key, (to - 10) * MS, to * MS) };
+        let stuck = |waits| {
+            let mut holds = history(&[(0, 1, 10 * MS), (3, 2, 400 * MS)]).holds;
+            holds[0] = holds[0].with_release_call(200 * MS);
+            let history = History::new(holds, waits, 4);
+            measure_recovery(&[pause(100 * MS, None)], &history, 2, Nanos::MAX).0.unwrap().stuck
+        };
+        assert_eq!(stuck(vec![failed(1, 450)]), 0);
+        assert_eq!(stuck(vec![failed(1, 450), failed(1, 500)]), 1);
+        assert_eq!(stuck(vec![failed(3, 450), failed(1, 500)]), 1);
+        assert_eq!(stuck(vec![wait(1, 440 * MS, 450 * MS)]), 1, "the server rejected it");
     }
 
     #[test]

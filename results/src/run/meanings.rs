@@ -30,7 +30,7 @@ pub(crate) const fn latency(latency: Latency) -> &'static str {
         Latency::Queue => "How long a scheduled operation waited for a free worker.",
         Latency::HandOver => "From one holder's release to the acquisition by a waiting client.",
         Latency::Recovery => {
-            "From a fault, or the first request after it, to the next acquisition of a key that was held. Re-entering a leftover hold does not count."
+            "From a fault, or the first request after it, to the next acquisition of a key that was held. If no request for the key reached the servers after their outage, it is an estimate: the time until the key could have been acquired. Re-entering a leftover hold does not count."
         }
         Latency::LossNotice => {
             "From a fault until an affected holder learned that it had lost the lock."

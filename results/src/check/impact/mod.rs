@@ -1,13 +1,13 @@
 //! Measures the impact of the faults of a trial.
 
 mod causes;
-mod outage;
+pub(super) mod outage;
 #[cfg(test)]
 mod tests;
 
 use crate::analysis::checker::History;
 use crate::analysis::partition::{Partition, refused};
-use crate::check::impact::outage::Acquires;
+use crate::check::impact::outage::{Acquires, outage};
 use crate::history::event::{Nanos, OpId, Released};
 use crate::history::operation::Operation;
 use crate::history::trial::TrialFacts;
@@ -40,15 +40,13 @@ pub(super) fn measure(
     findings: &[Finding],
     losses: &[Loss],
 ) -> Option<Impact> {
-    let all = std::cell::LazyCell::new(|| Acquires::of(history, |_| true));
     let each = history.injections.iter().filter_map(|injection| {
-        let (begun, ended) = injection.active_interval()?;
+        injection.active_interval()?;
         let [minority, majority] = [true, false]
             .map(|minority| Some(side(history, Partition::of(injection)?, minority, losses)));
         let outage = match majority {
             Some(side) => side.outage,
-            None if injection.workers.is_some() => None,
-            None => all.longest_outage(injection.degraded.map_or(begun, |it| it.0), ended),
+            None => outage(injection, history).map(|gap| gap.length),
         };
         Some(Impact {
             refused: refused(injection, history).into(),
@@ -77,8 +75,8 @@ fn side(history: &History, partition: Partition<'_>, minority: bool, losses: &[L
         served,
         new_acquisitions,
         granting_injections: new_acquisitions.min(1),
-        outage: acquires.longest_outage(from, cut.healed),
-        recovery: acquires.gaps(cut.healed).next().map(|(_, span)| span),
+        outage: acquires.longest_gap(from, cut.healed).map(|gap| gap.length),
+        recovery: acquires.gaps(cut.healed).next().map(|gap| gap.length),
         loss_notice: losses.map(|loss| Span::of(loss.learned - from, false)).reduce(Span::worst),
     }
 }

@@ -1,16 +1,30 @@
 //! Periods in which clients requested locks and acquired none.
 
+use std::collections::HashMap;
+use std::sync::Arc;
+
 use crate::analysis::by_key::by_key;
 use crate::analysis::checker::History;
 use crate::history::event::{Nanos, OpId, flags};
+use crate::history::injection::Injection;
 use crate::metrics::impact::Span;
 use crate::paging::array::Paged;
 
 /// The acquires of some clients, over all keys, in the order in which they returned.
-pub(super) struct Acquires(Paged<Acquire>);
+pub(in crate::check) struct Acquires(Paged<Acquire>);
+
+/// The time between two acquisitions.
+pub(in crate::check) struct Gap {
+    start: Nanos,
+    /// The next acquisition; `None` if there was none.
+    pub(in crate::check) end: Option<Nanos>,
+    /// Excludes any time before a client first waited for a key that was not in use.
+    pub(super) length: Span,
+}
 
 #[derive(Clone, Copy)]
 struct Acquire {
+    worker: u32,
     called: Nanos,
     returned: Nanos,
     granted: bool,
@@ -20,19 +34,25 @@ struct Acquire {
 }
 
 impl Acquires {
+    /// Those of all clients.
+    pub(in crate::check) fn all(history: &History) -> Arc<Self> {
+        history.derived(|| Self::of(history, |_| true))
+    }
+
     pub(super) fn of(history: &History, include: impl Fn(OpId) -> bool) -> Self {
         let mut all = Paged::default();
         for (holds, waits) in by_key(history.holds(), history.waits()) {
             let holds: Paged<_> = holds.iter().filter(|hold| include(hold.op)).collect();
-            let granted = holds.iter().map(|hold| (hold.wait_start(), hold.start, true));
+            let granted =
+                holds.iter().map(|hold| (hold.wait_start(), hold.start, true, hold.op.worker()));
             let others = waits
                 .iter()
                 .filter(|wait| include(wait.op) && wait.flags & flags::CONTENDER == 0)
-                .map(|wait| (wait.from, wait.to, false));
+                .map(|wait| (wait.from, wait.to, false, wait.op.worker()));
             let of_key: Paged<_> = granted.chain(others).collect();
-            let of_key = of_key.sorted_by_key(|(_, returned, _)| *returned);
+            let of_key = of_key.sorted_by_key(|(_, returned, ..)| *returned);
             let mut first_call = Nanos::MAX;
-            all.extend(of_key.iter().rev().map(|&(called, returned, granted)| {
+            all.extend(of_key.iter().rev().map(|&(called, returned, granted, worker)| {
                 // An acquisition also ends the outage of the waiters that it overtakes.
                 first_call = first_call.min(called);
                 let wanted = if granted { first_call } else { called };
@@ -44,7 +64,7 @@ impl Acquires {
                     Some(_) => called,
                     None => wanted,
                 };
-                Acquire { called, returned, granted, waiting_since }
+                Acquire { worker, called, returned, granted, waiting_since }
             }));
         }
         let mut all = all.sorted_by_key(|it| it.returned);
@@ -69,27 +89,30 @@ impl Acquires {
         })
     }
 
-    /// The gaps between acquisitions after `from`. Each item has the start of a gap and its length.
-    /// The length excludes any time before a client first waited for a key that was not in use.
-    pub(super) fn gaps(&self, mut from: Nanos) -> impl Iterator<Item = (Nanos, Span)> {
+    /// When each worker's first acquire after `from` returned.
+    pub(in crate::check) fn first_returns(&self, from: Nanos) -> HashMap<u32, Nanos> {
+        self.after(from).iter().rev().map(|acquire| (acquire.worker, acquire.returned)).collect()
+    }
+
+    /// The gaps between acquisitions after `from`.
+    pub(super) fn gaps(&self, mut from: Nanos) -> impl Iterator<Item = Gap> {
         self.after(from).split_inclusive(|it| it.granted).filter_map(move |gap| {
             let last = gap.last().filter(|_| gap[0].waiting_since != Nanos::MAX)?;
             let start = std::mem::replace(&mut from, last.returned);
-            Some((
-                start,
-                Span::of(
-                    last.returned.saturating_sub(start.max(gap[0].waiting_since)),
-                    !last.granted,
-                ),
-            ))
+            let waited = last.returned.saturating_sub(start.max(gap[0].waiting_since));
+            let end = last.granted.then_some(last.returned);
+            Some(Gap { start, end, length: Span::of(waited, !last.granted) })
         })
     }
 
     /// The longest gap that starts between `from` and `to`.
-    pub(super) fn longest_outage(&self, from: Nanos, to: Nanos) -> Option<Span> {
-        self.gaps(from)
-            .take_while(|(start, _)| *start <= to)
-            .map(|(_, span)| span)
-            .max_by_key(|span| span.us)
+    pub(super) fn longest_gap(&self, from: Nanos, to: Nanos) -> Option<Gap> {
+        self.gaps(from).take_while(|gap| gap.start <= to).max_by_key(|gap| gap.length.us)
     }
+}
+
+/// The outage of all clients that `injection` caused; `None` unless it affected the servers.
+pub(in crate::check) fn outage(injection: &Injection, history: &History) -> Option<Gap> {
+    let (begun, ended) = injection.active_interval().filter(|_| injection.workers.is_none())?;
+    Acquires::all(history).longest_gap(injection.degraded.map_or(begun, |(from, _)| from), ended)
 }
