@@ -144,9 +144,13 @@ async fn execute_on(
     ledger.warn(testbeds.end().await);
     // Free the reserve, so that the stop reason can be saved even on a full disk.
     drop(reserve);
-    // A warning is one line, but an error may quote a driver's log on indented lines.
-    ledger.warn(stopped.iter().map(|it| it.to_string().lines().map(str::trim).join(" ")).collect());
+    ledger.warn(stopped.iter().map(as_warning).collect());
     conclude(&directory, &ledger, stopped, interrupted, view)
+}
+
+/// A warning is one line, but an error may quote a driver's log on indented lines.
+fn as_warning(failure: &Failure) -> String {
+    failure.to_string().lines().map(str::trim).join(" ")
 }
 
 /// Serves metrics until the run ends.
@@ -187,7 +191,7 @@ fn conclude(
 ) -> Result<Exit, Failure> {
     let complete = stopped.is_none() && interrupted.is_none();
     let (run, mut exit, written) = ledger.close(&directory.path().join(RUN_FILE), complete);
-    output::present(&run, directory.path(), view)?;
+    output::present(&run, directory.path(), view, stopped.as_ref().map(as_warning).as_deref())?;
     match written {
         // The disk is still full, but the finished trials and the previous run.json are intact.
         Err(failure) if failure.is_disk_full() && stopped.is_some() => exit = exit.or(failure.exit),

@@ -346,5 +346,5 @@ pub fn exit(run: &RunResult) -> Exit {
 
 /// Writes the HTML report of a run and prints its summary, in English.
 pub fn print(run: &RunResult, folder: &Path) -> Result<()> {
-    output::present(run, folder, View::default())
+    output::present(run, folder, View::default(), None)
 }

@@ -15,15 +15,27 @@ use results::text::message::text;
 use crate::os::terminal;
 use crate::store::saved_run::SavedRun;
 
-/// Writes the HTML report into the run's `folder`, and prints the summary and the next steps.
-pub(crate) fn present(run: &RunResult, folder: &Path, view: View) -> Result<()> {
+/// Writes the HTML report into the run's `folder`, and prints the summary and the next steps. The
+/// summary omits the warning `stop`, which the caller prints as an error.
+pub(crate) fn present(
+    run: &RunResult,
+    folder: &Path,
+    view: View,
+    stop: Option<&str>,
+) -> Result<()> {
     let here = std::env::current_dir().ok();
     let relative = here.and_then(|here| folder.strip_prefix(here).ok());
     let folder = relative.filter(|it| !it.as_os_str().is_empty()).unwrap_or(folder);
     let run = RunResult { folder: Some(folder.display().to_string()), ..run.clone() };
     let mut report = Report::new(&run, view);
     let mut text = Vec::new();
-    REPORTERS[0].reporter.render_report(&report, &mut text)?;
+    let without_stop = stop.map(|stop| {
+        let mut run = run.clone();
+        run.warnings.retain(|warning| warning != stop);
+        run
+    });
+    let summary = without_stop.as_ref().map(|run| Report::new(run, view));
+    REPORTERS[0].reporter.render_report(summary.as_ref().unwrap_or(&report), &mut text)?;
 
     let (page, quoted) = (folder.join("report.html"), shell(folder.display()));
     let mut steps = Vec::new();

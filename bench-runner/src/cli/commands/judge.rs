@@ -22,6 +22,6 @@ pub(crate) fn run_with(args: &RunPath, view: View) -> anyhow::Result<Exit> {
     let path = saved.path().join(RUN_FILE);
     let run = rejudge(&saved, saved.result_or_frame()?)?;
     run_file::save(&path, &run).with_context(|| format!("could not save {}", path.display()))?;
-    output::present(&run, saved.path(), view)?;
+    output::present(&run, saved.path(), view, None)?;
     Ok(judging::exit(&run))
 }

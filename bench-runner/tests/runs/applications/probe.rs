@@ -57,3 +57,15 @@ fn a_reply_has_a_size_limit() {
     let output = failure(|it| options(it)["request"] = request.into());
     assert_has(&output, &["the reply is longer than 1048576 bytes"]);
 }
+
+#[test]
+fn a_failed_probe_is_printed_once_and_saved() {
+    let mut scenario = scenario(None, &["script"]);
+    options(&mut scenario)["sold"] = json!({ "$.code": 200 });
+    let bench = Bench::new(&scenario.to_string());
+    for command in ["run", "audit"] {
+        let output = exits(&bench, &[command], 3);
+        assert_eq!(output.matches('←').count(), 1, "{output}");
+        assert!(bench.run_json()["warnings"].to_string().contains("matches no rule"));
+    }
+}
