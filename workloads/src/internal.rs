@@ -7,6 +7,8 @@ pub use crate::http::sender::{Answer, Sender};
 pub use crate::http::statements::Statement;
 pub use crate::http::terms::Terms;
 pub use crate::http::users::{USER, Users};
+use crate::session::recorder::Gauge;
+pub use crate::session::served::ServedCount;
 use crate::workload::{Entry, Workload};
 
 /// Every workload that a scenario may name.
@@ -17,4 +19,9 @@ pub fn all() -> impl Iterator<Item = &'static Entry> {
 /// `workload`, if it is one for an application.
 pub fn over_http(workload: &dyn Workload) -> Option<&HttpWorkload> {
     workload.as_any()?.downcast_ref()
+}
+
+/// The served operations of the instance of `gauge`.
+pub fn served(gauge: &Gauge) -> &ServedCount {
+    &gauge.served
 }

@@ -40,6 +40,11 @@ pub async fn perform(
     if let Some(outcome) = run(workload, op, session, cancel).await {
         finish.outcome = outcome;
         finish.at = Some(finish.recorder.latest());
+        let is_served = matches!(outcome, Outcome::Granted | Outcome::Refused)
+            || outcome == Outcome::Denied && workload.lapses();
+        if is_served && finish.flags & flags::CONTENDER == 0 {
+            finish.recorder.count_served(op.intended);
+        }
     } else {
         // The outcome keeps its initial value, `Cancelled`.
         session.abandon(op).await;

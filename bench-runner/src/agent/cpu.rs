@@ -39,11 +39,12 @@ impl CpuWindow {
         Ok(())
     }
 
-    /// Takes a final sample if the window was cut short.
+    /// Takes a final sample if the window was cut short, and no more after it.
     pub(super) fn finish(&mut self) -> Result<()> {
         if !self.samples.is_empty() && !self.left.is_empty() {
             self.sample()?;
         }
+        self.left.clear();
         Ok(())
     }
 

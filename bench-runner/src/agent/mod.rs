@@ -36,13 +36,15 @@ use tokio::sync::watch;
 use tokio::time::{MissedTickBehavior, interval};
 use traffic::generator::instance::{Ended, Wish};
 use traffic::generator::launcher::Launcher;
+use traffic::internal::window::{EarlyEnd, early_end};
+use workloads::internal::served;
 use workloads::session::recorder::Gauge;
 use workloads::session::trap::Trap;
 
 use crate::agent::cpu::{CpuWindow, cpu_us};
 use crate::agent::directed::protocol::GREETING;
 use crate::agent::protocol::{
-    Assignment, Cue, Done, FirstLine, Keys, Line, Order, Progress, Report,
+    Assignment, Cue, Done, FirstLine, Keys, Line, Order, Progress, Report, Served,
 };
 use crate::exit::Exit;
 use crate::os::terminal;
@@ -53,6 +55,9 @@ const STOP_WITHIN: Duration = Duration::from_secs(1);
 
 /// How often progress is reported.
 const PROGRESS_EVERY: Duration = Duration::from_millis(250);
+
+/// How often the agent looks for its first acquisition, and for operations to count.
+const POLL_EVERY: Duration = Duration::from_millis(10);
 
 /// The version of the protocol that this agent speaks.
 const FORMAT: u32 = 1;
@@ -137,6 +142,10 @@ struct Agent {
     session_timeout: Option<SessionTimeout>,
     ended: Vec<Ended>,
     cpu: CpuWindow,
+    early_end: EarlyEnd,
+    has_acquired: bool,
+    /// The last number of served operations that it reported; `None` unless it counts them.
+    served: Option<u64>,
 }
 
 async fn run_assignment(assignment: Arc<Assignment>, contender: bool) -> Result<Done> {
@@ -165,9 +174,13 @@ async fn run_assignment(assignment: Arc<Assignment>, contender: bool) -> Result<
         session_timeout: None,
         ended: Vec::new(),
         cpu: CpuWindow::default(),
+        early_end: early_end(&launcher),
+        has_acquired: false,
+        served: None,
     };
-    let mut ticks = interval(PROGRESS_EVERY);
+    let [mut ticks, mut polls] = [PROGRESS_EVERY, POLL_EVERY].map(interval);
     ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+    polls.set_missed_tick_behavior(MissedTickBehavior::Delay);
     while agent.ended.len() < agent.assignment.instances.len() {
         tokio::select! {
             order = orders.recv() => agent.handle_command(order)?,
@@ -176,6 +189,7 @@ async fn run_assignment(assignment: Arc<Assignment>, contender: bool) -> Result<
             _ = ticks.tick(), if agent.wish.borrow().start.is_some() => {
                 send_report(&Report::Progress(agent.progress()?))?;
             }
+            _ = polls.tick(), if !agent.has_acquired || agent.served.is_some() => agent.poll()?,
         }
     }
     agent.cpu.finish()?;
@@ -204,7 +218,30 @@ impl Agent {
                 self.trap.race(point_named(&point)?, &token, self.assignment.agent);
             }
             Some(Line::Cue(Cue::Contend(keys))) => self.rounds.send_modify(|it| *it = keys),
+            Some(Line::Cue(Cue::Count(from))) => {
+                self.gauges.iter().for_each(|gauge| served(gauge).start(Moment(from)));
+                self.served = Some(0);
+            }
+            Some(Line::Cue(Cue::EndWindow)) => {
+                self.early_end.raise();
+                self.cpu.finish()?;
+            }
             None => self.halt(Moment::now()),
+        }
+        Ok(())
+    }
+
+    /// Reports what the controller may be waiting for.
+    fn poll(&mut self) -> Result<()> {
+        if !self.has_acquired && self.gauges.iter().any(|gauge| gauge.granted() > 0) {
+            self.has_acquired = true;
+            send_report(&Report::Progress(self.progress()?))?;
+        }
+        let served = self.gauges.iter().map(|gauge| served(gauge).get()).sum();
+        // Steps of one percent keep a long trial from loading the controller.
+        if self.served.is_some_and(|reported| served > reported + reported / 100) {
+            self.served = Some(served);
+            send_report(&Served { served })?;
         }
         Ok(())
     }
@@ -288,7 +325,7 @@ const fn name(outcome: Outcome) -> &'static str {
     }
 }
 
-fn send_report(report: &Report) -> Result<()> {
+fn send_report(report: &impl serde::Serialize) -> Result<()> {
     let mut line = serde_json::to_vec(report)?;
     line.push(b'\n');
     let mut output = std::io::stdout().lock();
@@ -314,7 +351,7 @@ fn read_orders() -> Result<UnboundedReceiver<Result<Line>>> {
         serde_json::from_str(&line).with_context(|| {
             format!(
                 "unknown command `{line}`, expected `start`, `stop`, `set-trap`, `remove-trap`, \
-                 `tell-time`, `race` or `contend`"
+                 `tell-time`, `race`, `contend`, `count` or `end-window`"
             )
         })
     })

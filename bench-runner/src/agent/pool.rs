@@ -24,7 +24,7 @@ use tracing::{debug, info};
 use workloads::session::trap::Snap;
 
 use crate::agent::process::{AgentEnd, AgentProcess};
-use crate::agent::protocol::{Assignment, FirstLine, Order, Progress, Report};
+use crate::agent::protocol::{Assignment, FirstLine, Order, Progress, Report, Served};
 use crate::agent::relay::Relay;
 use crate::os::process::Process;
 use crate::os::wall_clock::WallClock;
@@ -67,6 +67,7 @@ pub struct News {
 #[derive(Debug)]
 enum Output {
     Parsed(Report),
+    Served(Served),
     Invalid(String),
     Closed,
 }
@@ -213,6 +214,7 @@ impl Agents {
                 info!(agent = id, "agent failed: {reason}");
                 agent.failed = Some(reason);
             }
+            Output::Served(Served { served }) => agent.served = served,
             Output::Invalid(line) => agent.failed = Some(text!("agent-unexpected-output", line)),
             Output::Closed => {
                 agent.wait().await;
@@ -340,7 +342,9 @@ async fn read(agent: usize, output: ChildStdout, news: UnboundedSender<News>) {
     let mut lines = BufReader::new(output).lines();
     while let Ok(Some(line)) = lines.next_line().await {
         let message = serde_json::from_str(&line)
-            .map_or_else(|_| Output::Invalid(line.chars().take(80).collect()), Output::Parsed);
+            .map(Output::Parsed)
+            .or_else(|_| serde_json::from_str(&line).map(Output::Served))
+            .unwrap_or_else(|_| Output::Invalid(line.chars().take(80).collect()));
         // The receiver is dropped only when the trial is over.
         let _ = news.send(News { agent, message });
     }

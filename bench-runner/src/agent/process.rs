@@ -42,6 +42,8 @@ pub(crate) struct AgentProcess {
     pub(crate) input: ChildStdin,
     pub(crate) ready: bool,
     pub(crate) progress: Progress,
+    /// The operations that it has served since it was told to count them.
+    pub(crate) served: u64,
     /// Its wall clock, if a fault may set it.
     pub(crate) clock: Option<WallClock>,
     /// The offsets of its wall clock from `CLOCK_MONOTONIC` that it has reported.
@@ -100,6 +102,7 @@ impl AgentProcess {
             input,
             ready: false,
             progress: Progress::default(),
+            served: 0,
             clock,
             times: Vec::new(),
             done: None,

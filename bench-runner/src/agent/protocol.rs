@@ -35,6 +35,17 @@ pub(crate) enum Cue {
     Race { point: String, token: PathBuf },
     /// Makes the contender try to acquire these keys now.
     Contend(Keys),
+    /// Counts the served operations that are scheduled at this time of `CLOCK_MONOTONIC` or later.
+    Count(u64),
+    /// Ends the measured window now. The drain follows.
+    EndWindow,
+}
+
+/// A newer line from an agent, which cannot be added to the public [`Report`].
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct Served {
+    /// The total since [`Cue::Count`].
+    pub(crate) served: u64,
 }
 
 /// Any line sent to an agent after the first.

@@ -2,7 +2,8 @@
 //!
 //! It carries requests for contender *rounds*, in which an extra client in each agent tries to
 //! acquire the locks in use. It also decides whose client was first to reach an injection point:
-//! the named step of an operation that triggers a fault.
+//! the named step of an operation that triggers a fault. In a trial that ends by count, it
+//! carries the [`Standing`] of each process.
 //!
 //! The controller polls each host. All numbers only grow during a trial, so a repeated or lost
 //! message does no harm.
@@ -22,6 +23,30 @@ pub(crate) struct Outbox {
     pub(crate) rounds: [u64; 2],
     /// The last turn in which one of its clients reached the point.
     pub(crate) reached: u64,
+    pub(crate) standing: Standing,
+}
+
+/// How far a trial that ends by count has come, in one process or in several.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Standing {
+    /// Whether any client has acquired a lock.
+    pub(crate) has_acquired: bool,
+    /// Whether every fault has been injected and healed.
+    pub(crate) has_healed: bool,
+    pub(crate) served: u64,
+    /// Whether the controller has ended the window.
+    pub(crate) has_ended: bool,
+}
+
+impl Standing {
+    pub(crate) const fn and(self, other: Self) -> Self {
+        Self {
+            has_acquired: self.has_acquired || other.has_acquired,
+            has_healed: self.has_healed && other.has_healed,
+            served: self.served.saturating_add(other.served),
+            has_ended: self.has_ended || other.has_ended,
+        }
+    }
 }
 
 /// What the controller tells one host.
@@ -33,6 +58,8 @@ pub(crate) struct Inbox {
     pub(crate) decided: u64,
     /// The last turn in which this host was first.
     pub(crate) won: u64,
+    /// The standing of all other processes.
+    pub(crate) standing: Standing,
 }
 
 /// The mailboxes of one process. Clones share them.
@@ -68,6 +95,12 @@ impl Relay {
 
     pub(super) fn request_round(&self, keys: Keys) {
         self.0.1.send_modify(|outbox| outbox.rounds[keys as usize] += 1);
+    }
+
+    /// Publishes the standing of this process, and returns that of the others.
+    pub(super) fn share(&self, own: Standing) -> Standing {
+        self.0.1.send_modify(|outbox| outbox.standing = own);
+        self.inbox().standing
     }
 
     pub(super) fn claim(&self, turn: u64) {

@@ -120,6 +120,11 @@ impl Injector {
         self.due.front().copied()
     }
 
+    /// Moves the remaining injections later by `delay`.
+    pub(super) fn postpone(&mut self, delay: Duration) {
+        self.due.iter_mut().for_each(|due| *due = *due + delay);
+    }
+
     /// When to call [`Injector::act`] next. After [`Injector::stop`], `None` once the target has
     /// recovered.
     pub fn next(&self) -> Option<Moment> {

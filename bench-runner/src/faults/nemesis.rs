@@ -1,6 +1,8 @@
 //! Injects and heals the faults of a trial on schedule. Faults with different targets can be
 //! active at once. Those with the same target take turns, even if one of them runs late.
 
+use std::time::Duration;
+
 use itertools::Itertools;
 use strategies::clock::Moment;
 
@@ -15,6 +17,8 @@ pub struct Nemesis {
     injectors: Vec<Injector>,
     /// For each injector, the indices of the others that share a target with it.
     rivals: Vec<Vec<usize>>,
+    /// Whether injections may start.
+    is_armed: bool,
 }
 
 impl Nemesis {
@@ -45,18 +49,35 @@ impl Nemesis {
             let shares = |other: &Injector| shared_target(one.plan(), other.plan()).is_some();
             injectors.iter().positions(shares).filter(|other| *other != index).collect()
         });
-        Self { rivals: rivals.collect(), injectors }
+        Self { rivals: rivals.collect(), injectors, is_armed: true }
     }
 
-    /// Whether injector `index` must not start its next injection yet, because a fault with the
-    /// same target is still active or recovering, or is due earlier.
+    /// Starts no injection until [`Nemesis::arm`].
+    pub(crate) const fn disarm(&mut self) {
+        self.is_armed = false;
+    }
+
+    /// Follows the schedule, later by `delay`, unless it does so already.
+    pub(crate) fn arm(&mut self, delay: Duration) {
+        if !std::mem::replace(&mut self.is_armed, true) {
+            self.injectors.iter_mut().for_each(|injector| injector.postpone(delay));
+        }
+    }
+
+    /// Whether every injection is over, and its target has recovered.
+    pub(crate) fn is_done(&self) -> bool {
+        self.injectors.iter().all(|injector| injector.next().is_none())
+    }
+
+    /// Whether injector `index` must not start its next injection yet, because none may, or
+    /// because a fault with the same target is still active or recovering, or is due earlier.
     fn must_wait(&self, index: usize) -> bool {
         let own = &self.injectors[index];
         let goes_first = |other: &usize| {
             let rival = &self.injectors[*other];
             rival.is_active() || rival.first_due().is_some_and(|it| Some(it) < own.first_due())
         };
-        !own.is_active() && self.rivals[index].iter().any(goes_first)
+        !self.is_armed || !own.is_active() && self.rivals[index].iter().any(goes_first)
     }
 
     /// When to call [`Nemesis::act`] next. After [`Nemesis::stop`], `None` once all targets have

@@ -1,4 +1,4 @@
-//! Coordinates faults between load hosts, by polling each host during a trial.
+//! Coordinates faults and counts between load hosts, by polling each host during a trial.
 //!
 //! The controller forwards requests for *rounds*, in which an extra client in each agent tries to
 //! acquire the locks in use. It also decides which host's client was first to reach an injection
@@ -11,7 +11,7 @@ use std::time::Duration;
 use futures_util::future::join_all;
 use tokio::time::sleep;
 
-use crate::agent::relay::{Inbox, Outbox, Relay};
+use crate::agent::relay::{Inbox, Outbox, Relay, Standing};
 use crate::fleet::link::HostLink;
 
 /// The pause between two polls of a host.
@@ -38,7 +38,17 @@ impl HostStates {
         let rounds = [0, 1].map(|keys| {
             controller.rounds[keys] + others().map(|(_, (it, _))| it.rounds[keys]).sum::<u64>()
         });
-        Inbox { rounds, decided: self.decided(), won: self.0[host].1 }
+        let all = others()
+            .map(|(_, (outbox, _))| outbox.standing)
+            .fold(controller.standing, Standing::and);
+        // Only the controller needs the count, and each change of an inbox causes another poll.
+        let standing = Standing { served: 0, ..all };
+        Inbox { rounds, decided: self.decided(), won: self.0[host].1, standing }
+    }
+
+    fn controller_inbox(&self) -> Inbox {
+        let standing = self.0.iter().map(|(outbox, _)| outbox.standing).reduce(Standing::and);
+        Inbox { standing: standing.unwrap_or_default(), ..Inbox::default() }
     }
 }
 
@@ -51,6 +61,7 @@ pub(crate) async fn run(hosts: &[&HostLink], own: &Relay) -> Infallible {
             let inbox = states.borrow().inbox(host, own.outbox());
             if let Some(outbox) = link.exchange(inbox).await {
                 states.borrow_mut().note(host, outbox);
+                own.exchange(states.borrow().controller_inbox());
             }
             if states.borrow().inbox(host, own.outbox()) == inbox {
                 sleep(POLL_INTERVAL).await;
@@ -67,11 +78,17 @@ mod tests {
 
     #[test]
     fn the_first_claim_wins_and_rounds_go_to_all_others() {
-        let mut states = HostStates(vec![Default::default(); 2]);
-        states.note(1, Outbox { rounds: [0, 1], reached: 1 });
-        states.note(0, Outbox { rounds: [0, 0], reached: 1 });
-        let controller = Outbox { rounds: [2, 0], reached: 0 };
-        assert_eq!(states.inbox(0, controller), Inbox { rounds: [2, 1], decided: 1, won: 0 });
-        assert_eq!(states.inbox(1, controller), Inbox { rounds: [2, 0], decided: 1, won: 1 });
+        let (mut states, standing) = (HostStates(vec![Default::default(); 2]), Standing::default());
+        states.note(1, Outbox { rounds: [0, 1], reached: 1, standing });
+        states.note(0, Outbox { rounds: [0, 0], reached: 1, standing });
+        let controller = Outbox { rounds: [2, 0], reached: 0, standing };
+        assert_eq!(
+            states.inbox(0, controller),
+            Inbox { rounds: [2, 1], decided: 1, won: 0, standing }
+        );
+        assert_eq!(
+            states.inbox(1, controller),
+            Inbox { rounds: [2, 0], decided: 1, won: 1, standing }
+        );
     }
 }

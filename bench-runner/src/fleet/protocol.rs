@@ -25,7 +25,7 @@ use crate::plan::{Cell, Chosen, Fault, Setting};
 
 /// The controller and its hosts must have the same version. Only the `name` and `version` fields of
 /// an [`Identity`] are stable across versions.
-pub(crate) const VERSION: &str = concat!(env!("CARGO_PKG_VERSION"), " (host protocol 2)");
+pub(crate) const VERSION: &str = concat!(env!("CARGO_PKG_VERSION"), " (host protocol 3)");
 /// A host stops its load if it hears nothing from the controller for this long.
 pub(crate) const CONTROLLER_TIMEOUT: Duration = Duration::from_secs(7);
 /// The controller considers a host lost after this long without a reply. This exceeds
@@ -63,7 +63,7 @@ pub(crate) enum Request {
     Probe {
         stop: bool,
     },
-    /// Exchanges fault coordination state during a trial with faults. The reply is the host's
+    /// Exchanges coordination state during a trial with faults or `operations`. The reply is the host's
     /// `Outbox`.
     Exchange(Inbox),
     /// Runs `command` once per `number`. The JSON result is paged: the reply is the part that

@@ -28,7 +28,8 @@ use crate::network::links::{AgentLinks, NetworkFacts};
 use crate::os::signals::Signals;
 use crate::run::{jit, warmup};
 use crate::testbed::Testbed;
-use crate::trial::monitor::View;
+use crate::trial::monitor::countdown::Countdown;
+use crate::trial::monitor::{Monitored, Steering, View};
 use crate::trial::progress::Display;
 use crate::trial::spec::TrialSpec;
 use crate::trial::{barrier, timing};
@@ -207,16 +208,19 @@ impl Site {
             std::future::pending().await
         };
         let view = View { testbed: &mut self.testbed, signals, display };
-        let (watched, exceeded) = tokio::select! {
-            watched = view.watch_guarded(&mut agents, timetable, nemesis, guard) => watched,
+        let countdown = Countdown::of(&job, timetable.window_start, None).map(Countdown::on_host);
+        let steering = Steering { nemesis, guard, countdown };
+        let Monitored { watched, exceeded, early_end } = tokio::select! {
+            monitored = view.watch_locally(&mut agents, timetable, steering) => monitored,
             never = sample => never,
         };
 
+        let window = timetable.ending_at(early_end).window_end.since(timetable.window_start);
         let drivers = &mut self.testbed.drivers;
         for (process, (before, after)) in
             drivers.active.iter_mut().zip(before.into_iter().zip(compiled()))
         {
-            let idle = |time| time < job.measure.mul_f64(warmup::COMPILER_IDLE);
+            let idle = |time| time < window.mul_f64(warmup::COMPILER_IDLE);
             let warm =
                 before.map(|before| after.and_then(|it| it.checked_sub(before)).is_some_and(idle));
             process.facts.warm = process.facts.warm.max(warm);

@@ -1,6 +1,7 @@
 //! The effective scenario stored with each result: defaults filled in, secrets removed.
 
 use itertools::Itertools;
+use results::internal::extension::{Extension as _, Operations};
 use serde_json::{Map, Value, json};
 
 use crate::plan::{Backends, Cell, Keep, Plan};
@@ -24,6 +25,9 @@ pub fn effective(scenario: &Scenario, plan: &Plan, pairs: &[Vec<Option<Pair>>]) 
     }
     if let Some(limit) = scenario.server_warmup {
         effective["server-warmup"] = show(limit).into();
+    }
+    if let Some(operations) = scenario.operations() {
+        Operations::set(&mut effective, &operations);
     }
     effective
 }
@@ -66,7 +70,7 @@ fn common_fields(scenario: &Scenario, plan: &Plan, pairs: &[Vec<Option<Pair>>]) 
 pub fn varied(mut effective: Value, scenario: &Scenario) -> Value {
     let found = Findings::of(&scenario.source.text).unwrap_or_default();
     if let Some(block) = effective.as_object_mut() {
-        for pair in &scenario.varied {
+        for pair in scenario.varied.iter().filter(|pair| pair.key != Operations::KEY) {
             block.insert(pair.key.clone(), plain(&pair.value, &found));
         }
     }

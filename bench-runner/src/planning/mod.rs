@@ -34,6 +34,7 @@ pub use crate::planning::matrix::{
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use results::internal::extension::{Extension as _, Operations};
 use results::text::message::text;
 use serde_json::Value;
 use strategies::strategy::BackendKind;
@@ -212,8 +213,12 @@ fn draft(
     errors.extend(stores_left_out(scenario, &pairs));
     errors.extend(loads::misfits(scenario));
     errors.extend(links::complaints(scenario, network, &matrix));
+    let operations = scenario.operations();
     for cell in &mut matrix.cells {
         links::provide(cell, network);
+        if let Some(operations) = &operations {
+            Operations::set(&mut cell.head.options, operations);
+        }
     }
     let name = scenario.name.as_ref()?;
     if name.value.trim().is_empty() {

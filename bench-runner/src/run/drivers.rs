@@ -130,13 +130,7 @@ pub(super) async fn warm_remote(
     {
         return Ok(());
     }
-    let cell = Cell { faults: Vec::new(), ..job.cell.saved.clone() }.resolve()?;
-    let round = TrialSpec {
-        warmup: Duration::ZERO,
-        measure: [JVM_ROUND; IDLE_ROUNDS].iter().sum(),
-        rehearsal: true,
-        ..TrialSpec::new(job.job(), cell.into())
-    };
+    let round = job.warm_up_round([JVM_ROUND; IDLE_ROUNDS].iter().sum())?;
     tracing::info!(strategy = %job.cell.head.strategy, "warming up drivers on the hosts");
     let deadline = Moment::now() + plan.server_warmup;
     let label = context.display.relabel(text!(

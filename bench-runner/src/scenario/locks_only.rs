@@ -13,7 +13,7 @@ use crate::scenario::syntax::yaml::{self, Node, Shape};
 use crate::scenario::{Scenario, normalise};
 
 /// The keys that describe the load. Other keys are kept, so that an unknown one is still an error.
-const LOAD_KEYS: [&str; 20] = [
+const LOAD_KEYS: [&str; 21] = [
     "workloads",
     "load",
     "callers",
@@ -27,6 +27,7 @@ const LOAD_KEYS: [&str; 20] = [
     "warmup",
     "server-warmup",
     "measure",
+    "operations",
     "trials",
     "repeat",
     "controls",

@@ -19,6 +19,7 @@ pub mod schema;
 mod slo;
 pub(crate) mod syntax;
 pub mod versions;
+mod window;
 
 // Keeps the module paths of released versions compiling.
 #[doc(hidden)]
@@ -111,7 +112,7 @@ pub struct Scenario {
     pub gates: Option<Vec<Placed<String>>>,
     /// The scenarios that `variants` and `sweep` expand to. If any, they run instead of this one.
     pub versions: Vec<Version>,
-    /// `variants` and `sweep` as written, and `callers` if it names a mistake.
+    /// `variants`, `sweep` and `operations` as written, and `callers` if it names a mistake.
     pub varied: Vec<Pair>,
 }
 
@@ -314,11 +315,7 @@ impl Scenario {
         self.server_warmup = fields
             .take("server-warmup")
             .and_then(|node| duration("server-warmup", Bounds::from(Duration::ZERO), node, errors));
-        if let Some(measure) = fields.take("measure").and_then(|node| {
-            duration("measure", Bounds::from(Duration::from_millis(100)), node, errors)
-        }) {
-            self.measure = measure;
-        }
+        self.fill_window(fields, errors);
         let mut times = |key, errors: &mut Vec<ValidationError>| {
             let times = fields.take(key).and_then(|node| count(key, (1, 1000), node, errors));
             times.and_then(|times| u32::try_from(times).ok())

@@ -11,7 +11,7 @@ use crate::scenario::syntax::yaml::{Node, Pair, Scalar, Shape};
 
 /// The keys that a variant or a sweep may change. A variant may also change `backends`. All other
 /// keys apply to the whole run.
-const VARIABLE_KEYS: [&str; 10] = [
+const VARIABLE_KEYS: [&str; 11] = [
     "strategies",
     "workloads",
     "load",
@@ -22,6 +22,7 @@ const VARIABLE_KEYS: [&str; 10] = [
     "lock",
     "network",
     "measure",
+    "operations",
 ];
 /// The scenario lists whose items a sweep path selects by name, as in `strategies.redis-lua.lease`.
 const NAMED: [&str; 3] = ["strategies", "workloads", "load"];

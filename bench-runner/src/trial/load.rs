@@ -5,7 +5,9 @@ use std::path::Path;
 
 use results::history::trial::{DriverFacts, TrialFacts};
 use results::text::message::text;
+use strategies::clock::Moment;
 use tracing::debug;
+use traffic::internal::window::due_within;
 
 use crate::agent::pool::Agents;
 use crate::agent::process::AgentEnd;
@@ -18,12 +20,13 @@ use crate::faults::nemesis::Nemesis;
 use crate::faults::schedule::{FaultSchedule, SCHEDULE_FILE};
 use crate::store::run_directory::write_json;
 use crate::trial::barrier::ready_within_ceilings;
-use crate::trial::monitor::{Timetable, View, Watched};
+use crate::trial::monitor::countdown::Countdown;
+use crate::trial::monitor::{Monitored, Steering, Timetable, View, Watched};
 use crate::trial::neighbour::{Probe, Visitor};
 use crate::trial::partial::foresee;
 use crate::trial::sampling::at_idle_moments;
 use crate::trial::spec::TrialSpec;
-use crate::trial::timing::timetable;
+use crate::trial::timing::{nanos, timetable};
 
 pub(super) struct Load<'a> {
     pub(super) job: &'a TrialSpec,
@@ -46,6 +49,27 @@ pub(super) struct Loaded {
     /// The digests of the code that the drivers loaded.
     pub(super) digests: BTreeSet<String>,
     pub(super) probe: Option<Probe>,
+}
+
+impl Loaded {
+    /// Shortens the window to `early_end`. Operations that were scheduled later were not offered.
+    pub(super) fn ending_at(
+        mut self,
+        early_end: Option<Moment>,
+        assignments: &[Assignment],
+    ) -> Self {
+        let Some(window_end) = early_end else { return self };
+        self.timetable = self.timetable.ending_at(early_end);
+        let length_ns = nanos(window_end.since(self.timetable.window_start));
+        for (end, assignment) in self.ends.iter_mut().zip(assignments) {
+            end.scheduled = due_within(assignment, length_ns);
+        }
+        for host in &mut self.watched.host.remote {
+            let own = self.ends.iter().filter(|end| host.agents.contains(&end.facts.agent));
+            host.scheduled = host.scheduled.and(own.map(|end| end.scheduled).sum());
+        }
+        self
+    }
 }
 
 impl Load<'_> {
@@ -96,15 +120,16 @@ impl Load<'_> {
         let nemesis = Nemesis::following(self.schedule.iter(), &job.cell.faults, window, job.seed);
         let readings = at_idle_moments(timetable, &self.assignments[0]);
         let view = View { testbed, signals, display };
-        let (mut watched, exceeded) =
-            view.watch_guarded(&mut agents, readings, nemesis, guard).await;
+        let countdown = Countdown::of(job, timetable.window_start, probe.as_ref());
+        let Monitored { mut watched, exceeded, early_end } =
+            view.watch_locally(&mut agents, readings, Steering { nemesis, guard, countdown }).await;
 
         let ends = agents.finish().await;
         watched.troubles.extend(testbed.end_recording(&job.cell).await);
         let reported: Vec<_> = ends.iter().map(|end| end.facts.clone()).collect();
         let digests = testbed.drivers.digests();
         let driver = testbed.drivers.inspect(&job.cell, &reported);
-        Ok(Loaded {
+        let loaded = Loaded {
             timetable,
             driver_cpu_us: watched.driver_cpu_us(),
             watched,
@@ -113,6 +138,7 @@ impl Load<'_> {
             driver,
             digests,
             probe,
-        })
+        };
+        Ok(loaded.ending_at(early_end, self.assignments))
     }
 }

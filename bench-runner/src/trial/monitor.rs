@@ -1,5 +1,7 @@
 //! Monitors the agents of a trial, injects its faults, and forwards interrupts to the agents.
 
+pub(crate) mod countdown;
+
 use std::time::Duration;
 
 use results::history::host::HostFacts;
@@ -15,6 +17,7 @@ use crate::os::signals::Signals;
 use crate::testbed::{DRIVERS, Testbed};
 use crate::trial::host_clocks::HostClocks;
 use crate::trial::host_cpu::HostCpu;
+use crate::trial::monitor::countdown::Countdown;
 use crate::trial::progress::Display;
 
 /// How long agents may take to stop after an interrupt: one second to finish operations in flight,
@@ -42,6 +45,32 @@ pub struct Timetable {
     pub window_end: Moment,
     /// Agents that have not ended are killed.
     pub deadline: Moment,
+}
+
+impl Timetable {
+    /// This timetable with a window that ends no later than `end`.
+    pub(crate) fn ending_at(self, end: Option<Moment>) -> Self {
+        let Some(end) = end.filter(|end| *end < self.window_end) else { return self };
+        let deadline = end + self.deadline.since(self.window_end);
+        Self { window_start: self.window_start.min(end), window_end: end, deadline, ..self }
+    }
+}
+
+/// What acts on a load while it runs.
+pub(crate) struct Steering<'a> {
+    pub(crate) nemesis: Nemesis,
+    /// Stops the agents when they exceed a command or connection limit.
+    pub(crate) guard: Guard,
+    pub(crate) countdown: Option<Countdown<'a>>,
+}
+
+/// How a load ended.
+pub(crate) struct Monitored {
+    pub(crate) watched: Watched,
+    /// The ceiling that stopped it, if any.
+    pub(crate) exceeded: Option<Exceeded>,
+    /// The end of its window, if that ended by count.
+    pub(crate) early_end: Option<Moment>,
 }
 
 /// Counters of the servers.
@@ -106,19 +135,18 @@ impl View<'_> {
         timetable: Timetable,
         nemesis: Nemesis,
     ) -> Watched {
-        self.watch_guarded(agents, timetable, nemesis, Guard::default()).await.0
+        let steering = Steering { nemesis, guard: Guard::default(), countdown: None };
+        self.watch_locally(agents, timetable, steering).await.watched
     }
 
-    /// Like `watch`, but also stops the agents when they exceed a command or connection limit of
-    /// `guard`, and returns which.
-    pub(crate) async fn watch_guarded(
+    /// Monitors a load whose agents all run on this host.
+    pub(crate) async fn watch_locally(
         self,
         agents: &mut Agents,
         timetable: Timetable,
-        nemesis: Nemesis,
-        guard: Guard,
-    ) -> (Watched, Option<Exceeded>) {
-        self.watch_until(agents, timetable, (nemesis, guard), |agents| {
+        steering: Steering<'_>,
+    ) -> Monitored {
+        self.watch_until(agents, timetable, steering, |agents| {
             (agents.ended(), agents.progress().granted)
         })
         .await
@@ -129,24 +157,24 @@ impl View<'_> {
     pub(super) async fn watch_until(
         mut self,
         agents: &mut Agents,
-        timetable: Timetable,
-        (mut nemesis, mut guard): (Nemesis, Guard),
+        mut timetable: Timetable,
+        Steering { mut nemesis, mut guard, mut countdown }: Steering<'_>,
         state: impl Fn(&Agents) -> (bool, u64),
-    ) -> (Watched, Option<Exceeded>) {
-        let (mut before, mut after) = (None, None);
+    ) -> Monitored {
+        let (mut before, mut after, mut early_end) = (None, None, None);
         let (mut interrupted, mut stopping) = (false, false);
         let (mut cpu, mut cpu_percent) = (HostCpu::now(), None);
-        let mut deadline = timetable.deadline;
+        let tick = countdown.as_ref().map_or(TICK, |_| Countdown::POLL);
+        if countdown.is_some() {
+            nemesis.disarm();
+        }
         let mut clocks = HostClocks::begin();
-        while !state(agents).0 && Moment::now() < deadline {
-            let mut next = deadline.min(Moment::now() + TICK);
-            for (mark, taken) in [
-                (timetable.window_start, before.is_some()),
-                (timetable.window_end, after.is_some()),
-            ] {
-                next = if taken { next } else { next.min(mark) };
-            }
-            next = nemesis.next().map_or(next, |act| next.min(act));
+        while !state(agents).0 && Moment::now() < timetable.deadline {
+            let Timetable { window_start, window_end, deadline, .. } = timetable;
+            let readings =
+                [before.is_none().then_some(window_start), after.is_none().then_some(window_end)];
+            let due = readings.into_iter().flatten().chain(nemesis.next());
+            let next = due.fold(deadline.min(Moment::now() + tick), Moment::min);
             tokio::select! {
                 news = agents.news_until(next) => if let Some(news) = news {
                     agents.note(news).await;
@@ -156,7 +184,11 @@ impl View<'_> {
             if !stopping && (interrupted || guard.check().is_some()) {
                 stopping = true;
                 agents.stop().await;
-                deadline = deadline.min(Moment::now() + STOP_WITHIN);
+                timetable.deadline = deadline.min(Moment::now() + STOP_WITHIN);
+            }
+            if let Some(countdown) = countdown.as_mut().filter(|_| !stopping) {
+                early_end = countdown.advance(agents, &mut nemesis).await;
+                timetable = timetable.ending_at(early_end);
             }
             clocks.look();
             let now = Moment::now();
@@ -175,12 +207,12 @@ impl View<'_> {
             nemesis.act(agents, self.testbed).await;
             let doing = nemesis.doing();
             if doing.is_some() && !stopping {
-                deadline = deadline.max(Moment::now() + CATCHES_UP_WITHIN);
+                timetable.deadline = timetable.deadline.max(Moment::now() + CATCHES_UP_WITHIN);
             }
-            let since = now.since(timetable.start);
-            self.display.show(state(agents).1, since, doing);
+            self.display.show(state(agents).1, now.since(timetable.start), doing);
         }
-        let (exceeded, warnings) = guard.close();
+        let (exceeded, mut warnings) = guard.close();
+        warnings.extend(countdown.filter(|_| !stopping).as_ref().and_then(Countdown::shortfall));
         let harm = self.heal(agents, nemesis).await;
         // Agents with think time may exit just before the window ends. The counters no longer
         // increase after that, so read them now.
@@ -198,7 +230,7 @@ impl View<'_> {
             troubles: [warnings, troubles].concat(),
             host: HostFacts { cpu_percent, ..host },
         };
-        (watched, exceeded)
+        Monitored { watched, exceeded, early_end }
     }
 
     /// Ends the faults, and waits until the servers have recovered for the next trial, unless the

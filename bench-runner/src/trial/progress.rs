@@ -123,13 +123,20 @@ impl Display {
 
     /// Updates the current trial's acquisition count, elapsed time and active fault.
     pub fn show(&mut self, granted: u64, since: Duration, fault: Option<String>) {
+        // This is called every few milliseconds under load, where formatting would compete for the CPU.
+        let mut is_new = false;
         self.standing.send_modify(|standing| {
+            is_new = standing.granted != granted
+                || standing.fault != fault
+                || standing.since.as_millis() / 250 != since.as_millis() / 250;
             standing.granted = granted;
             standing.since = since;
             standing.fault = fault;
         });
-        let text = line(&self.standing.borrow());
-        self.replace_line(text);
+        if is_new || self.last.is_none() {
+            let text = line(&self.standing.borrow());
+            self.replace_line(text);
+        }
     }
 
     /// Replaces the progress line with the message `english`.

@@ -5,9 +5,12 @@
 use std::rc::Rc;
 use std::time::Duration;
 
+use results::internal::extension::{Extension as _, Operations};
 use results::run::capacity::{ProbeSpec, Stage};
 use results::text::message::text;
 
+use crate::failure::Failure;
+use crate::plan::Cell;
 use crate::plan::resolved::ResolvedCell;
 use crate::trial::schedule::Job;
 
@@ -32,6 +35,14 @@ impl TrialSpec {
     pub(crate) fn new(job: Job<'_>, cell: Rc<ResolvedCell>) -> Self {
         let Job { control, trial, tag, warmup, measure, seed, .. } = job;
         Self { cell, control, trial, tag, warmup, measure, seed, probe: None, rehearsal: false }
+    }
+
+    /// A round of warm-up: the load of this trial, without faults, for all of `measure`.
+    pub(crate) fn warm_up_round(&self, measure: Duration) -> Result<Self, Failure> {
+        let mut cell = Cell { faults: Vec::new(), ..self.cell.saved.clone() };
+        Operations::take(&mut cell.head.options);
+        let trial = Self::new(self.job(), cell.resolve()?.into());
+        Ok(Self { warmup: Duration::ZERO, measure, rehearsal: true, ..trial })
     }
 
     /// The label of the trial in the progress display.

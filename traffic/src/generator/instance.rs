@@ -32,6 +32,7 @@ use crate::assignment::load::Load;
 use crate::assignment::session::granted;
 use crate::generator::comebacks::Comebacks;
 use crate::generator::contender::{Contender, ContenderInputs};
+use crate::generator::early_end::EarlyEnd;
 use crate::generator::pacer::pace;
 use crate::generator::parts::{equip, register, setup, terms, workload, writer};
 use crate::generator::queue::{CAPACITY, Due, Queue};
@@ -82,6 +83,7 @@ pub struct Instance {
     timer: Rc<Timer>,
     session_timeout: Option<SessionTimeout>,
     close_timeout: Duration,
+    pub(super) early_end: EarlyEnd,
 }
 
 impl Instance {
@@ -152,6 +154,7 @@ impl Instance {
             timer,
             session_timeout,
             close_timeout,
+            early_end: EarlyEnd::default(),
         })
     }
 
@@ -200,7 +203,8 @@ impl Instance {
                 comebacks: Comebacks::default(),
                 unasked: Cell::new(0),
             });
-            let pool = WorkerPool { assignment, number, shift, recorder: Rc::clone(&recorder) };
+            let (recorder, early_end) = (Rc::clone(&recorder), self.early_end);
+            let pool = WorkerPool { assignment, number, shift, recorder, early_end };
             let counted = pool.work((sessions, contender), plan, wish).await?;
             // Retries and duplicate submissions also count as offered load.
             let counted = counted + pool.shift.unasked.get();
@@ -253,6 +257,7 @@ struct WorkerPool<'a> {
     number: u32,
     shift: Rc<Shift>,
     recorder: Rc<Recorder>,
+    early_end: EarlyEnd,
 }
 
 impl WorkerPool<'_> {
@@ -271,6 +276,7 @@ impl WorkerPool<'_> {
         }
         background.spawn_local(tick(Rc::clone(&self.shift), Rc::clone(&self.recorder)));
         background.spawn_local(control(Rc::clone(&self.shift), plan.drained, wish));
+        background.spawn_local(self.early_end.drain(Rc::clone(&self.shift), self.assignment));
         let mut record_rejected = self.record_rejected();
         let mut counted = 0;
         if let Some(mut schedule) = Schedule::of(self.assignment, self.number) {
@@ -280,8 +286,10 @@ impl WorkerPool<'_> {
             background.spawn_local(worker::readmit(Rc::clone(&self.shift), Rc::clone(&queue)));
             let span = (plan.start, plan.end);
             tokio::select! {
+                biased;
                 paced = pace(counting, span, &alarm, &queue, &mut record_rejected) => paced?,
                 () = self.shift.closing.wait(self.assignment.clients.workers) => queue.close(),
+                () = self.early_end.wait() => queue.close(),
             }
             // A pacer that fell behind is stopped with arrivals left. They still count as offered.
             let elapsed = Moment::now().0.saturating_sub(plan.start.0);

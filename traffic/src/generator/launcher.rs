@@ -12,6 +12,7 @@ use workloads::session::trap::Trap;
 
 use crate::assignment::{Assignment, Keys};
 use crate::generator::contender::ContenderInputs;
+use crate::generator::early_end::EarlyEnd;
 use crate::generator::instance::{Ended, Instance, Wish};
 
 /// Poll timers and I/O after this many task polls, so that the pacer runs promptly. Tokio's default
@@ -25,6 +26,7 @@ pub struct Launcher {
     trap: Arc<Trap>,
     wish: watch::Receiver<Wish>,
     cues: Option<ContenderInputs>,
+    pub(crate) early_end: EarlyEnd,
 }
 
 impl Launcher {
@@ -36,7 +38,7 @@ impl Launcher {
         rounds: Option<watch::Receiver<Keys>>,
     ) -> Self {
         let cues = rounds.map(|rounds| ContenderInputs { interests: Interests::default(), rounds });
-        Self { assignment, trap, wish, cues }
+        Self { assignment, trap, wish, cues, early_end: EarlyEnd::default() }
     }
 
     /// Runs the instance `number` to its end on this thread. Calls `ready` once it has connected.
@@ -45,14 +47,16 @@ impl Launcher {
         number: u32,
         ready: &dyn Fn(Arc<Gauge>, Option<SessionTimeout>),
     ) -> Result<Ended> {
-        let Self { assignment, trap, wish, cues } = self;
+        let Self { assignment, trap, wish, cues, early_end } = self;
         let mut builder = Builder::new_current_thread();
         if assignment.load.arrivals().is_some() {
             builder.event_interval(EVENT_INTERVAL);
         }
         let runtime = builder.enable_all().build_local(LocalOptions::default())?;
         runtime.block_on(async {
-            let instance = Box::pin(Instance::open_with(&assignment, number, trap, cues)).await?;
+            let mut instance =
+                Box::pin(Instance::open_with(&assignment, number, trap, cues)).await?;
+            instance.early_end = early_end;
             ready(instance.gauge(), instance.session_timeout());
             Box::pin(instance.run(&assignment, wish)).await
         })

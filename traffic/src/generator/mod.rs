@@ -2,6 +2,7 @@
 
 pub mod comebacks;
 mod contender;
+pub(crate) mod early_end;
 pub mod instance;
 pub mod launcher;
 pub mod pacer;

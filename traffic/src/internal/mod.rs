@@ -2,3 +2,4 @@
 
 pub mod rehearsal;
 pub mod tap;
+pub mod window;

@@ -10,6 +10,7 @@ mod modes;
 pub mod recorder;
 mod release;
 mod request;
+pub(crate) mod served;
 mod transaction;
 pub mod trap;
 

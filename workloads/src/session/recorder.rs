@@ -12,6 +12,8 @@ use results::history::wake_ups::WakeUps;
 use results::history::writer::HistoryWriter;
 use strategies::clock::Moment;
 
+use crate::session::served::ServedCount;
+
 /// A destination for events: the history file in a run, or a vector in a test.
 pub trait Sink {
     /// Appends one event. A sink that fails stops recording, and reports that in [`Sink::finish`].
@@ -46,6 +48,7 @@ impl Sink for HistoryWriter {
 pub struct Gauge {
     granted: AtomicU64,
     finished: AtomicU64,
+    pub(crate) served: ServedCount,
 }
 
 impl Gauge {
@@ -143,6 +146,11 @@ impl Recorder {
     /// Counts the success of a request to an application, whose acquisitions are not recorded.
     pub(crate) fn count_success(&self) {
         count(&self.gauge.granted);
+    }
+
+    /// Counts a served operation of the load, whose scheduled start was `intended`.
+    pub(crate) fn count_served(&self, intended: u64) {
+        self.gauge.served.note(intended);
     }
 
     fn count_end(&self, code: u64) {

@@ -1,4 +1,4 @@
-//! Commands that coordinate a fault across all agents.
+//! Commands that coordinate a fault, or the end of a window, across all agents.
 //!
 //! In a *race*, every agent sets a breakpoint at an injection point (a named step of an operation),
 //! and the first client to reach it pauses its agent. In a *round*, each agent's contender (an
@@ -16,7 +16,7 @@ use workloads::session::trap::claim_of;
 
 use super::Agents;
 use crate::agent::protocol::{Cue, Keys};
-use crate::agent::relay::Relay;
+use crate::agent::relay::{Relay, Standing};
 use crate::os::process::Process;
 
 /// How long an agent may take to pause itself after one of its clients has won the race.
@@ -46,7 +46,16 @@ impl Agents {
         }
     }
 
-    async fn cue(&mut self, cue: &Cue, spared: &[(u32, u32)]) {
+    /// Adds the counts of these agents to `own`, shares it with the other processes of the trial, and
+    /// returns the standing of all.
+    pub(crate) fn standing(&self, own: Standing) -> Standing {
+        let served = self.all.iter().map(|agent| agent.served).sum();
+        let own = Standing { has_acquired: self.progress().granted > 0, served, ..own };
+        self.relay.as_ref().map_or(own, |relay| own.and(relay.share(own)))
+    }
+
+    /// Sends `cue` to every agent, except the one whose worker ranges equal `spared`.
+    pub(crate) async fn cue(&mut self, cue: &Cue, spared: &[(u32, u32)]) {
         for agent in self.all.iter_mut().filter(|it| !it.kill_scheduled && it.workers != spared) {
             // An agent that has exited is reported elsewhere.
             let _ = agent.tell(cue).await;

@@ -4,6 +4,7 @@ use bytesize::ByteSize;
 use comfy_table::{ContentArrangement, Table, presets};
 use itertools::Itertools as _;
 use results::gate::weakness::weakness;
+use results::internal::extension::{Extension as _, Operations};
 use results::text::escape;
 use results::text::lang::Lang;
 use results::text::quantity::quantity;
@@ -116,6 +117,9 @@ fn text(plan: &Plan) -> String {
         text.push_str(&show_usage(&escape::for_terminal(&words).replace('\n', "\\u{a}")));
         text.push('\n');
     };
+    if plan.cells.iter().any(|cell| Operations::is_in(&cell.head.options)) {
+        line("these are upper limits: a trial ends once its `operations` were served".to_owned());
+    }
     for (kind, spec) in plan.backends.specs() {
         if runs_on_jvm(kind) && spec.external().is_empty() && !plan.server_warmup.is_zero() {
             line(format!(

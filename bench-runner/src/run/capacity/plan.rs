@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use anyhow::Result;
 use results::capacity::{Lease, Settings, Shape, WORKERS_MAX};
 use results::gate::Gate;
-use results::internal::extension::{Extension as _, SearchSettings};
+use results::internal::extension::{Extension as _, Operations, SearchSettings};
 use results::text::message::text;
 use serde_json::json;
 use workloads::workload::Pick;
@@ -71,6 +71,11 @@ pub(crate) fn convert(plan: &mut Plan, mut settings: Settings) -> Result<()> {
         } else {
             plan.warnings.push(text!("plan-capacity-skipped-gate", rule));
         }
+    }
+    // A search chooses the length of its trials.
+    let options = plan.cells.iter_mut().map(|cell| &mut cell.head.options);
+    if options.chain([&mut plan.effective]).filter_map(Operations::take).count() > 0 {
+        plan.warnings.push(text!("plan-capacity-without-operations"));
     }
     (plan.trials, plan.repeat) = (1, None);
     SearchSettings::set(&mut plan.effective, &settings);

@@ -9,7 +9,7 @@ use strategies::clock::Moment;
 use crate::application::instance::Instance;
 use crate::failure::Failure;
 use crate::os::process::Process;
-use crate::plan::{Cell, Plan};
+use crate::plan::Plan;
 use crate::run::jit;
 use crate::trial::run_spec;
 use crate::trial::spec::TrialSpec;
@@ -39,13 +39,7 @@ pub(crate) async fn warm(
     if kills || compiled().is_none() || std::mem::replace(&mut running.warmed, true) {
         return Ok(None);
     }
-    let cell = Cell { faults: Vec::new(), ..job.cell.saved.clone() }.resolve()?;
-    let round = TrialSpec {
-        warmup: Duration::ZERO,
-        measure: ROUND,
-        rehearsal: true,
-        ..TrialSpec::new(job.job(), cell.into())
-    };
+    let round = job.warm_up_round(ROUND)?;
     let (deadline, count) = (Moment::now() + plan.server_warmup, plan.server_warmup.as_secs());
     let label = context.display.relabel(text!("app-progress-warming", count));
     let mut is_warm = false;

@@ -9,6 +9,9 @@ use crate::scenario::syntax::value_schema::{
     backend, cluster, duration, length, mapping, quorum, replicated, service,
 };
 
+/// The largest value of `operations`.
+pub(crate) const OPERATIONS_MAX: u64 = 1_000_000_000;
+
 /// One key.
 #[derive(Debug, Clone, Copy)]
 pub struct Key {
@@ -116,7 +119,7 @@ static KEYS: &[Key] = &[
         "variants",
         Form::Variants,
         "none",
-        "axis: named sets of overrides, interleaved in one run. Mappings are merged by key and lists are replaced. Variants may change strategies, workloads, load, callers, guards, faults, clients, lock, network, measure and backends",
+        "axis: named sets of overrides, interleaved in one run. Mappings are merged by key and lists are replaced. Variants may change strategies, workloads, load, callers, guards, faults, clients, lock, network, measure, operations and backends",
     ),
     key(
         "sweep",
@@ -199,7 +202,18 @@ static KEYS: &[Key] = &[
         "90s",
         "time limit for warming each managed backend before the first trial; `0s` turns it off",
     ),
-    key("measure", Form::Duration, "5s", "the measured window of each trial, 100ms to 24h"),
+    key(
+        "measure",
+        Form::Duration,
+        "5s",
+        "the measured window of each trial, 100ms to 24h. With `operations` it is a time limit, and 1m by default",
+    ),
+    key(
+        "operations",
+        Form::Count(1, OPERATIONS_MAX),
+        "no limit",
+        "ends the window once at least this many operations were served, counted from the end of the last fault",
+    ),
     key(
         "trials",
         Form::Count(1, 1000),

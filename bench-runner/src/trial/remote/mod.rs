@@ -29,7 +29,8 @@ use crate::fleet::placement::Placement;
 use crate::fleet::protocol::{Command, FaultOrder, Prepared, TrialOrder, TrialReport};
 use crate::fleet::{Fleet, broker, bucket, exchange};
 use crate::trial::load::{Load, Loaded};
-use crate::trial::monitor::View;
+use crate::trial::monitor::countdown::Countdown;
+use crate::trial::monitor::{Monitored, Steering, View};
 use crate::trial::timing;
 
 /// The delay between the start command and the start, in addition to the latency of the slowest
@@ -82,19 +83,22 @@ pub(super) async fn run(
         report
     }));
     let state = |_: &Agents| (running.get() == 0, shares.iter().map(|it| it.link.granted()).sum());
+    let countdown = Countdown::of(job, timetable.window_start, probe.as_ref());
+    let is_coordinated = countdown.is_some() || !job.cell.faults.is_empty();
     // The controller monitors no load limits (its `Guard` is empty), because each host enforces its
     // own share of the servers' command and connection limits.
-    let own = (placement.nemesis(None, window), Guard::default());
+    let own =
+        Steering { nemesis: placement.nemesis(None, window), guard: Guard::default(), countdown };
     let watching = view.watch_until(&mut no_agents, timetable, own, state);
     let interrupt = async {
         signals.stop().await;
         stop();
         std::future::pending().await
     };
-    let (reports, (mut watched, exceeded)) = tokio::select! {
+    let (reports, Monitored { mut watched, exceeded, early_end }) = tokio::select! {
         both = futures_util::future::join(reports, watching) => both,
         never = interrupt => never,
-        never = exchange::run(&links, &relay), if !job.cell.faults.is_empty() => match never {},
+        never = exchange::run(&links, &relay), if is_coordinated => match never {},
     };
     watched.interrupted |= signals.exit().is_some();
 
@@ -120,7 +124,7 @@ pub(super) async fn run(
         probe,
     };
     merge::merge(&mut loaded, collected.await, load.assignments, &placement);
-    Ok(loaded)
+    Ok(loaded.ending_at(early_end, load.assignments))
 }
 
 async fn prepare(

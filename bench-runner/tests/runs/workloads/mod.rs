@@ -3,5 +3,6 @@
 mod business;
 mod controls;
 mod measurement;
+mod operations;
 mod retrying_buyers;
 mod verdicts;

@@ -20,6 +20,7 @@ usage-already-exists-choose-another-file = { $path } already exists; choose anot
 usage-that-includes-about-to = that includes about { $time } to check and delete the keys that are used
 usage-applicable-cells-of-each = applicable cells: { $run } of { $all }, { $what } each; { $what2 }
 usage-applicable-cells-of-each-with = applicable cells: { $run } of { $all }, { $what } each, { $repeat } with a fault; { $what2 }
+usage-these-are-upper-limits = these are upper limits: a trial ends once its `operations` were served
 usage-about-of-it-under = about { $total }, { $loaded } of it under load; about { $size } of histories
 usage-plus-up-to-to = plus up to { $value } to warm up { $value2 }
 usage-about-if-every-comparison = about { $longest } if every comparison with a base needs a re-run to confirm a regression

@@ -18,6 +18,7 @@ usage-already-exists-choose-another-file = { $path } 已存在；请换一个文
 usage-that-includes-about-to = 其中约 { $time } 用于校验和删除用到的键
 usage-applicable-cells-of-each = 适用的单元：{ $all } 个中的 { $run } 个，每个 { $what }；{ $what2 }
 usage-applicable-cells-of-each-with = 适用的单元：{ $all } 个中的 { $run } 个，每个 { $what }，有故障的 { $repeat } 轮；{ $what2 }
+usage-these-are-upper-limits = 以上均为上限：处理完 `operations` 个操作后，本轮即结束
 usage-about-of-it-under = 约 { $total }，其中施压 { $loaded }；历史记录约 { $size }
 usage-plus-up-to-to = 另需最多 { $value } 预热 { $value2 }
 usage-about-if-every-comparison = 如果每次与基准的对比都需要重跑以确认回归，则约 { $longest }

@@ -1,4 +1,4 @@
-//! What the command line adds to the scenario in `Plan::effective` and `RunResult::scenario`.
+//! What the command line and newer keys add to `Plan::effective` and `RunResult::scenario`.
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -10,6 +10,7 @@ pub(crate) fn validate(scenario: &Value) -> Result<(), Malformed> {
     AuditSettings::get(scenario)?;
     HostCount::get(scenario)?;
     Invocation::get(scenario)?;
+    Operations::get(scenario)?;
     TraceWire::get(scenario).map(drop)
 }
 
@@ -74,6 +75,14 @@ pub struct HostCount;
 impl Extension for HostCount {
     const KEY: &str = "hosts";
     type Data = u32;
+}
+
+/// The number of operations after which a trial ends. The options of each cell have it too.
+pub struct Operations;
+
+impl Extension for Operations {
+    const KEY: &str = "operations";
+    type Data = u64;
 }
 
 /// `true` with `--trace-wire`. The options of each cell have it too.

@@ -74,8 +74,13 @@ const SECOND: f64 = 1e9;
 /// The number of operations that `assignment` schedules within the window; `None` for closed-loop
 /// load.
 pub fn due_in_window(assignment: &Assignment) -> Option<u64> {
+    due_within(assignment, assignment.measure_ns)
+}
+
+pub(crate) fn due_within(assignment: &Assignment, length_ns: u64) -> Option<u64> {
+    let end = assignment.warmup_ns.saturating_add(length_ns);
     let due = |instance| {
-        let schedule = Schedule::of(assignment, instance)?;
+        let schedule = Schedule::of(assignment, instance)?.take_while(|arrival| arrival.due < end);
         Some(schedule.filter(|arrival| arrival.due >= assignment.warmup_ns).count() as u64)
     };
     assignment.instances.iter().map(|instance| due(*instance)).sum()
