@@ -1,5 +1,6 @@
 //! Rejects systems other than Linux, and records the source revision in `BUILT_REVISION`, from
-//! `LOCKBENCH_REVISION` or from git.
+//! `LOCKBENCH_REVISION` or from git. Debug builds do not ask git, so that a commit does not rebuild the
+//! tests.
 
 use std::env;
 use std::path::Path;
@@ -27,7 +28,9 @@ fn main() {
     }
     println!("cargo::rerun-if-env-changed=LOCKBENCH_REVISION");
     let given = env::var("LOCKBENCH_REVISION").ok().filter(|it| !it.is_empty());
-    println!("cargo::rustc-env=BUILT_REVISION={}", given.or_else(checkout).unwrap_or_default());
+    let debug = env::var("PROFILE").ok().filter(|profile| profile == "debug");
+    let revision = given.or(debug).or_else(checkout).unwrap_or_default();
+    println!("cargo::rustc-env=BUILT_REVISION={revision}");
 }
 
 /// The commit of the checkout, with `-dirty` if its sources are modified.
