@@ -42,15 +42,17 @@ pub fn schema() -> Value {
             block["properties"][name] = schema;
         }
     }
-    json!({
+    // `json!` would copy the large parts, and every run builds this schema.
+    let mut schema = json!({
         "$schema": "http://json-schema.org/draft-07/schema#",
         "title": "lockbench scenario",
         "type": "object",
-        "properties": properties,
+        "properties": null,
         "required": required,
         "additionalProperties": false,
-        "definitions": definitions,
-    })
+    });
+    (schema["properties"], schema["definitions"]) = (properties.into(), definitions.into());
+    schema
 }
 
 /// The schema of one item of an axis: a name, or a name with its option block.
@@ -77,10 +79,10 @@ fn items(axis: &str, definitions: &mut Map<String, Value>) -> Value {
     let names: Vec<&String> = blocks.iter().map(|(name, _)| name).collect();
     let mut forms = vec![json!({ "enum": names })];
     let takes_lock_keys = matches!(axis, "strategies" | "workloads");
-    for (name, block) in &blocks {
+    for (name, block) in blocks {
         let Some(block) = block else { continue };
-        let mut block = embed(name, block.clone(), takes_lock_keys, definitions);
-        if let Some(entry) = strategies::catalog::find(name).filter(|_| axis == "strategies") {
+        let mut block = embed(&name, block, takes_lock_keys, definitions);
+        if let Some(entry) = strategies::catalog::find(&name).filter(|_| axis == "strategies") {
             let homes = catalog::under_test().filter(|kind| {
                 let quorum = *kind == BackendKind::RedisQuorum && quorum_kind(entry).is_some();
                 runs_on(entry, *kind) || quorum || HOMES.contains(kind)
@@ -88,13 +90,15 @@ fn items(axis: &str, definitions: &mut Map<String, Value>) -> Value {
             block["properties"][homes::KEY] =
                 json!({ "enum": homes.map(BackendKind::backend_name).collect::<Vec<_>>() });
         }
-        forms.push(mapping(&json!({ name: block }), &[name]));
+        let mut form = mapping(&Value::Null, &[&name]);
+        form["properties"][name] = block;
+        forms.push(form);
     }
     if axis == "faults" {
         // A nested list of concurrent faults.
         forms.push(json!({ "type": "array", "items": { "anyOf": forms.clone() } }));
     }
-    json!({ "anyOf": forms })
+    Value::from_iter([("anyOf", forms)])
 }
 
 /// The option block of a fault.

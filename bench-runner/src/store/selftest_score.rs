@@ -27,6 +27,9 @@ pub enum Group {
     Control,
 }
 
+/// The beginning of the name of a saved score.
+const FILE_PREFIX: &str = "selftest-";
+
 /// One line of the table.
 #[derive(Debug, Clone, Serialize)]
 pub struct Line {
@@ -135,12 +138,15 @@ pub fn keep(score: &Score) -> Result<()> {
 /// The score of the last selftest of this exact build; `None` if there is none or it cannot be
 /// read.
 pub fn load() -> Option<Score> {
+    // The checksum reads the whole executable, so first look for the score of any build.
+    let mut saved = fs::read_dir(cache::directory()?).ok()?.flatten();
+    saved.find(|file| file.file_name().to_string_lossy().starts_with(FILE_PREFIX))?;
     let content = fs::read(path()?).ok()?;
     serde_json::from_slice(&content).ok()
 }
 
 fn path() -> Option<PathBuf> {
-    Some(cache::directory()?.join(format!("selftest-{}.json", build().ok()?)))
+    Some(cache::directory()?.join(format!("{FILE_PREFIX}{}.json", build().ok()?)))
 }
 
 /// Identifies this build by its version and a checksum of the executable.
