@@ -4,11 +4,13 @@ use std::cell::LazyCell;
 use std::collections::{BTreeSet, HashMap};
 use std::ops::Range;
 
+use itertools::Itertools as _;
+
 use crate::analysis::by_key::by_key;
 use crate::analysis::checker::History;
 use crate::analysis::lockouts::leftover;
 use crate::analysis::wait::Wait;
-use crate::check::impact::outage::{Acquires, outage};
+use crate::check::impact::outage::outage;
 use crate::history::event::{Nanos, flags};
 use crate::history::hold::Hold;
 use crate::history::injection::{Injection, Injections};
@@ -75,7 +77,10 @@ struct Resumption {
 impl Resumption {
     fn after(injection: &Injection, history: &History) -> Option<Self> {
         let at = outage(injection, history)?.end?;
-        Some(Self { at, first_returns: Acquires::all(history).first_returns(at) })
+        let granted = history.holds().iter().map(|hold| (hold.op.worker(), hold.start));
+        let others = history.waits().iter().map(|wait| (wait.op.worker(), wait.to));
+        let later = granted.chain(others).filter(|(_, returned)| *returned >= at);
+        Some(Self { at, first_returns: later.into_grouping_map().min() })
     }
 
     /// Estimates when a key that was not acquired again became available: once the outage was over,

@@ -1,8 +1,5 @@
 //! Periods in which clients requested locks and acquired none.
 
-use std::collections::HashMap;
-use std::sync::Arc;
-
 use crate::analysis::by_key::by_key;
 use crate::analysis::checker::History;
 use crate::history::event::{Nanos, OpId, flags};
@@ -11,20 +8,19 @@ use crate::metrics::impact::Span;
 use crate::paging::array::Paged;
 
 /// The acquires of some clients, over all keys, in the order in which they returned.
-pub(in crate::check) struct Acquires(Paged<Acquire>);
+pub(super) struct Acquires(Paged<Acquire>);
 
 /// The time between two acquisitions.
-pub(in crate::check) struct Gap {
+pub(crate) struct Gap {
     start: Nanos,
     /// The next acquisition; `None` if there was none.
-    pub(in crate::check) end: Option<Nanos>,
+    pub(crate) end: Option<Nanos>,
     /// Excludes any time before a client first waited for a key that was not in use.
     pub(super) length: Span,
 }
 
 #[derive(Clone, Copy)]
 struct Acquire {
-    worker: u32,
     called: Nanos,
     returned: Nanos,
     granted: bool,
@@ -34,25 +30,19 @@ struct Acquire {
 }
 
 impl Acquires {
-    /// Those of all clients.
-    pub(in crate::check) fn all(history: &History) -> Arc<Self> {
-        history.derived(|| Self::of(history, |_| true))
-    }
-
     pub(super) fn of(history: &History, include: impl Fn(OpId) -> bool) -> Self {
         let mut all = Paged::default();
         for (holds, waits) in by_key(history.holds(), history.waits()) {
             let holds: Paged<_> = holds.iter().filter(|hold| include(hold.op)).collect();
-            let granted =
-                holds.iter().map(|hold| (hold.wait_start(), hold.start, true, hold.op.worker()));
+            let granted = holds.iter().map(|hold| (hold.wait_start(), hold.start, true));
             let others = waits
                 .iter()
                 .filter(|wait| include(wait.op) && wait.flags & flags::CONTENDER == 0)
-                .map(|wait| (wait.from, wait.to, false, wait.op.worker()));
+                .map(|wait| (wait.from, wait.to, false));
             let of_key: Paged<_> = granted.chain(others).collect();
-            let of_key = of_key.sorted_by_key(|(_, returned, ..)| *returned);
+            let of_key = of_key.sorted_by_key(|(_, returned, _)| *returned);
             let mut first_call = Nanos::MAX;
-            all.extend(of_key.iter().rev().map(|&(called, returned, granted, worker)| {
+            all.extend(of_key.iter().rev().map(|&(called, returned, granted)| {
                 // An acquisition also ends the outage of the waiters that it overtakes.
                 first_call = first_call.min(called);
                 let wanted = if granted { first_call } else { called };
@@ -64,7 +54,7 @@ impl Acquires {
                     Some(_) => called,
                     None => wanted,
                 };
-                Acquire { worker, called, returned, granted, waiting_since }
+                Acquire { called, returned, granted, waiting_since }
             }));
         }
         let mut all = all.sorted_by_key(|it| it.returned);
@@ -89,11 +79,6 @@ impl Acquires {
         })
     }
 
-    /// When each worker's first acquire after `from` returned.
-    pub(in crate::check) fn first_returns(&self, from: Nanos) -> HashMap<u32, Nanos> {
-        self.after(from).iter().rev().map(|acquire| (acquire.worker, acquire.returned)).collect()
-    }
-
     /// The gaps between acquisitions after `from`.
     pub(super) fn gaps(&self, mut from: Nanos) -> impl Iterator<Item = Gap> {
         self.after(from).split_inclusive(|it| it.granted).filter_map(move |gap| {
@@ -112,7 +97,8 @@ impl Acquires {
 }
 
 /// The outage of all clients that `injection` caused; `None` unless it affected the servers.
-pub(in crate::check) fn outage(injection: &Injection, history: &History) -> Option<Gap> {
+pub(crate) fn outage(injection: &Injection, history: &History) -> Option<Gap> {
     let (begun, ended) = injection.active_interval().filter(|_| injection.workers.is_none())?;
-    Acquires::all(history).longest_gap(injection.degraded.map_or(begun, |(from, _)| from), ended)
+    let all = history.derived(|| Acquires::of(history, |_| true));
+    all.longest_gap(injection.degraded.map_or(begun, |(from, _)| from), ended)
 }

@@ -101,8 +101,11 @@ fn history(holds: &[u64], from: u64, to: u64, flags: u16) -> History {
 
 #[test]
 fn an_outage_starts_with_a_request_and_may_outlast_the_trial() {
-    let outage =
-        |holds| Acquires::of(&history(holds, 40, 50, 0), |_| true).longest_outage(10 * MS, 60 * MS);
+    let outage = |holds| {
+        Acquires::of(&history(holds, 40, 50, 0), |_| true)
+            .longest_gap(10 * MS, 60 * MS)
+            .map(|gap| gap.length)
+    };
     assert_eq!(outage(&[5, 70, 900]), Some(Span::of(30 * MS, false)));
     assert_eq!(outage(&[5]), Some(Span::of(10 * MS, true)));
 }
@@ -110,7 +113,10 @@ fn an_outage_starts_with_a_request_and_may_outlast_the_trial() {
 #[test]
 fn an_outage_counts_although_a_newcomer_overtakes_the_waiter() {
     let acquires = Acquires::of(&history(&[5, 70], 20, 90, 0), |_| true);
-    assert_eq!(acquires.longest_outage(10 * MS, 60 * MS), Some(Span::of(50 * MS, false)));
+    assert_eq!(
+        acquires.longest_gap(10 * MS, 60 * MS).map(|gap| gap.length),
+        Some(Span::of(50 * MS, false))
+    );
 }
 
 #[test]
