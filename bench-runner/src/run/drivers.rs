@@ -20,7 +20,7 @@ use crate::failure::Failure;
 use crate::fleet::Fleet;
 use crate::network::links::Reach;
 use crate::plan::resolved::ResolvedCell;
-use crate::plan::{Cell, Clients, Plan};
+use crate::plan::{Clients, Plan};
 use crate::run::cleanup::{WARMUP_KEYS, warmup_names};
 use crate::run::warmup::{COMPILER_IDLE, IDLE_ROUNDS, JVM_ROUND};
 use crate::run::{jit, warmup};

@@ -180,8 +180,8 @@ fn exchange_timestamps(timestamp: &AtomicU64, side: u64, deadline: Moment) -> Op
             if Moment::now() > deadline {
                 return pinned.then_some(worst);
             }
+            // An exchange shows a step only while both threads run, so neither yields its core.
             std::hint::spin_loop();
-            thread::yield_now();
             seen = timestamp.load(Ordering::Acquire);
         }
         let now = Moment::now().0;
