@@ -29,3 +29,8 @@ jobs:
       - run: .ci/run
         env:
           BASE: ${{ github.event.pull_request.base.sha || github.event.before }}
+      - uses: actions/upload-artifact@v4
+        if: ${{ !cancelled() }}
+        with:
+          name: tests
+          path: target/nextest

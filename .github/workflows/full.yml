@@ -17,23 +17,22 @@ jobs:
           persist-credentials: false
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --component clippy
       - run: make check-features check-docs
-  test-full:
-    strategy:
-      fail-fast: false
-      matrix:
-        part: [crates, runs, servers, mysql-sales, mysql-guards, postgres-sales, capacity, hosts, drivers, audit, audit-corpus, audit-curator, audit-redisson, oldest, newest, valkey]
+  parts:
     runs-on: ubuntu-24.04
-    timeout-minutes: 60
-    env:
-      RUSTUP_TOOLCHAIN: "1.95"
+    outputs:
+      names: ${{ steps.list.outputs.names }}
     steps:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
-      - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal
-      - uses: mamba-org/setup-micromamba@v2
-        with:
-          init-shell: none
-      - name: Allow the user namespaces that the tests of load hosts need
-        run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
-      - run: make test-full PART=${{ matrix.part }}
+      - id: list
+        run: echo "names=$(scripts/test parts | jq -Rnc '[inputs]')" >>"$GITHUB_OUTPUT"
+  test-full:
+    needs: parts
+    strategy:
+      fail-fast: false
+      matrix:
+        part: ${{ fromJSON(needs.parts.outputs.names) }}
+    uses: ./.github/workflows/part.yml
+    with:
+      part: ${{ matrix.part }}

@@ -10,7 +10,12 @@ env:
   GH_TOKEN: ${{ github.token }}
   GH_REPO: ${{ github.repository }}
 jobs:
+  timing:
+    uses: ./.github/workflows/part.yml
+    with:
+      part: timing
   release:
+    needs: timing
     runs-on: ubuntu-24.04
     steps:
       - uses: actions/checkout@v5
