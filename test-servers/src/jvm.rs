@@ -1,4 +1,6 @@
 //! Limits how many tests run JVMs at once: starting one keeps a core busy for seconds.
+//!
+//! This is for `cargo test`, whose tests are threads. nextest has the group `jvm` instead.
 
 use std::sync::{Condvar, Mutex};
 use std::thread;

@@ -11,12 +11,15 @@ mod daemon;
 mod etcd_cluster;
 mod expected_file;
 mod folder;
+#[doc(hidden)]
+pub mod internal;
 mod jvm;
 mod mysql_server;
 mod postgres_server;
 mod process;
 mod redis_server;
 mod replicated_redis;
+mod shared;
 mod wait;
 mod zookeeper_ensemble;
 mod zookeeper_server;

@@ -1,11 +1,10 @@
-//! A PostgreSQL server for one test, or shared by a test binary.
+//! A PostgreSQL server for one test, or shared by all tests.
 
 use std::os::unix::fs::chown;
 use std::os::unix::process::CommandExt;
 use std::path::Path;
 use std::process::{Command, Stdio};
 use std::sync::OnceLock;
-use std::sync::mpsc::channel;
 
 use nix::sys::signal::Signal;
 use server_setup::postgres;
@@ -15,13 +14,15 @@ use tokio_postgres::{Error, NoTls, SimpleQueryMessage};
 use crate::folder::new_folder;
 use crate::free_port;
 use crate::process::Process;
+use crate::shared::{PRIVATE, attach_or_start};
 use crate::wait::eventually;
 
 /// A server with fsync on. It quits when dropped, or when the thread that started it ends. Under
 /// root it runs as the user `postgres`, because it refuses to run as root.
 #[derive(Debug)]
 pub struct PostgresServer {
-    process: Process,
+    /// `None` if another process has started it.
+    process: Option<Process>,
     port: u16,
 }
 
@@ -73,22 +74,11 @@ impl PostgresServer {
         })
     }
 
-    /// The server shared by all tests of this binary, which create their own databases. It ends
-    /// with the process.
+    /// The server shared by all tests, which create their own databases and send it no signal.
     pub fn shared() -> &'static Self {
         static SHARED: OnceLock<PostgresServer> = OnceLock::new();
-        SHARED.get_or_init(|| {
-            let (sender, receiver) = channel();
-            // A server quits with the thread that started it, so start it on a thread that outlives
-            // the tests.
-            std::thread::spawn(move || {
-                sender.send(Self::start()).unwrap();
-                loop {
-                    std::thread::park();
-                }
-            });
-            receiver.recv().expect("the shared PostgreSQL starts")
-        })
+        let attach = |port| Self { process: None, port };
+        SHARED.get_or_init(|| attach_or_start("TESTS_POSTGRES_PORT", attach, Self::start))
     }
 
     fn with(init_data: impl FnOnce(&Path)) -> Self {
@@ -99,14 +89,14 @@ impl PostgresServer {
         let mut command = program("postgres", folder.path());
         command.args(postgres::arguments(port, &["max_connections=200".to_owned()]));
         let mut server =
-            Self { process: Process::start_command(command, Signal::SIGQUIT, folder), port };
+            Self { process: Some(Process::start_command(command, Signal::SIGQUIT, folder)), port };
         server.wait();
         server
     }
 
     fn wait(&mut self) {
         eventually("PostgreSQL answers", || {
-            assert!(self.process.is_running());
+            assert!(self.process.as_mut().expect(PRIVATE).is_running());
             match self.try_ask("postgres", "SELECT 1") {
                 Ok(_) => true,
                 // A server that rejects the login or requires a password is also up.
@@ -130,12 +120,12 @@ impl PostgresServer {
 
     /// Sends `signal` to the postmaster.
     pub fn signal(&self, signal: Signal) {
-        self.process.signal(signal);
+        self.process.as_ref().expect(PRIVATE).signal(signal);
     }
 
     /// Stops the server, so that connections are refused.
     pub fn stop(&mut self) {
-        self.process.stop();
+        self.process.as_mut().expect(PRIVATE).stop();
     }
 
     /// Runs `query` in `database` and returns the first column.

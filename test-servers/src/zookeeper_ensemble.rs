@@ -1,16 +1,16 @@
-//! A ZooKeeper ensemble for one test, or shared by all tests of a binary.
+//! A ZooKeeper ensemble for one test, or shared by all tests.
 
 use std::fs;
 use std::path::Path;
 use std::process::Command;
 use std::sync::OnceLock;
-use std::sync::mpsc::channel;
 use std::time::Duration;
 
 use server_setup::zookeeper::Config;
 use zookeeper_client::{Acls, Client, CreateMode, Error};
 
 use crate::free_port;
+use crate::shared::attach_or_start;
 use crate::wait::eventually;
 use crate::zookeeper_server::ZooKeeperServer;
 
@@ -101,22 +101,11 @@ impl ZooKeeperEnsemble {
         ensemble
     }
 
-    /// One server shared by all tests of this binary, which must use distinct node names. It stops
-    /// when the process exits.
+    /// One server shared by all tests, which must use distinct node names and send it no signal.
     pub fn shared() -> &'static Self {
         static SHARED: OnceLock<ZooKeeperEnsemble> = OnceLock::new();
-        SHARED.get_or_init(|| {
-            let (sender, receiver) = channel();
-            // A server dies with the thread that started it, so start it on a thread that outlives
-            // the tests.
-            std::thread::spawn(move || {
-                sender.send(Self::single()).unwrap();
-                loop {
-                    std::thread::park();
-                }
-            });
-            receiver.recv().expect("the shared ZooKeeper starts")
-        })
+        let attach = |port| Self { servers: vec![ZooKeeperServer::attach(port)] };
+        SHARED.get_or_init(|| attach_or_start("TESTS_ZOOKEEPER_PORT", attach, Self::single))
     }
 
     /// Waits until every server serves clients. Panics if one of them is stopped.

@@ -10,6 +10,7 @@ use server_setup::zookeeper::{Config, JVM, class_path, java};
 
 use crate::folder::new_folder;
 use crate::process::Process;
+use crate::shared::PRIVATE;
 
 /// The response timeout of a four-letter command.
 const COMMAND_TIMEOUT: Duration = Duration::from_secs(20);
@@ -21,7 +22,8 @@ const STARTUP_TIMEOUT: Duration = Duration::from_secs(1);
 /// A server of an ensemble; killed when dropped, or when the thread that started it ends.
 #[derive(Debug)]
 pub struct ZooKeeperServer {
-    process: Process,
+    /// `None` if another process has started it.
+    process: Option<Process>,
     port: u16,
 }
 
@@ -40,15 +42,20 @@ impl ZooKeeperServer {
         arguments.insert(JVM.len(), "-XX:TieredStopAtLevel=1".to_owned());
         let folders: Vec<_> = (0..count).map(|_| new_folder()).collect();
         let start = |(port, folder)| Self {
-            process: Process::start(java().unwrap(), arguments.clone(), folder),
+            process: Some(Process::start(java().unwrap(), arguments.clone(), folder)),
             port,
         };
         config.write(&folders).unwrap().into_iter().zip(folders).map(start).collect()
     }
 
+    /// The server of another process.
+    pub(crate) const fn attach(port: u16) -> Self {
+        Self { process: None, port }
+    }
+
     /// Kills it and starts it again on the same ports, in the same folder.
     pub fn restart(&mut self) {
-        self.process.restart();
+        self.process.as_mut().expect(PRIVATE).restart();
     }
 
     /// Whether it serves clients, alone or as a part of its ensemble.
@@ -57,7 +64,7 @@ impl ZooKeeperServer {
     ///
     /// If its process has ended.
     pub(crate) fn serves(&mut self) -> bool {
-        assert!(self.process.is_running(), "it was stopped");
+        assert!(self.process.as_mut().expect(PRIVATE).is_running(), "it was stopped");
         self.try_ask("srvr", STARTUP_TIMEOUT).is_some_and(|answer| answer.contains("Mode: "))
     }
 
@@ -114,17 +121,17 @@ impl ZooKeeperServer {
 
     /// Kills the server, so that connections are refused.
     pub fn stop(&mut self) {
-        self.process.stop();
+        self.process.as_mut().expect(PRIVATE).stop();
     }
 
     /// Sends `signal` to its process.
     pub fn signal(&self, signal: Signal) {
-        self.process.signal(signal);
+        self.process.as_ref().expect(PRIVATE).signal(signal);
     }
 
     /// Its process id.
     pub fn pid(&self) -> u32 {
-        self.process.pid()
+        self.process.as_ref().expect(PRIVATE).pid()
     }
 
     /// Its port on 127.0.0.1.

@@ -5,8 +5,8 @@ pub(crate) mod snapshot;
 
 use std::cell::{Cell, OnceCell};
 use std::future::Future;
+use std::hash::{BuildHasher, RandomState};
 use std::rc::Rc;
-use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::{Duration, Instant};
 
 use serde_json::Value;
@@ -52,6 +52,11 @@ pub(crate) fn locked_numbers(server: &PostgresServer, database: &str) -> Vec<Str
     server.ask(database, locked)
 }
 
+/// A name that no other test uses on a shared server.
+fn namespace() -> String {
+    format!("world_{:x}", RandomState::new().hash_one(std::process::id()))
+}
+
 /// The servers of one test, covering every catalogue entry.
 pub(crate) struct World {
     pub(crate) server: RedisServer,
@@ -87,18 +92,16 @@ impl World {
     }
 
     fn chroot(&self) -> &str {
-        static WORLDS: AtomicU32 = AtomicU32::new(0);
         self.chroot.get_or_init(|| {
-            let chroot = format!("/world-{}", WORLDS.fetch_add(1, Ordering::Relaxed));
+            let chroot = format!("/{}", namespace());
             ZooKeeperEnsemble::shared().create(&chroot);
             chroot
         })
     }
 
     fn database(&self) -> &str {
-        static DATABASES: AtomicU32 = AtomicU32::new(0);
         self.database.get_or_init(|| {
-            let name = format!("world_{}", DATABASES.fetch_add(1, Ordering::Relaxed));
+            let name = namespace();
             PostgresServer::shared().ask("postgres", &format!("CREATE DATABASE {name}"));
             name
         })

@@ -1,0 +1,18 @@
+//! Runs a command beside one ZooKeeper and one PostgreSQL, which all its test processes share.
+
+use std::io;
+use std::process::{Command, ExitCode};
+
+use test_servers::{PostgresServer, ZooKeeperEnsemble};
+
+fn main() -> io::Result<ExitCode> {
+    let mut words = std::env::args_os().skip(1);
+    let program = words.next().ok_or_else(|| io::Error::other("name the command to run"))?;
+    let (zookeeper, postgres) = (ZooKeeperEnsemble::single(), PostgresServer::start());
+    let status = Command::new(program)
+        .args(words)
+        .env("TESTS_ZOOKEEPER_PORT", zookeeper.first().port().to_string())
+        .env("TESTS_POSTGRES_PORT", postgres.port().to_string())
+        .status()?;
+    Ok(if status.success() { ExitCode::SUCCESS } else { ExitCode::FAILURE })
+}

@@ -1,0 +1,13 @@
+//! Items for the tests of this workspace, outside the released API.
+
+use std::time::Duration;
+
+use crate::wait::PATIENCE;
+
+/// The time that a test allows for something that must take less than `limit`.
+///
+/// That is `limit` itself in the part `timing`, which runs one test at a time and sets
+/// `LOCKBENCH_IN_TIME`. Elsewhere tests share the cores, and only a hang fails.
+pub fn time_limit(limit: Duration) -> Duration {
+    if std::env::var_os("LOCKBENCH_IN_TIME").is_some() { limit } else { limit + PATIENCE }
+}
