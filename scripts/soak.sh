@@ -10,7 +10,8 @@ minutes=${1:-30}
 echo "soak: property tests with 20,000 cases each"
 seed=$RANDOM
 echo "PROPTEST_RNG_SEED=$seed"
-PROPTEST_RNG_SEED=$seed PROPTEST_CASES=20000 LOCKBENCH_IN_TIME=1 cargo test --release --workspace --quiet
+PROPTEST_RNG_SEED=$seed PROPTEST_CASES=20000 cargo test --release --workspace --quiet
+scripts/test timing
 
 cargo build --release --quiet --bin lockbench
 bash scripts/soak/selftest.sh

@@ -1,7 +1,5 @@
 //! `lockbench selftest`, as a user runs it.
 
-use std::time::Duration;
-
 use serde_json::Value;
 use test_servers::{PATIENCE, within};
 
@@ -29,8 +27,7 @@ fn every_case_passes_and_reports_show_the_score() {
 }
 
 fn selftest(bench: &Bench) -> Value {
-    let ended =
-        bench.command(&["selftest", "--format", "json"]).ends_within(Duration::from_mins(10));
+    let ended = bench.command(&["selftest", "--format", "json"]).ends();
     let card: Value = serde_json::from_str(&ended.stdout).expect("JSON on standard output");
     assert_eq!(ended.code, Some(i32::from(!wrong(&card).is_empty())), "{}", ended.stderr);
     card

@@ -132,9 +132,12 @@ impl Pauses {
     /// The delay after attempt `tries` (from 0) of an acquire that started at `began`. Returns
     /// `None` if it would exceed the acquire timeout `patience`, or if that is zero.
     pub fn next(&mut self, tries: u32, began: Moment, patience: Duration) -> Option<Duration> {
+        self.after(tries, Moment::now().since(began), patience)
+    }
+
+    fn after(&mut self, tries: u32, elapsed: Duration, patience: Duration) -> Option<Duration> {
         let pause = self.pause(tries);
-        let in_time = !patience.is_zero() && Moment::now().since(began) + pause <= patience;
-        in_time.then_some(pause)
+        (!patience.is_zero() && elapsed + pause <= patience).then_some(pause)
     }
 }
 
@@ -178,6 +181,13 @@ mod tests {
         let drawn: Vec<_> =
             [0, 1, 2, 6, 7, 5000].map(|tries| pauses.pause(tries).as_millis()).to_vec();
         assert_eq!(drawn, [1, 2, 4, 64, 64, 64]);
+    }
+
+    #[test]
+    fn the_last_retry_starts_within_the_timeout() {
+        let mut pauses = Pauses::new(retry(json!({ "fixed": "5ms" })), 1, 1);
+        let mut after = |ms| pauses.after(0, Duration::from_millis(ms), Duration::from_millis(600));
+        assert_eq!((after(595), after(596)), (Some(Duration::from_millis(5)), None));
     }
 
     #[test]

@@ -13,6 +13,7 @@ use strategies::lock::{Acquisition, Certainty, LeasePolicy, Release};
 use strategies::mutants::MUTANTS;
 use strategies::probe::Silent;
 use strategies::strategy::{Endpoints, Entry, Role};
+use test_servers::internal::time_limit;
 
 use crate::support;
 use crate::support::{World, block_on, generous_options, granted, is_denied, open, request, until};
@@ -182,7 +183,7 @@ async fn acquire_timeout_bounds_the_wait() {
         // Lower bound: the timeout less the last retry delay. Upper bound: the timeout, a round
         // trip and slack for a busy machine.
         assert!(lasted >= Duration::from_millis(500), "{}: {lasted:?}", entry.name);
-        assert!(lasted < Duration::from_millis(1_800), "{}: {lasted:?}", entry.name);
+        assert!(lasted < time_limit(Duration::from_millis(1_800)), "{}: {lasted:?}", entry.name);
         holder.release(lease).await.unwrap();
         assert_no_leaks(&world, entry, &["patience"]).await;
     }
@@ -224,7 +225,7 @@ async fn zero_timeout_makes_one_attempt() {
             }
         }
         // Use the fastest attempt, because a busy machine may delay some.
-        assert!(shortest < Duration::from_secs(1), "{}: it waited", entry.name);
+        assert!(shortest < time_limit(Duration::from_secs(1)), "{}: it waited", entry.name);
         holder.release(lease).await.unwrap();
         assert_no_leaks(&world, entry, &["once"]).await;
     }

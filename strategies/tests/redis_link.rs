@@ -9,6 +9,7 @@ use strategies::lock::{Certainty, LockError};
 use strategies::probe::Silent;
 use strategies::redis::client::link::{RedisLink, Transport};
 use strategies::strategy::{Endpoints, ServerAddress};
+use test_servers::internal::time_limit;
 use test_servers::{RedisServer, free_port};
 
 use crate::support;
@@ -63,7 +64,8 @@ async fn paused_server_leaves_the_outcome_unknown() {
     let error = client.acquire(&request("k", 0, 60_000)).await.unwrap_err();
     assert_eq!(error.class(), "lost", "{error}");
     assert_eq!(error.certainty(), Certainty::Unknown);
-    assert!((3..6).contains(&began.elapsed().as_secs()), "{:?}", began.elapsed());
+    let expected = Duration::from_secs(3)..time_limit(Duration::from_secs(6));
+    assert!(expected.contains(&began.elapsed()), "{:?}", began.elapsed());
     // The connection was dropped and the new one gets no reply either, so the request is never
     // sent.
     let error = client.acquire(&request("k", 0, 60_000)).await.unwrap_err();

@@ -14,6 +14,7 @@ use strategies::lock::{
 use strategies::probe::Silent;
 use strategies::strategy::{Endpoints, ServerAddress};
 use test_servers::RedisServer;
+use test_servers::internal::time_limit;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::task::JoinSet;
@@ -286,7 +287,7 @@ async fn unresponsive_nodes_give_an_unknown_outcome_in_bounded_time() {
         // One round to acquire and one to roll back, in parallel or node by node.
         let rounds = if fan_out == "parallel" { 2 } else { 10 };
         assert!(lasted >= Duration::from_millis(50) * rounds, "{fan_out}: {lasted:?}");
-        assert!(lasted < Duration::from_secs(2), "{fan_out}: {lasted:?}");
+        assert!(lasted < time_limit(Duration::from_secs(2)), "{fan_out}: {lasted:?}");
         assert_rolled_back(&five).await;
     }
 }
@@ -353,7 +354,7 @@ async fn unresponsive_minority_costs_at_most_the_node_timeout() {
     let lease = granted(client.acquire(&request("k", 0, 60_000)).await);
     let lasted = began.elapsed();
     assert!(lasted >= Duration::from_secs(2), "all answers are waited for: {lasted:?}");
-    assert!(lasted < Duration::from_secs(4), "the timeouts must overlap: {lasted:?}");
+    assert!(lasted < time_limit(Duration::from_secs(4)), "the timeouts must overlap: {lasted:?}");
     assert_eq!(client.release(lease).await.unwrap(), Release::Removed);
     five.signal(&[0, 1], Signal::SIGCONT);
 }

@@ -11,6 +11,7 @@ use strategies::lock::{
 };
 use strategies::probe::{Probe, Silent};
 use test_servers::ZooKeeperEnsemble;
+use test_servers::internal::time_limit;
 use tokio::task::JoinSet;
 
 use crate::support;
@@ -299,7 +300,7 @@ fn a_dead_holder_keeps_the_lock_until_its_session_expires() {
         let waited = died.elapsed();
         assert!(waited > Duration::from_secs(1), "freed by the closed connection: {waited:?}");
         // The session timeout, one tick, and slack for a busy machine.
-        assert!(waited < Duration::from_millis(4_100 + 8_000), "{waited:?}");
+        assert!(waited < time_limit(Duration::from_millis(4_100 + 8_000)), "{waited:?}");
         next.release(lease).await.unwrap();
     });
 }

@@ -1,5 +1,6 @@
 //! Runs trials with faults and reads their results.
 
+use itertools::Itertools as _;
 use serde_json::Value;
 
 use crate::support::{Bench, json};
@@ -36,6 +37,25 @@ pub(crate) fn measured(scenario: &str) -> (Bench, Value) {
     assert_eq!(ended.code, Some(0), "{ended:?}");
     let cell = bench.run_json()["cells"][0].clone();
     (bench, cell)
+}
+
+/// Like `measured`, without a fixed window. Faults follow the first acquisition, and each trial ends
+/// when this many `operations` were served after they have healed.
+pub(crate) fn counted(operations: u32, scenario: &str) -> (Bench, Value) {
+    let lines = scenario.lines().filter(|line| !line.starts_with("measure: ")).join("\n");
+    let (bench, cell) = measured(&format!("{lines}\noperations: {operations}\nmeasure: 2m\n"));
+    let warnings = bench.run_json()["warnings"].to_string();
+    assert!(!warnings.contains("`measure` ended"), "{warnings}: {:?}", injections(&bench, &cell));
+    (bench, cell)
+}
+
+/// The least delay, in microseconds, that calibration gives a link of `run` for a round trip of `rtt_us`.
+pub(crate) fn calibrated_delay_us(run: &Value, rtt_us: f64) -> f64 {
+    let mut networks = run["environment"]["networks"].as_array().unwrap().iter();
+    let links = networks.find(|network| network["rtt_us"] == rtt_us).unwrap()["links"].as_object();
+    let direct = links.unwrap().values().map(|link| link["direct_us"].as_f64().unwrap());
+    // Histograms keep three digits.
+    (rtt_us - direct.reduce(f64::max).unwrap() - 250.0) * 0.999
 }
 
 /// Whether a fault affected a holder, and mutual exclusion was violated.

@@ -18,6 +18,7 @@ use bench_runner::faults::{self, fault};
 use results::history::injection::property::declared_faults;
 use serde_json::Value;
 use tempfile::TempDir;
+use test_servers::internal::time_limit;
 use test_servers::within;
 
 /// A short scenario of `locks` on the service `name`, with renewed leases and `more` lines.
@@ -30,7 +31,7 @@ workloads:
 clients: {{ agents: 2, instances: 2, workers: 2 }}
 lock: {{ lease: {{ renewed: 4s }}, patience: 3s }}
 warmup: 0ms
-measure: 3s
+operations: 100
 trials: 1
 controls: false
 gates: []
@@ -132,14 +133,9 @@ pub(crate) fn json(path: &Path) -> Value {
     serde_json::from_str(&text).unwrap_or_else(|e| panic!("{}: {e}", path.display()))
 }
 
-/// Set on an otherwise idle machine, as by `make soak`, to enforce the documented time limits without slack.
-const IN_TIME: &str = "LOCKBENCH_IN_TIME";
-
-/// The time allowed in this test for a documented limit of `seconds`.
+/// The [`time_limit`] for a documented limit of `seconds`. List its test in the part `timing`.
 pub(crate) fn promised(seconds: u64) -> Duration {
-    // Concurrent tests share the cores.
-    let factor = if std::env::var_os(IN_TIME).is_some() { 1 } else { 4 };
-    Duration::from_secs(seconds * factor)
+    time_limit(Duration::from_secs(seconds))
 }
 
 /// How long the processes of a run may outlive it.
@@ -182,9 +178,9 @@ impl Running {
         Ended { code: status.and_then(|status| status.code()), stdout, stderr }
     }
 
-    /// Waits until it ends.
+    /// Waits until it ends. The deadline only detects a hang.
     pub(crate) fn ends(self) -> Ended {
-        self.ends_within(Duration::from_mins(5))
+        self.ends_within(Duration::from_mins(10))
     }
 
     /// Sends it a signal.

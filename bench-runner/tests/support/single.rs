@@ -4,15 +4,21 @@ use serde_json::Value;
 
 use crate::support::Bench;
 
-/// A scenario with these lines, and defaults for the keys that they do not set.
+/// A scenario with these lines, and defaults for the keys that they do not set. The default load ends by
+/// count. Another has an unknown rate, so it lasts a second unless the lines set its end.
 pub(crate) fn scenario(lines: &[&str]) -> String {
+    let sets = |keys: &[&str]| {
+        lines.iter().any(|line| keys.iter().any(|key| line.to_lowercase().starts_with(key)))
+    };
+    let is_timed = sets(&["measure:", "workloads:", "load:", "faults:", "variants:"])
+        && !sets(&["operations:"]);
     let defaults = [
         "name: single",
         "strategies: [redis-lua]",
         "workloads: [lock-only: { keys: 1, hold: 1ms }]",
         "clients: { instances: 2, workers: 2 }",
         "warmup: 0ms",
-        "measure: 1s",
+        if is_timed { "measure: 1s" } else { "operations: 100" },
         "trials: 1",
         "controls: false",
     ];

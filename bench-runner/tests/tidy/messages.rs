@@ -1,6 +1,7 @@
 //! The `text!` calls and the English messages agree. `results` tests the translations.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::LazyLock;
 
 use regex::Regex;
 
@@ -36,14 +37,16 @@ fn messages(files: &[File]) -> BTreeMap<&str, Message<'_>> {
 
 /// The code and the names of the values of each `text!` call in `source`.
 fn calls(source: &str) -> Vec<(String, BTreeSet<String>)> {
+    static START: LazyLock<Regex> =
+        LazyLock::new(|| Regex::new(r#"(?-u:\b)text!\((?:[^";]+?,)?\s*"([\w-]+)""#).unwrap());
+    static TOKEN: LazyLock<Regex> =
+        LazyLock::new(|| Regex::new(&format!(r"{STRING}|'.'|,\s*(\w+)|[(\[{{}}\])]")).unwrap());
     if !source.contains("text!") {
         return Vec::new();
     }
-    let start = Regex::new(r#"\btext!\((?:[^";]+?,)?\s*"([\w-]+)""#).unwrap();
-    let token = Regex::new(&format!(r"{STRING}|'.'|,\s*(\w+)|[(\[{{}}\])]")).unwrap();
     let call = |found: regex::Captures<'_>| {
         let (mut depth, mut names) = (0, BTreeSet::new());
-        for token in token.captures_iter(&source[found.get(0).unwrap().end()..]) {
+        for token in TOKEN.captures_iter(&source[found.get(0).unwrap().end()..]) {
             match &token[0] {
                 "(" | "[" | "{" => depth += 1,
                 ")" if depth == 0 => break,
@@ -54,7 +57,7 @@ fn calls(source: &str) -> Vec<(String, BTreeSet<String>)> {
         }
         (found[1].to_owned(), names)
     };
-    start.captures_iter(source).map(call).collect()
+    START.captures_iter(source).map(call).collect()
 }
 
 fn is_code(file: &File) -> bool {

@@ -1,5 +1,7 @@
 //! Only the protocol descriptors and a product's own folders compare its name or its schemes.
 
+use std::sync::LazyLock;
+
 use itertools::Itertools as _;
 use regex::Regex;
 use strategies::net::protocol::PROTOCOLS;
@@ -8,9 +10,9 @@ use super::tree::{CRATES, code, expect_none, sources};
 
 const DESCRIPTORS: &str = "strategies/src/net/protocol.rs";
 
-/// The numbers of the lines that compare something with a scheme, or test the prefix of a scheme.
-/// Every product is named after a scheme.
-fn comparisons(source: &str) -> Vec<usize> {
+/// Matches code that compares something with a scheme, or tests the prefix of a scheme. Every product
+/// is named after a scheme.
+static COMPARISON: LazyLock<Regex> = LazyLock::new(|| {
     let aliases = PROTOCOLS.iter().flat_map(|it| it.aliases).map(|alias| &alias.0);
     let schemes = PROTOCOLS.iter().flat_map(|it| it.schemes).chain(aliases);
     let name = format!(r#""({})(://)?""#, schemes.map(|it| regex::escape(it)).join("|"));
@@ -20,8 +22,13 @@ fn comparisons(source: &str) -> Vec<usize> {
         format!(r"matches!\(.*{name}"),
         r"scheme\(\)\.starts_with".to_owned(),
     ];
-    let (pattern, code) = (Regex::new(&patterns.join("|")).unwrap(), code(source));
-    (1..).zip(code.lines()).filter(|(_, line)| pattern.is_match(line)).map(|it| it.0).collect()
+    Regex::new(&patterns.join("|")).unwrap()
+});
+
+/// The numbers of the lines with a comparison.
+fn comparisons(source: &str) -> Vec<usize> {
+    let code = code(source);
+    (1..).zip(code.lines()).filter(|(_, line)| COMPARISON.is_match(line)).map(|it| it.0).collect()
 }
 
 #[test]

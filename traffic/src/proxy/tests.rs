@@ -2,6 +2,8 @@ use std::io::{Read, Write};
 use std::net::{Shutdown, TcpListener, TcpStream};
 use std::time::{Duration, Instant};
 
+use test_servers::internal::time_limit;
+
 use super::condition::{Condition, Door, Flow, Way};
 use super::{Order, Proxy};
 
@@ -91,7 +93,7 @@ fn round_trip_takes_the_configured_delay() {
         .collect();
     took.sort_unstable();
     // The fastest sample is the one least affected by a busy machine.
-    assert!((rtt..rtt * 2).contains(&took[0]), "{took:?}");
+    assert!((rtt..time_limit(rtt * 2)).contains(&took[0]), "{took:?}");
 }
 
 #[test]
@@ -109,7 +111,7 @@ fn delay_does_not_limit_throughput() {
     }
     reading.join().unwrap();
     // If the delays added up, the writes would take 100 s.
-    assert!(before.elapsed() < Duration::from_secs(5), "{:?}", before.elapsed());
+    assert!(before.elapsed() < time_limit(Duration::from_secs(5)), "{:?}", before.elapsed());
 }
 
 #[test]

@@ -15,7 +15,7 @@ use std::process::Command;
 use serde_json::{Value, json};
 use test_servers::{eventually, free_port};
 
-use crate::support::{Bench, Ended, Running, promised};
+use crate::support::{Bench, Ended, Running};
 
 const SHOP: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/runs/applications/shop");
 const PYTHON: &str = concat!(env!("CARGO_TARGET_TMPDIR"), "/../python-tools/bin/python");
@@ -80,8 +80,7 @@ fn options(scenario: &mut Value) -> &mut Value {
 #[track_caller]
 fn exits(bench: &Bench, subcommand: &[&str], code: i32) -> String {
     let arguments = [subcommand, &["scenario.yaml", "--allow-exec"]].concat();
-    let Ended { code: actual, stdout, stderr } =
-        bench.command(&arguments).ends_within(promised(120));
+    let Ended { code: actual, stdout, stderr } = bench.command(&arguments).ends();
     assert_eq!(actual, Some(code), "{stdout}{stderr}");
     stdout + &stderr
 }

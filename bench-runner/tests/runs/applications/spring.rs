@@ -2,7 +2,7 @@
 
 mod slow {
     use super::super::audit::{assert_correct, assert_defect};
-    use crate::support::{Bench, promised};
+    use crate::support::Bench;
 
     const EXAMPLE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../examples/shop");
 
@@ -10,7 +10,9 @@ mod slow {
     fn audited(folder: &str) -> Bench {
         test_servers::reserve_jvm_slot();
         let (bench, target) = (Bench::new(""), format!("{EXAMPLE}/{folder}"));
-        let ended = bench.command(&["audit", &target, "--allow-exec"]).ends_within(promised(420));
+        let ended = bench
+            .command(&["audit", &target, "--allow-exec"])
+            .ends_within(30 * test_servers::PATIENCE);
         assert_eq!(ended.code, Some(1), "{ended:?}");
         bench
     }

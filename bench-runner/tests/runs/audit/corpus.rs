@@ -4,9 +4,10 @@ use std::fs;
 use std::os::unix::fs::symlink;
 
 use itertools::Itertools;
+use test_servers::PATIENCE;
 
 use super::with_result;
-use crate::support::{Bench, promised};
+use crate::support::Bench;
 
 const CORPUS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../corpus");
 
@@ -22,7 +23,7 @@ fn disagreement(scenario: &str) -> Option<String> {
     let bench = Bench::new(scenario);
     symlink(CORPUS, bench.folder.path().join("corpus")).unwrap();
     let ended =
-        bench.command(&["audit", "scenario.yaml", "--allow-exec"]).ends_within(promised(600));
+        bench.command(&["audit", "scenario.yaml", "--allow-exec"]).ends_within(30 * PATIENCE);
     assert!(matches!(ended.code, Some(0 | 1)), "{scenario}{ended:?}");
     let agrees = ["defect", "inconclusive"]
         .iter()

@@ -1,10 +1,11 @@
 //! A correct lock has no defect, and no check of it is inconclusive.
 
 use serde_json::json;
+use test_servers::PATIENCE;
 
 use super::{audit, bench, findings, locks, with_result};
+use crate::support::Bench;
 use crate::support::lists::exactly;
-use crate::support::{Bench, promised};
 
 fn passes(lock: &str) -> Bench {
     let bench = bench(lock, &json!({}));
@@ -60,7 +61,7 @@ fn every_correct_driver_passes() {
 #[test]
 fn every_combination_passes() {
     let bench = bench("redis-lua", &json!({}));
-    let ended = bench.command(&["audit", "scenario.yaml", "--thorough"]).ends_within(promised(600));
+    let ended = bench.command(&["audit", "scenario.yaml", "--thorough"]).ends_within(30 * PATIENCE);
     assert_eq!(ended.code, Some(0), "{}{}", ended.stdout, ended.stderr);
     let found = findings(&bench);
     assert!(found.iter().filter_map(|it| it["cases"].as_u64()).sum::<u64>() > 1_000);

@@ -4,10 +4,10 @@ use std::fs;
 
 use nix::sys::signal::Signal;
 use serde_json::Value;
-use test_servers::{RedisServer, eventually};
+use test_servers::{PATIENCE, RedisServer, eventually};
 
 use crate::support::lists::{exactly, non_empty};
-use crate::support::{Bench, Running, files, promised};
+use crate::support::{Bench, Running, files};
 
 fn start(bench: &Bench, seconds: u64, seed: u64) -> Running {
     let (time, seed) = (format!("{seconds}s"), seed.to_string());
@@ -18,7 +18,7 @@ fn start(bench: &Bench, seconds: u64, seed: u64) -> Running {
 /// Explores the locks that `keys` describe, and expects the exit `code`.
 fn explore(keys: &str, seconds: u64, seed: u64, code: i32) -> Bench {
     let bench = Bench::new(&format!("name: explored\n{keys}\n"));
-    let ended = start(&bench, seconds, seed).ends_within(promised(seconds + 180));
+    let ended = start(&bench, seconds, seed).ends_within(30 * PATIENCE);
     assert_eq!(ended.code, Some(code), "{ended:?} {}", bench.run_json()["audit"]);
     bench
 }

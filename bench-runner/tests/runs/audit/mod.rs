@@ -10,18 +10,23 @@ mod fidelity;
 mod shapes;
 
 use std::process::Command;
+use std::sync::LazyLock;
 
 use serde_json::{Value, json};
 
 use crate::support::lists::exactly;
-use crate::support::{Bench, Ended, promised};
+use crate::support::{Bench, Ended};
 
 const LOCKS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/runs/audit/locks/main.py");
 
 /// The name, correctness and options of each lock in `locks/`.
 fn locks() -> Vec<Value> {
-    let listed = Command::new("python3").args([LOCKS, "--list"]).output().expect("install python3");
-    serde_json::from_slice(&listed.stdout).unwrap()
+    static ALL: LazyLock<Vec<Value>> = LazyLock::new(|| {
+        let listed =
+            Command::new("python3").args([LOCKS, "--list"]).output().expect("install python3");
+        serde_json::from_slice(&listed.stdout).unwrap()
+    });
+    ALL.clone()
 }
 
 /// The strategy for the lock in `locks/` with this `name`, or else the built-in one.
@@ -42,7 +47,7 @@ fn bench(name: &str, backends: &Value) -> Bench {
 /// Audits the properties of the scenario of `bench` that match `only`.
 fn audit(bench: &Bench, only: &str) -> Ended {
     let arguments = ["audit", "scenario.yaml", "--allow-exec", "--only", only];
-    bench.command(&arguments).ends_within(promised(180))
+    bench.command(&arguments).ends()
 }
 
 fn findings(bench: &Bench) -> Vec<Value> {

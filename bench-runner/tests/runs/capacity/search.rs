@@ -1,4 +1,4 @@
-//! `lockbench capacity` against real servers. Holds and SLOs are long, so that a busy machine changes no answer.
+//! `lockbench capacity` against real servers. The simulation in `results` tests its answers at any speed.
 
 use nix::sys::signal::Signal;
 use test_servers::{PATIENCE, RedisServer, within};
@@ -34,7 +34,7 @@ fn a_hot_key_limits_the_rate_and_segments_reach_the_target() {
     assert!(run["cells"][0]["slo_attainment"].as_f64() >= Some(0.9), "{}", ended.stdout);
     assert_eq!(found["target"]["segments"], last["keys"], "the one item stays one item");
     let advised = ended.stdout.contains(&format!("`segments: {}`", last["keys"]));
-    assert_eq!(found["target"]["verified"], advised, "{ended:?}");
+    assert!(found["target"]["verified"] == true && advised, "{ended:?}");
 
     assert_eq!(bench.command(&["judge", "runs/latest"]).ends().code, Some(1));
     assert_eq!(bench.run_json()["capacity"], run["capacity"]);

@@ -12,7 +12,7 @@ const SPLIT: &str = "workloads: [seckill: { items: 3, stock: 10, segments: [3, 2
 
 #[test]
 fn segments_add_up_to_the_stock_and_are_checked_one_by_one() {
-    let (bench, cell) = run(0, &[SPLIT, "lock: { lease: 30s }", "measure: 1s"]);
+    let (bench, cell) = run(0, &[SPLIT, "lock: { lease: 30s }", "operations: 150"]);
     assert!(cell["verdict"] == "valid" && cell["sale"]["duplicates"] == 0, "{cell}");
     let trial = bench.latest().join("cells").join(cell["id"].as_str().unwrap()).join("1");
     assert_eq!(json(&trial.join("trial.json"))["keys"], 6);
@@ -38,6 +38,7 @@ fn segments_add_up_to_the_stock_and_are_checked_one_by_one() {
             SPLIT,
             "lock: { lease: 1ms, allow-short-lease: true }",
             "clients: { instances: 2, workers: 8 }",
+            "operations: 300",
         ],
     );
     assert!(count(&cell, "oversell") > 0 && count(&cell, "lost-update") > 0, "{cell}");
@@ -93,7 +94,7 @@ slo: { response: 200ms }",
         // One key carries at most 50/s, and the first item gets 67/s.
         assert!(segments[0] >= 2 && segments.is_sorted_by(|a, b| a >= b), "{report}");
         let advised = report.contains(&format!("`segments: {segments:?}`"));
-        assert_eq!(target["verified"], advised, "{report}");
+        assert!(target["verified"] == true && advised, "{report}");
         let last = found["probes"].as_array().unwrap().last().unwrap();
         assert_eq!(last["stage"], "target");
         let trial = format!("cells/{}/{}", found["cell"].as_str().unwrap(), last["trial"]);

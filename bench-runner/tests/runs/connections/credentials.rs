@@ -8,7 +8,7 @@ use test_servers::{PostgresServer, RedisServer, ZooKeeperEnsemble};
 use super::{PASSWORD, bench, diagnosed, etcd, exits, works};
 
 fn accepts_every_spelling(strategy: &str, kind: &str, user: &str, server: &str) {
-    let with = |address: String| bench(strategy, &format!("{kind}: {address}"), &["measure: 5s"]);
+    let with = |address: String| bench(strategy, &format!("{kind}: {address}"), &[]);
     works(&with(format!("'{kind}://{user}:${{PW}}@{server}'")));
     diagnosed(&with(format!("'{user}:{}@{server}'", encode(PASSWORD))), 0, "ok");
     diagnosed(

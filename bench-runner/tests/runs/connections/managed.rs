@@ -20,7 +20,7 @@ fn inherited_settings_and_an_unusual_tmpdir_do_not_matter() {
     let bench = bench(
         strategies,
         "etcd: { managed: { nodes: 1 } }, zookeeper: { managed: { nodes: 1 } }",
-        &[clock, "measure: 2s"],
+        &[clock, "operations: 40"],
     );
     let settings = [
         ("ETCD_NAME", "mine"),

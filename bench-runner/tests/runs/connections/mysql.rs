@@ -21,7 +21,7 @@ fn the_printed_permissions_suffice_and_only_own_tables_are_dropped() {
     let server = MySqlServer::start(&[]);
     server.ask("CREATE DATABASE my_shop; CREATE TABLE my_shop.lockbench_precious (id INT)");
     let url = format!("mysql://lockbench:${{PW}}@127.0.0.1:{}/my_shop", server.port());
-    let bench = bench(LOCKS, &format!("mysql: '{url}'"), &[SALE, "measure: 2s"]);
+    let bench = bench(LOCKS, &format!("mysql: '{url}'"), &[SALE, "operations: 100"]);
     // For an unknown user, MySQL 8 and later offer one of their login methods at random.
     diagnosed(&bench, 3, "access denied");
 
@@ -106,7 +106,7 @@ fn tls_is_verified_and_a_client_certificate_is_sent() {
     let with = |suffix: &str, tls: &[&str]| {
         let backend =
             format!("mysql: {{ address: '{url}{suffix}', tls: {{ {} }} }}", tls.join(", "));
-        bench("mysql-row-lock", &backend, &[SALE, "measure: 2s"])
+        bench("mysql-row-lock", &backend, &[SALE, "operations: 100"])
     };
     let name = "server-name: locks.test";
     let run = works(&with("", &[&ca, &own, name]));

@@ -31,7 +31,7 @@ fn sale(url: &str, locks: &str) -> Bench {
     let store = url.split(':').next().unwrap();
     let workload = format!("workloads: [seckill: {{ store: {store}, stock: 5 }}]");
     let lock = "lock: { lease: 30s, acquire-timeout: 10s }";
-    bench(url, locks, &[&workload, lock, "measure: 2s", "controls: true"])
+    bench(url, locks, &[&workload, lock, "operations: 100", "controls: true"])
 }
 
 /// Asserts that waits of two seconds succeed, and that the server's shorter limits are named.
@@ -117,7 +117,7 @@ fn mysql_sessions_neutralise_what_they_can() {
         "load: [closed: { think: 1ms }]",
         "clients: { instances: 2, workers: 4 }",
         "lock: { acquire-timeout: 0ms }",
-        "measure: 2s",
+        "operations: 100",
     ];
     let run = works(&bench(&url, "mysql-row-lock", &transfers));
     assert!(run["cells"][0]["outcomes"]["denied"].as_u64() > Some(0), "{}", run["cells"][0]);
@@ -188,7 +188,7 @@ fn postgres_sessions_neutralise_what_they_can() {
     let limits = runtime.block_on(async {
         let address = strategies::strategy::ServerAddress::new(url);
         let connecting =
-            strategies::postgres::connection::connect(&address, crate::support::soon());
+            strategies::postgres::connection::connect(&address, test_servers::PATIENCE);
         let (client, carrier) = connecting.await.unwrap();
         tokio::select! {
             limits = strategies::internal::sql::TimeLimits::of(&client) => limits.unwrap().lift_locally(),

@@ -21,7 +21,7 @@ fn mutual(files: &Path, strategy: &str, kind: &str, address: &str) {
         bench(
             strategy,
             &format!("{kind}: {{ address: '{address}', tls: {{ {} }} }}", tls.join(", ")),
-            &["measure: 2s"],
+            &[],
         )
     };
     let run = works(&with(&[&ca, &own, name]));

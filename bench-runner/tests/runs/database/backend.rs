@@ -12,7 +12,7 @@ use test_servers::{MySqlServer, eventually};
 
 use super::{ON_MYSQL, assert_verdict, bench, run};
 use crate::support::faulted::{count, overlapped, proved};
-use crate::support::{alive, json, lockbench, promised};
+use crate::support::{alive, json, lockbench};
 
 #[test]
 fn managed_server_is_started_warmed_measured_and_stopped() {
@@ -122,7 +122,7 @@ fn a_managed_server_leaves_the_temporary_tables_of_others_alone() {
 fn the_audit_knows_what_each_lock_is_held_by() {
     let results = |lock: &str, only: &str| {
         let bench = bench(&[]);
-        bench.command(&["audit", lock, "--only", only]).ends_within(promised(90));
+        bench.command(&["audit", lock, "--only", only]).ends();
         let findings = bench.run_json()["audit"].as_array().unwrap().clone();
         assert_eq!(findings.len(), 1, "{findings:?}");
         (findings[0]["result"].as_str().unwrap().to_owned(), findings[0]["timeline"].to_string())

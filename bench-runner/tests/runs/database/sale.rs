@@ -18,7 +18,7 @@ fn every_protection_is_valid(workload: &str, row_lock: &str) {
     let variants = "variants: { locks: { guards: [none, fence] }, \
         free: { strategies: [no-lock], guards: [cas, atomic] } }";
     let (cells, report) =
-        run(5, &[&workload, &strategies, variants, "controls: true", "measure: 1500ms"]);
+        run(5, &[&workload, &strategies, variants, "controls: true", "operations: 60"]);
     for cell in &cells {
         assert_verdict(cell, "valid");
         assert_eq!(cell["violations"]["oversell"]["verdict"], "valid", "{}", cell["id"]);
@@ -52,7 +52,7 @@ fn a_token_column_rejects_a_paused_holder() {
             "guards: [none, fence]",
             "lock: { lease: 300ms }",
             "faults: [pause-client: { point: before-write, at: 200ms, for: 1500ms }]",
-            "measure: 3s",
+            "operations: 20",
         ],
     );
     assert!(count(&cells[0], "lost-update") > 0, "{}", cells[0]);
@@ -70,7 +70,7 @@ fn a_commit_without_a_reply_is_unknown_and_no_violation() {
             "strategies: [postgres-row-lock: { response-timeout: 500ms }]",
             "faults: [lost-reply: { link: resource, point: before-release, at: 200ms, for: 300ms }]",
             "lock: { acquire-timeout: 1s }",
-            "measure: 3s",
+            "operations: 20",
         ],
     );
     assert_eq!(proved(&cells[0]).0, 1);

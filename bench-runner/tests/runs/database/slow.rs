@@ -3,7 +3,8 @@
 use super::mistakes::{EARLY, REPEATABLE, SNAPSHOT};
 use super::{bench, run};
 use crate::support::faulted::proved;
-use crate::support::{json, promised};
+use crate::support::json;
+use test_servers::PATIENCE;
 
 /// Sells 100,000 units on `store`, in trials that kill two of their four agents.
 fn sell_with_killed_clients(store: &str, lock: &str, guard: &str) {
@@ -67,7 +68,7 @@ fn each_mistake_is_detected_in_ten_of_ten_trials() {
     let mut cells = run(3, &[stores, EARLY, redisson]);
     cells.extend(run(3, &[stores, "strategies: [local-mutex]"]));
     let snapshots = bench(&[REPEATABLE, SNAPSHOT, redisson, "trials: 10", "measure: 1s"]);
-    assert_eq!(snapshots.run(&[]).ends_within(promised(900)).code, Some(0));
+    assert_eq!(snapshots.run(&[]).ends_within(30 * PATIENCE).code, Some(0));
     let [mysql, postgres] = snapshots.cells(2).try_into().unwrap();
     cells.push(mysql);
     for trial in 1..=10 {

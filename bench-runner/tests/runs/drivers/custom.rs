@@ -24,6 +24,18 @@ fn project(language: &str) -> Bench {
     bench
 }
 
+/// The Python example, with the packages that `scripts/setup` has installed already.
+fn installed_project() -> Bench {
+    let bench = Bench::new("");
+    let tools = concat!(env!("CARGO_TARGET_TMPDIR"), "/../python-tools");
+    let script = format!(
+        "rm scenario.yaml && lockbench driver new python . && mkdir .venv && \
+         cp requirements.txt .venv && ln -s '{tools}'/* .venv"
+    );
+    assert_eq!(bench.paste(&script).code, Some(0));
+    bench
+}
+
 #[test]
 fn every_example_passes_its_own_gates() {
     for language in ["java", "go", "python", "node"] {
@@ -50,7 +62,7 @@ fn the_check_starts_the_backend_that_the_scenario_names() {
 
 #[test]
 fn a_release_without_an_owner_check_fails() {
-    let bench = project("python");
+    let bench = installed_project();
     assert!(exits(&bench, 2, "run scenario.yaml").stderr.contains("--allow-exec"));
     edit(&bench.folder.path().join("my_lock.py"), "eval(RELEASE, 1, key, owner)", "delete(key)");
     assert!(exits(&bench, 1, "driver check .").stdout.contains("removed another client's lock"));
@@ -76,7 +88,7 @@ fn a_release_without_an_owner_check_fails() {
 
 #[test]
 fn an_extra_round_trip_fails_against_a_baseline_from_another_machine() {
-    let bench = project("python");
+    let bench = installed_project();
     let scenario = |workload, gates| {
         write(
             &bench,

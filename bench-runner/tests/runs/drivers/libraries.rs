@@ -19,7 +19,7 @@ fn each_library_keeps_mutual_exclusion_and_reports_its_version() {
         "strategies: [java-redisson: { kind: fenced }, java-curator, go-redsync, \
          python-redis: { version: 5.2.1 }, java-spring, node-redlock, node-redis-semaphore]",
         "backends: { zookeeper: { managed: { nodes: 1 } } }",
-        "measure: 3s",
+        "operations: 100",
         ONE_AGENT,
         LONG_TIMEOUTS,
     ]));
@@ -65,7 +65,7 @@ fn a_pause_and_a_kill_stop_renewal() {
             "load: [closed: { think: 300ms }]",
             "clients: { agents: 2, instances: 2, workers: 2 }",
             "lock: { lease: { renewed: 2s }, acquire-timeout: 10s }",
-            "measure: 6s",
+            "operations: 8",
             "gates: []",
             "faults: [pause-client: { point: before-release, at: 0ms, for: 4s }, kill-client: { point: after-grant, at: 0ms }]",
         ])),
@@ -100,7 +100,7 @@ fn every_kind_topology_and_oldest_version_works() {
         &cached(&scenario(&[
             variants,
             "backends: { redis-replicated: { managed: { sentinels: 3 } } }",
-            "measure: 3s",
+            "operations: 100",
             ONE_AGENT,
             LONG_TIMEOUTS,
         ])),
@@ -127,7 +127,8 @@ fn every_kind_of_spring_and_node_lock_works() {
     strategies: [node-redis-semaphore: { kind: semaphore }]
     workloads: [concurrency-limit: { limit: 2 }]";
     let sentinels = "backends: { redis-replicated: { managed: { sentinels: 3 } } }";
-    let bench = cached(&scenario(&[variants, sentinels, "measure: 3s", ONE_AGENT, LONG_TIMEOUTS]));
+    let bench =
+        cached(&scenario(&[variants, sentinels, "operations: 100", ONE_AGENT, LONG_TIMEOUTS]));
     assert_eq!(cells(&bench, 0).iter().map(|it| &it["verdict"]).collect::<Vec<_>>(), ["valid"; 11]);
 }
 
@@ -155,7 +156,7 @@ fn a_redisson_configuration_keeps_its_settings_but_not_its_server() {
     let bench = cached(&scenario(&[
         "strategies: [java-redisson: { config: team.yaml }]",
         &backends,
-        "measure: 3s",
+        "operations: 100",
         ONE_AGENT,
         LONG_TIMEOUTS,
     ]));

@@ -19,7 +19,6 @@ mod worktree;
 
 use std::fs;
 use std::path::Path;
-use std::time::Duration;
 
 use serde_json::Value;
 
@@ -40,8 +39,7 @@ fn cached(scenario: &str) -> Bench {
 
 /// Runs a command that may build a driver, and asserts its exit code.
 fn exits(bench: &Bench, code: i32, command: &str) -> Ended {
-    let ended =
-        bench.command(&command.split(' ').collect::<Vec<_>>()).ends_within(Duration::from_mins(10));
+    let ended = bench.command(&command.split(' ').collect::<Vec<_>>()).ends();
     assert_eq!(ended.code, Some(code), "{}{}", ended.stdout, ended.stderr);
     ended
 }

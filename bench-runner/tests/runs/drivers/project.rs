@@ -91,6 +91,13 @@ fn twice_the_round_trips_fail_and_an_unchanged_lock_passes() {
 }
 
 #[test]
+fn the_driver_of_a_module_is_built_with_its_sibling() {
+    let bench = project("locks");
+    wire(&bench);
+    lockbench(&bench, 0, &["driver", "check", DRIVER]);
+}
+
+#[test]
 fn a_wrong_project_is_rejected_and_nothing_is_written() {
     let bench = Bench::new("");
     check_out(&bench);
@@ -112,7 +119,7 @@ mod slow {
     /// Starts the driver, which must fail, and returns its output.
     fn failed_start(bench: &Bench) -> String {
         let mut run = Command::new(bench.folder.path().join(DRIVER).join("run"));
-        let ended = bench.spawn(&mut run).ends_within(Duration::from_mins(10));
+        let ended = bench.spawn(&mut run).ends();
         assert_eq!(ended.code, Some(1), "{}", ended.stderr);
         ended.stderr
     }

@@ -4,8 +4,8 @@ use serde_json::Value;
 use test_servers::RedisServer;
 
 use crate::support::faulted::{
-    assert_harmless, count, injections, measured, overlapped, overlaps_within_lease, proved,
-    scenario, steady,
+    assert_harmless, count, counted, injections, measured, overlapped, overlaps_within_lease,
+    proved, scenario, steady,
 };
 use crate::support::{Bench, descendants};
 
@@ -73,8 +73,8 @@ fn wall_clock_client_trusts_expired_leases() {
 
 #[test]
 fn clock_is_reset_between_trials() {
-    let text = scenario("redis-lua", "50ms", "clock-jump: { at: 500ms }");
-    let (bench, cell) = measured(&text.replace("trials: 1", "trials: 3"));
+    let text = scenario("redis-lua", "50ms", "clock-jump: { at: 0ms }");
+    let (bench, cell) = counted(1, &text.replace("trials: 1", "trials: 3"));
     assert_eq!(proved(&cell).0, 3, "{}", cell["injections"]);
     let id = cell["id"].as_str().unwrap();
     for trial in ["1", "2", "3"] {

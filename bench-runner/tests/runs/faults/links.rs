@@ -5,7 +5,7 @@ use test_servers::PATIENCE;
 
 use crate::support::Bench;
 use crate::support::faulted::{
-    assert_harmless, count, injections, measured, proved, scenario, steady,
+    assert_harmless, count, counted, injections, measured, proved, scenario, steady,
 };
 
 const LOCK_ONLY: &str = "lock-only: { keys: 1, hold: 5ms }";
@@ -59,8 +59,8 @@ fn partitioned_client_recovers_without_violations() {
 
 #[test]
 fn reset_connections_are_reopened_without_violations() {
-    let fault = "partition: { at: 300ms, for: 200ms, every: 500ms, how: reset, agents: all }";
-    let (bench, cell) = measured(&steady("redis-lua", "5ms", fault));
+    let fault = "partition: { at: 300ms, for: 200ms,  how: reset, agents: all }";
+    let (bench, cell) = counted(20, &steady("redis-lua", "5ms", fault));
     assert!(proved(&cell).0 >= 1, "{cell}");
     assert_harmless(&cell);
     let injections = injections(&bench, &cell);
@@ -111,7 +111,7 @@ fn f15_round_trip_longer_than_the_lease_grants_expired_leases() {
     let fault = "delay: { by: 1.2x lease, way: both, agents: all, at: 300ms, for: 1s }";
     let text = scenario("redis-lua", "5ms", fault)
         .replace(LOCK_ONLY, "lock-only: { keys: 64, hold: 0ms }");
-    let (bench, cell) = measured(&text);
+    let (bench, cell) = counted(20, &text);
     assert_eq!(proved(&cell).0, 1, "{:?}", injections(&bench, &cell));
     let injections = injections(&bench, &cell);
     assert!(proof(&injections).contains("buffered initially; a PING"), "{injections:?}");
@@ -121,8 +121,8 @@ fn f15_round_trip_longer_than_the_lease_grants_expired_leases() {
 #[test]
 fn delay_longer_than_the_probe_timeout_is_confirmed() {
     let fault = "delay: { by: 8s, at: 200ms, for: 6s }";
-    let text = steady("redis-lua", "5ms", fault).replace("measure: 2500ms", "measure: 7s");
-    let (bench, cell) = measured(&text);
+    let text = steady("redis-lua", "5ms", fault);
+    let (bench, cell) = counted(1, &text);
     let injections = injections(&bench, &cell);
     assert!(proof(&injections).contains("was still pending"), "{injections:?}");
 }
@@ -170,8 +170,8 @@ fn a_network_fault_waits_for_a_slow_server() {
         "delay: { at: 400ms, for: 200ms, by: 100ms }",
         "lost-reply: { at: 400ms, for: 200ms }",
     ] {
-        let text = steady("redis-lua", "5ms", &with_pause(fault)).replace("2500ms", "6s");
-        let (bench, cell) = measured(&text);
+        let text = steady("redis-lua", "5ms", &with_pause(fault));
+        let (bench, cell) = counted(5, &text);
         assert_eq!(proved(&cell).0, 2, "{:?}", injections(&bench, &cell));
     }
 }

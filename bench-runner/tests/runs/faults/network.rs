@@ -1,15 +1,20 @@
 //! `network` adds the configured latency to every cell, on managed and external servers.
 
 use std::ops::Range;
+use std::time::Duration;
 
 use serde_json::Value;
+use test_servers::internal::time_limit;
 use test_servers::{RedisServer, eventually};
 
+use crate::support::faulted::calibrated_delay_us;
 use crate::support::{Bench, alive};
 
-/// The accepted median, in microseconds, for a round trip of 20 ms. A busy machine can only raise it;
-/// `scripts/perf/proxy.sh` measures the accuracy on an idle one.
-const EXPECTED_RTT_US: Range<f64> = 19_500.0..40_000.0;
+/// The accepted median, in microseconds, for a round trip of `rtt_us` in `run`.
+fn expected_us(run: &Value, rtt_us: f64, limit_ms: u64) -> Range<f64> {
+    calibrated_delay_us(run, rtt_us)
+        ..time_limit(Duration::from_millis(limit_ms)).as_secs_f64() * 1e6
+}
 
 fn scenario(extra: &str) -> String {
     format!(
@@ -20,7 +25,7 @@ workloads:
 clients: {{ agents: 1, instances: 1, workers: 1 }}
 lock: {{ lease: 2s, patience: 100ms }}
 warmup: 200ms
-measure: 3s
+operations: 30
 trials: 1
 controls: false
 gates: []
@@ -44,12 +49,14 @@ fn round_trip_us(run: &Value, cell: usize) -> f64 {
 fn measured_rtt_matches_the_scenario() {
     let run = measured("network: { rtt: 20ms, jitter: 1ms }\n");
     let seen = round_trip_us(&run, 0);
-    assert!(EXPECTED_RTT_US.contains(&seen), "{seen} µs");
+    let Range { start, end } = expected_us(&run, 20_000.0, 40);
+    // Jitter moves the median of these few samples by up to a quarter of itself.
+    assert!((start - 250.0..end).contains(&seen), "{seen} µs");
     let network = &run["environment"]["networks"][0];
     assert_eq!((&network["rtt_us"], &network["jitter_us"]), (&20_000.0.into(), &1_000.0.into()));
     for server in ["redis", "witness"] {
         let ping = network["links"][server]["round_trip_us"].as_f64().unwrap();
-        assert!(EXPECTED_RTT_US.contains(&ping), "{server}: {ping} µs");
+        assert!(expected_us(&run, 20_000.0, 40).contains(&ping), "{server}: {ping} µs");
         assert!(network["links"][server]["own_cost_us"].is_number());
     }
     assert_eq!(run["scenario"]["network"]["rtt"], "20ms");
@@ -63,7 +70,8 @@ fn sweep_sets_the_rtt_of_each_cell() {
     let run = measured("sweep: { network.rtt: [5ms, 20ms] }\n");
     let seen = [0, 1].map(|cell| round_trip_us(&run, cell));
     assert!(
-        seen[0] > 4_900.0 && seen[0] < EXPECTED_RTT_US.start && EXPECTED_RTT_US.contains(&seen[1]),
+        expected_us(&run, 5_000.0, 19).contains(&seen[0])
+            && expected_us(&run, 20_000.0, 40).contains(&seen[1]),
         "{seen:?}"
     );
     let networks = run["environment"]["networks"].as_array().unwrap();
@@ -80,7 +88,7 @@ fn latency_also_applies_to_the_resource_store() {
     assert_eq!(ended.code, Some(0), "{ended:?}");
     // A sale reads and writes the resource under the lock: at least two round trips.
     let hold = bench.run_json()["cells"][0]["hold_us"]["granted"]["p50"].as_f64().unwrap();
-    assert!(hold > 15_000.0, "{hold} µs");
+    assert!(hold >= 2.0 * calibrated_delay_us(&bench.run_json(), 10_000.0), "{hold} µs");
 }
 
 #[test]
@@ -93,7 +101,7 @@ fn external_servers_are_also_reached_through_proxies() {
         witness.url()
     ));
     let seen = round_trip_us(&run, 0);
-    assert!(EXPECTED_RTT_US.contains(&seen), "{seen} µs");
+    assert!(expected_us(&run, 20_000.0, 40).contains(&seen), "{seen} µs");
     assert_eq!(run["environment"]["servers"]["redis"]["address"], redis.url());
     assert!(!run.to_string().contains("hush"));
 }
@@ -113,6 +121,7 @@ fn error_names_the_unreachable_server_instead_of_its_proxy() {
 fn controls_give_the_expected_verdict_at_the_highest_rtt() {
     let text = scenario("network: { rtt: 250ms }\n")
         .replace("lock-only: { keys: 1, hold: 0ms }", "seckill: { work: 0ms }")
+        .replace("operations: 30", "operations: 1")
         .replace("controls: false", "controls: true");
     let bench = Bench::new(&text);
     let ended = bench.run(&[]).ends();
@@ -122,7 +131,7 @@ fn controls_give_the_expected_verdict_at_the_highest_rtt() {
 
 #[test]
 fn proxies_end_with_the_run_even_when_it_is_killed() {
-    let text = scenario("network: { rtt: 5ms }\n").replace("measure: 3s", "measure: 20s");
+    let text = scenario("network: { rtt: 5ms }\n").replace("operations: 30", "measure: 1h");
     let bench = Bench::new(&text);
     let running = bench.run(&[]);
     eventually("an agent works", || !running.agents().is_empty());

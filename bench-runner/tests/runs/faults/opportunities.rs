@@ -89,8 +89,8 @@ fn a_lock_that_rejects_every_request_during_a_partition_passes_its_gates() {
         0,
         &[
             "lock: { lease: 20s, acquire-timeout: 200ms }",
-            "faults: [partition: { agents: all, at: 1s, for: 1500ms, point: after-grant }, partition: { agents: all, at: 1s, for: 1500ms, how: reset }]",
-            "measure: 3s",
+            "faults: [partition: { agents: all, at: 100ms, for: 1500ms, point: after-grant }, partition: { agents: all, at: 100ms, for: 1500ms, how: reset }]",
+            "operations: 20",
             "gates: [mutual-exclusion == 0, double-grants == 0]",
         ],
     );

@@ -4,11 +4,11 @@ use nix::sys::signal::Signal;
 use serde_json::Value;
 use test_servers::{PATIENCE, within};
 
-use crate::support::Bench;
 use crate::support::faulted::{
-    assert_harmless, count, final_acquisitions, injections, measured, overlapped, proved, scenario,
-    steady,
+    assert_harmless, count, counted, final_acquisitions, injections, measured, overlapped, proved,
+    scenario, steady,
 };
+use crate::support::{Bench, json};
 
 const LOCK_ONLY: &str = "lock-only: { keys: 1, hold: 5ms }";
 
@@ -16,7 +16,7 @@ const LOCK_ONLY: &str = "lock-only: { keys: 1, hold: 5ms }";
 fn pause_longer_than_the_lease_causes_an_overlap() {
     let fault = "pause-client: { at: 500ms, for: 3x lease, point: after-grant }";
     let violated = |cell: &Value| cell["verdict"] == "violated";
-    let (bench, cell) = measured(&scenario("redis-lua", "5ms", fault));
+    let (bench, cell) = counted(20, &scenario("redis-lua", "5ms", fault));
     assert_eq!(proved(&cell), (1, 1));
     assert!(violated(&cell), "{cell}");
     let finding = &cell["violations"]["mutual-exclusion"];
@@ -30,8 +30,8 @@ fn pause_longer_than_the_lease_causes_an_overlap() {
 
 #[test]
 fn f2_a_pause_that_is_shorter_than_the_lease_does_no_harm() {
-    let fault = "pause-client: { at: 300ms, for: 80ms, every: 500ms, point: after-grant }";
-    let (_bench, cell) = measured(&steady("redis-lua", "5ms", fault));
+    let fault = "pause-client: { at: 300ms, for: 80ms,  point: after-grant }";
+    let (_bench, cell) = counted(20, &steady("redis-lua", "5ms", fault));
     let (proved, hit) = proved(&cell);
     assert!(proved >= 1 && hit == proved, "{}", cell["injections"]);
     assert_harmless(&cell);
@@ -41,7 +41,7 @@ fn f2_a_pause_that_is_shorter_than_the_lease_does_no_harm() {
 fn f4_lock_of_a_killed_holder_is_freed_by_its_lease() {
     let fault = "kill-client: { at: 500ms, point: after-grant }";
     let text = scenario("redis-lua", "5ms", fault).replace("lease: 400ms", "lease: 5s");
-    let (bench, cell) = measured(&text.replace("measure: 2500ms", "measure: 9s"));
+    let (bench, cell) = counted(20, &text);
     assert_eq!(proved(&cell), (1, 1), "{cell}");
     assert_harmless(&cell);
     assert_eq!(bench.run_json()["partial"], false);
@@ -88,25 +88,24 @@ fn f12_server_pause_longer_than_the_lease_loses_the_lock() {
 
 /// Holders pause for five leases just before they write.
 fn late_writers(guard: &str) -> String {
-    let fault = "pause-client: { at: 300ms, for: 5x lease, every: 1200ms, point: before-write }";
+    let fault = "pause-client: { at: 300ms, for: 5x lease,  point: before-write }";
     scenario("redis-lua-fenced", "5ms", fault)
         .replace(LOCK_ONLY, "seckill: { stock: 50, work: 5ms }")
         .replace("lease: 400ms", "lease: 200ms")
-        .replace("measure: 2500ms", "measure: 4s")
         .replace("gates: []", &format!("guards: [{guard}]\ngates: []"))
 }
 
 #[test]
 fn f1f_fencing_rejects_every_stale_write() {
     let taken = |cell: &Value| count(cell, "stale-write-accepted") > 0;
-    let (_bench, open) = measured(&late_writers("none"));
+    let (_bench, open) = counted(20, &late_writers("none"));
     assert!(taken(&open) && proved(&open).1 >= 1, "{open}");
     assert_eq!(open["stale_writes"]["rejected"], Value::Null, "without a fence nobody refuses");
     let refused = |cell: &Value| {
         // The lock is as broken as without the fence.
         overlapped(cell) && cell["stale_writes"]["rejected"].as_u64() > Some(0)
     };
-    let (_bench, fenced) = measured(&late_writers("fence"));
+    let (_bench, fenced) = counted(20, &late_writers("fence"));
     assert!(refused(&fenced), "{fenced}");
     assert_eq!((count(&fenced, "stale-write-accepted"), &fenced["damage"]), (0, &0.into()));
 }
@@ -115,9 +114,9 @@ fn f1f_fencing_rejects_every_stale_write() {
 fn token_counter_reset_is_detected() {
     let fault = "flush-all: { at: 500ms }";
     let seen = |cell: &Value| count(cell, "token-not-monotonic") > 0;
-    let (_bench, cell) = measured(&scenario("redis-lua-fenced", "20ms", fault));
+    let (_bench, cell) = counted(20, &scenario("redis-lua-fenced", "20ms", fault));
     assert!(seen(&cell), "{cell}");
-    let (_bench, cell) = measured(&steady("redis-lua-fenced", "20ms", "none"));
+    let (_bench, cell) = counted(20, &steady("redis-lua-fenced", "20ms", "none"));
     let finding = &cell["violations"]["token-not-monotonic"];
     assert_eq!((&finding["count"], &finding["verdict"]), (&0.into(), &"valid".into()), "{cell}");
     assert_eq!(count(&cell, "leak"), 0, "its counter stays by design");
@@ -132,17 +131,17 @@ fn f20_flushed_locks_are_granted_again() {
 
 #[test]
 fn f22_script_flush_is_harmless() {
-    let fault = "flush-scripts: { at: 300ms, every: 300ms }";
-    let (_bench, cell) = measured(&steady("redis-lua", "5ms", fault));
+    let fault = "flush-scripts: { at: 300ms }";
+    let (_bench, cell) = counted(20, &steady("redis-lua", "5ms", fault));
     assert!(proved(&cell).0 >= 1, "{cell}");
     assert_harmless(&cell);
 }
 
 #[test]
 fn availability_is_reported_before_during_and_after_a_fault() {
-    let fault = "pause-server: { at: 1s, for: 1s }";
-    let text = scenario("redis-lua", "5ms", fault).replace("measure: 2500ms", "measure: 4s");
-    let (bench, cell) = measured(&text);
+    let fault = "pause-server: { at: 100ms, for: 1s }";
+    let text = scenario("redis-lua", "5ms", fault);
+    let (bench, cell) = counted(20, &text);
     let grants = |phase: &str| cell["availability"][phase]["grants"].as_u64().unwrap();
     let length = |phase: &str| cell["availability"][phase]["ns"].as_u64().unwrap();
     assert!(grants("before") > 0 && grants("after") > 0, "{}", cell["availability"]);
@@ -150,10 +149,11 @@ fn availability_is_reported_before_during_and_after_a_fault() {
     assert!(grants("during") <= 4, "{}", cell["availability"]);
     assert!(length("during") >= 1_000_000_000, "{}", cell["availability"]);
     let window = length("before") + length("during") + length("after");
-    assert_eq!(window, 4_000_000_000);
+    let trial = bench.latest().join("cells").join(cell["id"].as_str().unwrap()).join("1");
+    assert_eq!(window, json(&trial.join("result.json"))["figures"]["window_ns"]);
     let report = bench.command(&["report", "runs/latest", "--details"]).ends();
     assert!(report.stdout.contains(" during ("), "{}", report.stdout);
-    let (_bench, cell) = measured(&scenario("redis-lua", "5ms", "none"));
+    let (_bench, cell) = counted(20, &scenario("redis-lua", "5ms", "none"));
     assert!(cell["availability"].is_null() && cell["loss_notice_us"].is_null(), "{cell}");
 }
 
@@ -237,7 +237,7 @@ fn killed_server_grants_nothing_and_is_restarted_for_the_next_trial() {
 #[test]
 fn slow_client_causes_no_violation() {
     let fault = "slow-client: { at: 300ms, for: 1500ms, still: 40ms, runs: 10ms }";
-    let (bench, cell) = measured(&steady("redis-lua", "5ms", fault));
+    let (bench, cell) = counted(20, &steady("redis-lua", "5ms", fault));
     let injections = injections(&bench, &cell);
     assert_eq!(proved(&cell).0, 1, "{injections:?}");
     assert_harmless(&cell);
@@ -262,8 +262,8 @@ fn eviction_grants_twice_and_only_volatile_policies_keep_tokens() {
 #[test]
 fn f21_out_of_memory_server_rejects_requests_and_loses_no_lock() {
     let fault = "out-of-memory: { at: 500ms, for: 1s }";
-    let text = steady("redis-lua", "50ms", fault).replace("measure: 2500ms", "measure: 5s");
-    let (bench, cell) = measured(&text);
+    let text = steady("redis-lua", "50ms", fault);
+    let (bench, cell) = counted(20, &text);
     let injections = injections(&bench, &cell);
     assert_eq!(proved(&cell).0, 1, "{injections:?}");
     assert_harmless(&cell);

@@ -5,6 +5,7 @@ use std::path::Path;
 
 use serde_json::{Value, json};
 
+use crate::runs::lifecycle::saved_runs::fourth_release;
 use crate::support::Bench;
 
 /// Two variants, of which the second holds each lock for `hold`.
@@ -28,6 +29,14 @@ gates: {gates}
 }
 
 const AGAINST_BASE: &str = "[ { versus: { variant: base }, throughput: -50% } ]";
+
+/// A saved run of two variants, whose gates passed, as `runs/latest`.
+fn saved_comparison() -> Bench {
+    let bench = fourth_release();
+    fs::create_dir(bench.folder.path().join("runs")).unwrap();
+    std::os::unix::fs::symlink("../gate", bench.folder.path().join("runs/latest")).unwrap();
+    bench
+}
 
 fn trials(run: &Value) -> Vec<u64> {
     run["cells"].as_array().unwrap().iter().map(|cell| cell["trials"].as_u64().unwrap()).collect()
@@ -163,11 +172,10 @@ fn extra_violation_fails_and_too_few_samples_give_no_data() {
 
 #[test]
 fn untrusted_run_or_damaged_plan_never_passes() {
-    let bench = Bench::new(&scenario("1ms", "[throughput > 0/s]"));
-    assert_eq!(bench.run(&[]).ends().code, Some(0));
+    let bench = saved_comparison();
     let run = bench.latest();
     let gate = || bench.command(&["gate", "runs/latest"]).ends();
-    assert_eq!(gate().code, Some(0), "it was granted something");
+    assert_eq!(gate().code, Some(0));
     change(&run, |run| run["trusted"] = json!(false));
     let untrusted = gate();
     assert_eq!(untrusted.code, Some(3), "{untrusted:?}");
@@ -187,9 +195,8 @@ fn untrusted_run_or_damaged_plan_never_passes() {
 
 #[test]
 fn gate_command_rejects_a_run_without_gates() {
-    let bench = Bench::new(&scenario("1ms", "[]"));
-    assert_eq!(bench.run(&[]).ends().code, Some(0));
-    let ended = bench.command(&["gate", "runs/latest"]).ends();
+    let bench = fourth_release();
+    let ended = bench.command(&["gate", "finished"]).ends();
     assert_eq!(ended.code, Some(2), "{ended:?}");
     assert!(ended.stderr.contains("has no gates"), "{ended:?}");
 }

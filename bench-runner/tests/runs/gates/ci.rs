@@ -11,7 +11,7 @@ strategies: [redis-lua]
 workloads: [ lock-only: { keys: 1, pick: uniform, hold: 1ms } ]
 clients: { agents: 1, instances: 1, workers: 2 }
 warmup: 0ms
-measure: 1s
+operations: 50
 trials: 1
 controls: false
 ";

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 
 use serde_json::{Value, json};
 
+use crate::runs::lifecycle::saved_runs::fourth_release;
 use crate::support::Bench;
 use crate::support::lists::exactly;
 
@@ -106,11 +107,10 @@ fn regressions_are_detected_and_incomparable_runs_are_rejected() {
 
 #[test]
 fn difference_between_two_runs_is_marked_as_possible_host_noise() {
-    let bench = Bench::new(SCENARIO);
-    assert_eq!(bench.run(&[]).ends().code, Some(0));
+    let bench = fourth_release();
     let folder = tempfile::tempdir().unwrap();
     let measured = |name: &str, throughput: [f64; 5]| {
-        let run = changed(&bench.latest(), &folder.path().join(name), |run| {
+        let run = changed(&bench.folder.path().join("gate"), &folder.path().join(name), |run| {
             run["run"] = json!(name);
             run["cells"].as_array_mut().unwrap().truncate(1);
             run["cells"][0]["per_trial"] = json!({ "throughput": throughput });

@@ -20,7 +20,7 @@ fn a_paused_holder_is_detected_and_fencing_protects_the_resource() {
         PAUSE,
         SHORT_LEASE,
         "clients: { instances: 3, workers: 1 }",
-        "measure: 3s",
+        "operations: 20",
         "gates: []",
     ]);
     for (cell, damaged) in cells.iter().zip_eq([true, false]) {
@@ -73,15 +73,19 @@ fn a_violation_is_attributed_to_its_fault_of_a_sequence() {
 fn a_library_driver_runs_where_it_is_allowed() {
     let mut rig = Rig::loopback(0);
     (0..2).for_each(|_| rig.add_host("--allow-driver python-redis"));
-    let cell =
-        &rig.cells(&["strategies: [python-redis]", PAUSE, SHORT_LEASE, "measure: 3s", "gates: []"])
-            [0];
+    let cell = &rig.cells(&[
+        "strategies: [python-redis]",
+        PAUSE,
+        SHORT_LEASE,
+        "operations: 20",
+        "gates: []",
+    ])[0];
     assert!(overlapped(cell) && cell["driver"]["library"] == "redis-py", "{cell}");
     let digests =
         &rig.bench.run_json()["environment"]["driver_digests"][cell["id"].as_str().unwrap()];
     assert_eq!(exactly(1, digests.as_array().unwrap())[0].as_str().map(str::len), Some(64));
     let jump = "faults: [clock-jump: { at: 200ms, of: client }]";
-    let cell = &rig.cells(&["strategies: [python-redis]", jump, "gates: []"])[0];
+    let cell = &rig.cells(&["strategies: [python-redis]", jump, "operations: 20", "gates: []"])[0];
     assert_eq!(proved(cell).0, 1, "{cell}");
     rig.add_host("--allow-driver go-redsync");
     assert!(exits(rig.start(""), 3, "with --allow-driver python-redis").contains("host h2"));

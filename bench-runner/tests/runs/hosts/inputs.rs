@@ -40,7 +40,7 @@ fn a_host_loads_the_redisson_configuration_of_the_controller() {
         "strategies: [java-redisson: { config: team.yaml }]",
         "clients: { instances: 1, workers: 2 }",
         "lock: { lease: 20s, acquire-timeout: 10s }",
-        "measure: 3s",
+        "operations: 100",
     ]);
     assert_eq!(cells[0]["verdict"], "valid");
     assert!(rig.shell(&format!("{redis} slowlog get 1000")).contains("team-app"));

@@ -206,7 +206,7 @@ fn every_backend_is_reached_directly_and_through_links() {
     for network in ["", "network: { rtt: 2ms }"] {
         let strategies =
             "strategies: [etcd-mutex, zookeeper-mutex, postgres-advisory-lock, redlock]";
-        rig.cells(&[strategies, &rig.backends(&more), network, "measure: 2s"])
+        rig.cells(&[strategies, &rig.backends(&more), network, "operations: 100"])
             .iter()
             .for_each(assert_valid);
     }
@@ -220,7 +220,7 @@ fn a_sql_resource_needs_no_witness() {
         "workloads: [seckill: { store: postgres, stock: 5 }]",
         &format!("backends: {{ postgres: '{}' }}", server.url("postgres")),
         "network: { rtt: 1ms }",
-        "measure: 2s",
+        "operations: 100",
     ]);
     assert_valid(&cells[0]);
 }
@@ -273,8 +273,30 @@ fn hosts_send_requests_to_a_running_application() {
         &format!("strategies: [app: {{ urls: {:?} }}]", instances.each_ref().map(|it| &it.url)),
         &format!("workloads: [{}]", sale("script")),
         &format!("backends: {{ redis: {{ address: {:?}, disposable: true }} }}", redis.url()),
+        "operations: 200",
         "load: [closed: { think: 10ms }]",
         "clients: { instances: 2, workers: 4 }",
     ]);
     assert_valid(&exactly(1, cells)[0]);
+}
+
+#[test]
+fn operations_are_counted_over_all_hosts_after_the_faults_of_each() {
+    let rig = Rig::loopback(2);
+    let cells = rig.cells(&[
+        "operations: 50",
+        "measure: 1h",
+        "load: [constant: { rate: 100/s, arrivals: uniform }]",
+        "faults: [none, pause-client: { at: 1s, for: 100ms }, flush-scripts: { at: 1s }]",
+        "gates: []",
+    ]);
+    for cell in exactly(3, cells) {
+        let counted = if cell["fault"] == "none" {
+            "/outcomes/granted"
+        } else {
+            "/availability/after/grants"
+        };
+        assert!(number(cell.pointer(counted).unwrap()) >= 50.0, "{cell}");
+    }
+    assert_eq!(rig.bench.run_json()["partial"], false);
 }

@@ -24,7 +24,7 @@ fn only_one_host_injects_when_several_reach_the_point() {
     let cell = &rig.cells(&[
         "workloads: [lock-only: { pick: own, hold: 1ms }]",
         "faults: [kill-client: { point: after-grant, at: 200ms }]",
-        "measure: 2s",
+        "operations: 20",
         "gates: []",
     ])[0];
     let id = cell["id"].as_str().unwrap();

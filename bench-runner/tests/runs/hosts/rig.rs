@@ -3,7 +3,6 @@
 use std::fs;
 use std::path::PathBuf;
 use std::process::Command;
-use std::time::Duration;
 
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
@@ -282,7 +281,7 @@ impl Rig {
 
 /// Asserts the exit code, a part of the output, and that it shows no password.
 pub(super) fn exits(running: Running, code: i32, expected: &str) -> String {
-    let Ended { code: actual, stdout, stderr } = running.ends_within(Duration::from_mins(10));
+    let Ended { code: actual, stdout, stderr } = running.ends();
     let output = stdout + &stderr;
     assert!(
         actual == Some(code) && output.contains(expected) && !output.contains("hush"),

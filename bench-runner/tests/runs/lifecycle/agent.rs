@@ -337,7 +337,7 @@ fn a_killed_agent_leaves_a_readable_history() {
 #[test]
 fn agent_exits_within_two_seconds_after_stdin_closes() {
     let (redis, folder) = (with_password(), tempfile::tempdir().expect("a folder"));
-    let assignment = Assignment { measure_ns: 60 * SECOND, ..assignment(&redis, folder.path()) };
+    let assignment = Assignment { measure_ns: 3_600 * SECOND, ..assignment(&redis, folder.path()) };
     let mut agent = Agent::at_work(&assignment);
     drop(agent.child.stdin.take());
     let asked = Moment::now();
@@ -358,9 +358,7 @@ fn stop_order_lets_running_operations_finish() {
     let (done, _) = agent.done();
     let took = Moment::now().since(asked);
     assert!(took < promised(2), "{took:?}");
-    // An operation is cancelled only if a busy machine delays it beyond the drain time.
-    let in_time = took < Duration::from_secs(1);
-    assert!(!in_time || done.outcomes["cancelled"] == 0, "{:?} after {took:?}", done.outcomes);
+    assert_eq!(done.outcomes["cancelled"], 0, "{:?} after {took:?}", done.outcomes);
 }
 
 #[test]

@@ -258,7 +258,7 @@ fn a_stopped_agent_does_not_hold_up_the_end() {
 #[test]
 fn one_interrupt_saves_and_checks_partial_results() {
     for (signal, code) in [(Signal::SIGINT, 130), (Signal::SIGTERM, 143)] {
-        let bench = Bench::new(&scenario(3, "5s"));
+        let bench = Bench::new(&scenario(3, "1h"));
         let running = bench.run(&[]);
         until_trial(&bench, &running, 0);
         let everything = pids(&running);
@@ -277,7 +277,7 @@ fn one_interrupt_saves_and_checks_partial_results() {
 
 #[test]
 fn sigterm_to_all_processes_saves_partial_results_and_leaves_nothing() {
-    let bench = Bench::new(&scenario(3, "60s"));
+    let bench = Bench::new(&scenario(3, "1h"));
     let running = bench.run(&[]);
     until_trial(&bench, &running, 0);
     let everything = running.children();
@@ -477,7 +477,7 @@ fn every_single_redis_lock_runs() {
 
 #[test]
 fn interrupt_is_not_delayed_by_unresponsive_servers() {
-    let bench = Bench::new(&scenario(1, "30s"));
+    let bench = Bench::new(&scenario(1, "1h"));
     let running = bench.run(&[]);
     until_trial(&bench, &running, 0);
     let processes = running.children();

@@ -3,14 +3,14 @@
 use std::process::Command;
 
 use crate::support::single::{run, scenario};
-use crate::support::{Bench, Ended, promised};
+use crate::support::{Bench, Ended};
 
 /// Runs lockbench with `arguments`, and with files limited to `kib`.
 fn limited(bench: &Bench, kib: u32, arguments: &str) -> Ended {
     let script = format!("ulimit -f {kib}; exec \"$0\" {arguments}");
     let mut bash = Command::new("bash");
     bash.args(["-c", &script, env!("CARGO_BIN_EXE_lockbench")]);
-    bench.spawn(&mut bash).ends_within(promised(120))
+    bench.spawn(&mut bash).ends()
 }
 
 const FAST: [&str; 4] = [

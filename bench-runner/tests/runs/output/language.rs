@@ -13,7 +13,7 @@ workloads:
 clients: { agents: 1, instances: 2, workers: 2 }
 lock: { lease: 2s, patience: 3s }
 warmup: 0ms
-measure: 500ms
+operations: 50
 trials: 1
 controls: false
 gates: [violations == 0]

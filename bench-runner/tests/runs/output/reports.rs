@@ -24,7 +24,7 @@ fn a_run_ends_in_a_short_summary_and_a_page_with_charts_and_timelines() {
         "strategies: [redis-lua, redisson-lock]",
         "lock: { lease: 300ms, acquire-timeout: 2s }",
         "faults: [pause-client: { point: after-grant, at: 100ms, for: 1200ms }]",
-        "measure: 2s",
+        "operations: 20",
         "trials: 2",
         "gates: []",
     ]));
@@ -60,7 +60,7 @@ fn html_report_draws_sweeps_as_curves_and_supports_chinese() {
             "strategies: [redis-lua, redis-set-nx]",
             "variants: { base: {}, slow: { workloads: [lock-only: { hold: 5ms }] } }",
             "sweep: { clients.workers: [1, 2] }",
-            "measure: 400ms",
+            "operations: 20",
             "gates: []",
         ],
     );
@@ -97,6 +97,7 @@ fn round_trips_count_only_lock_requests() {
             "workloads: [seckill: { stock: 100000, work: 1ms }]",
             "clients: { instances: 1, workers: 1 }",
             "lock: { lease: 30s, acquire-timeout: 0ms }",
+            "operations: 100",
             "gates: []",
         ],
     );

@@ -103,7 +103,7 @@ fn every_workload_shows_its_business_result() {
             "strategies: [redisson-lock]",
             &format!("workloads: [{}]", names.replace("concurrency-limit, ", "")),
             "variants: { locks: {}, permits: { strategies: [redisson-semaphore], workloads: [concurrency-limit] } }",
-            "measure: 700ms",
+            "operations: 100",
             "gates: []",
         ],
     );
@@ -171,7 +171,7 @@ fn a_sale_that_ended_in_the_warm_up_is_explained() {
 #[test]
 fn a_sale_that_ended_is_compared_by_its_time_to_sell_out() {
     let (bench, cell) =
-        run(0, &["workloads: [seckill: { stock: 5, rounds: 1 }]", "measure: 2s", "gates: []"]);
+        run(0, &["workloads: [seckill: { stock: 5, rounds: 1 }]", "operations: 50", "gates: []"]);
     assert_eq!(cell["per_trial"]["orders"][0], cell["sale"]["orders_per_second"]);
     assert_reported(&bench, "text", "seckill: time to sell out without a violation: redis-lua ");
     assert_reported(&bench, "html", "sell-out time ");

@@ -4,6 +4,7 @@ use std::fs;
 use std::path::PathBuf;
 use std::rc::Rc;
 
+use crate::runs::lifecycle::saved_runs::unpacked;
 use crate::support::{Bench, Ended, json};
 
 /// Work that outlives its lease, on one key, under a lock whose release does not check the owner.
@@ -14,27 +15,22 @@ load: [closed]
 clients: { instances: 1, workers: 4 }
 lock: { lease: 20ms, patience: 2s, allow-short-lease: true }
 warmup: 0ms
-measure: 700ms
+operations: 30
 trials: 1
 gates: []
 ";
 
 const CELL: &str = "redis-set-nx.seckill.closed.naive.none.none";
 
-/// The run of the calling test, which is removed when the test ends.
-fn run() -> Rc<(Bench, Ended)> {
-    thread_local!(static RUN: Rc<(Bench, Ended)> = {
-        let bench = Bench::new(SCENARIO);
-        let ended = bench.run(&[]).ends();
-        assert_eq!(ended.code, Some(0), "{ended:?}");
-        Rc::new((bench, ended))
-    });
+/// A saved run of `SCENARIO`, which is removed when the calling test ends.
+fn run() -> Rc<Bench> {
+    thread_local!(static RUN: Rc<Bench> = Rc::new(unpacked("violations")));
     RUN.with(Rc::clone)
 }
 
 /// Runs `lockbench history` in a new folder, because each command writes its output into its folder.
 fn history(cell: &str, more: &[&str]) -> (Bench, Ended) {
-    let latest = run().0.latest();
+    let latest = run().latest();
     let elsewhere = Bench::new("");
     let arguments = [&["history", latest.to_str().unwrap(), cell], more].concat();
     let ended = elsewhere.command(&arguments).ends();
@@ -43,7 +39,7 @@ fn history(cell: &str, more: &[&str]) -> (Bench, Ended) {
 
 /// The id of the control cell with this name, and the folder of its trial.
 fn control(name: &str) -> (String, PathBuf) {
-    let latest = run().0.latest();
+    let latest = run().latest();
     let plan = json(&latest.join("plan.json"));
     let controls = plan["controls"].as_array().unwrap().iter();
     let heads = controls.map(|control| &control["cell"]["head"]);
@@ -55,7 +51,9 @@ fn control(name: &str) -> (String, PathBuf) {
 
 #[test]
 fn footnotes_and_run_json_name_the_first_violation() {
-    let (bench, ended) = &*run();
+    let bench = Bench::new(SCENARIO);
+    let ended = bench.run(&[]).ends();
+    assert_eq!(ended.code, Some(0), "{ended:?}");
     let command = format!("{CELL} --trial 1 --violation 1\n");
     assert!(ended.stdout.contains(&command), "{}", ended.stdout);
     let found = &bench.run_json()["cells"][0]["violations"]["mutual-exclusion"];
@@ -65,7 +63,7 @@ fn footnotes_and_run_json_name_the_first_violation() {
         found["places"].as_array().unwrap().len(),
         found["examples"].as_array().unwrap().len()
     );
-    let (_, trace) = history(CELL, &["--violation", "1"]);
+    let trace = bench.command(&["history", "runs/latest", CELL, "--violation", "1"]).ends();
     assert!(trace.stdout.contains(found["examples"][0].as_str().unwrap()), "{}", trace.stdout);
 }
 

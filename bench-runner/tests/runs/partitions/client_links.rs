@@ -5,7 +5,7 @@ use serde_json::Value;
 
 use super::SENTINEL;
 use crate::support::Bench;
-use crate::support::faulted::{injections, measured, proved, steady};
+use crate::support::faulted::{calibrated_delay_us, counted, injections, proved, steady};
 
 const CLUSTER: &str = "redis-lua: { backend: redis-cluster }";
 
@@ -19,10 +19,9 @@ fn scenario(strategy: &str) -> String {
 }
 
 fn every_network_fault_reaches(strategy: &str) {
-    // A cold JVM can need most of the measured window to open its first sessions.
-    let warmup = if strategy.starts_with("zookeeper") { "warmup: 2s" } else { "warmup: 0ms" };
-    let (bench, _) = measured(
-        &(scenario(strategy).replace("2500ms", "4s").replace("warmup: 0ms", warmup)
+    let (bench, _) = counted(
+        10,
+        &(scenario(strategy)
             + "variants:
   far: { network: { rtt: 40ms } }
   cut: { faults: [partition: { at: 0ms, for: 1s, agents: all, link: lock }] }
@@ -35,8 +34,7 @@ fn every_network_fault_reaches(strategy: &str) {
     for cell in [cut, slow, lost] {
         assert_eq!(proved(cell).0, 1, "{:?}", injections(&bench, cell));
     }
-    // The calibration subtracts the direct round trip, which takes milliseconds on a busy machine.
-    assert!(wait_ms(far, "p50") >= 30.0, "{}", far["wait_us"]);
+    assert!(wait_ms(far, "p50") >= calibrated_delay_us(&run, 40_000.0) / 1e3, "{}", far["wait_us"]);
     assert!(wait_ms(slow, "max") >= 300.0);
     // Each worker may already have had a reply.
     assert!(
@@ -78,9 +76,9 @@ fn network_faults_reach_postgres() {
 
 #[test]
 fn peer_latency_delays_every_replicated_write() {
-    let (bench, _) = measured(
-        &(scenario("zookeeper-mutex, etcd-mutex, redis-lua-wait").replace("2500ms", "4s")
-            + "network: { peer-rtt: 40ms }"),
+    let (bench, _) = counted(
+        10,
+        &(scenario("zookeeper-mutex, etcd-mutex, redis-lua-wait") + "network: { peer-rtt: 40ms }"),
     );
     for cell in &bench.cells(3) {
         assert!(wait_ms(cell, "p50") >= 40.0, "{}", cell["id"]);
@@ -94,8 +92,9 @@ fn sessions_expire_behind_a_proxy_that_agents_share() {
         "1500ms",
         "expire-session: { at: 0ms, point: after-grant }",
     );
-    let text = text.replace("workers: 2", "workers: 1").replace("2500ms", "6s");
-    let (bench, _) = measured(
+    let text = text.replace("workers: 2", "workers: 1");
+    let (bench, _) = counted(
+        1,
         &(text + "network: { rtt: 1ms }\nbackends: { zookeeper: { managed: { nodes: 1 } } }"),
     );
     for cell in &bench.cells(3) {

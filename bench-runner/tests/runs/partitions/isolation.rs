@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 use super::SENTINEL;
-use crate::support::faulted::{count, injections, measured, proved, scenario};
+use crate::support::faulted::{count, counted, injections, measured, proved, scenario};
 
 /// The cell of a trial in which the leader was isolated once, and healed.
 fn isolated(text: &str) -> Value {
@@ -72,8 +72,9 @@ fn plain_lua_on_sentinel_grants_on_both_sides() {
 fn leader_crashes_and_restarts_apply_to_replicated_redis_and_redlock() {
     let faults = "kill-leader: { at: 200ms, point: after-grant }\n  - restart-server: { at: \
         200ms, nodes: all }";
-    let (bench, _) = measured(
-        &scenario(&format!("{SENTINEL}, redlock"), "20ms", faults).replace("2500ms", "4s").replace(
+    let (bench, _) = counted(
+        5,
+        &scenario(&format!("{SENTINEL}, redlock"), "20ms", faults).replace(
             "gates:",
             "backends: { redis-replicated: { managed: { sentinels: 0 } } }\ngates:",
         ),

@@ -4,8 +4,8 @@ use serde_json::Value;
 
 use crate::support::Bench;
 use crate::support::faulted::{
-    assert_harmless, count, final_acquisitions, injections, measured, overlaps_within_lease,
-    proved, scenario,
+    assert_harmless, count, counted, final_acquisitions, injections, measured,
+    overlaps_within_lease, proved, scenario,
 };
 use crate::support::lists::exactly;
 
@@ -36,10 +36,9 @@ const WAITING: &str = "redis-lua-wait: { backend: redis-cluster, replicas-timeou
 
 /// A scenario of `strategy` with this hold time and lease, on a Cluster with this `promotion` mode.
 fn in_cluster(strategy: &str, (hold, lease): (&str, &str), promotion: &str, fault: &str) -> String {
-    let measure = if promotion == "operator" { "measure: 5s" } else { "measure: 12s" };
     let text = scenario(strategy, hold, fault)
         .replace("lease: 400ms", &format!("lease: {lease}"))
-        .replace("measure: 2500ms", measure);
+        .replace("measure: 2500ms", "measure: 5s");
     let backend = format!("redis-cluster: {{ managed: {{ promotion: {promotion} }} }}");
     format!("{text}backends: {{ {backend} }}\n")
 }
@@ -56,12 +55,11 @@ fn every_single_slot_lock_works_on_a_cluster() {
     // Enough keys to reach every master.
     let text = scenario(&all.join(", "), "1ms", "none")
         .replace("keys: 1,", "keys: 12,")
-        .replace("lease: 400ms", "lease: 2s")
-        .replace("measure: 2500ms", "measure: 700ms");
+        .replace("lease: 400ms", "lease: 2s");
     // Disable automatic failover, which a master stalled by a busy machine could trigger.
     let text =
         format!("{text}backends: {{ redis-cluster: {{ managed: {{ promotion: operator }} }} }}\n");
-    let (bench, _) = measured(&text);
+    let (bench, _) = counted(100, &text);
     let run = bench.run_json();
     for cell in exactly(LOCKS.len(), run["cells"].as_array().unwrap()) {
         assert!(cell["outcomes"]["granted"].as_u64() > Some(0), "{cell}");
@@ -92,7 +90,7 @@ fn unreplicated_lock_is_lost_with_its_master() {
 #[test]
 fn a_lock_that_waits_for_its_replica_is_not_lost() {
     let fault = "failover: { at: 300ms, replication: reset, cut-for: 500ms }";
-    let (bench, cell) = measured(&in_cluster(WAITING, ("100ms", LONG), "operator", fault));
+    let (bench, cell) = counted(5, &in_cluster(WAITING, ("100ms", LONG), "operator", fault));
     assert_eq!(proved(&cell).0, 1, "{:?}", injections(&bench, &cell));
     assert_eq!(overlaps_within_lease(&cell), 0, "{cell}");
     assert!(final_acquisitions(&cell) > 0, "the new master has a replica again: {cell}");
@@ -101,7 +99,7 @@ fn a_lock_that_waits_for_its_replica_is_not_lost() {
 #[test]
 fn automatic_failover_replaces_a_dead_master() {
     let fault = "failover: { at: 300ms, replication: healthy }";
-    let (bench, cell) = measured(&in_cluster(NATIVE, ("5ms", LONG), "automatic", fault));
+    let (bench, cell) = counted(5, &in_cluster(NATIVE, ("5ms", LONG), "automatic", fault));
     assert_eq!(proved(&cell).0, 1, "{:?}", injections(&bench, &cell));
     assert!(final_acquisitions(&cell) > 0, "callers find the new master: {cell}");
 }

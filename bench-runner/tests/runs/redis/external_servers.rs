@@ -43,8 +43,8 @@ const LADDER: &str =
 fn printed_acl_is_sufficient_and_minimal() {
     let (redis, witness) = (RedisServer::start(&[]), RedisServer::start(&[]));
     let as_bench = |server: &RedisServer| server.url_as("bench:secret");
-    let text = scenario(&as_bench(&redis), &as_bench(&witness), LADDER, "1s");
-    let bench = Bench::new(&text);
+    let text = scenario(&as_bench(&redis), &as_bench(&witness), LADDER, "1m");
+    let bench = Bench::new(&(text + "operations: 60\n"));
     let printed = bench.command(&["plan", "scenario.yaml", "--acl"]).ends();
     assert_eq!(printed.code, Some(0), "{printed:?}");
     let lines: Vec<&str> = printed.stdout.lines().collect();

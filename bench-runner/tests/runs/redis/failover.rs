@@ -4,15 +4,13 @@ use serde_json::Value;
 
 use crate::support::Bench;
 use crate::support::faulted::{
-    count, final_acquisitions, injections, measured, overlapped, overlaps_within_lease, proved,
+    count, counted, final_acquisitions, injections, overlapped, overlaps_within_lease, proved,
     scenario,
 };
 
 /// A scenario of `strategy` on a replicated Redis with this many sentinels. The lease outlasts a stall of the machine.
 fn replicated(strategy: &str, hold: &str, sentinels: u32, fault: &str) -> String {
-    let text = scenario(strategy, hold, fault)
-        .replace("lease: 400ms", "lease: 2s")
-        .replace("measure: 2500ms", if sentinels == 0 { "measure: 6s" } else { "measure: 10s" });
+    let text = scenario(strategy, hold, fault).replace("lease: 400ms", "lease: 2s");
     let backend = format!("redis-replicated: {{ managed: {{ sentinels: {sentinels} }} }}");
     format!("{text}backends: {{ {backend} }}\n")
 }
@@ -30,7 +28,7 @@ fn proof(bench: &Bench, cell: &Value) -> String {
 #[test]
 fn f7_unreplicated_lock_is_granted_again_after_a_failover() {
     let text = replicated(NATIVE, "1s", 0, "failover: { at: 300ms }");
-    let (bench, cell) = measured(&text);
+    let (bench, cell) = counted(1, &text);
     assert!(overlapped(&cell), "{:?}", injections(&bench, &cell));
     assert!(proof(&bench, &cell).contains("redis-replicated-2 was master"), "{cell}");
     assert_eq!(cell["options"]["strategy"]["backend"], "redis-replicated");
@@ -39,7 +37,7 @@ fn f7_unreplicated_lock_is_granted_again_after_a_failover() {
 #[test]
 fn f7_a_lock_that_waits_for_its_replica_is_not_lost() {
     for fault in ["failover: { at: 300ms }", "failover: { at: 300ms, replication: healthy }"] {
-        let (bench, cell) = measured(&replicated(WAITING, "100ms", 0, fault));
+        let (bench, cell) = counted(5, &replicated(WAITING, "100ms", 0, fault));
         assert_eq!(proved(&cell).0, 1, "{:?}", injections(&bench, &cell));
         assert_eq!(overlaps_within_lease(&cell), 0, "{cell}");
         assert!(final_acquisitions(&cell) > 0, "the new master has a replica again: {cell}");
@@ -50,10 +48,10 @@ fn f7_a_lock_that_waits_for_its_replica_is_not_lost() {
 fn replica_partition_blocks_only_locks_that_wait_for_replication() {
     let fault = "partition-servers: { at: 500ms, for: 2s }";
     let grants = |cell: &Value| cell["availability"]["during"]["grants"].as_u64().unwrap();
-    let (bench, cell) = measured(&replicated(NATIVE, "5ms", 0, fault));
+    let (bench, cell) = counted(5, &replicated(NATIVE, "5ms", 0, fault));
     assert_eq!(proved(&cell).0, 1, "{:?}", injections(&bench, &cell));
     assert!(grants(&cell) > 0, "{cell}");
-    let (bench, cell) = measured(&replicated(WAITING, "5ms", 0, fault));
+    let (bench, cell) = counted(5, &replicated(WAITING, "5ms", 0, fault));
     assert_eq!(proved(&cell).0, 1, "{:?}", injections(&bench, &cell));
     // One acquisition may have been in flight.
     assert!(grants(&cell) <= 1, "{cell}");
@@ -64,13 +62,12 @@ fn replica_partition_blocks_only_locks_that_wait_for_replication() {
 fn f8_split_brain_grants_twice_unless_the_lock_waits_for_replication() {
     let fault = "split-brain: { at: 300ms, for: 4s }";
     let seen = |cell: &Value| count(cell, "mutual-exclusion") > 0;
-    let (bench, cell) = measured(&replicated(NATIVE, "200ms", 3, fault));
+    let (bench, cell) = counted(2, &replicated(NATIVE, "200ms", 3, fault));
     assert!(seen(&cell), "{:?}", injections(&bench, &cell));
     assert!(count(&cell, "split-grant") > 0, "{cell}");
     assert!(proof(&bench, &cell).contains("both reported the master role"), "{cell}");
-    // The time that sentinels need is unbounded, and may exceed the window.
     let split = |cell: &Value| proved(cell).0 == 1;
-    let (bench, cell) = measured(&replicated(WAITING, "200ms", 3, fault));
+    let (bench, cell) = counted(2, &replicated(WAITING, "200ms", 3, fault));
     assert!(split(&cell), "{:?}", injections(&bench, &cell));
     assert_eq!(overlaps_within_lease(&cell), 0, "{cell}");
 }

@@ -14,7 +14,7 @@ workloads:
 clients: {{ agents: 2, instances: 2, workers: 2 }}
 lock: {{ lease: 2s, patience: 1s }}
 warmup: 0ms
-measure: 400ms
+operations: 100
 trials: 1
 controls: false
 gates: []
@@ -40,7 +40,7 @@ fn commands(run: &Value, strategy: &str) -> f64 {
 #[test]
 fn managed_quorum_has_five_servers_and_sums_their_costs() {
     // In a short window, a late reading of the server counters distorts the cost.
-    let bench = Bench::new(&scenario("").replace("measure: 400ms", "measure: 3s"));
+    let bench = Bench::new(&scenario("").replace("operations: 100", "measure: 3s"));
     let (_, run) = run(&bench);
     let servers = run["environment"]["servers"].as_object().unwrap();
     for number in 1..=5 {
@@ -59,7 +59,7 @@ fn flawed_redlock_variants_are_detected() {
             "lock-only: { pick: own, hold: 0ms }",
             "seckill: { items: 1, stock: 1000, work: 200ms }",
         )
-        .replace("measure: 400ms", "measure: 4s");
+        .replace("operations: 100", "measure: 4s");
     let (_, run) = run(&Bench::new(&text));
     // Overlaps while both leases were valid, which no client can have caused.
     let broken = run["cells"].as_array().unwrap().iter().map(|cell| {

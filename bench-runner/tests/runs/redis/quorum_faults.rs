@@ -3,7 +3,9 @@
 use serde_json::Value;
 
 use crate::support::Bench;
-use crate::support::faulted::{count, injections, measured, overlapped, proved, scenario, steady};
+use crate::support::faulted::{
+    count, counted, injections, measured, overlapped, proved, scenario, steady,
+};
 
 /// RedLock with this hold time, and a window long enough for a majority to recover from a fault.
 fn redlock(hold: &str, fault: &str) -> String {
@@ -14,13 +16,13 @@ fn redlock(hold: &str, fault: &str) -> String {
 fn quorum_tolerates_losing_a_minority_but_not_a_majority() {
     let grants = |cell: &Value| cell["availability"]["during"]["grants"].as_u64().unwrap();
     let fault = "kill-server: { nodes: minority, at: 500ms, for: 1s }";
-    let (bench, cell) = measured(&redlock("5ms", fault));
+    let (bench, cell) = counted(5, &redlock("5ms", fault));
     let target = injections(&bench, &cell)[0]["target"].as_str().unwrap().to_owned();
     assert_eq!(target.matches("redis-quorum-").count(), 2, "{target}");
     assert!(grants(&cell) > 0, "{}", cell["availability"]);
     assert_eq!(count(&cell, "mutual-exclusion"), 0, "{cell}");
     let fault = "pause-server: { nodes: majority, at: 500ms, for: 1s }";
-    let (bench, cell) = measured(&redlock("5ms", fault));
+    let (bench, cell) = counted(5, &redlock("5ms", fault));
     let injection = &injections(&bench, &cell)[0];
     assert_eq!(
         injection["target"].as_str().unwrap().matches("redis-quorum-").count(),
@@ -101,7 +103,7 @@ fn restart_of_one_node_of_a_bare_majority_loses_the_lock() {
 #[test]
 fn client_partitioned_from_the_majority_acquires_nothing() {
     let fault = "partition: { nodes: majority, agents: all, how: reset, at: 500ms, for: 1s }";
-    let (_bench, cell) = measured(&redlock("5ms", fault));
+    let (_bench, cell) = counted(5, &redlock("5ms", fault));
     let grants = cell["availability"]["during"]["grants"].as_u64().unwrap();
     // Each worker may have had one reply in flight.
     assert!(grants <= 4, "{}", cell["availability"]);

@@ -63,7 +63,7 @@ strategies: [redis-lua, redisson-lock]
 workloads: [seckill: {{ items: 1, stock: 20, work: 1ms }}]
 clients: {{ instances: 2, workers: 2 }}
 warmup: 0ms
-measure: 2s
+operations: 50
 trials: 1
 controls: false
 backends: {{ {backends} }}

@@ -7,7 +7,7 @@ use etcd_client::{Client, Error};
 use serde_json::Value;
 use test_servers::{EtcdCluster, RedisServer, free_port};
 
-use crate::support::faulted::{assert_harmless, measured, proved};
+use crate::support::faulted::{assert_harmless, counted, proved};
 use crate::support::lists::non_empty;
 use crate::support::{Bench, Ended, files, service_scenario};
 
@@ -171,7 +171,7 @@ fn lock_survives_a_leader_kill_right_after_the_acquisition() {
     let fault = "kill-leader: { point: after-grant, at: 500ms, for: 500ms }";
     let text = crate::support::faulted::scenario("etcd-mutex", "300ms", fault);
     let text = text.replace("lease: 400ms", "lease: { renewed: 8s }");
-    let (_bench, cell) = measured(&text.replace("measure: 2500ms", "measure: 5s"));
+    let (_bench, cell) = counted(2, &text);
     assert_eq!(proved(&cell), (1, 1), "{cell}");
     assert_harmless(&cell);
 }
@@ -188,9 +188,9 @@ guards: [none, fence]
 clients: { agents: 2, instances: 2, workers: 2 }
 lock: { lease: { renewed: 1s }, patience: 5s }
 faults:
-  - pause-client: { point: before-write, at: 200ms, for: 3s, every: 4s }
+  - pause-client: { point: before-write, at: 200ms, for: 4s }
 warmup: 0ms
-measure: 8s
+operations: 20
 trials: 1
 controls: false
 gates: []

@@ -70,7 +70,7 @@ fn left_memory(pid: u32) -> bool {
 
 #[test]
 fn nothing_is_left_when_lockbench_is_killed() {
-    let bench = Bench::new(&scenario("").replace("measure: 3s", "measure: 60s"));
+    let bench = Bench::new(&scenario("").replace("operations: 100", "measure: 1h"));
     let running = bench.run(&[]);
     let mut servers = Vec::new();
     eventually("PostgreSQL and an agent run", || {

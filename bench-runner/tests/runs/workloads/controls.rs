@@ -2,9 +2,9 @@
 
 use test_servers::{MySqlServer, PostgresServer, RedisServer};
 
+use crate::support::Bench;
 use crate::support::lists::exactly;
 use crate::support::single::scenario;
-use crate::support::{Bench, promised};
 
 /// A scenario of little load, whose `store` at `url` has `ceiling`.
 fn bench(workloads: &str, store: &str, url: &str, ceiling: &str) -> Bench {
@@ -20,7 +20,7 @@ fn bench(workloads: &str, store: &str, url: &str, ceiling: &str) -> Bench {
 }
 
 fn assert_right(bench: &Bench, controls: usize) {
-    let ended = bench.run(&[]).ends_within(promised(300));
+    let ended = bench.run(&[]).ends();
     let run = bench.run_json();
     for control in exactly(controls, run["controls"].as_array().unwrap()) {
         assert_eq!(control["verdict"], control["expected"], "{control}");

@@ -1,5 +1,5 @@
 //! Lists a public API as facts that programs rely on, one in each line. A compatible change only
-//! adds lines. Auto traits, and items that macros write, are not listed.
+//! adds lines. Auto traits, and items that macros write, are not listed unless `source` expands them.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;

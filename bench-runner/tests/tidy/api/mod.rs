@@ -69,23 +69,20 @@ fn no_released_line_disappears() {
 }
 
 #[test]
-fn a_derive_that_hold_loses_is_found() {
+fn a_lost_derive_and_a_renamed_code_are_found() {
     let changed = workspace_listing(&|path| match path {
         "results::history::hold" => source(path).replace(", FromZeros)]", ")]"),
-        _ => source(path),
-    });
-    let lost = RELEASED.difference(&changed).collect_vec();
-    assert_eq!(lost, ["results::history::hold::Hold implements FromZeros"]);
-}
-
-#[test]
-fn a_renamed_code_of_the_audit_is_found() {
-    let changed = workspace_listing(&|path| match path {
         CODES => source(path).replace("RequestHeld", "Renamed"),
         _ => source(path),
     });
     let lost = RELEASED.difference(&changed).collect_vec();
-    assert_eq!(lost, ["results::audit::message::Code::RequestHeld is unit variant"]);
+    assert_eq!(
+        lost,
+        [
+            "results::audit::message::Code::RequestHeld is unit variant",
+            "results::history::hold::Hold implements FromZeros"
+        ]
+    );
 }
 
 /// The listings of a crate `a` before and after a change.

@@ -24,7 +24,7 @@ fn run(config: &str, options: &str, lines: &[&str]) -> Bench {
         strategies.as_str(),
         "clients: { instances: 1, workers: 2 }",
         "lock: { lease: 20s, acquire-timeout: 10s }",
-        "measure: 3s",
+        "operations: 100",
         "server-warmup: 0s",
     ];
     let bench = cached(&scenario(&[&common[..], lines].concat()));
