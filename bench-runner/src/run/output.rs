@@ -16,12 +16,12 @@ use crate::os::terminal;
 use crate::store::saved_run::SavedRun;
 
 /// Writes the HTML report into the run's `folder`, and prints the summary and the next steps. The
-/// summary omits the warning `stop`, which the caller prints as an error.
+/// summary omits the warning `cause`, which the caller prints as an error.
 pub(crate) fn present(
     run: &RunResult,
     folder: &Path,
     view: View,
-    stop: Option<&str>,
+    cause: Option<&str>,
 ) -> Result<()> {
     let here = std::env::current_dir().ok();
     let relative = here.and_then(|here| folder.strip_prefix(here).ok());
@@ -29,12 +29,12 @@ pub(crate) fn present(
     let run = RunResult { folder: Some(folder.display().to_string()), ..run.clone() };
     let mut report = Report::new(&run, view);
     let mut text = Vec::new();
-    let without_stop = stop.map(|stop| {
+    let without_cause = cause.map(|cause| {
         let mut run = run.clone();
-        run.warnings.retain(|warning| warning != stop);
+        run.warnings.retain(|warning| warning != cause);
         run
     });
-    let summary = without_stop.as_ref().map(|run| Report::new(run, view));
+    let summary = without_cause.as_ref().map(|run| Report::new(run, view));
     REPORTERS[0].reporter.render_report(summary.as_ref().unwrap_or(&report), &mut text)?;
 
     let (page, quoted) = (folder.join("report.html"), shell(folder.display()));

@@ -9,6 +9,7 @@ use strategies::clock::Moment;
 use tokio::time::{sleep, timeout};
 
 use crate::agent::pool::Agents;
+use crate::agent::relay::Standing;
 use crate::backends::backend::Snapshot;
 use crate::ceilings::guard::{Exceeded, Guard};
 use crate::faults::injector::Account;
@@ -241,6 +242,8 @@ impl View<'_> {
             sleep(next.since(Moment::now())).await;
             nemesis.act(agents, self.testbed).await;
         }
+        // A host whose agents were all killed ends early, and must not hold up the count of the others.
+        agents.standing(Standing { has_healed: true, ..Standing::default() });
         nemesis.account()
     }
 }

@@ -287,7 +287,9 @@ fn operations_are_counted_over_all_hosts_after_the_faults_of_each() {
         "operations: 50",
         "measure: 1h",
         "load: [constant: { rate: 100/s, arrivals: uniform }]",
-        "faults: [none, pause-client: { at: 1s, for: 100ms }, flush-scripts: { at: 1s }]",
+        "faults: [none, kill-client: { at: 1s }, flush-scripts: { at: 1s }]",
+        "workloads: [lock-only: { pick: own, hold: 1ms }]",
+        "clients: { instances: 2, workers: 2 }",
         "gates: []",
     ]);
     for cell in exactly(3, cells) {
