@@ -66,10 +66,11 @@ fn lock_survives_one_killed_or_paused_server_of_three() {
 
 #[test]
 fn f1f_expired_session_causes_an_overlap_and_fencing_rejects_its_writes() {
-    let fault = "expire-session: { point: before-write, at: 300ms }";
+    // The stale holder still has its work to do, so the next one reaches the resource first.
+    let fault = "expire-session: { point: after-grant, at: 300ms }";
     let text = scenario("5ms", fault)
-        .replace("lock-only: { keys: 1, hold: 5ms }", "seckill: { stock: 50, work: 50ms }");
-    let (bench, open) = counted(10, &(text + "guards: [none, fence]"));
+        .replace("lock-only: { keys: 1, hold: 5ms }", "seckill: { stock: 50, work: 2s }");
+    let (bench, open) = counted(1, &(text + "guards: [none, fence]"));
     assert!(overlapped(&open) && open["loss_notice_us"]["count"].as_u64() > Some(0), "{open}");
     assert!(proof(&bench, &open).contains("no longer exist on any server"));
     let fenced = bench.cells(2).remove(1);
