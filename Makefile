@@ -2,7 +2,7 @@
 
 target := $(or $(CARGO_TARGET_DIR),target)
 lockbench := $(target)/release/lockbench
-python := scripts/perf/*.py drivers/python reproductions/redis-py scripts/ap-cp-summary scripts/libraries scripts/site
+python := scripts/perf/*.py drivers/python reproductions/redis-py scripts/ap-cp-summary scripts/gate-quality scripts/libraries scripts/site
 lint_java := mvn --quiet --batch-mode -Dmaven.compiler.failOnWarning compile
 
 # `scripts/setup` installs a Go here if that of the system is too old.
@@ -75,8 +75,10 @@ perf: setup ## Measure lockbench itself (docs/performance.md); needs an idle mac
 soak: build ## Test for false violations and resource leaks; takes hours, needs python3
 	bash scripts/soak.sh
 
-gate-quality: build ## Measure the gate's false-positive rate and power (docs/ci.md); takes hours, needs python3
-	scripts/gate-quality.sh
+gate-quality: build ## Measure the accuracy of comparisons (docs/ci.md); takes 40 minutes on an idle machine, needs python3
+	@scripts/setup maven
+	cargo test --workspace --locked --lib recorded_noise -- --nocapture
+	scripts/gate-quality
 
 audit-quality: build ## Time the audit, and count its false findings (docs/audit.md); takes hours, needs python3
 	scripts/audit-quality

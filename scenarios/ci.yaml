@@ -1,8 +1,8 @@
 # Did a change cause a regression?
-# Alternates base and candidate trials in one CI job on one machine. Put your lock under `strategies` and your change
+# Alternates base and candidate in one CI job on one machine. Put your lock under `strategies` and your change
 # under `candidate`. Exit codes: 0, everything was measured and all gates passed; 1, a gate failed; 3, a control gave
 # the wrong verdict, so the results are invalid.
-# Takes under five minutes, including the confirmation of a regression: lockbench run scenarios/ci.yaml
+# Takes under five minutes, with its whole budget: lockbench run scenarios/ci.yaml
 name: ci
 seed: 42
 strategies: [redis-lua]
@@ -19,6 +19,7 @@ clients: { instances: 2, workers: 8 }
 lock: { lease: 2s, acquire-timeout: 500ms }
 warmup: 500ms
 measure: 2s
+budget: 90s                # for further trials, while a comparison is undecided
 slo: { response: 250ms }
 keep: violations           # a run without violations keeps only its metrics
 gates:

@@ -63,6 +63,13 @@ pub trait Workload {
     /// The longest intended work time under the lock, which is validated against the lease.
     fn work(&self) -> Duration;
 
+    /// How long its resource needs load to forget a pause, if its state runs on the clock. `None` if
+    /// a pause would change its results for good.
+    #[doc(hidden)]
+    fn settling_time(&self) -> Option<Duration> {
+        Some(Duration::ZERO)
+    }
+
     /// The lock mode that its operations need. It determines which checks apply to the lock.
     fn demand(&self) -> Demand {
         Demand::Alone

@@ -1,5 +1,6 @@
 //! The CPU time of the agent process.
 
+use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
 use anyhow::Result;
@@ -7,50 +8,55 @@ use nix::sys::resource::{UsageWho, getrusage};
 use strategies::clock::Moment;
 use tokio::time::{Instant, sleep_until};
 
-/// Samples the CPU time of this process at the start of each second of the measured window, and at
-/// the end of the window.
+/// The CPU time of this process in each second of the measured window.
 #[derive(Debug, Default)]
 pub(super) struct CpuWindow {
-    /// The remaining sample times, latest first.
-    left: Vec<Moment>,
-    samples: Vec<u64>,
+    /// The remaining sample times, each with the second that the time before it belongs to.
+    left: VecDeque<(Moment, Option<u64>)>,
+    length: Duration,
+    last_sample: u64,
+    seconds: BTreeMap<u64, u64>,
 }
 
 impl CpuWindow {
-    pub(super) fn of(begin: Moment, end: Moment) -> Self {
-        let seconds = (0..).map(|second| begin + Duration::from_secs(second));
-        let mut left: Vec<Moment> = seconds.take_while(|moment| *moment < end).collect();
-        left.push(end);
-        left.reverse();
-        Self { left, samples: Vec::new() }
+    /// Adds `begin..end` to the window.
+    pub(super) fn extend(&mut self, mut begin: Moment, end: Moment) {
+        self.left.push_back((begin, None));
+        while begin < end {
+            let second = self.length.as_secs();
+            let part =
+                Duration::from_secs(second + 1).saturating_sub(self.length).min(end.since(begin));
+            (begin, self.length) = (begin + part, self.length + part);
+            self.left.push_back((begin, Some(second)));
+        }
     }
 
     /// Waits until the next sample is due, or forever if none is left.
     pub(super) async fn due(&self) {
-        match self.left.last() {
-            Some(moment) => sleep_until(Instant::now() + moment.since(Moment::now())).await,
+        match self.left.front() {
+            Some((moment, _)) => sleep_until(Instant::now() + moment.since(Moment::now())).await,
             None => std::future::pending().await,
         }
     }
 
     pub(super) fn sample(&mut self) -> Result<()> {
-        self.left.pop();
-        self.samples.push(cpu_us()?);
+        let before = std::mem::replace(&mut self.last_sample, cpu_us()?);
+        if let Some((_, Some(second))) = self.left.pop_front() {
+            *self.seconds.entry(second).or_default() += self.last_sample.saturating_sub(before);
+        }
         Ok(())
     }
 
     /// Takes a final sample if the window was cut short, and no more after it.
     pub(super) fn finish(&mut self) -> Result<()> {
-        if !self.samples.is_empty() && !self.left.is_empty() {
-            self.sample()?;
-        }
+        self.sample()?;
         self.left.clear();
         Ok(())
     }
 
-    /// The CPU time between consecutive samples, in microseconds.
+    /// The CPU time in each second, in microseconds.
     pub(super) fn per_second(&self) -> Vec<u64> {
-        self.samples.windows(2).map(|pair| pair[1].saturating_sub(pair[0])).collect()
+        self.seconds.values().copied().collect()
     }
 }
 

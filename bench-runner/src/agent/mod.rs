@@ -8,6 +8,7 @@ pub mod pool;
 pub(crate) mod process;
 pub mod protocol;
 pub(crate) mod relay;
+mod totals;
 
 /// The load loop of an agent: the arrival schedule, the workers, and the life cycle of an instance.
 pub mod load {
@@ -24,7 +25,7 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, anyhow};
 use nix::sys::resource::{Resource, getrlimit, setrlimit};
-use results::history::event::Outcome;
+
 use results::history::session_timeout::SessionTimeout;
 use results::text::message::text;
 use strategies::clock::Moment;
@@ -36,7 +37,7 @@ use tokio::sync::watch;
 use tokio::time::{MissedTickBehavior, interval};
 use traffic::generator::instance::{Ended, Wish};
 use traffic::generator::launcher::Launcher;
-use traffic::internal::window::{EarlyEnd, early_end};
+use traffic::internal::window::{EarlyEnd, Step, Turns, early_end, take_turns};
 use workloads::internal::served;
 use workloads::session::recorder::Gauge;
 use workloads::session::trap::Trap;
@@ -44,7 +45,7 @@ use workloads::session::trap::Trap;
 use crate::agent::cpu::{CpuWindow, cpu_us};
 use crate::agent::directed::protocol::GREETING;
 use crate::agent::protocol::{
-    Assignment, Cue, Done, FirstLine, Keys, Line, Order, Progress, Report, Served,
+    Assignment, Cue, Done, FirstLine, Keys, Line, Notice, Order, Progress, Report,
 };
 use crate::exit::Exit;
 use crate::os::terminal;
@@ -97,9 +98,10 @@ fn run_directed() -> Result<()> {
 
 fn run_load(line: &str) -> Result<()> {
     // The line may carry credentials, so the error must not quote it.
-    let FirstLine { assignment, contender } = serde_json::from_str(line).map_err(|error| {
-        anyhow!("the first line is not a valid assignment (column {})", error.column())
-    })?;
+    let FirstLine { assignment, contender, sliced } =
+        serde_json::from_str(line).map_err(|error| {
+            anyhow!("the first line is not a valid assignment (column {})", error.column())
+        })?;
     if assignment.format != FORMAT {
         return Err(anyhow!(
             "unsupported protocol format {}, expected {FORMAT}",
@@ -107,7 +109,7 @@ fn run_load(line: &str) -> Result<()> {
         ));
     }
     let runtime = Builder::new_current_thread().enable_all().build()?;
-    let done = runtime.block_on(run_assignment(Arc::new(assignment), contender));
+    let done = runtime.block_on(run_assignment(Arc::new(assignment), contender, sliced));
     // The thread that reads standard input may wait for a line that never comes.
     runtime.shutdown_background();
     send_report(&Report::Done(done?))
@@ -146,9 +148,16 @@ struct Agent {
     has_acquired: bool,
     /// The last number of served operations that it reported; `None` unless it counts them.
     served: Option<u64>,
+    turns: Option<Turns>,
+    /// The step of sliced load that its workers have yet to complete.
+    step: Option<u64>,
 }
 
-async fn run_assignment(assignment: Arc<Assignment>, contender: bool) -> Result<Done> {
+async fn run_assignment(
+    assignment: Arc<Assignment>,
+    contender: bool,
+    sliced: bool,
+) -> Result<Done> {
     // Ignore SIGINT and SIGTERM, which may be sent to all processes: the controller stops its
     // agents. The handlers stay installed after the drop.
     for kind in [SignalKind::interrupt(), SignalKind::terminate()] {
@@ -160,8 +169,9 @@ async fn run_assignment(assignment: Arc<Assignment>, contender: bool) -> Result<
     let trap = Arc::<Trap>::default();
     let rounds = watch::Sender::new(Keys::Held);
     let cues = contender.then(|| rounds.subscribe());
-    let launcher =
+    let mut launcher =
         Launcher::new(Arc::clone(&assignment), Arc::clone(&trap), wish.subscribe(), cues);
+    let turns = sliced.then(|| take_turns(&mut launcher));
     for &number in &assignment.instances {
         start_instance(launcher.clone(), number, sender.clone())?;
     }
@@ -177,6 +187,8 @@ async fn run_assignment(assignment: Arc<Assignment>, contender: bool) -> Result<
         early_end: early_end(&launcher),
         has_acquired: false,
         served: None,
+        turns,
+        step: None,
     };
     let [mut ticks, mut polls] = [PROGRESS_EVERY, POLL_EVERY].map(interval);
     ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
@@ -185,6 +197,10 @@ async fn run_assignment(assignment: Arc<Assignment>, contender: bool) -> Result<
         tokio::select! {
             order = orders.recv() => agent.handle_command(order)?,
             Some(event) = events.recv() => agent.handle_event(event)?,
+            Some(step) = completion(agent.turns.as_ref(), agent.step) => {
+                agent.step = None;
+                send_report(&Notice::Completed(step))?;
+            }
             () = agent.cpu.due() => agent.cpu.sample()?,
             _ = ticks.tick(), if agent.wish.borrow().start.is_some() => {
                 send_report(&Report::Progress(agent.progress()?))?;
@@ -196,6 +212,11 @@ async fn run_assignment(assignment: Arc<Assignment>, contender: bool) -> Result<
     Ok(agent.done())
 }
 
+async fn completion(turns: Option<&Turns>, step: Option<u64>) -> Option<u64> {
+    turns?.completion(step?).await;
+    step
+}
+
 impl Agent {
     /// Handles a command. `None` means that standard input closed, which stops everything
     /// immediately.
@@ -204,7 +225,9 @@ impl Agent {
             Some(Line::Order(Order::Start(at))) => {
                 let window = Moment(at) + Duration::from_nanos(self.assignment.warmup_ns);
                 let end = window + Duration::from_nanos(self.assignment.measure_ns);
-                self.cpu = CpuWindow::of(window, end);
+                if self.turns.is_none() {
+                    self.cpu.extend(window, end);
+                }
                 self.trap.end_at(end);
                 self.wish.send_modify(|wish| wish.start = Some(Moment(at)));
             }
@@ -226,6 +249,12 @@ impl Agent {
                 self.early_end.raise();
                 self.cpu.finish()?;
             }
+            Some(Line::Cue(Cue::Step(step))) => {
+                self.step = Some(self.turns.as_ref().context("`step` needs `sliced`")?.begin(step));
+                if let Step::Run { start, end } = step {
+                    self.cpu.extend(Moment(start), Moment(end));
+                }
+            }
             None => self.halt(Moment::now()),
         }
         Ok(())
@@ -241,7 +270,7 @@ impl Agent {
         // Steps of one percent keep a long trial from loading the controller.
         if self.served.is_some_and(|reported| served > reported + reported / 100) {
             self.served = Some(served);
-            send_report(&Served { served })?;
+            send_report(&Notice::Served(served))?;
         }
         Ok(())
     }
@@ -289,39 +318,9 @@ impl Agent {
             ..Done::default()
         };
         for ended in self.ended.drain(..) {
-            add(&mut done, ended);
+            totals::add(&mut done, ended);
         }
         done
-    }
-}
-
-/// Adds the totals of one instance to the agent's final report.
-fn add(done: &mut Done, ended: Ended) {
-    done.histories.push(ended.history);
-    for (outcome, count) in Outcome::ALL.into_iter().zip(ended.tally.outcomes) {
-        *done.outcomes.entry(name(outcome).to_owned()).or_default() += count;
-    }
-    for (class, count) in ended.tally.errors {
-        *done.errors.entry(class.to_owned()).or_default() += count;
-    }
-    done.request_errors.merge(&ended.tally.request_errors);
-    *done.requests.get_or_insert(0) += ended.tally.requests;
-    done.scripts_reloaded += ended.tally.scripts_reloaded;
-    done.wake_ups = done.wake_ups.plus(ended.tally.wake_ups);
-    done.recording_stopped = done.recording_stopped.take().or(ended.recording_stopped);
-    if let Some(scheduled) = ended.scheduled {
-        *done.scheduled.get_or_insert(0) += scheduled;
-    }
-}
-
-const fn name(outcome: Outcome) -> &'static str {
-    match outcome {
-        Outcome::Granted => "granted",
-        Outcome::Denied => "denied",
-        Outcome::Refused => "refused",
-        Outcome::Error => "error",
-        Outcome::Unknown => "unknown",
-        Outcome::Cancelled => "cancelled",
     }
 }
 
@@ -351,7 +350,7 @@ fn read_orders() -> Result<UnboundedReceiver<Result<Line>>> {
         serde_json::from_str(&line).with_context(|| {
             format!(
                 "unknown command `{line}`, expected `start`, `stop`, `set-trap`, `remove-trap`, \
-                 `tell-time`, `race`, `contend`, `count` or `end-window`"
+                 `tell-time`, `race`, `contend`, `count`, `step` or `end-window`"
             )
         })
     })

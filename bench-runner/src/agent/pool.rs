@@ -24,7 +24,7 @@ use tracing::{debug, info};
 use workloads::session::trap::Snap;
 
 use crate::agent::process::{AgentEnd, AgentProcess};
-use crate::agent::protocol::{Assignment, FirstLine, Order, Progress, Report, Served};
+use crate::agent::protocol::{Assignment, FirstLine, Notice, Order, Progress, Report};
 use crate::agent::relay::Relay;
 use crate::os::process::Process;
 use crate::os::wall_clock::WallClock;
@@ -42,6 +42,17 @@ pub struct Agents {
     /// controller, indexed by `Keys`. In a round, each agent's extra client (its contender) tries
     /// to acquire the locks in use.
     forwarded_rounds: [u64; 2],
+}
+
+/// What agents are started with, besides their assignments.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Extras<'a> {
+    /// The process group that each agent joins: that of its driver or its application.
+    pub(crate) groups: &'a [i32],
+    /// Whether each agent has an extra client that tries to acquire held locks during faults.
+    pub(crate) contender: bool,
+    /// Whether they generate load only in slices.
+    pub(crate) sliced: bool,
 }
 
 /// Tracks which client first reaches an injection point: a named step of an operation at which a
@@ -67,7 +78,7 @@ pub struct News {
 #[derive(Debug)]
 enum Output {
     Parsed(Report),
-    Served(Served),
+    Notice(Notice),
     Invalid(String),
     Closed,
 }
@@ -81,18 +92,16 @@ impl Agents {
         directory: &Path,
         shim: Option<&Shim>,
     ) -> Result<Self> {
-        Self::spawn_in(program, assignments, directory, shim, (&[], false)).await
+        Self::spawn_in(program, assignments, directory, shim, Extras::default()).await
     }
 
-    /// Like [`Agents::spawn`], but each agent joins its entry of `groups`, the process group of its
-    /// driver (the process of a client library). With `contender`, each agent also runs an extra
-    /// client that tries to acquire held locks during faults.
+    /// Like [`Agents::spawn`], with [`Extras`].
     pub(crate) async fn spawn_in(
         program: &Path,
         assignments: &[Assignment],
         directory: &Path,
         shim: Option<&Shim>,
-        (groups, contender): (&[i32], bool),
+        Extras { groups, contender, sliced }: Extras<'_>,
     ) -> Result<Self> {
         let (sender, news) = unbounded_channel();
         let mut readers = JoinSet::new();
@@ -111,7 +120,8 @@ impl Agents {
             debug!(agent = assignment.agent, pid = agent.child.id(), "agent started");
             readers.spawn(read(number, output, sender.clone()));
             // An agent that has already exited is detected at the start barrier.
-            let _ = agent.tell(&FirstLine { assignment: assignment.clone(), contender }).await;
+            let _ =
+                agent.tell(&FirstLine { assignment: assignment.clone(), contender, sliced }).await;
             all.push(agent);
         }
         Ok(Self::of(all, news, readers))
@@ -214,7 +224,8 @@ impl Agents {
                 info!(agent = id, "agent failed: {reason}");
                 agent.failed = Some(reason);
             }
-            Output::Served(Served { served }) => agent.served = served,
+            Output::Notice(Notice::Served(served)) => agent.served = served,
+            Output::Notice(Notice::Completed(step)) => agent.completed = step,
             Output::Invalid(line) => agent.failed = Some(text!("agent-unexpected-output", line)),
             Output::Closed => {
                 agent.wait().await;
@@ -343,7 +354,7 @@ async fn read(agent: usize, output: ChildStdout, news: UnboundedSender<News>) {
     while let Ok(Some(line)) = lines.next_line().await {
         let message = serde_json::from_str(&line)
             .map(Output::Parsed)
-            .or_else(|_| serde_json::from_str(&line).map(Output::Served))
+            .or_else(|_| serde_json::from_str(&line).map(Output::Notice))
             .unwrap_or_else(|_| Output::Invalid(line.chars().take(80).collect()));
         // The receiver is dropped only when the trial is over.
         let _ = news.send(News { agent, message });

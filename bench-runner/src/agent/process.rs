@@ -44,6 +44,8 @@ pub(crate) struct AgentProcess {
     pub(crate) progress: Progress,
     /// The operations that it has served since it was told to count them.
     pub(crate) served: u64,
+    /// The last step of sliced load that it has completed.
+    pub(crate) completed: u64,
     /// Its wall clock, if a fault may set it.
     pub(crate) clock: Option<WallClock>,
     /// The offsets of its wall clock from `CLOCK_MONOTONIC` that it has reported.
@@ -103,6 +105,7 @@ impl AgentProcess {
             ready: false,
             progress: Progress::default(),
             served: 0,
+            completed: 0,
             clock,
             times: Vec::new(),
             done: None,

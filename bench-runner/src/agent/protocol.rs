@@ -12,6 +12,7 @@ use results::history::wake_ups::WakeUps;
 use serde::{Deserialize, Serialize};
 pub use traffic::assignment::Assignment;
 pub(crate) use traffic::assignment::Keys;
+use traffic::internal::window::Step;
 use workloads::session::trap::Snap;
 
 /// The whole first line: an [`Assignment`] plus newer fields, which cannot be added to that public
@@ -23,6 +24,9 @@ pub(crate) struct FirstLine {
     /// Whether the agent runs a contender, as it does in trials with faults.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) contender: bool,
+    /// Whether the agent starts paused, and follows [`Cue::Step`].
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) sliced: bool,
 }
 
 /// Newer commands, which cannot be added to the public [`Order`] without breaking its API.
@@ -39,13 +43,18 @@ pub(crate) enum Cue {
     Count(u64),
     /// Ends the measured window now. The drain follows.
     EndWindow,
+    /// Pauses or resumes sliced load. Steps are numbered from 1.
+    Step(Step),
 }
 
-/// A newer line from an agent, which cannot be added to the public [`Report`].
+/// Newer lines from an agent, which cannot be added to the public [`Report`].
 #[derive(Debug, Serialize, Deserialize)]
-pub(crate) struct Served {
-    /// The total since [`Cue::Count`].
-    pub(crate) served: u64,
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum Notice {
+    /// The operations served since [`Cue::Count`].
+    Served(u64),
+    /// The number of the [`Cue::Step`] that all workers have completed.
+    Completed(u64),
 }
 
 /// Any line sent to an agent after the first.

@@ -61,6 +61,8 @@ pub(crate) struct Instance {
     /// The addresses that it is given, by the names of their backends.
     addresses: BTreeMap<&'static str, ServerAddress>,
     routes: Vec<Route>,
+    /// The addresses that its routes lead to.
+    servers: BTreeMap<&'static str, ServerAddress>,
 }
 
 /// The name of an instance in messages and timelines: `A`, `B` and so on.
@@ -76,7 +78,7 @@ impl Instance {
         servers: Vec<(BackendKind, ServerAddress)>,
     ) -> Result<Self> {
         let (mut addresses, mut routes) = (BTreeMap::new(), Vec::new());
-        for (backend, mut address) in servers {
+        for (backend, mut address) in servers.iter().cloned() {
             let nodes = address.hosts().map(|host| host_and_port(&with_hosts(&address, host)));
             if let Ok(nodes) = nodes.collect::<Result<Vec<_>>>()
                 && address.socket().is_none()
@@ -97,6 +99,10 @@ impl Instance {
             url: String::new(),
             addresses,
             routes,
+            servers: servers
+                .into_iter()
+                .map(|(backend, address)| (backend.backend_name(), address))
+                .collect(),
         })
     }
 
@@ -180,6 +186,15 @@ impl Instance {
 
     pub(crate) fn kill(&mut self) {
         self.process = None;
+    }
+
+    /// Stops it if it has taps. From its next start on, it connects without them.
+    pub(crate) fn remove_taps(&mut self) {
+        if !self.routes.is_empty() {
+            self.kill();
+            self.routes.clear();
+            self.addresses.clone_from(&self.servers);
+        }
     }
 
     /// The ports that it listens on, and those that it has connected to past its proxies.

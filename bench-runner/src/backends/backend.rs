@@ -44,6 +44,23 @@ pub struct Counters {
 }
 
 impl Counters {
+    /// These counters plus the activity between the readings `from` and `to`, which
+    /// [`Self::since`] then leaves out.
+    pub(crate) fn skipping(self, from: Self, to: Self) -> Option<Self> {
+        let skipped = to.since(from);
+        let plus = |own: Option<u64>, more: Option<u64>| own?.checked_add(more?);
+        Some(Self {
+            process: self.process,
+            commands: self.commands.checked_add(skipped.commands?)?,
+            bytes: plus(self.bytes, skipped.bytes),
+            cpu_us: plus(self.cpu_us, skipped.cpu_us),
+            syncs: plus(self.syncs, skipped.syncs),
+            sync_us: plus(self.sync_us, skipped.sync_us),
+            watches: plus(self.watches, skipped.watches),
+            requests: plus(self.requests, skipped.requests),
+        })
+    }
+
     /// The activity since `before`, which is unknown if the server restarted in between.
     pub fn since(self, before: Self) -> ServerFacts {
         if self.process != before.process {
@@ -137,6 +154,12 @@ pub trait Backend: Debug {
 
     /// The counters of its servers.
     async fn counters(&mut self) -> Snapshot;
+
+    /// Those of its counters that are always up to date, and so can be attributed to a short slice.
+    #[doc(hidden)]
+    async fn prompt_counters(&mut self) -> Snapshot {
+        self.counters().await
+    }
 
     /// Activity between two snapshots, by server name. Defaults to the counter differences.
     async fn facts(

@@ -14,7 +14,7 @@ use strategies::net::address::ServerAddress;
 use strategies::net::tls;
 use tokio::time::sleep;
 
-use crate::agent::pool::Agents;
+use crate::agent::pool::{Agents, Extras};
 use crate::agent::protocol::Assignment;
 use crate::agent::relay::Relay;
 use crate::ceilings::{self, guard::Guard};
@@ -146,7 +146,7 @@ impl Site {
         self.histories = assignments.iter().flat_map(Assignment::histories).collect();
         let shim = self.testbed.clocks_of_agents("trial/clocks")?;
         let groups = self.testbed.drivers.active.iter().map(DriverProcess::group).collect_vec();
-        let extras = (&groups[..], !cell.faults.is_empty());
+        let extras = Extras { groups: &groups, contender: !cell.faults.is_empty(), sliced: false };
         ceilings::adopt(assignments.iter_mut().flat_map(Assignment::addresses))?;
         let nodes = self.order.backends.iter().flatten().map(|it| ServerAddress::new(&it.1));
         let mut guard = Guard::open(&mut assignments, &nodes.collect_vec(), &groups).await?;

@@ -98,6 +98,12 @@ pub struct Network {
     pub peer_rtt: Option<Duration>,
 }
 
+impl Network {
+    pub(crate) fn has_latency(self) -> bool {
+        !(self.rtt + self.peer_rtt.unwrap_or_default()).is_zero()
+    }
+}
+
 /// Which histories are kept after a trial is checked.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]

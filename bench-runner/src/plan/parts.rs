@@ -56,6 +56,24 @@ impl Plan {
             }
         }
         parts
+            .into_iter()
+            .flat_map(|(prefix, mut part)| {
+                let direct =
+                    part.split_off_direct().map(|direct| (format!("{prefix}direct/"), direct));
+                [(prefix, part)].into_iter().chain(direct)
+            })
+            .collect()
+    }
+
+    /// Gives the cells without proxies their own servers, if those of the others reach each other
+    /// through proxies.
+    fn split_off_direct(&mut self) -> Option<Self> {
+        self.cells.iter().find_map(|cell| cell.network?.peer_rtt)?;
+        let cells = self
+            .cells
+            .extract_if(.., |cell| cell.network.is_none() && cell.head.applicable)
+            .collect_vec();
+        (!cells.is_empty()).then(|| Self { cells, controls: Vec::new(), ..self.clone() })
     }
 
     /// This part without the backends that only cells excluded by `--only` use.

@@ -29,6 +29,9 @@ pub fn effective(scenario: &Scenario, plan: &Plan, pairs: &[Vec<Option<Pair>>]) 
     if let Some(operations) = scenario.operations() {
         Operations::set(&mut effective, &operations);
     }
+    for (key, value) in scenario.comparing() {
+        effective[key] = value;
+    }
     effective
 }
 
@@ -70,7 +73,10 @@ fn common_fields(scenario: &Scenario, plan: &Plan, pairs: &[Vec<Option<Pair>>]) 
 pub fn varied(mut effective: Value, scenario: &Scenario) -> Value {
     let found = Findings::of(&scenario.source.text).unwrap_or_default();
     if let Some(block) = effective.as_object_mut() {
-        for pair in scenario.varied.iter().filter(|pair| pair.key != Operations::KEY) {
+        let is_typed = |key: &str| {
+            key == Operations::KEY || scenario.comparing().any(|(known, _)| known == key)
+        };
+        for pair in scenario.varied.iter().filter(|pair| !is_typed(&pair.key)) {
             block.insert(pair.key.clone(), plain(&pair.value, &found));
         }
     }

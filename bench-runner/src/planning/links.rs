@@ -47,7 +47,7 @@ pub(super) fn mark_traced(scenario: &Scenario, plan: &mut Plan) {
 
 /// The network for the cells of `version`, which is `scenario` with one variant and one set of
 /// swept values applied. If any cell of the scenario needs a proxy, for latency or for a fault, all
-/// cells use proxies, so that they stay comparable.
+/// cells use proxies, so that they stay comparable, except those that the planner then spares.
 pub fn network(scenario: &Scenario, version: &Scenario) -> Option<Network> {
     let apart = is_traced(scenario)
         || any_version(scenario, |it| has_network_fault(it) || isolates_leader(it));
@@ -165,6 +165,24 @@ pub fn provide(cell: &mut Cell, network: Option<Network>) {
     }
 }
 
+/// Connects the locks of cells without faults directly, if only faults need the proxies.
+pub(super) fn spare_fault_free(plan: &mut Plan) {
+    if TraceWire::is_on(&plan.effective) || plan.networks().into_iter().any(Network::has_latency) {
+        return;
+    }
+    for cell in
+        plan.cells.iter_mut().filter(|cell| cell.faults.is_empty() && cell.network.is_some())
+    {
+        // An application keeps its connections from cell to cell.
+        if cell.resolve().is_ok_and(|cell| cell.application().is_none())
+            && let Some(options) = cell.head.options.as_object_mut()
+        {
+            options.shift_remove("network");
+            cell.network = None;
+        }
+    }
+}
+
 /// The warning on every result of a run that uses proxies.
 pub fn warning(plan: &Plan) -> Option<String> {
     let networks = plan.networks();
@@ -175,6 +193,8 @@ pub fn warning(plan: &Plan) -> Option<String> {
         let traced = TraceWire::is_on(&plan.effective);
         return Some(if traced {
             text!("plan-proxies-for-wire")
+        } else if plan.cells.iter().any(|cell| cell.network.is_none()) {
+            text!("plan-proxies-under-faults")
         } else {
             text!("plan-proxies-for-faults")
         });

@@ -6,6 +6,7 @@
 
 pub(crate) mod application;
 pub(crate) mod base;
+pub(crate) mod blocks;
 pub(crate) mod ceilings;
 pub(crate) mod cleanup_time;
 pub mod clocks;
@@ -37,19 +38,16 @@ use std::time::Duration;
 use results::internal::extension::{Extension as _, Operations};
 use results::text::message::text;
 use serde_json::Value;
-use strategies::strategy::BackendKind;
 
-use crate::backends::capability::Capability;
-use crate::backends::catalog::{provider, supports};
-use crate::plan::{Cell, Clients, Control, Network, Plan};
-use crate::planning::matrix::expansion::{Matrix, expand, too_many};
+use crate::backends::catalog::provider;
+use crate::plan::{Cell, Control, Network, Plan};
+use crate::planning::matrix::expansion::{expand, too_many};
 use crate::planning::matrix::pairs::{Pair, pair};
+use crate::planning::matrix::warnings::warnings_of;
 use crate::scenario::options::Yardsticks;
 use crate::scenario::syntax::diagnostic::ValidationError;
 use crate::scenario::syntax::fields::left_out;
-use crate::scenario::syntax::values::show;
-use crate::scenario::{DEFAULT_TRIALS, Scenario, digits};
-use sense::scarce_connections;
+use crate::scenario::{DEFAULT_TRIALS, Scenario};
 
 /// The estimated time of a trial outside its window: connecting, preparing, draining and checking.
 pub const OVERHEAD: Duration = Duration::from_millis(500);
@@ -79,6 +77,7 @@ impl Plan {
                 }
             }
             links::mark_traced(scenario, plan);
+            links::spare_fault_free(plan);
             plan.warnings.extend(links::warning(plan));
             plan.warnings.extend(links::too_far(plan));
             // Report unmatched gates only if there is no other error: a gate may refer to a value
@@ -110,11 +109,9 @@ impl Plan {
             .fold(Duration::ZERO, Duration::saturating_add)
     }
 
-    /// The estimated extra time if every cell that a gate (a pass/fail rule) compares with another
-    /// variant or an earlier run looks like a regression and is measured again.
+    /// The time for further trials while a rule against a base is undecided; zero without such a rule.
     pub fn second_look(&self) -> Duration {
-        let cells = u32::try_from(second_look::cells(self).len()).unwrap_or(u32::MAX);
-        self.each_trial().saturating_mul(cells.saturating_mul(self.trials))
+        second_look::budget(self)
     }
 
     /// The simulated networks between clients and servers, lowest latency first; empty if clients connect directly.
@@ -161,14 +158,14 @@ impl Plan {
         self.neighbour.map_or(Duration::ZERO, |neighbour| neighbour.quiet)
     }
 
-    /// The estimated history size of the whole run in bytes, including possible re-runs.
+    /// The estimated history size of the whole run in bytes, including further trials.
     pub fn history_bytes(&self) -> u64 {
         let cells = self.cells.iter().filter(|cell| cell.head.applicable);
-        let cells = cells.chain(second_look::cells(self));
+
         let all = |cell: &Cell| cell.history_bytes.saturating_mul(self.trials_of(cell).into());
         let cells = cells.map(all).fold(0, u64::saturating_add);
         let controls: u64 = self.controls.iter().map(|control| control.cell.history_bytes).sum();
-        cells.saturating_add(controls)
+        cells.saturating_add(controls).saturating_add(second_look::history_bytes(self))
     }
 }
 
@@ -238,7 +235,7 @@ fn draft(
         keep: scenario.keep,
         slo_response: scenario.slo_response,
         neighbour: scenario.neighbour,
-        warnings: warnings(scenario, &pairs, &matrix),
+        warnings: Vec::new(),
         backends: scenario.backends.resolve(|kind| matrix.needs.contains(&kind)),
         cells: matrix.cells,
         controls,
@@ -247,6 +244,9 @@ fn draft(
         left_out: None,
         effective: Value::Null,
     };
+    let of_cells = plan.cells.iter().flat_map(|cell| warnings_of(&plan, cell));
+    let of_controls = (!scenario.controls).then(|| text!("plan-controls-off"));
+    plan.warnings = of_cells.chain(of_controls).collect::<BTreeSet<_>>().into_iter().collect();
     plan.effective = effective::effective(scenario, &plan, &pairs);
     Some(plan)
 }
@@ -324,51 +324,6 @@ fn check_ceilings(scenario: &Scenario, errors: &mut Vec<ValidationError>) {
     for (ceiling, place) in redis.chain(services) {
         errors.extend(pairs::ceiling_complaint(ceiling, callers, rate, place));
     }
-}
-
-/// A warning that the lost-wake-up check is skipped for `pair` because its workers share too few
-/// connections; `None` if that is not the case.
-fn unchecked_wake_ups(pair: &Pair, clients: Clients) -> Option<String> {
-    let pooled = scarce_connections(&*pair.strategy, clients)?;
-    let claimed = pair.strategy_entry.claims.wake_up;
-    claimed.then(|| {
-        text!(
-            "plan-wake-ups-unchecked",
-            name = pair.strategy_entry.name,
-            count = clients.workers,
-            count_pooled = pooled
-        )
-    })
-}
-
-fn warnings(scenario: &Scenario, pairs: &[Vec<Option<Pair>>], matrix: &Matrix) -> Vec<String> {
-    let mut warnings: Vec<String> = Vec::new();
-    for pair in pairs.iter().flatten().flatten() {
-        warnings.extend(pair.warning.clone());
-        warnings.extend(unchecked_wake_ups(pair, scenario.clients));
-        if pair.lock.patience > scenario.measure {
-            warnings.push(text!(
-                "plan-timeout-beyond-window",
-                timeout = show(pair.lock.patience),
-                window = show(scenario.measure)
-            ));
-        }
-    }
-
-    if scenario.neighbour.is_some() {
-        let missed =
-            |kind: &&BackendKind| kind.is_lock_server() && !supports(**kind, Capability::Neighbour);
-        for kind in matrix.needs.iter().filter(missed) {
-            warnings.push(text!("plan-neighbour-unsupported", name = kind.backend_name()));
-        }
-    }
-    if !scenario.controls {
-        warnings.push(text!("plan-controls-off"));
-    }
-    warnings.extend(matrix.cells.iter().flat_map(|cell| digits::warnings(&cell.strategy.options)));
-    warnings.sort();
-    warnings.dedup();
-    warnings
 }
 
 #[cfg(test)]

@@ -1,16 +1,32 @@
-//! Finds the cells that may be re-run to confirm a regression: those that a gate (a pass/fail rule)
-//! compares with a base (another variant or an earlier run), and their base cells. A metric fails
-//! such a gate only if it is worse in the re-run too.
+//! Finds the cells that get further trials while a rule against a base is undecided: those that the
+//! rule checks, and their base cells.
 
 use std::collections::HashSet;
+use std::time::Duration;
 
 use results::gate::Gate;
 use results::gate::versus::Base;
+use results::internal::extension::{Budget, Extension as _};
 use results::run::cell::CellHead;
 
 use crate::plan::{Cell, Plan};
 
-/// The cells of `plan` that are measured again if they look worse.
+const DEFAULT_BUDGET: Duration = Duration::from_mins(3);
+
+pub(super) fn budget(plan: &Plan) -> Duration {
+    let written =
+        Budget::of(&plan.effective).and_then(|text| humantime::parse_duration(&text).ok());
+    if cells(plan).is_empty() { Duration::ZERO } else { written.unwrap_or(DEFAULT_BUDGET) }
+}
+
+/// The estimated size of the histories if the whole budget is spent.
+pub(super) fn history_bytes(plan: &Plan) -> u64 {
+    let trials = budget(plan).as_millis().div_ceil(plan.each_trial().as_millis());
+    let largest = cells(plan).iter().map(|cell| cell.history_bytes).max().unwrap_or(0);
+    largest.saturating_mul(trials.try_into().unwrap_or(u64::MAX))
+}
+
+/// The cells of `plan` that may get further trials.
 pub fn cells(plan: &Plan) -> Vec<&Cell> {
     let gates = plan.gates.iter().filter_map(|rule| Gate::parse(rule).ok());
     let mut ids = HashSet::new();
@@ -18,6 +34,14 @@ pub fn cells(plan: &Plan) -> Vec<&Cell> {
         ids.extend(compared_cells(&gate, plan));
     }
     plan.cells.iter().filter(|cell| ids.contains(cell.head.id.as_str())).collect()
+}
+
+/// The cells of other variants with which a rule compares the speed of `cell`.
+pub(crate) fn counterparts<'p>(plan: &'p Plan, cell: &Cell) -> impl Iterator<Item = &'p Cell> {
+    let is_counterpart = |other: &&Cell| {
+        point(&other.head) == point(&cell.head) && other.head.variant != cell.head.variant
+    };
+    cells(plan).into_iter().filter(is_counterpart)
 }
 
 /// The ids of the cells that `gate` checks, and of their base cells in the same plan.

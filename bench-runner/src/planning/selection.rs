@@ -1,6 +1,7 @@
 //! Restricts a plan to the cells that `--only` selects, and to the gates (pass/fail rules) that can
 //! be evaluated on them.
 
+use itertools::Itertools as _;
 use results::gate::Gate;
 use results::gate::versus::Base;
 use results::run::cell::CellHead;
@@ -8,12 +9,17 @@ use results::run::left_out::LeftOut;
 use wildmatch::WildMatch;
 
 use crate::plan::{Cell, Plan};
+use crate::planning::links;
+use crate::planning::matrix::warnings::warnings_of;
 
 /// Keeps only the cells whose ids match `pattern`, in which `*` matches any text and `?` one character. Drops the gates
 /// that need the other cells. Fails if no applicable cell matches.
 pub fn select(plan: &mut Plan, pattern: &str) -> Result<(), String> {
+    let of_all = links::warning(plan).into_iter().chain(links::too_far(plan)).collect::<Vec<_>>();
     let selected = |cell: &Cell| matches(pattern, &cell.head.id);
     let (cells, others): (Vec<Cell>, Vec<Cell>) = plan.cells.drain(..).partition(selected);
+    let of_others: Vec<String> =
+        others.iter().flat_map(|cell| warnings_of(plan, cell)).chain(of_all).collect();
     let others: Vec<String> = others.into_iter().map(|cell| cell.head.id).collect();
     if !cells.iter().any(|cell| cell.head.applicable) {
         let all: Vec<String> = cells.into_iter().map(|cell| cell.head.id).chain(others).collect();
@@ -26,6 +32,10 @@ pub fn select(plan: &mut Plan, pattern: &str) -> Result<(), String> {
     if others.is_empty() {
         return Ok(());
     }
+    let kept = plan.cells.iter().flat_map(|cell| warnings_of(plan, cell));
+    let kept: Vec<String> = kept.chain(links::warning(plan)).chain(links::too_far(plan)).collect();
+    plan.warnings.retain(|warning| !of_others.contains(warning) && !kept.contains(warning));
+    plan.warnings.extend(kept.into_iter().unique());
     let (gates, dropped) = plan.gates.drain(..).partition(|rule| can_evaluate(rule, &plan.cells));
     plan.gates = gates;
     plan.left_out = Some(LeftOut { only: pattern.to_owned(), cells: others, gates: dropped });
@@ -81,6 +91,19 @@ gates:
         assert_eq!(gates_of("redis-set-nx.*"), [of_all, versus]);
         assert_eq!(gates_of("*.new"), [of_lua, of_all]);
         assert_eq!(gates_of("redis-set-nx.*.old"), [of_all]);
+    }
+
+    #[test]
+    fn warnings_and_proxies_leave_with_their_cells() {
+        let text = "name: x\nstrategies: [redlock]\nworkloads: [lock-only]\nmeasure: 20s\nvariants: { plain: {}, cut: { faults: [isolate-leader], lock: { acquire-timeout: 1m } } }";
+        let whole = Plan::from_scenario(&Scenario::parse("s.yaml", text, &|_| None)).unwrap();
+        let parts = whole.parts().into_iter().map(|(prefix, part)| (prefix, part.networks().len()));
+        assert_eq!(parts.collect_vec(), [(String::new(), 1), ("direct/".to_owned(), 0)]);
+        for (pattern, warnings) in [("*", 2), ("*.cut", 2), ("*.plain", 0)] {
+            let mut plan = whole.clone();
+            select(&mut plan, pattern).unwrap();
+            assert_eq!(plan.warnings.len(), warnings, "{:?}", plan.warnings);
+        }
     }
 
     #[test]

@@ -46,26 +46,27 @@ fn a_minimal_scenario_has_every_default_in_its_effective_form() {
 }
 
 #[test]
-fn time_and_disk_estimates_include_confirming_reruns() {
+fn time_and_disk_estimates_include_further_trials() {
     let again = |gates: &str| {
         let text = format!(
             "{MINIMAL}  - lock-only\nvariants: {{ old: {{}}, new: {{}}, newer: {{}} }}\ntrials: 20\ngates: {gates}\n"
         );
         let text = text.replace("workloads: [seckill]\n", "workloads:\n  - seckill\n");
         let plan = plan(&text).expect("it is a scenario");
-        let of = |cells: &u32| plan.each_trial() * plan.trials * *cells == plan.second_look();
-        ((0..=9).find(of), plan.history_bytes())
+        let cells = second_look::cells(&plan).len();
+        assert_eq!(plan.second_look().as_secs(), if cells == 0 { 0 } else { 180 });
+        (cells, plan.history_bytes())
     };
     let (none, once) = again("[violations == 0, { versus: { variant: old } }]");
-    assert_eq!(none, Some(0), "one violation more fails at once");
+    assert_eq!(none, 0, "one violation more fails at once");
     // Two workloads in three variants, the base among them.
-    let (all, twice) = again("[{ versus: { variant: old }, throughput: -5% }]");
-    assert_eq!(all, Some(6));
-    assert!(twice > once * 19 / 10, "{once} {twice}");
+    let (all, longer) = again("[{ versus: { variant: old }, throughput: -5% }]");
+    assert_eq!(all, 6);
+    assert!(longer > once * 12 / 10, "{once} {longer}");
     let some = "[{ versus: { variant: old }, throughput: -5%, where: workload == seckill and \
         variant == new }]";
-    assert_eq!(again(some).0, Some(2));
-    assert_eq!(again("[{ versus: { baseline: runs/main }, throughput: -5% }]").0, Some(6));
+    assert_eq!(again(some).0, 2);
+    assert_eq!(again("[{ versus: { baseline: runs/main }, throughput: -5% }]").0, 6);
 }
 
 #[test]
@@ -921,11 +922,13 @@ fn every_fault_plans_with_its_defaults() {
 }
 
 #[test]
-fn one_network_fault_proxies_every_cell() {
-    let text = format!("{MINIMAL}variants: {{ now: {{}}, cut: {{ faults: [partition] }} }}\n");
+fn one_network_fault_proxies_every_cell_with_a_fault() {
+    let text = format!(
+        "{MINIMAL}variants: {{ now: {{ faults: [none, flush-all] }}, cut: {{ faults: [partition] }} }}\n"
+    );
     let behind = plan(&text).expect("it is a scenario");
-    assert_eq!(behind.cells.len(), 2);
-    for cell in &behind.cells {
+    assert_eq!((behind.cells.len(), behind.cells[0].network), (3, None));
+    for cell in &behind.cells[1..] {
         assert!(cell.network.is_some_and(|network| network.apart && network.rtt.is_zero()));
         assert_eq!(cell.head.options["network"]["links"], "one per agent", "{}", cell.head.id);
     }

@@ -4,6 +4,7 @@
 use results::comparison::trials_needed;
 use results::gate::Gate;
 use results::gate::versus::Base;
+use results::internal::extension::{Extension as _, ImpliedGates};
 use results::text::quantity::quantity;
 
 use crate::plan::Plan;
@@ -28,10 +29,12 @@ pub fn settle(scenario: &Scenario, plan: &mut Plan, errors: &mut Vec<ValidationE
         place.get_or_insert(written.place);
     }
     let Some(place) = place else { return };
+    let implied = scenario.implied_gates();
+    if !implied.is_empty() {
+        ImpliedGates::set(&mut plan.effective, &implied);
+    }
     if plan.repeat.is_some() {
-        // A confirming re-run of a cell must have as many trials as its first measurement. The
-        // re-run always has `trials` trials, but `repeat` gives cells with faults a different
-        // number.
+        // Further trials are numbered from `trials` on in every cell.
         errors.push(
             ValidationError::at(place, "a `versus` gate cannot be combined with `repeat`")
                 .remedy("use `trials` instead of `repeat`"),

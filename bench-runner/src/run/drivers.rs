@@ -20,7 +20,8 @@ use crate::failure::Failure;
 use crate::fleet::Fleet;
 use crate::network::links::Reach;
 use crate::plan::resolved::ResolvedCell;
-use crate::plan::{Clients, Plan};
+use crate::plan::{Cell, Clients, Plan};
+use crate::planning::second_look;
 use crate::run::cleanup::{WARMUP_KEYS, warmup_names};
 use crate::run::warmup::{COMPILER_IDLE, IDLE_ROUNDS, JVM_ROUND};
 use crate::run::{jit, warmup};
@@ -32,6 +33,8 @@ use crate::trial::{Taken, footprint, run_spec};
 const CLIENTS: Clients = Clients { agents: 1, instances: 1, workers: 8 };
 const _: () = assert!(CLIENTS.workers as usize == WARMUP_KEYS.len());
 const ROUND_TIMEOUT: Duration = Duration::from_mins(1);
+/// JVMs that serve a single trial get this part of the time limit for their warm-up.
+const RENEWED_WARMUP_DIVISOR: u32 = 3;
 
 pub(super) async fn build(plan: &Plan, display: &mut Display, fleet: Option<&Fleet>) -> Result<()> {
     if let Some(fleet) = fleet {
@@ -42,6 +45,14 @@ pub(super) async fn build(plan: &Plan, display: &mut Display, fleet: Option<&Fle
         build::command(&driver, |status| display.status(status)).await?;
     }
     Ok(())
+}
+
+/// Whether each trial of `cell` gets new drivers, because a gate compares it with a variant that
+/// cannot swap drivers with it. A process that happens to be slow would otherwise fail the gate.
+pub(super) fn are_renewed(plan: &Plan, cell: &ResolvedCell) -> bool {
+    let differs = |other: ResolvedCell| key(&other) != key(cell) || other.backends != cell.backends;
+    cell.strategy.driver().is_some()
+        && second_look::counterparts(plan, cell).flat_map(Cell::resolve).any(differs)
 }
 
 /// Reuses or starts the driver processes that `job` needs, and warms up those that are new JVMs.
@@ -69,14 +80,16 @@ pub(super) async fn prepare(
         return Ok(());
     };
     let (marker, prefix) = warmup_names(context.directory, &job.tag);
-    tracing::info!(strategy = %cell.head.strategy, limit = ?plan.server_warmup, "warming up drivers");
+    let limit =
+        plan.server_warmup / if are_renewed(plan, cell) { RENEWED_WARMUP_DIVISOR } else { 1 };
+    tracing::info!(strategy = %cell.head.strategy, ?limit, "warming up drivers");
     let (began, mut idle) = (Moment::now(), 0);
-    while idle < IDLE_ROUNDS && Moment::now().since(began) < plan.server_warmup {
+    while idle < IDLE_ROUNDS && Moment::now().since(began) < limit {
         context.display.status(text!(
             "progress-warming-jvms",
             name = cell.head.strategy,
             count = Moment::now().since(began).as_secs(),
-            count_most = plan.server_warmup.as_secs()
+            count_most = limit.as_secs()
         ));
         footprint::mark(&marker)?;
         let rounds = context

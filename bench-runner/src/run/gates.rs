@@ -7,6 +7,7 @@ use std::path::Path;
 use anyhow::Context;
 use results::gate::Gate;
 use results::gate::versus::{Base, Baselines};
+use results::internal::gates::{apply, mark_implied};
 use results::run::{GateResult, RunResult};
 use results::text::message::text;
 use serde_json::Value;
@@ -43,7 +44,9 @@ impl Gates {
         let rules: Option<Vec<&str>> = run.planned("gates")?.iter().map(Value::as_str).collect();
         let rules = rules.ok_or_else(|| invalid("invalid gate rule"))?;
         let gates = Self::read(rules).map_err(|error| invalid(&format!("{error:#}")))?;
-        Ok(gates.implicit_if(run.plan()["default_gates"] == true))
+        Ok(gates
+            .implicit_if(run.plan()["default_gates"] == true)
+            .implied_by(&run.plan()["effective"]))
     }
 
     /// If `implicit`, marks the rules as the default for a scenario without gates.
@@ -51,6 +54,12 @@ impl Gates {
         if implicit {
             self.rules = self.rules.into_iter().map(Gate::implicit).collect();
         }
+        self
+    }
+
+    /// Marks the rules that a `versus` block of the effective `scenario` added.
+    pub(crate) fn implied_by(mut self, scenario: &Value) -> Self {
+        mark_implied(&mut self.rules, scenario);
         self
     }
 
@@ -103,8 +112,12 @@ impl Gates {
         self.rules.iter().map(|gate| gate.evaluate(run, &self.baselines)).collect()
     }
 
-    /// The ids of the cells with a suspected regression, and of those they are compared with. They
-    /// must be measured again before a rule can fail.
+    /// Evaluates each rule, and stores the results in `run` with the changes that they measured.
+    pub(crate) fn apply(&self, run: &mut RunResult) {
+        apply(&self.rules, &self.baselines, run);
+    }
+
+    /// The ids of the cells that need another trial, because a rule is undecided.
     pub fn suspects(&self, run: &RunResult) -> BTreeSet<String> {
         self.rules.iter().flat_map(|gate| gate.suspects(run, &self.baselines)).collect()
     }

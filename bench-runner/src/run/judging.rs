@@ -118,7 +118,8 @@ impl<'a> Ledger<'a> {
             search: None,
             findings: Vec::new(),
             gates: Gates::read(plan.gates.iter().map(String::as_str))?
-                .implicit_if(plan.default_gates),
+                .implicit_if(plan.default_gates)
+                .implied_by(&plan.effective),
         })
     }
 
@@ -217,8 +218,7 @@ impl<'a> Ledger<'a> {
         Ok(Some(run))
     }
 
-    /// The ids of the cells with a suspected regression, and of the cells they are compared with. A
-    /// gate fails only if a re-run confirms the regression.
+    /// The ids of the cells that need another trial, because a rule is undecided.
     pub fn suspects(&self) -> BTreeSet<String> {
         self.gates.suspects(&self.run_result(!self.partial_reasons.is_empty()))
     }
@@ -275,7 +275,7 @@ impl<'a> Ledger<'a> {
             run.partial = true;
             run.warnings.push(text!("run-probes-unreadable", error));
         }
-        run.gates = self.gates.evaluate(&run);
+        self.gates.apply(&mut run);
         decision::attach(&mut run);
         run.attach_audit(self.findings.clone());
         run

@@ -16,6 +16,7 @@ use crate::failure::Misuse;
 use crate::os::terminal;
 use crate::plan::backend_spec::BackendSpec;
 use crate::plan::{Cell, Plan};
+use crate::planning::blocks::{Peers, peers};
 use crate::planning::ceilings::{describe_excess, uses};
 use crate::scenario::backends::addresses::place_of_terms;
 use crate::scenario::syntax::diagnostic::{Source, ValidationError};
@@ -41,6 +42,7 @@ pub fn most_connections(plan: &Plan) -> u64 {
             let pools = started.map_or(0, |_| u64::from(cell.clients.agents) * APPLICATION_POOL);
             most.max(cell.clients.total().into()).max(pools)
         })
+        .chain(peers(plan).iter().filter(|peers| peers.is_sliced).map(Peers::connections))
         .max()
         .unwrap_or_default()
         + CONNECTIONS_ASIDE

@@ -82,7 +82,7 @@ fn recompute(saved: &SavedRun, before: RunResult, scope: Scope) -> Result<RunRes
     run.partial = rejudging.partial || run.is_audit() && run.partial;
     run.trusted = rejudging.counts_match && run.controls.iter().all(ControlResult::right);
     results::capacity::attach(&mut run, saved.path())?;
-    run.gates = Gates::of_run(saved)?.evaluate(&run);
+    Gates::of_run(saved)?.apply(&mut run);
     decision::attach(&mut run);
     run.attach_audit(run.audit());
     Ok(run)

@@ -1,25 +1,28 @@
 //! Where the trials of a run come from.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::rc::Rc;
 
 use anyhow::anyhow;
+use itertools::Itertools as _;
 use results::capacity::Settings;
 use results::text::message::text;
+use strategies::clock::Moment;
 
 use crate::exit::Exit;
 use crate::failure::Failure;
-use crate::plan::Plan;
+use crate::plan::{Cell, Plan};
+use crate::planning::blocks::peers;
 use crate::run::capacity::probes;
 use crate::run::judging::Ledger;
-use crate::trial::schedule::{Job, again, schedule};
+use crate::scenario::syntax::values::show;
+use crate::trial::schedule::{Job, TRIALS_MAX, rounds, schedule};
 use crate::trial::spec::TrialSpec;
 
 /// Chooses the next trials from the results so far.
 ///
-/// The choice must depend only on those results, because `--resume` repeats the choices and reuses
-/// the trials that are already saved.
+/// `--resume` asks again from the start, and a source must then name all trials that are saved.
 pub(crate) trait TrialSource {
     /// Returns the next batch. It is called again after each batch has run, until it returns
     /// `None`.
@@ -29,13 +32,15 @@ pub(crate) trait TrialSource {
 /// One or more trials whose choice does not depend on each other's results.
 pub(crate) struct Batch {
     pub(crate) trials: Vec<TrialSpec>,
-    /// The reason to show the user, if these trials are additional to the plan.
+    /// Whether the plan does not count these trials.
+    pub(crate) is_additional: bool,
+    /// The reason to show the user.
     pub(crate) reason: Option<String>,
 }
 
 impl Batch {
     /// Resolves each cell once for all its trials.
-    fn of(jobs: Vec<Job<'_>>, reason: Option<String>) -> Result<Option<Self>, Failure> {
+    fn of(jobs: Vec<Job<'_>>) -> Result<Option<Self>, Failure> {
         let (mut cells, mut trials) = (BTreeMap::new(), Vec::new());
         for job in jobs {
             let id = &job.cell.head.id;
@@ -44,15 +49,34 @@ impl Batch {
             }
             trials.push(TrialSpec::new(job, Rc::clone(&cells[id])));
         }
-        Ok((!trials.is_empty()).then_some(Self { trials, reason }))
+        Ok((!trials.is_empty()).then_some(Self { trials, is_additional: false, reason: None }))
     }
+}
+
+/// Splits `jobs` into those that run together. Trials of peers move up to the first of them.
+pub(super) fn blocks<'j>(plan: &Plan, jobs: &'j [TrialSpec]) -> Vec<Vec<&'j TrialSpec>> {
+    let peers = peers(plan);
+    let keyed = jobs.iter().enumerate().map(|(index, job)| {
+        let set = peers.iter().position(|set| set.position(&job.cell).is_some());
+        (set.map(|set| (set, job.trial)).ok_or(index), index)
+    });
+    let blocks = keyed.into_group_map().into_iter().sorted_by_key(|(_, members)| members[0]);
+    let groups = blocks.flat_map(|(key, members)| {
+        let members = members.into_iter().map(|index| &jobs[index]);
+        match key.ok().map(|(set, _)| &peers[set]).filter(|set| set.is_sliced) {
+            // The pool hands out the last drivers first, so in a fixed order the cells swap theirs.
+            Some(set) => vec![members.sorted_by_key(|job| set.position(&job.cell)).collect()],
+            None => members.map(|job| vec![job]).collect(),
+        }
+    });
+    groups.collect()
 }
 
 /// The sources of the run in `directory`, in order.
 pub(crate) fn of_run<'a>(plan: &'a Plan, directory: &'a Path) -> [Box<dyn TrialSource + 'a>; 2] {
     let then: Box<dyn TrialSource> = match Settings::of(&plan.effective) {
         Some(settings) => Box::new(Search { plan, settings, directory, last: None }),
-        None => Box::new(Confirmation(Some(plan))),
+        None => Box::new(Undecided { plan, directory, trial: plan.trials, deadline: None }),
     };
     [Box::new(Scheduled(Some(plan))), then]
 }
@@ -83,7 +107,7 @@ impl TrialSource for Search<'_> {
                 error: anyhow!(text!("stopped-cut-short", what = label)),
             });
         }
-        Ok(Some(Batch { trials: vec![trial], reason: None }))
+        Ok(Some(Batch { trials: vec![trial], is_additional: false, reason: None }))
     }
 }
 
@@ -92,19 +116,36 @@ struct Scheduled<'a>(Option<&'a Plan>);
 
 impl TrialSource for Scheduled<'_> {
     fn next(&mut self, _: &Ledger<'_>) -> Result<Option<Batch>, Failure> {
-        Batch::of(self.0.take().map(planned).unwrap_or_default(), None)
+        Batch::of(self.0.take().map(planned).unwrap_or_default())
     }
 }
 
-/// A second set of trials for cells that look worse than their baseline, to distinguish a
-/// regression from noise.
-struct Confirmation<'a>(Option<&'a Plan>);
+/// One more trial at a time for the cells of undecided rules, until the budget is spent.
+struct Undecided<'a> {
+    plan: &'a Plan,
+    directory: &'a Path,
+    trial: u32,
+    deadline: Option<Moment>,
+}
 
-impl TrialSource for Confirmation<'_> {
+impl TrialSource for Undecided<'_> {
     fn next(&mut self, done: &Ledger<'_>) -> Result<Option<Batch>, Failure> {
-        let Some(plan) = self.0.take() else { return Ok(None) };
-        let suspects = done.suspects();
-        let reason = text!("progress-confirming-regression", count = suspects.len());
-        Batch::of(again(plan, &suspects), Some(reason))
+        let is_saved = |cell: &Cell| {
+            let next = (done.last_trial(cell) + 1).to_string();
+            self.directory.join("cells").join(&cell.head.id).join(next).exists()
+        };
+        let (now, budget) = (Moment::now(), self.plan.second_look());
+        // The budget begins after the trials that a resumed run already has.
+        let begins = self.deadline.is_none() && !self.plan.cells.iter().any(is_saved);
+        if begins {
+            self.deadline = Some(now + budget);
+        }
+        self.trial += 1;
+        let has_time = now < self.deadline.unwrap_or(now + budget) && self.trial <= TRIALS_MAX;
+        let undecided = if has_time { done.suspects() } else { BTreeSet::new() };
+        let is_wanted = |cell: &Cell, _| undecided.contains(&cell.head.id) || is_saved(cell);
+        let jobs = rounds(self.plan, self.trial..=self.trial, is_wanted);
+        let reason = begins.then(|| text!("progress-undecided", time = show(budget)));
+        Ok(Batch::of(jobs)?.map(|batch| Batch { is_additional: true, reason, ..batch }))
     }
 }

@@ -11,7 +11,7 @@ use crate::application::files::Files;
 use crate::audit::runner::CONNECTIONS;
 use crate::backends::provider::Setup;
 use crate::failure::Failure;
-use crate::plan::{Backends, Cell, Plan};
+use crate::plan::{Cell, Plan};
 use crate::planning::drivers::inputs;
 use crate::run::capacity::plan::widest;
 use crate::run::environment::Environment;
@@ -28,8 +28,7 @@ pub(super) struct Testbeds(Vec<Servers>);
 /// One testbed, with the part of the plan that runs on it.
 pub(super) struct Servers {
     prefix: String,
-    /// The backends that its cells name. Only those of `plan` run.
-    backends: Backends,
+
     plan: Plan,
     pub(super) testbed: Testbed,
     /// The process ids of its servers at the time of the warm-up, by name. A different id later
@@ -53,7 +52,7 @@ impl Testbeds {
         let marker = directory.path().join(cleanup::PREFLIGHT);
         footprint::mark(&marker)?;
         for (prefix, plan) in whole.parts() {
-            let (backends, plan) = (plan.backends.clone(), plan.narrowed());
+            let plan = plan.narrowed();
             let logs = directory.path().join(logs).join(&prefix);
             std::fs::create_dir_all(&logs)
                 .with_context(|| format!("could not create {}", logs.display()))?;
@@ -67,13 +66,7 @@ impl Testbeds {
             .await?;
             testbed.drivers.inputs = inputs.clone();
             testbed.applications.files = Files::read(&plan)?;
-            all.push(Servers {
-                prefix,
-                backends,
-                plan,
-                processes: testbed.pids().clone(),
-                testbed,
-            });
+            all.push(Servers { prefix, plan, processes: testbed.pids().clone(), testbed });
         }
         footprint::unmark(&marker)?;
         Ok(Self(all))
@@ -107,7 +100,8 @@ impl Testbeds {
 
     /// The servers on which `cell` runs.
     pub(super) fn of(&mut self, cell: &Cell) -> &mut Servers {
-        let is_own = |it: &Servers| Some(&it.backends) == cell.backends.as_ref();
+        let is_own =
+            |servers: &Servers| servers.plan.cells.iter().any(|own| own.head.id == cell.head.id);
         let index = self.0.iter().rposition(is_own).unwrap_or(0);
         &mut self.0[index]
     }

@@ -1,6 +1,8 @@
 //! The trial loop of a run: runs each trial on the testbed of its cell, checks it, and records its
 //! result.
 
+mod block;
+
 use std::collections::BTreeMap;
 use std::path::Path;
 use std::time::Duration;
@@ -45,7 +47,7 @@ pub(super) struct Trials<'a> {
 }
 
 impl Trials<'_> {
-    /// Runs all trials (planned ones, then re-runs or a capacity search), until one fails or the
+    /// Runs all trials (planned ones, then further ones or a capacity search), until one fails or the
     /// user interrupts.
     pub(super) async fn run(&mut self, ledger: &mut Ledger<'_>) -> Result<(), Failure> {
         if let Some(settings) = AuditSettings::of(&self.plan.effective) {
@@ -53,13 +55,13 @@ impl Trials<'_> {
         }
         for mut source in source::of_run(self.plan, self.directory.path()) {
             while self.signals.exit().is_none()
-                && let Some(Batch { trials, reason }) = source.next(ledger)?
+                && let Some(Batch { trials, is_additional, reason }) = source.next(ledger)?
             {
-                if let Some(reason) = reason {
+                if is_additional {
                     self.display.more(trials.len(), self.plan.each_trial());
-                    if self.loudness == Loudness::Normal {
-                        self.display.note(&reason);
-                    }
+                }
+                if let Some(reason) = reason.filter(|_| self.loudness == Loudness::Normal) {
+                    self.display.note(&reason);
                 }
                 let outcome = self.run_batch(&trials, ledger).await;
                 // Merge the finished trials even if the batch stopped early.
@@ -123,21 +125,103 @@ impl Trials<'_> {
     ) -> Result<(), Failure> {
         let plan = self.plan;
         let mut previous_duration = Duration::ZERO;
-        for job in jobs {
-            if job.probe.is_some() {
-                self.display.more(1, job.warmup + job.measure);
+        for block in source::blocks(plan, jobs) {
+            let mut wanted = Vec::new();
+            for job in block {
+                if job.probe.is_some() {
+                    self.display.more(1, job.warmup + job.measure);
+                }
+                self.display.begin(job.label(), std::mem::take(&mut previous_duration));
+                if self.signals.exit().is_some() {
+                    return Ok(());
+                }
+                let (mut context, _) = self.context(&job.cell, None);
+                wanted.extend(Box::pin(unmeasured(&mut context, plan, job, ledger)).await?);
+                let quiet = if job.control { Duration::ZERO } else { plan.quiet() };
+                previous_duration = quiet + job.warmup + job.measure + OVERHEAD;
+                previous_duration += cleanup_time::of(&job.cell, plan.backends_of(&job.cell));
             }
-            self.display.begin(job.label(), previous_duration);
-            let quiet = if job.control { Duration::ZERO } else { plan.quiet() };
-            previous_duration = quiet + job.warmup + job.measure + OVERHEAD;
-            previous_duration += cleanup_time::of(&job.cell, plan.backends_of(&job.cell));
-            if self.signals.exit().is_some() {
-                break;
+            match &wanted[..] {
+                [] => {}
+                [job] => Box::pin(self.run_whole(job, ledger)).await?,
+                jobs => Box::pin(self.run_sliced(jobs, ledger)).await?,
             }
-            let (fleet, (mut context, processes)) = (self.fleet, self.context(&job.cell, None));
-            run_trial(&mut context, (plan, job), processes, ledger, fleet).await?;
         }
         Ok(())
+    }
+
+    async fn run_whole(&mut self, job: &TrialSpec, ledger: &mut Ledger<'_>) -> Result<(), Failure> {
+        self.prepare(job, ledger).await?;
+        let (fleet, (mut context, _)) = (self.fleet, self.context(&job.cell, None));
+        let taken = trial::run_spec(&mut context, job, fleet).await?;
+        self.check(job, taken, ledger).await
+    }
+
+    /// Starts and warms up the application or the drivers of `job`.
+    async fn prepare(&mut self, job: &TrialSpec, ledger: &mut Ledger<'_>) -> Result<(), Failure> {
+        let (plan, fleet) = (self.plan, self.fleet);
+        let context = &mut self.context(&job.cell, None).0;
+        let signals = context.signals.clone();
+        let starting = warmup::application::start(context.testbed, plan, job);
+        ledger.warn(interruptible(signals, "the application was ready", starting).await?);
+        ledger.warn(Vec::from_iter(Box::pin(warmup::application::warm(context, plan, job)).await?));
+        ledger.warn(context.testbed.company().await);
+        if let Some(fleet) = fleet {
+            Box::pin(drivers::warm_remote(context, plan, job, fleet)).await?;
+        } else {
+            let signals = context.signals.clone();
+            let preparing = async { Ok(drivers::prepare(context, plan, job).await?) };
+            let prepared = interruptible(signals, "the drivers were ready", preparing).await;
+            drivers::clean_warmup(context, job, prepared.is_ok()).await;
+            prepared?;
+        }
+        Ok(())
+    }
+
+    /// Puts the drivers of a saved trial away, checks the trial, and records its result.
+    async fn check(
+        &mut self,
+        job: &TrialSpec,
+        Taken { facts, hopeless, warnings }: Taken,
+        ledger: &mut Ledger<'_>,
+    ) -> Result<(), Failure> {
+        let (plan, (context, processes)) = (self.plan, self.context(&job.cell, None));
+        let folder = context.directory.trial(&job.cell.head.id, job.trial);
+        if drivers::are_renewed(plan, &job.cell) {
+            context.testbed.drivers.active.clear();
+        }
+        context.testbed.drivers.check_in(&job.cell);
+        ledger.warn(warnings);
+        ledger.warn_first(
+            context
+                .testbed
+                .take_failovers()
+                .iter()
+                .map(|it| text!("run-during-trial", what = it, what_trial = job.label())),
+        );
+        ledger.warn(Vec::from_iter(warmup::restart_warning(context.testbed, processes, &job.cell)));
+        debug!("checking the histories");
+        let checked = judging::judge_aside(&folder).await?;
+        if !job.control && job.cell.entry.role != Role::NoLock {
+            context.display.judged(judging::violations(&checked, &job.cell));
+        }
+        if plan.keep == Keep::Violations {
+            judging::drop_clean_histories(&folder, &facts, &checked)?;
+        }
+        ledger.record(&job.cell, &folder, &checked.result);
+        if let Some(run) = ledger.checkpoint(&context.directory.path().join(RUN_FILE))? {
+            context.display.measured(run);
+        }
+        if context.signals.exit().is_none() {
+            context.signals.spare(disk::compress(&folder, &facts)).await;
+        }
+        match hopeless {
+            // With the disk full or a server gone, further trials would measure nothing.
+            Some(why) => {
+                Err(Failure { exit: Exit::Partial, error: anyhow!(text!("stopped-because", why)) })
+            }
+            None => Ok(()),
+        }
     }
 }
 
@@ -177,66 +261,4 @@ async fn unmeasured(
         trial::delete_left_keys(context, &job).await?;
     }
     Ok(Some(job))
-}
-
-/// Runs and checks `job`, unless it already has a result. `processes` are the ids that the servers
-/// had at their warm-up.
-async fn run_trial(
-    context: &mut TrialContext<'_>,
-    (plan, job): (&Plan, &TrialSpec),
-    processes: &BTreeMap<String, u32>,
-    ledger: &mut Ledger<'_>,
-    fleet: Option<&Fleet>,
-) -> Result<(), Failure> {
-    let Some(job) = &Box::pin(unmeasured(context, plan, job, ledger)).await? else {
-        return Ok(());
-    };
-    let folder = context.directory.trial(&job.cell.head.id, job.trial);
-    let signals = context.signals.clone();
-    let starting = async { Ok(context.testbed.start_application(&job.cell).await?) };
-    ledger.warn(interruptible(signals, "the application was ready", starting).await?);
-    ledger.warn(Vec::from_iter(Box::pin(warmup::application::warm(context, plan, job)).await?));
-    ledger.warn(context.testbed.company().await);
-    if let Some(fleet) = fleet {
-        Box::pin(drivers::warm_remote(context, plan, job, fleet)).await?;
-    } else {
-        let signals = context.signals.clone();
-        let preparing = async { Ok(drivers::prepare(context, plan, job).await?) };
-        let prepared = interruptible(signals, "the drivers were ready", preparing).await;
-        drivers::clean_warmup(context, job, prepared.is_ok()).await;
-        prepared?;
-    }
-    let Taken { facts, hopeless, warnings } = trial::run_spec(context, job, fleet).await?;
-    context.testbed.drivers.check_in(&job.cell);
-    ledger.warn(warnings);
-    ledger.warn_first(
-        context
-            .testbed
-            .take_failovers()
-            .iter()
-            .map(|it| text!("run-during-trial", what = it, what_trial = job.label())),
-    );
-    ledger.warn(Vec::from_iter(warmup::restart_warning(context.testbed, processes, &job.cell)));
-    debug!("checking the histories");
-    let checked = judging::judge_aside(&folder).await?;
-    if !job.control && job.cell.entry.role != Role::NoLock {
-        context.display.judged(judging::violations(&checked, &job.cell));
-    }
-    if plan.keep == Keep::Violations {
-        judging::drop_clean_histories(&folder, &facts, &checked)?;
-    }
-    ledger.record(&job.cell, &folder, &checked.result);
-    if let Some(run) = ledger.checkpoint(&context.directory.path().join(RUN_FILE))? {
-        context.display.measured(run);
-    }
-    if context.signals.exit().is_none() {
-        context.signals.spare(disk::compress(&folder, &facts)).await;
-    }
-    match hopeless {
-        // With the disk full or a server gone, further trials would measure nothing.
-        Some(why) => {
-            Err(Failure { exit: Exit::Partial, error: anyhow!(text!("stopped-because", why)) })
-        }
-        None => Ok(()),
-    }
 }

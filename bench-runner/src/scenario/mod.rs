@@ -6,6 +6,7 @@ pub mod backends;
 pub(crate) mod behaviour;
 pub(crate) mod builtin;
 mod callers;
+mod comparing;
 pub(crate) mod digits;
 pub mod faults;
 pub mod gates;
@@ -112,7 +113,7 @@ pub struct Scenario {
     pub gates: Option<Vec<Placed<String>>>,
     /// The scenarios that `variants` and `sweep` expand to. If any, they run instead of this one.
     pub versions: Vec<Version>,
-    /// `variants`, `sweep` and `operations` as written, and `callers` if it names a mistake.
+    /// `variants`, `sweep` and the keys without a field as written, and `callers` if it names a mistake.
     pub varied: Vec<Pair>,
 }
 
@@ -316,6 +317,7 @@ impl Scenario {
             .take("server-warmup")
             .and_then(|node| duration("server-warmup", Bounds::from(Duration::ZERO), node, errors));
         self.fill_window(fields, errors);
+        self.fill_comparing(fields, errors);
         let mut times = |key, errors: &mut Vec<ValidationError>| {
             let times = fields.take(key).and_then(|node| count(key, (1, 1000), node, errors));
             times.and_then(|times| u32::try_from(times).ok())

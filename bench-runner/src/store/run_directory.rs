@@ -6,14 +6,15 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, anyhow};
 use results::fs::{atomic_file, regular_file};
+use results::internal::extension::{Extension as _, ImpliedGates};
 use results::report::commands::INVOCATION;
 use results::text::message::text;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use crate::failure::Failure;
-use crate::plan::Plan;
+use crate::plan::{Network, Plan};
 
 /// The default parent of run directories. Created if missing.
 pub const DEFAULT_OUT: &str = "runs";
@@ -131,6 +132,11 @@ impl RunDirectory {
         for (index, cell) in plan.cells.iter_mut().enumerate() {
             cell.counted = Vec::deserialize(&saved["cells"][index]["counted"])
                 .with_context(|| format!("plan.json: invalid `counted` of {}", cell.head.id))?;
+            let saved = &saved["cells"][index];
+            if let (None, Ok(network)) = (cell.network, Network::deserialize(&saved["network"])) {
+                cell.network = Some(network);
+                cell.head.options["network"] = saved["head"]["options"]["network"].clone();
+            }
         }
         Ok(plan)
     }
@@ -255,11 +261,23 @@ fn inputs(mut plan: Value) -> Value {
     remove(&mut plan, "", &["warnings", "default_gates", "server_warmup"]);
     // `variants` and `sweep` can be ignored, because the cells reflect them. Releases also mask the
     // secrets in them differently.
-    remove(&mut plan, "/effective", &["lockbench", INVOCATION, "variants", "sweep"]);
+    remove(
+        &mut plan,
+        "/effective",
+        &["lockbench", INVOCATION, ImpliedGates::KEY, "variants", "sweep"],
+    );
     for (list, cell) in [("cells", ""), ("controls", "/cell")] {
         for entry in plan.get_mut(list).and_then(Value::as_array_mut).into_iter().flatten() {
             remove(entry, cell, &["counted", "history_bytes"]);
             remove(entry, &format!("{cell}/head"), &["reason"]);
+            // Releases differ in whether these use the proxies that only the faults of others need.
+            if entry["faults"] == json!([])
+                && Network::deserialize(&entry["network"])
+                    .is_ok_and(|network| !network.has_latency())
+            {
+                remove(entry, "", &["network"]);
+                remove(entry, "/head/options", &["network"]);
+            }
         }
     }
     plan

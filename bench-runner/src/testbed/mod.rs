@@ -4,6 +4,7 @@
 //! resource store (`witness`) is the Redis that holds the data protected by the locks.
 
 mod application;
+mod counters;
 mod deletion;
 mod leftovers;
 mod log;
@@ -17,13 +18,12 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, anyhow};
 use clock_shim::Shim;
-use results::history::trial::ServerFacts;
 use results::text::message::text;
 use strategies::net::address::ServerAddress;
 use strategies::strategy::{BackendKind, Endpoints};
 
 use crate::application::running::Applications;
-use crate::backends::backend::{Backend, Counters, Snapshot};
+use crate::backends::backend::Backend;
 use crate::backends::capability::Capability;
 use crate::backends::catalog::{ping, provider, supports};
 use crate::backends::lock_objects::LockObjects;
@@ -307,34 +307,6 @@ impl Testbed {
             count = taken,
             key = objects.example()
         ))))
-    }
-
-    /// Reads the counters of all servers. While a server is paused, only the resource store is
-    /// queried, to avoid blocking.
-    pub async fn snapshot(&mut self) -> Snapshot {
-        let all = self.paused.is_empty();
-        let asked = self.backends_mut().filter(|it| all || it.kind() == BackendKind::Witness);
-        let mut snapshot = several::counters(asked).await;
-        snapshot.extend(self.drivers.cpu_us().map(|us| {
-            (DRIVERS.to_owned(), Some(Counters { cpu_us: Some(us), ..Counters::default() }))
-        }));
-        snapshot
-    }
-
-    /// Server activity between two snapshots, by name. Covers the resource store and the backends
-    /// whose kind is in `needs`, or all servers if there is no such backend.
-    pub async fn facts(
-        &mut self,
-        needs: &[BackendKind],
-        (before, after): (&Snapshot, &Snapshot),
-    ) -> BTreeMap<String, ServerFacts> {
-        let mut facts = BTreeMap::new();
-        let used = |kind| needs.contains(&kind) || kind == BackendKind::Witness;
-        let any = self.backends().any(|backend| needs.contains(&backend.kind()));
-        for backend in self.backends_mut().filter(|backend| !any || used(backend.kind())) {
-            facts.extend(backend.facts(before, after).await);
-        }
-        facts
     }
 
     /// The servers that no longer respond.

@@ -6,9 +6,13 @@ use strategies::strategy::ServerAddress;
 use workloads::register::RegisterSetup;
 
 use crate::agent::protocol::Assignment;
+use crate::drivers::process::DriverProcess;
+use crate::failure::Failure;
 use crate::network::links::Reach;
 use crate::testbed::Testbed;
+use crate::trial::names::TrialNames;
 use crate::trial::spec::TrialSpec;
+use crate::trial::stage::TrialContext;
 use crate::trial::timing::{drain, nanos};
 
 pub(super) fn assignments(
@@ -22,6 +26,7 @@ pub(super) fn assignments(
     let revealed = |address: &ServerAddress| address.reveal().to_owned();
     let one = |agent: u32| {
         let endpoints = testbed.endpoints(&cell.needs, reach(job, agent));
+        let driver = testbed.drivers.active.get(agent as usize);
         Assignment {
             format: 1,
             run: run.to_owned(),
@@ -46,7 +51,7 @@ pub(super) fn assignments(
                 .map(|(kind, address)| (*kind, address.reveal().to_owned()))
                 .collect(),
             witness: Some(revealed(&testbed.store(job.cell.store(), reach(job, agent)))),
-            folder: endpoints.folder.unwrap_or_else(|| names.lock_folder.clone()),
+            folder: driver.map_or_else(|| names.lock_folder.clone(), DriverProcess::directory),
             lock_prefix: names.lock_prefix.clone(),
             register_prefix: names.register.prefix.clone(),
             seed: job.seed,
@@ -61,8 +66,12 @@ pub(super) fn assignments(
 
 /// Controls (trials with a known verdict) bypass the simulated network: they need a fixed setup in
 /// which running without a lock is certain to cause violations.
-const fn reach(job: &TrialSpec, agent: u32) -> Reach {
-    if job.control { Reach::Direct } else { Reach::ThroughLinks(agent as usize) }
+fn reach(job: &TrialSpec, agent: u32) -> Reach {
+    if job.control || job.cell.network.is_none() {
+        Reach::Direct
+    } else {
+        Reach::ThroughLinks(agent as usize)
+    }
 }
 
 /// The folders and key prefixes that a trial uses, and its number of keys.
@@ -72,4 +81,24 @@ pub(super) struct Names {
     pub(super) lock_prefix: String,
     pub(super) register: RegisterSetup,
     pub(super) keys: u32,
+    /// The keys that its load used, once they are known.
+    pub(super) used: Option<Vec<u32>>,
+}
+
+impl Names {
+    pub(super) fn of(context: &TrialContext<'_>, job: &TrialSpec) -> Result<Self, Failure> {
+        let prefix = &context.directory.journal().prefix;
+        let named = TrialNames::of(prefix, &job.job(), &*job.cell.workload);
+        Ok(Self {
+            folder: context.directory.trial(&job.cell.head.id, job.trial),
+            lock_folder: context.testbed.folder(&format!("locks-{}-{}", job.tag, job.trial))?,
+            register: RegisterSetup {
+                witness: context.testbed.store(job.cell.store(), Reach::Direct),
+                prefix: named.register_prefix,
+            },
+            lock_prefix: named.lock_prefix,
+            keys: named.keys,
+            used: None,
+        })
+    }
 }

@@ -110,6 +110,15 @@ impl HostClocks {
         self.last = now;
     }
 
+    /// Takes a reading after a time in which the controller had other work, which is no stall.
+    pub(crate) fn resume(&mut self) {
+        let known = self.anomalies.len();
+        self.look();
+        if matches!(self.anomalies.get(known), Some(Anomaly::Controller(_))) {
+            self.anomalies.pop();
+        }
+    }
+
     /// Returns the anomalies as messages for the user and as facts for the checkers.
     pub fn end(self) -> (Vec<String>, HostFacts) {
         let standstills = self.heartbeat.map(Heartbeat::end).unwrap_or_default();

@@ -10,7 +10,7 @@ use nix::unistd::Pid;
 const SAMPLES_MIN: u64 = 10;
 
 /// Cumulative counters at one moment.
-#[derive(Debug, Clone, Copy)]
+#[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct HostCpu {
     ticks: Usage,
     /// Periods of the container's CPU quota, and those in which it was used up.
@@ -35,6 +35,17 @@ impl HostCpu {
         Self {
             ticks: ticks(&read("/proc/stat"), allowed),
             quota: Usage { busy: field("nr_throttled "), total: field("nr_periods ") },
+        }
+    }
+
+    /// Adds what the host has counted since `before`.
+    pub(crate) fn add_since(&mut self, before: Self) {
+        let now = Self::now();
+        for (sum, now, before) in
+            [(&mut self.ticks, now.ticks, before.ticks), (&mut self.quota, now.quota, before.quota)]
+        {
+            sum.busy += now.busy.saturating_sub(before.busy);
+            sum.total += now.total.saturating_sub(before.total);
         }
     }
 

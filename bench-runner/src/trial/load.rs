@@ -9,7 +9,7 @@ use strategies::clock::Moment;
 use tracing::debug;
 use traffic::internal::window::due_within;
 
-use crate::agent::pool::Agents;
+use crate::agent::pool::{Agents, Extras};
 use crate::agent::process::AgentEnd;
 use crate::agent::protocol::Assignment;
 use crate::backends::backend::Backend;
@@ -19,6 +19,7 @@ use crate::failure::Failure;
 use crate::faults::nemesis::Nemesis;
 use crate::faults::schedule::{FaultSchedule, SCHEDULE_FILE};
 use crate::store::run_directory::write_json;
+use crate::testbed::Testbed;
 use crate::trial::barrier::ready_within_ceilings;
 use crate::trial::monitor::countdown::Countdown;
 use crate::trial::monitor::{Monitored, Steering, Timetable, View, Watched};
@@ -52,6 +53,29 @@ pub(super) struct Loaded {
 }
 
 impl Loaded {
+    /// Collects the reports of local `agents` and their drivers.
+    pub(super) async fn collect(
+        testbed: &mut Testbed,
+        job: &TrialSpec,
+        agents: Agents,
+        timetable: Timetable,
+        mut watched: Watched,
+    ) -> Self {
+        let ends = agents.finish().await;
+        watched.troubles.extend(testbed.end_recording(&job.cell).await);
+        let reported: Vec<_> = ends.iter().map(|end| end.facts.clone()).collect();
+        Self {
+            timetable,
+            driver_cpu_us: watched.driver_cpu_us(),
+            watched,
+            exceeded: None,
+            ends,
+            digests: testbed.drivers.digests(),
+            driver: testbed.drivers.inspect(&job.cell, &reported),
+            probe: None,
+        }
+    }
+
     /// Shortens the window to `early_end`. Operations that were scheduled later were not offered.
     pub(super) fn ending_at(
         mut self,
@@ -89,18 +113,21 @@ impl Load<'_> {
         foresee(self.folder, known, self.assignments)
     }
 
-    pub(super) async fn run_locally(
-        self,
-        View { testbed, signals, display }: View<'_>,
+    /// Starts the agents on this host, and waits until they are ready.
+    pub(super) async fn connect(
+        &self,
+        View { testbed, signals, display }: &mut View<'_>,
         program: &Path,
-    ) -> Result<Loaded, Failure> {
+        sliced: bool,
+    ) -> Result<(Agents, Guard), Failure> {
         let job = self.job;
         let shim = testbed.clocks_of_agents(&format!("clocks-{}-{}", job.tag, job.trial))?;
         let groups: Vec<_> = testbed.drivers.active.iter().map(DriverProcess::group).collect();
         let instances = testbed.application().into_iter().flat_map(|it| &it.instances);
         let instances = instances.filter_map(|it| Some(it.group()?.pid()));
         let joined: Vec<_> = groups.iter().copied().chain(instances).collect();
-        let extras = (&joined[..], !job.cell.faults.is_empty() && job.cell.application().is_none());
+        let contender = !job.cell.faults.is_empty() && job.cell.application().is_none();
+        let extras = Extras { groups: &joined, contender, sliced };
         let mut assignments = self.assignments.to_vec();
         let nodes: Vec<_> = testbed.backends().flat_map(Backend::nodes).map(|it| it.1).collect();
         let mut guard = Guard::open(&mut assignments, &nodes, &groups).await?;
@@ -112,6 +139,16 @@ impl Load<'_> {
         display.warn_once(guard.warnings());
         self.save_outline()?;
         debug!(agents = assignments.len(), "agents are ready; starting the load");
+        Ok((agents, guard))
+    }
+
+    pub(super) async fn run_locally(
+        self,
+        mut view: View<'_>,
+        program: &Path,
+    ) -> Result<Loaded, Failure> {
+        let (mut agents, guard) = self.connect(&mut view, program, false).await?;
+        let (job, View { testbed, signals, display }) = (self.job, view);
 
         let timetable = timetable(job);
         agents.start(timetable.start).await;
@@ -121,24 +158,10 @@ impl Load<'_> {
         let readings = at_idle_moments(timetable, &self.assignments[0]);
         let view = View { testbed, signals, display };
         let countdown = Countdown::of(job, timetable.window_start, probe.as_ref());
-        let Monitored { mut watched, exceeded, early_end } =
+        let Monitored { watched, exceeded, early_end } =
             view.watch_locally(&mut agents, readings, Steering { nemesis, guard, countdown }).await;
 
-        let ends = agents.finish().await;
-        watched.troubles.extend(testbed.end_recording(&job.cell).await);
-        let reported: Vec<_> = ends.iter().map(|end| end.facts.clone()).collect();
-        let digests = testbed.drivers.digests();
-        let driver = testbed.drivers.inspect(&job.cell, &reported);
-        let loaded = Loaded {
-            timetable,
-            driver_cpu_us: watched.driver_cpu_us(),
-            watched,
-            exceeded,
-            ends,
-            driver,
-            digests,
-            probe,
-        };
-        Ok(loaded.ending_at(early_end, self.assignments))
+        let loaded = Loaded::collect(testbed, job, agents, timetable, watched).await;
+        Ok(Loaded { exceeded, probe, ..loaded }.ending_at(early_end, self.assignments))
     }
 }

@@ -18,6 +18,7 @@ pub mod progress;
 mod remote;
 pub(crate) mod sampling;
 pub mod schedule;
+pub(crate) mod sliced;
 pub(crate) mod spec;
 pub(crate) mod stage;
 pub mod status;
@@ -36,7 +37,6 @@ use results::run::digests::DIGESTS_FILE;
 use results::text::message::text;
 use strategies::strategy::Endpoints;
 use tracing::{debug, info};
-use workloads::register::RegisterSetup;
 
 use crate::agent::process::AgentEnd;
 use crate::backends::capability::Capability;
@@ -56,8 +56,8 @@ use crate::testbed::Attempt;
 use crate::trial::application::ApplicationTrial;
 use crate::trial::assignment::{Names, assignments};
 use crate::trial::load::{Load, Loaded};
-use crate::trial::monitor::{Timetable, View, Watched};
-use crate::trial::names::{TrialNames, locked_keys};
+use crate::trial::monitor::{Timetable, Watched};
+use crate::trial::names::locked_keys;
 use crate::trial::neighbour::Visitor;
 use crate::trial::schedule::Job;
 use crate::trial::spec::TrialSpec;
@@ -91,9 +91,17 @@ pub(crate) async fn run_spec(
     job: &TrialSpec,
     fleet: Option<&Fleet>,
 ) -> Result<Taken, Failure> {
+    context.testbed.refresh(job.cell.network).await?;
+    let mut names = begin(context, job).await?;
+    let taken = Box::pin(measure(context, job, fleet, &mut names)).await;
+    clean_up(context, job, names, taken.as_ref().ok()).await;
+    taken
+}
+
+/// Claims the keys and the folder of `job`. The caller must call [`clean_up`] afterwards.
+async fn begin(context: &mut TrialContext<'_>, job: &TrialSpec) -> Result<Names, Failure> {
     info!(cell = %job.cell.head.id, trial = job.trial, seed = job.seed, "starting trial");
     let names = Names::of(context, job)?;
-    context.testbed.refresh(job.cell.network).await?;
     if footprint::is_uncleaned(&names.folder) {
         // Delete the keys of an earlier attempt now, before its histories are replaced.
         let keys = footprint::saved_keys(&names.folder, names.keys).await;
@@ -102,6 +110,7 @@ pub(crate) async fn run_spec(
     let first: Vec<u32> = (0..names.keys.min(KEYS_CHECKED)).collect();
     let locks = Locks::new(&*job.cell.strategy, &names.lock_prefix, &first);
     context.testbed.claim(&job.cell.needs, locks.objects(), Attempt::First).await?;
+    drop(locks);
 
     footprint::begin(&names.folder)?;
     if let Some(probe) = &job.probe {
@@ -111,9 +120,16 @@ pub(crate) async fn run_spec(
     if !open_checks.is_empty() {
         write_json(&names.folder.join(OPEN_CHECKS_FILE), &open_checks)?;
     }
-    let mut used = None;
-    let taken = Box::pin(measure(context, job, fleet, &names, &mut used)).await;
-    let keys = match used {
+    Ok(names)
+}
+
+async fn clean_up(
+    context: &mut TrialContext<'_>,
+    job: &TrialSpec,
+    mut names: Names,
+    taken: Option<&Taken>,
+) {
+    let keys = match names.used.take() {
         Some(keys) => keys,
         None => footprint::saved_keys(&names.folder, names.keys).await,
     };
@@ -126,7 +142,6 @@ pub(crate) async fn run_spec(
     {
         context.warn_of_keys(&id(job), &error);
     }
-    taken
 }
 
 /// Deletes the keys that the saved trial `job` may have left, as when lockbench was killed.
@@ -163,21 +178,24 @@ async fn delete(
     deleted
 }
 
-/// Runs the load and saves the trial. Sets `used` to its keys as soon as they are known.
-async fn measure(
-    context: &mut TrialContext<'_>,
-    job: &TrialSpec,
-    fleet: Option<&Fleet>,
-    names: &Names,
-    used: &mut Option<Vec<u32>>,
-) -> Result<Taken, Failure> {
+async fn prepare_resource(job: &TrialSpec, names: &Names) -> Result<(), Failure> {
     job.cell.workload.prepare(&names.register).await.map_err(|error| {
         Failure::environment(anyhow!(text!(
             "stopped-resource-not-initialized",
             cell = id(job),
             why = error
         )))
-    })?;
+    })
+}
+
+/// Runs the load and saves the trial.
+async fn measure(
+    context: &mut TrialContext<'_>,
+    job: &TrialSpec,
+    fleet: Option<&Fleet>,
+    names: &mut Names,
+) -> Result<Taken, Failure> {
+    prepare_resource(job, names).await?;
     let visitor = visitor(context, job);
     let quiet = neighbour::quiet(visitor.as_ref(), context.signals).await?;
     let mut assignments =
@@ -194,35 +212,47 @@ async fn measure(
         outline: outline(context, job, names, timetable(job)),
     };
     let logs = context.directory.path().join("logs/hosts");
-    let view =
-        View { testbed: context.testbed, signals: context.signals, display: context.display };
-    let Loaded { timetable, mut watched, exceeded, ends, driver, driver_cpu_us, digests, probe } =
-        match fleet {
-            Some(fleet) => Box::pin(remote::run(load, view, fleet, &logs)).await?,
-            None => {
-                Box::pin(ApplicationTrial::beside(
-                    application.as_mut(),
-                    load.run_locally(view, context.program),
-                ))
-                .await?
-            }
-        };
+    let (program, view) = (context.program, context.view());
+    let mut loaded = match fleet {
+        Some(fleet) => Box::pin(remote::run(load, view, fleet, &logs)).await?,
+        None => {
+            Box::pin(ApplicationTrial::beside(
+                application.as_mut(),
+                load.run_locally(view, program),
+            ))
+            .await?
+        }
+    };
+    if let Some(facts) = neighbour::facts(quiet, loaded.probe.take()).await {
+        write_json(&names.folder.join(NEIGHBOUR_FILE), &facts)?;
+    }
+    Box::pin(save(context, job, names, loaded, application)).await
+}
+
+/// Reads the final state after the load, and saves the trial.
+async fn save(
+    context: &mut TrialContext<'_>,
+    job: &TrialSpec,
+    names: &mut Names,
+    loaded: Loaded,
+    application: Option<ApplicationTrial<'_>>,
+) -> Result<Taken, Failure> {
+    let Loaded { timetable, mut watched, exceeded, ends, driver, driver_cpu_us, digests, .. } =
+        loaded;
     debug!(interrupted = watched.interrupted, "the load has ended; reading the final state");
     mark_outages(job, &mut watched);
 
     let agents: Vec<_> = ends.iter().map(|end| end.facts.clone()).collect();
     let crash = application::unexpected_exit(context.testbed, &agents).await;
-    let keys =
-        used.insert(footprint::used_keys(&names.folder, agents, fleet.is_some(), names.keys).await);
-    if let Some(facts) = neighbour::facts(quiet, probe).await {
-        write_json(&names.folder.join(NEIGHBOUR_FILE), &facts)?;
-    }
+    let is_remote = !watched.host.remote.is_empty();
+    names.used = Some(footprint::used_keys(&names.folder, agents, is_remote, names.keys).await);
     if !digests.is_empty() {
         write_json(&names.folder.join(DIGESTS_FILE), &digests)?;
     }
     // A driver that exceeded a ceiling was cut off, so its leftovers do not count against it.
     let cut_off = driver.is_some() && exceeded.is_some();
-    let errors = Box::pin(aftermath::save(context, job, names, (!cut_off).then_some(keys))).await?;
+    let keys = names.used.as_deref().filter(|_| !cut_off);
+    let errors = Box::pin(aftermath::save(context, job, names, keys)).await?;
     watched.troubles.extend(errors.permits.map(|error| text!("run-permits-uncounted", error)));
     let hopeless = hopeless(context, &watched, &ends).await.or(crash);
     // The remedy for an exceeded ceiling goes only into the error that stops the run.
@@ -255,23 +285,6 @@ fn mark_outages(job: &TrialSpec, watched: &mut Watched) {
 
 fn id(job: &TrialSpec) -> String {
     text!("trial-name", cell = job.cell.head.id, count = job.trial)
-}
-
-impl Names {
-    fn of(context: &TrialContext<'_>, job: &TrialSpec) -> Result<Self, Failure> {
-        let prefix = &context.directory.journal().prefix;
-        let named = TrialNames::of(prefix, &job.job(), &*job.cell.workload);
-        Ok(Self {
-            folder: context.directory.trial(&job.cell.head.id, job.trial),
-            lock_folder: context.testbed.folder(&format!("locks-{}-{}", job.tag, job.trial))?,
-            register: RegisterSetup {
-                witness: context.testbed.store(job.cell.store(), Reach::Direct),
-                prefix: named.register_prefix,
-            },
-            lock_prefix: named.lock_prefix,
-            keys: named.keys,
-        })
-    }
 }
 
 /// The probe that measures unrelated requests to the first lock server. `None` if it is disabled,

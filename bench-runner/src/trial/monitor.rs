@@ -23,7 +23,7 @@ use crate::trial::progress::Display;
 
 /// How long agents may take to stop after an interrupt: one second to finish operations in flight,
 /// plus a margin.
-const STOP_WITHIN: Duration = Duration::from_millis(1_300);
+pub(super) const STOP_WITHIN: Duration = Duration::from_millis(1_300);
 
 /// How long an agent may take to exit if a fault kept it paused until all other agents had exited.
 const CATCHES_UP_WITHIN: Duration = Duration::from_secs(3);
@@ -33,7 +33,7 @@ const CATCHES_UP_WITHIN: Duration = Duration::from_secs(3);
 const MAX_FAULT_DELAY: Duration = Duration::from_secs(1);
 
 /// How often progress is shown.
-const TICK: Duration = Duration::from_millis(250);
+pub(super) const TICK: Duration = Duration::from_millis(250);
 
 /// When a trial begins, measures, and must have ended.
 #[derive(Debug, Clone, Copy)]
@@ -81,6 +81,12 @@ pub struct Look {
     pub at: Moment,
     /// The counter values.
     pub counters: Snapshot,
+}
+
+impl Look {
+    pub(super) const fn unread(at: Moment) -> Self {
+        Self { at, counters: Snapshot::new() }
+    }
 }
 
 /// The controller's observations while the agents ran.
@@ -221,11 +227,10 @@ impl View<'_> {
             after = Some(self.read_counters(None).await);
             cpu_percent = HostCpu::now().percent_since(cpu);
         }
-        let unread = |at| Look { at, counters: Snapshot::new() };
         let (troubles, host) = clocks.end();
         let watched = Watched {
-            before: before.unwrap_or_else(|| unread(timetable.window_start)),
-            after: after.unwrap_or_else(|| unread(timetable.window_end)),
+            before: before.unwrap_or_else(|| Look::unread(timetable.window_start)),
+            after: after.unwrap_or_else(|| Look::unread(timetable.window_end)),
             interrupted,
             harm,
             troubles: [warnings, troubles].concat(),

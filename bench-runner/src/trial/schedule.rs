@@ -13,6 +13,9 @@ use crate::backends::capability::Capability;
 use crate::backends::catalog::supports;
 use crate::plan::{Cell, Control, Plan};
 
+/// An undecided rule adds no trials beyond this number.
+pub(crate) const TRIALS_MAX: u32 = 1_000;
+
 /// One trial to run.
 #[derive(Debug, Clone)]
 pub struct Job<'a> {
@@ -33,7 +36,7 @@ pub struct Job<'a> {
     pub seed: u64,
 }
 
-/// The initial trials, without the re-runs that confirm a regression: first the controls, then
+/// The initial trials, without those that an undecided rule adds: first the controls, then
 /// rounds that run every cell once. Each round has its own seeded random order, so that drift in
 /// machine performance affects all cells equally.
 pub fn schedule(plan: &Plan) -> Vec<Job<'_>> {
@@ -66,7 +69,7 @@ pub fn again<'a>(plan: &'a Plan, ids: &BTreeSet<String>) -> Vec<Job<'a>> {
 }
 
 /// Schedules rounds that run each `wanted` cell once. Each round has its own seeded random order.
-fn rounds(
+pub(crate) fn rounds(
     plan: &Plan,
     trials: RangeInclusive<u32>,
     wanted: impl Fn(&Cell, u32) -> bool,

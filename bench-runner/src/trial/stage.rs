@@ -10,6 +10,7 @@ use crate::os::signals::Signals;
 use crate::os::terminal;
 use crate::store::run_directory::RunDirectory;
 use crate::testbed::Testbed;
+use crate::trial::monitor::View;
 use crate::trial::neighbour::Neighbour;
 use crate::trial::progress::Display;
 
@@ -64,6 +65,10 @@ impl Stage<'_> {
 }
 
 impl TrialContext<'_> {
+    pub(super) const fn view(&mut self) -> View<'_> {
+        View { testbed: self.testbed, signals: self.signals, display: self.display }
+    }
+
     /// Tells the user that the keys of `what` could not be deleted.
     pub(crate) fn warn_of_keys(&self, what: &str, error: &anyhow::Error) {
         let (why, path) = (format!("{error:#}"), shell(self.directory.path().display()));

@@ -14,3 +14,9 @@ no-data = no data
 too-few-samples = too few samples
 # Only in runs that 0.1.0 saved.
 released-lease-validity-unknown = lease validity is unknown
+
+## Only in saved runs of earlier releases
+
+gate-regression-unconfirmed = { $change }; not confirmed by a second measurement, which `lockbench run` makes for rules under `gates`
+gate-regression-confirmed = { $change }; again { $again }
+gate-repeat-inconclusive = { $change }; measured again: { $why }

@@ -48,9 +48,11 @@ gate-count-and-baseline-differs = { $why }, and the baseline is not comparable: 
 gate-cell-missing = { $what } has no such cell
 gate-no-more-than-base = no more than the base
 gate-neither-side-measured = neither side measured it
-gate-regression-unconfirmed = { $change }; not confirmed by a second measurement, which `lockbench run` makes for rules under `gates`
-gate-regression-confirmed = { $change }; again { $again }
-gate-repeat-inconclusive = { $change }; measured again: { $why }
+gate-base-is-zero = the base measured 0, so there is no ratio
+gate-violations-skipped = skipped, because neither side had contention
+gate-change = { $count_change } ({ $low } to { $high }) in { $count } trials, median { $count_base } -> { $count_candidate }
+gate-undecided = undecided, { $worst } cannot be excluded
+gate-undecided-until = undecided, { $worst } cannot be excluded, and it needs about { $time } more load (further trials: { $count }), so raise `budget`
 
 ## Comparisons
 
@@ -77,6 +79,17 @@ comparison-too-few-trials = too few trials ({ $base } and { $candidate }) to det
 # Also a literal in the code.
 comparison-separate-runs = the runs were measured at different times, so the host may be the cause; confirm with interleaved variants in one run
 comparison-not-tested = measured over all trials together, so the change is not tested
+comparison-tolerated = tolerated by the gates: { $why }
+comparison-no-rule = no rule limits it
+comparison-rule-passes = the rule `{ $rule }` passes
+comparison-rule-fails = the rule `{ $rule }` fails
+comparison-capped = this rate is set by { $what }, so a slower lock may not show in it
+comparison-cap-stock = the limited stock
+comparison-cap-quota = the quota or schedule
+comparison-cap-load = the offered load
+comparison-cap-think-time = the think time
+comparison-cap-hold-time = the hold time
+comparison-cap-unlocked = requests without a lock
 comparison-differs = { $path }: { $base } in the base, { $candidate } in the candidate
 comparison-only-in-base = { $path }: { $base } in the base, nothing in the candidate
 comparison-only-in-candidate = { $path }: nothing in the base, { $candidate } in the candidate

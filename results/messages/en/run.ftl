@@ -9,6 +9,7 @@ progress = trial { $count }/{ $count_all } | { $time } left | { $rate } acq/s | 
 progress-warning = warning: { $what }
 trial-name = { $cell }, trial { $count }
 trial-label = { $cell } trial { $count }
+trial-label-sliced = { $what }, in turns with { $count } more
 trial-label-search = { $cell } trial { $count } (search, { $rate }/s)
 trial-label-confirm = { $cell } trial { $count } (confirm, { $rate }/s)
 trial-label-target = { $cell } trial { $count } (target, { $rate }/s)
@@ -20,10 +21,7 @@ progress-warming-jvms = warming up the JVMs of { $name } | { $count }s of at mos
 progress-warming-on-hosts = warming up { $name }, for at most { $count }s
 progress-warming = warming up { $name } | { $count }s of at most { $count_most }s | { $rate } acquisitions/s
 progress-building = building the driver for { $name } | { $count }s
-progress-confirming-regression = re-ran { $count ->
-    [one] { $count } cell
-   *[other] { $count } cells
-} to confirm a suspected regression
+progress-undecided = a rule is undecided; measuring for up to { $time } more (`budget`)
 explore-schedule = schedule { $count }
 explore-confirming = confirming schedule { $count }
 explore-reducing = reducing schedule { $count }
@@ -45,6 +43,7 @@ worktree-not-removed = could not remove ./{ $path }: { $error }
 plan-adjustable-clocks = clocks: a clock fault gives the server under test and all agents adjustable wall clocks; each clock read costs a system call
 plan-proxies-for-wire = network: all cells use proxies because --trace-wire needs them; do not compare with unproxied cells
 plan-proxies-for-faults = network: all cells use proxies because a network fault or peer-rtt needs them; do not compare with unproxied cells
+plan-proxies-under-faults = network: cells with faults use proxies, and the others connect directly; do not compare their speed
 plan-proxies-for-latency = network: all cells use a proxy so that a round trip takes { $what }; do not compare with unproxied cells
 # Also a literal in the code.
 plan-either-latency = { $count } or { $what }

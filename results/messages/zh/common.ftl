@@ -8,3 +8,9 @@ listed = { $what }，{ $what2 }
 no-data = 无数据
 too-few-samples = 样本不足
 released-lease-validity-unknown = 租约是否有效未知
+
+## Only in saved runs of earlier releases
+
+gate-regression-unconfirmed = { $change }；未经复测确认，`lockbench run` 只对 `gates` 中的规则复测
+gate-regression-confirmed = { $change }；复测 { $again }
+gate-repeat-inconclusive = { $change }；复测：{ $why }

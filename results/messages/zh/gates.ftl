@@ -45,9 +45,11 @@ gate-count-and-baseline-differs = { $why }，且基线不可比：{ $what }
 gate-cell-missing = { $what }没有此单元
 gate-no-more-than-base = ≤ 基线
 gate-neither-side-measured = 双方均未测量该指标
-gate-regression-unconfirmed = { $change }；未经复测确认，`lockbench run` 只对 `gates` 中的规则复测
-gate-regression-confirmed = { $change }；复测 { $again }
-gate-repeat-inconclusive = { $change }；复测：{ $why }
+gate-base-is-zero = 基线的测量值为 0，无法计算比值
+gate-violations-skipped = 双方均无竞争，已跳过
+gate-change = { $count_change }（{ $low } 至 { $high }），共 { $count } 轮，中位数 { $count_base } -> { $count_candidate }
+gate-undecided = 尚无定论，不能排除 { $worst }
+gate-undecided-until = 尚无定论，不能排除 { $worst }；约需再施压 { $time }（{ $count } 轮），请增大 `budget`
 
 ## Comparisons
 
@@ -67,6 +69,17 @@ comparison-in-each-trial = 每一轮都{ $why }
 comparison-too-few-trials = 轮数太少（{ $base } 轮和 { $candidate } 轮），无法在 { $what }中检出差异；双方各需 { $count } 轮
 comparison-separate-runs = 两次运行的测量时间不同，差异可能来自主机；请在同一次运行中用交替执行的变体确认
 comparison-not-tested = 该指标按所有轮次合并统计，因此未对变化做显著性检验
+comparison-tolerated = 门禁可容忍：{ $why }
+comparison-no-rule = 没有规则限制该指标
+comparison-rule-passes = 规则 `{ $rule }` 通过
+comparison-rule-fails = 规则 `{ $rule }` 失败
+comparison-capped = 该速率由{ $what }决定，锁变慢未必能体现出来
+comparison-cap-stock = 有限的库存
+comparison-cap-quota = 限流额度或任务调度
+comparison-cap-load = 施加的负载
+comparison-cap-think-time = 思考时间
+comparison-cap-hold-time = 持锁时间
+comparison-cap-unlocked = 无需加锁的请求
 comparison-differs = { $path }：基线为 { $base }，候选为 { $candidate }
 comparison-only-in-base = { $path }：基线为 { $base }，候选中没有
 comparison-only-in-candidate = { $path }：基线中没有，候选为 { $candidate }

@@ -1,27 +1,89 @@
 //! The measured part of a trial.
 
+use serde::{Deserialize, Serialize};
+
 use crate::history::event::Nanos;
+use crate::history::trial::TrialFacts;
 
 /// Nanoseconds per second.
 pub(crate) const SECOND: Nanos = 1_000_000_000;
+/// The list of a trial's [`Slice`]s; present only if it took turns with other trials.
+pub const SLICES_FILE: &str = "slices.json";
 
-/// The measurement window of a trial.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Window {
-    pub(crate) start: Nanos,
-    pub(crate) end: Nanos,
+/// One turn of a trial. Its load runs from `resumed` to `drained`, and is measured from `start` to
+/// `end`.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[expect(missing_docs, reason = "the type describes its fields")]
+pub struct Slice {
+    pub resumed: Nanos,
+    pub start: Nanos,
+    pub end: Nanos,
+    pub drained: Nanos,
 }
 
-impl Window {
-    /// Whether `at` is in `start..end`.
+/// The slices of a trial in order, each with the measured time before it.
+#[derive(Debug, Default, Deserialize)]
+#[serde(try_from = "Vec<Slice>")]
+pub(crate) struct Slices(Vec<(Slice, Nanos)>);
+
+impl TryFrom<Vec<Slice>> for Slices {
+    type Error = &'static str;
+
+    fn try_from(slices: Vec<Slice>) -> Result<Self, Self::Error> {
+        let times = |slice: &Slice| [slice.resumed, slice.start, slice.end, slice.drained];
+        if !slices.iter().flat_map(times).is_sorted() {
+            return Err("the times of the slices are not in order; restore an unmodified copy");
+        }
+        let placed = slices.into_iter().scan(0, |sum, slice| {
+            Some((slice, std::mem::replace(sum, *sum + (slice.end - slice.start))))
+        });
+        Ok(Self(placed.collect()))
+    }
+}
+
+/// The measurement window of a trial: `start..end`, or the measured parts of its slices.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Window<'a> {
+    pub(crate) start: Nanos,
+    pub(crate) end: Nanos,
+    slices: &'a [(Slice, Nanos)],
+}
+
+impl<'a> Window<'a> {
+    /// A window without gaps.
+    pub(crate) const fn new(start: Nanos, end: Nanos) -> Self {
+        Self { start, end, slices: &[] }
+    }
+
+    pub(crate) fn of(facts: &TrialFacts, Slices(slices): &'a Slices) -> Self {
+        Self { start: facts.window_start, end: facts.window_end, slices }
+    }
+
+    /// The start and end of the last part that began by `at`, and the measured time before it.
     #[inline]
-    pub(crate) const fn holds(self, at: Nanos) -> bool {
-        at >= self.start && at < self.end
+    fn part(self, at: Nanos) -> (Nanos, Nanos, Nanos) {
+        let next = self.slices.partition_point(|(slice, _)| slice.start <= at);
+        let last = self.slices.get(next.saturating_sub(1));
+        last.map_or((self.start, self.end, 0), |(slice, before)| (slice.start, slice.end, *before))
+    }
+
+    /// Whether `at` is measured.
+    #[inline]
+    pub(crate) fn holds(self, at: Nanos) -> bool {
+        let (start, end, _) = self.part(at);
+        at >= start && at < end
+    }
+
+    /// The measured time before `at`.
+    #[inline]
+    pub(crate) fn offset(self, at: Nanos) -> Nanos {
+        let (start, end, before) = self.part(at);
+        before + at.min(end).saturating_sub(start)
     }
 
     /// The length in nanoseconds.
-    pub(crate) const fn length(self) -> Nanos {
-        self.end.saturating_sub(self.start)
+    pub(crate) fn length(self) -> Nanos {
+        self.offset(Nanos::MAX)
     }
 
     /// The length in seconds.
@@ -30,7 +92,54 @@ impl Window {
     }
 
     /// The length of the intersection with `from..to`, in nanoseconds.
+    #[inline]
     pub(crate) fn share(self, from: Nanos, to: Nanos) -> Nanos {
-        to.min(self.end).saturating_sub(from.max(self.start))
+        self.offset(to).saturating_sub(self.offset(from))
+    }
+
+    pub(crate) const fn is_sliced(self) -> bool {
+        !self.slices.is_empty()
+    }
+
+    /// The time that the counters of the servers cover. They are read around each measured slice.
+    pub(crate) fn counted(self) -> Nanos {
+        let measured = self.slices.iter().filter(|(slice, _)| slice.start < slice.end);
+        measured.map(|(slice, _)| slice.drained - slice.resumed).sum::<Nanos>().max(self.length())
+    }
+
+    /// How long the load was paused within `from..to`.
+    pub(crate) fn paused(self, from: Nanos, to: Nanos) -> Nanos {
+        let pauses =
+            self.slices.windows(2).map(|pair| Window::new(pair[0].0.drained, pair[1].0.resumed));
+        pauses.map(|pause| pause.share(from, to)).sum()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// A warm-up, two measured slices, and the load that ends the trial.
+    const SAVED: &str = r#"[
+        { "resumed": 0, "start": 50, "end": 50, "drained": 60 },
+        { "resumed": 100, "start": 110, "end": 150, "drained": 155 },
+        { "resumed": 300, "start": 310, "end": 350, "drained": 360 },
+        { "resumed": 400, "start": 410, "end": 410, "drained": 420 }
+    ]"#;
+
+    #[test]
+    fn only_the_measured_parts_of_slices_count() {
+        let slices = serde_json::from_str(SAVED).unwrap();
+        let window = Window::of(&TrialFacts::new("run", "cell"), &slices);
+        assert!((0..500).filter(|at| window.holds(*at)).eq((110..150).chain(310..350)));
+        assert_eq!([0, 120, 200, 320, 499].map(|at| window.offset(at)), [0, 10, 40, 50, 80]);
+        assert_eq!((window.length(), window.share(140, 315)), (80, 15));
+        assert_eq!((window.counted(), window.paused(70, 320)), (115, 175));
+    }
+
+    #[test]
+    fn slices_out_of_order_are_rejected() {
+        let error = serde_json::from_str::<Slices>(&SAVED.replace("310", "351")).unwrap_err();
+        assert!(error.to_string().contains("not in order"), "{error}");
     }
 }

@@ -1,5 +1,6 @@
 //! Checks a trial from its saved files, and saves and loads the result.
 
+mod contention;
 mod http;
 pub(crate) mod open_checks;
 mod usage;
@@ -12,6 +13,7 @@ use serde::de::DeserializeOwned;
 use crate::analysis::across;
 use crate::analysis::assemble::assemble_by_host;
 use crate::analysis::checker::History;
+use crate::analysis::window::{SLICES_FILE, Window};
 use crate::check::check_errors::{CHECK_ERRORS_FILE, CheckErrors};
 use crate::check::collector::{MetricsCollector, MetricsError};
 use crate::check::consistency::{false_grants, imbalance, is_contradiction, unexplained_accesses};
@@ -30,13 +32,12 @@ use crate::history::HistoryError;
 use crate::history::aftermath::Aftermath;
 use crate::history::event::{Nanos, flags};
 use crate::history::trial::TrialFacts;
+use crate::history::verdict::Finding;
 use crate::history::verdict::kind::OpenKind;
-use crate::history::verdict::{Finding, Verdict};
 use crate::http::books::BOOKS_FILE;
 use crate::metrics::latency::{Latencies, LatencySet};
 use crate::metrics::service::ServiceTally;
 use crate::paging::scratch::Scratch;
-use crate::text::message::text;
 
 #[doc(hidden)]
 pub use self::CheckError as JudgeError;
@@ -142,16 +143,15 @@ fn check(directory: &Path) -> Result<CheckedTrial, CheckError> {
     let facts = read_facts(directory)?;
     let aftermath = read_aftermath(directory)?;
     let lapse = aftermath.admissions.iter().flatten().any(|user| user.lapse);
-    let mut figures = MetricsCollector::new(&facts)?;
+    let slices = read_optional(directory.join(SLICES_FILE))?.unwrap_or_default();
+    let measured = Window::of(&facts, &slices);
+    let mut figures = MetricsCollector::within(&facts, measured)?;
     figures.series.lapse = lapse;
     let neighbour: Option<NeighbourFacts> = read_optional(directory.join(NEIGHBOUR_FILE))?;
-    if let Some(neighbour) = &neighbour {
-        figures.neighbour(neighbour);
-    }
-    let (mut contradictions, mut contenders) = (0, 0);
-    let mut service = ServiceTally::new(&facts, lapse);
-    let mut window = WindowTally::new(&facts, lapse);
-    let mut losses = Vec::new();
+    neighbour.as_ref().inspect(|neighbour| figures.neighbour(neighbour));
+    let (mut contradictions, mut contenders, mut losses) = (0, 0, Vec::new());
+    let mut service = ServiceTally::new(&facts, measured, lapse);
+    let mut window = WindowTally::new(&facts, measured, lapse);
     let mut by_host = HostTally::new(&facts);
     let mut history = assemble_by_host(directory, &facts, aftermath, &mut |operation, host| {
         contradictions += u64::from(is_contradiction(operation));
@@ -181,15 +181,16 @@ fn check(directory: &Path) -> Result<CheckedTrial, CheckError> {
         .or_else(|| false_grants(contradictions))
         .or_else(|| unexplained_accesses(&history));
     findings[..counted].iter().for_each(|finding| figures.series.violations(finding));
-    cap_opportunities(&mut findings, &history);
-    let (mut figures, latencies) = without_contenders(&mut history, |it| figures.finish(it));
+    contention::cap_opportunities(&mut findings, &history);
+    let (mut figures, latencies) =
+        contention::without_contenders(&mut history, |it| figures.finish(it));
     figures.service = Some(service.finish(figures.offered));
     if let Some(sale) = history.http_trial() {
         http::measure(sale, &facts, &mut figures);
     } else {
         failures::explain(&history, &figures, &mut findings);
         figures.impact = impact::measure(&facts, &history, &findings, &losses);
-        usage::add(&mut figures, &facts, &history);
+        usage::add(&mut figures, &facts, &history, measured);
     }
     faulted::apply(&facts, &history, &mut figures, &mut findings, counted);
     figures.hosts = by_host;
@@ -262,7 +263,7 @@ fn apply_clocks(
     figures.uncontended = worked
         && anomaly.is_none()
         && !history.clocks.hides_contention
-        && only_uncontended(facts, &findings[..counted]);
+        && contention::only_uncontended(facts, &findings[..counted]);
 }
 
 fn read_facts(directory: &Path) -> Result<TrialFacts, CheckError> {
@@ -280,42 +281,6 @@ fn read_aftermath(directory: &Path) -> Result<Aftermath, CheckError> {
     let file = regular_file::open(&path).map_err(|source| unreadable(path.clone(), source))?;
     serde_json::from_reader(BufReader::new(file))
         .map_err(|source| CheckError::Malformed { path, source })
-}
-
-/// Calls `measure` on `history` without the unsuccessful acquires of contenders. These are extra
-/// clients that try a lock when a fault may have freed it, and are not part of the load.
-fn without_contenders<T>(history: &mut History, measure: impl FnOnce(&History) -> T) -> T {
-    let arrays = history.encounters.arrays.as_mut().filter(|_| !history.injections.is_empty());
-    let Some(arrays) = arrays else { return measure(history) };
-    let load = arrays.waits.iter().filter(|it| it.flags & flags::CONTENDER == 0).copied().collect();
-    let all = std::mem::replace(&mut arrays.waits, load);
-    let measured = measure(history);
-    if let Some(arrays) = &mut history.encounters.arrays {
-        arrays.waits = all;
-    }
-    measured
-}
-
-/// Whether some `counted` findings are not `valid`, and lack of contention is the only reason.
-fn only_uncontended(facts: &TrialFacts, counted: &[Finding]) -> bool {
-    let mut open =
-        counted.iter().filter(|it| it.verdict != Verdict::Valid && !it.untried).peekable();
-    facts.injections.is_empty() && open.peek().is_some() && open.all(Finding::lacks_contention)
-}
-
-/// For a finding about the protected data, such as lost updates, caps the number of opportunities
-/// for a violation at the number of contended holds. An uncontended write cannot corrupt data.
-fn cap_opportunities(findings: &mut [Finding], history: &History) {
-    if history.http_trial().is_some() {
-        return;
-    }
-    let contended = history.holds().iter().filter(|hold| hold.contended).count() as u64;
-    for finding in findings.iter_mut().filter(|it| it.kind.is_damage()) {
-        finding.exposures = finding.exposures.min(contended.max(finding.count));
-        if finding.exposures == 0 {
-            finding.doubt_contention(&text!("unknown-no-rival"));
-        }
-    }
 }
 
 /// Reads a file that only some trials have.

@@ -10,7 +10,7 @@ use crate::check::neighbour::NeighbourFacts;
 use crate::check::recovery::measure_recovery;
 use crate::check::series::Series;
 use crate::check::trial_result::TrialMetrics;
-use crate::history::aftermath::Aftermath;
+
 use crate::history::event::{Nanos, Outcome, StepOutcome, flags};
 use crate::history::injection::{Injections, is_unnoticed_loss, loss_notice_delay};
 use crate::history::operation::Operation;
@@ -53,9 +53,9 @@ pub enum MetricsError {
 /// Accumulates the metrics of a trial, one operation at a time.
 pub struct MetricsCollector<'a> {
     facts: &'a TrialFacts,
-    window: Window,
+    window: Window<'a>,
     /// The interval between the two samples of the server counters.
-    sampled: Window,
+    sampled: Window<'a>,
     outcomes: PerOutcome<u64>,
     /// Operations scheduled before or after the window.
     outside_window: u64,
@@ -78,7 +78,7 @@ pub struct MetricsCollector<'a> {
     reads: Reads,
     latencies: LatencySet,
     neighbour: Option<&'a NeighbourFacts>,
-    pub(super) series: Series,
+    pub(super) series: Series<'a>,
     buyers: BuyerCounts,
     phases: Option<Phases>,
     reentry: Option<Reentry>,
@@ -87,11 +87,14 @@ pub struct MetricsCollector<'a> {
 impl<'a> MetricsCollector<'a> {
     /// Creates an empty accumulator for a trial. Fails if its measurement window is invalid.
     pub fn new(facts: &'a TrialFacts) -> Result<Self, MetricsError> {
-        let window = Window { start: facts.window_start, end: facts.window_end };
+        Self::within(facts, Window::new(facts.window_start, facts.window_end))
+    }
+
+    pub(super) fn within(facts: &'a TrialFacts, window: Window<'a>) -> Result<Self, MetricsError> {
         if window.length() == 0 || window.length() / SECOND > WINDOW_MAX {
             return Err(MetricsError::Window { start: window.start, end: window.end });
         }
-        let sampled = facts.servers_seen.map_or(window, |(start, end)| Window { start, end });
+        let sampled = facts.servers_seen.map_or(window, |(start, end)| Window::new(start, end));
         Ok(Self {
             facts,
             window,
@@ -275,7 +278,7 @@ impl<'a> MetricsCollector<'a> {
             overtakes,
             time_split: busiest.as_ref().map(|flow| flow.time_split(self.window)),
             ceiling: busiest.as_ref().and_then(|flow| flow.ceiling(self.window)),
-            sale: sale(&history.aftermath).map(|sale| Sale {
+            sale: sale(history, self.window).map(|sale| Sale {
                 orders_per_second: Some(self.completed as f64 / self.window.seconds()),
                 retries: Some(self.buyers.retries),
                 doubles: Some(self.buyers.doubles),
@@ -289,7 +292,7 @@ impl<'a> MetricsCollector<'a> {
             injections: injections
                 .map(|known| Injections { untold: self.unnoticed_losses, ..known }),
             availability: self.phases.as_ref().map(Phases::finish),
-            channels_left: channels_left(&history.aftermath),
+            channels_left: history.aftermath.channels_left(),
             neighbour_failed: self.neighbour.map(|neighbour| neighbour.failed),
             ..TrialMetrics::default()
         };
@@ -376,11 +379,6 @@ impl<'a> MetricsCollector<'a> {
         }
         Some(cache)
     }
-}
-
-fn channels_left(aftermath: &Aftermath) -> Vec<String> {
-    let left = aftermath.leftovers.iter().flatten();
-    left.filter_map(|left| left.as_channel().map(str::to_owned)).collect()
 }
 
 pub(super) fn granted(operation: &Operation) -> bool {

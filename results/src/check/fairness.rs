@@ -36,7 +36,7 @@ impl WorkerShares {
 
 /// Counts the acquisitions within `window` that overtook at least one earlier, still waiting
 /// acquire. `holds` and `waits` belong to one key and are sorted by time.
-pub(crate) fn overtakes(holds: &[Hold], waits: &[Wait], window: Window) -> u64 {
+pub(crate) fn overtakes(holds: &[Hold], waits: &[Wait], window: Window<'_>) -> u64 {
     let (ends, mut cursor) = (latest_ends(waits), Cursor::default());
     let mut earliest_later = Nanos::MAX;
     let mut overtakes = 0;

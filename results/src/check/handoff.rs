@@ -38,7 +38,12 @@ pub(crate) struct KeyHandoffs {
 /// A handoff starts at the last release call before an acquisition. A hold that was never released
 /// starts none. An acquisition before that release counts as an overlap, so latencies are never
 /// negative. Across hosts, an overlap within the clock `margin` is a handoff of length 0.
-pub(crate) fn flow(holds: &[Hold], waits: &[Wait], window: Window, margin: Nanos) -> KeyHandoffs {
+pub(crate) fn flow(
+    holds: &[Hold],
+    waits: &[Wait],
+    window: Window<'_>,
+    margin: Nanos,
+) -> KeyHandoffs {
     if holds.iter().any(|hold| hold.has(flags::SHARED | flags::PERMIT)) {
         return KeyHandoffs::default();
     }
@@ -78,7 +83,7 @@ fn wanted_since(holds: &[Hold]) -> Paged<Nanos> {
 }
 
 impl KeyHandoffs {
-    fn held(&mut self, from: Nanos, to: Nanos, hold: &Hold, window: Window) {
+    fn held(&mut self, from: Nanos, to: Nanos, hold: &Hold, window: Window<'_>) {
         self.work += window.share(from, to);
         if window.holds(hold.start) {
             self.grants += 1;
@@ -86,7 +91,7 @@ impl KeyHandoffs {
         }
     }
 
-    fn handed_over(&mut self, free_from: Nanos, next: &Hold, others: bool, window: Window) {
+    fn handed_over(&mut self, free_from: Nanos, next: &Hold, others: bool, window: Window<'_>) {
         if !window.holds(next.start) {
             return;
         }
@@ -107,7 +112,7 @@ impl KeyHandoffs {
     }
 
     /// Splits the window into the fractions in which the key was held, being handed off, and idle.
-    pub(crate) fn time_split(&self, window: Window) -> TimeSplit {
+    pub(crate) fn time_split(&self, window: Window<'_>) -> TimeSplit {
         let share = |nanos: Nanos| nanos as f64 / window.length().max(1) as f64;
         let (work, hand_over) = (share(self.work), share(self.wanted));
         TimeSplit { work, hand_over, idle: (1.0 - work - hand_over).max(0.0) }
@@ -119,7 +124,7 @@ impl KeyHandoffs {
     /// Handoffs to barging clients are included. They are faster than handoffs to waiters, so
     /// without them the achieved rate could exceed the limit. `None` if no client ever waited, or
     /// if holds overlapped, because the lock is then not serial.
-    pub(crate) fn ceiling(&self, window: Window) -> Option<(f64, f64)> {
+    pub(crate) fn ceiling(&self, window: Window<'_>) -> Option<(f64, f64)> {
         let HandOvers { to_waiter, barged, overlapped, .. } = self.counts;
         let hand_overs = to_waiter + barged;
         if hand_overs == 0 || self.grants == 0 || overlapped > 0 {

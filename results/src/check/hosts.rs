@@ -46,14 +46,14 @@ pub(super) fn without_evidence(facts: &TrialFacts, history: &History) -> Option<
 
 pub(super) struct HostTally<'a> {
     facts: &'a TrialFacts,
-    window: Window,
+    window: Window<'a>,
     /// The metrics of each host, and the number of operations that it dispatched late.
     hosts: Vec<(HostLoad, u64)>,
 }
 
 impl<'a> HostTally<'a> {
     pub(super) fn new(facts: &'a TrialFacts) -> Self {
-        let window = Window { start: facts.window_start, end: facts.window_end };
+        let window = Window::new(facts.window_start, facts.window_end);
         Self { facts, window, hosts: vec![Default::default(); facts.host.remote.len()] }
     }
 

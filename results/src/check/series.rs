@@ -9,8 +9,8 @@ use crate::history::verdict::Finding;
 use crate::run::{Activity, TrialSeries};
 
 /// Counts per second, by event time. Excludes the warm-up.
-pub(crate) struct Series {
-    window: Window,
+pub(crate) struct Series<'a> {
+    window: Window<'a>,
     counts: TrialSeries,
     step: Nanos,
     activity: Activity,
@@ -19,8 +19,8 @@ pub(crate) struct Series {
     pub(super) lapse: bool,
 }
 
-impl Series {
-    pub(crate) fn new(window: Window, facts: &TrialFacts) -> Self {
+impl<'a> Series<'a> {
+    pub(crate) fn new(window: Window<'a>, facts: &TrialFacts) -> Self {
         let none = vec![0; usize::try_from(window.length().div_ceil(SECOND)).unwrap_or(0)];
         let counts = TrialSeries {
             trial: facts.trial,
@@ -58,7 +58,7 @@ impl Series {
         if second.is_some() && operation.was_served(self.lapse) {
             add(
                 &mut self.activity.served,
-                usize::try_from((at - self.window.start) / self.step).ok(),
+                usize::try_from(self.window.offset(at) / self.step).ok(),
             );
         }
     }
@@ -73,8 +73,7 @@ impl Series {
 
     /// Counts a fault in each second in which it was active.
     fn fault(&mut self, from: Nanos, to: Nanos) {
-        let micros =
-            |at: Nanos| at.min(self.window.end).saturating_sub(self.window.start) as f64 / 1e3;
+        let micros = |at: Nanos| self.window.offset(at) as f64 / 1e3;
         self.activity.faults_us.push((micros(from), micros(to)));
         for (second, count) in (0..).zip(&mut self.counts.faults) {
             let begin = self.window.start + second * SECOND;
@@ -84,7 +83,7 @@ impl Series {
     }
 
     fn second(&self, at: Nanos) -> Option<usize> {
-        let second = self.window.holds(at).then(|| (at - self.window.start) / SECOND)?;
+        let second = self.window.holds(at).then(|| self.window.offset(at) / SECOND)?;
         usize::try_from(second).ok()
     }
 

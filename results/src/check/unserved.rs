@@ -12,8 +12,8 @@ use crate::history::verdict::{Finding, Verdict};
 use crate::text::message::text;
 
 /// Counts how the operations that were scheduled in the window ended.
-pub(super) struct WindowTally {
-    window: Window,
+pub(super) struct WindowTally<'a> {
+    window: Window<'a>,
     lapse: bool,
     /// When the first fault took effect. From then on, serving nothing is a legitimate result.
     first_fault: Option<Nanos>,
@@ -23,11 +23,11 @@ pub(super) struct WindowTally {
     abandoned: bool,
 }
 
-impl WindowTally {
+impl<'a> WindowTally<'a> {
     /// `lapse` means that the lock itself is the rate limiter.
-    pub(super) fn new(facts: &TrialFacts, lapse: bool) -> Self {
+    pub(super) fn new(facts: &TrialFacts, window: Window<'a>, lapse: bool) -> Self {
         Self {
-            window: Window { start: facts.window_start, end: facts.window_end },
+            window,
             lapse,
             first_fault: facts.injections.iter().filter_map(Injection::effective_at).min(),
             served: 0,

@@ -7,7 +7,7 @@ use serde_json::Value;
 use crate::run::RunResult;
 use crate::run::extension::environment::HostMachines;
 use crate::run::extension::keyed::Extension as _;
-use crate::run::extension::scenario::Invocation;
+use crate::run::extension::scenario::{Budget, ImpliedGates, Invocation, Strict};
 use crate::text::message::text;
 
 /// The parts of the environment that must match. Volatile ones, such as process ids and the load
@@ -28,7 +28,17 @@ const ENVIRONMENT: [&str; 9] = [
 const VOLATILE: [&str; 3] = ["ready_ms", "role", "warnings"];
 
 /// Scenario keys that do not affect the measurements.
-const IGNORED: [&str; 6] = ["name", "gates", "keep", "prefix", "lockbench", Invocation::KEY];
+const IGNORED: [&str; 9] = [
+    "name",
+    "gates",
+    "keep",
+    "prefix",
+    "lockbench",
+    Invocation::KEY,
+    Budget::KEY,
+    Strict::KEY,
+    ImpliedGates::KEY,
+];
 
 /// The path prefix of the default lock settings. Each strategy also records the values that it
 /// inherited from them, so a difference in a default is reported only here, not for each strategy.

@@ -1,8 +1,8 @@
 //! Compares the performance and safety of a base and a candidate, cell by cell.
 //!
-//! Each metric has one value per trial. A change is *significant* if the Mann-Whitney test over the
-//! trials, corrected for the number of cells, detects it at the 5% level. The ratio of the medians
-//! and its confidence interval give its size. Violations are compared by count: a single additional
+//! Each metric has one value per trial. The trials of two variants are compared in pairs, and those
+//! of two runs as independent samples.
+//! Violations are compared by count: a single additional
 //! one is a regression, regardless of performance. A performance change between two separate runs
 //! is never conclusive, because each run is a single sample of the host.
 //!
@@ -12,6 +12,7 @@
 mod column;
 mod comparability;
 mod gate_metrics;
+pub(crate) mod pace;
 mod separate_runs;
 pub mod table;
 pub mod trend;
@@ -21,11 +22,13 @@ use serde::Serialize;
 use crate::run::extension::serving::SLO_ATTAINMENT;
 use crate::run::metric::Metric;
 use crate::run::{CellResult, RunResult};
+use crate::stats::ratios::Looks;
 use crate::text::message::text;
 
 pub use column::{
     Better, Change, FIGURES, Figure, LEVEL, Outcome, Trials, column, gated, trials_needed,
 };
+pub(crate) use column::{NEGLIGIBLE, paired_column};
 pub use comparability::differences;
 pub use separate_runs::APART;
 
@@ -70,9 +73,27 @@ impl CellChange {
     /// as failures, so it can fall when the lock gets faster. `slo-attainment` therefore replaces
     /// it if that was tested.
     fn decisive(&self) -> impl Iterator<Item = &Change> {
-        let replaced = self.figures.iter().any(|it| it.figure == SLO_ATTAINMENT && it.p.is_some());
-        self.figures.iter().filter(move |it| !replaced || it.figure != "goodput")
+        let replaced = self.has_slo_attainment();
+        let counted = self.figures.iter().filter(|change| !is_tolerated(change.why.as_deref()));
+        counted.filter(move |change| !replaced || change.figure != "goodput")
     }
+
+    fn has_slo_attainment(&self) -> bool {
+        self.figures.iter().any(|change| change.figure == SLO_ATTAINMENT && change.p.is_some())
+    }
+
+    fn safety_outcome(&self) -> Outcome {
+        if is_tolerated(self.violations.why.as_deref()) {
+            Outcome::Same
+        } else {
+            self.violations.outcome
+        }
+    }
+}
+
+/// Whether the reason of a change says that the rules of the scenario accept it.
+pub(crate) fn is_tolerated(why: Option<&str>) -> bool {
+    why.is_some_and(|why| why.starts_with(&text!("comparison-tolerated", why = "")))
 }
 
 /// A comparison of two runs, or of two variants of one run.
@@ -111,7 +132,7 @@ impl Comparison {
     /// The worst outcome over all cells. An empty comparison is inconclusive.
     pub fn outcome(&self) -> Outcome {
         let metrics = self.cells.iter().flat_map(|cell| cell.decisive().map(|one| one.outcome));
-        let safety = self.cells.iter().map(|cell| cell.violations.outcome);
+        let safety = self.cells.iter().map(CellChange::safety_outcome);
         let unpaired = if self.unpaired.is_empty() { Outcome::Same } else { Outcome::NoData };
         let blank = if self.has_figures() { Outcome::Same } else { Outcome::NoData };
         let clear = self.warnings.is_empty() && self.differences.is_empty();
@@ -138,11 +159,19 @@ pub fn compare(
         variant: variant.map(str::to_owned),
     };
     let apart = base.run != candidate.run;
-    let mut cells = changes(&pairs);
+    // Rules against a variant decide how many trials their run has.
+    let is_sequential = base.gates.iter().any(|gate| gate.rule.contains("versus variant"));
+    let looks = if is_sequential { Looks::Repeated } else { Looks::Once };
+    let mut cells = changes(&pairs, (!apart && !whole).then_some(looks));
     if apart {
         cells.iter_mut().flat_map(|cell| &mut cell.figures).for_each(separate_runs::downgrade);
     }
     for (cell, pair) in cells.iter_mut().zip(pairs) {
+        for change in
+            cell.figures.iter_mut().filter(|change| change.ratio.is_some() && change.why.is_none())
+        {
+            change.why = pace::cap_note(change.figure, pair.1);
+        }
         cell.figures.extend(gate_metrics::changes([base, candidate], pair.into()));
     }
     Comparison {
@@ -222,7 +251,8 @@ fn axes(cell: &CellResult) -> [String; 7] {
         .map(str::to_owned)
 }
 
-fn changes(pairs: &[(&CellResult, &CellResult)]) -> Vec<CellChange> {
+/// With `paired`, the trials of both sides ran together.
+fn changes(pairs: &[(&CellResult, &CellResult)], paired: Option<Looks>) -> Vec<CellChange> {
     let mut cells: Vec<CellChange> = pairs
         .iter()
         .map(|(base, candidate)| CellChange {
@@ -237,7 +267,9 @@ fn changes(pairs: &[(&CellResult, &CellResult)]) -> Vec<CellChange> {
         .map(|(base, candidate)| [base, candidate].map(|cell| Trials::all(cell)))
         .collect();
     for figure in gated() {
-        for (cell, change) in cells.iter_mut().zip(column(figure, &all)) {
+        let column =
+            paired.map_or_else(|| column(figure, &all), |looks| paired_column(figure, &all, looks));
+        for (cell, change) in cells.iter_mut().zip(column) {
             cell.figures.push(change);
         }
     }

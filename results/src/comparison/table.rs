@@ -4,10 +4,12 @@ use std::io;
 
 use itertools::Itertools;
 
-use crate::comparison::{Better, CellChange, Change, Comparison, Outcome, Side, gated};
+use crate::comparison::{
+    Better, CellChange, Change, Comparison, Outcome, Side, gated, is_tolerated,
+};
 use crate::run::extension::serving::{SERVED, SLO_ATTAINMENT};
 use crate::run::measure::Measure;
-use crate::run::wording::{DASH, no_data};
+use crate::run::wording::{DASH, no_data, percent_change};
 use crate::text::escape::{markdown, plain};
 use crate::text::grid::{grid, markdown_grid};
 use crate::text::lang::{Lang, tr};
@@ -20,18 +22,26 @@ pub(crate) const fn columns(lang: Lang) -> [&'static str; 6] {
     }
 }
 
-pub(crate) const fn legend(lang: Lang) -> [&'static str; 3] {
+pub(crate) fn legend(comparison: &Comparison, lang: Lang) -> [&'static str; 3] {
+    let is_paired =
+        comparison.base.run == comparison.candidate.run && comparison.base.variant.is_some();
     [
+        if is_paired {
+            lang.pick(
+                "Base and candidate are medians of the trials; the change is the geometric mean \
+                 over pairs of trials, with a t interval and test.",
+                "基线与候选均为各轮中位数；变化为各对轮次之比的几何平均，附 t 置信区间和 t 检验。",
+            )
+        } else {
+            lang.pick(
+"Base and candidate are medians of the trials; the change is their ratio, with a \
+                 bootstrap interval and a Mann-Whitney test.",
+"基线与候选均为各轮中位数；变化为二者之比，附 bootstrap 置信区间和 Mann-Whitney 检验。")
+        },
         lang.pick(
-            "Base and candidate are medians of the trials; \
-             the change is their ratio, with a bootstrap interval.",
-            "基线与候选均为各轮中位数；变化为二者之比，附 bootstrap 置信区间。",
-        ),
-        lang.pick(
-            "Worse or better: significant at 5% (Mann-Whitney over the trials, Holm-corrected for \
-             the number of cells). Same: not significant, and the interval is within ±10%. \
-             Inconclusive: neither is shown.",
-            "变差或变好：在 5% 水平上显著（对各轮做 Mann-Whitney 检验，按单元数做 Holm 校正）。\
+            "Worse or better: significant at 5%, Holm-corrected for the number of cells. Same: not \
+             significant, and the interval is within ±10%. Inconclusive: neither is shown.",
+            "变差或变好：在 5% 水平上显著（按单元数做 Holm 校正）。\
              持平：不显著，且置信区间在 ±10% 以内。无法判定：两者均未证实。",
         ),
         lang.pick(
@@ -63,7 +73,7 @@ pub fn text_in(comparison: &Comparison, lang: Lang, out: &mut dyn io::Write) -> 
         }
     }
     writeln!(out)?;
-    for line in legend(lang) {
+    for line in legend(comparison, lang) {
         writeln!(out, "{line}")?;
     }
     writeln!(out, "\n{}", conclusion(comparison, lang))
@@ -100,7 +110,7 @@ pub fn markdown_text_in(
         }
     }
     writeln!(out, "\n## {}\n", lang.pick("Definitions", "指标定义"))?;
-    for line in legend(lang) {
+    for line in legend(comparison, lang) {
         writeln!(out, "- {}", markdown(line))?;
     }
     Ok(())
@@ -139,7 +149,7 @@ pub(crate) fn head(comparison: &Comparison, lang: Lang) -> Vec<String> {
 /// Describes the change in host speed, as measured by the controls: reference strategies that are
 /// the same in every run.
 fn machine(least: f64, greatest: f64, lang: Lang) -> String {
-    let (least, greatest) = (percent(least), percent(greatest));
+    let (least, greatest) = (percent_change(least), percent_change(greatest));
     tr!(
         lang,
         "the throughput of the controls changed by {least} .. {greatest}: at least that much is due to the machine",
@@ -186,10 +196,10 @@ fn row(change: &Change, lang: Lang) -> Vec<String> {
         change.figure.to_owned(),
         value(change.base),
         value(change.candidate),
-        change.ratio.map(percent).unwrap_or_default(),
+        change.ratio.map(percent_change).unwrap_or_default(),
         change
             .interval
-            .map(|(low, high)| format!("{} .. {}", percent(low), percent(high)))
+            .map(|(low, high)| format!("{} .. {}", percent_change(low), percent_change(high)))
             .unwrap_or_default(),
         shown(change, lang),
     ]
@@ -201,16 +211,15 @@ fn shown(change: &Change, lang: Lang) -> String {
     }
     match (change.outcome, change.p_adjusted) {
         (Outcome::NotMeasured, _) => DASH.to_owned(),
+        (Outcome::Worse, _) if is_tolerated(change.why.as_deref()) => {
+            lang.pick("worse, tolerated", "变差，可容忍").to_owned()
+        }
         (outcome @ (Outcome::Worse | Outcome::Better | Outcome::Same), Some(p)) => {
             let outcome = if change.is_inconclusive() { Outcome::NoData } else { outcome };
             format!("{} ({})", word(outcome, lang), format_p_value(p))
         }
         (outcome, _) => word(outcome, lang).to_owned(),
     }
-}
-
-fn percent(ratio: f64) -> String {
-    format!("{:+.1}%", (ratio - 1.0) * 100.0)
 }
 
 /// Formats a p-value without rounding it to 0.
@@ -234,8 +243,7 @@ pub(crate) fn notes(cell: &CellChange, lang: Lang) -> Vec<String> {
         }
     }
     let outcome = |name| cell.figures.iter().find(|it| it.figure == name).map(|it| it.outcome);
-    if cell.decisive().count() < cell.figures.len() && outcome("goodput") != outcome(SLO_ATTAINMENT)
-    {
+    if cell.has_slo_attainment() && outcome("goodput") != outcome(SLO_ATTAINMENT) {
         notes.push(tr!(
             lang,
             "goodput: counts rejected requests as failures; slo-attainment decides",
@@ -259,7 +267,7 @@ const fn word(outcome: Outcome, lang: Lang) -> &'static str {
 pub(crate) fn conclusion(comparison: &Comparison, lang: Lang) -> String {
     let of = |outcome: Outcome| {
         let has = |cell: &&CellChange| {
-            cell.violations.outcome == outcome
+            cell.safety_outcome() == outcome
                 || cell.decisive().any(|change| change.outcome == outcome)
         };
         comparison.cells.iter().filter(has).count()
@@ -270,6 +278,8 @@ pub(crate) fn conclusion(comparison: &Comparison, lang: Lang) -> String {
     let (worse, unclear, cells) =
         (of(Outcome::Worse), of(Outcome::NoData), quantity(comparison.cells.len(), "cell"));
     let all = comparison.cells.len();
+    let mut changes = comparison.cells.iter().flat_map(|cell| &cell.figures);
+    let is_ruled = changes.any(|change| is_tolerated(change.why.as_deref()));
     match comparison.outcome() {
         Outcome::Worse => {
             tr!(lang, "worse in {worse} of {cells}", "{all} 个单元中有 {worse} 个变差")
@@ -291,6 +301,11 @@ pub(crate) fn conclusion(comparison: &Comparison, lang: Lang) -> String {
             "无法判定：{all} 个单元中有 {unclear} 个无法完整对比"
         ),
         _ => match unresolved(comparison).join(", ") {
+            names if names.is_empty() && is_ruled => tr!(
+                lang,
+                "no regression beyond the tolerances in {cells}",
+                "{all} 个单元均未检出超出容差的退化"
+            ),
             names if names.is_empty() => {
                 tr!(lang, "no regression detected in {cells}", "{all} 个单元均未检出退化")
             }
@@ -311,5 +326,10 @@ pub(crate) fn unresolved(comparison: &Comparison) -> Vec<&'static str> {
         let better = gated().find(|it| it.name == change.figure).map(|it| it.better);
         change.may_hide(if better == Some(Better::More) { Better::Less } else { Better::More })
     });
-    open.map(|change| change.figure).unique().collect()
+    let undecided = comparison
+        .cells
+        .iter()
+        .flat_map(|cell| &cell.figures)
+        .filter(|change| change.is_undecided());
+    open.chain(undecided).map(|change| change.figure).unique().collect()
 }

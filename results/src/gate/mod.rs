@@ -5,12 +5,14 @@
 
 pub(crate) mod metric_words;
 pub mod rule;
+pub(crate) mod rulings;
 pub mod versus;
 pub mod weakness;
 
 use crate::capacity::Settings;
 use crate::gate::rule::{Comparison, Threshold};
-use crate::gate::versus::{Base, Baselines, Subject, Versus};
+use crate::gate::versus::{Base, Baselines, Decided, Subject, Versus};
+use crate::run::extension::changes::RuleChange;
 use crate::run::finding_summary::Place;
 use crate::run::measure::Measure;
 use crate::run::metric::Metric;
@@ -31,6 +33,8 @@ pub const DEFAULT_GATE: &str = "violations == 0 where fault == none";
 pub struct Gate {
     text: String,
     kind: GateKind,
+    /// Whether a `versus` block added it to the rules for its metrics.
+    is_implied: bool,
 }
 
 #[derive(Debug, Clone, PartialEq)]
@@ -50,7 +54,7 @@ impl Gate {
         } else {
             GateKind::Limit(Limit { rule: rule::threshold(text)?, implicit: false })
         };
-        Ok(Self { text: text.to_owned(), kind })
+        Ok(Self { text: text.to_owned(), kind, is_implied: false })
     }
 
     /// Marks the rule as the default of a scenario without gates. It then passes cells that are
@@ -91,7 +95,7 @@ impl Gate {
         }
     }
 
-    /// Whether a regression must be confirmed by a rerun before the gate fails. True for rules that
+    /// Whether the gate may need further trials to be decided. True for rules that
     /// compare a metric, rather than violations, with a base.
     pub const fn looks_twice(&self) -> bool {
         matches!(&self.kind, GateKind::Versus(Versus { subject: Subject::Figure { .. }, .. }))
@@ -109,10 +113,10 @@ impl Gate {
     pub fn against(&self, baseline: &str) -> Option<Self> {
         let GateKind::Versus(versus) = &self.kind else { return None };
         let versus = versus.against(baseline)?;
-        Some(Self { text: versus.to_string(), kind: GateKind::Versus(versus) })
+        Some(Self { text: versus.to_string(), kind: GateKind::Versus(versus), ..*self })
     }
 
-    /// Ids of the cells that must be rerun to confirm a suspected regression.
+    /// Ids of the cells that need another trial to decide the rule.
     pub fn suspects(&self, run: &RunResult, baselines: &Baselines) -> Vec<String> {
         match &self.kind {
             GateKind::Limit(_) => Vec::new(),
@@ -130,20 +134,22 @@ impl Gate {
     ///   higher one could change the outcome;
     /// - it had fewer opportunities for a violation (`exposures`) than the rule requires;
     /// - the metric is a latency and the load generator was saturated;
-    /// - the base is not comparable, or a regression has not been confirmed by a rerun yet.
+    /// - the base is not comparable, or an undecided change is estimated to exceed the tolerance.
     pub fn evaluate(&self, run: &RunResult, baselines: &Baselines) -> GateResult {
-        let (cells, details) = match &self.kind {
+        self.decide(run, baselines).0
+    }
+
+    fn decide(&self, run: &RunResult, baselines: &Baselines) -> (GateResult, Vec<RuleChange>) {
+        let Decided { cells, details, changes } = match &self.kind {
             GateKind::Limit(limit) => limit.evaluate(run),
-            GateKind::Versus(versus) => versus.evaluate(run, baselines),
+            GateKind::Versus(versus) => versus.decide(run, baselines, self.is_implied),
         };
+        let changes =
+            changes.into_iter().map(|change| RuleChange { rule: self.text.clone(), ..change });
         let worst = details.iter().map(|detail| detail.outcome).max();
         let nothing = if cells.is_empty() { GateOutcome::NoData } else { GateOutcome::Pass };
-        GateResult {
-            rule: self.text.clone(),
-            outcome: worst.unwrap_or(nothing).max(nothing),
-            cells,
-            details,
-        }
+        let outcome = worst.unwrap_or(nothing).max(nothing);
+        (GateResult { rule: self.text.clone(), outcome, cells, details }, changes.collect())
     }
 }
 
@@ -161,14 +167,15 @@ impl Limit {
     }
 
     /// The ids of the matching cells, and the details of those that do not pass.
-    fn evaluate(&self, run: &RunResult) -> (Vec<String>, Vec<GateDetail>) {
+    fn evaluate(&self, run: &RunResult) -> Decided {
         let matching: Vec<&CellResult> = run
             .cells
             .iter()
             .filter(|cell| cell.head.applicable && self.matches(&cell.head))
             .collect();
         let details = matching.iter().filter_map(|cell| self.failure(run, cell)).collect();
-        (matching.iter().map(|cell| cell.head.id.clone()).collect(), details)
+        let cells = matching.iter().map(|cell| cell.head.id.clone()).collect();
+        Decided { cells, details, changes: Vec::new() }
     }
 
     /// Why `cell` does not pass; `None` if it does.

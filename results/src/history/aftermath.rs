@@ -47,6 +47,12 @@ pub struct Aftermath {
 }
 
 impl Aftermath {
+    /// The lock channels that still have subscribers.
+    pub(crate) fn channels_left(&self) -> Vec<String> {
+        let left = self.leftovers.iter().flatten();
+        left.filter_map(|left| left.as_channel().map(str::to_owned)).collect()
+    }
+
     /// Writes it to `path` as JSON, atomically, without holding the text in memory.
     pub fn save(&self, path: &Path) -> io::Result<()> {
         atomic_file::write_with(path, |file| {

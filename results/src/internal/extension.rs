@@ -3,7 +3,8 @@
 pub use crate::capacity::settings::SearchSettings;
 pub use crate::run::extension::keyed::{Extension, Malformed};
 pub use crate::run::extension::scenario::{
-    AuditSettings, Exploration, HostCount, Invocation, Operations, TraceWire,
+    AuditSettings, Budget, Exploration, HostCount, ImpliedGates, Invocation, Operations, Slicing,
+    Strict, TraceWire,
 };
 
 /// Checks the types of the values that the command line added to a saved `scenario`.

@@ -4,6 +4,7 @@ pub mod audit;
 pub mod capacity;
 pub mod extension;
 pub mod findings;
+pub mod gates;
 pub mod http;
 pub mod messages;
 pub mod trials;

@@ -1,7 +1,9 @@
 //! What the runner needs to save trials and to merge them.
 
+pub use crate::analysis::window::{SLICES_FILE, Slice};
 pub use crate::check::check_errors::{CHECK_ERRORS_FILE, CheckErrors};
 use crate::check::checked_trial::CheckedTrial;
+pub use crate::report::ranking::TRIALS_MIN as RANKED_TRIALS_MIN;
 use crate::run::CellResult;
 use crate::summary::cell_summary::CellSummary;
 use crate::text::quantity::quantity;

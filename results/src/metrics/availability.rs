@@ -63,7 +63,7 @@ pub(crate) struct Phases {
 
 impl Phases {
     /// The phases of a trial; `None` if no fault took effect within its window.
-    pub(crate) fn of(injections: &[Injection], window: Window) -> Option<Self> {
+    pub(crate) fn of(injections: &[Injection], window: Window<'_>) -> Option<Self> {
         let mut all: Vec<(Nanos, Nanos)> =
             injections.iter().filter_map(Injection::active_interval).collect();
         all.retain(|(from, _)| window.holds(*from));
@@ -102,7 +102,7 @@ impl Phases {
 mod tests {
     use super::*;
 
-    const WINDOW: Window = Window { start: 100, end: 1_100 };
+    const WINDOW: Window<'_> = Window::new(100, 1_100);
 
     fn injection(begun: Option<Nanos>, ended: Option<Nanos>) -> Injection {
         Injection {

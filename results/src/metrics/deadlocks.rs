@@ -109,7 +109,7 @@ fn cycle<'a>(
 }
 
 impl Deadlocks {
-    pub(crate) fn of(history: &History, window: Window) -> Self {
+    pub(crate) fn of(history: &History, window: Window<'_>) -> Self {
         let waits = nested_waits(history);
         let (mut found, mut by_held) = (Self::default(), HashMap::new());
         let (mut lengths, mut covered, mut covered_until) = (Vec::new(), 0, 0);
@@ -162,7 +162,7 @@ mod tests {
             unanswered: false,
         });
         let history = History::new(holds.collect(), waits.collect(), 4);
-        Deadlocks::of(&history, Window { start: 0, end: 100 * MS })
+        Deadlocks::of(&history, Window::new(0, 100 * MS))
     }
 
     #[test]

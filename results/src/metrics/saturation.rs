@@ -21,7 +21,7 @@ const NANOS_PER_MICRO: f64 = 1e3;
 /// [`machine`] detects.
 pub(crate) fn generator(
     facts: &TrialFacts,
-    window: Window,
+    window: Window<'_>,
     begun: u64,
     lag: Option<&Percentiles>,
 ) -> Vec<String> {
@@ -39,7 +39,7 @@ pub(crate) fn generator(
 }
 
 /// Why one agent was saturated, if it was.
-pub(crate) fn agent(agent: &AgentFacts, window: Window) -> Option<String> {
+pub(crate) fn agent(agent: &AgentFacts, window: Window<'_>) -> Option<String> {
     let (used, threads) =
         (cores(agent.cpu_us?, window.length()), agent.histories.len().max(1) as f64);
     (used >= SATURATED * threads).then(|| {
@@ -54,9 +54,9 @@ pub(crate) fn agent(agent: &AgentFacts, window: Window) -> Option<String> {
 
 /// Whether the single-threaded Redis that stores the protected resource (`witness`) was saturated;
 /// `None` if unknown.
-pub(crate) fn witness(facts: &TrialFacts, window: Window) -> Option<bool> {
+pub(crate) fn witness(facts: &TrialFacts, window: Window<'_>) -> Option<bool> {
     let cpu = facts.servers.get("witness")?.cpu_us?;
-    Some(cores(cpu, window.length()) >= SATURATED)
+    Some(cores(cpu, window.counted()) >= SATURATED)
 }
 
 /// Whether a host with this CPU utilisation was saturated.

@@ -54,8 +54,8 @@ pub(crate) struct Releases {
     pub(crate) not_held: u64,
 }
 
-pub(crate) struct ServiceTally {
-    window: Window,
+pub(crate) struct ServiceTally<'a> {
+    window: Window<'a>,
     slo: Option<Nanos>,
     workers: u32,
     lapse: bool,
@@ -69,13 +69,13 @@ pub(crate) struct ServiceTally {
     quarters: [(f64, f64); 4],
 }
 
-impl ServiceTally {
+impl<'a> ServiceTally<'a> {
     /// `lapse` means that the lock itself is the rate limiter, so a denied acquire counts as
     /// served.
-    pub(crate) fn new(facts: &TrialFacts, lapse: bool) -> Self {
+    pub(crate) fn new(facts: &TrialFacts, window: Window<'a>, lapse: bool) -> Self {
         let servers = facts.servers.iter().filter(|(name, _)| *name != "witness");
         Self {
-            window: Window { start: facts.window_start, end: facts.window_end },
+            window,
             slo: facts.slo_response_ns,
             workers: facts.workers,
             lapse,
@@ -105,7 +105,7 @@ impl ServiceTally {
             return;
         }
         let response = operation.finished.saturating_sub(operation.intended);
-        let quarter = (operation.intended - self.window.start) / self.window.length().div_ceil(4);
+        let quarter = self.window.offset(operation.intended) / self.window.length().div_ceil(4);
         let (sum, count) = &mut self.quarters[usize::try_from(quarter).unwrap_or_default()];
         (*sum, *count) = (*sum + response as f64, *count + 1.0);
         if served {
@@ -132,7 +132,7 @@ impl ServiceTally {
                 > RISE_MIN_NS.max(BACKLOG_SLOPE * length / 2.0),
             busy_workers: self.busy_ns / length,
             worker_utilisation: Some(self.busy_ns / length / f64::from(self.workers.max(1))),
-            server_utilisation: self.server_busy_us.map(|us| cores(us, self.window.length())),
+            server_utilisation: self.server_busy_us.map(|us| cores(us, self.window.counted())),
         }
     }
 }
@@ -147,7 +147,7 @@ mod tests {
     /// A one-second window with an SLO of 50 ms. Of `offered` operations 1,000 finish, with the
     /// outcome and latency that `end` returns.
     fn service(offered: u64, end: impl Fn(u64) -> (Outcome, Nanos)) -> Service {
-        let window = Window { start: 0, end: 1000 * MS };
+        let window = Window::new(0, 1000 * MS);
         let mut tally = ServiceTally {
             window,
             slo: Some(50 * MS),

@@ -1,10 +1,10 @@
 //! The report columns of each workload: its results and its data anomalies.
 
+use crate::comparison::pace::Cap;
 use crate::history::verdict::ViolationKind;
 use crate::http::balance::Anomaly;
 use crate::metrics::latency::LatencyKind;
 use crate::report::column::Column;
-use crate::report::pace::Cap;
 use crate::report::value::Value;
 use crate::run::CellResult;
 use crate::run::extension::serving::{

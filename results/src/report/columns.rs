@@ -1,10 +1,10 @@
 //! The metrics that reports show, by topic.
 
+use crate::comparison::pace::socket_share;
 use crate::history::verdict::Verdict;
 use crate::metrics::latency::LatencyKind;
 use crate::report::business_columns::{BUSINESS, EXPIRED_RELEASES, STALE_WRITES};
 use crate::report::column::Column;
-use crate::report::pace::socket_share;
 use crate::report::side_columns::{MAJORITY, MINORITY};
 use crate::report::value::Value;
 use crate::run::CellResult;

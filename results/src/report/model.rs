@@ -13,22 +13,20 @@ use crate::report::columns::{P50, P99, ROUND_TRIPS, SLO_ATTAINMENT};
 use crate::report::commands;
 use crate::report::conclusion::conclusion;
 use crate::report::decision;
-use crate::report::findings::{counts_by_kind, findings};
+use crate::report::findings::findings;
+use crate::report::gates::{Gate, gate};
 use crate::report::group::{self, Group};
 use crate::report::hosts;
 use crate::report::remarks::remarks;
+pub(crate) use crate::report::value::Note;
 use crate::report::{environment, warnings};
 use crate::run::decision::Decision;
 use crate::run::finding_summary::Place;
-use crate::run::measure::Measure;
-use crate::run::{CellResult, GateDetail, GateOutcome, GateResult, RunResult};
+use crate::run::{CellResult, RunResult};
 use crate::text::lang::{Lang, tr};
 use crate::trace::titled::TitledTrace;
 use crate::trace::wire::Wire;
 use crate::trace::{Trace, swim_lanes};
-
-/// The maximum number of non-passing cells listed for one gate (a pass/fail rule of the scenario).
-const GATE_CELLS_MAX: usize = 10;
 
 /// How a report is presented.
 #[derive(Debug, Clone, Copy, Default)]
@@ -58,13 +56,6 @@ pub struct Report<'r> {
     pub(crate) locks: Vec<Lock>,
 }
 
-pub(crate) struct Gate<'r> {
-    pub(crate) passed: bool,
-    pub(crate) outcome: &'static str,
-    pub(crate) rule: &'r str,
-    pub(crate) notes: Vec<Note>,
-}
-
 /// One table of the summary.
 pub(crate) struct Table<'a> {
     pub(crate) head: Vec<&'static str>,
@@ -72,12 +63,6 @@ pub(crate) struct Table<'a> {
     pub(crate) outcomes: usize,
     /// The title and the rows of each group.
     pub(crate) groups: Vec<(&'a str, Vec<Vec<String>>)>,
-}
-
-/// A sentence, and the command that goes with it.
-pub(crate) struct Note {
-    pub(crate) text: String,
-    pub(crate) command: Option<String>,
 }
 
 /// The timeline diagram of one violation, shown as an example of its kind.
@@ -111,12 +96,6 @@ impl From<&Trace<'_>> for Picture {
 impl From<&TitledTrace<'_>> for Picture {
     fn from(TitledTrace { trace, title }: &TitledTrace<'_>) -> Self {
         Self { svg: swim_lanes::unstyled(trace, title), wire: None }
-    }
-}
-
-impl From<String> for Note {
-    fn from(text: String) -> Self {
-        Self { text, command: None }
     }
 }
 
@@ -304,47 +283,4 @@ impl<'r> Report<'r> {
         ];
         columns.map(|it: &Column| (it.name(lang), it.meaning(lang))).unique().chain(marks).collect()
     }
-}
-
-/// The counts that `rule` adds up in the cell `id`, if it adds up several kinds of violation.
-fn summed_kinds(run: &RunResult, rule: &str, id: &str, lang: Lang) -> Option<String> {
-    let cell = run.cells.iter().find(|cell| cell.head.id == id)?;
-    let (metric, _) = Measure::of_rule(rule.trim())?;
-    let counts = counts_by_kind(cell, |kind| {
-        (metric == "violations" && kind.counts(&cell.counted))
-            || (metric == "damage" && kind.is_damage())
-    });
-    (counts.len() > 1).then(|| counts.join(lang.pick(", ", "，")))
-}
-
-fn gate<'r>(run: &RunResult, result: &'r GateResult, lang: Lang) -> Gate<'r> {
-    let note = |GateDetail { cell, measured, allowed, command, .. }: &GateDetail| {
-        let kinds = summed_kinds(run, &result.rule, cell, lang);
-        let kinds = kinds.map(|kinds| tr!(lang, " ({kinds})", "（{kinds}）")).unwrap_or_default();
-        let (measured, allowed) = (lang.show(measured), lang.show(allowed));
-        Note {
-            text: tr!(
-                lang,
-                "{cell}: {measured}, allowed {allowed}{kinds}",
-                "{cell}：{measured}，要求 {allowed}{kinds}"
-            ),
-            command: (!command.is_empty()).then(|| run.command_here(command)),
-        }
-    };
-    let mut notes = result.details.iter().take(GATE_CELLS_MAX).map(note).collect_vec();
-    let more = result.details.len() - notes.len();
-    notes.extend((more > 0).then(|| tr!(lang, "and {more} more", "另有 {more} 个").into()));
-    if result.cells.is_empty() && result.outcome == GateOutcome::NoData {
-        notes.push(
-            lang.pick("No measured cell matches this gate.", "没有已测量的单元匹配此门禁。")
-                .to_owned()
-                .into(),
-        );
-    }
-    let outcome = match result.outcome {
-        GateOutcome::Pass => lang.pick("pass", "通过"),
-        GateOutcome::Fail => lang.pick("FAIL", "失败"),
-        GateOutcome::NoData => lang.pick("NO DATA", "无数据"),
-    };
-    Gate { passed: result.outcome == GateOutcome::Pass, outcome, rule: &result.rule, notes }
 }

@@ -4,21 +4,67 @@
 
 use itertools::Itertools;
 
+use crate::comparison::pace::{Cap, masks_lock_speed};
 use crate::history::verdict::Verdict;
+use crate::report::business_columns::ORDERS;
 use crate::report::column::Column;
-use crate::report::columns::{P99, SERVED};
-use crate::report::pace::{Cap, masks_lock_speed};
+use crate::report::columns::{P99, SERVED, SLO_ATTAINMENT};
 use crate::report::value::Value;
 use crate::report::warnings::many_failed;
 use crate::run::CellResult;
-use crate::stats::change_points::level::Level;
-use crate::stats::change_points::t_test;
-use crate::text::lang::Lang;
+use crate::run::extension::serving;
+use crate::stats::ratios::Looks;
+use crate::text::lang::{Lang, tr};
 
-pub(super) const TRIALS_MIN: usize = 3;
-/// The minimum ratio between two results that counts as a lead, however steady the trials are.
-const LEAD_MIN: f64 = 1.05;
-const SIGNIFICANCE: f64 = 0.05;
+/// The fewest trials with which strategies are ranked.
+pub const TRIALS_MIN: usize = 3;
+
+/// A metric of one cell as a multiple of another's, from the trials that they ran together.
+#[derive(Debug, Clone, Copy, PartialEq)]
+pub(super) struct Relative {
+    ratio: f64,
+    low: f64,
+    high: f64,
+}
+
+impl Relative {
+    pub(super) fn of(column: &Column, cell: &CellResult, base: &CellResult) -> Option<Self> {
+        // Runs of 0.1.0 have no `served`.
+        let served = if cell.per_trial.contains_key(serving::SERVED)
+            || cell.rejected() > 0
+            || cell.cache.is_some()
+        {
+            serving::SERVED
+        } else {
+            "throughput"
+        };
+        let keys = [
+            (&SERVED, served),
+            (&ORDERS, serving::ORDERS),
+            (&SLO_ATTAINMENT, serving::SLO_ATTAINMENT),
+            (&P99, "response.p99"),
+        ];
+        let (_, key) =
+            keys.iter().find(|(known, _)| known.name(Lang::En) == column.name(Lang::En))?;
+        let ratios = cell.relative_to(base, key).filter(|ratios| ratios.pairs >= TRIALS_MIN)?;
+        let (low, high) = ratios.interval(Looks::Once)?;
+        Some(Self { ratio: ratios.estimate(), low, high })
+    }
+
+    pub(super) fn is_noise(self) -> bool {
+        (self.low..=self.high).contains(&1.0)
+    }
+
+    /// The ratio and its interval, with two significant digits or more.
+    pub(super) fn show(self, lang: Lang) -> String {
+        let digits = 2 + usize::from(self.ratio < 0.1) + usize::from(self.ratio < 0.01);
+        let [ratio, low, high] =
+            [self.ratio, self.low, self.high].map(|value| format!("{value:.digits$}"));
+        let noise =
+            if self.is_noise() { lang.pick(", within noise", "，在噪声范围内") } else { "" };
+        tr!(lang, "{ratio} ({low} to {high}{noise})", "{ratio}（{low} 至 {high}{noise}）")
+    }
+}
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Basis {
@@ -28,13 +74,12 @@ pub(super) enum Basis {
 
 #[derive(Debug, PartialEq)]
 pub(super) enum Ranking<'r> {
-    Winner {
+    /// The best cell, and the others in order, each relative to it.
+    Ranked {
         basis: Basis,
         best: &'r CellResult,
-        next: &'r CellResult,
+        others: Vec<(&'r CellResult, Relative)>,
     },
-    /// The leading cells, whose differences are within noise.
-    Tie(Basis, Vec<&'r CellResult>),
     TooFewTrials,
 }
 
@@ -53,19 +98,9 @@ impl Basis {
         }
     }
 
-    /// Maps `value` to a logarithmic scale on which higher is better, so that ratios become
-    /// differences.
-    fn score(self, value: f64) -> f64 {
-        if self == Self::Throughput { value.ln() } else { -value.ln() }
-    }
-
-    fn trials(self, cell: &CellResult) -> Vec<f64> {
-        let values = match self {
-            Self::Throughput => cell.served_or_estimate().map(|it| it.per_trial),
-            Self::Latency => Some(cell.trial_values("response.p99")),
-        };
-        let scores = values.into_iter().flatten().map(|value| self.score(value));
-        scores.filter(|score| score.is_finite()).collect()
+    /// Its value in `cell` as a multiple of that in `base`.
+    pub(super) fn relative(self, cell: &CellResult, base: &CellResult) -> Option<Relative> {
+        Relative::of(if self == Self::Throughput { &SERVED } else { &P99 }, cell, base)
     }
 }
 
@@ -97,28 +132,20 @@ pub(super) fn rank<'r>(cells: &[&'r CellResult]) -> Option<Ranking<'r>> {
     if cells.iter().any(|cell| (cell.trials as usize) < TRIALS_MIN) {
         return Some(Ranking::TooFewTrials);
     }
-    let scored = |cell| {
-        let trials = Some(basis.trials(cell)).filter(|trials| trials.len() >= TRIALS_MIN)?;
-        Some((basis.score(basis.value(cell).magnitude()?), trials, cell))
-    };
-    let mut scored: Vec<_> = cells.into_iter().map(scored).collect::<Option<_>>()?;
-    scored.sort_by(|a, b| b.0.total_cmp(&a.0));
-    let (top, ref leading, best) = scored[0];
+    let sign = if basis == Basis::Throughput { -1.0 } else { 1.0 };
+    let scored = |cell| Some((sign * basis.relative(cell, cells[0])?.ratio, cell));
+    let mut scored: Vec<_> = cells.iter().copied().map(scored).collect::<Option<_>>()?;
+    scored.sort_by(|one, other| one.0.total_cmp(&other.0));
+    let best = scored[0].1;
     if basis == Basis::Latency && !latency_is_complete(best) {
         return None;
     }
-    let close = scored
-        .iter()
-        .filter(|(score, trials, _)| top - score < LEAD_MIN.ln() || !ahead(leading, trials));
-    Some(match close.map(|(.., cell)| *cell).collect_vec() {
-        tied if tied.len() > 1 => Ranking::Tie(basis, tied),
-        _ => Ranking::Winner { basis, best, next: scored[1].2 },
-    })
+    let others = scored[1..].iter().map(|(_, cell)| Some((*cell, basis.relative(cell, best)?)));
+    Some(Ranking::Ranked { basis, best, others: others.collect::<Option<_>>()? })
 }
 
-/// Whether `cell` has the best value of `column` among the `cells` without violations, and that
-/// value is clearly better than the worst. For a duration, lower is better. Values that are
-/// displayed identically all count as best. A rate that the scenario sets is never the best.
+/// Whether `cell` has the best value of `column` among the `cells` without violations, by more
+/// than noise. For a duration, lower is better. A rate that the scenario sets is never the best.
 pub(super) fn is_best(cells: &[&CellResult], column: &Column, cell: &CellResult) -> bool {
     let score = |cell: &CellResult| {
         let clean = cell.verdict == Some(Verdict::Valid) || cell.uncontended;
@@ -135,24 +162,18 @@ pub(super) fn is_best(cells: &[&CellResult], column: &Column, cell: &CellResult)
             value => value.magnitude(),
         }
     };
-    let scored = cells.iter().filter_map(|cell| Some((score(cell)?, *cell)));
-    let range = scored.minmax_by(|a, b| a.0.total_cmp(&b.0)).into_option();
-    let shown = |cell| column.value(cell).show(Lang::En);
-    range.is_some_and(|(worst, best)| {
-        best.0 > worst.0 * LEAD_MIN && score(cell).is_some() && shown(cell) == shown(best.1)
-    })
+    let is_time = matches!(column.value(cell), Value::Micros(_));
+    let mut rivals = cells
+        .iter()
+        .filter(|rival| rival.head.id != cell.head.id && score(rival).is_some())
+        .peekable();
+    rivals.peek().is_some()
+        && rivals.all(|rival| {
+            let lead = Relative::of(column, cell, rival).filter(|lead| !lead.is_noise());
+            score(cell) > score(rival) && lead.is_some_and(|lead| (lead.ratio < 1.0) == is_time)
+        })
 }
 
 fn latency_is_complete(cell: &CellResult) -> bool {
     matches!(P99.value(cell), Value::Micros(_)) && !many_failed(cell)
-}
-
-/// Whether every trial of `one` beats every trial of `other`, and a t-test agrees.
-fn ahead(one: &[f64], other: &[f64]) -> bool {
-    let sample = |values| {
-        let level = Level::of(values);
-        Level { variance: level.variance * level.count / (level.count - 1.0), ..level }
-    };
-    one.iter().all(|a| other.iter().all(|b| a > b))
-        && t_test::p_value(&sample(one), &sample(other)).is_some_and(|p| p < SIGNIFICANCE)
 }

@@ -119,3 +119,15 @@ impl Value {
         }
     }
 }
+
+/// A sentence, and the command that goes with it.
+pub(crate) struct Note {
+    pub(crate) text: String,
+    pub(crate) command: Option<String>,
+}
+
+impl From<String> for Note {
+    fn from(text: String) -> Self {
+        Self { text, command: None }
+    }
+}

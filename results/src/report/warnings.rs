@@ -2,12 +2,12 @@
 
 use itertools::Itertools;
 
+use crate::comparison::pace::socket_share;
 use crate::gate::weakness::weakness;
 use crate::history::event::Outcome;
 use crate::history::verdict::Verdict;
 use crate::metrics::saturation;
 use crate::report::group::Group;
-use crate::report::pace::socket_share;
 use crate::run::measure::Measure;
 use crate::run::{CellResult, GateResult, RunResult};
 use crate::text::escape::shell;

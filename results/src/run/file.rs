@@ -13,6 +13,7 @@ use crate::audit::Finding;
 use crate::fs::atomic_file;
 use crate::fs::regular_file;
 use crate::history::verdict::ViolationKind;
+use crate::run::extension::changes::{RuleChange, RuleChanges};
 use crate::run::extension::environment::{self, AuditFindings};
 use crate::run::extension::keyed::Extension as _;
 use crate::run::extension::scenario;
@@ -85,9 +86,10 @@ struct Audit {
     audit: Vec<Finding>,
 }
 
-/// Just the codes of the messages, for which `RunResult` has no field.
+/// Just the codes of the messages and the changes, for which `RunResult` has no field.
 #[derive(Deserialize)]
-struct Coded {
+struct Extras {
+    changes: Option<Vec<RuleChange>>,
     #[serde(default)]
     messages: Messages,
 }
@@ -110,8 +112,11 @@ pub fn parse(json: &[u8]) -> Result<RunResult, Unfit> {
     scenario::validate(&run.scenario)
         .and_then(|()| environment::validate(&run.environment))
         .map_err(|error| Unfit::Malformed(serde::de::Error::custom(error)))?;
-    let Coded { messages } = serde_json::from_slice(json).map_err(Unfit::Malformed)?;
+    let Extras { changes, messages } = serde_json::from_slice(json).map_err(Unfit::Malformed)?;
     run.reword(&messages);
+    if let Some(changes) = changes {
+        RuleChanges::set(&mut run.environment, &changes);
+    }
     let sizes =
         [(run.cells.len(), "cells"), (run.controls.len(), "controls"), (run.gates.len(), "gates")];
     if let Some((_, what)) = sizes.into_iter().find(|(size, _)| *size > ENTRIES_MAX) {

@@ -107,6 +107,11 @@ pub(crate) const fn gate(outcome: GateOutcome) -> &'static str {
     }
 }
 
+/// A ratio as a signed change, such as `-16.0%`.
+pub(crate) fn percent_change(ratio: f64) -> String {
+    format!("{:+.1}%", (ratio - 1.0) * 100.0)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

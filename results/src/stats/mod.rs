@@ -5,3 +5,4 @@ pub mod intervals;
 pub(crate) mod median;
 pub mod percentiles;
 pub mod rate;
+pub(crate) mod ratios;

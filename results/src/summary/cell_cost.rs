@@ -12,12 +12,16 @@ pub(super) fn cost(metrics: &[&TrialMetrics]) -> Cost {
         total(metrics, field).filter(|_| locks > 0).map(|sum| sum as f64 / locks as f64)
     };
     let per_grant = |field| per(of_servers, field);
+    // Drivers are sampled together with the servers.
+    let has_driver = metrics.iter().any(|trial| trial.driver.is_some());
+    let of_drivers =
+        if has_driver { per(of_servers, |trial| trial.driver_cpu_us) } else { Some(0.0) };
     Cost {
         commands_per_grant: per_grant(|f| f.commands),
         bytes_per_grant: per_grant(|f| f.bytes),
-        agent_cpu_us_per_grant: per(own, |f| {
-            f.agent_cpu_us?.checked_add(if f.driver.is_some() { f.driver_cpu_us? } else { 0 })
-        }),
+        agent_cpu_us_per_grant: per(own, |f| f.agent_cpu_us)
+            .zip(of_drivers)
+            .map(|(agents, drivers)| agents + drivers),
         server_cpu_us_per_grant: per_grant(|f| f.server_cpu_us),
         syncs_per_grant: per_grant(|f| f.syncs),
         sync_us_per_grant: per_grant(|f| f.sync_us),

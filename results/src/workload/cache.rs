@@ -69,7 +69,7 @@ impl Reads {
 pub(crate) fn cache(
     history: &History,
     reads: Reads,
-    window: Window,
+    window: Window<'_>,
 ) -> Option<(Cache, Paged<Nanos>)> {
     if let Some(trial) = history.http_trial() {
         return of_application(trial, window);
@@ -100,7 +100,7 @@ pub(crate) fn cache(
 }
 
 /// A read counts as a miss if it was sent between an expiry and the end of its first rebuild.
-fn of_application(trial: &HttpTrial, window: Window) -> Option<(Cache, Paged<Nanos>)> {
+fn of_application(trial: &HttpTrial, window: Window<'_>) -> Option<(Cache, Paged<Nanos>)> {
     let log = trial.books.cache.as_ref()?;
     let is_read = |it: &&HttpRequest| it.outcome == Outcome::Granted && window.holds(it.sent);
     let (mut cache, mut waits) = (Cache::default(), Paged::default());

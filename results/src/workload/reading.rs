@@ -63,7 +63,7 @@ impl Waits {
 
 /// Reader and writer results within `window`; `None` if the workload has no documents, or if they
 /// could not be read.
-pub(crate) fn reading(history: &History, window: Window) -> Option<(Reading, Waits)> {
+pub(crate) fn reading(history: &History, window: Window<'_>) -> Option<(Reading, Waits)> {
     let documents = history.aftermath.documents.as_ref()?;
     let granted = || history.holds().iter().filter(|hold| window.holds(hold.start));
     let rate = |reads: bool| {

@@ -1,11 +1,14 @@
 //! Sales results, derived from the state of a workload's resource.
 
+use std::collections::HashMap;
+
 use roaring::RoaringTreemap;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::analysis::checker::History;
 use crate::analysis::op_set::OpSet;
-use crate::history::aftermath::Aftermath;
+use crate::analysis::window::Window;
 use crate::history::books::Pool;
 use crate::history::event::{Outcome, flags};
 use crate::history::operation::Operation;
@@ -71,8 +74,8 @@ impl Sale {
 }
 
 /// The sales of a trial. `None` if the workload sells nothing or the resource could not be read.
-pub(crate) fn sale(aftermath: &Aftermath) -> Option<Sale> {
-    let pools = aftermath.pools.as_ref().filter(|pools| !pools.is_empty())?;
+pub(crate) fn sale(history: &History, window: Window<'_>) -> Option<Sale> {
+    let pools = history.aftermath.pools.as_ref().filter(|pools| !pools.is_empty())?;
     let mut sale = Sale { rounds: pools.len() as u64, ..Sale::default() };
     for pool in pools {
         let distinct = pool.takings.iter().copied().collect::<OpSet>().len();
@@ -84,7 +87,7 @@ pub(crate) fn sale(aftermath: &Aftermath) -> Option<Sale> {
             sale.undersold += u64::try_from(pool.initial).unwrap_or(0).saturating_sub(distinct);
         }
     }
-    sale.sell_out_us = median_sell_out(pools);
+    sale.sell_out_us = median_sell_out(pools, history, window);
     Some(sale)
 }
 
@@ -110,7 +113,18 @@ impl BuyerCounts {
     }
 }
 
-fn median_sell_out(pools: &[Pool]) -> Option<f64> {
-    let times = pools.iter().filter_map(|pool| pool.sold_out_after);
+/// The time does not include the pauses between slices.
+fn median_sell_out(pools: &[Pool], history: &History, window: Window<'_>) -> Option<f64> {
+    let last_orders: OpSet = pools.iter().filter_map(|pool| pool.takings.last().copied()).collect();
+    let holds = history.holds().iter().take_while(|_| window.is_sliced());
+    let ends: HashMap<_, _> = holds
+        .filter(|hold| last_orders.contains(hold.op))
+        .map(|hold| (hold.op, hold.end()))
+        .collect();
+    let times = pools.iter().filter_map(|pool| {
+        let time = pool.sold_out_after?;
+        let end = pool.takings.last().and_then(|op| ends.get(op));
+        Some(time - end.map_or(0, |end| window.paused(end.saturating_sub(time), *end)))
+    });
     median(times.map(|time| time as f64 / NANOS_PER_MICRO).collect())
 }

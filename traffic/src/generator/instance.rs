@@ -39,6 +39,7 @@ use crate::generator::queue::{CAPACITY, Due, Queue};
 use crate::generator::rehearsal::Rehearsal;
 use crate::generator::schedule::Schedule;
 use crate::generator::schedule::thinking::Thinking;
+use crate::generator::turns::Turns;
 use crate::generator::worker::{self, Shift, Worker};
 
 /// How long an instance may take to close its connections.
@@ -84,6 +85,7 @@ pub struct Instance {
     session_timeout: Option<SessionTimeout>,
     close_timeout: Duration,
     pub(super) early_end: EarlyEnd,
+    pub(super) turns: Option<Turns>,
 }
 
 impl Instance {
@@ -155,6 +157,7 @@ impl Instance {
             session_timeout,
             close_timeout,
             early_end: EarlyEnd::default(),
+            turns: None,
         })
     }
 
@@ -203,8 +206,8 @@ impl Instance {
                 comebacks: Comebacks::default(),
                 unasked: Cell::new(0),
             });
-            let (recorder, early_end) = (Rc::clone(&recorder), self.early_end);
-            let pool = WorkerPool { assignment, number, shift, recorder, early_end };
+            let (recorder, early_end, turns) = (Rc::clone(&recorder), self.early_end, self.turns);
+            let pool = WorkerPool { assignment, number, shift, recorder, early_end, turns };
             let counted = pool.work((sessions, contender), plan, wish).await?;
             // Retries and duplicate submissions also count as offered load.
             let counted = counted + pool.shift.unasked.get();
@@ -258,6 +261,7 @@ struct WorkerPool<'a> {
     shift: Rc<Shift>,
     recorder: Rc<Recorder>,
     early_end: EarlyEnd,
+    turns: Option<Turns>,
 }
 
 impl WorkerPool<'_> {
@@ -325,7 +329,8 @@ impl WorkerPool<'_> {
                 Load::Closed { think, spread } => {
                     let whose = (self.assignment.seed, worker.number);
                     let thinking = Thinking::new(think, spread, whose);
-                    workers.spawn_local(worker::closed(worker, shift, thinking))
+                    let turns = self.turns.as_ref().map(|turns| turns.follower(slot));
+                    workers.spawn_local(worker::closed_in_turns(worker, shift, thinking, turns))
                 }
                 _ => workers.spawn_local(worker::open(worker, shift, Rc::clone(queue))),
             };

@@ -14,6 +14,7 @@ use crate::assignment::{Assignment, Keys};
 use crate::generator::contender::ContenderInputs;
 use crate::generator::early_end::EarlyEnd;
 use crate::generator::instance::{Ended, Instance, Wish};
+use crate::generator::turns::Turns;
 
 /// Poll timers and I/O after this many task polls, so that the pacer runs promptly. Tokio's default
 /// is 61.
@@ -22,11 +23,12 @@ const EVENT_INTERVAL: u32 = 8;
 /// What the instances of an agent share.
 #[derive(Clone)]
 pub struct Launcher {
-    assignment: Arc<Assignment>,
+    pub(crate) assignment: Arc<Assignment>,
     trap: Arc<Trap>,
     wish: watch::Receiver<Wish>,
     cues: Option<ContenderInputs>,
     pub(crate) early_end: EarlyEnd,
+    pub(crate) turns: Option<Turns>,
 }
 
 impl Launcher {
@@ -38,7 +40,7 @@ impl Launcher {
         rounds: Option<watch::Receiver<Keys>>,
     ) -> Self {
         let cues = rounds.map(|rounds| ContenderInputs { interests: Interests::default(), rounds });
-        Self { assignment, trap, wish, cues, early_end: EarlyEnd::default() }
+        Self { assignment, trap, wish, cues, early_end: EarlyEnd::default(), turns: None }
     }
 
     /// Runs the instance `number` to its end on this thread. Calls `ready` once it has connected.
@@ -47,7 +49,7 @@ impl Launcher {
         number: u32,
         ready: &dyn Fn(Arc<Gauge>, Option<SessionTimeout>),
     ) -> Result<Ended> {
-        let Self { assignment, trap, wish, cues, early_end } = self;
+        let Self { assignment, trap, wish, cues, early_end, turns } = self;
         let mut builder = Builder::new_current_thread();
         if assignment.load.arrivals().is_some() {
             builder.event_interval(EVENT_INTERVAL);
@@ -56,7 +58,7 @@ impl Launcher {
         runtime.block_on(async {
             let mut instance =
                 Box::pin(Instance::open_with(&assignment, number, trap, cues)).await?;
-            instance.early_end = early_end;
+            (instance.early_end, instance.turns) = (early_end, turns);
             ready(instance.gauge(), instance.session_timeout());
             Box::pin(instance.run(&assignment, wish)).await
         })

@@ -10,4 +10,5 @@ mod parts;
 pub mod queue;
 pub(crate) mod rehearsal;
 pub mod schedule;
+pub(crate) mod turns;
 pub mod worker;

@@ -17,6 +17,7 @@ use workloads::workload::Workload;
 use crate::generator::comebacks::Comebacks;
 use crate::generator::queue::{Due, Queue};
 use crate::generator::schedule::thinking::Thinking;
+use crate::generator::turns::Follower;
 
 /// The state shared by all workers of an instance.
 pub struct Shift {
@@ -69,11 +70,27 @@ pub struct Worker {
 }
 
 /// Runs closed-loop load: each operation starts after the previous one and the think time.
-pub async fn closed(mut worker: Worker, shift: Rc<Shift>, mut thinking: Thinking) {
+pub async fn closed(worker: Worker, shift: Rc<Shift>, thinking: Thinking) {
+    closed_in_turns(worker, shift, thinking, None).await;
+}
+
+/// Like [`closed`], but pauses whenever `turns` says so.
+pub(super) async fn closed_in_turns(
+    mut worker: Worker,
+    shift: Rc<Shift>,
+    mut thinking: Thinking,
+    mut turns: Option<Follower>,
+) {
     let (mut due, mut now) = (shift.start, Moment::now());
     loop {
         if due >= shift.end {
             return;
+        }
+        if let Some(turns) = turns.as_mut().filter(|turns| !turns.is_open(due)) {
+            let Some(admitted) = turns.admit(due, &shift.timer, &shift.closing).await else {
+                return;
+            };
+            (due, now) = (admitted, Moment::now());
         }
         let Some(Moment(taken)) = wait(&shift, worker.slot, now, due).await else { return };
         // Without think time, there is no scheduled start that the worker could be late for.

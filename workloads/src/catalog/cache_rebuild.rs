@@ -125,6 +125,10 @@ impl Workload for CacheRebuild {
         self.options.keys
     }
 
+    fn settling_time(&self) -> Option<Duration> {
+        Some(self.options.expire_after.0 + self.options.rebuild.0)
+    }
+
     fn work(&self) -> Duration {
         self.options.rebuild.0
     }

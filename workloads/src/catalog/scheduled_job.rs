@@ -122,6 +122,10 @@ impl Workload for ScheduledJob {
         self.options.jobs
     }
 
+    fn settling_time(&self) -> Option<Duration> {
+        None
+    }
+
     fn work(&self) -> Duration {
         self.options.work.0.max(self.options.shortest_hold())
     }

@@ -54,6 +54,11 @@ impl Agents {
         self.relay.as_ref().map_or(own, |relay| own.and(relay.share(own)))
     }
 
+    /// Whether every agent that still runs has completed `step` of sliced load.
+    pub(crate) fn have_completed(&self, step: u64) -> bool {
+        self.all.iter().all(|agent| agent.completed >= step || agent.ended.is_some())
+    }
+
     /// Sends `cue` to every agent, except the one whose worker ranges equal `spared`.
     pub(crate) async fn cue(&mut self, cue: &Cue, spared: &[(u32, u32)]) {
         for agent in self.all.iter_mut().filter(|it| !it.kill_scheduled && it.workers != spared) {

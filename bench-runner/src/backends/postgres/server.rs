@@ -259,14 +259,22 @@ impl Backend for PostgresServer {
     }
 
     async fn counters(&mut self) -> Snapshot {
+        let mut snapshot = self.prompt_counters().await;
+        for counters in snapshot.values_mut().flatten() {
+            (counters.syncs, counters.sync_us) = self.syncs().await;
+        }
+        snapshot
+    }
+
+    /// A session publishes its syncs up to seconds later.
+    async fn prompt_counters(&mut self) -> Snapshot {
         let mut counters = None;
         if self.counts
             && let Ok(rows) = self.ask(STATEMENTS, &[]).await
         {
             let commands = rows.first().map_or(0, |row| row.get::<_, i64>(0)).unsigned_abs();
-            let (syncs, sync_us) = self.syncs().await;
             let cpu_us = self.processes.as_mut().and_then(Family::cpu_us);
-            counters = Some(Counters { commands, cpu_us, syncs, sync_us, ..Counters::default() });
+            counters = Some(Counters { commands, cpu_us, ..Counters::default() });
         }
         [("postgres".to_owned(), counters)].into()
     }

@@ -3,6 +3,7 @@
 use std::path::Path;
 
 use results::comparison::{Comparison, Outcome, compare, table};
+use results::internal::gates::align;
 use results::report::html;
 use results::report::model::View;
 use results::run::RunResult;
@@ -26,7 +27,9 @@ pub(crate) fn run_with(args: &CompareArgs, view: View) -> anyhow::Result<Exit> {
         (Some(candidate), None) => compare((&base, None), (&load(candidate)?, None)),
         (None, Some([one, other])) => {
             let (one, other) = (variant(&base, one)?, variant(&base, other)?);
-            compare((&base, Some(one)), (&base, Some(other)))
+            let mut comparison = compare((&base, Some(one)), (&base, Some(other)));
+            align(&mut comparison, &base);
+            comparison
         }
         _ => {
             return Err(

@@ -2,8 +2,9 @@
 
 use results::audit::Outcome;
 use results::gate::weakness::weakness;
+use results::internal::gates::listing;
 use results::report::audit::conclusion::conclusion;
-use results::run::{GateOutcome, GateResult, RunResult};
+use results::run::RunResult;
 use results::text::escape::plain;
 use results::text::lang::Lang;
 use serde_json::Value;
@@ -30,12 +31,12 @@ pub fn run(args: &GateArgs) -> anyhow::Result<Exit> {
         gates = gates.against(baseline)?;
         gates.must_have_baselines()?;
     }
-    let left_out = result.left_out.as_ref().filter(|left_out| !left_out.gates.is_empty());
+    let left_out = result.left_out.clone().filter(|left_out| !left_out.gates.is_empty());
     if gates.is_empty() && left_out.is_none() && !result.is_audit() {
         let remedy = "add `gates` to the scenario, or compare with another run using --baseline";
         return Err(Misuse(format!("{} has no gates: {remedy}", args.run.display())).into());
     }
-    result.gates = gates.evaluate(&result);
+    gates.apply(&mut result);
 
     let (mut text, lang) = (String::new(), lang());
     if let Some(why) = result.distrust() {
@@ -46,7 +47,7 @@ pub fn run(args: &GateArgs) -> anyhow::Result<Exit> {
     }
     describe_audit(&result, lang, &mut text);
     for gate in &result.gates {
-        describe(&result, gate, lang, &mut text);
+        text += &listing(&result, gate, lang);
         if let Some(warning) = weakness(&gate.rule, &result.scenario, lang) {
             push(
                 &mut text,
@@ -97,26 +98,5 @@ fn describe_audit(run: &RunResult, lang: Lang, text: &mut String) {
         if let Some(command) = &finding.command {
             push(text, format_args!("  {}\n", plain(command)));
         }
-    }
-}
-
-fn describe(run: &RunResult, gate: &GateResult, lang: Lang, text: &mut String) {
-    push(text, format_args!("{} {}\n", outcome_label(gate.outcome, lang), plain(&gate.rule)));
-    let (colon, allows) = (lang.colon(), lang.pick(", allowed ", "，要求 "));
-    for detail in &gate.details {
-        let (label, cell) = (outcome_label(detail.outcome, lang), plain(&detail.cell));
-        let [measured, allowed] =
-            [&detail.measured, &detail.allowed].map(|it| plain(&lang.show(it)));
-        push(text, format_args!("  {label} {cell}{colon}{measured}{allows}{allowed}\n"));
-        push(text, format_args!("           {}\n", plain(&run.command_here(&detail.command))));
-    }
-}
-
-/// The outcome, eight columns wide.
-const fn outcome_label(outcome: GateOutcome, lang: Lang) -> &'static str {
-    match outcome {
-        GateOutcome::Pass => lang.pick("pass    ", "通过    "),
-        GateOutcome::NoData => lang.pick("no data ", "无数据  "),
-        GateOutcome::Fail => lang.pick("fail    ", "失败    "),
     }
 }

@@ -25,6 +25,7 @@ use crate::plan::Plan;
 use crate::plan::backend_spec::BackendSpec;
 use crate::plan::load::{Leg, Load};
 use crate::planning::base::has_pending_baseline;
+use crate::planning::blocks::peers;
 use crate::planning::loads::load_value;
 use crate::run::disk;
 use crate::run::distribute::distribute;
@@ -100,6 +101,20 @@ fn cleanup(plan: &Plan) -> Option<String> {
     Some(format!("that includes about {time} to check and delete the keys that are used"))
 }
 
+/// Lines on the time that comparisons add.
+fn comparisons(plan: &Plan) -> impl Iterator<Item = String> {
+    let sliced: usize =
+        peers(plan).iter().filter(|set| set.is_sliced).map(|set| set.cells.len()).sum();
+    let sliced = (sliced > 0).then(|| {
+        format!("{sliced} cells take turns in slices, which adds a third to a half to their time")
+    });
+    let budget = Some(plan.second_look()).filter(|budget| !budget.is_zero());
+    sliced.into_iter().chain(budget.map(|budget| {
+        let longest = whole_seconds(plan.duration() + budget);
+        format!("about {longest} if a rule against a base stays undecided for its whole `budget`")
+    }))
+}
+
 fn text(plan: &Plan) -> String {
     let run = plan.cells.iter().filter(|cell| cell.head.applicable).count();
     let totals = format!(
@@ -130,13 +145,7 @@ fn text(plan: &Plan) -> String {
         }
     }
     cleanup(plan).into_iter().chain(disk::caveats(plan)).for_each(&mut line);
-    let second_look = plan.second_look();
-    if !second_look.is_zero() {
-        let longest = whole_seconds(plan.duration() + second_look);
-        line(format!(
-            "about {longest} if every comparison with a base needs a re-run to confirm a regression"
-        ));
-    }
+    comparisons(plan).for_each(&mut line);
     for (prefix, part) in plan.parts() {
         for (kind, spec) in part.backends.specs() {
             let name = format!("{prefix}{}", kind.backend_name());

@@ -144,9 +144,8 @@ pub(super) fn start(
 
 /// Rejects a trial number that no run of `plan` can reach.
 fn check_trial_number(plan: &Plan, trial: u32) -> Result<(), Misuse> {
-    // A suspected regression is confirmed with a second set of trials of the same size.
-    let second = if plan.second_look().is_zero() { 0 } else { plan.trials.saturating_mul(2) };
-    let last = plan.trials.max(plan.repeat.unwrap_or_default()).max(second);
+    let further = if plan.second_look().is_zero() { 0 } else { schedule::TRIALS_MAX };
+    let last = plan.trials.max(plan.repeat.unwrap_or_default()).max(further);
     if trial <= last {
         return Ok(());
     }

@@ -9,3 +9,4 @@ pub mod homes;
 pub mod names;
 pub mod pairs;
 pub mod versions;
+pub(super) mod warnings;

@@ -201,15 +201,7 @@ fn short_lease(
     workload: &Wanted,
     errors: &mut Vec<ValidationError>,
 ) -> Option<String> {
-    if entry.role != Role::Lock || lock.renewed || lock.lease > work {
-        return None;
-    }
-    let (is_shorter, lease, work) = (lock.lease < work, show(lock.lease), show(work));
-    let words = if is_shorter {
-        text!("plan-lease-shorter", lease, work, workload = workload.name)
-    } else {
-        text!("plan-lease-no-longer", lease, work, workload = workload.name)
-    };
+    let words = lease_too_short(entry, lock, work, workload.name)?;
     if asked.allow_short_lease == Some(true) {
         return Some(text!("plan-short-lease-allowed", name = entry.name, what = words));
     }
@@ -218,6 +210,23 @@ fn short_lease(
             .remedy("increase the lease, or set allow-short-lease: true if this is intended"),
     );
     None
+}
+
+pub(super) fn lease_too_short(
+    entry: &strategy::Entry,
+    lock: Lock,
+    work: Duration,
+    workload: &str,
+) -> Option<String> {
+    if entry.role != Role::Lock || lock.renewed || lock.lease > work {
+        return None;
+    }
+    let (is_shorter, lease, work) = (lock.lease < work, show(lock.lease), show(work));
+    Some(if is_shorter {
+        text!("plan-lease-shorter", lease, work, workload)
+    } else {
+        text!("plan-lease-no-longer", lease, work, workload)
+    })
 }
 
 /// Returns a validation error if the rate or the number of clients exceeds `ceiling`, the most load

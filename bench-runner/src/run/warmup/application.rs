@@ -3,14 +3,18 @@
 use std::time::Duration;
 
 use results::history::injection::property::Property;
+use results::internal::extension::{AuditSettings, Extension as _};
 use results::text::message::text;
 use strategies::clock::Moment;
+use workloads::internal::Terms;
 
 use crate::application::instance::Instance;
 use crate::failure::Failure;
 use crate::os::process::Process;
 use crate::plan::Plan;
+use crate::plan::resolved::ResolvedCell;
 use crate::run::jit;
+use crate::testbed::Testbed;
 use crate::trial::run_spec;
 use crate::trial::spec::TrialSpec;
 use crate::trial::stage::TrialContext;
@@ -19,6 +23,35 @@ const ROUND: Duration = Duration::from_secs(4);
 
 /// The instances are warm if their compilers use less than this share of a round.
 const COMPILER_IDLE: f64 = 0.05;
+
+/// Starts and probes the application of `job`, if it has one, and returns warnings. The probe needs
+/// the taps. If nothing else does, the instances start again without them, because they cost speed.
+pub(crate) async fn start(
+    testbed: &mut Testbed,
+    plan: &Plan,
+    job: &TrialSpec,
+) -> Result<Vec<String>, Failure> {
+    let warnings = testbed.start_application(&job.cell).await?;
+    if let Ok(running) = testbed.application_mut()
+        && !keeps_taps(plan)
+    {
+        running.instances.iter_mut().for_each(Instance::remove_taps);
+        testbed.start_application(&job.cell).await?;
+    }
+    Ok(warnings)
+}
+
+/// A run without warm-up does not measure speed, and is spared the second start.
+fn keeps_taps(plan: &Plan) -> bool {
+    let is_watched = |cell: ResolvedCell| {
+        cell.application().is_some_and(|(_, workload)| {
+            !cell.faults.is_empty() || matches!(workload.terms, Terms::Cache { .. })
+        })
+    };
+    plan.server_warmup.is_zero()
+        || AuditSettings::is_in(&plan.effective)
+        || plan.resolved().any(is_watched)
+}
 
 /// Repeats the load of `job` without its faults, until the JVMs of its application have stopped
 /// compiling. Returns a warning if they have not.

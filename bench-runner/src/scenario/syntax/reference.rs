@@ -312,6 +312,9 @@ static KEYS: &[Key] = &[
         "[violations == 0 where fault == none]",
         "thresholds, `METRIC OP VALUE [where FIELD == VALUE {and FIELD == VALUE}]`, or comparisons with a base, `{ versus: { variant: NAME } | { baseline: RUN }, METRIC: CHANGE, ..., where: CONDITIONS }` (see [ci.md](ci.md)); [] for none",
     ),
+    key("budget", Form::Duration, "3m", "time for further trials while a comparison is undecided"),
+    key("strict", Form::Flag, "false", "whether a comparison that stays undecided fails the run"),
+    key("slices", Form::Flag, "true", "whether compared cells [take turns](measurement.md#slices)"),
 ];
 
 impl Form {

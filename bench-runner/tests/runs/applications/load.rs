@@ -113,3 +113,22 @@ fn a_change_that_oversells_fails_against_its_base_also_after_a_resume() {
     exits(&bench, &["run", "--base", "HEAD", "--resume", "runs/latest"], 1);
     assert_eq!(verdicts(), ["valid", "violated"]);
 }
+
+#[test]
+fn plain_load_reaches_the_servers_without_taps_after_the_probe() {
+    let server = test_servers::RedisServer::start(&[]);
+    let mut scenario = scenario(None, &["script"]);
+    (scenario["backends"], scenario["operations"], scenario["measure"]) = (
+        json!({ "redis": { "address": server.url(), "disposable": true } }),
+        20.into(),
+        "1m".into(),
+    );
+    let command = scenario["strategies"][0]["app"]["command"].as_array_mut().unwrap();
+    command
+        .splice(..0, ["sh", "-c", r#"echo "$REDIS_URL" >>urls; exec "$@""#, "sh"].map(Value::from));
+    let bench = Bench::new(&scenario.to_string());
+    exits(&bench, &["run", "--server-warmup", "1s"], 0);
+    let urls = std::fs::read_to_string(bench.folder.path().join("urls")).unwrap();
+    let is_direct: Vec<_> = urls.lines().map(|url| url.starts_with(&server.url())).collect();
+    assert_eq!(is_direct, [false, false, true, true], "{urls}");
+}

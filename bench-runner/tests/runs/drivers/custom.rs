@@ -133,3 +133,20 @@ fn an_extra_round_trip_fails_against_a_baseline_from_another_machine() {
     assert_eq!(outcomes(1), ["no-data"; 2]);
     assert!(bench.run_json()["gates"].to_string().contains("another processor"));
 }
+
+#[test]
+fn gated_variants_get_new_drivers_for_each_trial_unless_they_can_swap_them() {
+    let bench = installed_project();
+    for (candidate, drivers) in
+        [("{}", 2), ("{ backends: { redis: { managed: { persistence: aof-everysec } } } }", 8)]
+    {
+        let text = format!(
+            "name: forks\nstrategies: [external: {{ command: [./run] }}]\nworkloads: [lock-only: {{ pick: own }}]\nclients: {{ instances: 1, workers: 1 }}\nwarmup: 0s\nmeasure: 200ms\ntrials: 4\nbudget: 0s\ncontrols: false\nvariants: {{ base: {{}}, new: {candidate} }}\ngates: [cost.commands +50% versus variant base]"
+        );
+        fs::write(bench.folder.path().join("scenario.yaml"), text).unwrap();
+        cells(&bench, 0);
+        let count =
+            |name| bench.paste(&format!("find runs/latest/ -name '{name}'")).stdout.lines().count();
+        assert_eq!(["driver-*.log", "slices.json"].map(count), [drivers, 8]);
+    }
+}

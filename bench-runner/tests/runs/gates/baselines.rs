@@ -55,49 +55,68 @@ fn change(run: &Path, change: impl Fn(&mut Value)) {
 }
 
 #[test]
-fn regression_is_confirmed_by_a_rerun_and_also_fails_offline() {
+fn a_regression_fails_in_the_run_and_offline() {
     let bench = Bench::new(&scenario("30ms", AGAINST_BASE));
     let ended = bench.run(&[]).ends();
     assert_eq!(ended.code, Some(1), "{ended:?}");
-    assert!(ended.stderr.contains("re-ran 2 cells"), "{ended:?}");
-    assert!(ended.stdout.contains("; again throughput "), "{ended:?}");
     let run = bench.run_json();
-    assert_eq!(trials(&run), [10, 10], "five trials, and five more of base and candidate");
     let expected = [
         ("violations versus variant base", "pass"),
         ("throughput -50% versus variant base", "fail"),
     ];
     assert_eq!(gates(&run), expected);
+    assert!(run["changes"][0]["interval"][1].as_f64().unwrap() < 0.5, "{}", run["changes"]);
 
     for command in ["gate", "judge"] {
         let offline = bench.command(&[command, "runs/latest"]).ends();
         assert_eq!(offline.code, Some(1), "{offline:?}");
         assert!(offline.stdout.contains("--variants base,new"), "{offline:?}");
     }
-    assert_eq!(gates(&bench.run_json()), expected);
-    let cell = run["cells"][1]["id"].as_str().unwrap();
-    fs::remove_dir_all(bench.latest().join("cells").join(cell).join("9")).unwrap();
-    let cut = bench.command(&["judge", "runs/latest"]).ends();
-    assert!(cut.stdout.contains("not confirmed by a second measurement"), "{cut:?}");
-    let resumed = bench.run(&["--resume", "runs/latest"]).ends();
-    assert_eq!(resumed.code, Some(1), "{resumed:?}");
-    assert_eq!(
-        (trials(&bench.run_json()), gates(&bench.run_json())),
-        (vec![10, 10], expected.into())
-    );
+    assert_eq!(bench.run_json()["changes"], run["changes"]);
 
     let command = run["gates"][1]["details"][0]["command"].as_str().unwrap();
     let words: Vec<&str> = command.split(' ').skip(1).collect();
     let shown = bench.command(&words).ends();
-    assert!(shown.stdout.contains("WORSE"), "{command}: {shown:?}");
+    assert!(shown.code == Some(1) && shown.stdout.contains("WORSE"), "{command}: {shown:?}");
 }
 
 #[test]
-fn equal_variants_pass_without_a_rerun() {
-    let bench = Bench::new(&scenario("1ms", AGAINST_BASE));
+fn an_undecided_rule_gets_trials_until_its_budget_ends() {
+    // Any round outlasts this budget.
+    let text = scenario("1ms", "[throughput -50% versus variant base]").replace("500ms", "200ms");
+    let bench = Bench::new(&(text + "budget: 1ms\nstrict: true"));
+    bench.run(&[]).ends();
+    let run = bench.run_json();
+    let (before, cell) = (trials(&run)[1], run["cells"][1]["id"].as_str().unwrap());
+    for (trial, rate) in [("1", 1e8), ("2", 1e-2)] {
+        let path = bench.latest().join("cells").join(cell).join(trial).join("result.json");
+        let mut result: Value = serde_json::from_slice(&fs::read(&path).unwrap()).unwrap();
+        result["figures"]["throughput"] = json!(rate);
+        fs::write(path, result.to_string()).unwrap();
+    }
+    // Each resume keeps the further trials, and has the budget again.
+    for more in 1..=2 {
+        let ended = bench.run(&["--resume", "runs/latest"]).ends();
+        assert_eq!(ended.code, Some(1), "{ended:?}");
+        let run = bench.run_json();
+        assert_eq!(trials(&run), [before + more; 2]);
+        assert_eq!(
+            (gates(&run)[0].1, &run["changes"][0]["ruling"]),
+            ("no-data", &json!("undecided"))
+        );
+        assert!(run["gates"].to_string().contains("cannot be excluded"), "{}", run["gates"]);
+    }
+}
+
+#[test]
+fn only_the_rule_that_a_block_adds_is_skipped_without_contention() {
+    let rules = "[{ versus: { variant: base }, served: -99% }, violations versus variant base where fault == none, { versus: { variant: base }, where: load == closed }]";
+    let text = scenario("1ms", rules).replace("keys: 1, pick: uniform", "pick: own");
+    let bench = Bench::new(&text.replace("measure: 500ms", "operations: 20"));
     let ended = bench.run(&[]).ends();
-    assert_eq!(ended.code, Some(0), "{ended:?}");
-    assert_eq!(trials(&bench.run_json()), [5, 5]);
+    assert!(ended.stdout.contains("Gates: 1 of 4 passed, 1 skipped"), "{ended:?}");
+    let outcomes: Vec<_> = gates(&bench.run_json()).iter().map(|gate| gate.1.to_owned()).collect();
+    assert_eq!(outcomes, ["pass", "pass", "no-data", "no-data"]);
 }
 
 #[test]

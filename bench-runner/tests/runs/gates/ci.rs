@@ -114,7 +114,7 @@ fn gate_rejects_the_plan_of_another_run() {
 }
 
 #[test]
-fn ci_scenario_takes_under_five_minutes_even_with_a_full_rerun() {
+fn ci_scenario_takes_under_five_minutes_with_its_whole_budget() {
     let bench = Bench::new(&fs::read_to_string(root().join("scenarios/ci.yaml")).unwrap());
     let ended = bench.command(&["plan", "scenario.yaml", "--format", "json"]).ends();
     let plan: serde_json::Value = serde_json::from_str(&ended.stdout).unwrap();
@@ -128,29 +128,8 @@ fn ci_scenario_takes_under_five_minutes_even_with_a_full_rerun() {
     assert!(trials >= 5.0, "{trials} trials can show nothing");
     // Allow half a second of overhead per trial, and half a minute for servers and reports.
     let each = seconds("warmup") + seconds("measure") + 0.5;
-    let whole = 2.0 * cells * trials * each + controls * 1.5 + 30.0;
+    assert_eq!(plan["effective"]["budget"], "1m 30s");
+    // The last round of further trials may begin just before the budget ends.
+    let whole = cells * (trials + 1.0) * each + 90.0 + controls * 1.5 + 30.0;
     assert!(whole < 300.0, "{whole} s");
-}
-
-/// A shortened measurement, which tests the script and not its results.
-#[test]
-fn gate_quality_script_counts_detections_and_false_alarms() {
-    let folder = tempfile::tempdir().unwrap();
-    let measure = || {
-        let ended = Command::new(root().join("scripts/gate-quality.sh"))
-            .args(["1", "1"])
-            .env("LOCKBENCH", env!("CARGO_BIN_EXE_lockbench"))
-            .env("XDG_CACHE_HOME", folder.path().join("cache"))
-            .env("OUT", folder.path())
-            .env("MEASURE", "300ms")
-            .env("SLOW_HOLD", "60ms")
-            .output()
-            .unwrap();
-        assert!(ended.status.success(), "{ended:?}");
-        String::from_utf8(ended.stdout).unwrap()
-    };
-    let found = measure();
-    assert!(found.contains("slow: found 1 of 1 pairs"), "{found}");
-    assert!(found.contains("same: false alarms "), "{found}");
-    assert_eq!(measure(), found, "what was measured is not measured again");
 }

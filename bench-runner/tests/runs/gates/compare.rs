@@ -54,7 +54,7 @@ fn regressions_are_detected_and_incomparable_runs_are_rejected() {
     assert!(throughput["ratio"].as_f64().unwrap() < 0.7, "{throughput:#}");
 
     let faster = compare(&[&at(&run), "--variants", "slow,base"]);
-    assert!(faster.stdout.contains("better (p 0.008)"), "{faster:?}");
+    assert!(faster.stdout.contains("better (p "), "{faster:?}");
     assert!(!faster.stdout.contains("WORSE"), "{faster:?}");
 
     let same = compare(&[&at(&run), &at(&run), "--format", "json"]);

@@ -3,4 +3,5 @@
 mod baselines;
 mod ci;
 mod compare;
+mod slices;
 mod weak;

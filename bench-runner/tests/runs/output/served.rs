@@ -74,6 +74,18 @@ fn the_matrix_is_on_the_first_screen_and_marks_the_faster_rate_limiter() {
             "gates: []",
         ],
     );
+    assert!(
+        !report(&bench, "html").contains(r#"class="best""#),
+        "one trial cannot tell a lead from noise"
+    );
+    let mut result = bench.run_json();
+    for cell in result["cells"].as_array_mut().unwrap() {
+        for pointer in ["/per_trial/served", "/throughput/per_trial"] {
+            let rates = cell.pointer_mut(pointer).unwrap();
+            *rates = vec![rates[0].clone(); 3].into();
+        }
+    }
+    std::fs::write(bench.latest().join("run.json"), result.to_string()).unwrap();
     let page = browse(&report(&bench, "html"));
     assert!(number(&page, "/matrixTop") < 500.0, "{page}");
     let best = page["best"][0].as_str().unwrap();

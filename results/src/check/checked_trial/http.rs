@@ -29,7 +29,7 @@ pub(super) fn attach(
 
 /// Counts successful requests in place of acquisitions, and removes the metrics that need those.
 pub(super) fn measure(trial: &HttpTrial, facts: &TrialFacts, figures: &mut TrialMetrics) {
-    let window = Window { start: facts.window_start, end: facts.window_end };
+    let window = Window::new(facts.window_start, facts.window_end);
     let sold =
         trial.requests.iter().filter(|it| it.outcome == Outcome::Granted && it.op != CONTROLLER);
     figures.grants = sold.filter(|it| window.holds(it.ended)).count() as u64;

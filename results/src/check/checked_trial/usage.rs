@@ -8,9 +8,13 @@ use crate::history::event::Nanos;
 use crate::history::trial::TrialFacts;
 use crate::metrics::deadlocks::Deadlocks;
 
-pub(super) fn add(figures: &mut TrialMetrics, facts: &TrialFacts, history: &History) {
+pub(super) fn add(
+    figures: &mut TrialMetrics,
+    facts: &TrialFacts,
+    history: &History,
+    window: Window<'_>,
+) {
     if let (Some(service), Some(_)) = (&mut figures.service, &history.aftermath.accounts) {
-        let window = Window { start: facts.window_start, end: facts.window_end };
         service.deadlocks = Some(Deadlocks::of(history, window));
     }
     let requests =

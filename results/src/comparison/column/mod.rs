@@ -1,8 +1,7 @@
 //! Compares one metric between base and candidate, across several cells.
 //!
-//! The metric has one value per trial. A change is *significant* if the Mann-Whitney test over the
-//! trials, corrected for the number of cells, detects it. The ratio of the medians and its
-//! confidence interval give its size.
+//! The metric has one value per trial. A change is *significant* if a test over the trials, corrected
+//! for the number of cells, detects it.
 
 mod bootstrap;
 mod holm;
@@ -18,7 +17,8 @@ use crate::run::extension::serving::{SERVED, SLO_ATTAINMENT};
 use crate::run::metric::{Latency, Metric};
 use crate::stats::median::median;
 use crate::stats::percentiles::Percentile;
-use crate::text::message::text;
+use crate::stats::ratios::{Looks, Ratios};
+use crate::text::message::{Message, text};
 
 /// The significance level: the accepted false-positive rate for each metric over all its cells.
 pub const LEVEL: f64 = 0.05;
@@ -114,11 +114,11 @@ pub struct Change {
     pub base: Option<f64>,
     /// Median of the candidate's trials.
     pub candidate: Option<f64>,
-    /// The ratio of the medians, candidate / base.
+    /// The estimate of candidate / base: from pairs of trials for variants, and otherwise from the medians.
     pub ratio: Option<f64>,
     /// The 95% confidence interval of the ratio.
     pub interval: Option<(f64, f64)>,
-    /// The two-sided p-value of the Mann-Whitney test over the trials.
+    /// The two-sided p-value of the test over the trials.
     pub p: Option<f64>,
     /// The p-value, Holm-corrected for the number of cells.
     pub p_adjusted: Option<f64>,
@@ -127,12 +127,12 @@ pub struct Change {
     /// The outcome of the test, if `outcome` was downgraded because the sides are separate runs and
     /// a change in the host may be the cause.
     pub looks: Option<Outcome>,
-    /// Why there is no conclusion, if so.
+    /// Why there is no conclusion, or what limits it.
     pub why: Option<String>,
 }
 
 /// A relative change up to this size is too small to matter.
-const NEGLIGIBLE: f64 = 0.1;
+pub(crate) const NEGLIGIBLE: f64 = 0.1;
 
 impl Change {
     /// Creates a change from two values, without a significance test.
@@ -170,7 +170,15 @@ impl Change {
     /// Whether the change is not significant, but its confidence interval is too wide to call the
     /// two sides equal.
     pub(crate) fn is_inconclusive(&self) -> bool {
-        self.may_hide(Better::More) || self.may_hide(Better::Less)
+        self.is_undecided() || self.may_hide(Better::More) || self.may_hide(Better::Less)
+    }
+
+    /// Whether a rule of the scenario limits it, and is undecided.
+    pub(super) fn is_undecided(&self) -> bool {
+        let why = self.why.as_deref().and_then(Message::of);
+        why.is_some_and(|why| {
+            why.contains("gate-undecided") || why.contains("gate-undecided-until")
+        })
     }
 }
 
@@ -193,13 +201,26 @@ impl<'r> Trials<'r> {
 /// Compares `figure` in each pair of base and candidate, and corrects the tests for the number of
 /// pairs.
 pub fn column(figure: &Figure, pairs: &[[Trials<'_>; 2]]) -> Vec<Change> {
-    let mut column: Vec<Change> = pairs.iter().map(|pair| change(figure, pair)).collect();
+    compared(figure, pairs, None)
+}
+
+/// Like [`column`], for all trials of cells whose trials with the same index ran together.
+pub(crate) fn paired_column(
+    figure: &Figure,
+    pairs: &[[Trials<'_>; 2]],
+    looks: Looks,
+) -> Vec<Change> {
+    compared(figure, pairs, Some(looks))
+}
+
+fn compared(figure: &Figure, pairs: &[[Trials<'_>; 2]], paired: Option<Looks>) -> Vec<Change> {
+    let mut column: Vec<Change> = pairs.iter().map(|pair| change(figure, pair, paired)).collect();
     conclude(&mut column, figure.better);
     column
 }
 
 /// Compares one metric of one cell, before the correction for multiple comparisons.
-fn change(figure: &Figure, [base, candidate]: &[Trials<'_>; 2]) -> Change {
+fn change(figure: &Figure, [base, candidate]: &[Trials<'_>; 2], paired: Option<Looks>) -> Change {
     let (before, after) = (per_trial(figure, base), per_trial(figure, candidate));
     let mut change = Change {
         trials: [before.values.len(), after.values.len()],
@@ -220,6 +241,14 @@ fn change(figure: &Figure, [base, candidate]: &[Trials<'_>; 2]) -> Change {
     }
     let ratio = change.candidate.zip(change.base).map(|(candidate, base)| candidate / base);
     change.ratio = ratio.filter(|ratio| ratio.is_finite());
+    if let Some(looks) = paired {
+        let ratios = candidate.cell.relative_to(base.cell, figure.name);
+        change.trials = [ratios.map_or(1, |ratios| ratios.pairs); 2];
+        change.ratio = ratios.map(Ratios::estimate).or(change.ratio);
+        change.interval = ratios.and_then(|ratios| ratios.interval(looks));
+        change.p = ratios.map_or(Some(1.0), |ratios| ratios.p_value(looks));
+        return change;
+    }
     change.interval = bootstrap::ratio_interval(&before.values, &after.values);
     change.p = mann_whitney::p_value(&before.values, &after.values);
     change
@@ -285,7 +314,10 @@ fn conclude(column: &mut [Change], better: Better) {
         }
         // The distributions can differ while the medians are equal. The change then has no
         // direction, and counts as `Same`.
-        change.outcome = match change.candidate.partial_cmp(&change.base) {
+        let direction = change
+            .ratio
+            .map_or(change.candidate.partial_cmp(&change.base), |ratio| ratio.partial_cmp(&1.0));
+        change.outcome = match direction {
             Some(Ordering::Greater) if p < LEVEL => better.of(Better::More),
             Some(Ordering::Less) if p < LEVEL => better.of(Better::Less),
             _ => Outcome::Same,

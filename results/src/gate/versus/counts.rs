@@ -5,7 +5,8 @@ use crate::comparison::Figure;
 use crate::gate::versus::sides::Pair;
 use crate::text::message::text;
 
-use crate::run::{CellResult, GateOutcome};
+use crate::run::CellResult;
+use crate::run::extension::changes::{RuleChange, Ruling};
 
 /// The counting error, in percent, caused by operations that straddle the window's edges and by
 /// keep-alives.
@@ -14,13 +15,13 @@ const RESOLUTION: f64 = 2.0;
 const PER_WORKER: f64 = 100.0 / RESOLUTION;
 
 /// Decides whether the count `figure` of the candidate in `pair` exceeds that of its base by more
-/// than `allowance` percent, and returns the outcome with its reason. An allowance below
+/// than `allowance` percent, and returns the measured change. An allowance below
 /// `RESOLUTION` is raised to it. The error says why a single measurement is not conclusive.
 pub(super) fn decide(
     figure: &Figure,
     allowance: f64,
     pair: &Pair<'_>,
-) -> Result<(GateOutcome, String), String> {
+) -> Result<RuleChange, String> {
     if !figure.is_count() {
         return Err(text!("gate-not-a-count"));
     }
@@ -28,11 +29,15 @@ pub(super) fn decide(
         return Err(text!("gate-workloads-differ"));
     }
     let (base, candidate) = (count(figure, pair.base)?, count(figure, pair.candidate)?);
-    let worse = candidate > base * (1.0 + allowance.max(RESOLUTION) / 100.0);
-    let [base, candidate] = [base, candidate].map(|it| format!("{it:.2}"));
-    let why =
-        text!("gate-count-changed", metric = figure.name, count_base = base, count = candidate);
-    Ok((if worse { GateOutcome::Fail } else { GateOutcome::Pass }, why))
+    let limit = 1.0 + allowance.max(RESOLUTION) / 100.0;
+    Ok(RuleChange {
+        ruling: if candidate > base * limit { Ruling::Beyond } else { Ruling::Within },
+        values: Some((base, candidate)),
+        ratio: Some(candidate / base).filter(|ratio| ratio.is_finite()),
+        limit: Some(limit),
+        trials: pair.candidate.trials as usize,
+        ..RuleChange::default()
+    })
 }
 
 fn count(figure: &Figure, cell: &CellResult) -> Result<f64, String> {

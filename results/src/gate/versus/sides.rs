@@ -1,11 +1,10 @@
 //! Pairs the cells that a regression rule compares; a cell is one combination of strategy, workload
-//! and fault. Also splits their trials into those first planned and those run afterwards to confirm
-//! a suspected regression.
+//! and fault.
 
 use std::collections::BTreeMap;
 
 use super::syntax::{Base, Subject, Versus};
-use crate::comparison::{Paired, Trials, differences, doubt, of, paired};
+use crate::comparison::{Paired, differences, doubt, of, paired};
 use crate::run::{CellResult, RunResult};
 use crate::text::message::text;
 
@@ -29,10 +28,8 @@ pub(super) struct Sides<'r> {
     pub(super) pairs: Vec<Pair<'r>>,
     /// Cells that only one side has, with the name of the side that lacks them.
     pub(super) unpaired: Vec<(&'r CellResult, &'static str)>,
-    /// The number of trials per cell before any rerun.
-    planned: usize,
-    /// Whether the base is rerun together with the candidate.
-    together: bool,
+    /// The number of trials that every cell gets.
+    pub(super) planned: usize,
     /// How the baseline's scenario or environment differs from this run, if it does. Only request
     /// and command counts can then be compared.
     pub(super) incomparable: Option<String>,
@@ -79,31 +76,7 @@ impl<'r> Sides<'r> {
         }
         pairs.retain(|pair| rule.matches(&pair.candidate.head));
         unpaired.retain(|(cell, _)| rule.matches(&cell.head));
-        let together = matches!(rule.base, Base::Variant(_));
-        Ok(Self { pairs, unpaired, planned, together, incomparable })
-    }
-
-    /// The originally planned trials of each pair.
-    pub(super) fn first(&self) -> Vec<[Trials<'r>; 2]> {
-        let first = |cell| Trials { cell, which: 0..self.planned };
-        self.pairs.iter().map(|pair| [first(pair.base), first(pair.candidate)]).collect()
-    }
-
-    /// The trials of the confirming rerun. A saved run is not rerun, so its original trials are
-    /// used.
-    pub(super) fn rerun(&self, pair: &Pair<'r>) -> [Trials<'r>; 2] {
-        let (planned, all) = (self.planned, self.planned.saturating_mul(2));
-        let base = if self.together { planned..all } else { 0..planned };
-        [
-            Trials { cell: pair.base, which: base },
-            Trials { cell: pair.candidate, which: planned..all },
-        ]
-    }
-
-    /// Whether all trials of the rerun are present.
-    pub(super) fn is_rerun_complete(&self, pair: &Pair<'_>) -> bool {
-        let done = |cell: &CellResult| cell.trials as usize >= self.planned.saturating_mul(2);
-        done(pair.candidate) && (!self.together || done(pair.base))
+        Ok(Self { pairs, unpaired, planned, incomparable })
     }
 }
 

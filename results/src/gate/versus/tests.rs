@@ -1,10 +1,19 @@
+use std::collections::BTreeMap;
+use std::io::Write as _;
+
+use rand::{RngExt as _, SeedableRng as _};
+use rand_xoshiro::SplitMix64;
 use serde_json::json;
 
+use crate::comparison::{Outcome, compare};
 use crate::gate::Gate;
+use crate::gate::rulings::{align, apply};
 use crate::gate::versus::{Base, Baselines};
 use crate::history::verdict::{Verdict, ViolationKind};
+use crate::report::html;
+use crate::report::reporters::REPORTERS;
 use crate::run::sample::{finding, run};
-use crate::run::{CellResult, GateOutcome, GateResult, RunResult};
+use crate::run::{Activity, CellResult, GateOutcome, GateResult, RunResult};
 
 const STEADY: [f64; 5] = [100.0, 101.0, 99.0, 102.0, 98.0];
 const RULE: &str = "throughput -5% versus variant base";
@@ -81,38 +90,168 @@ fn parse_errors_have_an_offset_and_a_fix() {
     }
 }
 
-#[test]
-fn a_regression_fails_only_once_it_is_measured_again() {
-    let slow = slower(0.85);
-    let run = with(&[("base", &STEADY), ("slow", &slow)]);
-    let ids: Vec<&str> = run.cells.iter().map(|cell| cell.head.id.as_str()).collect();
-    let mut found = suspects(RULE, &run);
-    found.sort();
-    assert_eq!(found, ids, "base and candidate are measured again, in turns");
-    let waiting = evaluated(RULE, &run);
-    assert_eq!(waiting.outcome, GateOutcome::NoData, "{waiting:#?}");
+/// `STEADY` times `share`, with a noise of 10%.
+fn noisy(share: f64) -> Vec<f64> {
+    STEADY
+        .iter()
+        .zip([1.0, 1.1, 0.9, 1.1, 0.92])
+        .map(|(value, noise)| value * share * noise)
+        .collect()
+}
 
-    let again = with(&[
-        ("base", &[STEADY, STEADY].concat()),
-        ("slow", &[slow.clone(), slow.clone()].concat()),
-    ]);
-    let failed = evaluated(RULE, &again);
-    assert_eq!(failed.outcome, GateOutcome::Fail);
-    assert_eq!(failed.cells, ids[1..]);
+fn gated(rule: &str, candidate: &[f64]) -> RunResult {
+    let mut run = with(&[("base", &STEADY), ("new", candidate)]);
+    apply(&[Gate::parse(rule).unwrap()], &Baselines::new(), &mut run);
+    run
+}
+
+fn report(run: &RunResult, format: &str) -> String {
+    let saved = crate::run::file::parse(&serde_json::to_vec(&run.saved()).unwrap()).unwrap();
+    let mut out = Vec::new();
+    let mut formats = REPORTERS.iter().chain([&html::ENTRY]);
+    formats.find(|entry| entry.name == format).unwrap().reporter.render(&saved, &mut out).unwrap();
+    String::from_utf8(out).unwrap().replace("\n  ", " ")
+}
+
+#[test]
+fn pairs_cancel_the_drift_of_the_host() {
+    let drifting = [100.0, 40.0, 160.0, 70.0, 130.0];
+    let run = with(&[("base", &drifting), ("slow", &drifting.map(|value| value * 0.85))]);
+    let failed = evaluated(RULE, &run);
+    assert_eq!((failed.outcome, suspects(RULE, &run).len()), (GateOutcome::Fail, 0));
     let detail = &failed.details[0];
-    assert_eq!(
-        detail.measured,
-        "throughput 100.0/s -> 85.0/s (-15.0 %, p 0.008); again throughput 100.0/s -> 85.0/s (-15.0 %, p 0.008)"
+    assert!(
+        detail
+            .measured
+            .starts_with("-15.0% (-15.0% to -15.0%) in 5 trials, median 100.0/s -> 85.0/s"),
+        "{detail:?}"
     );
     assert_eq!(detail.allowed, "-5 %");
     assert_eq!(detail.command, "lockbench compare 2026-12-01-flash-sale-1a2b --variants base,slow");
+    assert_eq!(gated(RULE, &[0.0; 5]).gates[0].outcome, GateOutcome::Fail);
+}
 
-    let recovered =
-        with(&[("base", &[STEADY, STEADY].concat()), ("slow", &[&slow[..], &STEADY].concat())]);
-    assert_eq!(evaluated(RULE, &recovered).outcome, GateOutcome::Pass);
-    let half =
-        with(&[("base", &[STEADY, STEADY].concat()), ("slow", &[&slow[..], &slow[..2]].concat())]);
-    assert_eq!(evaluated(RULE, &half).outcome, GateOutcome::NoData);
+#[test]
+fn an_undecided_rule_asks_for_trials_and_is_never_counted_as_passed() {
+    let (mut same, slow) = (gated(RULE, &noisy(1.0)), gated(RULE, &noisy(0.85)));
+    assert_eq!(
+        [&same, &slow].map(|run| (run.gates[0].outcome, suspects(RULE, run).len())),
+        [(GateOutcome::Pass, 2), (GateOutcome::NoData, 2)]
+    );
+    let text = report(&same, "text");
+    assert!(
+        text.contains("Gates: 0 of 1 passed, 1 undecided")
+            && text.contains("-20.4% cannot be excluded"),
+        "{text}"
+    );
+    assert!(report(&same, "junit").contains(r#"type="undecided""#));
+    assert!(report(&same, "html").contains(r#"class="change unknown""#));
+    same.scenario["warmup"] = json!("1s");
+    for cell in &mut same.cells {
+        cell.activity = Some(Activity { step_us: 1e6, served: vec![0; 2], ..Activity::default() });
+    }
+    apply(&[Gate::parse(RULE).unwrap()], &Baselines::new(), &mut same);
+    let (trials, seconds) = same.changes_of(&same.gates[0])[0].needed.unwrap();
+    assert!(
+        (35..45).contains(&trials) && seconds == 6 * u64::from(trials),
+        "{trials} in {seconds} s"
+    );
+    same.scenario["strict"] = json!(true);
+    assert_eq!(evaluated(RULE, &same).outcome, GateOutcome::NoData);
+
+    let longer = with(&[("base", &STEADY.repeat(10)), ("new", &noisy(1.0).repeat(10))]);
+    assert_eq!(
+        (evaluated(RULE, &longer).outcome, suspects(RULE, &longer).len()),
+        (GateOutcome::Pass, 0)
+    );
+}
+
+#[test]
+fn a_rule_that_passes_prints_its_change_and_what_caps_the_rate() {
+    let mut run = with(&[("base", &STEADY), ("new", &slower(0.97))]);
+    run.cells
+        .iter_mut()
+        .for_each(|cell| (cell.head.load, cell.offered) = ("constant".into(), Some(100.0)));
+    apply(&[Gate::parse(RULE).unwrap()], &Baselines::new(), &mut run);
+    let text = report(&run, "text");
+    assert!(
+        text.contains("-3.0% (-3.0% to -3.0%)") && text.contains("is set by the offered load"),
+        "{text}"
+    );
+    let comparison = compare((&run, Some("base")), (&run, Some("new")));
+    assert!(comparison.cells[0].figures[0].why.as_ref().unwrap().contains("the offered load"));
+}
+
+#[test]
+fn compare_agrees_with_the_rule() {
+    for (candidate, expected) in [
+        (slower(0.97), Outcome::Same),
+        (slower(0.93), Outcome::Worse),
+        (noisy(1.0), Outcome::Same),
+        (noisy(0.85), Outcome::NoData),
+    ] {
+        let run = gated(RULE, &candidate);
+        let mut comparison = compare((&run, Some("base")), (&run, Some("new")));
+        align(&mut comparison, &run);
+        assert_eq!(comparison.outcome(), expected, "{comparison:#?}");
+        assert_eq!(run.gates[0].outcome == GateOutcome::Pass, expected == Outcome::Same);
+        assert_eq!(
+            comparison.cells[0].figures[0].interval,
+            run.changes_of(&run.gates[0])[0].interval
+        );
+    }
+}
+
+#[test]
+fn a_rule_for_one_metric_does_not_hide_a_large_regression_of_another() {
+    for (factor, expected) in [(1.03, Outcome::Same), (2.0, Outcome::Worse)] {
+        let mut run = gated(RULE, &STEADY);
+        for (cell, factor) in run.cells.iter_mut().zip([1.0, factor]) {
+            cell.per_trial
+                .insert("cost.commands".into(), STEADY.map(|value| Some(value * factor)).into());
+        }
+        let mut comparison = compare((&run, Some("base")), (&run, Some("new")));
+        align(&mut comparison, &run);
+        assert_eq!(comparison.outcome(), expected);
+    }
+}
+
+/// `noise.json` has the rates of identical sides from `scripts/gate-quality live`. A replay draws
+/// stretches of its trials, and adds them as a run does, up to the 30 that fit the default budget.
+#[test]
+fn recorded_noise_seldom_gives_a_wrong_outcome() {
+    let recorded: BTreeMap<String, Vec<[f64; 2]>> =
+        serde_json::from_str(include_str!("../../../tests/noise.json")).unwrap();
+    let (gate, none) = (Gate::parse(RULE).unwrap(), Baselines::new());
+    let mut run = with(&[("base", &STEADY), ("new", &STEADY)]);
+    for host in ["idle", "busy"] {
+        for share in [1.0, 0.9] {
+            let is_wrong = |seed: &u64| {
+                let (mut random, trials) = (SplitMix64::seed_from_u64(*seed), &recorded[host]);
+                let stretches = (0..10).flat_map(|_| {
+                    trials.iter().cycle().skip(random.random_range(0..trials.len())).take(3)
+                });
+                let drawn: Vec<_> = stretches.collect();
+                for count in 5..=drawn.len() {
+                    for (side, factor) in [(0, 1.0), (1, share)] {
+                        let rates = drawn[..count].iter().map(|pair| Some(pair[side] * factor));
+                        run.cells[side].per_trial.insert("throughput".into(), rates.collect());
+                    }
+                    if gate.suspects(&run, &none).is_empty() {
+                        break;
+                    }
+                }
+                (gate.evaluate(&run, &none).outcome == GateOutcome::Pass) == (share < 1.0)
+            };
+            let wrong = (0..1_000).filter(is_wrong).count();
+            writeln!(
+                std::io::stderr(),
+                "{host} host, {share} of the rate: {wrong} wrong outcomes in 1000"
+            )
+            .unwrap();
+            assert!(wrong <= 10);
+        }
+    }
 }
 
 #[test]
@@ -129,7 +268,7 @@ fn every_other_variant_is_a_candidate_unless_a_condition_leaves_it_out() {
     let slow = [slower(0.5), slower(0.5)].concat();
     let run = with(&[("base", &STEADY), ("good", &STEADY), ("slow", &slow)]);
     let all = evaluated(RULE, &run);
-    assert_eq!((all.outcome, all.cells.len()), (GateOutcome::NoData, 2));
+    assert_eq!((all.outcome, all.cells.len()), (GateOutcome::Fail, 2));
     let one = evaluated(&format!("{RULE} where variant == good"), &run);
     assert_eq!((one.outcome, one.cells.len()), (GateOutcome::Pass, 1), "{one:#?}");
 }
@@ -195,7 +334,7 @@ fn baseline_must_be_a_different_comparable_run() {
         let baselines = Baselines::from([("main".to_owned(), Ok(base.clone()))]);
         (gate.evaluate(run, &baselines), gate.suspects(run, &baselines))
     };
-    let (waiting, suspects) = against(&base, &with(&[("base", &slow)]));
+    let (waiting, suspects) = against(&base, &with(&[("base", &noisy(0.9))]));
     assert_eq!((waiting.outcome, suspects.len()), (GateOutcome::NoData, 1), "{waiting:#?}");
     let (failed, _) = against(&base, &with(&[("base", &[slow.clone(), slow].concat())]));
     assert_eq!(failed.outcome, GateOutcome::NoData, "it may be the machine: {failed:#?}");

@@ -3,8 +3,8 @@
 
 use itertools::Itertools;
 
+use crate::comparison::pace::socket_share;
 use crate::report::conclusion::names::{among, list};
-use crate::report::pace::socket_share;
 use crate::run::extension::environment::DriverDigests;
 use crate::run::extension::keyed::Extension as _;
 use crate::run::{CellResult, RunResult, wording};

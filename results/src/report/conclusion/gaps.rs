@@ -3,11 +3,11 @@
 
 use itertools::Itertools;
 
+use crate::comparison::pace::{SERVED_IN_FULL, permit_utilisation, shortfall, workers};
 use crate::metrics::saturation::{self, SATURATED};
 use crate::report::capacity::bottleneck;
 use crate::report::conclusion::names::first_few;
 use crate::report::group::Group;
-use crate::report::pace::{SERVED_IN_FULL, permit_utilisation, shortfall, workers};
 use crate::run::CellResult;
 use crate::run::capacity::Bottleneck;
 use crate::run::extension::serving::{SERVER_UTILISATION, WORKER_UTILISATION};

@@ -2,10 +2,10 @@
 
 use itertools::Itertools;
 
+use crate::comparison::pace::{Cap, Pace};
 use crate::report::conclusion::gaps::sale_ended_early;
 use crate::report::conclusion::names::by_group;
 use crate::report::group::Group;
-use crate::report::pace::{Cap, Pace};
 use crate::run::{CellResult, RunResult};
 use crate::text::lang::{Lang, tr};
 use crate::text::message::Message;

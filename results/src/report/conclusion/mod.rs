@@ -11,18 +11,20 @@ mod sales;
 use itertools::Itertools;
 
 use crate::capacity::Settings;
+use crate::comparison::pace::{Cap, shortfall};
 use crate::history::verdict::Verdict;
 use crate::report::capacity;
 use crate::report::columns::{P99, SERVED};
 use crate::report::group::Group;
-use crate::report::pace::{Cap, shortfall};
-use crate::report::ranking::{Basis, Ranking, TRIALS_MIN, eligible, rank};
+use crate::report::ranking::{Basis, Ranking, TRIALS_MIN, eligible, is_best, rank};
 use crate::run::{CellResult, RunResult};
 use crate::text::lang::{Lang, tr};
 use crate::text::quantity::quantity;
 
-/// Up to this many faults or speed comparisons get a sentence each. More are summarised together.
+/// Up to this many faults or single cells get a sentence each. More are summarised together.
 const SENTENCES_MAX: usize = 3;
+/// The same for rankings.
+const RANKINGS_MAX: usize = 8;
 
 pub(super) fn conclusion(run: &RunResult, groups: &[Group<'_>], lang: Lang) -> Vec<String> {
     if !run.trusted {
@@ -126,7 +128,7 @@ fn speed(groups: &[Group<'_>], lang: Lang) -> Vec<String> {
     if ranked.is_empty() && groups.len() <= SENTENCES_MAX {
         return groups.iter().filter_map(|group| single_cell_speed(group, lang)).collect();
     }
-    if ranked.len() <= SENTENCES_MAX || ranked.iter().all(|(_, it)| *it == Ranking::TooFewTrials) {
+    if ranked.len() <= RANKINGS_MAX || ranked.iter().all(|(_, it)| *it == Ranking::TooFewTrials) {
         return ranked
             .iter()
             .map(|(group, ranking)| sentence(group, ranking, lang))
@@ -136,7 +138,11 @@ fn speed(groups: &[Group<'_>], lang: Lang) -> Vec<String> {
     let winners = ranked
         .iter()
         .filter_map(|(_, ranking)| match ranking {
-            Ranking::Winner { best, .. } => Some(best.head.strategy_label()),
+            Ranking::Ranked { best, others, .. }
+                if others.iter().all(|(_, relative)| !relative.is_noise()) =>
+            {
+                Some(best.head.strategy_label())
+            }
             _ => None,
         })
         .sorted()
@@ -187,33 +193,30 @@ fn sentence(group: &Group<'_>, ranking: &Ranking<'_>, lang: Lang) -> String {
             "Speed is not ranked: that needs at least {TRIALS_MIN} trials.",
             "未比较速度：至少需要 {TRIALS_MIN} 轮。"
         ),
-        Ranking::Tie(basis, cells) => {
-            let metric = if *basis == Basis::Latency {
-                lang.pick("p99", "p99 延迟")
-            } else {
-                lang.pick("requests served", "处理的请求数")
+        Ranking::Ranked { basis, best, others } => {
+            let trade = |cell| {
+                let has_lowest = *basis == Basis::Throughput && is_best(&group.cells, &P99, cell);
+                if has_lowest {
+                    lang.pick(", with the lowest p99", "，且 p99 最低")
+                } else {
+                    ""
+                }
             };
-            let labels = cells.iter().map(|cell| cell.head.strategy_label().to_owned());
-            let names = names::list(labels, lang);
-            tr!(
-                lang,
-                "{title}: no clear winner in {metric}; within noise: {names}.",
-                "{title}：{metric}没有明显的领先者，{names} 的差异在噪声范围内。"
-            )
-        }
-        Ranking::Winner { basis, best, next } => {
-            let [(best, value), (next, other)] =
-                [best, next].map(|cell| (cell.head.strategy_label(), basis.value(cell).show(lang)));
+            let mut others = others.iter().map(|(cell, relative)| {
+                format!("{} {}{}", cell.head.strategy_label(), relative.show(lang), trade(cell))
+            });
+            let (others, trade) = (others.join(lang.pick("; ", "；")), trade(best));
+            let (name, value) = (best.head.strategy_label(), basis.value(best).show(lang));
             match basis {
                 Basis::Throughput => tr!(
                     lang,
-                    "{title}: {best} served the most requests, {value}/s against {other}/s for {next}.",
-                    "{title}：{best} 处理的请求最多，为 {value}/s；其次是 {next}，为 {other}/s。"
+                    "{title}: {name} served {value}/s{trade}. Relative to that rate: {others}.",
+                    "{title}：{name} 每秒处理 {value} 个请求{trade}。相对于该速率：{others}。"
                 ),
                 Basis::Latency => tr!(
                     lang,
-                    "{title}: {best} has the lowest p99, {value} against {other} for {next}.",
-                    "{title}：{best} 的 p99 最低，为 {value}；其次是 {next}，为 {other}。"
+                    "{title}: {name} has a p99 of {value}. Relative to that latency: {others}.",
+                    "{title}：{name} 的 p99 为 {value}。相对于该延迟：{others}。"
                 ),
             }
         }

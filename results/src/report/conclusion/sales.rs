@@ -3,12 +3,12 @@
 
 use itertools::Itertools;
 
+use crate::comparison::pace::{Cap, masks_lock_speed};
 use crate::report::business_columns::{ORDERS, SELL_OUT};
 use crate::report::column::Column;
 use crate::report::columns::P99;
 use crate::report::conclusion::names::{among, list};
-use crate::report::pace::{Cap, masks_lock_speed};
-use crate::report::ranking::{conditions, eligible};
+use crate::report::ranking::{Relative, conditions, eligible};
 use crate::run::CellResult;
 use crate::text::lang::{Lang, tr};
 
@@ -26,9 +26,19 @@ fn comparison(set: &[&CellResult], healthy: &[&CellResult], lang: Lang) -> Optio
     let (title, scope) = title(set, healthy);
     let ranked = |cells: &[&CellResult], column: &Column, sign: f64| {
         let known = cells.iter().filter_map(|cell| Some((column.value(cell).magnitude()?, *cell)));
+        let mut best = None;
         let each =
             known.sorted_by(|a, b| (sign * a.0).total_cmp(&(sign * b.0))).map(|(_, cell)| {
-                format!("{} {}", among(&[cell], &scope, lang), column.value(cell).show(lang))
+                let relative = best.and_then(|best| Relative::of(column, cell, best));
+                best.get_or_insert(cell);
+                let relative = relative
+                    .map(|relative| format!(" = ×{}", relative.show(lang)))
+                    .unwrap_or_default();
+                format!(
+                    "{} {}{relative}",
+                    among(&[cell], &scope, lang),
+                    column.value(cell).show(lang)
+                )
             });
         Some(list(each, lang)).filter(|list| !list.is_empty())
     };

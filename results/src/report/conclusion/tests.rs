@@ -27,11 +27,28 @@ fn text(run: &RunResult) -> String {
 
 const CLEAR: &[&[f64]] = &[&[890.0, 900.0, 910.0], &[490.0, 500.0, 510.0], &[190.0, 200.0, 210.0]];
 
+fn stars(run: &RunResult) -> Vec<bool> {
+    let cells = run.cells.iter().collect_vec();
+    cells.iter().map(|cell| is_best(&cells, &SERVED, cell)).collect()
+}
+
+#[test]
+fn a_slower_lock_with_the_lowest_p99_is_named() {
+    let mut run = run(CLEAR);
+    for (cell, p99) in run.cells.iter_mut().zip([900.0, 300.0, 800.0]) {
+        cell.per_trial.insert("response.p99".into(), vec![Some(p99); 3]);
+        cell.response_us.as_mut().unwrap().granted.as_mut().unwrap().p99 = Some(p99);
+        cell.outcomes.as_mut().unwrap().denied = 0;
+    }
+    assert!(text(&run).contains("b 0.56 (0.54 to 0.57), with the lowest p99; c"), "{}", text(&run));
+}
+
 #[test]
 fn a_clear_lead_is_named() {
+    assert_eq!(stars(&run(CLEAR)), [true, false, false]);
     assert_eq!(
         text(&run(CLEAR)),
-        "Without faults, no violation was found in 3 cells. seckill: a served the most requests, 900/s against 500/s for b."
+        "Without faults, no violation was found in 3 cells. seckill: a served 900/s. Relative to that rate: b 0.56 (0.54 to 0.57); c 0.22 (0.20 to 0.24)."
     );
 }
 
@@ -69,13 +86,11 @@ fn a_socket_that_takes_over_a_tenth_of_an_operation_is_named() {
 
 #[test]
 fn a_lead_within_noise_is_not_named() {
-    // Overlapping trials; too small a lead; too wide a spread.
-    for other in [[500.0, 510.0, 895.0], [870.0, 871.0, 872.0], [400.0, 700.0, 880.0]] {
-        let text = text(&run(&[CLEAR[0], &other, CLEAR[2]]));
-        assert!(
-            text.ends_with("no clear winner in requests served; within noise: a, b."),
-            "{text}"
-        );
+    for other in [[500.0, 510.0, 895.0], [880.0, 900.0, 915.0], [400.0, 700.0, 880.0]] {
+        let run = run(&[CLEAR[0], &other, CLEAR[2]]);
+        assert_eq!(stars(&run), [false; 3]);
+        let text = text(&run);
+        assert!(text.ends_with("within noise); c 0.22 (0.20 to 0.24)."), "{text}");
     }
     assert!(text(&run(&[&[900.0, 901.0], &[100.0, 101.0]])).ends_with("at least 3 trials."));
 }
@@ -87,7 +102,7 @@ fn a_violated_or_undecided_lock_never_wins() {
         run.cells[0].verdict = Some(verdict);
         let text = text(&run);
         assert!(
-            text.contains("among valid locks: b served the most") && !text.contains("no violation"),
+            text.contains("among valid locks: b served 500/s") && !text.contains("no violation"),
             "{text}"
         );
     }
@@ -106,7 +121,7 @@ fn doubtful_measurements_are_not_ranked() {
     for doubt in doubts {
         let mut run = run(CLEAR);
         doubt(&mut run);
-        assert!(!text(&run).contains("the most"), "{}", text(&run));
+        assert!(!text(&run).contains("Relative"), "{}", text(&run));
     }
 }
 
@@ -122,10 +137,10 @@ fn open_loop_load_is_ranked_by_latency_unless_requests_timed_out() {
         cell.outcomes = Some(crate::run::PerOutcome { granted: 1000, ..Default::default() });
     }
     assert!(
-        text(&run).contains("c has the lowest p99, 200µs against 500µs for b"),
+        text(&run).contains("c has a p99 of 200µs. Relative to that latency: b 2.50 ("),
         "{}",
         text(&run)
     );
     run.cells[2].outcomes.as_mut().unwrap().denied = 100;
-    assert!(!text(&run).contains("lowest"));
+    assert!(!text(&run).contains("Relative"));
 }

@@ -4,7 +4,7 @@ use std::io;
 
 use askama::Template;
 
-use crate::comparison::{CellChange, Comparison, Outcome, table};
+use crate::comparison::{CellChange, Comparison, Outcome, is_tolerated, table};
 use crate::report::html::page;
 use crate::text::lang::Lang;
 
@@ -42,7 +42,7 @@ pub fn comparison(comparison: &Comparison, lang: Lang, out: &mut dyn io::Write) 
             head,
             conclusion,
             columns: table::columns(lang),
-            legend: table::legend(lang),
+            legend: table::legend(comparison, lang),
         },
         out,
     )
@@ -57,7 +57,17 @@ impl Page<'_> {
     fn rows(&self, cell: &CellChange) -> Vec<Row> {
         let position = |ratio: f64| (50.0 + 50.0 * (ratio - 1.0) / RANGE).clamp(0.0, 100.0);
         let metrics = table::in_order(cell).map(|it| {
-            (if it.is_inconclusive() { Outcome::NoData } else { it.outcome }, it.ratio, it.interval)
+            (
+                if it.is_inconclusive()
+                    || it.outcome == Outcome::Worse && is_tolerated(it.why.as_deref())
+                {
+                    Outcome::NoData
+                } else {
+                    it.outcome
+                },
+                it.ratio,
+                it.interval,
+            )
         });
         let changes = [(cell.violations.outcome, None, None)].into_iter().chain(metrics);
         let rows = table::rows(cell, self.lang).into_iter().zip(changes);

@@ -15,6 +15,7 @@ use quick_junit::{NonSuccessKind, Report, TestCase, TestCaseStatus, TestSuite};
 use crate::audit::{Outcome, layout};
 use crate::report::audit::{self, Lock};
 use crate::report::reporter::{Entry, Reporter};
+use crate::run::extension::changes::{RuleChange, Ruling};
 use crate::run::wording;
 use crate::run::{ControlResult, GateDetail, GateOutcome, GateResult, RunResult};
 use crate::text::escape::{shell, xml_lines, xml_text};
@@ -54,6 +55,8 @@ struct Case {
     class: String,
     name: String,
     outcome: GateOutcome,
+    /// Whether it is undecided or skipped, and yet does not fail the run.
+    is_open: bool,
     /// A one-line explanation.
     message: String,
     /// The command that shows the details.
@@ -69,13 +72,16 @@ fn suite(name: &str, cases: impl IntoIterator<Item = Case>, skipped: &[String]) 
     };
     for case in cases {
         let mut status = match case.outcome {
+            GateOutcome::Pass if case.is_open => TestCaseStatus::skipped(),
             GateOutcome::Pass => TestCaseStatus::success(),
             GateOutcome::NoData => TestCaseStatus::non_success(NonSuccessKind::Error),
             GateOutcome::Fail => TestCaseStatus::non_success(NonSuccessKind::Failure),
         };
         let message = xml_text(&case.message);
         status.set_description(format!("{message}\n{}", xml_text(&case.command)));
-        status.set_type(wording::gate(case.outcome)).set_message(message);
+        status
+            .set_type(if case.is_open { "undecided" } else { wording::gate(case.outcome) })
+            .set_message(message);
         add(&case.class, &case.name, status);
     }
     for rule in skipped {
@@ -119,6 +125,7 @@ fn run_case(run: &RunResult) -> Case {
     };
     Case {
         class: "run".to_owned(),
+        is_open: false,
         name: "whole and trusted".to_owned(),
         outcome: if message.is_empty() { GateOutcome::Pass } else { GateOutcome::NoData },
         message,
@@ -136,6 +143,7 @@ fn control(control: &ControlResult) -> Case {
     let reason = control.reason.as_deref().map(|why| format!(": {why}")).unwrap_or_default();
     Case {
         class: control.control.clone(),
+        is_open: false,
         name: control.workload.clone(),
         outcome,
         message: format!("{actual}, expected {expected}{reason}"),
@@ -147,6 +155,7 @@ fn control(control: &ControlResult) -> Case {
 fn gate(run: &RunResult, gate: &GateResult) -> Vec<Case> {
     let case = |name: &str, outcome, message: String, command: &str| Case {
         class: gate.rule.clone(),
+        is_open: false,
         name: name.to_owned(),
         outcome,
         message,
@@ -157,7 +166,15 @@ fn gate(run: &RunResult, gate: &GateResult) -> Vec<Case> {
         case(cell, *outcome, format!("{measured}, allowed {allowed}"), command)
     });
     let passed = gate.cells.iter().filter(|cell| gate.details.iter().all(|one| one.cell != **cell));
-    let passed = passed.map(|cell| case(cell, GateOutcome::Pass, String::new(), ""));
+    let changes = run.changes_of(gate);
+    let passed = passed.map(|cell| {
+        let open =
+            changes.iter().find(|change| change.cell == *cell && change.ruling != Ruling::Within);
+        Case {
+            is_open: open.is_some(),
+            ..case(cell, GateOutcome::Pass, open.map(RuleChange::summary).unwrap_or_default(), "")
+        }
+    });
     let mut cases: Vec<Case> = details.chain(passed).collect();
     // The worst test case must have the outcome of the gate, so that JUnit never looks better than
     // the run.

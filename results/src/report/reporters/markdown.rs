@@ -103,7 +103,10 @@ fn notes(notes: &[Note], out: &mut dyn io::Write) -> io::Result<()> {
         writeln!(
             out,
             "  - {}",
-            [markdown(text)].into_iter().chain(command.as_deref().map(code)).join(" ")
+            [markdown_clipped(text, SENTENCE_MAX)]
+                .into_iter()
+                .chain(command.as_deref().map(code))
+                .join(" ")
         )?;
     }
     Ok(())

@@ -10,6 +10,7 @@ use textwrap::{Options, WordSeparator, WordSplitter};
 use crate::report::audit;
 use crate::report::columns::ROUND_TRIPS;
 use crate::report::decision::sentences;
+use crate::report::gates::tally;
 use crate::report::model::{Note, Report, Table};
 use crate::report::reporter::{Entry, Readable};
 use crate::run::decision::Decision;
@@ -25,7 +26,7 @@ pub(super) const ENTRY: Entry = Entry {
 };
 
 /// Without `--details`, at most `WARNINGS_MAX` warnings are shown, and `GATE_CELLS_MAX` cells for
-/// each failed gate (a pass/fail rule of the scenario).
+/// each gate (a pass/fail rule of the scenario).
 const WARNINGS_MAX: usize = 8;
 const GATE_CELLS_MAX: usize = 3;
 /// The maximum number of strategies in one table of the details.
@@ -41,12 +42,11 @@ fn render(report: &Report<'_>, out: &mut dyn io::Write) -> io::Result<()> {
     }
     matrix(report, out)?;
     let limit = |most| if report.details { usize::MAX } else { most };
-    let (passed, all) =
-        (report.gates.iter().filter(|gate| gate.passed).count(), report.gates.len());
-    let gates = tr!(lang, "Gates: {passed} of {all} passed", "门禁：{all} 项中 {passed} 项通过");
-    writeln!(out, "\n{}", if all == 0 { lang.pick("Gates: none", "门禁：无") } else { &gates })?;
+    writeln!(out, "\n{}", tally(&report.gates, lang))?;
     let mut hidden = report.warnings.len().saturating_sub(limit(WARNINGS_MAX));
-    for gate in report.gates.iter().filter(|gate| report.details || !gate.passed) {
+    for gate in
+        report.gates.iter().filter(|gate| report.details || !gate.passed || !gate.notes.is_empty())
+    {
         paragraph(report, &[gate.outcome, gate.rule].join(lang.colon()), out)?;
         gate.notes.iter().take(limit(GATE_CELLS_MAX)).try_for_each(|it| note(report, it, out))?;
         hidden += gate.notes.len().saturating_sub(limit(GATE_CELLS_MAX));
@@ -156,7 +156,7 @@ fn wrap(report: &Report<'_>, text: &str, out: &mut dyn io::Write) -> io::Result<
 }
 
 fn note(report: &Report<'_>, note: &Note, out: &mut dyn io::Write) -> io::Result<()> {
-    paragraph(report, &format!("  {}", note.text), out)?;
+    sentence(report, &format!("  {}", note.text), out)?;
     note.command.iter().try_for_each(|command| writeln!(out, "    {}", plain(command)))
 }
 
@@ -193,22 +193,22 @@ fn matrix(report: &Report<'_>, out: &mut dyn io::Write) -> io::Result<()> {
     }
     let legend = if report.run.cells.iter().all(|cell| cell.head.has_database()) {
         report.lang.pick(
-            "Latency covers committed orders. Counts cover all trials, with their warm-up.",
-            "延迟只统计已提交的订单。计数为所有轮次（含预热）之和。",
+            "Latency covers committed orders. Counts include unmeasured load, such as warm-up.",
+            "延迟只统计已提交的订单。计数包含预热等不计入测量的负载。",
         )
     } else if report.run.cells.iter().all(|cell| cell.head.is_application()) {
         report.lang.pick(
             "served/s includes rejections. Latency covers successful requests.\n\
-             Counts cover all trials, with their warm-up.",
-            "处理请求/秒含业务拒绝。延迟只统计成功的请求。计数为所有轮次（含预热）之和。",
+             Counts include unmeasured load, such as warm-up.",
+            "处理请求/秒含业务拒绝。延迟只统计成功的请求。计数包含预热等不计入测量的负载。",
         )
     } else {
         report.lang.pick(
             "served/s includes business rejections and cache hits. \
              Latency covers successful requests.\nRound trips are per acquisition. \
-             Counts cover all trials, with their warm-up.",
+             Counts include unmeasured load, such as warm-up.",
             "处理请求/秒含业务拒绝和缓存命中。延迟只统计成功的请求。\n\
-             网络往返按每次加锁计。计数为所有轮次（含预热）之和。",
+             网络往返按每次加锁计。计数包含预热等不计入测量的负载。",
         )
     };
     writeln!(out, "\n{legend}")?;

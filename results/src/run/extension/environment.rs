@@ -5,11 +5,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde_json::Value;
 
 use crate::audit::Finding;
+use crate::run::extension::changes::RuleChanges;
 use crate::run::extension::keyed::{Extension, Malformed};
 
 /// Checks the types of the values of this module, in a saved `environment`.
 pub(crate) fn validate(environment: &Value) -> Result<(), Malformed> {
     AuditFindings::get(environment)?;
+    RuleChanges::get(environment)?;
     DriverDigests::get(environment)?;
     HostMachines::get(environment).map(drop)
 }

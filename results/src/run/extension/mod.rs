@@ -2,6 +2,7 @@
 //!
 //! ARCHITECTURE.md lists each of them with its carrier.
 
+pub(crate) mod changes;
 pub(crate) mod environment;
 pub(crate) mod keyed;
 pub(super) mod open_violations;

@@ -8,7 +8,11 @@ use crate::run::extension::keyed::{Extension, Malformed};
 /// Checks the types of the values of this module, in a saved `scenario`.
 pub(crate) fn validate(scenario: &Value) -> Result<(), Malformed> {
     AuditSettings::get(scenario)?;
+    Budget::get(scenario)?;
     HostCount::get(scenario)?;
+    ImpliedGates::get(scenario)?;
+    Slicing::get(scenario)?;
+    Strict::get(scenario)?;
     Invocation::get(scenario)?;
     Operations::get(scenario)?;
     TraceWire::get(scenario).map(drop)
@@ -98,4 +102,36 @@ impl TraceWire {
     pub fn is_on(carrier: &Value) -> bool {
         Self::of(carrier) == Some(true)
     }
+}
+
+/// The time for further trials while a rule is undecided, as written.
+pub struct Budget;
+
+impl Extension for Budget {
+    const KEY: &str = "budget";
+    type Data = String;
+}
+
+/// Whether an undecided rule fails the run.
+pub struct Strict;
+
+impl Extension for Strict {
+    const KEY: &str = "strict";
+    type Data = bool;
+}
+
+/// Whether compared cells may take turns in slices.
+pub struct Slicing;
+
+impl Extension for Slicing {
+    const KEY: &str = "slices";
+    type Data = bool;
+}
+
+/// The rules for violations that `versus` blocks add to their metrics.
+pub struct ImpliedGates;
+
+impl Extension for ImpliedGates {
+    const KEY: &str = "implied-gates";
+    type Data = Vec<String>;
 }

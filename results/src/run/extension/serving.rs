@@ -3,6 +3,7 @@
 use crate::metrics::service::Releases;
 use crate::run::{CellResult, Spread};
 use crate::stats::median::median;
+use crate::stats::ratios::Ratios;
 
 /// Keys of `per_trial`.
 pub(crate) const SERVED: &str = "served";
@@ -116,6 +117,11 @@ impl CellResult {
         let locked =
             waits.fold(outcomes.denied - self.timeouts(), |sum, it| sum.saturating_add(it.count));
         (answered > 0).then(|| answered.saturating_sub(locked) as f64 / answered as f64)
+    }
+
+    /// The `per_trial` entry `name` as a multiple of that of `base`, a cell of the same run.
+    pub(crate) fn relative_to(&self, base: &Self, name: &str) -> Option<Ratios> {
+        Ratios::of(base.per_trial.get(name)?, self.per_trial.get(name)?)
     }
 
     /// The median over the trials of the `per_trial` entry `name`.

@@ -8,6 +8,7 @@ use serde_json::Value;
 
 use crate::audit::Finding;
 use crate::run::RunResult;
+use crate::run::extension::changes::{RuleChange, RuleChanges};
 use crate::run::extension::environment::AuditFindings;
 use crate::run::extension::keyed::Extension as _;
 use crate::run::file::messages::Messages;
@@ -22,6 +23,10 @@ pub(crate) struct SavedRun<'r> {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(with = "Vec<Finding>")]
     audit: Option<Value>,
+    /// One entry per rule against a base and compared cell.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "Vec<RuleChange>")]
+    changes: Option<Value>,
     /// The code and the values of each warning, gate reason, note and other message, by its English text.
     #[serde(default, skip_serializing_if = "Messages::is_empty")]
     messages: Messages,
@@ -33,6 +38,8 @@ impl RunResult {
         let mut run = Cow::Borrowed(self);
         let found = AuditFindings::is_in(&self.environment);
         let audit = found.then(|| AuditFindings::take(&mut run.to_mut().environment)).flatten();
-        SavedRun { run, audit, messages: self.messages() }
+        let compared = RuleChanges::is_in(&self.environment);
+        let changes = compared.then(|| RuleChanges::take(&mut run.to_mut().environment)).flatten();
+        SavedRun { run, audit, changes, messages: self.messages() }
     }
 }

@@ -116,6 +116,10 @@ impl Workload for RateLimit {
         self.options.users
     }
 
+    fn settling_time(&self) -> Option<Duration> {
+        (!self.lapses()).then_some(self.options.window.0)
+    }
+
     fn work(&self) -> Duration {
         // Planning rejects a fixed lease that is no longer than this work time. `mode: lapse`
         // ignores the configured lease, so it reports no work to skip that check.

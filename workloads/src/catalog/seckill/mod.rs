@@ -168,6 +168,11 @@ impl Workload for Seckill {
         }
     }
 
+    fn settling_time(&self) -> Option<Duration> {
+        // A sale that ends has no steady state.
+        self.options.rounds.0.is_none().then_some(Duration::ZERO)
+    }
+
     fn work(&self) -> Duration {
         self.options.work.0
     }

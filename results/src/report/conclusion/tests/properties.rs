@@ -34,8 +34,8 @@ const VIOLATED: &[&str] = &["had violations", "出现违规："];
 const SAFE: &[&str] = &[
     "without a violation",
     "无违规方案",
-    "served the most",
-    "处理的请求最多",
+    "Relative to that",
+    "相对于该",
     "lowest p99",
     "p99 最低",
     "within noise",
@@ -159,10 +159,22 @@ fn has(sentence: &str, phrases: &[&str]) -> bool {
     phrases.iter().any(|phrase| sentence.contains(phrase))
 }
 
+/// `sentence` without its ratios and their intervals, which no table has.
+fn without_ratios(sentence: &str) -> String {
+    let parts =
+        sentence.split_inclusive([')', '）']).map(|part| match part.rsplit_once(['(', '（']) {
+            Some((before, interval)) if has(interval, &[" to ", " 至 "]) => before
+                .trim_end()
+                .trim_end_matches(|sign: char| sign.is_ascii_digit() || sign == '.'),
+            _ => part,
+        });
+    parts.collect()
+}
+
 fn read(sentence: &str) -> Reading {
     let text = ["Without faults", "no fault", "无故障"]
         .iter()
-        .fold(sentence.to_owned(), |text, phrase| text.replace(phrase, " no-fault "));
+        .fold(without_ratios(sentence), |text, phrase| text.replace(phrase, " no-fault "));
     let text = text.replace([';', '；'], " ; ").replace([')', '）'], " ) ");
     let text = text.replace(['(', '（'], " ( ").replace("另外", " more-");
     let text = text.replace("more- ", "more-");

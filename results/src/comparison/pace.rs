@@ -3,14 +3,15 @@
 
 use crate::metrics::saturation::SATURATED;
 use crate::run::CellResult;
-use crate::run::extension::serving::WORKER_UTILISATION;
+use crate::run::extension::serving::{SERVED, WORKER_UTILISATION};
+use crate::text::message::text;
 
 /// An open-loop load is served in full if at least this share of it is.
-pub(super) const SERVED_IN_FULL: f64 = 0.95;
+pub(crate) const SERVED_IN_FULL: f64 = 0.95;
 
 /// What determines the request rate.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Pace {
+pub(crate) enum Pace {
     /// An open-loop load that was served in full.
     Schedule,
     /// Closed-loop workers that spend most of their time in think time.
@@ -26,7 +27,7 @@ pub(super) enum Pace {
 }
 
 impl Pace {
-    pub(super) fn of(cell: &CellResult) -> Option<Self> {
+    pub(crate) fn of(cell: &CellResult) -> Option<Self> {
         cell.served_or_estimate().filter(|served| served.median > 0.0)?;
         if cell.head.load != "closed" {
             return shortfall(cell).is_none().then_some(Self::Schedule);
@@ -49,7 +50,7 @@ impl Pace {
 
 /// What limits the number of requests that succeed, however fast the lock is.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Cap {
+pub(crate) enum Cap {
     /// Every trial sold its whole stock.
     Stock,
     /// Some items or trials had no stock left.
@@ -61,7 +62,7 @@ pub(super) enum Cap {
 }
 
 impl Cap {
-    pub(super) fn of(cell: &CellResult) -> Option<Self> {
+    pub(crate) fn of(cell: &CellResult) -> Option<Self> {
         if cell.sale.is_some() {
             return Self::of_sale(cell);
         }
@@ -85,21 +86,40 @@ impl Cap {
     }
 
     /// Whether the sale of `cell` ran out of stock for good, in whole or in part.
-    pub(super) fn is_stock(cell: &CellResult) -> bool {
+    pub(crate) fn is_stock(cell: &CellResult) -> bool {
         Self::of_sale(cell).is_some()
     }
 }
 
+/// A message if `metric` is a rate that the scenario caps in the `candidate`, so that a slower lock
+/// would hardly change it.
+pub(crate) fn cap_note(metric: &str, candidate: &CellResult) -> Option<String> {
+    let counts_successes = metric == "throughput";
+    if !counts_successes && metric != SERVED {
+        return None;
+    }
+    let what = match (Cap::of(candidate), Pace::of(candidate)) {
+        (Some(Cap::Stock | Cap::PartOfStock), _) => text!("comparison-cap-stock"),
+        (Some(Cap::Quota | Cap::Ticks), _) if counts_successes => text!("comparison-cap-quota"),
+        (_, Some(Pace::Schedule)) => text!("comparison-cap-load"),
+        (_, Some(Pace::ThinkTime)) => text!("comparison-cap-think-time"),
+        (_, Some(Pace::HoldTime)) => text!("comparison-cap-hold-time"),
+        (_, Some(Pace::PreCheck | Pace::CacheHits)) => text!("comparison-cap-unlocked"),
+        (_, None) => return None,
+    };
+    Some(text!("comparison-capped", what))
+}
+
 /// Whether a slower lock would reach about the same rate as `cell`, so that its rate must not be
 /// compared.
-pub(super) fn masks_lock_speed(cell: &CellResult) -> bool {
+pub(crate) fn masks_lock_speed(cell: &CellResult) -> bool {
     Cap::is_stock(cell)
         || matches!(Pace::of(cell), Some(Pace::Schedule | Pace::ThinkTime | Pace::PreCheck))
 }
 
 /// Returns the offered and the served requests per second of an open-loop cell if more than 5% of
 /// its offered load went unserved, and `None` otherwise.
-pub(super) fn shortfall(cell: &CellResult) -> Option<(f64, f64)> {
+pub(crate) fn shortfall(cell: &CellResult) -> Option<(f64, f64)> {
     /// Up to this many requests may be in flight at the start or end of the measurement window, so
     /// missing that few is not a shortfall.
     const IN_FLIGHT_MAX: f64 = 3.0;
@@ -117,7 +137,7 @@ pub(super) fn shortfall(cell: &CellResult) -> Option<(f64, f64)> {
 
 /// The share of a median lock operation that is spent on the socket of its driver, if that is over
 /// a tenth. An operation makes two calls: acquire and release.
-pub(super) fn socket_share(cell: &CellResult) -> Option<f64> {
+pub(crate) fn socket_share(cell: &CellResult) -> Option<f64> {
     let parts = [cell.wait_us, cell.hold_us, cell.release_us].map(|it| it?.granted?.p50);
     let operation = parts.into_iter().sum::<Option<f64>>()?;
     let share = 2.0 * cell.driver.as_ref()?.call_us as f64 / operation;
@@ -125,13 +145,13 @@ pub(super) fn socket_share(cell: &CellResult) -> Option<f64> {
 }
 
 /// The number of workers in all instances.
-pub(super) fn workers(cell: &CellResult) -> Option<f64> {
+pub(crate) fn workers(cell: &CellResult) -> Option<f64> {
     let clients = &cell.head.options["clients"];
     Some(clients["instances"].as_f64()? * clients["workers"].as_f64()?)
 }
 
 /// The share of all semaphore permits that is in use.
-pub(super) fn permit_utilisation(cell: &CellResult) -> Option<f64> {
+pub(crate) fn permit_utilisation(cell: &CellResult) -> Option<f64> {
     Some(holders(cell)? / (cell.head.resources()? * cell.business.permits?.limit as f64))
 }
 

@@ -1,0 +1,45 @@
+//! The warnings that a plan carries because of one of its cells.
+
+use results::text::message::text;
+
+use crate::backends::capability::Capability;
+use crate::backends::catalog::supports;
+use crate::plan::{Cell, Plan};
+use crate::planning::matrix::pairs::lease_too_short;
+use crate::planning::sense::scarce_connections;
+use crate::scenario::digits;
+use crate::scenario::syntax::values::show;
+
+pub(crate) fn warnings_of(plan: &Plan, cell: &Cell) -> Vec<String> {
+    let Ok(cell) = cell.resolve() else { return Vec::new() };
+    let (name, window) = (cell.entry.name, plan.measure_of(&cell));
+    let mut warnings: Vec<String> = digits::warnings(&cell.saved.strategy.options).collect();
+    if let Some(what) =
+        lease_too_short(cell.entry, cell.lock, cell.workload.work(), &cell.head.workload)
+    {
+        warnings.push(text!("plan-short-lease-allowed", name, what));
+    }
+    if let Some(count_pooled) = scarce_connections(&*cell.strategy, cell.clients)
+        && cell.entry.claims.wake_up
+    {
+        warnings.push(text!(
+            "plan-wake-ups-unchecked",
+            name,
+            count = cell.clients.workers,
+            count_pooled
+        ));
+    }
+    if cell.lock.patience > window {
+        warnings.push(text!(
+            "plan-timeout-beyond-window",
+            timeout = show(cell.lock.patience),
+            window = show(window)
+        ));
+    }
+    for kind in cell.needs.iter().filter(|kind| plan.neighbour.is_some() && kind.is_lock_server()) {
+        if !supports(*kind, Capability::Neighbour) {
+            warnings.push(text!("plan-neighbour-unsupported", name = kind.backend_name()));
+        }
+    }
+    warnings
+}

@@ -1,0 +1,95 @@
+//! Runs the trials of compared cells together, in turns.
+
+use itertools::Itertools as _;
+use rand::SeedableRng as _;
+use rand::seq::SliceRandom as _;
+use rand_xoshiro::Xoshiro256PlusPlus;
+use results::text::message::text;
+use strategies::clock::Moment;
+
+use super::Trials;
+use crate::failure::Failure;
+
+use crate::run::judging::Ledger;
+use crate::trial::sliced::SlicedTrial;
+use crate::trial::sliced::rhythm::next_slice;
+use crate::trial::spec::TrialSpec;
+
+impl Trials<'_> {
+    /// Runs and checks `jobs`, whose windows have the same length.
+    pub(super) async fn run_sliced(
+        &mut self,
+        jobs: &[TrialSpec],
+        ledger: &mut Ledger<'_>,
+    ) -> Result<(), Failure> {
+        let mut trials = Vec::new();
+        let mut outcome = self.connect(jobs, &mut trials, ledger).await;
+        if outcome.is_ok() {
+            self.display.relabel(text!(
+                "trial-label-sliced",
+                what = jobs[0].label(),
+                count = jobs.len() - 1
+            ));
+            self.take_turns(&mut trials, &jobs[0]).await;
+        }
+        if outcome.is_err() || self.signals.exit().is_some() {
+            for trial in &mut trials {
+                trial.load.stop().await;
+            }
+        }
+        for (job, trial) in jobs.iter().zip(trials) {
+            let closing = async {
+                let taken = trial.close(&mut self.context(&job.cell, None).0).await?;
+                self.check(job, taken, ledger).await
+            };
+            outcome = outcome.and(Box::pin(closing).await);
+        }
+        outcome
+    }
+
+    /// Adds a trial for each of `jobs` to `trials`, until one fails.
+    async fn connect(
+        &mut self,
+        jobs: &[TrialSpec],
+        trials: &mut Vec<SlicedTrial>,
+        ledger: &mut Ledger<'_>,
+    ) -> Result<(), Failure> {
+        // Warm-ups and resets need servers without clients.
+        let mut drivers = Vec::new();
+        for job in jobs {
+            self.prepare(job, ledger).await?;
+            let testbed = &mut self.testbeds.of(&job.cell).testbed;
+            drivers.push(std::mem::take(&mut testbed.drivers.active));
+            testbed.refresh(job.cell.network).await?;
+        }
+        for (job, drivers) in jobs.iter().zip(drivers) {
+            let (mut context, _) = self.context(&job.cell, None);
+            context.testbed.drivers.active = drivers;
+            trials.push(SlicedTrial::open(&mut context, job).await?);
+        }
+        Ok(())
+    }
+
+    /// Gives each trial one turn in every round: first its warm-up, then its slices.
+    async fn take_turns(&mut self, trials: &mut [SlicedTrial], first: &TrialSpec) {
+        let mut loads = trials.iter_mut().map(|trial| &mut trial.load).collect_vec();
+        let mut random = Xoshiro256PlusPlus::seed_from_u64(first.seed);
+        let (began, mut left, mut slice) = (Moment::now(), first.measure, None);
+        while !left.is_zero() {
+            loads.shuffle(&mut random);
+            for load in &mut loads {
+                let (mut context, _) = self.context(&load.job.cell, None);
+                match slice {
+                    _ if context.signals.exit().is_some() => return,
+                    Some(length) => load.measure(&mut context, length).await,
+                    None => load.warm_up(&mut context).await,
+                }
+            }
+            left = left.saturating_sub(slice.unwrap_or_default());
+            let shortest = loads.iter().map(|load| load.rhythm.shortest_slice()).max();
+            slice = shortest.map(|shortest| next_slice(left, shortest));
+            let granted = loads.iter().map(|load| load.granted()).sum();
+            self.display.show(granted, Moment::now().since(began), None);
+        }
+    }
+}

@@ -1,0 +1,52 @@
+//! Reads the counters of the servers and the drivers.
+
+use std::collections::BTreeMap;
+
+use results::history::trial::ServerFacts;
+use strategies::strategy::BackendKind;
+
+use super::{DRIVERS, Testbed};
+use crate::backends::backend::{Backend, Counters, Snapshot};
+use crate::backends::several;
+
+impl Testbed {
+    /// Reads the counters of all servers. While a server is paused, only the resource store is
+    /// queried, to avoid blocking.
+    pub async fn snapshot(&mut self) -> Snapshot {
+        let all = self.paused.is_empty();
+        let asked = self.backends_mut().filter(|it| all || it.kind() == BackendKind::Witness);
+        let mut snapshot = several::counters(asked).await;
+        snapshot.extend(self.driver_counters());
+        snapshot
+    }
+
+    /// Server activity between two snapshots, by name. Covers the resource store and the backends
+    /// whose kind is in `needs`, or all servers if there is no such backend.
+    pub async fn facts(
+        &mut self,
+        needs: &[BackendKind],
+        (before, after): (&Snapshot, &Snapshot),
+    ) -> BTreeMap<String, ServerFacts> {
+        several::facts(self.charged(needs), (before, after)).await
+    }
+
+    /// Reads the counters that [`Self::facts`] needs for one slice of load.
+    pub(crate) async fn slice_snapshot(&mut self, needs: &[BackendKind]) -> Snapshot {
+        let mut snapshot = Snapshot::from_iter(self.driver_counters());
+        for backend in self.charged(needs) {
+            snapshot.extend(backend.prompt_counters().await);
+        }
+        snapshot
+    }
+
+    fn charged(&mut self, needs: &[BackendKind]) -> impl Iterator<Item = &mut dyn Backend> {
+        let used = |kind| needs.contains(&kind) || kind == BackendKind::Witness;
+        let any = self.backends().any(|backend| needs.contains(&backend.kind()));
+        self.backends_mut().filter(move |backend| !any || used(backend.kind()))
+    }
+
+    fn driver_counters(&self) -> Option<(String, Option<Counters>)> {
+        let cpu_us = Some(self.drivers.cpu_us()?);
+        Some((DRIVERS.to_owned(), Some(Counters { cpu_us, ..Counters::default() })))
+    }
+}

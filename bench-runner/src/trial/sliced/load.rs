@@ -1,0 +1,197 @@
+//! Resumes and pauses the agents of a sliced trial, and reads the server counters around each slice.
+
+use std::mem::swap;
+use std::time::Duration;
+
+use results::history::host::HostFacts;
+use results::internal::trials::Slice;
+use strategies::clock::Moment;
+use traffic::internal::window::Step;
+
+use crate::agent::pool::Agents;
+use crate::agent::protocol::Cue;
+use crate::drivers::process::DriverProcess;
+use crate::faults::injector::Account;
+use crate::trial::host_clocks::HostClocks;
+use crate::trial::host_cpu::HostCpu;
+use crate::trial::load::Loaded;
+use crate::trial::monitor::{Look, STOP_WITHIN, TICK, Timetable, Watched};
+use crate::trial::sliced::rhythm::Rhythm;
+use crate::trial::spec::TrialSpec;
+use crate::trial::stage::TrialContext;
+use crate::trial::timing::{drain, starting_at};
+
+/// The longest wait for the operations of a paused load. Those that hang then stay in flight.
+const DRAINS_WITHIN: Duration = Duration::from_secs(5);
+
+pub(crate) struct SlicedLoad {
+    pub(crate) job: TrialSpec,
+    pub(crate) rhythm: Rhythm,
+    agents: Agents,
+    drivers: Vec<DriverProcess>,
+    began: Moment,
+    step: u64,
+    slices: Vec<Slice>,
+    /// Two readings whose difference is the activity during the measured slices.
+    counters: Option<[Look; 2]>,
+    clocks: HostClocks,
+    cpu: HostCpu,
+    is_stopped: bool,
+}
+
+impl SlicedLoad {
+    pub(super) async fn start(
+        job: &TrialSpec,
+        mut agents: Agents,
+        drivers: Vec<DriverProcess>,
+    ) -> Self {
+        let began = Moment::now();
+        agents.start(began).await;
+        Self {
+            job: job.clone(),
+            rhythm: Rhythm::of(&job.cell),
+            agents,
+            drivers,
+            began,
+            step: 0,
+            slices: Vec::new(),
+            counters: None,
+            clocks: HostClocks::begin(),
+            cpu: HostCpu::default(),
+            is_stopped: false,
+        }
+    }
+
+    pub(crate) async fn warm_up(&mut self, context: &mut TrialContext<'_>) {
+        self.turn(context, self.job.warmup.max(self.rhythm.lead_in()), Duration::ZERO).await;
+    }
+
+    /// Measures the next `length` of the window.
+    pub(crate) async fn measure(&mut self, context: &mut TrialContext<'_>, length: Duration) {
+        let mut before = self.read_counters(context).await;
+        let cpu = HostCpu::now();
+        self.turn(context, self.rhythm.lead_in().min(length), length).await;
+        self.cpu.add_since(cpu);
+        if let Some([first, last]) = &self.counters {
+            before.at = first.at;
+            for (name, now) in &mut before.counters {
+                let of = |look: &Look| *look.counters.get(name)?;
+                *now = now.and_then(|now| of(first)?.skipping(of(last)?, now));
+            }
+        }
+        self.counters = Some([before, self.read_counters(context).await]);
+    }
+
+    /// Tells the agents to exit without further load.
+    pub(crate) async fn stop(&mut self) {
+        self.is_stopped = true;
+        self.agents.stop().await;
+    }
+
+    async fn read_counters(&mut self, context: &mut TrialContext<'_>) -> Look {
+        swap(&mut self.drivers, &mut context.testbed.drivers.active);
+        let counters =
+            context.signals.spare(context.testbed.slice_snapshot(&self.job.cell.needs)).await;
+        swap(&mut self.drivers, &mut context.testbed.drivers.active);
+        Look { at: Moment::now(), counters: counters.unwrap_or_default() }
+    }
+
+    async fn turn(&mut self, context: &mut TrialContext<'_>, lead_in: Duration, length: Duration) {
+        self.clocks.resume();
+        let resumed = Moment::now();
+        let (start, end) = (resumed + lead_in, resumed + lead_in + length);
+        self.take(context, Step::Run { start: start.0, end: end.0 }, end + drain(&self.job)).await;
+        // With think time, the last operation can end before the slice does.
+        self.wait(context, end, Agents::ended).await;
+        let paused = Moment::now();
+        self.take(context, Step::Pause, paused + DRAINS_WITHIN).await;
+        let drained = Moment::now();
+        self.rhythm.record(paused.since(end), drained.since(paused));
+        let [start, end] = [start, end].map(|planned| planned.min(paused));
+        self.slices.push(Slice {
+            resumed: resumed.0,
+            start: start.0,
+            end: end.0,
+            drained: drained.0,
+        });
+    }
+
+    async fn take(&mut self, context: &mut TrialContext<'_>, step: Step, deadline: Moment) {
+        self.step += 1;
+        let number = self.step;
+        self.agents.cue(&Cue::Step(step), &[]).await;
+        self.wait(context, deadline, |agents| agents.have_completed(number)).await;
+    }
+
+    /// Waits until `is_done`, the `deadline`, or an interrupt that the agents do not know of.
+    async fn wait(
+        &mut self,
+        context: &mut TrialContext<'_>,
+        deadline: Moment,
+        is_done: impl Fn(&Agents) -> bool,
+    ) {
+        while !is_done(&self.agents) && Moment::now() < deadline {
+            let next = deadline.min(Moment::now() + TICK);
+            tokio::select! {
+                news = self.agents.news_until(next) => if let Some(news) = news {
+                    self.agents.note(news).await;
+                },
+                _ = context.signals.stop(), if !self.is_stopped => return,
+            }
+            self.clocks.look();
+        }
+    }
+
+    /// The acquisitions so far.
+    pub(crate) fn granted(&self) -> u64 {
+        self.agents.progress().granted
+    }
+
+    /// Ends the agents, and makes their drivers the active ones. There are no slices if nothing was
+    /// measured.
+    pub(super) async fn end(mut self, context: &mut TrialContext<'_>) -> (Loaded, Vec<Slice>) {
+        let planned = starting_at(&self.job, self.began);
+        self.clocks.resume();
+        if !self.is_stopped {
+            // The final state is read right after load, before what a lock left behind can expire.
+            self.turn(context, self.rhythm.lead_in(), Duration::ZERO).await;
+            self.agents.cue(&Cue::EndWindow, &[]).await;
+            self.wait(
+                context,
+                Moment::now() + planned.deadline.since(planned.window_end),
+                Agents::ended,
+            )
+            .await;
+        }
+        let interrupted = self.is_stopped || context.signals.exit().is_some();
+        self.stop().await;
+        self.wait(context, Moment::now() + STOP_WITHIN, Agents::ended).await;
+
+        let mut measured = self.slices.iter().filter(|slice| slice.start < slice.end);
+        let span = measured.clone().next().zip(measured.next_back());
+        let timetable = span.map(|(first, last)| Timetable {
+            window_start: Moment(first.start),
+            window_end: Moment(last.end),
+            ..planned
+        });
+        let (troubles, host) = self.clocks.end();
+        let [before, after] = self.counters.unwrap_or_else(|| [self.began; 2].map(Look::unread));
+        let watched = Watched {
+            before,
+            after,
+            interrupted,
+            harm: Account::default(),
+            troubles,
+            host: HostFacts { cpu_percent: self.cpu.percent_since(HostCpu::default()), ..host },
+        };
+        context.testbed.drivers.active = self.drivers;
+        let loaded = Loaded::collect(
+            context.testbed,
+            &self.job,
+            self.agents,
+            timetable.unwrap_or(planned),
+            watched,
+        );
+        (loaded.await, timetable.map(|_| self.slices).unwrap_or_default())
+    }
+}

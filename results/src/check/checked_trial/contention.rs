@@ -1,0 +1,46 @@
+//! How contention, or its absence, affects the findings and metrics of a trial.
+
+use crate::analysis::checker::History;
+use crate::history::event::flags;
+use crate::history::trial::TrialFacts;
+use crate::history::verdict::{Finding, Verdict};
+use crate::text::message::text;
+
+/// Calls `measure` on `history` without the unsuccessful acquires of contenders. These are extra
+/// clients that try a lock when a fault may have freed it, and are not part of the load.
+pub(super) fn without_contenders<T>(
+    history: &mut History,
+    measure: impl FnOnce(&History) -> T,
+) -> T {
+    let arrays = history.encounters.arrays.as_mut().filter(|_| !history.injections.is_empty());
+    let Some(arrays) = arrays else { return measure(history) };
+    let load = arrays.waits.iter().filter(|it| it.flags & flags::CONTENDER == 0).copied().collect();
+    let all = std::mem::replace(&mut arrays.waits, load);
+    let measured = measure(history);
+    if let Some(arrays) = &mut history.encounters.arrays {
+        arrays.waits = all;
+    }
+    measured
+}
+
+/// Whether some `counted` findings are not `valid`, and lack of contention is the only reason.
+pub(super) fn only_uncontended(facts: &TrialFacts, counted: &[Finding]) -> bool {
+    let mut open =
+        counted.iter().filter(|it| it.verdict != Verdict::Valid && !it.untried).peekable();
+    facts.injections.is_empty() && open.peek().is_some() && open.all(Finding::lacks_contention)
+}
+
+/// For a finding about the protected data, such as lost updates, caps the number of opportunities
+/// for a violation at the number of contended holds. An uncontended write cannot corrupt data.
+pub(super) fn cap_opportunities(findings: &mut [Finding], history: &History) {
+    if history.http_trial().is_some() {
+        return;
+    }
+    let contended = history.holds().iter().filter(|hold| hold.contended).count() as u64;
+    for finding in findings.iter_mut().filter(|it| it.kind.is_damage()) {
+        finding.exposures = finding.exposures.min(contended.max(finding.count));
+        if finding.exposures == 0 {
+            finding.doubt_contention(&text!("unknown-no-rival"));
+        }
+    }
+}

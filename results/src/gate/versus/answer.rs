@@ -1,0 +1,149 @@
+//! Decides a rule against a base for each pair of cells.
+
+use std::time::Duration;
+
+use super::counts;
+use super::sides::{Pair, Sides};
+use super::syntax::{Base, Subject, Versus};
+use crate::comparison::pace::cap_note;
+use crate::comparison::{
+    APART, Better, Change, Figure, Outcome, Trials, column, paired_column, safety,
+};
+use crate::run::extension::changes::{RuleChange, Ruling};
+use crate::run::extension::keyed::Extension as _;
+use crate::run::extension::scenario::Strict;
+use crate::run::{CellResult, GateOutcome, RunResult};
+use crate::stats::ratios::Looks;
+use crate::text::message::text;
+
+/// The result of a rule in one pair of cells.
+pub(super) struct Answer {
+    pub(super) outcome: GateOutcome,
+    pub(super) why: String,
+    pub(super) change: Option<RuleChange>,
+}
+
+impl Answer {
+    pub(super) const fn no_data(why: String) -> Self {
+        Self { outcome: GateOutcome::NoData, why, change: None }
+    }
+}
+
+/// A rule, and the run that it is applied to.
+pub(super) struct Question<'a> {
+    pub(super) rule: &'a Versus,
+    pub(super) run: &'a RunResult,
+    pub(super) sides: &'a Sides<'a>,
+    /// Whether a block added the rule, so that cells without contention may skip it.
+    pub(super) is_implied: bool,
+}
+
+impl Question<'_> {
+    pub(super) fn answer(&self, pair: &Pair<'_>) -> Answer {
+        let Subject::Figure { figure, allowance } = self.rule.subject else {
+            return self.violations(pair);
+        };
+        match (counts::decide(figure, allowance, pair), &self.sides.incomparable) {
+            (Ok(counted), _) => {
+                let outcome = if counted.ruling == Ruling::Within {
+                    GateOutcome::Pass
+                } else {
+                    GateOutcome::Fail
+                };
+                self.measured(pair, outcome, counted)
+            }
+            (Err(why), Some(what)) => {
+                Answer::no_data(text!("gate-count-and-baseline-differs", why, what))
+            }
+            (Err(_), None) => self.metric(pair, figure, 1.0 + allowance / 100.0),
+        }
+    }
+
+    fn measured(&self, pair: &Pair<'_>, outcome: GateOutcome, change: RuleChange) -> Answer {
+        let change = RuleChange {
+            rule: self.rule.to_string(),
+            cell: pair.candidate.head.id.clone(),
+            ..change
+        };
+        Answer { outcome, why: change.summary(), change: Some(change) }
+    }
+
+    fn violations(&self, pair: &Pair<'_>) -> Answer {
+        let change = safety(pair.base, pair.candidate);
+        let outcome = match change.outcome {
+            Outcome::Worse => GateOutcome::Fail,
+            Outcome::Same | Outcome::Better => GateOutcome::Pass,
+            _ if self.is_implied && pair.base.uncontended && pair.candidate.uncontended => {
+                return self.measured(pair, GateOutcome::Pass, RuleChange::default());
+            }
+            Outcome::NoData | Outcome::NotMeasured => GateOutcome::NoData,
+        };
+        Answer { outcome, why: change.why.unwrap_or_default(), change: None }
+    }
+
+    fn metric(&self, pair: &Pair<'_>, figure: &Figure, limit: f64) -> Answer {
+        let is_paired = matches!(self.rule.base, Base::Variant(_));
+        let trials = [[pair.base, pair.candidate].map(Trials::all)];
+        let mut changes = if is_paired {
+            paired_column(figure, &trials, Looks::Repeated)
+        } else {
+            column(figure, &trials)
+        };
+        let Change { base, candidate, ratio, interval, trials: [_, trials], why, .. } =
+            changes.remove(0);
+        let (Some(estimate), Some((low, high)), None) = (ratio, interval, &why) else {
+            let unmeasured = if base.is_some() {
+                text!("gate-base-is-zero")
+            } else {
+                text!("gate-neither-side-measured")
+            };
+            return Answer::no_data(why.unwrap_or(unmeasured));
+        };
+        let is_beyond =
+            |ratio| if figure.better == Better::More { ratio < limit } else { ratio > limit };
+        let ruling = match [low, high].map(is_beyond) {
+            [false, false] => Ruling::Within,
+            [true, true] => Ruling::Beyond,
+            _ => Ruling::Undecided,
+        };
+        let outcome = match ruling {
+            Ruling::Beyond if is_paired => GateOutcome::Fail,
+            Ruling::Undecided if Strict::of(&self.run.scenario) == Some(true) => {
+                GateOutcome::NoData
+            }
+            _ if is_beyond(estimate) => GateOutcome::NoData,
+            _ => GateOutcome::Pass,
+        };
+        let needed = (is_paired && ruling == Ruling::Undecided)
+            .then(|| self.needed(pair, figure, limit))
+            .flatten();
+        let change = RuleChange {
+            ruling,
+            values: base.zip(candidate),
+            ratio,
+            interval,
+            limit: Some(limit),
+            trials,
+            needed,
+            cap: cap_note(figure.name, pair.candidate),
+            ..RuleChange::default()
+        };
+        let mut answer = self.measured(pair, outcome, change);
+        if !is_paired && is_beyond(estimate) {
+            answer.why = format!("{}; {APART}", answer.why);
+        }
+        answer
+    }
+
+    /// The further trials that would decide the rule, and their seconds of load.
+    fn needed(&self, pair: &Pair<'_>, figure: &Figure, limit: f64) -> Option<(u32, u64)> {
+        let trials = pair.candidate.relative_to(pair.base, figure.name)?.needed(limit)?;
+        let warmup = humantime::parse_duration(self.run.scenario["warmup"].as_str()?).ok()?;
+        let load = |cell: &CellResult| {
+            let chart = cell.activity.as_ref()?;
+            Some(warmup.as_secs_f64() + chart.step_us * chart.served.len() as f64 / 1e6)
+        };
+        let seconds = (load(pair.base)? + load(pair.candidate)?) * f64::from(trials);
+        Some((trials, Duration::try_from_secs_f64(seconds.round().max(1.0)).ok()?.as_secs()))
+    }
+}

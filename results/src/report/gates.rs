@@ -1,0 +1,179 @@
+//! The results of the gates, as reports and `lockbench gate` show them.
+
+use itertools::Itertools as _;
+
+use crate::report::findings::counts_by_kind;
+use crate::report::value::Note;
+use crate::run::extension::changes::{RuleChange, Ruling};
+use crate::run::measure::Measure;
+use crate::run::wording::percent_change;
+use crate::run::{GateDetail, GateOutcome, GateResult, RunResult};
+use crate::text::escape::{SENTENCE_MAX, clipped, plain};
+use crate::text::lang::{Lang, tr};
+
+/// The most cells that are listed for one gate.
+const GATE_CELLS_MAX: usize = 10;
+
+pub(crate) struct Gate<'r> {
+    pub(crate) passed: bool,
+    /// Whether it is undecided or skipped, and yet does not fail the run.
+    pub(crate) is_open: bool,
+    pub(crate) outcome: &'static str,
+    pub(crate) rule: &'r str,
+    pub(crate) notes: Vec<Note>,
+    pub(crate) plots: Vec<Plot>,
+}
+
+/// A change against its tolerance. Positions are in percent of a bar whose middle is no change.
+pub(crate) struct Plot {
+    pub(crate) cell: String,
+    pub(crate) label: String,
+    pub(crate) status: &'static str,
+    pub(crate) low: f64,
+    pub(crate) estimate: f64,
+    pub(crate) high: f64,
+    pub(crate) limit: f64,
+}
+
+impl Plot {
+    fn of(change: &RuleChange) -> Option<Self> {
+        let (estimate, limit) = (change.ratio?, change.limit?);
+        let (low, high) = change.interval.unwrap_or((estimate, estimate));
+        let ratios = [low, estimate, high, limit];
+        let label = format!(
+            "{} ({} … {})",
+            percent_change(estimate),
+            percent_change(low),
+            percent_change(high)
+        );
+        let reach = ratios.iter().map(|ratio| (ratio - 1.0).abs()).fold(0.01, f64::max);
+        let [low, estimate, high, limit] = ratios.map(|ratio| 50.0 + 45.0 * (ratio - 1.0) / reach);
+        let status = match change.ruling {
+            Ruling::Within => "valid",
+            Ruling::Beyond => "violated",
+            Ruling::Undecided | Ruling::Skipped => "unknown",
+        };
+        Some(Self { cell: change.cell.clone(), label, status, low, estimate, high, limit })
+    }
+}
+
+/// The line that counts the outcomes of `gates`.
+pub(super) fn tally(gates: &[Gate<'_>], lang: Lang) -> String {
+    if gates.is_empty() {
+        return lang.pick("Gates: none", "门禁：无").to_owned();
+    }
+    let (passed, all) = (gates.iter().filter(|gate| gate.passed).count(), gates.len());
+    let open = gates
+        .iter()
+        .filter(|gate| gate.is_open)
+        .map(|gate| gate.outcome)
+        .sorted()
+        .dedup_with_count();
+    let mut open =
+        open.map(|(count, outcome)| tr!(lang, ", {count} {outcome}", "，{count} 项{outcome}"));
+    tr!(lang, "Gates: {passed} of {all} passed", "门禁：{all} 项中 {passed} 项通过")
+        + &open.join("")
+}
+
+/// The counts that `rule` adds up in the cell `id`, if it adds up several kinds of violation.
+fn summed_kinds(run: &RunResult, rule: &str, id: &str, lang: Lang) -> Option<String> {
+    let cell = run.cells.iter().find(|cell| cell.head.id == id)?;
+    let (metric, _) = Measure::of_rule(rule.trim())?;
+    let counts = counts_by_kind(cell, |kind| {
+        (metric == "violations" && kind.counts(&cell.counted))
+            || (metric == "damage" && kind.is_damage())
+    });
+    (counts.len() > 1).then(|| counts.join(lang.pick(", ", "，")))
+}
+
+pub(super) fn gate<'r>(run: &RunResult, result: &'r GateResult, lang: Lang) -> Gate<'r> {
+    let note = |GateDetail { cell, measured, allowed, command, .. }: &GateDetail| {
+        let kinds = summed_kinds(run, &result.rule, cell, lang);
+        let kinds = kinds.map(|kinds| tr!(lang, " ({kinds})", "（{kinds}）")).unwrap_or_default();
+        let (measured, allowed) = (lang.show(measured), lang.show(allowed));
+        Note {
+            text: tr!(
+                lang,
+                "{cell}: {measured}, allowed {allowed}{kinds}",
+                "{cell}：{measured}，要求 {allowed}{kinds}"
+            ),
+            command: (!command.is_empty()).then(|| run.command_here(command)),
+        }
+    };
+    let changes = run.changes_of(result);
+    let accepted = accepted(result, &changes, lang).into_iter().map(Note::from);
+    let mut notes = result.details.iter().map(note).chain(accepted).collect_vec();
+    let more = notes.len().saturating_sub(GATE_CELLS_MAX);
+    notes.truncate(GATE_CELLS_MAX);
+    notes.extend((more > 0).then(|| tr!(lang, "and {more} more", "另有 {more} 个").into()));
+    if result.cells.is_empty() && result.outcome == GateOutcome::NoData {
+        notes.push(
+            lang.pick("No measured cell matches this gate.", "没有已测量的单元匹配此门禁。")
+                .to_owned()
+                .into(),
+        );
+    }
+    let outcome = match result.outcome {
+        GateOutcome::Pass => lang.pick("pass", "通过"),
+        GateOutcome::Fail => lang.pick("FAIL", "失败"),
+        GateOutcome::NoData => lang.pick("NO DATA", "无数据"),
+    };
+    let open = open_label(result, &changes, lang);
+    Gate {
+        passed: result.outcome == GateOutcome::Pass && open.is_none(),
+        is_open: open.is_some(),
+        outcome: open.unwrap_or(outcome),
+        rule: &result.rule,
+        notes,
+        plots: changes.iter().filter_map(Plot::of).collect(),
+    }
+}
+
+/// A line for each cell that has a change and no detail, the undecided ones first.
+fn accepted(result: &GateResult, changes: &[RuleChange], lang: Lang) -> Vec<String> {
+    let own = changes
+        .iter()
+        .filter(|change| result.details.iter().all(|detail| detail.cell != change.cell));
+    let line =
+        |change: &RuleChange| [&*change.cell, &lang.show(&change.summary())].join(lang.colon());
+    own.sorted_by_key(|change| change.ruling != Ruling::Undecided).map(line).collect()
+}
+
+fn open_label(result: &GateResult, changes: &[RuleChange], lang: Lang) -> Option<&'static str> {
+    let is_skipped = result.unearned(changes)? == Ruling::Skipped;
+    Some(if is_skipped {
+        lang.pick("skipped", "已跳过")
+    } else {
+        lang.pick("undecided", "尚无定论")
+    })
+}
+
+/// What `lockbench gate` prints for `gate`.
+pub fn listing(run: &RunResult, gate: &GateResult, lang: Lang) -> String {
+    let changes = run.changes_of(gate);
+    let label = open_label(gate, &changes, lang).unwrap_or(outcome_label(gate.outcome, lang));
+    let mut lines = vec![format!("{label} {}", plain(&gate.rule))];
+    let (colon, allows) = (lang.colon(), lang.pick(", allowed ", "，要求 "));
+    for detail in &gate.details {
+        let (label, cell) = (outcome_label(detail.outcome, lang), plain(&detail.cell));
+        let [measured, allowed] =
+            [&detail.measured, &detail.allowed].map(|text| clipped(&lang.show(text), SENTENCE_MAX));
+        lines.push(format!("  {label} {cell}{colon}{measured}{allows}{allowed}"));
+        lines.push(format!("           {}", plain(&run.command_here(&detail.command))));
+    }
+    lines.extend(
+        accepted(gate, &changes, lang)
+            .iter()
+            .map(|line| format!("  {}", clipped(line, SENTENCE_MAX))),
+    );
+    lines.join("\n") + "\n"
+}
+
+/// The outcome, eight columns wide.
+const fn outcome_label(outcome: GateOutcome, lang: Lang) -> &'static str {
+    match outcome {
+        GateOutcome::Pass => lang.pick("pass    ", "通过    "),
+        GateOutcome::NoData => lang.pick("no data ", "无数据  "),
+        GateOutcome::Fail => lang.pick("fail    ", "失败    "),
+    }
+}

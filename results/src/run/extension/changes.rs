@@ -1,0 +1,129 @@
+//! What the rules against a base measured, also where they pass.
+
+use std::time::Duration;
+
+use itertools::Itertools as _;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::run::extension::keyed::Extension;
+use crate::run::measure::Measure;
+use crate::run::wording::percent_change;
+use crate::run::{GateOutcome, GateResult, RunResult};
+use crate::text::message::text;
+
+/// The changes of all rules, in the environment of a run. `run.json` has them at its top level.
+pub(crate) struct RuleChanges;
+
+impl Extension for RuleChanges {
+    const KEY: &str = "changes";
+    type Data = Vec<RuleChange>;
+}
+
+/// Where a change lies relative to the tolerance of its rule.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum Ruling {
+    /// The whole interval is within the tolerance.
+    Within,
+    /// The whole interval is beyond it.
+    Beyond,
+    /// The interval contains the tolerance.
+    Undecided,
+    /// Violations were not compared, because neither side had contention.
+    #[default]
+    Skipped,
+}
+
+/// What one rule against a base measured in one cell.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub(crate) struct RuleChange {
+    /// The rule as written.
+    pub(crate) rule: String,
+    /// Id of the candidate's cell.
+    pub(crate) cell: String,
+    pub(crate) ruling: Ruling,
+    /// The values of base and candidate: medians of their trials, or counts per acquisition.
+    pub(crate) values: Option<(f64, f64)>,
+    /// The estimate of candidate / base.
+    pub(crate) ratio: Option<f64>,
+    /// Its 95% interval; `null` for an uncontended count, which does not vary.
+    pub(crate) interval: Option<(f64, f64)>,
+    /// The tolerance, as a ratio.
+    pub(crate) limit: Option<f64>,
+    /// The trials of the candidate that were compared.
+    pub(crate) trials: usize,
+    /// The further trials that would decide the rule, and their seconds of load on both sides.
+    pub(crate) needed: Option<(u32, u64)>,
+    /// What in the scenario caps the compared rate.
+    pub(crate) cap: Option<String>,
+}
+
+impl RuleChange {
+    /// The message that describes it.
+    pub(crate) fn summary(&self) -> String {
+        let (Some((metric, measure)), Some((base, candidate))) =
+            (Measure::of_rule(&self.rule), self.values)
+        else {
+            return text!("gate-violations-skipped");
+        };
+        let [base, candidate] = [base, candidate].map(|value| measure.show(value));
+        let (Some(ratio), Some((low, high))) = (self.ratio, self.interval) else {
+            return text!("gate-count-changed", metric, count_base = base, count = candidate);
+        };
+        let [change, low, high] = [ratio, low, high].map(percent_change);
+        let measured = text!(
+            "gate-change",
+            count_change = change,
+            low,
+            high,
+            count = self.trials,
+            count_base = base,
+            count_candidate = candidate
+        );
+        [measured].into_iter().chain(self.doubt()).chain(self.cap.clone()).join("; ")
+    }
+
+    /// What an undecided rule cannot exclude, and what would decide it.
+    pub(crate) fn doubt(&self) -> Option<String> {
+        let (low, high) = self.interval.filter(|_| self.ruling == Ruling::Undecided)?;
+        let worst = percent_change(if Measure::of_rule(&self.rule)?.1.more_is_better() {
+            low
+        } else {
+            high
+        });
+        Some(match self.needed {
+            Some((count, seconds)) => text!(
+                "gate-undecided-until",
+                worst,
+                count,
+                time = humantime::format_duration(Duration::from_secs(seconds))
+            ),
+            None => text!("gate-undecided", worst),
+        })
+    }
+}
+
+impl RunResult {
+    /// The changes that `gate` measured.
+    pub(crate) fn changes_of(&self, gate: &GateResult) -> Vec<RuleChange> {
+        let all = RuleChanges::of(&self.environment).into_iter().flatten();
+        all.filter(|change| change.rule == gate.rule)
+            .unique_by(|change| change.cell.clone())
+            .collect()
+    }
+}
+
+impl GateResult {
+    /// Why it exits 0 without having passed, if it does, given its `changes`.
+    pub(crate) fn unearned(&self, changes: &[RuleChange]) -> Option<Ruling> {
+        let count = |ruling| changes.iter().filter(|change| change.ruling == ruling).count();
+        match self.outcome {
+            GateOutcome::Pass if count(Ruling::Undecided) > 0 => Some(Ruling::Undecided),
+            GateOutcome::Pass if count(Ruling::Skipped) == self.cells.len().max(1) => {
+                Some(Ruling::Skipped)
+            }
+            _ => None,
+        }
+    }
+}

@@ -1,0 +1,117 @@
+//! Lets the controller pause and resume closed-loop load, so that several trials can take turns.
+
+use serde::{Deserialize, Serialize};
+use strategies::clock::Moment;
+use tokio::sync::watch;
+use workloads::stop::Stop;
+use workloads::timer::Timer;
+
+/// What the workers are told to do. Times are nanoseconds of `CLOCK_MONOTONIC`.
+#[derive(Debug, Clone, Copy, Default, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Step {
+    /// Start no operation. It is complete when all operations have ended.
+    #[default]
+    Pause,
+    /// Generate load until the next step. It is complete when all operations that are due before
+    /// `end` have ended.
+    Run {
+        /// The start of the measured part.
+        start: u64,
+        /// Its end.
+        end: u64,
+    },
+}
+
+/// The steps of one agent, which starts paused. Clones share them.
+#[derive(Debug, Clone)]
+pub struct Turns {
+    workers: u64,
+    /// The current step and its number.
+    current: watch::Sender<(u64, Step)>,
+    /// The sum of the last step that each worker has completed.
+    completed: watch::Sender<u64>,
+}
+
+impl Turns {
+    pub(crate) fn new(workers: u64) -> Self {
+        Self { workers, current: watch::Sender::default(), completed: watch::Sender::default() }
+    }
+
+    /// Begins the next step, and returns its number.
+    pub fn begin(&self, step: Step) -> u64 {
+        self.current.send_modify(|current| *current = (current.0 + 1, step));
+        self.current.borrow().0
+    }
+
+    /// Waits until all workers have completed the current step, which has this `number`.
+    pub async fn completion(&self, number: u64) {
+        // The sender lives as long as `self`.
+        drop(self.completed.subscribe().wait_for(|sum| *sum >= number * self.workers).await);
+    }
+
+    /// The view of the worker that waits in `slot` of its instance's signals.
+    pub(super) fn follower(&self, slot: u32) -> Follower {
+        let mut steps = self.current.subscribe();
+        let current = *steps.borrow_and_update();
+        Follower { turns: self.clone(), steps, current, completed: 0, slot }
+    }
+}
+
+/// One worker's view of the steps.
+pub(super) struct Follower {
+    turns: Turns,
+    steps: watch::Receiver<(u64, Step)>,
+    current: (u64, Step),
+    completed: u64,
+    slot: u32,
+}
+
+impl Follower {
+    /// Whether an operation that is due at `now` can start without a call of [`Self::admit`].
+    #[inline]
+    pub(super) fn is_open(&self, now: Moment) -> bool {
+        matches!(self.current.1, Step::Run { end, .. } if now.0 < end)
+    }
+
+    /// Waits until an operation that is `due` may start, and returns its scheduled start. Think
+    /// time stands still during a pause. `None` once `closing` is raised.
+    pub(super) async fn admit(
+        &mut self,
+        mut due: Moment,
+        timer: &Timer,
+        closing: &Stop,
+    ) -> Option<Moment> {
+        loop {
+            self.current = *self.steps.borrow_and_update();
+            if !self.is_open(due) {
+                self.complete();
+            }
+            let (is_paused, left) =
+                (matches!(self.current.1, Step::Pause), due.since(Moment::now()));
+            if !is_paused && left.is_zero() {
+                return Some(due);
+            }
+            tokio::select! {
+                biased;
+                () = closing.wait(self.slot) => return None,
+                _ = self.steps.changed() => {}
+                () = timer.sleep_until(due), if !is_paused => {}
+            }
+            if is_paused {
+                due = Moment::now() + left;
+            }
+        }
+    }
+
+    fn complete(&mut self) {
+        let number = self.current.0;
+        let steps = number - std::mem::replace(&mut self.completed, number);
+        if steps > 0 {
+            self.turns.completed.send_if_modified(|sum| {
+                *sum += steps;
+                *sum >= number * self.turns.workers
+            });
+        }
+    }
+}
