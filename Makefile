@@ -75,7 +75,7 @@ perf: setup ## Measure lockbench itself (docs/performance.md); needs an idle mac
 soak: build ## Test for false violations and resource leaks; takes hours, needs python3
 	bash scripts/soak.sh
 
-gate-quality: build ## Measure the accuracy of comparisons (docs/ci.md); takes 40 minutes on an idle machine, needs python3
+gate-quality: build ## Measure the accuracy of comparisons (docs/ci.md); takes about an hour on an idle machine, needs python3
 	@scripts/setup maven
 	cargo test --workspace --locked --lib recorded_noise -- --nocapture
 	scripts/gate-quality

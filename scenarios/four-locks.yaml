@@ -1,5 +1,5 @@
 # How do the four lock families compare, and what happens when a holder pauses?
-# Under five minutes, including the warm-up of ZooKeeper: lockbench run scenarios/four-locks.yaml
+# About five minutes, including the warm-up of ZooKeeper: lockbench run scenarios/four-locks.yaml
 name: four-locks
 seed: 42
 strategies:
