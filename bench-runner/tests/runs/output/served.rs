@@ -79,7 +79,9 @@ fn the_matrix_is_on_the_first_screen_and_marks_the_faster_rate_limiter() {
         "one trial cannot tell a lead from noise"
     );
     let mut result = bench.run_json();
-    for cell in result["cells"].as_array_mut().unwrap() {
+    for cell in
+        result["cells"].as_array_mut().unwrap().iter_mut().filter(|cell| cell["fault"] == "none")
+    {
         for pointer in ["/per_trial/served", "/throughput/per_trial"] {
             let rates = cell.pointer_mut(pointer).unwrap();
             *rates = vec![rates[0].clone(); 3].into();
