@@ -134,6 +134,7 @@ async fn execute_on(
         display: &mut display,
         loudness: order.loudness,
         clock_step_back_ns: environment.clock_step_back_ns.unwrap_or(0),
+        compile_allowance: order.plan.server_warmup / 2,
     };
     let stopped = match trials.run(&mut ledger).await {
         Ok(()) => Box::pin(explore::run(&mut trials, &mut ledger)).await.err(),

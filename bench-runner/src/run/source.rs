@@ -17,6 +17,7 @@ use crate::planning::blocks::peers;
 use crate::run::capacity::probes;
 use crate::run::judging::Ledger;
 use crate::scenario::syntax::values::show;
+use crate::store::run_directory::RunDirectory;
 use crate::trial::schedule::{Job, TRIALS_MAX, rounds, schedule};
 use crate::trial::spec::TrialSpec;
 
@@ -73,9 +74,14 @@ pub(super) fn blocks<'j>(plan: &Plan, jobs: &'j [TrialSpec]) -> Vec<Vec<&'j Tria
 }
 
 /// The sources of the run in `directory`, in order.
-pub(crate) fn of_run<'a>(plan: &'a Plan, directory: &'a Path) -> [Box<dyn TrialSource + 'a>; 2] {
+pub(crate) fn of_run<'a>(
+    plan: &'a Plan,
+    directory: &'a RunDirectory,
+) -> [Box<dyn TrialSource + 'a>; 2] {
     let then: Box<dyn TrialSource> = match Settings::of(&plan.effective) {
-        Some(settings) => Box::new(Search { plan, settings, directory, last: None }),
+        Some(settings) => {
+            Box::new(Search { plan, settings, directory: directory.path(), last: None })
+        }
         None => Box::new(Undecided { plan, directory, trial: plan.trials, deadline: None }),
     };
     [Box::new(Scheduled(Some(plan))), then]
@@ -123,17 +129,15 @@ impl TrialSource for Scheduled<'_> {
 /// One more trial at a time for the cells of undecided rules, until the budget is spent.
 struct Undecided<'a> {
     plan: &'a Plan,
-    directory: &'a Path,
+    directory: &'a RunDirectory,
     trial: u32,
     deadline: Option<Moment>,
 }
 
 impl TrialSource for Undecided<'_> {
     fn next(&mut self, done: &Ledger<'_>) -> Result<Option<Batch>, Failure> {
-        let is_saved = |cell: &Cell| {
-            let next = (done.last_trial(cell) + 1).to_string();
-            self.directory.join("cells").join(&cell.head.id).join(next).exists()
-        };
+        let is_saved =
+            |cell: &Cell| self.directory.trial(&cell.head.id, done.last_trial(cell) + 1).exists();
         let (now, budget) = (Moment::now(), self.plan.second_look());
         // The budget begins after the trials that a resumed run already has.
         let begins = self.deadline.is_none() && !self.plan.cells.iter().any(is_saved);

@@ -44,6 +44,8 @@ pub(super) struct Trials<'a> {
     pub(super) display: &'a mut Display,
     pub(super) loudness: Loudness,
     pub(super) clock_step_back_ns: u64,
+    /// How much longer the slices of this run may wait for JIT compilers.
+    pub(super) compile_allowance: Duration,
 }
 
 impl Trials<'_> {
@@ -53,7 +55,7 @@ impl Trials<'_> {
         if let Some(settings) = AuditSettings::of(&self.plan.effective) {
             Box::pin(self.check_properties(&settings, ledger)).await?;
         }
-        for mut source in source::of_run(self.plan, self.directory.path()) {
+        for mut source in source::of_run(self.plan, self.directory) {
             while self.signals.exit().is_none()
                 && let Some(Batch { trials, is_additional, reason }) = source.next(ledger)?
             {
@@ -131,7 +133,7 @@ impl Trials<'_> {
                 if job.probe.is_some() {
                     self.display.more(1, job.warmup + job.measure);
                 }
-                self.display.begin(job.label(), std::mem::take(&mut previous_duration));
+                self.display.begin(job.label(), previous_duration);
                 if self.signals.exit().is_some() {
                     return Ok(());
                 }

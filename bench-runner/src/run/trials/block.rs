@@ -9,7 +9,7 @@ use strategies::clock::Moment;
 
 use super::Trials;
 use crate::failure::Failure;
-
+use crate::run::jit::Compilers;
 use crate::run::judging::Ledger;
 use crate::trial::sliced::SlicedTrial;
 use crate::trial::sliced::rhythm::next_slice;
@@ -73,11 +73,22 @@ impl Trials<'_> {
     /// Gives each trial one turn in every round: first its warm-up, then its slices.
     async fn take_turns(&mut self, trials: &mut [SlicedTrial], first: &TrialSpec) {
         let mut loads = trials.iter_mut().map(|trial| &mut trial.load).collect_vec();
+        let compilers = Compilers::of(
+            loads
+                .iter()
+                .flat_map(|load| {
+                    let servers = self.testbeds.of(&load.job.cell).testbed.pids().values().copied();
+                    servers.chain(load.drivers.iter().map(|driver| driver.pid)).collect_vec()
+                })
+                .unique(),
+        );
         let mut random = Xoshiro256PlusPlus::seed_from_u64(first.seed);
         let (began, mut left, mut slice) = (Moment::now(), first.measure, None);
         while !left.is_zero() {
             loads.shuffle(&mut random);
             for load in &mut loads {
+                // What one cell gave a JVM to compile must not slow down the next.
+                self.signals.spare(compilers.wait(&mut self.compile_allowance)).await;
                 let (mut context, _) = self.context(&load.job.cell, None);
                 match slice {
                     _ if context.signals.exit().is_some() => return,

@@ -28,7 +28,7 @@ pub(crate) struct SlicedLoad {
     pub(crate) job: TrialSpec,
     pub(crate) rhythm: Rhythm,
     agents: Agents,
-    drivers: Vec<DriverProcess>,
+    pub(crate) drivers: Vec<DriverProcess>,
     began: Moment,
     step: u64,
     slices: Vec<Slice>,
