@@ -382,9 +382,13 @@ fn the_shipped_scenarios_plan_and_fit_the_schema() {
         let plan: serde_json::Value = serde_json::from_str(&answer.out).expect("it is JSON");
         let mut effective = plan["effective"].clone();
         let map = effective.as_object_mut().expect("a scenario is an object");
-        map.retain(|key, value| {
-            !["lockbench", "backends", "implied-gates"].contains(&&**key) && !value.is_null()
-        });
+        if let Some(implied) = map.remove("implied-gates") {
+            let rules = map["gates"].as_array().unwrap().iter();
+            let expected =
+                rules.filter(|rule| rule.as_str().unwrap().starts_with("violations versus"));
+            assert_eq!(implied, expected.cloned().collect::<serde_json::Value>());
+        }
+        map.retain(|key, value| key != "lockbench" && key != "backends" && !value.is_null());
         let errors: Vec<String> = validator
             .iter_errors(&effective)
             .map(|error| format!("{}: {error}", error.instance_path()))

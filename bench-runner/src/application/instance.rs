@@ -188,13 +188,15 @@ impl Instance {
         self.process = None;
     }
 
-    /// Stops it if it has taps. From its next start on, it connects without them.
+    pub(crate) const fn has_taps(&self) -> bool {
+        !self.routes.is_empty()
+    }
+
+    /// Stops it. From its next start on, it connects without taps.
     pub(crate) fn remove_taps(&mut self) {
-        if !self.routes.is_empty() {
-            self.kill();
-            self.routes.clear();
-            self.addresses.clone_from(&self.servers);
-        }
+        self.kill();
+        self.routes.clear();
+        self.addresses.clone_from(&self.servers);
     }
 
     /// The ports that it listens on, and those that it has connected to past its proxies.

@@ -73,10 +73,8 @@ fn common_fields(scenario: &Scenario, plan: &Plan, pairs: &[Vec<Option<Pair>>]) 
 pub fn varied(mut effective: Value, scenario: &Scenario) -> Value {
     let found = Findings::of(&scenario.source.text).unwrap_or_default();
     if let Some(block) = effective.as_object_mut() {
-        let is_typed = |key: &str| {
-            key == Operations::KEY || scenario.comparing().any(|(known, _)| known == key)
-        };
-        for pair in scenario.varied.iter().filter(|pair| !is_typed(&pair.key)) {
+        let as_written = ["callers", "variants", "sweep"];
+        for pair in scenario.varied.iter().filter(|pair| as_written.contains(&&*pair.key)) {
             block.insert(pair.key.clone(), plain(&pair.value, &found));
         }
     }

@@ -49,12 +49,12 @@ fn a_minimal_scenario_has_every_default_in_its_effective_form() {
 fn time_and_disk_estimates_include_further_trials() {
     let again = |gates: &str| {
         let text = format!(
-            "{MINIMAL}  - lock-only\nvariants: {{ old: {{}}, new: {{}}, newer: {{}} }}\ntrials: 20\ngates: {gates}\n"
+            "{MINIMAL}  - lock-only\nvariants: {{ old: {{}}, new: {{}}, newer: {{}} }}\ntrials: 20\nbudget: 13m\ngates: {gates}\n"
         );
         let text = text.replace("workloads: [seckill]\n", "workloads:\n  - seckill\n");
         let plan = plan(&text).expect("it is a scenario");
         let cells = second_look::cells(&plan).len();
-        assert_eq!(plan.second_look().as_secs(), if cells == 0 { 0 } else { 180 });
+        assert_eq!(plan.second_look().as_secs(), if cells == 0 { 0 } else { 780 });
         (cells, plan.history_bytes())
     };
     let (none, once) = again("[violations == 0, { versus: { variant: old } }]");
@@ -62,7 +62,8 @@ fn time_and_disk_estimates_include_further_trials() {
     // Two workloads in three variants, the base among them.
     let (all, longer) = again("[{ versus: { variant: old }, throughput: -5% }]");
     assert_eq!(all, 6);
-    assert!(longer > once * 12 / 10, "{once} {longer}");
+    // The budget is about as long as the planned trials.
+    assert!(longer > once * 19 / 10, "{once} {longer}");
     let some = "[{ versus: { variant: old }, throughput: -5%, where: workload == seckill and \
         variant == new }]";
     assert_eq!(again(some).0, 2);

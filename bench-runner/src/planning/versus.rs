@@ -29,8 +29,7 @@ pub fn settle(scenario: &Scenario, plan: &mut Plan, errors: &mut Vec<ValidationE
         place.get_or_insert(written.place);
     }
     let Some(place) = place else { return };
-    let implied = scenario.implied_gates();
-    if !implied.is_empty() {
+    if let Some(implied) = scenario.implied_gates() {
         ImpliedGates::set(&mut plan.effective, &implied);
     }
     if plan.repeat.is_some() {

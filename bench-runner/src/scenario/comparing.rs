@@ -1,4 +1,4 @@
-//! How cells are compared: `slices`, `budget` and `strict`. `Scenario::varied` keeps them as written.
+//! How cells are compared: `slices`, `budget`, `strict` and `versus` blocks. `Scenario::varied` keeps them as written.
 
 use std::time::Duration;
 
@@ -6,7 +6,8 @@ use results::internal::extension::{Budget, Extension as _, Slicing, Strict};
 use serde_json::Value;
 
 use super::Scenario;
-use crate::scenario::syntax::diagnostic::{Place, ValidationError};
+use super::gates::{implied_gates, read_gates};
+use crate::scenario::syntax::diagnostic::ValidationError;
 use crate::scenario::syntax::fields::Fields;
 use crate::scenario::syntax::values::{Bounds, duration, flag, show};
 use crate::scenario::syntax::yaml::Pair;
@@ -30,23 +31,21 @@ impl Scenario {
         self.varied.extend(pairs.filter(|pair| read(pair, errors).is_some()).cloned());
     }
 
+    pub(super) fn fill_gates(&mut self, gates: &Pair, errors: &mut Vec<ValidationError>) {
+        self.gates = Some(read_gates(&gates.value, errors));
+        if !implied_gates(&gates.value).is_empty() {
+            self.varied.push(gates.clone());
+        }
+    }
+
+    /// The rules that cells without contention may skip.
+    pub(crate) fn implied_gates(&self) -> Option<Vec<String>> {
+        self.varied.iter().find(|pair| pair.key == "gates").map(|pair| implied_gates(&pair.value))
+    }
+
     /// The keys that the scenario sets, with their values as they are saved.
     pub(crate) fn comparing(&self) -> impl Iterator<Item = (&str, Value)> {
         let pairs = self.varied.iter().filter(|pair| KEYS.contains(&&*pair.key));
         pairs.filter_map(|pair| Some((&*pair.key, read(pair, &mut Vec::new())?)))
-    }
-
-    /// The rules for violations that only accompany the metrics of a `versus` block. Such a rule has
-    /// the place of the key `versus`, and the rule of a metric follows it.
-    pub(crate) fn implied_gates(&self) -> Vec<String> {
-        let gates = self.gates.as_deref().unwrap_or_default();
-        let written = |Place { start, end }| self.source.text.get(start..end).unwrap_or_default();
-        let is_block = |place| written(place).trim_matches(['"', '\'']) == "versus";
-        let implied = gates.windows(2).filter(|two| {
-            two[1].value.contains("% versus")
-                && !written(two[1].place).contains("versus")
-                && gates.iter().all(|gate| gate.value != two[0].value || is_block(gate.place))
-        });
-        implied.map(|two| two[0].value.clone()).collect()
     }
 }

@@ -1,6 +1,7 @@
 //! Reads `gates`, the pass/fail rules of a run: thresholds, one per line, and blocks that compare
 //! the results with a base (another variant or a saved run).
 
+use itertools::Itertools as _;
 use results::comparison::gated;
 
 use crate::scenario::syntax::diagnostic::{Place, ValidationError};
@@ -26,6 +27,21 @@ pub fn read_gates(node: &Node, errors: &mut Vec<ValidationError>) -> Vec<Placed<
         }
     }
     rules
+}
+
+/// The rules for violations in the list `node` that only accompany the metrics of a block.
+pub(super) fn implied_gates(node: &Node) -> Vec<String> {
+    let Shape::List(items) = &node.shape else { return Vec::new() };
+    let blocks = items.iter().filter_map(|item| block(item, &mut Vec::new()));
+    let implied =
+        blocks.filter(|rules| rules.len() > 1).map(|mut rules| rules.remove(0).value).counts();
+    let all = read_gates(node, &mut Vec::new()).into_iter().map(|rule| rule.value).counts();
+    implied
+        .into_iter()
+        .filter(|(rule, count)| all[rule] == *count)
+        .map(|(rule, _)| rule)
+        .sorted()
+        .collect()
 }
 
 /// Expands a block such as `{ versus: { variant: NAME }, throughput: -5%, where: CONDITIONS }` into

@@ -50,7 +50,6 @@ use asked::{Lease, Overrides, read_lock};
 use axes::Wanted;
 use backends::{WantedBackends, read_backends};
 use faults::FaultAt;
-use gates::read_gates;
 use loads::LoadAt;
 use neighbours::read_neighbour;
 use network::read_network;
@@ -277,7 +276,9 @@ impl Scenario {
         if let Some(node) = fields.take("backends") {
             self.backends = read_backends(node, environment, errors);
         }
-        self.gates = fields.take("gates").map(|node| read_gates(node, errors));
+        if let Some(gates) = fields.take_pair("gates") {
+            self.fill_gates(gates, errors);
+        }
         let varied = ["variants", "sweep"].into_iter().filter_map(|key| fields.take_pair(key));
         self.varied.extend(varied.cloned());
         fields.finish(errors);

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, anyhow};
 use results::fs::{atomic_file, regular_file};
-use results::internal::extension::{Extension as _, ImpliedGates};
+use results::internal::extension::{Budget, Extension as _, ImpliedGates};
 use results::report::commands::INVOCATION;
 use results::text::message::text;
 use serde::de::DeserializeOwned;
@@ -123,7 +123,12 @@ impl RunDirectory {
         let saved: Value = read_json(&self.path.join("plan.json"))?;
         let mut plan = plan.clone();
         plan.default_gates = saved["default_gates"] == true;
+        let budget = Budget::of(&plan.effective);
         plan.effective = saved["effective"].clone();
+        match budget {
+            Some(budget) => Budget::set(&mut plan.effective, &budget),
+            None => drop(Budget::take(&mut plan.effective)),
+        }
         let current = env!("CARGO_PKG_VERSION");
         if let Some(first) = plan.effective["lockbench"].as_str().filter(|it| *it != current) {
             let note = text!("run-resumed-by-other-version", first, current);
@@ -135,6 +140,11 @@ impl RunDirectory {
             let saved = &saved["cells"][index];
             if let (None, Ok(network)) = (cell.network, Network::deserialize(&saved["network"])) {
                 cell.network = Some(network);
+                for warning in &mut plan.warnings {
+                    if *warning == text!("plan-proxies-under-faults") {
+                        *warning = text!("plan-proxies-for-faults");
+                    }
+                }
                 cell.head.options["network"] = saved["head"]["options"]["network"].clone();
             }
         }
@@ -264,7 +274,7 @@ fn inputs(mut plan: Value) -> Value {
     remove(
         &mut plan,
         "/effective",
-        &["lockbench", INVOCATION, ImpliedGates::KEY, "variants", "sweep"],
+        &["lockbench", INVOCATION, Budget::KEY, ImpliedGates::KEY, "variants", "sweep"],
     );
     for (list, cell) in [("cells", ""), ("controls", "/cell")] {
         for entry in plan.get_mut(list).and_then(Value::as_array_mut).into_iter().flatten() {

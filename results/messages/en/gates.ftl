@@ -79,8 +79,7 @@ comparison-too-few-trials = too few trials ({ $base } and { $candidate }) to det
 # Also a literal in the code.
 comparison-separate-runs = the runs were measured at different times, so the host may be the cause; confirm with interleaved variants in one run
 comparison-not-tested = measured over all trials together, so the change is not tested
-comparison-tolerated = tolerated by the gates: { $why }
-comparison-no-rule = no rule limits it
+comparison-no-rule = tolerated, because no rule limits it
 comparison-rule-passes = the rule `{ $rule }` passes
 comparison-rule-fails = the rule `{ $rule }` fails
 comparison-capped = this rate is set by { $what }, so a slower lock may not show in it

@@ -83,7 +83,8 @@ impl<'a> Window<'a> {
 
     /// The length in nanoseconds.
     pub(crate) fn length(self) -> Nanos {
-        self.offset(Nanos::MAX)
+        let whole = self.end.saturating_sub(self.start);
+        self.slices.last().map_or(whole, |(slice, before)| before + (slice.end - slice.start))
     }
 
     /// The length in seconds.
@@ -109,9 +110,12 @@ impl<'a> Window<'a> {
 
     /// How long the load was paused within `from..to`.
     pub(crate) fn paused(self, from: Nanos, to: Nanos) -> Nanos {
-        let pauses =
-            self.slices.windows(2).map(|pair| Window::new(pair[0].0.drained, pair[1].0.resumed));
-        pauses.map(|pause| pause.share(from, to)).sum()
+        let first =
+            self.slices.partition_point(|(slice, _)| slice.resumed <= from).saturating_sub(1);
+        let pauses = self.slices[first..]
+            .windows(2)
+            .map(|pair| Window::new(pair[0].0.drained, pair[1].0.resumed));
+        pauses.take_while(|pause| pause.start < to).map(|pause| pause.share(from, to)).sum()
     }
 }
 

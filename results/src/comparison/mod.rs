@@ -9,6 +9,7 @@
 //! A cell is one combination of strategy, workload, load and fault; a trial is one repetition of
 //! it. A control is a strategy with a known verdict that is run to validate the checkers.
 
+pub(crate) mod assessed;
 mod column;
 mod comparability;
 mod gate_metrics;
@@ -19,7 +20,8 @@ pub mod trend;
 
 use serde::Serialize;
 
-use crate::run::extension::serving::SLO_ATTAINMENT;
+use crate::run::extension::changes::RuleChanges;
+use crate::run::extension::keyed::Extension as _;
 use crate::run::metric::Metric;
 use crate::run::{CellResult, RunResult};
 use crate::stats::ratios::Looks;
@@ -68,34 +70,6 @@ pub struct CellChange {
     pub figures: Vec<Change>,
 }
 
-impl CellChange {
-    /// The metrics that decide the outcome. `goodput` counts rejected requests (such as sold out)
-    /// as failures, so it can fall when the lock gets faster. `slo-attainment` therefore replaces
-    /// it if that was tested.
-    fn decisive(&self) -> impl Iterator<Item = &Change> {
-        let replaced = self.has_slo_attainment();
-        let counted = self.figures.iter().filter(|change| !is_tolerated(change.why.as_deref()));
-        counted.filter(move |change| !replaced || change.figure != "goodput")
-    }
-
-    fn has_slo_attainment(&self) -> bool {
-        self.figures.iter().any(|change| change.figure == SLO_ATTAINMENT && change.p.is_some())
-    }
-
-    fn safety_outcome(&self) -> Outcome {
-        if is_tolerated(self.violations.why.as_deref()) {
-            Outcome::Same
-        } else {
-            self.violations.outcome
-        }
-    }
-}
-
-/// Whether the reason of a change says that the rules of the scenario accept it.
-pub(crate) fn is_tolerated(why: Option<&str>) -> bool {
-    why.is_some_and(|why| why.starts_with(&text!("comparison-tolerated", why = "")))
-}
-
 /// A comparison of two runs, or of two variants of one run.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 pub struct Comparison {
@@ -131,13 +105,7 @@ impl Comparison {
 
     /// The worst outcome over all cells. An empty comparison is inconclusive.
     pub fn outcome(&self) -> Outcome {
-        let metrics = self.cells.iter().flat_map(|cell| cell.decisive().map(|one| one.outcome));
-        let safety = self.cells.iter().map(CellChange::safety_outcome);
-        let unpaired = if self.unpaired.is_empty() { Outcome::Same } else { Outcome::NoData };
-        let blank = if self.has_figures() { Outcome::Same } else { Outcome::NoData };
-        let clear = self.warnings.is_empty() && self.differences.is_empty();
-        let doubted = if clear { Outcome::Same } else { Outcome::NoData };
-        metrics.chain(safety).chain([unpaired, blank, doubted]).max().unwrap_or(Outcome::NoData)
+        assessed::Assessed::bare(self).outcome()
     }
 }
 
@@ -159,19 +127,14 @@ pub fn compare(
         variant: variant.map(str::to_owned),
     };
     let apart = base.run != candidate.run;
-    // Rules against a variant decide how many trials their run has.
-    let is_sequential = base.gates.iter().any(|gate| gate.rule.contains("versus variant"));
+    // Rules against a base decide how many trials their run has.
+    let is_sequential = RuleChanges::is_in(&base.environment);
     let looks = if is_sequential { Looks::Repeated } else { Looks::Once };
     let mut cells = changes(&pairs, (!apart && !whole).then_some(looks));
     if apart {
         cells.iter_mut().flat_map(|cell| &mut cell.figures).for_each(separate_runs::downgrade);
     }
     for (cell, pair) in cells.iter_mut().zip(pairs) {
-        for change in
-            cell.figures.iter_mut().filter(|change| change.ratio.is_some() && change.why.is_none())
-        {
-            change.why = pace::cap_note(change.figure, pair.1);
-        }
         cell.figures.extend(gate_metrics::changes([base, candidate], pair.into()));
     }
     Comparison {

@@ -4,9 +4,8 @@ use std::io;
 
 use itertools::Itertools;
 
-use crate::comparison::{
-    Better, CellChange, Change, Comparison, Outcome, Side, gated, is_tolerated,
-};
+use crate::comparison::assessed::{Assessed, AssessedCell, Standing};
+use crate::comparison::{Better, CellChange, Change, Comparison, Outcome, Side, gated};
 use crate::run::extension::serving::{SERVED, SLO_ATTAINMENT};
 use crate::run::measure::Measure;
 use crate::run::wording::{DASH, no_data, percent_change};
@@ -34,9 +33,10 @@ pub(crate) fn legend(comparison: &Comparison, lang: Lang) -> [&'static str; 3] {
             )
         } else {
             lang.pick(
-"Base and candidate are medians of the trials; the change is their ratio, with a \
+                "Base and candidate are medians of the trials; the change is their ratio, with a \
                  bootstrap interval and a Mann-Whitney test.",
-"基线与候选均为各轮中位数；变化为二者之比，附 bootstrap 置信区间和 Mann-Whitney 检验。")
+                "基线与候选均为各轮中位数；变化为二者之比，附 bootstrap 置信区间和 Mann-Whitney 检验。",
+            )
         },
         lang.pick(
             "Worse or better: significant at 5%, Holm-corrected for the number of cells. Same: not \
@@ -58,14 +58,23 @@ pub fn text(comparison: &Comparison, out: &mut dyn io::Write) -> io::Result<()> 
 
 /// Like [`text`], in the language `lang`.
 pub fn text_in(comparison: &Comparison, lang: Lang, out: &mut dyn io::Write) -> io::Result<()> {
-    for line in head(comparison, lang) {
+    write_text(Assessed::bare(comparison), lang, out)
+}
+
+/// Like [`text_in`], with the remarks.
+pub(crate) fn write_text(
+    comparison: Assessed<'_>,
+    lang: Lang,
+    out: &mut dyn io::Write,
+) -> io::Result<()> {
+    for line in head(&comparison, lang) {
         writeln!(out, "{}", plain(&line))?;
     }
-    for cell in &comparison.cells {
+    for cell in comparison.cells() {
         writeln!(
             out,
             "\n{}\n\n{}",
-            plain(&title(cell)),
+            plain(&title(&cell)),
             grid(&columns(lang), &rows(cell, lang), 1)
         )?;
         for note in notes(cell, lang) {
@@ -73,7 +82,7 @@ pub fn text_in(comparison: &Comparison, lang: Lang, out: &mut dyn io::Write) -> 
         }
     }
     writeln!(out)?;
-    for line in legend(comparison, lang) {
+    for line in legend(&comparison, lang) {
         writeln!(out, "{line}")?;
     }
     writeln!(out, "\n{}", conclusion(comparison, lang))
@@ -90,7 +99,16 @@ pub fn markdown_text_in(
     lang: Lang,
     out: &mut dyn io::Write,
 ) -> io::Result<()> {
-    let mut lines = head(comparison, lang).into_iter();
+    write_markdown(Assessed::bare(comparison), lang, out)
+}
+
+/// Like [`markdown_text_in`], with the remarks.
+pub(crate) fn write_markdown(
+    comparison: Assessed<'_>,
+    lang: Lang,
+    out: &mut dyn io::Write,
+) -> io::Result<()> {
+    let mut lines = head(&comparison, lang).into_iter();
     if let Some(first) = lines.next() {
         writeln!(out, "# {}", markdown(&first))?;
     }
@@ -98,11 +116,11 @@ pub fn markdown_text_in(
         writeln!(out, "\n- {}", markdown(&line))?;
     }
     writeln!(out, "\n**{}**", markdown(&conclusion(comparison, lang)))?;
-    for cell in &comparison.cells {
+    for cell in comparison.cells() {
         writeln!(
             out,
             "\n## {}\n\n{}\n",
-            markdown(&title(cell)),
+            markdown(&title(&cell)),
             markdown_grid(&columns(lang), &rows(cell, lang))
         )?;
         for note in notes(cell, lang) {
@@ -110,7 +128,7 @@ pub fn markdown_text_in(
         }
     }
     writeln!(out, "\n## {}\n", lang.pick("Definitions", "指标定义"))?;
-    for line in legend(comparison, lang) {
+    for line in legend(&comparison, lang) {
         writeln!(out, "- {}", markdown(line))?;
     }
     Ok(())
@@ -164,7 +182,7 @@ pub(crate) fn title(cell: &CellChange) -> String {
     format!("{} -> {}", cell.base, cell.candidate)
 }
 
-pub(crate) fn rows(cell: &CellChange, lang: Lang) -> Vec<Vec<String>> {
+pub(crate) fn rows(cell: AssessedCell<'_>, lang: Lang) -> Vec<Vec<String>> {
     let count =
         |count: Option<u64>| count.map_or_else(|| no_data(lang).to_owned(), |c| c.to_string());
     let safety = &cell.violations;
@@ -176,7 +194,7 @@ pub(crate) fn rows(cell: &CellChange, lang: Lang) -> Vec<Vec<String>> {
         String::new(),
         word(safety.outcome, lang).to_owned(),
     ]];
-    rows.extend(in_order(cell).map(|change| row(change, lang)));
+    rows.extend(in_order(&cell).map(|change| row(cell, change, lang)));
     rows
 }
 
@@ -185,7 +203,7 @@ pub(crate) fn in_order(cell: &CellChange) -> impl Iterator<Item = &Change> {
     cell.figures.iter().sorted_by_key(|it| ![SERVED, SLO_ATTAINMENT].contains(&it.figure))
 }
 
-fn row(change: &Change, lang: Lang) -> Vec<String> {
+fn row(cell: AssessedCell<'_>, change: &Change, lang: Lang) -> Vec<String> {
     let metric = Measure::named(change.figure);
     let value = |value: Option<f64>| match (value, change.outcome) {
         (Some(value), _) => metric.map_or_else(|| value.to_string(), |it| it.show(value)),
@@ -201,21 +219,21 @@ fn row(change: &Change, lang: Lang) -> Vec<String> {
             .interval
             .map(|(low, high)| format!("{} .. {}", percent_change(low), percent_change(high)))
             .unwrap_or_default(),
-        shown(change, lang),
+        shown(cell, change, lang),
     ]
 }
 
-fn shown(change: &Change, lang: Lang) -> String {
+fn shown(cell: AssessedCell<'_>, change: &Change, lang: Lang) -> String {
     if let Some(looks) = change.looks {
         return format!("{}?", word(looks, lang).to_lowercase());
     }
     match (change.outcome, change.p_adjusted) {
         (Outcome::NotMeasured, _) => DASH.to_owned(),
-        (Outcome::Worse, _) if is_tolerated(change.why.as_deref()) => {
+        (Outcome::Worse, _) if cell.standing(change.figure) == Some(Standing::Tolerated) => {
             lang.pick("worse, tolerated", "变差，可容忍").to_owned()
         }
         (outcome @ (Outcome::Worse | Outcome::Better | Outcome::Same), Some(p)) => {
-            let outcome = if change.is_inconclusive() { Outcome::NoData } else { outcome };
+            let outcome = if cell.is_inconclusive(change) { Outcome::NoData } else { outcome };
             format!("{} ({})", word(outcome, lang), format_p_value(p))
         }
         (outcome, _) => word(outcome, lang).to_owned(),
@@ -228,22 +246,22 @@ fn format_p_value(p: f64) -> String {
 }
 
 /// Deduplicated notes on inconclusive results and on violation kinds that increased.
-pub(crate) fn notes(cell: &CellChange, lang: Lang) -> Vec<String> {
-    let note = |names: &str, why: &str| [names, &lang.show(why)].join(lang.colon());
-    let mut notes = cell.violations.why.iter().map(|why| note("violations", why)).collect_vec();
-    let mut reasons: Vec<&str> =
-        cell.figures.iter().filter_map(|change| change.why.as_deref()).collect();
-    reasons.dedup();
-    for reason in reasons {
-        let of = cell.figures.iter().filter(|change| change.why.as_deref() == Some(reason));
-        let names: Vec<&str> = of.map(|change| change.figure).collect();
-        let note = note(&names.join(", "), reason);
-        if !notes.contains(&note) {
-            notes.push(note);
-        }
-    }
+pub(crate) fn notes(cell: AssessedCell<'_>, lang: Lang) -> Vec<String> {
+    let reason = |metric, why: &Option<String>| {
+        let remarks = cell.remark(metric).into_iter().flat_map(|remark| &remark.notes);
+        let parts = why.iter().chain(remarks).map(|part| lang.show(part)).collect_vec();
+        (!parts.is_empty()).then(|| (metric, parts.join(lang.pick("; ", "；"))))
+    };
+    let metrics = cell.figures.iter().filter_map(|change| reason(change.figure, &change.why));
+    let reasons =
+        reason("violations", &cell.violations.why).into_iter().chain(metrics).collect_vec();
+    let notes = reasons.iter().map(|(_, why)| why).unique().map(|why| {
+        let names = reasons.iter().filter(|(_, own)| own == why).map(|(name, _)| name).join(", ");
+        [&*names, why].join(lang.colon())
+    });
+    let mut notes = notes.collect_vec();
     let outcome = |name| cell.figures.iter().find(|it| it.figure == name).map(|it| it.outcome);
-    if cell.has_slo_attainment() && outcome("goodput") != outcome(SLO_ATTAINMENT) {
+    if cell.replaces_goodput() && outcome("goodput") != outcome(SLO_ATTAINMENT) {
         notes.push(tr!(
             lang,
             "goodput: counts rejected requests as failures; slo-attainment decides",
@@ -264,22 +282,14 @@ const fn word(outcome: Outcome, lang: Lang) -> &'static str {
 }
 
 /// The one-line conclusion.
-pub(crate) fn conclusion(comparison: &Comparison, lang: Lang) -> String {
-    let of = |outcome: Outcome| {
-        let has = |cell: &&CellChange| {
-            cell.safety_outcome() == outcome
-                || cell.decisive().any(|change| change.outcome == outcome)
-        };
-        comparison.cells.iter().filter(has).count()
-    };
-    let looks_worse =
-        |cell: &&CellChange| cell.decisive().any(|change| change.looks == Some(Outcome::Worse));
-    let doubtful = comparison.cells.iter().filter(looks_worse).count();
+pub(crate) fn conclusion(comparison: Assessed<'_>, lang: Lang) -> String {
+    let of = |outcome| comparison.cells().filter(|cell| cell.outcomes().contains(&outcome)).count();
+    let looks_worse = |change: &Change| change.looks == Some(Outcome::Worse);
+    let doubtful = comparison.cells().filter(|cell| cell.decisive().any(looks_worse)).count();
     let (worse, unclear, cells) =
         (of(Outcome::Worse), of(Outcome::NoData), quantity(comparison.cells.len(), "cell"));
     let all = comparison.cells.len();
-    let mut changes = comparison.cells.iter().flat_map(|cell| &cell.figures);
-    let is_ruled = changes.any(|change| is_tolerated(change.why.as_deref()));
+
     match comparison.outcome() {
         Outcome::Worse => {
             tr!(lang, "worse in {worse} of {cells}", "{all} 个单元中有 {worse} 个变差")
@@ -301,7 +311,7 @@ pub(crate) fn conclusion(comparison: &Comparison, lang: Lang) -> String {
             "无法判定：{all} 个单元中有 {unclear} 个无法完整对比"
         ),
         _ => match unresolved(comparison).join(", ") {
-            names if names.is_empty() && is_ruled => tr!(
+            names if names.is_empty() && comparison.has_rules() => tr!(
                 lang,
                 "no regression beyond the tolerances in {cells}",
                 "{all} 个单元均未检出超出容差的退化"
@@ -320,16 +330,12 @@ pub(crate) fn conclusion(comparison: &Comparison, lang: Lang) -> String {
 
 /// The metrics with no significant change whose confidence interval still allows a large
 /// regression.
-pub(crate) fn unresolved(comparison: &Comparison) -> Vec<&'static str> {
-    let changes = comparison.cells.iter().flat_map(CellChange::decisive);
+pub(crate) fn unresolved(comparison: Assessed<'_>) -> Vec<&'static str> {
+    let changes = comparison.cells().flat_map(AssessedCell::decisive);
     let open = changes.filter(|change| {
         let better = gated().find(|it| it.name == change.figure).map(|it| it.better);
         change.may_hide(if better == Some(Better::More) { Better::Less } else { Better::More })
     });
-    let undecided = comparison
-        .cells
-        .iter()
-        .flat_map(|cell| &cell.figures)
-        .filter(|change| change.is_undecided());
+    let undecided = comparison.cells().flat_map(AssessedCell::undecided);
     open.chain(undecided).map(|change| change.figure).unique().collect()
 }

@@ -1,16 +1,20 @@
 //! Applies the rules of a scenario to its run, and to a comparison of its variants.
 
+use std::collections::BTreeMap;
+
 use itertools::Itertools as _;
 use serde_json::Value;
 
 use super::Gate;
 use super::versus::{Base, Baselines};
-use crate::comparison::{Change, Comparison, NEGLIGIBLE, Outcome};
-use crate::run::extension::changes::{RuleChange, RuleChanges, Ruling};
+use crate::comparison::assessed::{Remark, Remarks, Standing};
+use crate::comparison::pace::cap_note;
+use crate::comparison::{CellChange, Change, Comparison, NEGLIGIBLE, Outcome};
+use crate::run::extension::changes::{RuleChange, RuleChanges};
 use crate::run::extension::keyed::Extension as _;
 use crate::run::extension::scenario::ImpliedGates;
 use crate::run::measure::Measure;
-use crate::run::{GateOutcome, RunResult};
+use crate::run::{GateOutcome, GateResult, RunResult};
 use crate::text::message::text;
 
 /// Marks those of `gates` that a `versus` block of the effective `scenario` added.
@@ -33,87 +37,107 @@ pub fn apply(gates: &[Gate], baselines: &Baselines, run: &mut RunResult) {
     }
 }
 
-/// Makes a `comparison` of two variants of `run` agree with the rules between them.
-///
-/// A metric without a rule then counts only if it is significantly worse, by more than any tolerance
-/// of its cell and more than a negligible change.
-pub fn align(comparison: &mut Comparison, run: &RunResult) {
+/// Makes a `comparison` of two variants agree with the rules between them, and returns the remarks on
+/// those rules and on capped rates. `run` has the candidate.
+pub fn align(comparison: &mut Comparison, run: &RunResult) -> Remarks {
     let base = comparison.base.variant.clone().map(Base::Variant);
     let mut gates = run.gates.iter().filter_map(|gate| Gate::parse(&gate.rule).ok()).collect_vec();
-    gates.retain(|gate| gate.base() == base.as_ref());
+    gates.retain(|gate| base.is_some() && gate.base() == base.as_ref());
     mark_implied(&mut gates, &run.scenario);
-    let decided =
-        gates.iter().map(|gate| (gate, gate.decide(run, &Baselines::new()))).collect_vec();
-    for cell in &mut comparison.cells {
-        let own = decided.iter().filter(|(_, (result, _))| result.cells.contains(&cell.candidate));
-        if !own.clone().any(|(gate, _)| gate.looks_twice()) {
-            continue;
-        }
-        let rules = own.map(|(_, (result, changes))| Rule {
-            metric: Measure::of_rule(&result.rule).map_or("", |(name, _)| name),
-            outcome: result
-                .details
-                .iter()
-                .find(|detail| detail.cell == cell.candidate)
-                .map_or(GateOutcome::Pass, |detail| detail.outcome),
-            change: changes.iter().find(|change| change.cell == cell.candidate),
-        });
-        let rules = rules.collect_vec();
-        let strictest = |metric| {
-            rules.iter().filter(|rule| rule.metric == metric).max_by_key(|rule| rule.outcome)
-        };
-        let limits = rules.iter().filter_map(|rule| rule.change?.limit).chain([1.0 - NEGLIGIBLE]);
-        let widest = limits.map(|limit| limit.ln().abs()).fold(0.0, f64::max);
-        for change in &mut cell.figures {
-            let is_small = change.ratio.is_some_and(|ratio| ratio.ln().abs() <= widest);
-            match strictest(change.figure) {
-                Some(rule) => rule.decide(change),
-                None if change.outcome == Outcome::NoData
-                    || change.outcome == Outcome::Worse && is_small =>
-                {
-                    tolerate(&mut change.why);
-                }
-                None => {}
+    let decided = gates.iter().map(|gate| gate.decide(run, &Baselines::new())).collect_vec();
+    let cells = comparison.cells.iter_mut().map(|cell| {
+        let id = cell.candidate.clone();
+        let rules = decided.iter().filter_map(|(result, changes)| Rule::of(result, changes, &id));
+        let sides = [&cell.base, &id].map(|id| run.cells.iter().find(|side| side.head.id == *id));
+        let uncontended = sides.iter().flatten().all(|side| side.uncontended);
+        let mut remarks = follow(&rules.collect_vec(), cell, uncontended);
+        for change in cell.figures.iter().filter(|change| change.ratio.is_some()) {
+            if let Some(cap) = sides[1].and_then(|side| cap_note(change.figure, side)) {
+                remarks.entry(change.figure).or_default().notes.push(cap);
             }
         }
-        let mut sides =
-            run.cells.iter().filter(|side| [&cell.base, &cell.candidate].contains(&&side.head.id));
-        if sides.all(|side| side.uncontended)
-            && strictest("violations").is_none_or(|rule| rule.outcome == GateOutcome::Pass)
-        {
-            tolerate(&mut cell.violations.why);
-        }
+        (id, remarks)
+    });
+    cells.collect()
+}
+
+/// If `rules` limit a metric of `cell`, one without a rule counts only if it is significantly worse, by
+/// more than any of their tolerances and more than a negligible change.
+fn follow(
+    rules: &[Rule<'_>],
+    cell: &mut CellChange,
+    uncontended: bool,
+) -> BTreeMap<&'static str, Remark> {
+    if rules.iter().all(|rule| rule.metric == "violations") {
+        return BTreeMap::new();
     }
+    let strictest = |metric| {
+        let own = rules.iter().filter(|rule| rule.metric == metric);
+        own.max_by_key(|rule| (rule.outcome, rule.doubt().is_some()))
+    };
+    let tolerated = |note| Remark { standing: Some(Standing::Tolerated), notes: vec![note] };
+    let limits = rules.iter().filter_map(|rule| rule.change?.limit).chain([1.0 - NEGLIGIBLE]);
+    let widest = limits.map(|limit| limit.ln().abs()).fold(0.0, f64::max);
+    let metrics = cell.figures.iter_mut().filter_map(|change| {
+        let is_small = change.ratio.is_some_and(|ratio| ratio.ln().abs() <= widest);
+        let is_minor =
+            change.outcome == Outcome::NoData || change.outcome == Outcome::Worse && is_small;
+        let remark = match strictest(change.figure) {
+            Some(rule) => rule.decide(change),
+            None => is_minor.then(|| tolerated(text!("comparison-no-rule")))?,
+        };
+        Some((change.figure, remark))
+    });
+    let is_skipped = uncontended
+        && cell.violations.outcome == Outcome::NoData
+        && strictest("violations").is_none_or(|rule| rule.outcome == GateOutcome::Pass);
+    let skipped = is_skipped.then(|| ("violations", tolerated(text!("gate-violations-skipped"))));
+    metrics.chain(skipped).collect()
 }
 
 /// The result of a rule in one cell.
 struct Rule<'a> {
+    text: &'a str,
     metric: &'a str,
     outcome: GateOutcome,
     change: Option<&'a RuleChange>,
 }
 
-impl Rule<'_> {
-    fn decide(&self, change: &mut Change) {
-        if let Some(measured @ RuleChange { rule, ruling, cap, .. }) = self.change {
-            // An uncontended count needs no test.
-            change.p_adjusted = measured.interval.and(change.p_adjusted);
-            let decided = if *ruling == Ruling::Within {
-                text!("comparison-rule-passes", rule)
-            } else {
-                text!("comparison-rule-fails", rule)
-            };
-            change.why = Some([measured.doubt().unwrap_or(decided)].iter().chain(cap).join("; "));
-        }
-        match self.outcome {
-            GateOutcome::Fail => change.outcome = Outcome::Worse,
-            GateOutcome::NoData => change.outcome = Outcome::NoData,
-            GateOutcome::Pass => tolerate(&mut change.why),
-        }
+impl<'a> Rule<'a> {
+    fn of(result: &'a GateResult, changes: &'a [RuleChange], cell: &String) -> Option<Self> {
+        let detail = result.details.iter().find(|detail| detail.cell == *cell);
+        result.cells.contains(cell).then_some(Self {
+            text: &result.rule,
+            metric: Measure::of_rule(&result.rule)?.0,
+            outcome: detail.map_or(GateOutcome::Pass, |detail| detail.outcome),
+            change: changes.iter().find(|change| change.cell == *cell),
+        })
     }
-}
 
-fn tolerate(reason: &mut Option<String>) {
-    let why = reason.take().unwrap_or_else(|| text!("comparison-no-rule"));
-    *reason = Some(text!("comparison-tolerated", why));
+    fn doubt(&self) -> Option<String> {
+        self.change?.doubt()
+    }
+
+    fn decide(&self, change: &mut Change) -> Remark {
+        if let Some(RuleChange { interval: None, .. }) = self.change {
+            // An uncontended count needs no test.
+            (change.p_adjusted, change.why) = (None, None);
+        }
+        let rule = self.text;
+        let (standing, note) = match (self.outcome, self.doubt()) {
+            (GateOutcome::Pass, None) => {
+                (Standing::Tolerated, Some(text!("comparison-rule-passes", rule)))
+            }
+            (GateOutcome::Pass, doubt) => (Standing::Undecided, doubt),
+            (GateOutcome::NoData, doubt) => {
+                (change.outcome, change.why) = (Outcome::NoData, doubt.or(change.why.take()));
+                (Standing::Rejected, None)
+            }
+            (GateOutcome::Fail, _) => {
+                change.outcome = Outcome::Worse;
+                (Standing::Rejected, Some(text!("comparison-rule-fails", rule)))
+            }
+        };
+        Remark { standing: Some(standing), notes: note.into_iter().collect() }
+    }
 }

@@ -2,6 +2,7 @@
 
 pub mod audit;
 pub mod capacity;
+pub mod comparison;
 pub mod extension;
 pub mod findings;
 pub mod gates;

@@ -18,6 +18,8 @@ use crate::text::lang::{Lang, tr};
 
 /// The fewest trials with which strategies are ranked.
 pub const TRIALS_MIN: usize = 3;
+/// The least ratio that counts as a lead, however steady the trials are.
+const LEAD_MIN: f64 = 1.05;
 
 /// A metric of one cell as a multiple of another's, from the trials that they ran together.
 #[derive(Debug, Clone, Copy, PartialEq)]
@@ -53,6 +55,11 @@ impl Relative {
 
     pub(super) fn is_noise(self) -> bool {
         (self.low..=self.high).contains(&1.0)
+    }
+
+    /// Whether one side is ahead by enough to be called the best.
+    pub(super) fn is_lead(self) -> bool {
+        !self.is_noise() && self.ratio.max(self.ratio.recip()) >= LEAD_MIN
     }
 
     /// The ratio and its interval, with two significant digits or more.
@@ -151,8 +158,7 @@ pub(super) fn is_best(cells: &[&CellResult], column: &Column, cell: &CellResult)
         let clean = cell.verdict == Some(Verdict::Valid) || cell.uncontended;
         match column.value(cell) {
             _ if !clean || cell.head.strategy.starts_with("control-") => None,
-            Value::Micros(micros) => (!many_failed(cell)).then(|| 1.0 / micros),
-            Value::AtLeastMicros(_) => None,
+            Value::Micros(micros) | Value::AtLeastMicros(micros) => Some(1.0 / micros),
             Value::Number(_)
                 if cells.iter().all(|cell| cell.trials == 0 || masks_lock_speed(cell)) =>
             {
@@ -162,14 +168,18 @@ pub(super) fn is_best(cells: &[&CellResult], column: &Column, cell: &CellResult)
             value => value.magnitude(),
         }
     };
-    let is_time = matches!(column.value(cell), Value::Micros(_));
+    let is_time = match column.value(cell) {
+        Value::Micros(_) if !many_failed(cell) => true,
+        Value::Micros(_) | Value::AtLeastMicros(_) => return false,
+        _ => false,
+    };
     let mut rivals = cells
         .iter()
         .filter(|rival| rival.head.id != cell.head.id && score(rival).is_some())
         .peekable();
     rivals.peek().is_some()
         && rivals.all(|rival| {
-            let lead = Relative::of(column, cell, rival).filter(|lead| !lead.is_noise());
+            let lead = Relative::of(column, cell, rival).filter(|lead| lead.is_lead());
             score(cell) > score(rival) && lead.is_some_and(|lead| (lead.ratio < 1.0) == is_time)
         })
 }

@@ -2,9 +2,8 @@
 
 use std::path::Path;
 
-use results::comparison::{Comparison, Outcome, compare, table};
-use results::internal::gates::align;
-use results::report::html;
+use results::comparison::{Comparison, Outcome, compare};
+use results::internal::comparison::{Assessed, HTML, MARKDOWN, TEXT, align};
 use results::report::model::View;
 use results::run::RunResult;
 use results::text::lang::Lang;
@@ -23,13 +22,12 @@ pub fn run(args: &CompareArgs) -> anyhow::Result<Exit> {
 
 pub(crate) fn run_with(args: &CompareArgs, view: View) -> anyhow::Result<Exit> {
     let base = load(&args.base)?;
-    let comparison = match (&args.candidate, args.variants.as_deref()) {
-        (Some(candidate), None) => compare((&base, None), (&load(candidate)?, None)),
+    let candidate = args.candidate.as_deref().map(load).transpose()?;
+    let mut comparison = match (&candidate, args.variants.as_deref()) {
+        (Some(candidate), None) => compare((&base, None), (candidate, None)),
         (None, Some([one, other])) => {
             let (one, other) = (variant(&base, one)?, variant(&base, other)?);
-            let mut comparison = compare((&base, Some(one)), (&base, Some(other)));
-            align(&mut comparison, &base);
-            comparison
+            compare((&base, Some(one)), (&base, Some(other)))
         }
         _ => {
             return Err(
@@ -40,7 +38,9 @@ pub(crate) fn run_with(args: &CompareArgs, view: View) -> anyhow::Result<Exit> {
     if !comparison.differences.is_empty() && !args.anyway {
         return Err(not_comparable(&comparison).into());
     }
-    print(&rendered(&comparison, args.format, view.lang)?)?;
+    let remarks = align(&mut comparison, candidate.as_ref().unwrap_or(&base));
+    let comparison = Assessed::new(&comparison, &remarks);
+    print(&rendered(comparison, args.format, view.lang)?)?;
     if !comparison.trusted {
         return Ok(Exit::Environment);
     }
@@ -84,14 +84,14 @@ fn not_comparable(comparison: &Comparison) -> Misuse {
     Misuse(message)
 }
 
-fn rendered(comparison: &Comparison, format: CompareFormat, lang: Lang) -> anyhow::Result<String> {
+fn rendered(comparison: Assessed<'_>, format: CompareFormat, lang: Lang) -> anyhow::Result<String> {
     let mut out = Vec::new();
     match format {
-        CompareFormat::Text => table::text_in(comparison, lang, &mut out)?,
-        CompareFormat::Markdown => table::markdown_text_in(comparison, lang, &mut out)?,
-        CompareFormat::Html => html::comparison(comparison, lang, &mut out)?,
+        CompareFormat::Text => TEXT(comparison, lang, &mut out)?,
+        CompareFormat::Markdown => MARKDOWN(comparison, lang, &mut out)?,
+        CompareFormat::Html => HTML(comparison, lang, &mut out)?,
         CompareFormat::Json => {
-            let json = serde_json::to_string_pretty(comparison)?;
+            let json = serde_json::to_string_pretty(&comparison)?;
             out.extend(results::text::escape::json(&json).bytes());
             out.push(b'\n');
         }

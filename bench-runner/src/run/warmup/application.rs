@@ -33,6 +33,7 @@ pub(crate) async fn start(
 ) -> Result<Vec<String>, Failure> {
     let warnings = testbed.start_application(&job.cell).await?;
     if let Ok(running) = testbed.application_mut()
+        && running.instances.iter().any(Instance::has_taps)
         && !keeps_taps(plan)
     {
         running.instances.iter_mut().for_each(Instance::remove_taps);

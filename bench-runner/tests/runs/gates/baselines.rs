@@ -72,6 +72,7 @@ fn a_regression_fails_in_the_run_and_offline() {
         assert_eq!(offline.code, Some(1), "{offline:?}");
         assert!(offline.stdout.contains("--variants base,new"), "{offline:?}");
     }
+    assert_eq!(gates(&bench.run_json()), expected);
     assert_eq!(bench.run_json()["changes"], run["changes"]);
 
     let command = run["gates"][1]["details"][0]["command"].as_str().unwrap();
@@ -81,10 +82,17 @@ fn a_regression_fails_in_the_run_and_offline() {
 }
 
 #[test]
+fn equal_variants_pass_without_further_trials() {
+    let bench = Bench::new(&scenario("1ms", AGAINST_BASE));
+    let ended = bench.run(&[]).ends();
+    assert_eq!(ended.code, Some(0), "{ended:?}");
+    assert_eq!(trials(&bench.run_json()), [5, 5]);
+}
+
+#[test]
 fn an_undecided_rule_gets_trials_until_its_budget_ends() {
-    // Any round outlasts this budget.
     let text = scenario("1ms", "[throughput -50% versus variant base]").replace("500ms", "200ms");
-    let bench = Bench::new(&(text + "budget: 1ms\nstrict: true"));
+    let bench = Bench::new(&format!("{text}budget: 0s\nstrict: true"));
     bench.run(&[]).ends();
     let run = bench.run_json();
     let (before, cell) = (trials(&run)[1], run["cells"][1]["id"].as_str().unwrap());
@@ -94,6 +102,9 @@ fn an_undecided_rule_gets_trials_until_its_budget_ends() {
         result["figures"]["throughput"] = json!(rate);
         fs::write(path, result.to_string()).unwrap();
     }
+    // Any round outlasts this budget.
+    fs::write(bench.folder.path().join("scenario.yaml"), text + "budget: 1ms\nstrict: true")
+        .unwrap();
     // Each resume keeps the further trials, and has the budget again.
     for more in 1..=2 {
         let ended = bench.run(&["--resume", "runs/latest"]).ends();
@@ -117,6 +128,8 @@ fn only_the_rule_that_a_block_adds_is_skipped_without_contention() {
     assert!(ended.stdout.contains("Gates: 1 of 4 passed, 1 skipped"), "{ended:?}");
     let outcomes: Vec<_> = gates(&bench.run_json()).iter().map(|gate| gate.1.to_owned()).collect();
     assert_eq!(outcomes, ["pass", "pass", "no-data", "no-data"]);
+    let junit = bench.command(&["report", "runs/latest", "--format", "junit"]).ends();
+    assert!(junit.stdout.contains(r#"type="skipped""#), "{junit:?}");
 }
 
 #[test]

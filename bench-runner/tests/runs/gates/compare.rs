@@ -54,7 +54,10 @@ fn regressions_are_detected_and_incomparable_runs_are_rejected() {
     assert!(throughput["ratio"].as_f64().unwrap() < 0.7, "{throughput:#}");
 
     let faster = compare(&[&at(&run), "--variants", "slow,base"]);
-    assert!(faster.stdout.contains("better (p "), "{faster:?}");
+    let p = throughput["p_adjusted"].as_f64().unwrap();
+    let result = if p < 0.001 { "better (p <0.001)".into() } else { format!("better (p {p:.3})") };
+    let row = faster.stdout.lines().find(|line| line.starts_with("throughput ")).unwrap();
+    assert!(row.ends_with(&result), "{faster:?}");
     assert!(!faster.stdout.contains("WORSE"), "{faster:?}");
 
     let same = compare(&[&at(&run), &at(&run), "--format", "json"]);

@@ -48,6 +48,7 @@ usage-a-map = a map
 usage-whole-number-from-1 = a whole number from 1
 usage-control = { $count } control
 usage-controls = { $count } controls
+usage-trials = { $count } trials
 usage-agent = { $count } agent
 usage-agents = { $count } agents
 usage-servers = { $count } servers

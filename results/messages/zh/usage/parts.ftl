@@ -46,6 +46,7 @@ usage-a-map = 映射
 usage-whole-number-from-1 = 从 1 开始的整数
 usage-control = { $count } 个对照
 usage-controls = { $count } 个对照
+usage-trials = { $count } 轮
 usage-agent = { $count } 个 agent
 usage-agents = { $count } 个 agent
 usage-servers = { $count } 台服务器

@@ -18,7 +18,7 @@ use crate::run::metric::{Latency, Metric};
 use crate::stats::median::median;
 use crate::stats::percentiles::Percentile;
 use crate::stats::ratios::{Looks, Ratios};
-use crate::text::message::{Message, text};
+use crate::text::message::text;
 
 /// The significance level: the accepted false-positive rate for each metric over all its cells.
 pub const LEVEL: f64 = 0.05;
@@ -127,7 +127,7 @@ pub struct Change {
     /// The outcome of the test, if `outcome` was downgraded because the sides are separate runs and
     /// a change in the host may be the cause.
     pub looks: Option<Outcome>,
-    /// Why there is no conclusion, or what limits it.
+    /// Why there is no conclusion, if so.
     pub why: Option<String>,
 }
 
@@ -170,15 +170,7 @@ impl Change {
     /// Whether the change is not significant, but its confidence interval is too wide to call the
     /// two sides equal.
     pub(crate) fn is_inconclusive(&self) -> bool {
-        self.is_undecided() || self.may_hide(Better::More) || self.may_hide(Better::Less)
-    }
-
-    /// Whether a rule of the scenario limits it, and is undecided.
-    pub(super) fn is_undecided(&self) -> bool {
-        let why = self.why.as_deref().and_then(Message::of);
-        why.is_some_and(|why| {
-            why.contains("gate-undecided") || why.contains("gate-undecided-until")
-        })
+        self.may_hide(Better::More) || self.may_hide(Better::Less)
     }
 }
 

@@ -92,6 +92,11 @@ impl Question<'_> {
         let Change { base, candidate, ratio, interval, trials: [_, trials], why, .. } =
             changes.remove(0);
         let (Some(estimate), Some((low, high)), None) = (ratio, interval, &why) else {
+            // Any rate improves on a base of 0, and a cost of 0 equals it.
+            let is_no_worse = (candidate > base) == (figure.better == Better::More);
+            if why.is_none() && base == Some(0.0) && is_no_worse {
+                return Answer { outcome: GateOutcome::Pass, why: String::new(), change: None };
+            }
             let unmeasured = if base.is_some() {
                 text!("gate-base-is-zero")
             } else {

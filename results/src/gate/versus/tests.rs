@@ -5,6 +5,7 @@ use rand::{RngExt as _, SeedableRng as _};
 use rand_xoshiro::SplitMix64;
 use serde_json::json;
 
+use crate::comparison::assessed::Assessed;
 use crate::comparison::{Outcome, compare};
 use crate::gate::Gate;
 use crate::gate::rulings::{align, apply};
@@ -120,12 +121,7 @@ fn pairs_cancel_the_drift_of_the_host() {
     let failed = evaluated(RULE, &run);
     assert_eq!((failed.outcome, suspects(RULE, &run).len()), (GateOutcome::Fail, 0));
     let detail = &failed.details[0];
-    assert!(
-        detail
-            .measured
-            .starts_with("-15.0% (-15.0% to -15.0%) in 5 trials, median 100.0/s -> 85.0/s"),
-        "{detail:?}"
-    );
+    assert_eq!(detail.measured, "-15.0% (-15.0% to -15.0%) in 5 trials, median 100.0/s -> 85.0/s");
     assert_eq!(detail.allowed, "-5 %");
     assert_eq!(detail.command, "lockbench compare 2026-12-01-flash-sale-1a2b --variants base,slow");
     assert_eq!(gated(RULE, &[0.0; 5]).gates[0].outcome, GateOutcome::Fail);
@@ -145,6 +141,13 @@ fn an_undecided_rule_asks_for_trials_and_is_never_counted_as_passed() {
         "{text}"
     );
     assert!(report(&same, "junit").contains(r#"type="undecided""#));
+    let is_undecided =
+        |line: &str| line.starts_with("lockbench_gate_undecided{") && line.ends_with(" 1");
+    assert_eq!(
+        [&same, &gated(RULE, &STEADY)]
+            .map(|run| report(run, "openmetrics").lines().any(is_undecided)),
+        [true, false]
+    );
     assert!(report(&same, "html").contains(r#"class="change unknown""#));
     same.scenario["warmup"] = json!("1s");
     for cell in &mut same.cells {
@@ -178,8 +181,10 @@ fn a_rule_that_passes_prints_its_change_and_what_caps_the_rate() {
         text.contains("-3.0% (-3.0% to -3.0%)") && text.contains("is set by the offered load"),
         "{text}"
     );
-    let comparison = compare((&run, Some("base")), (&run, Some("new")));
-    assert!(comparison.cells[0].figures[0].why.as_ref().unwrap().contains("the offered load"));
+    let mut comparison = compare((&run, Some("base")), (&run, Some("new")));
+    let remarks = align(&mut comparison, &run);
+    assert!(remarks[&run.cells[1].head.id]["throughput"].notes[1].contains("the offered load"));
+    assert_eq!(comparison.cells[0].figures[0].why, None, "the comparison has a conclusion");
 }
 
 #[test]
@@ -192,8 +197,8 @@ fn compare_agrees_with_the_rule() {
     ] {
         let run = gated(RULE, &candidate);
         let mut comparison = compare((&run, Some("base")), (&run, Some("new")));
-        align(&mut comparison, &run);
-        assert_eq!(comparison.outcome(), expected, "{comparison:#?}");
+        let remarks = align(&mut comparison, &run);
+        assert_eq!(Assessed::new(&comparison, &remarks).outcome(), expected, "{comparison:#?}");
         assert_eq!(run.gates[0].outcome == GateOutcome::Pass, expected == Outcome::Same);
         assert_eq!(
             comparison.cells[0].figures[0].interval,
@@ -211,8 +216,8 @@ fn a_rule_for_one_metric_does_not_hide_a_large_regression_of_another() {
                 .insert("cost.commands".into(), STEADY.map(|value| Some(value * factor)).into());
         }
         let mut comparison = compare((&run, Some("base")), (&run, Some("new")));
-        align(&mut comparison, &run);
-        assert_eq!(comparison.outcome(), expected);
+        let remarks = align(&mut comparison, &run);
+        assert_eq!(Assessed::new(&comparison, &remarks).outcome(), expected);
     }
 }
 
@@ -352,4 +357,27 @@ fn baseline_must_be_a_different_comparable_run() {
     let (itself, _) = against(&run, &run);
     assert_eq!(itself.outcome, GateOutcome::NoData);
     assert!(itself.details[0].measured.contains("the current run"), "{itself:#?}");
+}
+
+#[test]
+fn a_failed_goodput_rule_counts_beside_slo_attainment() {
+    let mut run = with(&[("base", &STEADY), ("new", &STEADY)]);
+    for (cell, share) in run.cells.iter_mut().zip([1.0, 0.5]) {
+        cell.per_trial.insert("goodput".into(), STEADY.map(|value| Some(value * share)).into());
+        cell.per_trial.insert("slo-attainment".into(), vec![Some(1.0); 5]);
+    }
+    apply(&[Gate::parse("goodput -5% versus variant base").unwrap()], &Baselines::new(), &mut run);
+    let mut comparison = compare((&run, Some("base")), (&run, Some("new")));
+    assert_eq!((run.gates[0].outcome, comparison.outcome()), (GateOutcome::Fail, Outcome::Same));
+    let remarks = align(&mut comparison, &run);
+    assert_eq!(Assessed::new(&comparison, &remarks).outcome(), Outcome::Worse);
+}
+
+#[test]
+fn a_rate_passes_against_a_baseline_of_zero() {
+    let base = RunResult { run: "earlier".into(), ..with(&[("base", &[0.0; 5])]) };
+    let baselines = Baselines::from([("main".to_owned(), Ok(base))]);
+    let gate = Gate::parse("throughput -5% versus baseline main").unwrap();
+    let outcome = |rates: [f64; 5]| gate.evaluate(&with(&[("base", &rates)]), &baselines).outcome;
+    assert_eq!([STEADY, [0.0; 5]].map(outcome), [GateOutcome::Pass, GateOutcome::NoData]);
 }

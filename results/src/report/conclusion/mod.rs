@@ -139,7 +139,7 @@ fn speed(groups: &[Group<'_>], lang: Lang) -> Vec<String> {
         .iter()
         .filter_map(|(_, ranking)| match ranking {
             Ranking::Ranked { best, others, .. }
-                if others.iter().all(|(_, relative)| !relative.is_noise()) =>
+                if others.iter().all(|(_, relative)| relative.is_lead()) =>
             {
                 Some(best.head.strategy_label())
             }

@@ -41,6 +41,9 @@ fn a_slower_lock_with_the_lowest_p99_is_named() {
         cell.outcomes.as_mut().unwrap().denied = 0;
     }
     assert!(text(&run).contains("b 0.56 (0.54 to 0.57), with the lowest p99; c"), "{}", text(&run));
+    // Timeouts take the title from b, and do not hand it to a lock with a higher p99.
+    run.cells[1].outcomes.as_mut().unwrap().denied = 1_000_000;
+    assert!(!text(&run).contains("lowest p99"), "{}", text(&run));
 }
 
 #[test]
@@ -91,6 +94,9 @@ fn a_lead_within_noise_is_not_named() {
         assert_eq!(stars(&run), [false; 3]);
         let text = text(&run);
         assert!(text.ends_with("within noise); c 0.22 (0.20 to 0.24)."), "{text}");
+    }
+    for small_lead in [[870.0, 871.0, 872.0], [863.0, 873.0, 883.0]] {
+        assert_eq!(stars(&run(&[CLEAR[0], &small_lead, CLEAR[2]])), [false; 3]);
     }
     assert!(text(&run(&[&[900.0, 901.0], &[100.0, 101.0]])).ends_with("at least 3 trials."));
 }

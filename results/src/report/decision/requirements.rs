@@ -57,7 +57,7 @@ pub(super) fn evaluate(
                     .filter(|fault| covered.iter().all(|(_, cell)| cell.head.fault != **fault))
                     .cloned(),
             );
-            worst(gate, &covered, lang).or_else(|| {
+            worst(run, gate, &covered, lang).or_else(|| {
                 run.partial.then(|| {
                     (
                         GateOutcome::NoData,
@@ -89,22 +89,29 @@ fn with_strategy(head: &CellHead, other: &CellHead) -> CellHead {
     CellHead { id, strategy: other.strategy.clone(), ..head.clone() }
 }
 
-/// The worst outcome of `gate` among `cells`, with what was measured; `None` if all pass.
+/// The worst outcome of `gate` among `cells`, with what was measured; `None` if all pass. An undecided
+/// or skipped rule has no data.
 fn worst(
+    run: &RunResult,
     gate: &GateResult,
     cells: &[&(&String, &CellResult)],
     lang: Lang,
 ) -> Option<(GateOutcome, String)> {
+    let changes = run.changes_of(gate);
     let details = cells.iter().filter_map(|(name, cell)| {
-        Some((name, gate.details.iter().find(|it| it.cell == cell.head.id)?))
+        if let Some(detail) = gate.details.iter().find(|detail| detail.cell == cell.head.id) {
+            return Some((detail.outcome, name, detail.measured.clone()));
+        }
+        let open = changes.iter().find(|change| change.cell == cell.head.id && change.is_open())?;
+        Some((GateOutcome::NoData, name, open.summary()))
     });
-    let worst = details.max_set_by_key(|(_, detail)| detail.outcome);
+    let worst = details.max_set_by_key(|(outcome, ..)| *outcome);
     let reasons = worst
         .iter()
-        .map(|(name, detail)| {
-            let measured = lang.show(&detail.measured);
+        .map(|(_, name, measured)| {
+            let measured = lang.show(measured);
             tr!(lang, "{name}: {measured}", "{name}：{measured}")
         })
         .collect_vec();
-    Some((worst.first()?.1.outcome, lang.list(&reasons.iter().map(String::as_str).collect_vec())))
+    Some((worst.first()?.0, lang.list(&reasons.iter().map(String::as_str).collect_vec())))
 }

@@ -4,6 +4,8 @@ use crate::gate::versus::Baselines;
 use crate::history::injection::Injections;
 use crate::history::verdict::ViolationKind;
 use crate::metrics::impact::{Impact, Span};
+use crate::run::extension::changes::{RuleChange, RuleChanges, Ruling};
+use crate::run::extension::keyed::Extension as _;
 use crate::run::sample;
 
 /// A valid, a violated and an unknown strategy under ten leader crashes.
@@ -109,4 +111,19 @@ fn only_a_clean_cell_has_an_upper_bound_over_the_injections_that_tested_it() {
         row.entries.iter().map(|it| &it.text).collect_vec(),
         ["0 of 10 (<25.9%)", "unknown", "unknown"]
     );
+}
+
+#[test]
+fn an_undecided_or_skipped_rule_is_not_met() {
+    for (ruling, is_met) in
+        [(Ruling::Within, true), (Ruling::Undecided, false), (Ruling::Skipped, false)]
+    {
+        let mut run = run(&["throughput >= 1/s"]);
+        let (rule, cell) = (run.gates[0].rule.clone(), run.cells[0].head.id.clone());
+        RuleChanges::set(
+            &mut run.environment,
+            &vec![RuleChange { rule, cell, ruling, ..RuleChange::default() }],
+        );
+        assert_eq!(answer(run)[0] == "All gates are met by redis-lua.", is_met);
+    }
 }

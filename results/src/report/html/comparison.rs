@@ -4,7 +4,8 @@ use std::io;
 
 use askama::Template;
 
-use crate::comparison::{CellChange, Comparison, Outcome, is_tolerated, table};
+use crate::comparison::assessed::{Assessed, AssessedCell};
+use crate::comparison::{Comparison, Outcome, table};
 use crate::report::html::page;
 use crate::text::lang::Lang;
 
@@ -15,7 +16,7 @@ const RANGE: f64 = 0.5;
 #[derive(Template)]
 #[template(path = "comparison.html", whitespace = "minimize")]
 struct Page<'c> {
-    comparison: &'c Comparison,
+    comparison: Assessed<'c>,
     lang: Lang,
     head: Vec<String>,
     conclusion: String,
@@ -34,7 +35,15 @@ struct Row {
 
 /// Writes `comparison` as one offline page.
 pub fn comparison(comparison: &Comparison, lang: Lang, out: &mut dyn io::Write) -> io::Result<()> {
-    let (head, conclusion) = (table::head(comparison, lang), table::conclusion(comparison, lang));
+    write_comparison(Assessed::bare(comparison), lang, out)
+}
+
+pub(crate) fn write_comparison(
+    comparison: Assessed<'_>,
+    lang: Lang,
+    out: &mut dyn io::Write,
+) -> io::Result<()> {
+    let (head, conclusion) = (table::head(&comparison, lang), table::conclusion(comparison, lang));
     page::write(
         &Page {
             comparison,
@@ -42,7 +51,7 @@ pub fn comparison(comparison: &Comparison, lang: Lang, out: &mut dyn io::Write) 
             head,
             conclusion,
             columns: table::columns(lang),
-            legend: table::legend(comparison, lang),
+            legend: table::legend(&comparison, lang),
         },
         out,
     )
@@ -54,23 +63,15 @@ impl Page<'_> {
         status(self.comparison.outcome().max(if open { Outcome::NoData } else { Outcome::Same }))
     }
 
-    fn rows(&self, cell: &CellChange) -> Vec<Row> {
+    fn rows(&self, cell: &AssessedCell<'_>) -> Vec<Row> {
         let position = |ratio: f64| (50.0 + 50.0 * (ratio - 1.0) / RANGE).clamp(0.0, 100.0);
-        let metrics = table::in_order(cell).map(|it| {
-            (
-                if it.is_inconclusive()
-                    || it.outcome == Outcome::Worse && is_tolerated(it.why.as_deref())
-                {
-                    Outcome::NoData
-                } else {
-                    it.outcome
-                },
-                it.ratio,
-                it.interval,
-            )
+        let metrics = table::in_order(cell).map(|change| {
+            let is_open = cell.is_inconclusive(change)
+                || change.outcome == Outcome::Worse && cell.tolerates(change.figure);
+            (if is_open { Outcome::NoData } else { change.outcome }, change.ratio, change.interval)
         });
         let changes = [(cell.violations.outcome, None, None)].into_iter().chain(metrics);
-        let rows = table::rows(cell, self.lang).into_iter().zip(changes);
+        let rows = table::rows(*cell, self.lang).into_iter().zip(changes);
         rows.map(|(texts, (outcome, ratio, interval))| Row {
             texts,
             status: status(outcome),

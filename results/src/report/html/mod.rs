@@ -1,7 +1,7 @@
 //! `html`: one offline page. Its templates, style sheet and script are in `templates/`.
 
 mod charts;
-mod comparison;
+pub(crate) mod comparison;
 mod page;
 mod run;
 mod scatter;

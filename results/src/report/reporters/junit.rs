@@ -55,8 +55,8 @@ struct Case {
     class: String,
     name: String,
     outcome: GateOutcome,
-    /// Whether it is undecided or skipped, and yet does not fail the run.
-    is_open: bool,
+    /// Why it has not passed, if it still does not fail the run.
+    open: Option<Ruling>,
     /// A one-line explanation.
     message: String,
     /// The command that shows the details.
@@ -72,16 +72,19 @@ fn suite(name: &str, cases: impl IntoIterator<Item = Case>, skipped: &[String]) 
     };
     for case in cases {
         let mut status = match case.outcome {
-            GateOutcome::Pass if case.is_open => TestCaseStatus::skipped(),
+            GateOutcome::Pass if case.open.is_some() => TestCaseStatus::skipped(),
             GateOutcome::Pass => TestCaseStatus::success(),
             GateOutcome::NoData => TestCaseStatus::non_success(NonSuccessKind::Error),
             GateOutcome::Fail => TestCaseStatus::non_success(NonSuccessKind::Failure),
         };
         let message = xml_text(&case.message);
         status.set_description(format!("{message}\n{}", xml_text(&case.command)));
-        status
-            .set_type(if case.is_open { "undecided" } else { wording::gate(case.outcome) })
-            .set_message(message);
+        let kind = match case.open {
+            Some(Ruling::Skipped) => "skipped",
+            Some(_) => "undecided",
+            None => wording::gate(case.outcome),
+        };
+        status.set_type(kind).set_message(message);
         add(&case.class, &case.name, status);
     }
     for rule in skipped {
@@ -125,7 +128,7 @@ fn run_case(run: &RunResult) -> Case {
     };
     Case {
         class: "run".to_owned(),
-        is_open: false,
+        open: None,
         name: "whole and trusted".to_owned(),
         outcome: if message.is_empty() { GateOutcome::Pass } else { GateOutcome::NoData },
         message,
@@ -143,7 +146,7 @@ fn control(control: &ControlResult) -> Case {
     let reason = control.reason.as_deref().map(|why| format!(": {why}")).unwrap_or_default();
     Case {
         class: control.control.clone(),
-        is_open: false,
+        open: None,
         name: control.workload.clone(),
         outcome,
         message: format!("{actual}, expected {expected}{reason}"),
@@ -155,7 +158,7 @@ fn control(control: &ControlResult) -> Case {
 fn gate(run: &RunResult, gate: &GateResult) -> Vec<Case> {
     let case = |name: &str, outcome, message: String, command: &str| Case {
         class: gate.rule.clone(),
-        is_open: false,
+        open: None,
         name: name.to_owned(),
         outcome,
         message,
@@ -168,10 +171,9 @@ fn gate(run: &RunResult, gate: &GateResult) -> Vec<Case> {
     let passed = gate.cells.iter().filter(|cell| gate.details.iter().all(|one| one.cell != **cell));
     let changes = run.changes_of(gate);
     let passed = passed.map(|cell| {
-        let open =
-            changes.iter().find(|change| change.cell == *cell && change.ruling != Ruling::Within);
+        let open = changes.iter().find(|change| change.cell == *cell && change.is_open());
         Case {
-            is_open: open.is_some(),
+            open: open.map(|change| change.ruling),
             ..case(cell, GateOutcome::Pass, open.map(RuleChange::summary).unwrap_or_default(), "")
         }
     });

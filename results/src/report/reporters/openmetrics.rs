@@ -7,6 +7,8 @@ use std::io;
 use crate::report::exposition::{head, label, sample};
 use crate::report::reporter::{Entry, Reporter};
 use crate::run::cell::CellHead;
+use crate::run::extension::changes::RuleChanges;
+use crate::run::extension::keyed::Extension as _;
 use crate::run::metric::{Latency, Metric};
 use crate::run::{CellResult, GateOutcome, RunResult};
 use crate::stats::percentiles::Percentile;
@@ -227,15 +229,33 @@ fn gates(run: &RunResult, out: &mut dyn io::Write) -> io::Result<()> {
         (GateOutcome::NoData, "no-data"),
         (GateOutcome::Fail, "fail"),
     ];
-    for (place, gate) in run.gates.iter().enumerate() {
+    // The `place` label distinguishes identical rules.
+    let gates = run.gates.iter().enumerate().map(|(place, gate)| {
         let (id, rule) = (label(&run.run), label(&gate.rule));
+        (gate, format!("run=\"{id}\",place=\"{place}\",rule=\"{rule}\""))
+    });
+    for (gate, labels) in gates.clone() {
         for (outcome, state) in states {
-            // The `place` label distinguishes identical rules.
-            let labels = format!(
-                "run=\"{id}\",place=\"{place}\",rule=\"{rule}\",lockbench_gate=\"{state}\""
-            );
             let value = f64::from(u8::from(gate.outcome == outcome));
-            sample("lockbench_gate", &labels, Some(value), out)?;
+            sample(
+                "lockbench_gate",
+                &format!("{labels},lockbench_gate=\"{state}\""),
+                Some(value),
+                out,
+            )?;
+        }
+    }
+    if RuleChanges::is_in(&run.environment) {
+        let name = "lockbench_gate_undecided";
+        head(
+            name,
+            ("gauge", ""),
+            "1 if a gate with the outcome pass is undecided or skipped.",
+            out,
+        )?;
+        for (gate, labels) in gates {
+            let is_open = gate.unearned(&run.changes_of(gate)).is_some();
+            sample(name, &labels, Some(f64::from(u8::from(is_open))), out)?;
         }
     }
     Ok(())

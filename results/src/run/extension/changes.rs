@@ -60,6 +60,11 @@ pub(crate) struct RuleChange {
 }
 
 impl RuleChange {
+    /// Whether it neither shows nor refutes a regression.
+    pub(crate) const fn is_open(&self) -> bool {
+        matches!(self.ruling, Ruling::Undecided | Ruling::Skipped)
+    }
+
     /// The message that describes it.
     pub(crate) fn summary(&self) -> String {
         let (Some((metric, measure)), Some((base, candidate))) =

@@ -159,22 +159,45 @@ fn has(sentence: &str, phrases: &[&str]) -> bool {
     phrases.iter().any(|phrase| sentence.contains(phrase))
 }
 
-/// `sentence` without its ratios and their intervals, which no table has.
-fn without_ratios(sentence: &str) -> String {
-    let parts =
-        sentence.split_inclusive([')', '）']).map(|part| match part.rsplit_once(['(', '（']) {
-            Some((before, interval)) if has(interval, &[" to ", " 至 "]) => before
-                .trim_end()
-                .trim_end_matches(|sign: char| sign.is_ascii_digit() || sign == '.'),
-            _ => part,
-        });
-    parts.collect()
+/// `sentence` without its ratios, which no table has, and each ratio with the ends of its interval.
+fn split_ratios(sentence: &str) -> (String, Vec<Vec<f64>>) {
+    let is_numeric = |sign: char| sign.is_ascii_digit() || sign == '.';
+    let (mut text, mut ratios) = (String::new(), Vec::new());
+    for mut part in sentence.split_inclusive([')', '）']) {
+        if let Some((before, interval)) = part.rsplit_once(['(', '（'])
+            && has(interval, &[" to ", " 至 "])
+        {
+            let ratio;
+            (part, ratio) = part.split_at(before.trim_end().trim_end_matches(is_numeric).len());
+            ratios.push(ratio.split(|sign| !is_numeric(sign)).flat_map(str::parse).collect());
+        }
+        text.push_str(part);
+    }
+    (text, ratios)
+}
+
+/// Each ratio is that of the trials of a named cell to those of the first, with its t interval.
+fn check_ratios(sentence: &str, names: &[Name], run: &RunResult) {
+    let metric =
+        if has(sentence, &["that latency", "该延迟"]) { "response.p99" } else { "served" };
+    let logs = |name| {
+        meant(name, sentence, run)[0].per_trial[metric].iter().map(|value| value.unwrap().ln())
+    };
+    for (at, shown) in split_ratios(sentence).1.iter().enumerate() {
+        let pairs = logs(&names[at + 1]).zip(logs(&names[0])).map(|(own, first)| own - first);
+        let mean = pairs.clone().sum::<f64>() / 3.0;
+        let margin =
+            4.302_652_73 * (pairs.map(|log| (log - mean).powi(2)).sum::<f64>() / 6.0).sqrt();
+        for (shown, log) in shown.iter().zip_eq([mean, mean - margin, mean + margin]) {
+            assert!((shown - log.exp()).abs() < 0.0051, "{} in: {sentence}", log.exp());
+        }
+    }
 }
 
 fn read(sentence: &str) -> Reading {
     let text = ["Without faults", "no fault", "无故障"]
         .iter()
-        .fold(without_ratios(sentence), |text, phrase| text.replace(phrase, " no-fault "));
+        .fold(split_ratios(sentence).0, |text, phrase| text.replace(phrase, " no-fault "));
     let text = text.replace([';', '；'], " ; ").replace([')', '）'], " ) ");
     let text = text.replace(['(', '（'], " ( ").replace("另外", " more-");
     let text = text.replace("more- ", "more-");
@@ -272,6 +295,7 @@ fn check_numbers(sentence: &str, report: &Report<'_>) {
     if has(sentence, TALLIES) {
         return;
     }
+    check_ratios(sentence, &names, report.run);
     for (at, number) in numbers.iter().enumerate() {
         let name = &names[if names.len() == 1 { 0 } else { at }];
         let cells = meant(name, sentence, report.run);

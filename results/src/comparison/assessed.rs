@@ -1,0 +1,135 @@
+//! A comparison with what its scenario says about each metric.
+
+use std::collections::BTreeMap;
+use std::ops::Deref;
+
+use serde::Serialize;
+
+use super::{CellChange, Change, Comparison, Outcome};
+use crate::run::extension::serving::SLO_ATTAINMENT;
+
+/// Remarks by the id of the candidate's cell, and then by metric.
+pub type Remarks = BTreeMap<String, BTreeMap<&'static str, Remark>>;
+
+/// What the scenario says about one metric of one cell.
+#[derive(Debug, Clone, Default, Serialize)]
+pub struct Remark {
+    pub(crate) standing: Option<Standing>,
+    pub(crate) notes: Vec<String>,
+}
+
+/// How the rules of the scenario treat a change.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum Standing {
+    /// Its rule fails or lacks data.
+    Rejected,
+    /// Its rule is undecided, and does not fail the run.
+    Undecided,
+    /// It does not count, whatever its outcome.
+    Tolerated,
+}
+
+/// A [`Comparison`] and its remarks.
+#[derive(Debug, Clone, Copy, Serialize)]
+pub struct Assessed<'c> {
+    #[serde(flatten)]
+    comparison: &'c Comparison,
+    remarks: &'c Remarks,
+}
+
+impl Deref for Assessed<'_> {
+    type Target = Comparison;
+
+    fn deref(&self) -> &Comparison {
+        self.comparison
+    }
+}
+
+impl<'c> Assessed<'c> {
+    /// Joins a comparison with the remarks that `align` returned for it.
+    pub const fn new(comparison: &'c Comparison, remarks: &'c Remarks) -> Self {
+        Self { comparison, remarks }
+    }
+
+    pub(crate) const fn bare(comparison: &'c Comparison) -> Self {
+        Self::new(comparison, const { &Remarks::new() })
+    }
+
+    pub(crate) fn cells(self) -> impl Iterator<Item = AssessedCell<'c>> {
+        let cells = self.comparison.cells.iter();
+        cells.map(|cell| AssessedCell { cell, remarks: self.remarks.get(&cell.candidate) })
+    }
+
+    pub(super) fn has_rules(self) -> bool {
+        self.remarks.values().flat_map(BTreeMap::values).any(|remark| remark.standing.is_some())
+    }
+
+    /// The worst outcome that the rules do not tolerate.
+    pub fn outcome(self) -> Outcome {
+        let is_whole = self.has_figures()
+            && [&self.unpaired, &self.warnings, &self.differences].into_iter().all(Vec::is_empty);
+        let least = if is_whole { Outcome::Same } else { Outcome::NoData };
+        self.cells().flat_map(AssessedCell::outcomes).fold(least, Outcome::max)
+    }
+}
+
+#[derive(Clone, Copy)]
+pub(crate) struct AssessedCell<'c> {
+    cell: &'c CellChange,
+    remarks: Option<&'c BTreeMap<&'static str, Remark>>,
+}
+
+impl Deref for AssessedCell<'_> {
+    type Target = CellChange;
+
+    fn deref(&self) -> &CellChange {
+        self.cell
+    }
+}
+
+impl<'c> AssessedCell<'c> {
+    pub(super) fn remark(self, metric: &str) -> Option<&'c Remark> {
+        self.remarks?.get(metric)
+    }
+
+    pub(crate) fn standing(self, metric: &str) -> Option<Standing> {
+        self.remark(metric)?.standing
+    }
+
+    pub(crate) fn tolerates(self, metric: &str) -> bool {
+        self.standing(metric).is_some_and(|standing| standing != Standing::Rejected)
+    }
+
+    pub(crate) fn is_inconclusive(self, change: &Change) -> bool {
+        change.is_inconclusive() || self.standing(change.figure) == Some(Standing::Undecided)
+    }
+
+    /// `goodput` counts rejected requests (such as sold out) as failures, so it can fall when the lock
+    /// gets faster. A tested `slo-attainment` therefore replaces it, unless a rule rejects it.
+    pub(super) fn replaces_goodput(self) -> bool {
+        self.standing("goodput") != Some(Standing::Rejected)
+            && self
+                .figures
+                .iter()
+                .any(|change| change.figure == SLO_ATTAINMENT && change.p.is_some())
+    }
+
+    /// The metrics that decide the outcome.
+    pub(super) fn decisive(self) -> impl Iterator<Item = &'c Change> {
+        let counted = self.cell.figures.iter().filter(move |change| !self.tolerates(change.figure));
+        counted.filter(move |change| change.figure != "goodput" || !self.replaces_goodput())
+    }
+
+    /// The metrics whose rules are undecided.
+    pub(super) fn undecided(self) -> impl Iterator<Item = &'c Change> {
+        let changes = self.cell.figures.iter();
+        changes.filter(move |change| self.standing(change.figure) == Some(Standing::Undecided))
+    }
+
+    /// The outcomes that count, of the metrics and the violations.
+    pub(super) fn outcomes(self) -> impl Iterator<Item = Outcome> {
+        let safety = (!self.tolerates("violations")).then_some(self.violations.outcome);
+        self.decisive().map(|change| change.outcome).chain(safety)
+    }
+}
