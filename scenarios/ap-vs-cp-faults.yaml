@@ -27,7 +27,7 @@ variants:
     workloads: [lock-only: { keys: 16, hold: 1ms }]
     lock: { acquire-timeout: 1s }
     clients: { workers: 8 }
-    measure: 1s
+    measure: 5s
   # Seven clients wait while one works.
   long-wait:
     workloads: [lock-only: { keys: 1, hold: 100ms }]
