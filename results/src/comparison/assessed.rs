@@ -38,6 +38,13 @@ pub struct Assessed<'c> {
     remarks: &'c Remarks,
 }
 
+impl Comparison {
+    /// The worst outcome over all cells. An empty comparison is inconclusive.
+    pub fn outcome(&self) -> Outcome {
+        Assessed::bare(self).outcome()
+    }
+}
+
 impl Deref for Assessed<'_> {
     type Target = Comparison;
 

@@ -102,11 +102,6 @@ impl Comparison {
         let mut metrics = self.cells.iter().flat_map(|cell| &cell.figures);
         metrics.any(|change| change.outcome != Outcome::NotMeasured)
     }
-
-    /// The worst outcome over all cells. An empty comparison is inconclusive.
-    pub fn outcome(&self) -> Outcome {
-        assessed::Assessed::bare(self).outcome()
-    }
 }
 
 /// Compares the given variant of each run, or all its cells for `None`. Cells are paired by the

@@ -178,8 +178,8 @@ fn split_ratios(sentence: &str) -> (String, Vec<Vec<f64>>) {
 
 /// Each ratio is that of the trials of a named cell to those of the first, with its t interval.
 fn check_ratios(sentence: &str, names: &[Name], run: &RunResult) {
-    let metric =
-        if has(sentence, &["that latency", "该延迟"]) { "response.p99" } else { "served" };
+    let is_latency = sentence.contains("p99") && !has(sentence, &["that rate", "该速率"]);
+    let metric = if is_latency { "response.p99" } else { "served" };
     let logs = |name| {
         meant(name, sentence, run)[0].per_trial[metric].iter().map(|value| value.unwrap().ln())
     };
