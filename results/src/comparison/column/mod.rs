@@ -188,6 +188,10 @@ impl<'r> Trials<'r> {
     pub const fn all(cell: &'r CellResult) -> Self {
         Self { cell, which: 0..usize::MAX }
     }
+
+    pub(crate) fn values(&self, figure: &Figure) -> Vec<f64> {
+        per_trial(figure, self).values
+    }
 }
 
 /// Compares `figure` in each pair of base and candidate, and corrects the tests for the number of

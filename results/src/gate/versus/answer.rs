@@ -92,9 +92,8 @@ impl Question<'_> {
         let Change { base, candidate, ratio, interval, trials: [_, trials], why, .. } =
             changes.remove(0);
         let (Some(estimate), Some((low, high)), None) = (ratio, interval, &why) else {
-            // Any rate improves on a base of 0, and a cost of 0 equals it.
-            let is_no_worse = (candidate > base) == (figure.better == Better::More);
-            if why.is_none() && base == Some(0.0) && is_no_worse {
+            // No ratio to a base of 0 exists, so the worst trial must match the best of the base.
+            if why.is_none() && base == Some(0.0) && is_never_worse(figure, pair) {
                 return Answer { outcome: GateOutcome::Pass, why: String::new(), change: None };
             }
             let unmeasured = if base.is_some() {
@@ -151,4 +150,12 @@ impl Question<'_> {
         let seconds = (load(pair.base)? + load(pair.candidate)?) * f64::from(trials);
         Some((trials, Duration::try_from_secs_f64(seconds.round().max(1.0)).ok()?.as_secs()))
     }
+}
+
+fn is_never_worse(figure: &Figure, pair: &Pair<'_>) -> bool {
+    let [base, candidate] =
+        [pair.base, pair.candidate].map(|cell| Trials::all(cell).values(figure));
+    itertools::iproduct!(base, candidate).all(|(base, candidate)| {
+        if figure.better == Better::More { candidate >= base } else { candidate <= base }
+    })
 }

@@ -374,10 +374,14 @@ fn a_failed_goodput_rule_counts_beside_slo_attainment() {
 }
 
 #[test]
-fn a_rate_passes_against_a_baseline_of_zero() {
-    let base = RunResult { run: "earlier".into(), ..with(&[("base", &[0.0; 5])]) };
-    let baselines = Baselines::from([("main".to_owned(), Ok(base))]);
-    let gate = Gate::parse("throughput -5% versus baseline main").unwrap();
-    let outcome = |rates: [f64; 5]| gate.evaluate(&with(&[("base", &rates)]), &baselines).outcome;
-    assert_eq!([STEADY, [0.0; 5]].map(outcome), [GateOutcome::Pass, GateOutcome::NoData]);
+fn against_a_baseline_of_zero_no_trial_may_be_worse() {
+    let outcome = |before: [f64; 5], after: [f64; 5]| {
+        let base = RunResult { run: "earlier".into(), ..with(&[("base", &before)]) };
+        let baselines = Baselines::from([("main".to_owned(), Ok(base))]);
+        let gate = Gate::parse("throughput -5% versus baseline main").unwrap();
+        gate.evaluate(&with(&[("base", &after)]), &baselines).outcome
+    };
+    assert_eq!(outcome([0.0; 5], STEADY), GateOutcome::Pass);
+    assert_eq!(outcome([0.0; 5], [0.0; 5]), GateOutcome::NoData);
+    assert_eq!(outcome([0.0, 0.0, 0.0, 900.0, 900.0], [1.0; 5]), GateOutcome::NoData);
 }
