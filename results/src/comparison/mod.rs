@@ -20,8 +20,6 @@ pub mod trend;
 
 use serde::Serialize;
 
-use crate::run::extension::changes::RuleChanges;
-use crate::run::extension::keyed::Extension as _;
 use crate::run::metric::Metric;
 use crate::run::{CellResult, RunResult};
 use crate::stats::ratios::Looks;
@@ -123,7 +121,7 @@ pub fn compare(
     };
     let apart = base.run != candidate.run;
     // Rules against a base decide how many trials their run has.
-    let is_sequential = RuleChanges::is_in(&base.environment);
+    let is_sequential = base.gates.iter().any(|gate| gate.rule.contains("% versus "));
     let looks = if is_sequential { Looks::Repeated } else { Looks::Once };
     let mut cells = changes(&pairs, (!apart && !whole).then_some(looks));
     if apart {
