@@ -202,6 +202,15 @@ pub fn warning(plan: &Plan) -> Option<String> {
     Some(text!("plan-proxies-for-latency", what = lengths.join(" or ")))
 }
 
+/// Corrects that warning in `resumed`, whose saved networks may differ from the `planned` ones.
+pub(crate) fn renew_warning(planned: &Plan, resumed: &mut Plan) {
+    let (before, after) = (warning(planned), warning(resumed));
+    if before != after {
+        resumed.warnings.retain(|warning| Some(warning) != before.as_ref());
+        resumed.warnings.extend(after);
+    }
+}
+
 /// Warnings for locks whose node timeout is no longer than the round trip.
 pub fn too_far(plan: &Plan) -> BTreeSet<String> {
     let mut found = BTreeSet::new();

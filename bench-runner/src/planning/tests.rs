@@ -52,8 +52,10 @@ fn time_and_disk_estimates_include_further_trials() {
             "{MINIMAL}  - lock-only\nvariants: {{ old: {{}}, new: {{}}, newer: {{}} }}\ntrials: 20\nbudget: 13m\ngates: {gates}\n"
         );
         let text = text.replace("workloads: [seckill]\n", "workloads:\n  - seckill\n");
+        let by_default = plan(&text.replace("budget: 13m\n", "")).expect("it is a scenario");
         let plan = plan(&text).expect("it is a scenario");
         let cells = second_look::cells(&plan).len();
+        assert_eq!(by_default.second_look().as_secs(), if cells == 0 { 0 } else { 180 });
         assert_eq!(plan.second_look().as_secs(), if cells == 0 { 0 } else { 780 });
         (cells, plan.history_bytes())
     };

@@ -18,6 +18,7 @@ use crate::fleet::broker::BrokerArgs;
 use crate::os::signals::Signals;
 use crate::os::terminal;
 use crate::plan::Plan;
+use crate::planning::links;
 use crate::run::capacity::plan::widest;
 use crate::run::cleanup;
 use crate::run::disk::{self, Reserve};
@@ -92,6 +93,7 @@ async fn execute_on(
     let _metrics = serve_metrics(&order, &display).await?;
     let directory = open(&order)?;
     let mut plan = ceilings::metered(&directory.with_saved_rules(order.plan)?)?;
+    links::renew_warning(order.plan, &mut plan);
     let warnings = ceilings::warnings(&plan);
     display.warn_once(warnings.clone());
     plan.warnings.extend(warnings);

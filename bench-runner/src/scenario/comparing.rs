@@ -6,7 +6,7 @@ use results::internal::extension::{Budget, Extension as _, Slicing, Strict};
 use serde_json::Value;
 
 use super::Scenario;
-use super::gates::{implied_gates, read_gates};
+use super::gates::{implied_gates, read_items};
 use crate::scenario::syntax::diagnostic::ValidationError;
 use crate::scenario::syntax::fields::Fields;
 use crate::scenario::syntax::values::{Bounds, duration, flag, show};
@@ -32,15 +32,19 @@ impl Scenario {
     }
 
     pub(super) fn fill_gates(&mut self, gates: &Pair, errors: &mut Vec<ValidationError>) {
-        self.gates = Some(read_gates(&gates.value, errors));
-        if !implied_gates(&gates.value).is_empty() {
+        let items = read_items(&gates.value, errors);
+        self.gates = Some(items.concat());
+        if !implied_gates(&items).is_empty() {
             self.varied.push(gates.clone());
         }
     }
 
     /// The rules that cells without contention may skip.
     pub(crate) fn implied_gates(&self) -> Option<Vec<String>> {
-        self.varied.iter().find(|pair| pair.key == "gates").map(|pair| implied_gates(&pair.value))
+        self.varied
+            .iter()
+            .find(|pair| pair.key == "gates")
+            .map(|pair| implied_gates(&read_items(&pair.value, &mut Vec::new())))
     }
 
     /// The keys that the scenario sets, with their values as they are saved.

@@ -11,6 +11,14 @@ use crate::scenario::syntax::yaml::{Node, Shape};
 
 /// The rules in the list `node`. A block becomes one rule for violations and one for each of its metrics.
 pub fn read_gates(node: &Node, errors: &mut Vec<ValidationError>) -> Vec<Placed<String>> {
+    read_items(node, errors).concat()
+}
+
+/// The rules of each item of the list `node`.
+pub(super) fn read_items(
+    node: &Node,
+    errors: &mut Vec<ValidationError>,
+) -> Vec<Vec<Placed<String>>> {
     let Shape::List(items) = &node.shape else {
         errors.push(
             ValidationError::at(node.place, format!("gates must be a list, not {}", node.kind()))
@@ -21,27 +29,21 @@ pub fn read_gates(node: &Node, errors: &mut Vec<ValidationError>) -> Vec<Placed<
     let mut rules = Vec::new();
     for item in items {
         if let Shape::Map(_) = item.shape {
-            rules.extend(block(item, errors).unwrap_or_default());
+            rules.extend(block(item, errors));
         } else if let Some(rule) = scalar("a gate", "one rule", item, errors) {
-            rules.push(Placed { value: rule.text.clone(), place: item.place });
+            rules.push(vec![Placed { value: rule.text.clone(), place: item.place }]);
         }
     }
     rules
 }
 
-/// The rules for violations in the list `node` that only accompany the metrics of a block.
-pub(super) fn implied_gates(node: &Node) -> Vec<String> {
-    let Shape::List(items) = &node.shape else { return Vec::new() };
-    let blocks = items.iter().filter_map(|item| block(item, &mut Vec::new()));
-    let implied =
-        blocks.filter(|rules| rules.len() > 1).map(|mut rules| rules.remove(0).value).counts();
-    let all = read_gates(node, &mut Vec::new()).into_iter().map(|rule| rule.value).counts();
-    implied
-        .into_iter()
-        .filter(|(rule, count)| all[rule] == *count)
-        .map(|(rule, _)| rule)
-        .sorted()
-        .collect()
+/// The rules for violations that only accompany the metrics of a block.
+pub(super) fn implied_gates(items: &[Vec<Placed<String>>]) -> Vec<String> {
+    let is_stated = |rule: &String| {
+        items.iter().any(|rules| matches!(&rules[..], [only] if only.value == *rule))
+    };
+    let firsts = items.iter().map(|rules| rules[0].value.clone());
+    firsts.filter(|rule| !is_stated(rule)).sorted().dedup().collect()
 }
 
 /// Expands a block such as `{ versus: { variant: NAME }, throughput: -5%, where: CONDITIONS }` into

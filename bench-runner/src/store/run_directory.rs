@@ -140,11 +140,7 @@ impl RunDirectory {
             let saved = &saved["cells"][index];
             if let (None, Ok(network)) = (cell.network, Network::deserialize(&saved["network"])) {
                 cell.network = Some(network);
-                for warning in &mut plan.warnings {
-                    if *warning == text!("plan-proxies-under-faults") {
-                        *warning = text!("plan-proxies-for-faults");
-                    }
-                }
+
                 cell.head.options["network"] = saved["head"]["options"]["network"].clone();
             }
         }

@@ -8,12 +8,19 @@ pub use crate::gate::rulings::align;
 use crate::report::html::comparison::write_comparison;
 use crate::text::lang::Lang;
 
-/// Writes a comparison in one format.
-pub type Writer = fn(Assessed<'_>, Lang, &mut dyn io::Write) -> io::Result<()>;
+impl Assessed<'_> {
+    /// Writes the comparison for a terminal.
+    pub fn write_text(self, lang: Lang, out: &mut dyn io::Write) -> io::Result<()> {
+        write_text(self, lang, out)
+    }
 
-/// For a terminal.
-pub const TEXT: Writer = write_text;
-/// For a comment or a step summary.
-pub const MARKDOWN: Writer = write_markdown;
-/// One offline page.
-pub const HTML: Writer = write_comparison;
+    /// Writes the comparison for a comment or a step summary.
+    pub fn write_markdown(self, lang: Lang, out: &mut dyn io::Write) -> io::Result<()> {
+        write_markdown(self, lang, out)
+    }
+
+    /// Writes the comparison as one offline page.
+    pub fn write_html(self, lang: Lang, out: &mut dyn io::Write) -> io::Result<()> {
+        write_comparison(self, lang, out)
+    }
+}

@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use results::comparison::{Comparison, Outcome, compare};
-use results::internal::comparison::{Assessed, HTML, MARKDOWN, TEXT, align};
+use results::internal::comparison::{Assessed, align};
 use results::report::model::View;
 use results::run::RunResult;
 use results::text::lang::Lang;
@@ -87,9 +87,9 @@ fn not_comparable(comparison: &Comparison) -> Misuse {
 fn rendered(comparison: Assessed<'_>, format: CompareFormat, lang: Lang) -> anyhow::Result<String> {
     let mut out = Vec::new();
     match format {
-        CompareFormat::Text => TEXT(comparison, lang, &mut out)?,
-        CompareFormat::Markdown => MARKDOWN(comparison, lang, &mut out)?,
-        CompareFormat::Html => HTML(comparison, lang, &mut out)?,
+        CompareFormat::Text => comparison.write_text(lang, &mut out)?,
+        CompareFormat::Markdown => comparison.write_markdown(lang, &mut out)?,
+        CompareFormat::Html => comparison.write_html(lang, &mut out)?,
         CompareFormat::Json => {
             let json = serde_json::to_string_pretty(&comparison)?;
             out.extend(results::text::escape::json(&json).bytes());

@@ -76,6 +76,7 @@ impl Trials<'_> {
         let compilers = Compilers::of(
             loads
                 .iter()
+                .filter(|_| !self.compile_allowance.is_zero())
                 .flat_map(|load| {
                     let servers = self.testbeds.of(&load.job.cell).testbed.pids().values().copied();
                     servers.chain(load.drivers.iter().map(|driver| driver.pid)).collect_vec()
