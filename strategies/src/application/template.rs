@@ -5,6 +5,7 @@ use std::borrow::Cow;
 use serde_json::Value;
 
 use crate::net::address::encode;
+use crate::net::sql::lexer::Lexer;
 
 /// The most digits of a number that every JSON parser reads exactly.
 const DIGITS_MAX: usize = 15;
@@ -47,59 +48,70 @@ pub fn variables(mut text: &str) -> impl Iterator<Item = &str> {
 
 /// `text` with the `value` of each variable. In JSON and SQL, a variable outside quotes becomes a
 /// number if it is one, and otherwise a string.
-pub fn fill<'v>(mut text: &str, syntax: Syntax, value: impl Fn(&str) -> Cow<'v, str>) -> String {
-    let (mut filled, mut quote) = (String::with_capacity(text.len() + 32), None);
+pub fn fill<'v>(template: &str, syntax: Syntax, value: impl Fn(&str) -> Cow<'v, str>) -> String {
+    let (mut filled, mut text) = (String::with_capacity(template.len() + 32), template);
     while let Some((before, name, rest)) = next(text) {
-        quote = syntax.quote_after(before, quote);
+        let preceding = &template[..template.len() - text.len() + before.len()];
         filled.push_str(before);
-        filled.push_str(&syntax.escape(&value(name), quote));
+        filled.push_str(&syntax.escape(&value(name), preceding));
         text = rest;
     }
     filled + text
 }
 
 impl Syntax {
-    /// The quotation mark that is open after `text`, if `open` was before it.
-    fn quote_after(self, text: &str, mut open: Option<char>) -> Option<char> {
-        let marks = match self {
-            Self::Plain | Self::Url => return None,
-            Self::Json => "\"",
-            Self::Sql | Self::SqlWithEscapes => "'\"`",
-        };
-        let mut signs = text.chars();
-        while let Some(sign) = signs.next() {
-            match open {
-                Some(mark) if sign == '\\' && mark != '`' && self != Self::Sql => {
-                    signs.next();
-                }
-                Some(mark) if sign == mark => open = None,
-                None if marks.contains(sign) => open = Some(sign),
-                _ => {}
-            }
-        }
-        open
-    }
-
-    fn escape(self, value: &str, quote: Option<char>) -> Cow<'_, str> {
+    /// `value` as it must be written after the `preceding` part of its template.
+    fn escape<'v>(self, value: &'v str, preceding: &str) -> Cow<'v, str> {
         let is_number = (1..=DIGITS_MAX).contains(&value.len())
-            && value.bytes().all(|it| it.is_ascii_digit())
+            && value.bytes().all(|byte| byte.is_ascii_digit())
             && (value == "0" || !value.starts_with('0'));
-        match (self, quote) {
+        let sql = |lexer| in_sql(value, lexer, format!("{preceding} ").as_bytes()).into();
+        match self {
             _ if is_number => value.into(),
-            (Self::Plain, _) => value.into(),
-            (Self::Url, _) => encode(value).into(),
-            (Self::Json, None) => Value::from(value).to_string().into(),
-            (Self::Json, Some(_)) => {
-                let string = self.escape(value, None);
-                string[1..string.len() - 1].to_owned().into()
-            }
-            (_, None) => format!("'{}'", self.escape(value, Some('\''))).into(),
-            (_, Some(mark)) => {
-                let escapes = self == Self::SqlWithEscapes && mark != '`';
-                let doubled = |sign| 1 + usize::from(sign == mark || escapes && sign == '\\');
-                value.chars().flat_map(|it| std::iter::repeat_n(it, doubled(it))).collect()
-            }
+            Self::Plain => value.into(),
+            Self::Url => encode(value).into(),
+            Self::Json => in_json(value, preceding).into(),
+            Self::Sql => sql(Lexer::Postgres),
+            Self::SqlWithEscapes => sql(Lexer::MySql),
         }
+    }
+}
+
+fn in_json(value: &str, preceding: &str) -> String {
+    let (mut bytes, mut is_quoted) = (preceding.bytes(), false);
+    while let Some(byte) = bytes.next() {
+        is_quoted ^= byte == b'"';
+        if byte == b'\\' {
+            bytes.next();
+        }
+    }
+    let string = Value::from(value).to_string();
+    if is_quoted { string[1..string.len() - 1].to_owned() } else { string }
+}
+
+/// `value` in place of the space that ends `sql`.
+fn in_sql(value: &str, lexer: Lexer, sql: &[u8]) -> String {
+    let quoted = |mark: u8, backslash_escapes: bool| -> String {
+        let copies =
+            |sign| 1 + usize::from(sign == char::from(mark) || backslash_escapes && sign == '\\');
+        value.chars().flat_map(|sign| std::iter::repeat_n(sign, copies(sign))).collect()
+    };
+    // Code within a token. Servers join adjacent strings, so no value can spell the token's end.
+    let nested =
+        |code, end: char| in_sql(value, lexer, code).replace(end, &format!("'\n'{end}'\n'"));
+    let is_mysql = lexer == Lexer::MySql;
+    match lexer.tokens(sql).last().map_or(sql, |token| token.text) {
+        b" " => format!("'{}'", quoted(b'\'', is_mysql)),
+        [mark @ (b'\'' | b'"' | b'`'), ..] => quoted(*mark, is_mysql && *mark != b'`'),
+        [b'E' | b'e', ..] => quoted(b'\'', true),
+        [b'$', tagged @ ..] => {
+            nested(tagged.splitn(2, |byte| *byte == b'$').last().unwrap_or_default(), '$')
+        }
+        [b'/', b'*', b'!', code @ ..] | [b'/', b'*', b'M', b'!', code @ ..] if is_mysql => {
+            nested(code, '/')
+        }
+        // A comment, which no value may end.
+        _ => format!(" {} ", encode(value)),
     }
 }
 
@@ -109,6 +121,24 @@ mod tests {
 
     fn filled(text: &str, syntax: Syntax, value: &str) -> String {
         fill(text, syntax, |_| value.into())
+    }
+
+    #[test]
+    fn comments_and_bodies_do_not_let_a_value_run_as_sql() {
+        for (syntax, before, value, expected) in [
+            (Syntax::SqlWithEscapes, "/* it's */ DO ", "2026-1", "'2026-1'"),
+            (Syntax::SqlWithEscapes, "# it's\nDO '", "a'", "a''"),
+            (Syntax::SqlWithEscapes, "/*! DO ", "*/", "'*'\n'/'\n''"),
+            (Syntax::Sql, "-- it's\nSELECT $$'$$, ", "a", "'a'"),
+            (Syntax::Sql, "/* ", "*/\n", " %2A%2F%0A "),
+            (Syntax::Sql, "SELECT E'", r"\'", r"\\''"),
+            (Syntax::Sql, "DO $x$ PERFORM ", "a$", "'a'\n'$'\n''"),
+        ] {
+            assert_eq!(
+                filled(&[before, "{{u}}"].concat(), syntax, value),
+                [before, expected].concat()
+            );
+        }
     }
 
     #[test]

@@ -1,5 +1,6 @@
 //! What the controller and the workloads need of a SQL server.
 
+pub use crate::net::sql::lexer::{Lexer, Token};
 use crate::net::sql::settings::{MYSQL, POSTGRES};
 pub use crate::net::sql::settings::{Setting, Treatment};
 #[cfg(feature = "postgres")]

@@ -1,5 +1,6 @@
 //! What a connection to a SQL server offers, whatever its product.
 
+pub(crate) mod lexer;
 pub(crate) mod settings;
 
 use std::io;
