@@ -226,10 +226,19 @@ pub(super) fn list_secrets(secrets: &[String], directory: &Path) -> Result<File>
 }
 
 fn copy_log(output: PipeReader, mut log: File, mask: &Mask) -> io::Result<()> {
-    let mut output = BufReader::new(output);
-    for line in output.by_ref().take(LOG_MAX).split(b'\n') {
-        writeln!(log, "{}", mask.apply(&String::from_utf8_lossy(&line?)))?;
+    let (mut limited, mut lines) =
+        (BufReader::with_capacity(1 << 16, output.take(LOG_MAX)), Vec::new());
+    while limited.read_until(b'\n', &mut lines)? > 0 {
+        // All whole lines that have arrived are taken at once, or the process would wait for its log.
+        let whole =
+            limited.buffer().iter().rposition(|byte| *byte == b'\n').map_or(0, |end| end + 1);
+        lines.extend_from_slice(&limited.buffer()[..whole]);
+        limited.consume(whole);
+        lines.pop_if(|last| *last == b'\n');
+        log.write_all((mask.apply(&String::from_utf8_lossy(&lines)) + "\n").as_bytes())?;
+        lines.clear();
     }
+    let mut output = BufReader::new(limited.into_inner().into_inner());
     if !output.fill_buf()?.is_empty() {
         writeln!(log, "lockbench: the log was cut after {LOG_MAX} bytes")?;
     }

@@ -116,12 +116,15 @@ impl Testbed {
         let Launch { application, mask, .. } = &running.launch;
         let mut expanded = inputs.values.clone();
         expanded.retain(|written, _| workload.headers().contains(written));
-        let is_sent = |secret: &&String| expanded.values().any(|it| it.contains(*secret));
+        // A reply can quote whatever the application was given.
+        let is_known = |secret: &String| {
+            application.is_started() || expanded.values().any(|header| header.contains(secret))
+        };
         let briefing = Briefing {
             urls: running.urls(),
             ca: application.ca.clone(),
             ceiling: application.ceiling,
-            secrets: inputs.secrets.iter().filter(is_sent).cloned().collect(),
+            secrets: self.drivers.secrets().into_iter().filter(is_known).collect(),
             expanded,
             users: workload
                 .users()

@@ -21,11 +21,22 @@ pub struct Mask(Vec<Vec<Letter>>, Tokens);
 struct Tokens {
     all: BTreeSet<String>,
     lengths: BTreeSet<usize>,
+    /// By [`slot`], whether a token may begin with these bytes. Empty without tokens.
+    beginnings: Vec<bool>,
+}
+
+const SLOT_BITS: u32 = 18;
+
+/// A hash of the first bytes of `text`.
+fn slot(text: &[u8]) -> Option<usize> {
+    let first = u32::from_le_bytes(*text.first_chunk::<WORD_MIN>()?);
+    Some((first.wrapping_mul(0x9e37_79b1) >> (32 - SLOT_BITS)) as usize)
 }
 
 impl Tokens {
     /// The end offset of the longest token at offset `start` of `text`.
     fn end_at(&self, text: &str, start: usize) -> Option<usize> {
+        self.beginnings.get(slot(&text.as_bytes()[start..])?).filter(|may_begin| **may_begin)?;
         let mut ends = self.lengths.iter().rev().map(|length| start + length);
         ends.find(|end| text.get(start..*end).is_some_and(|it| self.all.contains(it)))
     }
@@ -57,7 +68,11 @@ impl Mask {
             [json[1..json.len() - 1].to_owned(), url, token]
         });
         let all: BTreeSet<String> = forms.collect();
-        Self(self.0, Tokens { lengths: all.iter().map(String::len).collect(), all })
+        let mut beginnings = vec![false; usize::from(!all.is_empty()) << SLOT_BITS];
+        for slot in all.iter().filter_map(|token| slot(token.as_bytes())) {
+            beginnings[slot] = true;
+        }
+        Self(self.0, Tokens { lengths: all.iter().map(String::len).collect(), all, beginnings })
     }
 
     /// A mask for `secret` alone, without its other forms. It is cheap enough to build for each
@@ -75,8 +90,14 @@ impl Mask {
     /// `text` with `cover` in place of each secret.
     pub(crate) fn replace(&self, text: &str, cover: &str) -> String {
         let mut found: Vec<Range<usize>> = Vec::new();
+        let mut may_begin = [false; 256];
+        for byte in self.0.iter().flat_map(|secret| secret[0].first_bytes()) {
+            may_begin[usize::from(byte)] = true;
+        }
         for (start, _) in text.char_indices() {
-            let ends = self.0.iter().filter_map(|secret| {
+            let candidates =
+                if may_begin[usize::from(text.as_bytes()[start])] { &self.0[..] } else { &[] };
+            let ends = candidates.iter().filter_map(|secret| {
                 let end = end_of(secret, text, start)?;
                 let inside = text[..start].ends_with(char::is_alphanumeric)
                     || text[end..].starts_with(char::is_alphanumeric);
@@ -106,11 +127,18 @@ impl std::fmt::Debug for Mask {
 
 /// The end offset of the longest match of `secret`, literal or escaped, at offset `start` of
 /// `text`.
-fn end_of(secret: &[Letter], text: &str, start: usize) -> Option<usize> {
-    let first = text.as_bytes()[start];
-    // This fast path rejects most offsets, which keeps masking a large log cheap.
-    if (first.is_ascii_alphanumeric() || first == b' ') && first != secret[0].0.as_bytes()[0] {
-        return None;
+fn end_of(mut secret: &[Letter], text: &str, mut start: usize) -> Option<usize> {
+    // A letter or a digit can only match as it is, unless one of these signs begins an escape. This
+    // rejects most offsets without an allocation.
+    while let [letter, rest @ ..] = secret
+        && let [own] = letter.0.as_bytes()
+        && own.is_ascii_alphanumeric()
+    {
+        match text.as_bytes().get(start)? {
+            byte if byte == own => (secret, start) = (rest, start + 1),
+            b'%' | b'\\' | b'&' => break,
+            _ => return None,
+        }
     }
     let mut ends = vec![start];
     for letter in secret {
@@ -159,6 +187,11 @@ impl Letter {
         };
         escapes.extend(special.iter().map(|it| (*it).to_owned()));
         Self(text, escapes)
+    }
+
+    /// The bytes that a match of this character can begin with.
+    fn first_bytes(&self) -> impl Iterator<Item = u8> {
+        self.1.iter().chain([&self.0]).map(|form| form.as_bytes()[0]).chain([b'\\'])
     }
 
     /// The end offsets of all matches of this character, literal or escaped, at `start`. Leading
