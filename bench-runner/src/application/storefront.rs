@@ -134,8 +134,10 @@ impl<'a> Storefront<'a> {
 
     /// Sends the `wanted` request for an item of `books`.
     pub(crate) async fn ask(&self, books: &Books, wanted: HttpRequest) -> Asked {
+        let admission = self.sender.admit().await;
         let sent = Moment::now().0;
-        let answer = self.sender.send(wanted.instance, self.request(books, &wanted)).await;
+        let answer =
+            self.sender.send(admission, wanted.instance, self.request(books, &wanted)).await;
         let request =
             HttpRequest { sent, ended: Moment::now().0, outcome: answer.outcome, ..wanted };
         Asked { request, reply: self.sender.show(&answer), answer }

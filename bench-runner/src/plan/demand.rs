@@ -50,7 +50,10 @@ impl Demand {
             _ if kind == cell.store() => purchase_statements(cell),
             _ => 0,
         };
-        let (lock, waiting) = if cell.needs.contains(&kind) {
+        let (lock, waiting) = if cell.application().is_some() {
+            // Its commands are not known, and lockbench takes no lock.
+            (1, 0.0)
+        } else if cell.needs.contains(&kind) {
             (lock_commands(cell), waiting(cell, operations))
         } else {
             (0, 0.0)

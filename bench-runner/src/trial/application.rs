@@ -83,6 +83,7 @@ impl<'a> ApplicationTrial<'a> {
                 .arrivals()
                 .is_none()
                 .then_some((clients.instances, clients.workers)),
+            is_open_loop: job.cell.load.arrivals().is_some(),
             ceiling: front.briefing.ceiling.map(|it| it.shared_by(clients.instances)),
             ..front.briefing.clone()
         };

@@ -19,7 +19,6 @@ use tokio::net::TcpStream;
 use tokio::time::{Instant, timeout_at};
 use tokio_rustls::TlsConnector;
 
-use crate::application::ceiling::{Ceiling, Limiter};
 use crate::net::address::{ServerAddress, is_loopback};
 use crate::net::tls;
 
@@ -114,18 +113,12 @@ struct Instance {
 /// The connections of one thread to all instances.
 pub struct Client {
     instances: Vec<Instance>,
-    limiter: Option<Limiter>,
     timeout: Duration,
 }
 
 impl Client {
     /// A client that has not connected yet. `ca` is the path of trusted certificates.
-    pub fn new(
-        urls: &[String],
-        ca: Option<&str>,
-        ceiling: Option<Ceiling>,
-        timeout: Duration,
-    ) -> Result<Self, String> {
+    pub fn new(urls: &[String], ca: Option<&str>, timeout: Duration) -> Result<Self, String> {
         let instance = |text: &String| {
             let url = BaseUrl::parse(text)?;
             let config = || tls::config(&ServerAddress::new(text).with_option(tls::CA, ca));
@@ -140,15 +133,11 @@ impl Client {
             })
         };
         let instances = urls.iter().map(instance).collect::<Result<_, String>>()?;
-        Ok(Self { instances, limiter: ceiling.map(|it| Limiter::new(it, urls.len())), timeout })
+        Ok(Self { instances, timeout })
     }
 
     /// Sends `request` to the instance with this index. Dropping the future closes the connection.
     pub async fn send(&self, instance: usize, request: Request) -> Result<Reply, Failure> {
-        let _in_flight = match &self.limiter {
-            Some(limiter) => limiter.admit().await,
-            None => None,
-        };
         let (instance, now) = (&self.instances[instance], Instant::now());
         let late = |what| format!("no {what} within {}", humantime::format_duration(self.timeout));
         let not_sent = |why| Failure::NotSent(format!("{}: {why}", instance.url.0));

@@ -4,7 +4,7 @@ pub use hyper::Method;
 pub use hyper::header::{CONTENT_LENGTH, CONTENT_TYPE, HeaderMap, HeaderName, HeaderValue};
 
 pub use crate::application::Application;
-pub use crate::application::ceiling::Ceiling;
+pub use crate::application::ceiling::{Admission, Ceiling, Limiter};
 pub use crate::application::client::{BaseUrl, Client, Failure, Reply, Request};
 pub use crate::application::template::{Syntax, fill, variables};
 use crate::net::mask::Mask;

@@ -6,6 +6,7 @@ use std::rc::Rc;
 use results::history::event::{OpId, Outcome};
 use strategies::clock::Moment;
 use tokio::task::coop::consume_budget;
+use workloads::internal::over_http;
 use workloads::keys::KeyPicker;
 use workloads::op::{Attempt, Op};
 use workloads::perform::{Cancel, perform};
@@ -82,6 +83,7 @@ pub(super) async fn closed_in_turns(
     mut turns: Option<Follower>,
 ) {
     let (mut due, mut now) = (shift.start, Moment::now());
+    let paced = over_http(&*shift.workload).filter(|http| http.has_ceiling());
     loop {
         if due >= shift.end {
             return;
@@ -92,7 +94,15 @@ pub(super) async fn closed_in_turns(
             };
             (due, now) = (admitted, Moment::now());
         }
-        let Some(Moment(taken)) = wait(&shift, worker.slot, now, due).await else { return };
+        let Some(Moment(mut taken)) = wait(&shift, worker.slot, now, due).await else { return };
+        if let Some(http) = paced {
+            tokio::select! {
+                biased;
+                () = shift.closing.wait(worker.slot) => return,
+                () = http.pace() => due = Moment::now(),
+            }
+            taken = due.0;
+        }
         // Without think time, there is no scheduled start that the worker could be late for.
         let intended = if thinking.is_none() { taken } else { due.0 };
         let arrival = OpId::new(worker.number, worker.begun).0;

@@ -30,6 +30,9 @@ pub struct Briefing {
     pub items: u32,
     /// Under closed-loop load: the number of threads, and of workers in each.
     pub closed: Option<(u32, u32)>,
+    /// Whether a schedule decides when requests leave.
+    #[serde(default)]
+    pub is_open_loop: bool,
 }
 
 impl std::fmt::Debug for Briefing {

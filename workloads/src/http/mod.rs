@@ -13,6 +13,7 @@ mod tickets;
 pub(crate) mod users;
 
 use std::any::Any;
+use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
@@ -22,7 +23,7 @@ use results::history::trial::Check;
 use results::internal::http::Anomaly;
 use serde::Serialize;
 use serde_json::Value;
-use strategies::internal::application::variables;
+use strategies::internal::application::{Admission, variables};
 use strategies::options;
 use strategies::strategy::OptionError;
 
@@ -59,6 +60,8 @@ pub struct HttpWorkload {
     tickets: Tickets,
     /// In an agent: the trial, and the client of this thread.
     trial: Option<(Briefing, Sender)>,
+    /// That of the operation which is about to start.
+    admission: Cell<Option<Admission>>,
 }
 
 impl HttpWorkload {
@@ -88,6 +91,7 @@ impl HttpWorkload {
             terms,
             rules,
             trial: None,
+            admission: Cell::new(None),
         };
         workload.check_variables()?;
         if let Some(briefing) = briefing {
@@ -166,6 +170,18 @@ impl HttpWorkload {
         1.0 + repeated.count() as f64 / f64::from(self.terms.users())
     }
 
+    /// Whether a ceiling can delay its requests.
+    pub fn has_ceiling(&self) -> bool {
+        self.trial.as_ref().is_some_and(|(briefing, _)| briefing.ceiling.is_some())
+    }
+
+    /// Waits at the ceiling before an operation starts, so that the wait is no part of its latency.
+    pub async fn pace(&self) {
+        if let Some((_, sender)) = &self.trial {
+            self.admission.set(Some(sender.admit().await));
+        }
+    }
+
     /// How long a reply may take.
     pub const fn timeout(&self) -> Duration {
         self.common.timeout.0
@@ -208,11 +224,15 @@ impl Workload for HttpWorkload {
 
     async fn operate(&self, op: &Op, session: &mut Session) -> Outcome {
         let Some((briefing, sender)) = &self.trial else { return Outcome::Error };
+        let admission = match self.admission.take() {
+            Some(admission) => admission,
+            None => sender.admit().await,
+        };
         let purchase = self.tickets.purchase(op, briefing);
         let item = briefing.first_item + u64::from(purchase.item);
         let request = sender.request(item, |name| briefing.users.value(purchase.buyer, name));
         session.record_request(op, &purchase);
-        let answer = sender.send(purchase.instance, request).await;
+        let answer = sender.send(admission, purchase.instance, request).await;
         if matches!(answer.outcome, Outcome::Error | Outcome::Unknown) {
             let shown = sender.show(&answer).replace(&item.to_string(), "{{item}}");
             session.record_failed_request(answer.reply.as_ref().map(|it| it.status), &shown);

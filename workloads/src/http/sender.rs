@@ -7,7 +7,9 @@ use results::history::event::Outcome;
 use results::text::message::text;
 use serde_json::Value;
 use strategies::driver::secrets::Mask;
-use strategies::internal::application::{Client, Failure, Reply, Request, mask};
+use strategies::internal::application::{
+    Admission, Client, Failure, Limiter, Reply, Request, mask,
+};
 
 use super::briefing::Briefing;
 use super::request::Template;
@@ -23,6 +25,7 @@ const VOLATILE: [&str; 6] = ["timestamp", "time", "path", "trace", "traceId", "r
 /// A client of the application for one thread.
 pub struct Sender {
     client: Client,
+    limiter: Option<Limiter>,
     template: Template,
     rules: Rules,
     mask: Mask,
@@ -48,8 +51,10 @@ impl Sender {
     ) -> Result<Self, String> {
         let Briefing { urls, ca, ceiling, expanded, secrets, users, .. } = briefing;
         template.expand(expanded);
-        let client = Client::new(urls, ca.as_deref(), *ceiling, timeout)?;
-        Ok(Self { client, template, rules, mask: mask(secrets, users.secrets().cloned()) })
+        let client = Client::new(urls, ca.as_deref(), timeout)?;
+        let limiter =
+            ceiling.map(|ceiling| Limiter::new(ceiling, urls.len(), !briefing.is_open_loop));
+        Ok(Self { client, limiter, template, rules, mask: mask(secrets, users.secrets().cloned()) })
     }
 
     /// The request for `item`. `user` gives the values of the other variables.
@@ -62,8 +67,21 @@ impl Sender {
         self.template.fill(value).map_err(|name| Failure::NotSent(text!("sale-bad-header", name)))
     }
 
+    /// Waits until the ceiling allows a request.
+    pub async fn admit(&self) -> Admission {
+        match &self.limiter {
+            Some(limiter) => limiter.admit().await,
+            None => Admission::default(),
+        }
+    }
+
     /// Sends `request` to the instance with this index.
-    pub async fn send(&self, instance: u8, request: Result<Request, Failure>) -> Answer {
+    pub async fn send(
+        &self,
+        _admission: Admission,
+        instance: u8,
+        request: Result<Request, Failure>,
+    ) -> Answer {
         let reply = match request {
             Ok(request) => self.client.send(instance.into(), request).await,
             Err(failure) => Err(failure),
