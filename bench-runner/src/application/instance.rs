@@ -5,8 +5,9 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use anyhow::{Context as _, Result, bail};
+use anyhow::{Context as _, Result, bail, ensure};
 use itertools::Itertools as _;
+use nix::sys::signal::Signal;
 use results::text::message::text;
 use server_setup::port::free_port;
 use strategies::clock::Moment;
@@ -16,7 +17,7 @@ use strategies::strategy::{BackendKind, ServerAddress};
 use tokio::net::TcpStream;
 use tokio::time::sleep;
 use traffic::address::{host_and_port, with_hosts};
-use traffic::internal::tap::{Decoding, observe, tap};
+use traffic::internal::tap::{Decoding, hide_tls, observe, tap};
 use traffic::proxy::adapter::Adapter;
 use traffic::proxy::condition::Condition;
 use traffic::proxy::tap::Tap;
@@ -25,6 +26,7 @@ use traffic::proxy::{Order, Proxy};
 use crate::application::variables;
 use crate::application::wire::Wire;
 use crate::drivers::process::DriverProcess;
+use crate::os::group_guard::GroupGuard;
 use crate::os::local_ports;
 use crate::os::process::{Process, cpu_us};
 
@@ -41,6 +43,8 @@ pub(crate) struct Launch {
     pub(crate) expanded: BTreeMap<String, String>,
     pub(crate) mask: Arc<Mask>,
     pub(crate) wire: Wire,
+    /// Whether the taps hide that a managed MySQL offers TLS, which drivers prefer.
+    pub(crate) hides_tls: bool,
     /// A private folder, and that of the logs.
     pub(crate) folder: PathBuf,
     pub(crate) logs: PathBuf,
@@ -55,6 +59,9 @@ struct Route {
 pub(crate) struct Instance {
     /// Dropped first, so that it does not log the end of its proxies.
     process: Option<DriverProcess>,
+    /// Whether the process that listens is outside its group, and the group of that if it is a descendant.
+    has_left_group: bool,
+    stray: Option<GroupGuard>,
     number: usize,
     port: u16,
     pub(crate) url: String,
@@ -94,6 +101,8 @@ impl Instance {
         }
         Ok(Self {
             process: None,
+            has_left_group: false,
+            stray: None,
             number,
             port: free_port()?,
             url: String::new(),
@@ -112,8 +121,11 @@ impl Instance {
 
     /// Starts its process, and waits until that listens.
     pub(super) async fn start(&mut self, launch: &Launch) -> Result<()> {
-        self.process = None;
+        self.kill();
         self.release();
+        for route in &self.routes {
+            hide_tls(&route.tap, launch.hides_tls);
+        }
         self.set(None, &Condition::default());
         let Launch { application, expanded, mask, folder, logs, .. } = launch;
         let value = |variable: &str| match variable.split_once('.') {
@@ -132,7 +144,37 @@ impl Instance {
             Ok(url) => self.url = url,
             Err(why) => bail!(self.with_log(&why.to_string()).await),
         }
+        let listens = |process: &Process| {
+            local_ports::to(0, *process).is_ok_and(|ports| ports.contains(&self.port))
+        };
+        self.has_left_group = !self.group().iter().any(listens);
+        let mut others = self
+            .group()
+            .filter(|_| self.has_left_group)
+            .into_iter()
+            .flat_map(Process::groups_below);
+        self.stray =
+            others.find(listens).map(|leader| GroupGuard::new(leader.pid().unsigned_abs()));
         Ok(())
+    }
+
+    /// Fails if a signal to its group would miss the process that listens.
+    pub(crate) fn ensure_in_group(&self) -> Result<()> {
+        ensure!(!self.has_left_group, text!("app-left-group"));
+        Ok(())
+    }
+
+    pub(crate) fn signal(&self, signal: Signal) -> Result<()> {
+        self.ensure_in_group()?;
+        Ok(self.group().map_or(Ok(()), |group| group.signal(signal))?)
+    }
+
+    pub(crate) fn is_on_jvm(&self) -> bool {
+        let has_jvm = |pid| {
+            std::fs::read_to_string(format!("/proc/{pid}/maps"))
+                .is_ok_and(|maps| maps.contains("/libjvm.so"))
+        };
+        self.group().into_iter().flat_map(Process::members).any(has_jvm)
     }
 
     /// Its base URL.
@@ -185,7 +227,7 @@ impl Instance {
     }
 
     pub(crate) fn kill(&mut self) {
-        self.process = None;
+        (self.process, self.stray) = (None, None);
     }
 
     pub(crate) const fn has_taps(&self) -> bool {

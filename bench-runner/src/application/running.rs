@@ -78,6 +78,16 @@ impl Running {
         Ok(())
     }
 
+    /// Lets MySQL offer TLS from now on, if the instances have connected to it and sent no statement.
+    /// Returns whether they had.
+    pub(crate) fn offer_tls(&mut self) -> bool {
+        let has_connected =
+            |instance: &Instance| instance.silent_backends().all(|kind| kind != BackendKind::MYSQL);
+        !self.launch.wire.has_seen_sql()
+            && self.instances.iter().any(has_connected)
+            && std::mem::take(&mut self.launch.hides_tls)
+    }
+
     /// The base URL of each instance.
     pub(crate) fn urls(&self) -> Vec<String> {
         let started = self.instances.iter().map(|it| &it.url);

@@ -4,14 +4,15 @@ use std::collections::HashSet;
 use std::ops::Range;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use results::audit::timeline::Step;
+use results::audit::timeline::{Kind, Step};
 use results::internal::http::{CacheLog, Rebuild};
 use strategies::clock::Moment;
 use strategies::strategy::BackendKind;
 use traffic::internal::tap::{Attention, Content, Observed, Observer};
 use traffic::proxy::tap::{Effect, Sink, now_us};
 
-use crate::application::commands::{Data, Shape, Verb, is_sql};
+use crate::application::commands::{Key, Shape, Verb, is_sql};
+use crate::application::data::Data;
 
 /// The most steps in one recording, which only a client without pauses reaches.
 const STEPS_MAX: usize = 20_000;
@@ -28,8 +29,9 @@ pub(crate) struct Sent {
     /// Whether its connection had a transaction open before it.
     pub(crate) in_transaction: bool,
     pub(crate) shape: Shape,
-    /// Its Redis key, which may have a secret.
-    pub(crate) key: Vec<u8>,
+    pub(crate) key: Key,
+    /// Whether it names the item that was created last.
+    pub(crate) names_item: bool,
 }
 
 #[derive(Debug, Clone, Default)]
@@ -38,11 +40,23 @@ pub(crate) struct Recording {
     pub(crate) steps: Vec<Step>,
 }
 
+impl Recording {
+    /// Without the commands, which cannot be told apart among many requests.
+    pub(crate) fn without_traffic(mut self) -> Self {
+        self.steps.retain(|step| !is_traffic(step));
+        self
+    }
+}
+
+const fn is_traffic(step: &Step) -> bool {
+    matches!(step.kind, Kind::Request | Kind::Reply)
+}
+
 /// The command that a trap waits for.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Target {
-    /// The next write of stock or orders.
-    Write,
+    /// The next critical one.
+    Critical,
     /// One of this shape, after so many others of it.
     Like(Shape, usize),
 }
@@ -58,10 +72,15 @@ struct Trap {
 struct State {
     data: Data,
     recording: Option<Recording>,
-    /// The commands of background jobs, which are not recorded.
-    background: HashSet<Shape>,
+    /// The commands of background jobs with the stems of their keys, which are not recorded.
+    background: HashSet<(Shape, Vec<u8>)>,
+    /// The connections with a recorded statement since the end of their last transaction.
+    shown: HashSet<u64>,
+    has_seen_sql: bool,
     traps: Vec<Trap>,
     caught: Vec<usize>,
+    /// How many of them are held back.
+    held: usize,
     /// The numbers in the command that was caught last.
     numbers: Vec<u64>,
     /// The connections whose open transaction has written stock or orders.
@@ -83,12 +102,18 @@ impl Wire {
 
     /// Starts over for a workload with this `data`.
     pub(crate) fn reset(&self, data: Data) {
-        *self.state() = State { data, ..State::default() };
+        let mut state = self.state();
+        *state = State { data, has_seen_sql: state.has_seen_sql, ..State::default() };
     }
 
-    /// Lets only statements for `item` count as rebuilds.
+    /// Whether an instance has got past the login of a database.
+    pub(super) fn has_seen_sql(&self) -> bool {
+        self.state().has_seen_sql
+    }
+
+    /// Makes `item` the one that commands are compared with.
     pub(super) fn focus(&self, item: u64) {
-        self.state().data.item = item.to_string();
+        self.state().data.item = item;
     }
 
     /// Adds rebuilds and other statements to `log` from now on. Returns the previous one.
@@ -109,7 +134,7 @@ impl Wire {
     /// Adds `step` to the recording, if there is one.
     pub(crate) fn add(&self, step: Step) {
         if let Some(recording) = &mut self.state().recording
-            && recording.steps.len() < STEPS_MAX
+            && (recording.steps.len() < STEPS_MAX || !is_traffic(&step))
         {
             recording.steps.push(step);
         }
@@ -121,20 +146,29 @@ impl Wire {
 
     /// The commands that were recorded so far.
     pub(crate) fn sent(&self) -> Vec<Sent> {
-        self.state().recording.as_ref().map(|it| it.sent.clone()).unwrap_or_default()
+        self.sent_after(0)
+    }
+
+    /// Those after the first `count`.
+    pub(crate) fn sent_after(&self, count: usize) -> Vec<Sent> {
+        self.state()
+            .recording
+            .as_ref()
+            .and_then(|recording| recording.sent.get(count..))
+            .unwrap_or_default()
+            .to_vec()
     }
 
     pub(crate) fn end_recording(&self) -> Recording {
         self.state().recording.take().unwrap_or_default()
     }
 
-    /// Leaves the commands of an `idle` application out of later recordings. A request may send the
-    /// same for its stock, its orders and its transaction, so those stay.
-    pub(crate) fn ignore(&self, idle: Recording) {
-        let shapes = idle.sent.into_iter().map(|it| it.shape);
-        let is_shared = |it: &Shape| it.is_data() || it.is_sql() && it.verb != Verb::Read;
-        self.state().background =
-            shapes.filter(|it| !is_shared(it) && it.verb != Verb::Unknown).collect();
+    /// Leaves the commands of an `idle` application out of later recordings, unless they name the item.
+    pub(crate) fn ignore(&self, idle: &Recording) {
+        let own = idle.sent.iter().filter(|sent| {
+            sent.shape.is_understood() && !matches!(sent.shape.verb, Verb::Commit | Verb::End)
+        });
+        self.state().background = own.map(|sent| (sent.shape.clone(), sent.key.stem())).collect();
     }
 
     pub(crate) fn set_trap(&self, instance: Option<usize>, target: Target, effect: Effect) {
@@ -144,6 +178,10 @@ impl Wire {
     /// The instances that were caught, in order.
     pub(crate) fn caught(&self) -> Vec<usize> {
         self.state().caught.clone()
+    }
+
+    pub(crate) fn held(&self) -> usize {
+        self.state().held
     }
 
     /// The instance that is held back, and the one of `items` that its command names.
@@ -156,13 +194,19 @@ impl Wire {
         let mut state = self.state();
         state.traps.clear();
         state.caught.clear();
+        state.held = 0;
     }
 }
 
 fn numbers(content: Content<'_>) -> Vec<u64> {
     let words = match content {
-        Content::Command(words) => words,
-        Content::Line(line) => &[line.as_bytes()],
+        Content::Command(words) => words.to_vec(),
+        Content::Sql(all) => all
+            .iter()
+            .flat_map(|one| one.values.iter().chain([&one.text]))
+            .map(String::as_bytes)
+            .collect(),
+        Content::Other | Content::Unreadable(_) => Vec::new(),
     };
     let digits = words.iter().flat_map(|word| word.split(|it| !it.is_ascii_digit()));
     digits.filter_map(|it| str::from_utf8(it).ok()?.parse().ok()).collect()
@@ -170,47 +214,74 @@ fn numbers(content: Content<'_>) -> Vec<u64> {
 
 impl State {
     fn observe(&mut self, instance: usize, backend: BackendKind, seen: Observed<'_>) -> Attention {
+        let Observed { connection, in_transaction, content, .. } = seen;
+        self.has_seen_sql |= matches!(content, Content::Sql(_));
         let is_watched = self.recording.is_some() || !self.traps.is_empty();
-        if !is_watched && (self.cache.is_none() || !is_sql(backend)) {
+        if !is_watched && (self.cache.is_none() || !is_sql(backend))
+            || matches!(content, Content::Sql([]))
+        {
             return Attention::Ignore;
         }
-        let Observed { connection, in_transaction, content } = seen;
-        let (mut shape, key) = self.data.classify(backend, content);
-        if matches!(shape.verb, Verb::Commit | Verb::End) && !self.writers.remove(&connection) {
-            shape.verb = Verb::End;
-        } else if shape.is_write() && shape.is_sql() {
-            self.writers.insert(connection);
-        }
+        let ((mut shape, key), numbers) = (Shape::of(backend, seen, &self.data), numbers(content));
         self.count(instance, &shape);
-        if !is_watched || self.background.contains(&shape) {
+        let names_item = numbers.contains(&self.data.item);
+        if !is_watched || !names_item && self.background.contains(&(shape.clone(), key.stem())) {
             return Attention::Ignore;
         }
-        let attention = match (self.spring(instance, &shape), content) {
-            (Some(effect), _) => {
-                self.numbers = numbers(content);
+        let is_shown = if shape.is_sql() {
+            self.follow_transaction(&mut shape, seen)
+        } else {
+            shape.verb != Verb::Poll
+        };
+        let attention = match self.spring(instance, &shape) {
+            Some(effect) => {
+                self.numbers = numbers;
                 Attention::Trap(effect)
             }
-            // A login is not worth showing, nor is the preparation of a statement that follows.
-            (None, Content::Line(line)) if shape.is_sql() => {
-                let is_routine =
-                    shape.verb == Verb::Unknown || line == "PING" || line.starts_with("PREPARE ");
-                if is_routine { Attention::Ignore } else { Attention::Record }
-            }
-            (None, _) => Attention::Record,
+            None if is_shown => Attention::Record,
+            None => Attention::Ignore,
         };
-        if let Some(recording) = self.recording.as_mut().filter(|it| it.sent.len() < STEPS_MAX) {
-            let at_us = now_us();
-            recording.sent.push(Sent { instance, at_us, connection, in_transaction, shape, key });
+        if let Some(recording) =
+            self.recording.as_mut().filter(|recording| recording.sent.len() < STEPS_MAX)
+        {
+            recording.sent.push(Sent {
+                instance,
+                at_us: now_us(),
+                connection,
+                in_transaction,
+                shape,
+                key,
+                names_item,
+            });
         }
         attention
     }
 
+    /// Tells the commit of a write from other ends of a transaction. Returns whether the request is worth
+    /// showing, which a login, a setting and the end of a background job are not.
+    fn follow_transaction(
+        &mut self,
+        shape: &mut Shape,
+        Observed { connection, in_transaction, .. }: Observed<'_>,
+    ) -> bool {
+        if !in_transaction {
+            self.writers.remove(&connection);
+        }
+        if matches!(shape.verb, Verb::Commit | Verb::End) {
+            if !self.writers.remove(&connection) {
+                shape.verb = Verb::End;
+            }
+            return self.shown.remove(&connection);
+        }
+        self.writers.extend(shape.is_critical().then_some(connection));
+        self.shown.extend(shape.is_statement().then_some(connection));
+        shape.is_statement() || in_transaction
+    }
+
     fn count(&mut self, instance: usize, shape: &Shape) {
-        let is_statement =
-            shape.is_sql() && matches!(shape.verb, Verb::Read | Verb::Guard | Verb::Write);
-        let Some(log) = self.cache.as_mut().filter(|_| is_statement) else { return };
+        let Some(log) = self.cache.as_mut().filter(|_| shape.is_statement()) else { return };
         let (at, instance) = (Moment::now().0, instance.try_into().unwrap_or(u8::MAX));
-        log.rebuilds.extend(shape.is_write().then_some(Rebuild { at, instance }));
+        log.rebuilds.extend(shape.topics.rebuild.then_some(Rebuild { at, instance }));
         let slice = at / (1_000_000_000 / SLICES);
         self.slice = (slice, if self.slice.0 == slice { self.slice.1 + 1 } else { 1 });
         log.peak_statements = log.peak_statements.max(self.slice.1 * SLICES);
@@ -221,13 +292,14 @@ impl State {
         let index = self.traps.iter_mut().position(|trap| {
             trap.instance.is_none_or(|it| it == instance)
                 && match &mut trap.target {
-                    Target::Write => shape.is_write(),
+                    Target::Critical => shape.is_critical(),
                     Target::Like(wanted, before) => {
                         wanted == shape && std::mem::replace(before, before.saturating_sub(1)) == 0
                     }
                 }
         })?;
         self.caught.push(instance);
+        self.held += usize::from(self.traps[index].effect == Effect::HoldRequest);
         Some(self.traps.remove(index).effect)
     }
 }

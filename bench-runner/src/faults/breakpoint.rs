@@ -63,7 +63,9 @@ impl Breakpoint {
         };
         self.racing = true;
         match scene.testbed.application() {
-            Ok(running) => running.launch.wire.set_trap(None, Target::Write, Effect::HoldRequest),
+            Ok(running) => {
+                running.launch.wire.set_trap(None, Target::Critical, Effect::HoldRequest)
+            }
             Err(_) => scene.agents.start_race(point).await?,
         }
         Ok(Hit::pending())

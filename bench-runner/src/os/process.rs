@@ -40,6 +40,18 @@ impl Process {
         all.filter(|stat| stat.pgrp == group && stat.state != 'Z').map(|stat| stat.pid).collect()
     }
 
+    /// The process groups that its descendants lead.
+    pub(crate) fn groups_below(self) -> Vec<Self> {
+        let children = children(self.pid.unsigned_abs()).unwrap_or_default().into_keys();
+        let groups = |child: Self| {
+            let own = stat(child.pid)
+                .filter(|stat| stat.pgrp == child.pid)
+                .map(|stat| child.with_group(Some(stat.pgrp)));
+            own.into_iter().chain(child.groups_below())
+        };
+        children.flat_map(groups).collect()
+    }
+
     /// If the process is paused, pauses the rest of its group too, and returns whether all are now
     /// paused. This is needed because a process that pauses itself for a fault does not pause its
     /// group.

@@ -1,5 +1,6 @@
 //! Splits a plan into *parts*, one for each set of servers. A plan has several parts if its
-//! variants (named sets of scenario overrides) use different servers.
+//! variants (named sets of scenario overrides) use different servers, or test an application on
+//! managed ones.
 
 use itertools::Itertools;
 use results::internal::extension::{Extension as _, HostCount};
@@ -40,7 +41,15 @@ impl Plan {
         let mut parts = vec![(String::new(), empty.clone())];
         for cell in &self.cells {
             let backends = self.backends_of(cell);
-            if let Some((_, part)) = parts.iter_mut().find(|(_, part)| part.backends == *backends) {
+            // An application leaves its schema, its rows and its queues on its servers.
+            let is_apart = backends.specs().all(|(_, spec)| spec.external().is_empty())
+                && cell.resolve().is_ok_and(|cell| cell.application().is_some());
+            let fits = |part: &Self| {
+                part.backends == *backends
+                    && (!is_apart
+                        || part.cells.iter().all(|other| other.head.variant == cell.head.variant))
+            };
+            if let Some((_, part)) = parts.iter_mut().find(|(_, part)| fits(part)) {
                 part.cells.push(cell.clone());
             } else {
                 let prefix = format!("{}/", cell.head.variant.as_deref().unwrap_or_default());

@@ -4,19 +4,22 @@ use std::sync::Arc;
 
 use anyhow::{Context as _, Result};
 use itertools::Itertools as _;
+use results::text::message::text;
 use strategies::driver::secrets::Mask;
 use strategies::internal::application::{Application, mask};
+use strategies::strategy::BackendKind;
 use workloads::internal::{Briefing, HttpWorkload};
 
-use crate::application::commands::Data;
+use crate::application::client::AppClient;
 use crate::application::instance::{Instance, Launch};
+use crate::application::kinds;
 use crate::application::probe::probe;
 use crate::application::running::{Running, address};
-use crate::application::storefront::Storefront;
 use crate::application::stores::Stores;
 use crate::application::wire::Wire;
 use crate::network::links::Reach;
 use crate::plan::resolved::ResolvedCell;
+use crate::plan::server_name;
 use crate::testbed::Testbed;
 
 impl Testbed {
@@ -36,29 +39,35 @@ impl Testbed {
                 Some(self.launch_application(cell, application, count).await?);
         }
         let was_used = self.application()?.instances.iter().any(Instance::is_running);
-        self.application_mut()?.start().await?;
-        let probed = self.probe_once(cell, workload).await;
-        if probed.is_ok() || !was_used {
-            return probed;
-        }
-        // An earlier fault may have left broken connections in the pools of the instances.
+        let mut probed = self.start_and_probe(cell, workload).await;
         let running = self.application_mut()?;
-        running.instances.iter_mut().for_each(Instance::kill);
-        running.start().await?;
-        self.probe_once(cell, workload).await
+        // An earlier fault may have left broken connections in the pools, or the application requires TLS.
+        if probed.is_err() && (was_used || running.offer_tls()) {
+            running.instances.iter_mut().for_each(Instance::kill);
+            probed = self.start_and_probe(cell, workload).await;
+        }
+        let mut warnings = probed?;
+        if cell.faults.iter().any(|fault| fault.point.is_some() || fault.name.ends_with("-client"))
+        {
+            self.application()?.instances.iter().try_for_each(Instance::ensure_in_group)?;
+        }
+        warnings
+            .extend((self.applications.schemas.len() > 1).then(|| text!("app-shared-database")));
+        Ok(warnings)
     }
 
-    async fn probe_once(
+    async fn start_and_probe(
         &mut self,
         cell: &ResolvedCell,
         workload: &HttpWorkload,
     ) -> Result<Vec<String>> {
         let running = self.application_mut()?;
-        running.launch.wire.reset(Data::of(workload));
+        running.start().await?;
+        running.launch.wire.reset(kinds::of(workload).data());
         if !running.probed.insert(cell.workload.options().to_string()) {
             return Ok(Vec::new());
         }
-        probe(&self.storefront(cell, workload)?, &self.application()?.instances).await
+        probe(&self.client(cell, workload)?, &self.application()?.instances).await
     }
 
     pub(crate) fn application(&self) -> Result<&Running> {
@@ -89,6 +98,7 @@ impl Testbed {
             expanded: self.drivers.inputs.values.clone(),
             mask,
             wire: Wire::default(),
+            hides_tls: self.own(&server_name(BackendKind::MYSQL, 1)).is_ok(),
             folder: self.link.folder().to_owned(),
             logs: self.applications.logs.clone(),
         };
@@ -107,11 +117,11 @@ impl Testbed {
     }
 
     /// The `workload` of `cell`, whose application runs.
-    pub(crate) fn storefront<'a>(
+    pub(crate) fn client<'a>(
         &self,
         cell: &ResolvedCell,
         workload: &'a HttpWorkload,
-    ) -> Result<Storefront<'a>> {
+    ) -> Result<AppClient<'a>> {
         let (running, inputs) = (self.application()?, &self.drivers.inputs);
         let Launch { application, mask, .. } = &running.launch;
         let mut expanded = inputs.values.clone();
@@ -132,7 +142,7 @@ impl Testbed {
                 .unwrap_or_default(),
             ..Briefing::default()
         };
-        Storefront::new(
+        AppClient::new(
             workload,
             self.stores(cell, Arc::clone(mask)),
             briefing,

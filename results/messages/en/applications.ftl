@@ -10,12 +10,17 @@ sale-oversold = item { $count_item } has { $count } orders for a stock of { $cou
 sale-overpromised = { $count } buyers were told that they had bought item { $count_item }, whose stock was { $count_stock }
 sale-duplicate-order = buyer { $count_buyer } has { $count } orders for item { $count_item }, with a limit of { $count_limit }
 sale-lost-order = buyer { $count_buyer } was told that item { $count_item } was sold to them, and has no order
+sale-duplicate-order-of = the user { $name } has { $count } orders for item { $count_item }, and the limit is { $count_limit }
+sale-hidden-duplicate = item { $count_item } was sold to the user { $name } beyond the limit of { $count_limit }, with a deduction that `orders` does not list
+sale-lost-order-of = the user { $name } was told that they had bought item { $count_item }, and has no order
+sale-lost-orders = item { $count_item } has { $count } orders for { $count_sold } replies that match `sold`
 sale-lost-update = item { $count_item } has { $count } orders, but its stock only went from { $count_stock } to { $count_remaining }
 sale-assuming-settled = { $what }, assuming that no write arrives after { $count } ms without one (`settle`)
 
 ## Traces
 
 trace-buyer-asks = user { $count } asks instance { $count_instance } of the application
+trace-user-asks = the user { $name } sends a request to instance { $count_instance } of the application
 trace-reply-sold = the request succeeds
 trace-reply-unknown = there is no reply that matches a rule
 trace-audit-explains = `lockbench audit` shows the commands behind such requests, and names the cause.
@@ -28,6 +33,9 @@ sale-too-few-sellers = two instances must sell, and { $count } did; check the re
 sale-not-contended = no item sold out while its requests overlapped on two instances; raise the load or `buyers`
 sale-no-repeated-buyer = no buyer with an order had requests on two instances at once; raise the load or `clients.workers`
 sale-excused = orders without a deduction ({ $count }) may be those of requests with an unknown outcome
+sale-unexplained-deductions = item { $count_item } lost units for which there is no order ({ $count }); check that a rejected request returns its unit, and that `orders` lists every order
+sale-unexplained-orders = item { $count_item } has orders that no reply promised ({ $count }); check that a request stores at most one, and none if it matches `refused` or `busy`
+app-failed-for-good = instance { $count_instance } of the application served none of its last { $count } requests; see its replies and its log
 sale-fault-untested = no request was in flight at an injection while another instance answered; raise the load, or use `point: before-write`
 sale-bad-header = the header { $name } has a character that is not allowed
 
@@ -51,6 +59,9 @@ app-ended-unconnected = { $what } before it connected to every server in its var
 app-other-port = it listens on { $ports } instead of port { $count_port }, so check how the port is passed to it
 app-not-listening = it did not listen on port { $count_port } within its `start-timeout` of { $count } s
 app-no-match = its reply matches no rule
+app-not-restored = the application did not work again after `reset` and a restart; make `reset` empty its queues, or run the remaining checks with --only
+app-left-group = the process that listens is outside the process group of `command`, so it cannot be paused or killed; start it without timeout, setsid, a daemon or a container
+app-shared-database = several schemas ran in one database, so each application sees the tables of the last; make them variants with a managed database or an address each
 app-bypasses-proxy = it bypasses lockbench's proxy: it has not connected to the { $name } in its variables, and is connected to port { $ports } instead. Take that address out of its source, or use `urls`; if the request needs no { $name }, remove the variables
 app-backend-unused = the application has not connected to the { $name } in its variables; if it has another address in its source, faults and traces miss that server
 app-progress-warming = warming up the application, for up to { $count } s
@@ -77,11 +88,13 @@ app-probe-other-order = `orders` must show one row for the buyer, with the value
 app-probe-not-deducted = one unit was sold, and `remaining` does not show 0. Correct the query, or raise `settle` if the stock is updated later
 app-probe-sold-too-wide = `sold` also matches the reply to a buyer who got no order; add a condition on the body
 app-probe-no-rebuild = no statement matched `rebuild` after `expire` had run; correct one of them
+app-probe-rebuilds = a request that ran alone matched `rebuild` { $count } times; narrow the pattern to one statement
 app-probe-not-cached = a statement matched `rebuild` although the entry was fresh; narrow the pattern, or check that the reply is cached
 
 ## Rate limiters and caches
 
 limit-exceeded = user { $count_user } was admitted { $count } times within { $count_ms } ms, with a limit of { $count_limit } in { $count_window } ms
+limit-exceeded-by = the user { $name } was admitted { $count } times within { $count_ms } ms, and the limit is { $count_limit } in { $count_window } ms
 limit-with-burst = { $what } and a burst of { $count }
 limit-not-tested = no user asked two instances clearly more often than the quota allows; raise the load, or lower `active-users`
 cache-rebuilt-often = one expiry was followed by { $count } rebuilds, with a limit of { $count_limit }

@@ -8,12 +8,17 @@ sale-oversold = 商品 { $count_item } 的库存为 { $count_stock }，却有 { 
 sale-overpromised = 商品 { $count_item } 的库存为 { $count_stock }，却有 { $count } 个买家收到购买成功的响应
 sale-duplicate-order = 买家 { $count_buyer } 对商品 { $count_item } 有 { $count } 个订单，限购 { $count_limit } 个
 sale-lost-order = 买家 { $count_buyer } 收到商品 { $count_item } 购买成功的响应，却没有订单
+sale-duplicate-order-of = 用户 { $name } 对商品 { $count_item } 有 { $count } 个订单，限购 { $count_limit } 个
+sale-hidden-duplicate = 商品 { $count_item } 卖给用户 { $name } 的次数超过限购数 { $count_limit }，库存已扣减，而 `orders` 没有列出
+sale-lost-order-of = 用户 { $name } 收到商品 { $count_item } 购买成功的响应，却没有订单
+sale-lost-orders = 商品 { $count_item } 有 { $count_sold } 个响应匹配 `sold`，却只有 { $count } 个订单
 sale-lost-update = 商品 { $count_item } 有 { $count } 个订单，库存却只从 { $count_stock } 变为 { $count_remaining }
 sale-assuming-settled = { $what }（假定连续 { $count } 毫秒没有写入后不会再有写入，见 `settle`）
 
 ## Traces
 
 trace-buyer-asks = 用户 { $count } 请求应用的第 { $count_instance } 个实例
+trace-user-asks = 用户 { $name } 请求应用的第 { $count_instance } 个实例
 trace-reply-sold = 请求成功
 trace-reply-unknown = 没有符合任何规则的响应
 trace-audit-explains = `lockbench audit` 会显示此类请求背后的命令，并指出原因。
@@ -26,6 +31,9 @@ sale-too-few-sellers = 需要两个实例都有售出，实际为 { $count } 个
 sale-not-contended = 没有商品在两个实例并发处理其请求时售罄；请提高负载或增大 `buyers`
 sale-no-repeated-buyer = 没有已下单的买家同时向两个实例发出请求；请提高负载或增大 `clients.workers`
 sale-excused = 未扣减库存的订单（{ $count } 个）可能来自结果未知的请求
+sale-unexplained-deductions = 商品 { $count_item } 有 { $count } 件库存被扣减却没有订单；请检查被拒绝的请求是否退回库存，以及 `orders` 是否列出全部订单
+sale-unexplained-orders = 商品 { $count_item } 有 { $count } 个订单没有对应的成功响应；请检查每个请求是否最多保存一个订单，且匹配 `refused` 或 `busy` 时不保存
+app-failed-for-good = 应用的第 { $count_instance } 个实例未能处理最后 { $count } 个请求；请查看其响应和日志
 sale-fault-untested = 没有一次注入满足“有请求在途且另一实例作出响应”；请提高负载，或使用 `point: before-write`
 sale-bad-header = 请求头 { $name } 含有不允许的字符
 
@@ -49,6 +57,9 @@ app-ended-unconnected = { $what }，此时尚未连接变量中的全部服务�
 app-other-port = 它监听的是 { $ports } 而不是端口 { $count_port }，请检查端口的传入方式
 app-not-listening = 它未在 `start-timeout`（{ $count } 秒）内监听端口 { $count_port }
 app-no-match = 其响应不匹配任何规则
+app-not-restored = 执行 `reset` 并重启后应用仍无法工作；请让 `reset` 清空其队列，或用 --only 运行其余检查
+app-left-group = 监听端口的进程不在 `command` 的进程组中，无法暂停或杀死；启动时请不要使用 timeout、setsid、守护进程或容器
+app-shared-database = 多个 schema 在同一个数据库中执行，每个应用看到的都是最后一个的表；请把它们写成变体，并使用托管数据库或各自的地址
 app-bypasses-proxy = 它绕过了 lockbench 的代理：没有连接变量中的 { $name }，而是连接了端口 { $ports }。请把该地址移出源码，或改用 `urls`；若该请求不需要 { $name }，请删除这些变量
 app-backend-unused = 应用没有连接变量中的 { $name }；若其源码中写有别的地址，故障注入和追踪都不会作用于那台服务器
 app-progress-warming = 正在预热应用，最多 { $count } 秒
@@ -75,11 +86,13 @@ app-probe-other-order = `orders` 必须为该买家返回一行，且第二列�
 app-probe-not-deducted = 已售出一件，但 `remaining` 不是 0。请修正查询；若库存稍后才更新，请增大 `settle`
 app-probe-sold-too-wide = 没有得到订单的买家，其响应也匹配 `sold`；请增加针对响应体的条件
 app-probe-no-rebuild = 执行 `expire` 之后没有语句符合 `rebuild`；请修正其中之一
+app-probe-rebuilds = 单独执行的一个请求匹配了 `rebuild` { $count } 次；请把模式缩小到一条语句
 app-probe-not-cached = 缓存项尚未过期，却有语句符合 `rebuild`；请缩小模式的范围，或确认响应确实被缓存
 
 ## 限流器与缓存
 
 limit-exceeded = 用户 { $count_user } 在 { $count_ms } 毫秒内被放行 { $count } 次，限额为每 { $count_window } 毫秒 { $count_limit } 次
+limit-exceeded-by = 用户 { $name } 在 { $count_ms } 毫秒内被放行 { $count } 次，限额为每 { $count_window } 毫秒 { $count_limit } 次
 limit-with-burst = { $what }，突发上限为 { $count } 次
 limit-not-tested = 没有用户向两个实例发出明显超过限额的请求；请提高负载，或减小 `active-users`
 cache-rebuilt-often = 一次过期之后发生了 { $count } 次重建，上限为 { $count_limit } 次

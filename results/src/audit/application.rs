@@ -3,7 +3,7 @@
 use crate::audit::message::Code;
 use crate::audit::property::{Pair, Property, inherent, required};
 
-const RACE: Pair = [
+pub(super) const RACE: Pair = [
     "The check and the write of two requests are not kept apart.",
     "两个请求的检查和写入没有被隔开。",
 ];
@@ -15,18 +15,13 @@ const FAILS_OPEN: Pair = [
     "The code catches the error of the acquire, and continues without the lock.",
     "代码捕获了加锁时的异常，随后在没有锁的情况下继续执行。",
 ];
-const FAIL_CLOSED: Pair = [
-    "Reject the request if the acquire fails, or protect the rows themselves with a conditional UPDATE and a unique key.",
-    "加锁失败时拒绝请求，或用带条件的 UPDATE 和唯一键保护数据本身。",
-];
+const FAIL_CLOSED: Pair = ["Reject the request if the acquire fails.", "加锁失败时拒绝请求。"];
 const IGNORES_TIMEOUT: Pair = [
     "The result of the acquire is ignored, or the code continues after its timeout.",
     "忽略了加锁的返回值，或加锁超时后继续执行。",
 ];
-const CHECK_ACQUIRE: Pair = [
-    "Reject the request unless the acquire succeeded: if (!lock.tryLock(…)) return busy.",
-    "加锁未成功就拒绝请求：if (!lock.tryLock(…)) return busy。",
-];
+const CHECK_ACQUIRE: Pair =
+    ["Reject the request unless the acquire succeeded.", "加锁未成功就拒绝请求。"];
 const PROTECT_ROWS: Pair = [
     "Protect the rows too: UPDATE … WHERE stock > 0 or a version column, and a unique key on item and user.",
     "同时保护数据本身：使用 UPDATE … WHERE stock > 0 或版本号，并在商品和用户上建唯一键。",
@@ -96,9 +91,9 @@ pub const APPLICATION_PROPERTIES: &[Property] = &[
     ),
     required(
         "holder.crash",
-        ["After an instance is killed at its write, the sale continues and no confirmed order is lost.", "实例在写入时被杀死后，秒杀仍能继续，已确认的订单不丢失。"],
-        ["The lock has no TTL, or orders wait in the memory of the instance.", "锁没有 TTL，或订单在实例的内存中排队。"],
-        ["Give the lock a lease, and keep a queued order in Redis or a broker until it is stored.", "给锁设置租约；排队的订单在保存之前应留在 Redis 或消息队列中。"],
+        ["After an instance is killed during a purchase, every unit can be sold and no confirmed order is lost.", "实例在购买途中被杀死后，库存仍能全部售出，已确认的订单不丢失。"],
+        ["A confirmed order is only in the memory of the instance for a time.", "已确认的订单有一段时间只存在于实例的内存中。"],
+        ["Keep a queued order in Redis or a broker until it is stored.", "排队的订单在保存之前应留在 Redis 或消息队列中。"],
     ),
     required(
         "lock-server.slow",
@@ -179,7 +174,7 @@ pub const APPLICATION_PROPERTIES: &[Property] = &[
 pub(super) const CAUSES: &[(Code, Pair, Pair)] = &[
     (
         Code::NoLockCommand,
-        ["There is no lock, or it is local to one process, as synchronized and ReentrantLock are.", "没有加锁，或锁只在进程内生效，如 synchronized 和 ReentrantLock。"],
+        ["There is no lock, or it is local to one process.", "没有加锁，或锁只在进程内生效。"],
         LOCK_OR_UPDATE,
     ),
     (
@@ -189,8 +184,8 @@ pub(super) const CAUSES: &[(Code, Pair, Pair)] = &[
     ),
     (
         Code::ReleasedBeforeCommit,
-        ["The lock is inside the transaction. With @Transactional, Spring commits after the method has returned.", "锁位于事务内部。使用 @Transactional 时，Spring 在方法返回之后才提交。"],
-        ["Acquire before the transaction begins, and release after its commit: take the lock in the caller of the transactional method.", "在事务开始之前加锁、提交之后释放：把锁移到事务方法的调用方。"],
+        ["The lock is inside the transaction.", "锁位于事务内部。"],
+        ["Acquire before the transaction begins, and release after its commit.", "在事务开始之前加锁、提交之后释放。"],
     ),
     (
         Code::ReadBeforeAcquire,
@@ -211,15 +206,35 @@ pub(super) const CAUSES: &[(Code, Pair, Pair)] = &[
     ),
     (
         Code::NoLimiterCommand,
-        ["Each instance counts by itself, as Guava's RateLimiter does, so the quota grows with their number.", "每个实例各自计数（如 Guava 的 RateLimiter），限额随实例数成倍增加。"],
-        ["Count in Redis, with one Lua script or Redisson's RRateLimiter.", "在 Redis 中计数：使用一个 Lua 脚本，或 Redisson 的 RRateLimiter。"],
+        ["Each instance counts by itself, so the quota grows with their number.", "每个实例各自计数，限额随实例数成倍增加。"],
+        ["Count in Redis, with one Lua script.", "在 Redis 中计数：使用一个 Lua 脚本。"],
     ),
     (Code::ReadsThenCounts, NOT_ATOMIC, ONE_SCRIPT),
     (Code::RebuildsInOneInstance, UNGUARDED_REBUILD, MUTEX),
     (
         Code::RebuildsInEachInstance,
-        ["The lock is local to one process, as synchronized and @Cacheable(sync = true) are.", "锁只在进程内生效，如 synchronized 和 @Cacheable(sync = true)。"],
+        ["The lock is local to one process.", "锁只在进程内生效。"],
         ["Use a lock that all instances share, or set `allowed` to the number of instances.", "使用所有实例共用的锁，或把 `allowed` 设为实例数。"],
     ),
     (Code::NoSecondLook, SECOND_LOOK, MUTEX),
+    (
+        Code::RepeatsWrite,
+        ["The consumer retries an entry whose order is already stored, and fails on it every time.", "消费者重试一条订单已经保存的消息，每次都会失败。"],
+        ["Acknowledge an entry whose order exists, and set aside one that fails repeatedly.", "订单已存在时直接确认该消息；把反复失败的消息移入死信队列。"],
+    ),
+    (
+        Code::PendingEntry,
+        ["An entry was delivered and not acknowledged, and nobody reads it again.", "消息已投递但未确认，之后没有消费者再读取它。"],
+        ["Read the pending entries at start-up, and claim those of dead consumers with XAUTOCLAIM. If that takes longer than `settle`, raise it.", "启动时先读取待处理消息，并用 XAUTOCLAIM 接管已退出消费者的消息；若接管耗时超过 `settle`，请调大它。"],
+    ),
+    (
+        Code::UnitsUnsold,
+        ["The unit is taken before its order is stored, and nothing returns it if the request ends in between.", "先扣库存、后保存订单，请求在两步之间中止时没有任何机制退回库存。"],
+        ["Store the deduction and its order in one atomic step, or return units that have no order after some time.", "在一个原子步骤中完成扣减和下单，或定期退回没有订单的库存。"],
+    ),
+    (
+        Code::BuyerLockedOut,
+        ["The user is marked as a buyer before their order is stored, and nothing removes the mark.", "保存订单之前就把用户标记为已购买，之后没有任何机制清除该标记。"],
+        ["Let the mark expire until the order is stored, or decide by the stored orders.", "订单保存之前给该标记设置过期时间，或以已保存的订单为准。"],
+    ),
 ];

@@ -299,8 +299,8 @@ codes! {
     SameBuyerBuys: "a buyer asked another instance while a command of their first request was held back", "买家第一个请求的一条命令被扣住期间，同一买家请求另一实例";
     RivalWaits: "a second buyer waited while the write of the first was held back, within its lease", "第一个买家的写入在租约内被扣住，第二个买家在此期间等待";
     RivalBuysAfterLease: "a second buyer came while the write of the first was held back past its lease", "第一个买家的写入被扣住至租约过期，随后第二个买家到来";
-    RivalBuysAfterFailover: "a second buyer came after a failover, before the write of the first arrived", "故障转移之后、第一个买家的写入到达之前，第二个买家到来";
-    CommitReplyLost: "the reply to a purchase's COMMIT or last write was lost, and the sale went on", "一次购买的 COMMIT 或最后一次写入的响应丢失，随后秒杀继续";
+    RivalBuysAfterFailover: "a second buyer came after a failover had lost what the first had written to Redis", "故障转移丢失了第一个买家写入 Redis 的内容，随后第二个买家到来";
+    CommitReplyLost: "the reply to a purchase's COMMIT or write was lost, and the sale went on", "一次购买的 COMMIT 或写入的响应丢失，随后秒杀继续";
     KilledAtWrite: "instance {0} was killed before its last write, and started again", "实例 {0} 在最后一次写入之前被杀死，随后重新启动";
     ServerStalls: "{0} does not answer", "{0} 无响应";
     ServerResets: "{0} is down", "{0} 宕机";
@@ -324,9 +324,9 @@ codes! {
     // Why it was not decided, or does not apply.
     LeaseMayHaveEnded: "a lease may have ended meanwhile; state it in `lock.lease`, and repeat the check", "租约可能已在此期间过期；请用 `lock.lease` 说明租约时长后重新检查";
     LeaseMayBeLonger: "the lease may be longer than `lock.lease` states", "实际租约可能比 `lock.lease` 更长";
-    NeverContended: "no item was sold while its requests overlapped on two instances", "没有商品在两个实例并发处理其请求时售出";
-    NoWriteSeen: "no write to the tables or keys of `remaining` and `orders` was seen; TLS or a view hides it", "未看到对 `remaining` 和 `orders` 的表或键的写入；TLS 或视图会隐藏写入";
-    StepNotReached: "the request did not send the command that was to be held back", "请求没有发送预定要扣住的命令";
+    NeverContended: "no item was sold while its requests overlapped on two instances; raise the `ceiling`, if there is one", "没有商品在两个实例并发处理其请求时售出；如设置了 `ceiling`，请调高";
+    NoWriteSeen: "no write to the tables or keys of `remaining` and `orders` was seen; let these queries name the tables that a request writes, not views", "未看到对 `remaining` 和 `orders` 的表或键的写入；请让这两个查询使用请求实际写入的表，而不是视图";
+    StepNotReached: "the request did not send the command that was to be held back; see its reply and the logs, and repeat the check", "请求没有发送预定要扣住的命令；请查看其响应和日志后重新检查";
     NeedsCommand: "it needs the processes and proxies of a `command`", "该检查需要 `command` 启动的进程及其代理";
     NeedsManagedRedis: "it needs a managed Redis", "该检查需要托管的 Redis";
     NoCommit: "a request sends no COMMIT", "请求不发送 COMMIT";
@@ -361,4 +361,46 @@ codes! {
     RebuildsInEachInstance: "a request sends no lock command, and each instance rebuilt the entry once", "请求没有发送加锁命令，且每个实例各重建了一次";
     NoSecondLook: "a request does not read the cache again after it has acquired {0}", "请求获得 {0} 之后没有再次读取缓存";
     NotRebuilt: "no other instance rebuilt the entry within {0} s", "{0} 秒内没有其他实例重建该缓存项";
+
+    // Further situations of a sale.
+    SameBuyerAfterLease: "a buyer asked again while their write was held back past its lease", "买家的写入被扣住至租约过期，随后同一买家再次请求";
+    SameBuyerAfterFailover: "a buyer asked again after a failover had lost what their request had written to Redis", "故障转移丢失了买家的请求写入 Redis 的内容，随后同一买家再次请求";
+    KilledInPurchase: "an instance was killed between the commands of a purchase, and started again", "实例在一次购买的两条命令之间被杀死，随后重新启动";
+    OneAfterAnother: "the requests came one after another, without any overlap or fault", "请求依次到来，没有任何并发或故障";
+
+    // What shows that a situation occurred.
+    RivalCame: "another instance serves a request meanwhile", "其间另一实例在处理请求";
+    RivalWrote: "the second request got as far as its write meanwhile", "其间第二个请求执行到了写入";
+    RivalWaited: "the second request had to wait meanwhile", "其间第二个请求只能等待";
+    RivalRejected: "the second request was rejected meanwhile", "其间第二个请求被拒绝";
+    AcquireEnded: "the second request wanted the same lock, and stopped waiting for it within {0} ms", "第二个请求需要同一把锁，并在 {0} 毫秒内停止等待";
+    RequestsEnded: "the requests ended within {0} ms, without a write", "请求在 {0} 毫秒内结束，没有写入";
+    RequestsWaited: "both requests waited for {0} ms, without a write", "两个请求都等待了 {0} 毫秒，没有写入";
+    RequestsWrote: "the requests got as far as their writes within {0} ms", "请求在 {0} 毫秒内执行到了写入";
+    SoldOut: "the item then sold out", "随后该商品售罄";
+    ItemsContended: "items that were sold while their requests overlapped on two instances: {0}", "{0} 个商品在两个实例并发处理其请求时售出";
+    AdmittedAndLimited: "of one user's requests, {0} were admitted and {1} limited", "同一用户的请求中，{0} 个被放行，{1} 个被限流";
+    AdmittedAgain: "the user was admitted in a later window", "该用户在之后的窗口中被放行";
+    RebuiltWithinLimit: "rebuilds for that expiry: {0}", "该次过期引起 {0} 次重建";
+    TookOver: "another instance rebuilt the entry", "另一个实例重建了该缓存项";
+
+    // Why one did not, or cannot.
+    NoRival: "the next request failed before it could test anything; see the logs, or raise `timeout`", "下一个请求未起到测试作用就失败了；请查看日志，或调大 `timeout`";
+    WaitOutlastsLease: "the second request still waited when the lease was about to end; use a managed or disposable Redis, or a longer lease", "租约即将过期时第二个请求仍在等待；请使用托管的或 disposable 的 Redis，或更长的租约";
+    HolderGaveUp: "the first request lost its lock before the wait of the second timed out; give its statements a longer timeout for the audit", "第二个请求等锁超时之前，第一个请求已失去锁；请在审计时调大其语句的超时";
+    LockNotWanted: "no second request waits for a lock of the first", "第二个请求不会等待第一个请求的锁";
+    NeverTimesOut: "the wait for the lock did not time out within {0} s", "等锁在 {0} 秒内没有超时";
+    LockHasNoLease: "the lock has no lease that could end", "该锁没有会过期的租约";
+    TrafficEncrypted: "the traffic to {0} uses TLS, which hides its writes; turn TLS off for the audit", "与 {0} 的通信使用 TLS，无法看到写入；请在审计时关闭 TLS";
+    TrafficCompressed: "the traffic to {0} is compressed, which hides its writes; turn compression off for the audit", "与 {0} 的通信经过压缩，无法看到写入；请在审计时关闭压缩";
+    TrafficUnknown: "the traffic to {0} is in a protocol that lockbench does not decode", "与 {0} 的通信使用了 lockbench 不解析的协议";
+
+    // What a case left behind, and why.
+    Unbalanced: "the rows do not match the replies: {0}", "数据与响应不一致：{0}";
+    UnitsUnsold: "a unit can no longer be sold: buyers were rejected for {0} s, although only {1} of {2} units are ordered and `remaining` is {3}", "有库存再也无法售出：买家在 {0} 秒内均被拒绝，而 {2} 件中只有 {1} 件有订单，`remaining` 为 {3}";
+    BuyerLockedOut: "user {0} is locked out: they were rejected for {1} s, while others could still buy", "用户 {0} 被拒之门外：其请求在 {1} 秒内均被拒绝，而其他人仍能购买";
+    StoresNoOrder: "instance {0} stored no new order for {1} s afterwards", "此后 {1} 秒内，实例 {0} 没有保存任何新订单";
+    RepeatsWrite: "instance {0} keeps repeating the write of an earlier order", "实例 {0} 不断重复之前某个订单的写入";
+    PendingEntry: "the stream {0} has a pending entry that no consumer has finished", "Stream {0} 中有一条待处理消息，没有消费者将其处理完";
+    DeductsConditionally: "its UPDATE of the stock already has a condition", "扣减库存的 UPDATE 已经带有条件";
 }

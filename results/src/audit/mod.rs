@@ -67,7 +67,7 @@ pub struct Finding {
     /// The command that repeats only this check.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub command: Option<String>,
-    /// The steps that led to the result; empty for `pass` and `not-applicable`.
+    /// The steps that led to the result; empty for `not-applicable`, and for the `pass` of a lock.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub timeline: Vec<Step>,
     /// The library and version that the lock's driver reports.
@@ -79,6 +79,9 @@ pub struct Finding {
     /// How many generated cases were run for this property, if any.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cases: Option<NonZeroU32>,
+    /// `jvm` for an application that runs on one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub runtime: Option<String>,
 }
 
 impl Finding {
@@ -95,6 +98,7 @@ impl Finding {
             library: None,
             product: None,
             cases: None,
+            runtime: None,
         }
     }
 

@@ -34,7 +34,7 @@ use crate::history::event::{Nanos, flags};
 use crate::history::trial::TrialFacts;
 use crate::history::verdict::Finding;
 use crate::history::verdict::kind::OpenKind;
-use crate::http::books::BOOKS_FILE;
+use crate::http::record::RECORD_FILE;
 use crate::metrics::latency::{Latencies, LatencySet};
 use crate::metrics::service::ServiceTally;
 use crate::paging::scratch::Scratch;
@@ -222,8 +222,8 @@ fn findings(
     facts: &TrialFacts,
     history: &mut History,
 ) -> Result<Vec<Finding>, CheckError> {
-    if let Some(books) = read_optional(directory.join(BOOKS_FILE))? {
-        http::attach(history, books, directory, facts)?;
+    if let Some(record) = read_optional(directory.join(RECORD_FILE))? {
+        http::attach(history, record, directory, facts)?;
     }
     let mut findings = hosts::findings(facts, history);
     if let Some(fresh) = read_optional::<FreshClient>(directory.join(FRESH_CLIENT_FILE))? {

@@ -22,20 +22,19 @@ pub(crate) fn check(mut tally: Tally, history: &History, anomaly: Anomaly) -> Fi
     };
     // A missing request may be the one that excuses a missing deduction.
     let excusable = anomaly == Anomaly::LostUpdate && history.truncated.is_some();
-    let is_final = sale.books.proves(anomaly) && !excusable;
     tally.by(Proof::Server).add_opportunities(sale.total(|it| it.opportunities(anomaly)));
-    for balance in sale.balances.iter().filter(|it| is_final && it.count(anomaly) > 0) {
+    for balance in sale.balances.iter().filter(|balance| !excusable && balance.proves(anomaly)) {
         let describe = || {
             let involved =
-                sale.requests.iter().filter(|it| balance.involves(anomaly, &sale.books, it));
+                sale.requests.iter().filter(|it| balance.involves(anomaly, &sale.record, it));
             (
-                balance.describe(anomaly, &sale.books),
+                balance.describe(anomaly, &sale.record),
                 involved.tail(SHOWN).map(HttpRequest::event).collect(),
             )
         };
         tally.violations_at(balance.count(anomaly), balance.at, describe);
     }
-    match doubt(sale, anomaly) {
+    match breakdown(history, sale).or_else(|| doubt(sale, anomaly)) {
         Some(reason) => tally.undecided(history, &reason),
         None if anomaly == Anomaly::DuplicateOrder && !tally.has_opportunities() => {
             tally.undecided(history, &text!("sale-no-repeated-buyer"))
@@ -46,12 +45,12 @@ pub(crate) fn check(mut tally: Tally, history: &History, anomaly: Anomaly) -> Fi
 
 /// Why it proves nothing that `anomaly` was not seen.
 fn doubt(sale: &HttpTrial, anomaly: Anomaly) -> Option<String> {
-    let books = &sale.books;
+    let (record, log) = (&sale.record, sale.record.sale()?);
     let undeducted = sale.total(Balance::undeducted);
-    Some(if books.rows.is_none() {
+    Some(if log.rows.is_none() {
         let unread = |error| text!("sale-rows-unread", error);
-        books.error.as_ref().map_or_else(|| text!("unknown-resource-unreadable"), unread)
-    } else if books.unchanged_ms.is_none() && sale.balances.iter().any(Balance::is_incomplete) {
+        record.error.as_ref().map_or_else(|| text!("unknown-resource-unreadable"), unread)
+    } else if log.unchanged_ms.is_none() && sale.balances.iter().any(Balance::is_incomplete) {
         text!("sale-unsettled")
     } else if sale.sellers() < 2 {
         text!("sale-too-few-sellers", count = sale.sellers())
@@ -60,7 +59,10 @@ fn doubt(sale: &HttpTrial, anomaly: Anomaly) -> Option<String> {
     } else if anomaly == Anomaly::LostUpdate && undeducted > 0 {
         text!("sale-excused", count = undeducted)
     } else {
-        return None;
+        sale.balances
+            .iter()
+            .filter(|_| anomaly == Anomaly::LostUpdate)
+            .find_map(Balance::unexplained)?
     })
 }
 
@@ -79,10 +81,13 @@ pub(crate) fn over_admission(
         let admitted =
             requests.iter().filter(|it| it.outcome == Outcome::Granted && it.ended <= excess.at);
         tally.by(Proof::ClockBounds).violations_at(excess.count, excess.at, || {
-            (quota.describe(&excess), admitted.tail(SHOWN).map(HttpRequest::event).collect())
+            (
+                quota.describe(&excess, &trial.record.users),
+                admitted.tail(SHOWN).map(HttpRequest::event).collect(),
+            )
         });
     }
-    tally.conclude(history, &text!("limit-not-tested"))
+    conclude(tally, history, trial, &text!("limit-not-tested"))
 }
 
 pub(crate) fn duplicate_rebuild(
@@ -100,8 +105,18 @@ pub(crate) fn duplicate_rebuild(
             });
         }
     }
-    match &trial.books.error {
-        Some(error) => tally.undecided(history, error),
-        None => tally.conclude(history, &text!("cache-not-tested")),
+    conclude(tally, history, trial, &text!("cache-not-tested"))
+}
+
+fn conclude(tally: Tally, history: &History, trial: &HttpTrial, untested: &str) -> Finding {
+    match trial.record.error.clone().or_else(|| breakdown(history, trial)) {
+        Some(reason) => tally.undecided(history, &reason),
+        None => tally.conclude(history, untested),
     }
+}
+
+/// An application may fail for as long as a fault lasts.
+fn breakdown(history: &History, trial: &HttpTrial) -> Option<String> {
+    let mut faults = history.injections.iter().filter(|fault| fault.begun.is_some());
+    trial.breakdown(faults.try_fold(0, |latest, fault| Some(fault.ended?.max(latest)))?)
 }

@@ -3,6 +3,8 @@
 //! A limiter decides at some instant between the sending of a request and its reply. A slow host only
 //! widens that interval, and so cannot cause a violation.
 
+use std::collections::BTreeMap;
+
 use itertools::Itertools as _;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -130,19 +132,18 @@ impl Quota {
         requests.iter().filter(|it| it.outcome == Outcome::Refused).filter(is_wrong).count() as u64
     }
 
-    /// Describes `excess`.
-    pub fn describe(&self, excess: &Excess) -> String {
+    /// Describes `excess`. `users` are the values of those from a file.
+    pub fn describe(&self, excess: &Excess, users: &BTreeMap<u32, String>) -> String {
         let [count_ms, count_window] =
             [excess.within, self.window_ns].map(|it| it.div_ceil(1_000_000));
         let Excess { user: count_user, admitted: count, .. } = *excess;
-        let what = text!(
-            "limit-exceeded",
-            count_user,
-            count,
-            count_ms,
-            count_limit = self.limit,
-            count_window
-        );
+        let count_limit = self.limit;
+        let what = match users.get(&count_user) {
+            Some(name) => {
+                text!("limit-exceeded-by", name, count, count_ms, count_limit, count_window)
+            }
+            None => text!("limit-exceeded", count_user, count, count_ms, count_limit, count_window),
+        };
         if self.burst == self.limit {
             what
         } else {

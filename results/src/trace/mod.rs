@@ -25,7 +25,7 @@ use crate::history::injection::Injection;
 use crate::history::trial::TrialFacts;
 use crate::history::verdict::kind::Kind;
 use crate::history::verdict::{Violation, ViolationKind};
-use crate::http::books::BOOKS_FILE;
+use crate::http::record::HttpRecord;
 use crate::text::escape::{plain, shell};
 use crate::text::lang::{Lang, tr};
 use crate::text::message::text;
@@ -136,8 +136,8 @@ impl<'a> Trace<'a> {
                 trace.add_sentence(&text!(lang, "trace-double-grant"));
             }
         }
-        if directory.join(BOOKS_FILE).exists() {
-            trace.moments = moment::requests(&trace.lanes, lang);
+        if let Some(record) = HttpRecord::of_trial(directory) {
+            trace.moments = moment::requests(&trace.lanes, &record, lang);
             trace.add_sentence(&text!(lang, "trace-audit-explains"));
         }
         if omitted > 0 {

@@ -8,7 +8,9 @@ use itertools::Itertools as _;
 
 use crate::history::event::{Event, EventKind, Nanos, Outcome, Released, StepOutcome, flags};
 use crate::history::verdict::{Violation, ViolationKind};
+use crate::http::record::HttpRecord;
 use crate::http::request::HttpRequest;
+use crate::text::escape::plain;
 use crate::text::lang::{Lang, tr};
 use crate::text::message::text;
 use crate::trace::breach::Breach;
@@ -92,17 +94,18 @@ pub(crate) fn moments(lanes: &[Lane], ruler: &Ruler, last: Nanos, term: LeaseTer
 }
 
 /// The timeline of `lanes` that are requests to an application.
-pub(super) fn requests(lanes: &[Lane], lang: Lang) -> Vec<Moment> {
+pub(super) fn requests(lanes: &[Lane], record: &HttpRecord, lang: Lang) -> Vec<Moment> {
     let moment = |lane, event: &Event| {
         let (sign, label, words) = match event.kind {
             EventKind::Write => {
                 let HttpRequest { buyer: count, instance, .. } = HttpRequest::of_event(event);
-                let words = text!(
-                    lang,
-                    "trace-buyer-asks",
-                    count,
-                    count_instance = u32::from(instance) + 1
-                );
+                let count_instance = u32::from(instance) + 1;
+                let words = match record.users.get(&count) {
+                    Some(name) => {
+                        text!(lang, "trace-user-asks", name = plain(name), count_instance)
+                    }
+                    None => text!(lang, "trace-buyer-asks", count, count_instance),
+                };
                 (Sign::Asked, lang.pick("request", "请求"), words)
             }
             EventKind::Finish if event.arg == Outcome::Granted as u64 => {

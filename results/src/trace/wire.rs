@@ -10,6 +10,8 @@ use serde::{Deserialize, Serialize};
 use crate::audit::layout::{self, Row};
 use crate::audit::timeline::{Kind, Step};
 use crate::fs::regular_file;
+use crate::http::record::HttpRecord;
+use crate::http::request::HttpRequest;
 use crate::text::escape::plain;
 use crate::text::lang::Lang;
 use crate::text::message::text;
@@ -69,7 +71,14 @@ impl Wire {
             file => file?,
         };
         let evidence = &trace.subject.violation.evidence;
-        let names = evidence.iter().map(|it| it.key).unique().map(name).collect_vec();
+        let names = match HttpRecord::of_trial(directory) {
+            Some(record) => evidence
+                .iter()
+                .map(|event| record.subject(&HttpRequest::of_event(event)))
+                .unique()
+                .collect_vec(),
+            None => evidence.iter().map(|event| event.key).unique().map(name).collect_vec(),
+        };
         let events = trace.lanes.iter().flat_map(|lane| &lane.events).map(|it| it.at);
         let marks = events.chain([trace.span.0, trace.span.1]).map(|at| at / 1_000).sorted();
         let marks = marks.dedup().collect_vec();

@@ -62,7 +62,7 @@ pub(crate) fn admission(history: &History) -> Option<Admission> {
 }
 
 fn of_application(trial: &HttpTrial, margin: Nanos) -> Option<Admission> {
-    let (quota, requests) = (trial.books.quota?, &trial.requests);
+    let (quota, requests) = (trial.record.quota()?, &trial.requests);
     let count = |outcome| requests.iter().filter(|it| it.outcome == outcome).count() as u64;
     let since = requests.iter().map(|it| it.sent).min().unwrap_or_default();
     Some(Admission {

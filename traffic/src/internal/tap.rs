@@ -1,12 +1,15 @@
 //! Taps for a given protocol.
 
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 
 use strategies::driver::secrets::Mask;
 
 use crate::proxy::recording::Track;
 pub use crate::proxy::tap::decoding::Decoding;
-pub use crate::proxy::tap::observer::{Attention, Content, Observed, Observer};
+pub use crate::proxy::tap::observer::{
+    Attention, Content, Execution, Observed, Observer, Obstacle,
+};
 use crate::proxy::tap::{Sink, Tap};
 
 /// Like [`Tap::new`], for a server whose traffic has this `decoding`.
@@ -29,4 +32,9 @@ pub const fn track(mut track: Track, decoding: Decoding) -> Track {
 /// Lets `observer` choose what `tap` records and traps, unless it has one.
 pub fn observe(tap: &Tap, observer: Observer) {
     tap.observer.get_or_init(|| observer);
+}
+
+/// Sets whether `tap` keeps a MySQL server's offer of TLS from its clients, which then stay readable.
+pub fn hide_tls(tap: &Tap, hides: bool) {
+    tap.hides_tls.store(hides, Ordering::Relaxed);
 }

@@ -46,7 +46,7 @@ A reply that matches `sold` is **granted**, one that matches `refused` is **refu
 | `each-item` | required | statements that create `{{item}}` with `{{stock}}` units |
 | `each-user` | none | statements that create `{{user}}`, or its session |
 | `remaining` | required | a query for rows of item and stock, or a Redis command for the stock of `{{item}}` |
-| `orders` | required | a query for rows of item and user, or a Redis command for the users of `{{item}}` |
+| `orders` | required | a query for rows of item and user, or a Redis command for the users of `{{item}}`; without `per-user`, the item is enough |
 | `per-user` | no limit | the most orders of one user for one item |
 | `stock` | `5` | units per item |
 | `buyers` | `10` | requests per item, without repeated ones |

@@ -106,14 +106,10 @@ impl HttpWorkload {
             let remedy = "use item and user, or add `users`, a CSV file with that column";
             return invalid("request", format!("`{name}` is not a variable; {remedy}"));
         }
-        let problem = match (
-            &self.terms,
-            self.names_item(),
-            self.template.variables().any(|it| it != "item"),
-        ) {
+        let problem = match (&self.terms, self.names_item(), self.names_user()) {
             (Terms::Sale { .. }, false, _) => "the request must name the item; put {{item}} in it",
             (Terms::Limit { .. }, true, _) => "a rate limiter has no {{item}}; write a constant",
-            (Terms::Sale { .. } | Terms::Limit { .. }, _, false) => {
+            (Terms::Sale { per_user: Some(_), .. } | Terms::Limit { .. }, _, false) => {
                 "the request must name the user; put {{user}} in it, or a column of `users`"
             }
             _ => return Ok(()),
@@ -124,6 +120,11 @@ impl HttpWorkload {
     /// Whether its request has the variable `item`.
     pub fn names_item(&self) -> bool {
         self.template.variables().any(|name| name == "item")
+    }
+
+    /// Whether its request differs between users.
+    pub fn names_user(&self) -> bool {
+        self.template.variables().any(|name| name != "item")
     }
 
     /// The statements of `option`.

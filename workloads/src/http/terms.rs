@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use results::internal::http::{Books, CacheLog, Quota};
+use results::internal::http::{CacheLog, Log, Quota, SaleLog};
 
 /// An audit needs this many users of a rate limiter, because it uses each once.
 const FRESH_USERS: u32 = 50;
@@ -54,20 +54,24 @@ impl Terms {
         if let Self::Sale { per_user, .. } = self { *per_user } else { None }
     }
 
+    /// The units of each item of a sale.
+    pub const fn stock(&self) -> Option<u32> {
+        if let Self::Sale { stock, .. } = self { Some(*stock) } else { None }
+    }
+
     /// How long the effect of a request may follow its reply.
     pub const fn settle(&self) -> Duration {
         if let Self::Sale { settle, .. } = self { *settle } else { Duration::from_secs(2) }
     }
 
-    /// The books of a trial, before anything has happened.
-    pub fn books(&self) -> Books {
-        let empty = Books::default();
+    /// The log of a trial, before anything has happened.
+    pub fn log(&self) -> Log {
         match *self {
-            Self::Sale { stock, per_user, .. } => Books { stock, per_user, ..empty },
-            Self::Limit { quota, .. } => Books { quota: Some(quota), ..empty },
-            Self::Cache { allowed, .. } => {
-                Books { cache: Some(CacheLog { allowed, ..CacheLog::default() }), ..empty }
+            Self::Sale { stock, per_user, .. } => {
+                Log::Sale(SaleLog { stock, per_user, ..SaleLog::default() })
             }
+            Self::Limit { quota, .. } => Log::Limiter(quota),
+            Self::Cache { allowed, .. } => Log::Cache(CacheLog { allowed, ..CacheLog::default() }),
         }
     }
 }

@@ -1,6 +1,7 @@
 //! The users who buy.
 
 use std::borrow::Cow;
+use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
@@ -35,6 +36,15 @@ impl Users {
         let (row, column) = (buyer as usize - 1, self.columns.iter().position(|it| it == name));
         let value = column.and_then(|column| self.rows.get(row)?.get(column));
         value.map_or_else(|| buyer.to_string().into(), |it| it.as_str().into())
+    }
+
+    /// The value of `user` for each of `buyers`; none without a file.
+    pub fn names(&self, buyers: impl Iterator<Item = u32>) -> BTreeMap<u32, String> {
+        let mut names = BTreeMap::new();
+        for buyer in buyers.take_while(|_| !self.rows.is_empty()) {
+            names.entry(buyer).or_insert_with(|| self.value(buyer, USER).into_owned());
+        }
+        names
     }
 
     /// The secret values of all users.

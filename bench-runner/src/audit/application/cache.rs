@@ -10,11 +10,25 @@ use strategies::clock::Moment;
 use tokio::time::sleep;
 
 use crate::application::instance::name;
+use crate::application::kinds::cache::rebuilds;
 use crate::application::wire::Target;
-use crate::audit::application::anatomy::Anatomy;
-use crate::audit::application::holder::{Hold, Holder, patience};
-use crate::audit::application::outages::{CONTINUES_WITHIN, blockage};
-use crate::audit::application::stage::{Case, Ending, PAUSE, Stage};
+use crate::audit::application::check::Check;
+use crate::audit::application::ending::{Ending, Failure, Need};
+use crate::audit::application::holder::{CONTINUES_WITHIN, Hold, Holder, patience};
+use crate::audit::application::lock_state::without_lease;
+use crate::audit::application::profile::Profile;
+use crate::audit::application::stage::{Case, PAUSE, Stage};
+
+pub(super) const CHECKS: &[Check] = &[
+    Check::new("cache.slow-rebuild", |stage, profile| {
+        Box::pin(slow_rebuild(stage, profile, false))
+    }),
+    Check::new("cache.second-look", |stage, profile| Box::pin(second_look(stage, profile))),
+    Check::new("cache.contention", |stage, profile| Box::pin(contention(stage, profile))),
+    Check::new("cache.overrun", |stage, profile| Box::pin(slow_rebuild(stage, profile, true)))
+        .after(&["cache.slow-rebuild"]),
+    Check::new("cache.crash", |stage, profile| Box::pin(crash(stage, profile))),
+];
 
 const ROUNDS: usize = 5;
 
@@ -25,14 +39,14 @@ const READERS: usize = 2;
 async fn expired(stage: &Stage<'_>) -> Result<Case> {
     let case = stage.offer(1, 0).await?;
     stage.ask(&case, 0, stage.buyer()).await;
-    stage.front.rebuilds(false).await;
-    stage.front.expire(&case.books).await?;
+    rebuilds(&stage.client, false).await;
+    stage.client.expire(case.record.first_item).await?;
     stage.wire.start_recording();
     Ok(case)
 }
 
 fn allowed(case: &Case) -> usize {
-    case.books.cache.as_ref().map_or(1, |it| it.allowed as usize)
+    case.record.cache().map_or(1, |log| log.allowed as usize)
 }
 
 /// Readers on every instance at once.
@@ -42,56 +56,61 @@ async fn crowd(stage: &Stage<'_>, case: &Case) {
 }
 
 /// What a single request shows that explains rebuilds by these `instances`.
-fn cause(anatomy: &Anatomy, instances: &[usize]) -> Option<Message> {
-    match (anatomy.has_no_lock(), instances.iter().all_unique()) {
+fn cause(profile: &Profile, instances: &[usize]) -> Option<Message> {
+    match (profile.has_no_lock(), instances.iter().all_unique()) {
         (true, true) => Some(Code::RebuildsInEachInstance.into()),
         (true, false) => Some(Code::RebuildsInOneInstance.into()),
-        _ => anatomy.next.lock_without_second_look().map(|name| Code::NoSecondLook.with([name])),
+        _ => profile.next.lock_without_second_look().map(|name| Code::NoSecondLook.with([name])),
     }
 }
 
-/// `outcome` if `case` had too many rebuilds. Only a defect is explained.
+/// `failure` if `case` had too many rebuilds. Only a defect is explained.
 async fn judge(
     stage: &Stage<'_>,
-    anatomy: &Anatomy,
-    case: Case,
-    outcome: Outcome,
+    profile: &Profile,
+    mut case: Case,
+    failure: Failure,
     situation: Code,
 ) -> Result<Ending> {
-    let (rebuilds, log) =
-        (stage.front.rebuilds(true).await, case.books.cache.clone().unwrap_or_default());
-    let closed = stage.close(case).await?;
-    if rebuilds.len() <= log.allowed as usize {
-        return Ok(if rebuilds.is_empty() { Ending::unreached() } else { Ending::PASS });
+    let (instances, log) =
+        (rebuilds(&stage.client, true).await, case.record.cache().cloned().unwrap_or_default());
+    let events = stage.close(&mut case).await?;
+    if instances.len() <= log.allowed as usize {
+        let readers = if situation == Code::ReadersAtOnce {
+            Need::Overlap
+        } else {
+            Need::Event(Code::RivalCame)
+        };
+        let proof = events.prove(
+            [situation.into(), Code::RebuiltWithinLimit.with([instances.len()])],
+            [readers, Need::Rebuild],
+        );
+        return Ok(Ending::pass_or(proof, Code::NoRival));
     }
     let what = Code::Violated
-        .with([ViolationKind::DuplicateRebuild.name(), &log.describe(rebuilds.len())]);
-    let why = cause(anatomy, &rebuilds).filter(|_| outcome == Outcome::Defect);
-    Ok(closed.with(outcome, [situation.into(), what].into_iter().chain(why).collect()))
+        .with([ViolationKind::DuplicateRebuild.name(), &log.describe(instances.len())]);
+    let why = cause(profile, &instances).filter(|_| failure == Failure::Defect);
+    Ok(events.fail(failure, [situation.into(), what].into_iter().chain(why).collect()))
 }
 
 /// Runs `readers` and the rebuilds that they cause, while `holder` is held back until `safe` at most.
 async fn beside(
     stage: &Stage<'_>,
-    anatomy: &Anatomy,
+    profile: &Profile,
     holder: &Holder,
     safe: Moment,
     readers: impl Future,
 ) {
     let others = async {
         readers.await;
-        stage.front.rebuilds(false).await;
+        rebuilds(&stage.client, false).await;
     };
-    holder.deliver_after(stage, patience(anatomy).min(safe.since(Moment::now())), others).await;
+    holder.deliver_after(stage, patience(profile), safe, others).await;
 }
 
 /// Readers come while the statement of a rebuild is held back, within its lease or past it.
-pub(super) async fn slow_rebuild(
-    stage: &Stage<'_>,
-    anatomy: &Anatomy,
-    past_lease: bool,
-) -> Result<Ending> {
-    if past_lease && anatomy.has_no_lock() {
+async fn slow_rebuild(stage: &Stage<'_>, profile: &Profile, past_lease: bool) -> Result<Ending> {
+    if past_lease && profile.has_no_lock() {
         return Ok(Ending::not_applicable(Code::TakesNoLock));
     }
     let (case, began) = (expired(stage).await?, Moment::now());
@@ -101,68 +120,69 @@ pub(super) async fn slow_rebuild(
         } else {
             holder.safe_until(stage)
         };
-        beside(stage, anatomy, &holder, safe, crowd(stage, &case)).await;
+        beside(stage, profile, &holder, safe, crowd(stage, &case)).await;
         Ok(())
     };
-    let hold = Hold { case: &case, user: stage.buyer(), step: Target::Write };
-    if hold.run(stage, anatomy, crowding).await?.is_none() {
+    let hold = Hold { case: &case, user: stage.buyer(), step: Target::Critical };
+    if hold.run(stage, profile, crowding).await?.is_none() {
         return Ok(Ending::unreached());
     }
     if past_lease {
-        return judge(stage, anatomy, case, Outcome::Inherent, Code::RebuildHeldPastLease).await;
+        return judge(stage, profile, case, Failure::Inherent, Code::RebuildHeldPastLease).await;
     }
-    let outlasted = !anatomy.has_no_lock() && Moment::now().since(began) >= stage.lease.get();
-    let ending = judge(stage, anatomy, case, Outcome::Defect, Code::RebuildHeld).await?;
-    Ok(if outlasted && ending.outcome == Outcome::Defect && cause(anatomy, &[]).is_none() {
-        Ending::of(Outcome::Inconclusive, Code::LeaseMayHaveEnded.into())
+    let outlasted = !profile.has_no_lock() && Moment::now().since(began) >= stage.lease.get();
+    let ending = judge(stage, profile, case, Failure::Defect, Code::RebuildHeld).await?;
+    Ok(if outlasted && ending.outcome() == Outcome::Defect && cause(profile, &[]).is_none() {
+        Ending::inconclusive(Code::LeaseMayHaveEnded)
     } else {
         ending
     })
 }
 
 /// A reader misses, and gets the lock only after another has rebuilt the entry.
-pub(super) async fn second_look(stage: &Stage<'_>, anatomy: &Anatomy) -> Result<Ending> {
-    let Some(acquire) = anatomy.acquires().into_iter().next() else {
+async fn second_look(stage: &Stage<'_>, profile: &Profile) -> Result<Ending> {
+    let Some(acquire) = profile.acquires().into_iter().next() else {
         return Ok(Ending::not_applicable(Code::TakesNoLock));
     };
     let case = expired(stage).await?;
     let overtaking = async |holder: Holder| {
         let rival = async {
             stage.ask(&case, stage.other(0), stage.buyer()).await;
-            stage.front.rebuilds(true).await;
+            rebuilds(&stage.client, true).await;
         };
-        beside(stage, anatomy, &holder, Moment::NEVER, rival).await;
+        beside(stage, profile, &holder, Moment::NEVER, rival).await;
         Ok(())
     };
     let hold = Hold { case: &case, user: stage.buyer(), step: Target::Like(acquire, 0) };
-    if hold.run(stage, anatomy, overtaking).await?.is_none() {
+    if hold.run(stage, profile, overtaking).await?.is_none() {
         return Ok(Ending::unreached());
     }
-    judge(stage, anatomy, case, Outcome::Defect, Code::AcquireHeld).await
+    judge(stage, profile, case, Failure::Defect, Code::AcquireHeld).await
 }
 
-pub(super) async fn contention(stage: &Stage<'_>, anatomy: &Anatomy) -> Result<Ending> {
+async fn contention(stage: &Stage<'_>, profile: &Profile) -> Result<Ending> {
+    let mut ending = Ending::unreached();
     for _ in 0..ROUNDS {
         let case = expired(stage).await?;
         crowd(stage, &case).await;
-        let mut ending = judge(stage, anatomy, case, Outcome::Defect, Code::ReadersAtOnce).await?;
-        if ending.outcome != Outcome::Pass {
+        ending = judge(stage, profile, case, Failure::Defect, Code::ReadersAtOnce).await?;
+        if ending.outcome() != Outcome::Pass {
             // Readers that happen to come one by one do not tell a local lock from none.
             ending.messages.retain(|it| *it != Code::RebuildsInEachInstance.into());
             return Ok(ending);
         }
     }
-    Ok(Ending::PASS.with_timeline(&anatomy.next.recording))
+    Ok(ending)
 }
 
 /// Kills the instance that rebuilds. Another one must do it then.
-pub(super) async fn crash(stage: &mut Stage<'_>, anatomy: &Anatomy) -> Result<Ending> {
-    let case = expired(stage).await?;
-    let hold = Hold { case: &case, user: stage.buyer(), step: Target::Write };
-    let Some(holder) = hold.kill(stage, anatomy).await? else {
+async fn crash(stage: &mut Stage<'_>, profile: &Profile) -> Result<Ending> {
+    let mut case = expired(stage).await?;
+    let hold = Hold { case: &case, user: stage.buyer(), step: Target::Critical };
+    let Some(holder) = hold.kill(stage, profile).await? else {
         return Ok(Ending::unreached());
     };
-    if !anatomy.has_no_lock() {
+    if !profile.has_no_lock() {
         holder.outlast(stage).await?;
     }
     let (other, deadline, mut rebuilt) =
@@ -170,15 +190,25 @@ pub(super) async fn crash(stage: &mut Stage<'_>, anatomy: &Anatomy) -> Result<En
     while !rebuilt && Moment::now() < deadline {
         stage.ask(&case, other, stage.buyer()).await;
         sleep(PAUSE).await;
-        rebuilt = stage.front.rebuilds(false).await.contains(&other);
+        rebuilt = rebuilds(&stage.client, false).await.contains(&other);
     }
-    let closed = stage.close(case).await?;
+    if rebuilt {
+        stage.note(Some(other), Code::TookOver);
+    }
+    let events = stage.close(&mut case).await?;
     stage.restart(holder.instance).await?;
-    let (outcome, why) = blockage(stage, &holder);
-    let messages = vec![
-        Code::KilledInRebuild.with([name(holder.instance)]),
-        Code::NotRebuilt.with([CONTINUES_WITHIN.as_secs()]),
-        why,
-    ];
-    Ok(if rebuilt { Ending::PASS } else { closed.with(outcome, messages) })
+    let situation = Code::KilledInRebuild.with([name(holder.instance)]);
+    if rebuilt {
+        let proof = events.prove(
+            [situation, Code::TookOver.into()],
+            [Code::Crashed, Code::TookOver].map(Need::Event),
+        );
+        return Ok(Ending::pass_or(proof, Code::StepNotReached));
+    }
+    stage.locks.borrow_mut().extend(holder.locks.iter().map(|lock| lock.key.clone()));
+    let endless = without_lease(stage, &holder.locks);
+    let failure = if endless.is_some() { Failure::Defect } else { Failure::Inconclusive };
+    let why = endless.unwrap_or(Code::LeaseMayBeLonger.into());
+    Ok(events
+        .fail(failure, vec![situation, Code::NotRebuilt.with([CONTINUES_WITHIN.as_secs()]), why]))
 }

@@ -1,6 +1,5 @@
 //! The checks of a rate limiter. Each case has a user of its own.
 
-use std::cell::Cell;
 use std::time::Duration;
 
 use anyhow::Result;
@@ -13,16 +12,39 @@ use results::history::verdict::ViolationKind;
 use results::internal::http::{Limiting, Quota};
 use strategies::clock::Moment;
 use strategies::strategy::BackendKind;
-use tokio::time::{Instant, sleep_until, timeout};
+use tokio::time::{Instant, sleep_until};
 use traffic::proxy::condition::Condition;
+use workloads::internal::Terms;
 
+use crate::application::client::Asked;
 use crate::application::commands::Verb;
-use crate::application::storefront::Asked;
 use crate::application::wire::{Recording, Sent, Target};
-use crate::audit::application::anatomy::Anatomy;
+use crate::audit::application::check::Check;
+use crate::audit::application::ending::{Ending, Events, Failure, Need};
 use crate::audit::application::holder::{Hold, Holder, patience};
 use crate::audit::application::lock_state::{look, shown};
-use crate::audit::application::stage::{Case, Closed, Ending, Stage, reset};
+use crate::audit::application::profile::Profile;
+use crate::audit::application::stage::{Case, Stage, reset};
+
+pub(super) const CHECKS: &[Check] = &[
+    Check::new("limiter.quota", |stage, profile| {
+        Box::pin(Limiter::new(stage, Some(profile)).shared())
+    })
+    .or_by_replies(|stage| Box::pin(Limiter::new(stage, None).shared())),
+    Check::new("limiter.interleaved", |stage, profile| {
+        Box::pin(Limiter::new(stage, Some(profile)).interleaved(profile))
+    })
+    .after(&["limiter.quota"]),
+    Check::new("limiter.edge", |stage, profile| {
+        Box::pin(Limiter::new(stage, Some(profile)).edge())
+    })
+    .or_by_replies(|stage| Box::pin(Limiter::new(stage, None).edge()))
+    .after(&["limiter.quota"]),
+    Check::new("limiter.server-down", |stage, profile| {
+        Box::pin(Limiter::new(stage, Some(profile)).server_down(profile))
+    }),
+    Check::new("limiter.crash", |stage, profile| Box::pin(crash(stage, profile))),
+];
 
 /// The longest window that is waited for.
 const WINDOW_MAX: Duration = Duration::from_mins(1);
@@ -36,10 +58,10 @@ const AT_ONCE_MAX: u32 = 8;
 const PHASES: [f64; 4] = [0.1, 0.35, 0.6, 0.85];
 const BURSTS_APART: f64 = 0.3;
 
-pub(super) struct Limiter<'a, 'b> {
-    pub(super) stage: &'a Stage<'b>,
-    pub(super) anatomy: Option<&'a Anatomy>,
-    pub(super) quota: Quota,
+struct Limiter<'a, 'b> {
+    stage: &'a Stage<'b>,
+    profile: Option<&'a Profile>,
+    quota: Quota,
 }
 
 const fn window(quota: &Quota) -> Duration {
@@ -47,16 +69,28 @@ const fn window(quota: &Quota) -> Duration {
 }
 
 /// A case in which no request was limited has not tested the quota.
-fn pass_if_limited(closed: &Closed) -> Ending {
-    if closed.requests.iter().any(|it| it.outcome == Reply::Refused) {
-        Ending::PASS
-    } else {
-        Ending::of(Outcome::Inconclusive, Code::NeverLimited.into())
-    }
+fn pass_if_limited(events: &Events, situation: Code, need: Need) -> Ending {
+    let [admitted, limited] = [Reply::Granted, Reply::Refused]
+        .map(|reply| events.requests.iter().filter(|request| request.outcome == reply).count());
+    let proof = events.prove(
+        [situation.into(), Code::AdmittedAndLimited.with([admitted, limited])],
+        [need, Need::Reply(Reply::Refused)],
+    );
+    Ending::pass_or(
+        proof,
+        if admitted.min(limited) == 0 { Code::NeverLimited } else { Code::StepNotReached },
+    )
+}
+
+fn quota_of(stage: &Stage<'_>) -> Quota {
+    let Terms::Limit { quota, .. } = stage.client.workload.terms else {
+        unreachable!("only a limiter has these checks")
+    };
+    quota
 }
 
 fn too_long() -> Ending {
-    Ending::of(Outcome::NotApplicable, Code::WindowTooLong.with([WINDOW_MAX.as_secs()]))
+    Ending::not_applicable(Code::WindowTooLong.with([WINDOW_MAX.as_secs()]))
 }
 
 /// Sends requests of `user` to `instances` until none is admitted, or clearly too many were.
@@ -70,28 +104,38 @@ async fn burst(stage: &Stage<'_>, quota: &Quota, case: &Case, user: u32, instanc
     }
 }
 
-impl Limiter<'_, '_> {
+impl<'a, 'b> Limiter<'a, 'b> {
+    fn new(stage: &'a Stage<'b>, profile: Option<&'a Profile>) -> Self {
+        Self { stage, profile, quota: quota_of(stage) }
+    }
+
     fn everyone(&self) -> Vec<usize> {
         (0..self.stage.count()).collect()
     }
 
     /// What single requests show that explains an excess.
     fn causes(&self) -> Option<Message> {
-        let Anatomy { again, user, .. } = self.anatomy?;
+        let Profile { again, user, .. } = self.profile?;
         let sent = &again.recording.sent;
-        if sent.iter().all(|it| !it.shape.is_change() && it.shape.verb != Verb::Unknown) {
+        if sent.iter().all(|it| !it.shape.is_change() && it.shape.is_understood()) {
             return Some(Code::NoLimiterCommand.into());
         }
-        let mut pairs = sent.iter().filter(|it| !it.key.is_empty()).tuple_combinations();
+        let mut pairs = sent.iter().filter(|it| !it.key.name.is_empty()).tuple_combinations();
         let (read, _) = pairs.find(|(read, change): &(&Sent, &Sent)| {
             read.shape.verb == Verb::Read && change.shape.is_change() && read.key == change.key
         })?;
         Some(Code::ReadsThenCounts.with([shown(self.stage, &read.key).replace(user, "{{user}}")]))
     }
 
-    /// The sentence for an excess over `quota` in `closed`.
-    fn violation(&self, quota: &Quota, closed: &Closed) -> Option<Message> {
-        let what = self.quota.describe(&quota.excess(&closed.requests, 0)?);
+    /// The sentence for an excess over `quota` in `events`.
+    fn violation(&self, quota: &Quota, events: &Events) -> Option<Message> {
+        let users = self
+            .stage
+            .client
+            .briefing
+            .users
+            .names(events.requests.iter().map(|request| request.buyer));
+        let what = self.quota.describe(&quota.excess(&events.requests, 0)?, &users);
         Some(Code::Violated.with([ViolationKind::OverAdmission.name(), &what]))
     }
 
@@ -100,96 +144,95 @@ impl Limiter<'_, '_> {
     async fn judge(
         &self,
         situation: Code,
-        play: impl AsyncFn() -> Result<Closed>,
+        need: Need,
+        play: impl AsyncFn() -> Result<Events>,
     ) -> Result<Ending> {
-        let (began, closed) = (Moment::now(), play().await?);
+        let (began, events) = (Moment::now(), play().await?);
         let defect = |what: &[Message]| {
-            closed.with(
-                Outcome::Defect,
+            events.fail(
+                Failure::Defect,
                 [&[situation.into()], what, self.causes().as_slice()].concat(),
             )
         };
-        if let Some(what) = self.violation(&self.quota, &closed) {
+        if let Some(what) = self.violation(&self.quota, &events) {
             return Ok(defect(&[what]));
         }
         let strict = Quota { algorithm: Limiting::SlidingWindow, ..self.quota };
         let is_fixed = self.quota.algorithm == Limiting::FixedWindow;
-        if let Some(what) = self.violation(&strict, &closed).filter(|_| is_fixed)
+        if let Some(what) = self.violation(&strict, &events).filter(|_| is_fixed)
             && self.violation(&strict, &play().await?).is_some()
         {
             return Ok(if Moment::now().since(began) < window(&self.quota) {
                 defect(&[what, Code::SeenTwice.into()])
             } else {
-                closed.with(
-                    Outcome::Inconclusive,
+                events.fail(
+                    Failure::Inconclusive,
                     vec![situation.into(), Code::EdgeNotExcluded.into()],
                 )
             });
         }
-        Ok(pass_if_limited(&closed))
+        Ok(pass_if_limited(&events, situation, need))
     }
 
-    pub(super) async fn shared(&self) -> Result<Ending> {
-        let Self { stage, quota, .. } = self;
+    async fn shared(self) -> Result<Ending> {
+        let Self { stage, quota, .. } = &self;
         let play = async || {
-            let case = stage.offer(1, 0).await?;
+            let mut case = stage.offer(1, 0).await?;
             burst(stage, quota, &case, stage.buyer(), &self.everyone()).await;
-            stage.close(case).await
+            stage.close(&mut case).await
         };
-        let ending = self.judge(Code::UserAsksAll, play).await?;
+        let ending = self.judge(Code::UserAsksAll, Need::Reply(Reply::Granted), play).await?;
+        if ending.outcome() == Outcome::Pass {
+            return Ok(ending);
+        }
         Ok(ending
-            .with_timeline(self.anatomy.map_or(&Recording::default(), |it| &it.again.recording)))
+            .with_timeline(self.profile.map_or(&Recording::default(), |it| &it.again.recording)))
     }
 
     /// Holds back each change of a user's first and second request, while they use up their quota.
-    pub(super) async fn interleaved(&self, anatomy: &Anatomy) -> Result<Ending> {
-        let (mut ending, reached) = (Ending::not_applicable(Code::UsesNoServer), Cell::new(false));
-        for (earlier, trace) in [(0, &anatomy.first), (1, &anatomy.again)] {
-            for (_, step) in
-                trace.steps().filter(|it| it.0.is_change() && earlier < self.quota.burst)
-            {
+    async fn interleaved(self, profile: &Profile) -> Result<Ending> {
+        let mut best = None;
+        for (earlier, trace) in (0..self.quota.burst).zip([&profile.first, &profile.again]) {
+            for step in trace.changes() {
                 let play =
-                    async || Box::pin(self.race(anatomy, earlier, step.clone(), &reached)).await;
-                ending = self.judge(Code::LimiterHeld, play).await?;
-                if ending.outcome != Outcome::Pass {
-                    return Ok(ending);
+                    async || Box::pin(self.race(profile, earlier, step.target.clone())).await;
+                let ending =
+                    self.judge(Code::LimiterHeld, Need::Event(Code::RivalCame), play).await?;
+                match ending.outcome() {
+                    Outcome::Pass => best = Some(ending),
+                    _ if ending.says(&[Code::StepNotReached]) => best = best.or(Some(ending)),
+                    _ => return Ok(ending),
                 }
             }
         }
-        Ok(if ending.outcome == Outcome::Pass && !reached.get() {
-            Ending::unreached()
-        } else {
-            ending
-        })
+        Ok(best.unwrap_or_else(|| Ending::not_applicable(Code::UsesNoServer)))
     }
 
-    /// Sets `reached` if the request that follows `earlier` ones sends the command `step`.
-    async fn race(
-        &self,
-        anatomy: &Anatomy,
-        earlier: u32,
-        step: Target,
-        reached: &Cell<bool>,
-    ) -> Result<Closed> {
+    /// Holds back the command `step` of the request that follows `earlier` ones.
+    async fn race(&self, profile: &Profile, earlier: u32, step: Target) -> Result<Events> {
         let Self { stage, quota, .. } = self;
-        let (case, user, others) = (stage.offer(1, 0).await?, stage.buyer(), [stage.other(0)]);
+        let (mut case, user, others) = (stage.offer(1, 0).await?, stage.buyer(), [stage.other(0)]);
         for _ in 0..earlier {
             stage.ask(&case, 0, user).await;
         }
         let bursting = async |holder: Holder| {
             holder
-                .deliver_after(stage, patience(anatomy), burst(stage, quota, &case, user, &others))
+                .deliver_after(
+                    stage,
+                    patience(profile),
+                    Moment::NEVER,
+                    burst(stage, quota, &case, user, &others),
+                )
                 .await;
-            reached.set(true);
             Ok(())
         };
-        Hold { case: &case, user, step }.run(stage, anatomy, bursting).await?;
+        Hold { case: &case, user, step }.run(stage, profile, bursting).await?;
         burst(stage, quota, &case, user, &others).await;
-        stage.close(case).await
+        stage.close(&mut case).await
     }
 
-    pub(super) async fn edge(&self) -> Result<Ending> {
-        let (Self { stage, quota, .. }, length) = (self, window(&self.quota));
+    async fn edge(self) -> Result<Ending> {
+        let (Self { stage, quota, .. }, length) = (&self, window(&self.quota));
         if length > WINDOW_MAX {
             return Ok(too_long());
         }
@@ -203,59 +246,50 @@ impl Limiter<'_, '_> {
             }
             case
         });
-        let mut ending = Ending::PASS;
-        for case in join_all(playing).await {
-            let closed = stage.close(case).await?;
-            if let Some(what) = self.violation(quota, &closed) {
+        let (cases, mut endings) = (join_all(playing).await, Vec::new());
+        let recording = stage.wire.end_recording().without_traffic();
+        for mut case in cases {
+            let events =
+                Events { requests: stage.settle(&mut case).await?, recording: recording.clone() };
+            if let Some(what) = self.violation(quota, &events) {
                 let messages = [Code::BurstsAtEdge.into(), what].into_iter().chain(self.causes());
-                return Ok(Ending {
-                    outcome: Outcome::Defect,
-                    messages: messages.collect(),
-                    timeline: Vec::new(),
-                });
+                return Ok(events.fail(Failure::Defect, messages.collect()));
             }
-            ending = pass_if_limited(&closed);
+            endings.push(pass_if_limited(&events, Code::BurstsAtEdge, Need::Reply(Reply::Granted)));
         }
-        Ok(ending)
+        Ok(endings
+            .into_iter()
+            .find_or_first(|ending| ending.outcome() != Outcome::Pass)
+            .unwrap_or_else(Ending::unreached))
     }
 
     /// Says what the limiter does without its server.
-    pub(super) async fn server_down(&self, anatomy: &Anatomy) -> Result<Ending> {
+    async fn server_down(self, profile: &Profile) -> Result<Ending> {
         let stage = self.stage;
-        let Some(server) = anatomy.lock_server() else {
+        let Some(server) = profile.lock_server() else {
             return Ok(Ending::not_applicable(Code::UsesNoServer));
         };
-        let (case, situation) =
+        let (mut case, situation) =
             (stage.offer(1, 0).await?, Code::ServerResets.with([server.backend_name()]));
         stage.note(None, situation.clone());
         stage.set(server, &reset());
-        let asked =
-            timeout(stage.front.workload.timeout(), stage.ask(&case, 0, stage.buyer())).await;
+        let asked = stage.ask_in_time(&case, 0, stage.buyer()).await;
         stage.set(server, &Condition::default());
-        let way =
-            if asked.is_ok_and(|it| it.succeeded()) { Code::FailsOpen } else { Code::FailsClosed };
-        stage
-            .unless_stuck(
-                stage.close(case).await?.with(Outcome::Inherent, vec![situation, way.into()]),
-            )
-            .await
+        let way = if asked.is_some_and(|asked| asked.succeeded()) {
+            Code::FailsOpen
+        } else {
+            Code::FailsClosed
+        };
+        Ok(stage.close(&mut case).await?.fail(Failure::Inherent, vec![situation, way.into()]))
     }
-}
-
-/// Whether `ending` blames a race between the limiter's commands, which has a check of its own.
-pub(super) fn is_race(ending: &Ending) -> bool {
-    ending.messages.iter().any(|message| message.code == Code::ReadsThenCounts)
 }
 
 /// Kills an instance before each command that follows the first change of a user's first request. The
 /// user then uses up their quota, and must be admitted in a later window.
-pub(super) async fn crash(
-    stage: &mut Stage<'_>,
-    anatomy: &Anatomy,
-    quota: Quota,
-) -> Result<Ending> {
-    let on_redis = anatomy.first.steps().filter(|it| it.0.backend == BackendKind::Redis);
-    let steps = on_redis.skip_while(|it| !it.0.is_change()).skip(1).collect_vec();
+async fn crash(stage: &mut Stage<'_>, profile: &Profile) -> Result<Ending> {
+    let quota = quota_of(stage);
+    let on_redis = profile.first.steps().filter(|step| step.shape.backend == BackendKind::Redis);
+    let steps = on_redis.skip_while(|step| !step.shape.is_change()).skip(1).collect_vec();
     if steps.is_empty() {
         return Ok(Ending::not_applicable(Code::OneCommand));
     }
@@ -263,18 +297,19 @@ pub(super) async fn crash(
         return Ok(too_long());
     }
     let mut victims = Vec::new();
-    for (_, step) in steps {
-        let (case, user) = (stage.offer(1, 0).await?, stage.buyer());
-        let Some(killed) = (Hold { case: &case, user, step }).kill(stage, anatomy).await? else {
+    for step in steps.into_iter().map(|step| step.target) {
+        let (mut case, user) = (stage.offer(1, 0).await?, stage.buyer());
+        let Some(killed) = (Hold { case: &case, user, step }).kill(stage, profile).await? else {
             return Ok(Ending::unreached());
         };
         burst(stage, &quota, &case, user, &[stage.other(killed.instance)]).await;
-        victims.push((stage.close(case.clone()).await?, case, user, Instant::now()));
+        victims.push((stage.close(&mut case).await?, case, user, Instant::now()));
         stage.restart(killed.instance).await?;
     }
-    for (closed, case, user, since) in victims {
+    let mut proof = None;
+    for (mut events, case, user, since) in victims {
         let mut endless = None;
-        for key in closed
+        for key in events
             .recording
             .sent
             .iter()
@@ -286,14 +321,25 @@ pub(super) async fn crash(
         }
         // A limiter may weigh the previous window too.
         sleep_until(since + window(&quota).mul_f64(2.1)).await;
-        if stage.ask(&case, 0, user).await.request.outcome == Reply::Refused {
+        stage.wire.start_recording();
+        let later = stage.ask(&case, 0, user).await.request;
+        events.recording.steps.extend(stage.wire.end_recording().steps);
+        events.requests = vec![later];
+        if later.outcome == Reply::Refused {
             let cause = endless.map(|it| Code::CounterWithoutTtl.with([shown(stage, &it.key)]));
             let messages = [
                 Code::KilledInLimiter.into(),
                 Code::StaysLimited.with([since.elapsed().as_millis()]),
             ];
-            return Ok(closed.with(Outcome::Defect, messages.into_iter().chain(cause).collect()));
+            return Ok(events.fail(Failure::Defect, messages.into_iter().chain(cause).collect()));
+        }
+        proof = events.prove(
+            [Code::KilledInLimiter, Code::AdmittedAgain].map(Message::from),
+            [Need::Event(Code::Crashed), Need::Reply(Reply::Granted)],
+        );
+        if proof.is_none() {
+            break;
         }
     }
-    Ok(Ending::PASS)
+    Ok(Ending::pass_or(proof, Code::NoRival))
 }

@@ -6,9 +6,9 @@ use results::history::injection::property::Property;
 use results::internal::extension::{AuditSettings, Extension as _};
 use results::text::message::text;
 use strategies::clock::Moment;
-use workloads::internal::Terms;
 
 use crate::application::instance::Instance;
+use crate::application::kinds;
 use crate::failure::Failure;
 use crate::os::process::Process;
 use crate::plan::Plan;
@@ -46,7 +46,7 @@ pub(crate) async fn start(
 fn keeps_taps(plan: &Plan) -> bool {
     let is_watched = |cell: ResolvedCell| {
         cell.application().is_some_and(|(_, workload)| {
-            !cell.faults.is_empty() || matches!(workload.terms, Terms::Cache { .. })
+            !cell.faults.is_empty() || kinds::of(workload).needs_taps()
         })
     };
     plan.server_warmup.is_zero()

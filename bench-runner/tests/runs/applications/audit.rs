@@ -9,7 +9,11 @@ use crate::support::Bench;
 use crate::support::lists::non_empty;
 
 /// The codes of the messages that explain a defect.
-const CAUSES: [&str; 14] = [
+const CAUSES: [&str; 18] = [
+    "repeats-write",
+    "pending-entry",
+    "units-unsold",
+    "one-after-another",
     "no-lock-command",
     "keys-differ",
     "released-before-commit",
@@ -27,7 +31,7 @@ const CAUSES: [&str; 14] = [
 ];
 
 /// The findings for the endpoint `design` in the latest audit.
-fn findings(bench: &Bench, design: &str) -> Vec<Value> {
+pub(super) fn findings(bench: &Bench, design: &str) -> Vec<Value> {
     let all = bench.run_json()["audit"].as_array().unwrap().clone();
     all.into_iter()
         .filter(|it| {
@@ -59,6 +63,10 @@ pub(super) fn assert_correct(bench: &Bench, design: &str, inherent: &[&str]) {
         let is_inherent = inherent.iter().any(|it| finding["property"] == *it);
         let allowed = if is_inherent { &["inherent"][..] } else { &["pass", "not-applicable"] };
         assert!(allowed.iter().any(|it| finding["result"] == *it), "{design}: {finding:#}");
+        assert!(
+            finding["result"] != "pass" || finding["timeline"].is_array(),
+            "no proof: {finding:#}"
+        );
     }
 }
 
@@ -66,7 +74,11 @@ pub(super) fn assert_correct(bench: &Bench, design: &str, inherent: &[&str]) {
 type Mistake<'a> = (&'a str, &'a str, Option<&'a str>);
 
 /// Audits the properties that match `only`, and returns the report.
-fn assert_found(database: &str, only: &str, mistakes: &[Mistake<'_>]) -> (Bench, String) {
+pub(super) fn assert_found(
+    database: &str,
+    only: &str,
+    mistakes: &[Mistake<'_>],
+) -> (Bench, String) {
     let designs: Vec<_> = mistakes.iter().map(|it| it.0).collect();
     let bench = Bench::new(&scenario(Some(database), &designs).to_string());
     let report = exits(&bench, &["audit", "--only", only], 1);
@@ -87,6 +99,7 @@ fn races_are_explained_by_single_requests() {
     let (bench, report) = assert_found("postgres", "race.commit", &mistakes);
     let statement = "→ UPDATE goods SET stock = $1 WHERE id = $2";
     assert_has(&report, &["releases lock:{{item}} before its write is committed", statement]);
+    assert!(!report.contains("Spring") && !report.contains("synchronized"), "{report}");
     let chinese = bench.command(&["report", "runs/latest", "--lang", "zh"]).ends().stdout;
     assert_has(&chinese, &["请求在写入提交之前就释放了 lock:{{item}}", "库存"]);
 }

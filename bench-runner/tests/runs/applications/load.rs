@@ -132,3 +132,40 @@ fn plain_load_reaches_the_servers_without_taps_after_the_probe() {
     let is_direct: Vec<_> = urls.lines().map(|url| url.starts_with(&server.url())).collect();
     assert_eq!(is_direct, [false, false, true, true], "{urls}");
 }
+
+#[test]
+fn each_variant_has_its_own_database() {
+    let mut scenario = crowded(scenario(Some("postgres"), &["local-user-lock"]));
+    let mut keyed = scenario["strategies"].clone();
+    keyed[0]["app"]["schema"] = "unique.sql".into();
+    scenario["variants"] = json!({ "base": {}, "keyed": { "strategies": keyed } });
+    (scenario["operations"], scenario["measure"]) = (300.into(), "1m".into());
+    let bench = Bench::new(&scenario.to_string());
+    let schema = include_str!("shop/schema.sql")
+        .replace("INDEX", "UNIQUE INDEX")
+        .replace("(goods_id)", "(goods_id, user_id)");
+    std::fs::write(bench.folder.path().join("unique.sql"), schema).unwrap();
+    let report = exits(&bench, &["run", "--details"], 1);
+    let cells = bench.cells(2);
+    assert_eq!([&cells[0]["verdict"], &cells[1]["verdict"]], ["violated", "valid"], "{report}");
+}
+
+#[test]
+fn a_trace_has_the_commands_for_its_item_and_the_values_of_its_users() {
+    let mut scenario = crowded(scenario(Some("postgres"), &["unlocked"]));
+    options(&mut scenario)["users"] = "users.csv".into();
+    let bench = Bench::new(&scenario.to_string());
+    let users: Vec<_> = ('a'..='z').map(|letter| format!("buyer-{letter}")).collect();
+    std::fs::write(bench.folder.path().join("users.csv"), format!("user\n{}", users.join("\n")))
+        .unwrap();
+    exits(&bench, &["run", "--trace-wire"], 1);
+    let cell = &bench.cells(1)[0];
+    let trace = bench.command(&[
+        "history",
+        "runs/latest",
+        cell["id"].as_str().unwrap(),
+        "--violation",
+        "1",
+    ]);
+    assert_has(&trace.ends().stdout, &["the user buyer-", "UPDATE goods SET stock"]);
+}

@@ -2,6 +2,7 @@
 
 mod audit;
 mod caches;
+mod cases;
 mod limiters;
 mod load;
 mod probe;
@@ -38,11 +39,14 @@ pub(super) fn sale(design: &str) -> Value {
         "orders": "SELECT goods_id, user_id FROM orders",
         "per-user": 1,
     });
-    if matches!(design, "script" | "queued") {
+    if matches!(design, "script" | "queued" | "coupon" | "failing") {
         sale["each-item"] = json!({ "redis": "SET stock:{{item}} {{stock}}" });
         sale["remaining"] = json!({ "redis": "GET stock:{{item}}" });
     }
-    if design == "script" {
+    if matches!(design, "stale-copy" | "reserved" | "streamed") {
+        sale["each-item"] = json!([sale["each-item"], { "redis": "SET stock:{{item}} {{stock}}" }]);
+    }
+    if matches!(design, "script" | "coupon" | "failing") {
         sale["orders"] = json!({ "redis": "SMEMBERS buyers:{{item}}" });
     }
     json!({ "http-sale": sale })

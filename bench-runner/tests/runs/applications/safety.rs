@@ -8,7 +8,7 @@ use test_servers::RedisServer;
 
 use super::{Instance, assert_has, exits, options, scenario};
 use crate::runs::redis::transport::certificates;
-use crate::support::{Bench, files};
+use crate::support::{Bench, alive, files, lockbench};
 
 /// The errors of `plan`, which connects to nothing.
 fn rejection(change: impl FnOnce(&mut Value)) -> String {
@@ -92,4 +92,36 @@ fn running_instances_are_reached_over_https_within_their_ceiling() {
     exits(&bench, &["audit"], 0);
     let results = bench.run_json()["audit"].as_array().unwrap().clone();
     assert_eq!(results.iter().filter(|it| it["result"] == "pass").count(), 2, "{results:?}");
+}
+
+#[test]
+fn an_application_that_fails_for_good_is_not_valid_and_its_secret_is_masked() {
+    let mut scenario = scenario(None, &["failing"]);
+    scenario["strategies"][0]["app"]["env"]["PAY_KEY"] = "${PAY_KEY}".into();
+    scenario["measure"] = "6s".into();
+    let bench = Bench::new(&scenario.to_string());
+    let mut command = lockbench();
+    command.args(["run", "scenario.yaml", "--allow-exec", "--details"]).env("PAY_KEY", "hush-1234");
+    let report = bench.spawn(&mut command).ends().stdout;
+    assert_has(&report, &["the key *** was rejected", "served none of its last"]);
+    assert_eq!(bench.cells(1)[0]["verdict"], "unknown");
+    for file in files(&bench.latest()) {
+        assert!(!String::from_utf8_lossy(&fs::read(&file).unwrap()).contains("hush"), "{file:?}");
+    }
+}
+
+#[test]
+fn a_listener_outside_its_group_is_ended_and_gets_no_pause() {
+    let mut scenario = scenario(None, &["script"]);
+    let command = scenario["strategies"][0]["app"]["command"].as_array_mut().unwrap();
+    command.splice(
+        ..0,
+        ["sh", "-c", r#"timeout 3600 "$@" & echo $! >pid; wait"#, "sh"].map(Value::from),
+    );
+    (scenario["faults"], scenario["measure"]) =
+        (json!([{ "pause-client": { "for": "1s" } }]), "4s".into());
+    let bench = Bench::new(&scenario.to_string());
+    assert_has(&exits(&bench, &["run"], 3), &["outside the process group"]);
+    let pid = fs::read_to_string(bench.folder.path().join("pid")).unwrap();
+    test_servers::eventually("it has ended", || !alive(pid.trim().parse().unwrap()));
 }

@@ -1,16 +1,17 @@
 //! Chooses the cause and the fix of a defect by its evidence: the failed case, the commands in its
 //! timeline, and the backend. Without a fit there is no advice.
 
+mod application;
 mod evidence;
 mod specific;
 
-use crate::audit::Finding;
 use crate::audit::advice::evidence::Evidence;
 use crate::audit::advice::specific::SPECIFIC;
-use crate::audit::application::CAUSES;
+use crate::audit::application::APPLICATION_PROPERTIES;
 use crate::audit::catalogue::find;
 use crate::audit::message::Code;
 use crate::audit::property::Text;
+use crate::audit::{Finding, Outcome};
 
 pub(crate) struct Advice {
     pub(crate) cause: Text,
@@ -19,8 +20,13 @@ pub(crate) struct Advice {
 
 pub(crate) fn of(finding: &Finding) -> Option<Advice> {
     let (id, evidence) = (&*finding.property, Evidence::of(finding));
-    if let Some((_, cause, fix)) = CAUSES.iter().find(|(code, ..)| evidence.has(&[*code])) {
-        return Some(Advice { cause: Text(*cause), fix: Text(*fix) });
+    if let Some(property) = APPLICATION_PROPERTIES.iter().find(|property| property.id == id) {
+        let [cause, fix] = application::of(finding, property)?.map(Text);
+        return Some(Advice { cause, fix });
+    }
+    if finding.result == Outcome::Inherent {
+        let (_, property) = find(id)?;
+        return Some(Advice { cause: property.cause, fix: property.remedy.or(property.fix)? });
     }
     let specific = SPECIFIC.iter().find(|it| it.properties.contains(&id) && (it.fits)(&evidence));
     if let Some(it) = specific {
@@ -45,10 +51,6 @@ fn usual_fits(id: &str, seen: &Evidence<'_>) -> bool {
         "acquire.after-error" => !seen.has(&[Code::GrantedHeldKey, Code::Overlap]),
         "renewal.continues" => seen.has(&[Code::LongHold]),
         "quorum.minority" => seen.has(&[Code::FreeKeyDenied, Code::CallFailed, Code::NoAnswer]),
-        "holder.lost-commit" | "holder.crash" => seen.has(&[Code::Violated]),
-        // Only the commands of a request tell their causes apart.
-        "cache.contention" | "cache.slow-rebuild" => false,
-        "limiter.crash" => seen.has(&[Code::CounterWithoutTtl]),
         "quorum.rollback" => !seen.cleaned_up(),
         "exclusion.load"
         | "explore.faults"

@@ -10,19 +10,19 @@ use crate::history::event::Outcome;
 use crate::history::trial::TrialFacts;
 use crate::http::HttpTrial;
 use crate::http::balance::{Anomaly, Balance};
-use crate::http::books::Books;
+use crate::http::record::HttpRecord;
 use crate::http::request::CONTROLLER;
 use crate::run::extension::serving::{EXPIRIES, PEAK_STATEMENTS, REJECTED_ORDERS, UNORDERED};
 use crate::workload::sale::Sale;
 
-/// Adds the trial with these `books` to `history`.
+/// Adds the trial with this `record` to `history`.
 pub(super) fn attach(
     history: &mut History,
-    books: Books,
+    record: HttpRecord,
     directory: &Path,
     facts: &TrialFacts,
 ) -> Result<(), HistoryError> {
-    let trial = HttpTrial::read(directory, facts, books)?;
+    let trial = HttpTrial::read(directory, facts, record)?;
     history.encounters.http_trial = Some(trial.into());
     Ok(())
 }
@@ -42,11 +42,11 @@ pub(super) fn measure(trial: &HttpTrial, facts: &TrialFacts, figures: &mut Trial
     let mut count = |name: &str, count| {
         figures.activity.get_or_insert_default().counts.insert(name.to_owned(), count);
     };
-    if let Some(log) = &trial.books.cache {
+    if let Some(log) = trial.record.cache() {
         count(EXPIRIES, log.epochs(&trial.requests).count() as u64);
         count(PEAK_STATEMENTS, log.peak_statements);
     }
-    if trial.books.rows.is_none() {
+    if trial.record.sale().is_none_or(|log| log.rows.is_none()) {
         return;
     }
     count(UNORDERED, trial.total(Balance::unordered));

@@ -32,7 +32,7 @@ impl Checker for DuplicateRebuild {
     fn check(&self, history: &History) -> Finding {
         let mut tally = Tally::new(self.kind());
         if let Some(trial) = history.http_trial()
-            && let Some(cache) = &trial.books.cache
+            && let Some(cache) = trial.record.cache()
         {
             return http::duplicate_rebuild(tally, history, trial, cache);
         }

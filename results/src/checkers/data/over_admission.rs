@@ -34,7 +34,7 @@ impl Checker for OverAdmission {
     fn check(&self, history: &History) -> Finding {
         let mut tally = Tally::new(self.kind());
         if let Some(trial) = history.http_trial()
-            && let Some(quota) = &trial.books.quota
+            && let Some(quota) = trial.record.quota()
         {
             return http::over_admission(tally, history, trial, quota);
         }

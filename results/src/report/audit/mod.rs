@@ -101,7 +101,7 @@ fn library(run: &RunResult, findings: &[Finding], label: &str) -> Option<String>
 }
 
 /// The entries of `locks` that need an explanation: defects, then inconclusive and inherent ones.
-/// A pass follows if it has the trace of an application's request.
+/// A pass follows if it has a timeline, which is its proof.
 pub(crate) fn notable(locks: &[Lock]) -> impl Iterator<Item = &Entry> {
     let all = OUTCOMES[..4]
         .iter()
@@ -166,7 +166,7 @@ impl Entry {
         };
         let expected = known("Expected", "预期", property.map(|it| it.claim));
         let repeat = command("Repeat", "复现", finding.command.clone());
-        let advice = (finding.result == Outcome::Defect).then(|| advice::of(finding)).flatten();
+        let advice = advice::of(finding);
         let mut facts = match finding.result {
             Outcome::Defect => vec![
                 expected,
@@ -179,7 +179,7 @@ impl Entry {
             Outcome::Inconclusive => vec![expected, said("Reason", "原因"), repeat],
             Outcome::Inherent => vec![
                 said("Observed", "实际"),
-                known("Remedy", "应对方法", property.and_then(|it| it.remedy.or(it.fix))),
+                known("Remedy", "应对方法", advice.map(|advice| advice.fix)),
             ],
             Outcome::Pass => vec![said("Observed", "实际")],
             Outcome::NotApplicable => vec![said("Reason", "原因")],

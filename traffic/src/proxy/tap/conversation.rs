@@ -8,7 +8,7 @@ use results::audit::timeline::Kind;
 
 use super::decoding::{Decoder, Decoding};
 use super::observer::{Content, Observed};
-use super::{Effect, Tap};
+use super::{Effect, Tap, mysql};
 use crate::proxy::condition::Direction;
 use crate::resp::Frame;
 
@@ -32,6 +32,10 @@ static CONNECTIONS: AtomicU64 = AtomicU64::new(0);
 pub(crate) struct Conversation {
     tap: Arc<Tap>,
     connection: u64,
+    /// The Redis database that it has selected.
+    database: u32,
+    /// Changes the first bytes of the server.
+    greet: Option<fn(&mut [u8])>,
     /// Whether the latest request that is not RESP was ignored.
     ignored: bool,
     /// The bytes of the incomplete request, which are not forwarded yet, and of the incomplete reply.
@@ -52,6 +56,9 @@ impl Conversation {
         Self {
             opaque: tap.decoding != Decoding::Resp,
             decoder: Decoder::new(tap.decoding),
+            database: 0,
+            greet: (tap.decoding == Decoding::MySql && tap.hides_tls.load(Ordering::Relaxed))
+                .then_some(mysql::hide_tls),
             tap,
             connection: CONNECTIONS.fetch_add(1, Ordering::Relaxed),
             ignored: false,
@@ -93,6 +100,11 @@ impl Conversation {
         let was_in_transaction = self.in_transaction;
         for command in &commands {
             let name = command.name();
+            if name == "SELECT"
+                && let [_, number] = command.words()[..]
+            {
+                self.database = String::from_utf8_lossy(number).parse().unwrap_or(self.database);
+            }
             let recorded =
                 !HOUSEKEEPING.contains(&&*name) && self.attends(Content::Command(&command.words()));
             if recorded {
@@ -130,7 +142,7 @@ impl Conversation {
 
     fn attends(&self, content: Content<'_>) -> bool {
         let (connection, in_transaction) = (self.connection, self.decoder.in_transaction());
-        self.tap.attends(Observed { connection, in_transaction, content })
+        self.tap.attends(Observed { connection, in_transaction, database: self.database, content })
     }
 
     /// Records `bytes` that are not RESP, and returns whether they are more than housekeeping.
@@ -138,18 +150,21 @@ impl Conversation {
         let kind = if direction == Direction::ToServer { Kind::Request } else { Kind::Reply };
         let mut lines = self.decoder.lines(direction, bytes);
         if direction == Direction::ToServer && !lines.is_empty() {
-            lines.retain(|line| self.attends(Content::Line(line)));
+            lines.retain(|line| self.attends(line.content()));
             self.ignored = lines.is_empty();
         }
         lines.retain(|_| !self.ignored);
         for line in &lines {
-            self.tap.record(kind, &self.tap.safe_line(line));
+            self.tap.record(kind, &self.tap.safe_line(&line.text()));
         }
         !lines.is_empty()
     }
 
     fn pass_reply(&mut self, piece: &[u8]) -> Option<Vec<u8>> {
-        let (replies, bytes) = split(&mut self.reply, piece, &mut self.opaque);
+        let (replies, mut bytes) = split(&mut self.reply, piece, &mut self.opaque);
+        if let Some(greet) = self.greet.take() {
+            greet(&mut bytes);
+        }
         let mut answered = self.opaque && self.record_opaque(Direction::ToClient, &bytes);
         for reply in &replies {
             let published = matches!(&*reply.name(), "MESSAGE" | "PMESSAGE" | "SMESSAGE");

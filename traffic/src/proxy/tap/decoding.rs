@@ -6,8 +6,11 @@ use strategies::net::address::ServerAddress;
 use strategies::net::protocol::{REDIS, ZOOKEEPER};
 use strategies::sql::dialect::Dialect;
 
-use super::mysql::MySql;
-use super::postgres::Postgres;
+use super::framing::{Framing, is_tls};
+use super::mysql::{self, MySql};
+use super::observer::{Content, Obstacle};
+use super::postgres::{self, Postgres};
+use super::sql::Request;
 use super::zookeeper::ZooKeeper;
 use crate::proxy::condition::Direction;
 
@@ -41,50 +44,117 @@ impl Decoding {
     }
 }
 
-/// Decodes one connection of a protocol other than RESP.
+/// A request or a reply that is not RESP.
 #[derive(Debug)]
-pub(super) enum Decoder {
+pub(super) enum Line {
+    Sql(Request),
+    Text(String),
+    /// So many bytes.
+    Unreadable(usize, Obstacle),
+}
+
+impl Line {
+    pub(super) fn content(&self) -> Content<'_> {
+        match self {
+            Self::Sql(request) => Content::Sql(&request.executed),
+            Self::Text(_) => Content::Other,
+            Self::Unreadable(_, obstacle) => Content::Unreadable(*obstacle),
+        }
+    }
+
+    pub(super) fn text(&self) -> String {
+        match self {
+            Self::Sql(request) => request.shown().join("; "),
+            Self::Text(text) => text.clone(),
+            Self::Unreadable(size, _) => format!("({size} bytes)"),
+        }
+    }
+}
+
+#[derive(Debug)]
+enum State {
     MySql(MySql),
     Postgres(Postgres),
     ZooKeeper(ZooKeeper),
-    Sizes,
+    Unreadable(Obstacle),
+}
+
+/// Decodes one connection of a protocol other than RESP.
+#[derive(Debug)]
+pub(super) struct Decoder {
+    state: State,
+    requests: Framing,
+    replies: Framing,
 }
 
 impl Decoder {
     pub(super) fn new(decoding: Decoding) -> Self {
-        match decoding {
-            Decoding::MySql => Self::MySql(MySql::default()),
-            Decoding::Postgres => Self::Postgres(Postgres::default()),
-            Decoding::ZooKeeper => Self::ZooKeeper(ZooKeeper::default()),
-            Decoding::Resp | Decoding::Sizes => Self::Sizes,
-        }
+        let state = match decoding {
+            Decoding::MySql => State::MySql(MySql::default()),
+            Decoding::Postgres => State::Postgres(Postgres::default()),
+            Decoding::ZooKeeper => State::ZooKeeper(ZooKeeper::default()),
+            Decoding::Resp | Decoding::Sizes => State::Unreadable(Obstacle::Unknown),
+        };
+        Self { state, requests: Framing::default(), replies: Framing::default() }
     }
 
     /// Whether the last reply said that a SQL transaction is open.
     pub(super) const fn in_transaction(&self) -> bool {
-        match self {
-            Self::MySql(it) => it.in_transaction,
-            Self::Postgres(it) => it.in_transaction,
-            Self::ZooKeeper(_) | Self::Sizes => false,
+        match &self.state {
+            State::MySql(connection) => connection.in_transaction,
+            State::Postgres(connection) => connection.in_transaction,
+            State::ZooKeeper(_) | State::Unreadable(_) => false,
         }
     }
 
-    /// The requests or replies in the next `piece` of `direction`: none if it only maintains the
-    /// connection, and its size if it is not understood.
-    pub(super) fn lines(&mut self, direction: Direction, piece: &[u8]) -> Vec<String> {
-        // Statements that are sent together get one reply.
-        let as_one =
-            |all: Vec<String>| Vec::from_iter(all.into_iter().reduce(|a, b| a + "; " + &b));
-        let decoded = match (self, direction) {
-            (Self::MySql(it), Direction::ToServer) => it.request(piece).map(as_one),
-            (Self::MySql(it), Direction::ToClient) => it.reply(piece),
-            (Self::Postgres(it), Direction::ToServer) => it.request(piece).map(as_one),
-            (Self::Postgres(it), Direction::ToClient) => it.reply(piece),
-            (Self::ZooKeeper(it), Direction::ToServer) => it.request(piece),
-            (Self::ZooKeeper(it), Direction::ToClient) => it.reply(piece),
-            (Self::Sizes, _) => None,
+    /// The requests or replies that the next `piece` of `direction` completes: none if it only maintains
+    /// the connection, and its size if it is not understood.
+    pub(super) fn lines(&mut self, direction: Direction, piece: &[u8]) -> Vec<Line> {
+        let obstacle = match self.decode(direction, piece) {
+            Ok(Some(lines)) => return lines,
+            Ok(None) => Obstacle::Unknown,
+            Err(obstacle) => {
+                self.state = State::Unreadable(obstacle);
+                obstacle
+            }
         };
-        decoded.unwrap_or_else(|| vec![format!("({} bytes)", piece.len())])
+        vec![Line::Unreadable(piece.len(), obstacle)]
+    }
+
+    /// Fails if nothing further can be decoded.
+    fn decode(
+        &mut self,
+        direction: Direction,
+        piece: &[u8],
+    ) -> Result<Option<Vec<Line>>, Obstacle> {
+        // Statements that are sent together get one reply.
+        let sql = |request: Request| {
+            Vec::from_iter((request != Request::default()).then_some(Line::Sql(request)))
+        };
+        let texts = |all: Vec<String>| all.into_iter().map(Line::Text).collect();
+        let Self { state, requests, replies } = self;
+        Ok(match (state, direction) {
+            (State::Unreadable(obstacle), _) => {
+                return Err(if is_tls(piece) { Obstacle::Tls } else { *obstacle });
+            }
+            (State::MySql(own), Direction::ToServer) => {
+                let packets = requests.push(piece, mysql::length)?;
+                own.check_login(&packets)?;
+                own.request(&packets).map(sql)
+            }
+            (State::MySql(own), Direction::ToClient) => {
+                own.reply(&replies.push(piece, mysql::length)?).map(texts)
+            }
+            (State::Postgres(own), Direction::ToServer) => {
+                own.request(&requests.push(piece, postgres::length)?).map(sql)
+            }
+            (State::Postgres(own), Direction::ToClient) if own.negotiates_tls(piece) => None,
+            (State::Postgres(own), Direction::ToClient) => {
+                own.reply(&replies.push(piece, postgres::length)?).map(texts)
+            }
+            (State::ZooKeeper(own), Direction::ToServer) => own.request(piece).map(texts),
+            (State::ZooKeeper(own), Direction::ToClient) => own.reply(piece).map(texts),
+        })
     }
 }
 
@@ -94,6 +164,42 @@ mod tests {
     use proptest::test_runner::RngSeed;
 
     use super::*;
+
+    #[test]
+    fn a_statement_is_decoded_however_its_bytes_arrive() {
+        for (decoding, bytes) in [
+            (Decoding::MySql, &b"\x05\0\0\0\x03DO 0"[..]),
+            (Decoding::Postgres, b"Q\0\0\0\x09DO 0\0"),
+        ] {
+            for size in 1..=bytes.len() {
+                let mut decoder = Decoder::new(decoding);
+                let lines =
+                    bytes.chunks(size).flat_map(|piece| decoder.lines(Direction::ToServer, piece));
+                assert_eq!(lines.map(|line| line.text()).collect::<Vec<_>>(), ["DO 0"]);
+            }
+        }
+    }
+
+    #[test]
+    fn unreadable_traffic_has_its_reason() {
+        for (decoding, start, reason) in [
+            (Decoding::MySql, &b"\x04\0\0\x01\0\x0a\0\0"[..], Obstacle::Tls),
+            (Decoding::MySql, b"\x04\0\0\x01\x20\x02\0\0", Obstacle::Compression),
+            (
+                Decoding::Postgres,
+                b"\0\0\0\x08\x04\xd2\x16\x2f\x16\x03\x01\x02\0\x01",
+                Obstacle::Tls,
+            ),
+            (Decoding::Resp, b"\x16\x03\x01\x02\0\x01", Obstacle::Tls),
+        ] {
+            let mut decoder = Decoder::new(decoding);
+            let [_, later] = [start, b"abc"].map(|piece| decoder.lines(Direction::ToServer, piece));
+            assert!(
+                matches!(later[..], [Line::Unreadable(3, found)] if found == reason),
+                "{later:?}"
+            );
+        }
+    }
 
     /// Small values are valid lengths, commands and types.
     fn body() -> impl Strategy<Value = Vec<u8>> {

@@ -8,6 +8,7 @@
 pub(super) mod conversation;
 pub(crate) mod decoding;
 mod effect;
+mod framing;
 mod mysql;
 pub(crate) mod observer;
 mod postgres;
@@ -16,6 +17,7 @@ mod resp;
 mod sql;
 mod zookeeper;
 
+use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
 use results::audit::timeline::{Kind, Step};
@@ -43,6 +45,7 @@ pub struct Tap {
     mask: Arc<Mask>,
     /// Without one, every request is recorded.
     pub(crate) observer: OnceLock<Observer>,
+    pub(crate) hides_tls: AtomicBool,
     /// The effect, and how many requests are left up to the one that triggers it.
     trap: Mutex<Option<(Effect, usize)>>,
     /// The effect of the trap, once it has triggered.
@@ -70,8 +73,18 @@ impl Tap {
     ) -> Arc<Self> {
         let (client, server) = (client.to_owned(), server.to_owned());
         let (trap, triggered) = (Mutex::default(), watch::Sender::new(None));
-        let observer = OnceLock::new();
-        Arc::new(Self { decoding, client, server, sink, mask, observer, trap, triggered })
+        let (observer, hides_tls) = Default::default();
+        Arc::new(Self {
+            decoding,
+            client,
+            server,
+            sink,
+            mask,
+            observer,
+            hides_tls,
+            trap,
+            triggered,
+        })
     }
 
     /// Applies `effect` to the `nth` request from now, counted from 1.

@@ -2,97 +2,154 @@
 
 use std::collections::HashMap;
 
+use itertools::Itertools as _;
+use strategies::internal::sql::Lexer;
+
+use super::observer::Obstacle;
 use super::reader::Reader;
-use super::sql::{NULL, execution, literal, remember, row};
+use super::sql::{NULL, Request, literal, remember, row, text};
 
 const QUERY: u8 = 0x03;
 const PING: u8 = 0x0e;
 const PREPARE: u8 = 0x16;
 const EXECUTE: u8 = 0x17;
+const LONG_DATA: u8 = 0x18;
 const CLOSE: u8 = 0x19;
+const EXECUTE_BULK: u8 = 0xfa;
+
+/// Capabilities. Compression is by zlib or zstd.
+const TLS: u64 = 1 << 11;
+const COMPRESSION: u64 = 1 << 5 | 1 << 26;
+
+/// The id of the statement that was prepared last. MariaDB's clients use it before they know another.
+const LATEST: u64 = 0xffff_ffff;
 
 /// The state of one connection.
 #[derive(Debug, Default)]
 pub(super) struct MySql {
     statements: HashMap<u64, Statement>,
-    /// The text of a statement whose preparation is not answered yet.
-    preparing: Option<String>,
-    /// Whether the latest request was an execution, whose rows are binary.
-    executed: bool,
+    has_login: bool,
+    /// Whether a preparation is not answered yet.
+    is_preparing: bool,
+    /// The statement that the latest request executed, whose rows are binary.
+    executed: Option<u64>,
     pub(super) in_transaction: bool,
 }
 
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 struct Statement {
     text: String,
     /// The type of each parameter, which a client need only send once.
     types: Vec<u8>,
+    /// The type of each column of its result.
+    columns: Vec<u8>,
 }
 
 impl MySql {
+    /// Fails if `bytes` are a login that makes the connection unreadable.
+    pub(super) fn check_login(&mut self, bytes: &[u8]) -> Result<(), Obstacle> {
+        let [_, _, _, 1, login @ ..] = bytes else { return Ok(()) };
+        match Reader(login).little(4).filter(|_| !std::mem::replace(&mut self.has_login, true)) {
+            Some(capabilities) if capabilities & TLS != 0 => Err(Obstacle::Tls),
+            Some(capabilities) if capabilities & COMPRESSION != 0 => Err(Obstacle::Compression),
+            _ => Ok(()),
+        }
+    }
+
     /// The statements that `bytes` prepare or execute.
-    pub(super) fn request(&mut self, bytes: &[u8]) -> Option<Vec<String>> {
-        let mut shown = Vec::new();
-        // Only a command has the sequence number 0.
-        for mut packet in packets(bytes, std::iter::repeat(0))? {
-            let command = packet.byte()?;
-            self.executed = command == EXECUTE;
-            match command {
-                // A MySQL 8 client may put an empty list of attributes before the text.
-                QUERY => shown.push(text(packet.0.strip_prefix(&[0, 1]).unwrap_or(packet.0))?),
-                PING => shown.push("PING".to_owned()),
+    pub(super) fn request(&mut self, bytes: &[u8]) -> Option<Request> {
+        let mut request = Request::default();
+        for (sequence, mut packet) in packets(bytes)? {
+            // Only a command has the sequence number 0.
+            match packet.byte().filter(|_| sequence == 0)? {
+                QUERY => {
+                    self.executed = None;
+                    request.execute(text(after_attributes(packet)?), Vec::new());
+                }
+                PING => request.others.push("PING".to_owned()),
                 PREPARE => {
-                    shown.push(format!("PREPARE {}", self.preparing.insert(text(packet.0)?)));
+                    let text = text(packet.0);
+                    request.others.push(format!("PREPARE {text}"));
+                    let marks =
+                        Lexer::MySql.tokens(text.as_bytes()).filter(|token| token.text == b"?");
+                    let statement =
+                        Statement { types: vec![0; marks.count()], text, columns: Vec::new() };
+                    remember(&mut self.statements, LATEST, statement);
+                    self.is_preparing = true;
                 }
-                EXECUTE => {
-                    let statement = self.statements.get_mut(&packet.little(4)?)?;
+                command @ (EXECUTE | EXECUTE_BULK) => {
+                    let statement =
+                        self.statements.get_mut(self.executed.insert(packet.little(4)?))?;
                     // The flags and the number of iterations.
-                    packet.take(5)?;
-                    let values = [false, true].iter().find_map(|it| statement.bind(packet, *it))?;
-                    shown.push(execution(&statement.text, &values));
+                    let plain = packet.take(5).filter(|_| command == EXECUTE);
+                    let values = plain.and_then(|_| {
+                        [false, true].iter().find_map(|named| statement.bind(packet, *named))
+                    });
+                    request.execute(statement.text.clone(), values.unwrap_or_default());
                 }
+                LONG_DATA => {}
                 CLOSE => drop(self.statements.remove(&packet.little(4)?)),
                 _ => return None,
             }
         }
-        Some(shown)
+        Some(request)
     }
 
-    /// The rows, the number of affected rows, or the error in `bytes`.
+    /// The rows, the number of affected rows, or the error of each reply in `bytes`.
     pub(super) fn reply(&mut self, bytes: &[u8]) -> Option<Vec<String>> {
-        let packets = packets(bytes, 1..=u8::MAX)?;
-        let (first, rest) = packets.split_first()?;
-        let mut body = Reader(first.0.get(1..)?);
-        if let Some(status) = packets.last().filter(|_| self.preparing.is_none()).and_then(status) {
+        let packets = packets(bytes)?;
+        let replies = packets.chunk_by(|(one, _), (next, _)| one.wrapping_add(1) == *next);
+        let shown: Vec<_> = replies.map(|reply| self.one_reply(reply)).collect::<Option<_>>()?;
+        Some(Vec::from_iter((!shown.is_empty()).then(|| shown.join("; "))))
+    }
+
+    fn one_reply(&mut self, numbered: &[(u8, Reader<'_>)]) -> Option<String> {
+        let [(1, first), rest @ ..] = numbered else { return None };
+        let (mut body, rest) =
+            (Reader(first.0.get(1..)?), rest.iter().map(|(_, packet)| *packet).collect_vec());
+        let is_prepared = std::mem::take(&mut self.is_preparing);
+        // A binary row begins as an OK does.
+        let last = rest.last().map_or(Some(first), |last| {
+            (self.executed.is_none() || !last.0.starts_with(&[0])).then_some(last)
+        });
+        if let Some(status) = last.filter(|_| !is_prepared).and_then(status) {
             self.in_transaction = status & 1 == 1;
         }
-        Some(vec![match (first.0[0], self.preparing.take()) {
-            (0, Some(text)) => {
-                let (id, _columns, count) = (body.little(4)?, body.take(2)?, body.little(2)?);
-                let types = vec![0; count.try_into().ok()?];
-                remember(&mut self.statements, id, Statement { text, types });
+        Some(match first.0[0] {
+            0 if is_prepared => {
+                let (id, count) = (body.little(4)?, body.little(2)?.try_into().ok()?);
+                let statement = self.statements.get_mut(&LATEST)?;
+                statement.columns = column_types(
+                    rest.iter().filter(|packet| !packet.0.starts_with(&[0xfe])).tail(count),
+                );
+                let statement = statement.clone();
+                remember(&mut self.statements, id, statement);
                 "OK".to_owned()
             }
-            (0, None) => format!("OK, affected rows: {}", number(&mut body)?),
+            0 => format!("OK, affected rows: {}", number(&mut body)?),
             // The error number and the SQLSTATE come first.
-            (0xff, _) => format!("(error) {}", text(body.0.get(8..)?)?),
-            (columns, _) => self.rows(rest.split_at_checked(columns.into())?)?,
-        }])
+            0xff => format!("(error) {}", text(body.0.get(8..)?)),
+            // MariaDB omits the columns that the client knows.
+            _ if body.0 == [0] => {
+                self.rows(&self.statements.get(&self.executed?)?.columns, &rest)?
+            }
+            count => {
+                let (columns, rows) = rest.split_at_checked(count.into())?;
+                self.rows(&column_types(columns.iter()), rows)?
+            }
+        })
     }
 
-    fn rows(&self, (columns, rest): (&[Reader<'_>], &[Reader<'_>])) -> Option<String> {
-        // The type is the sixth byte from the end of a column's definition.
-        let types = columns.iter().map(|it| it.0.iter().nth_back(5).copied());
-        let types: Vec<u8> = types.collect::<Option<_>>()?;
+    fn rows(&self, types: &[u8], rest: &[Reader<'_>]) -> Option<String> {
         let mut shown = Vec::new();
         for mut packet in rest.iter().copied() {
             let values = match packet.0.first()? {
                 // The end of the columns or of the rows.
                 0xfe => continue,
-                0xff => return Some(format!("(error) {}", text(packet.0.get(9..)?)?)),
-                _ if self.executed => {
+                0xff => return Some(format!("(error) {}", text(packet.0.get(9..)?))),
+                _ if self.executed.is_some() => {
                     let nulls = packet.take(1).and(packet.take((types.len() + 9) / 8))?;
-                    binary(&mut packet, &types, |index| is_set(nulls, index + 2))
+                    binary(&mut packet, types, |index| is_set(nulls, index + 2))
                 }
                 _ => types.iter().map(|_| string(&mut packet)).collect(),
             };
@@ -104,37 +161,71 @@ impl MySql {
 
 impl Statement {
     /// The parameters of an execution, if `packet` has exactly these. `named` is the form of clients
-    /// that support query attributes.
+    /// that support query attributes, which follow the parameters.
     fn bind(&mut self, mut packet: Reader<'_>, named: bool) -> Option<Vec<String>> {
-        if self.types.is_empty() {
-            return Some(Vec::new());
+        let (mut types, count) = (self.types.clone(), self.types.len());
+        if named {
+            types.resize(u16::try_from(number(&mut packet)?).ok()?.into(), 0);
         }
-        if named && number(&mut packet)? != self.types.len() as u64 {
-            return None;
-        }
-        let (nulls, mut types) = (packet.take(self.types.len().div_ceil(8))?, self.types.clone());
-        if packet.byte()? == 1 {
-            for kind in &mut types {
-                *kind = packet.take(2)?[0];
-                if named {
-                    string(&mut packet)?;
-                }
-            }
-        }
-        let values = binary(&mut packet, &types, |index| is_set(nulls, index))?;
-        packet.0.is_empty().then(|| self.types = types).and(Some(values))
+        let mut values = parameters(&mut packet, &mut types, named)?;
+        (packet.0.is_empty() && values.len() >= count).then(|| {
+            self.types.copy_from_slice(&types[..count]);
+            values.truncate(count);
+            values
+        })
     }
 }
 
-/// The payloads in `bytes`, if they are whole packets with these sequence `numbers`.
-fn packets(bytes: &[u8], mut numbers: impl Iterator<Item = u8>) -> Option<Vec<Reader<'_>>> {
+/// Reads values, and their `types` if those are sent too.
+fn parameters(packet: &mut Reader<'_>, types: &mut [u8], named: bool) -> Option<Vec<String>> {
+    let nulls = packet.take(types.len().div_ceil(8))?;
+    if !types.is_empty() && packet.byte()? == 1 {
+        for kind in &mut *types {
+            *kind = packet.take(2)?[0];
+            if named {
+                string(packet)?;
+            }
+        }
+    }
+    binary(packet, types, |index| is_set(nulls, index))
+}
+
+/// The text of a `query`. A MySQL 8 client puts the number of its attributes, a 1 and their values first.
+fn after_attributes(query: Reader<'_>) -> Option<&[u8]> {
+    let [count, 1, rest @ ..] = query.0 else { return Some(query.0) };
+    let mut rest = Reader(rest);
+    parameters(&mut rest, &mut vec![0; (*count).into()], true).and(Some(rest.0))
+}
+
+/// The type is the sixth byte from the end of a column's definition.
+fn column_types<'a>(columns: impl Iterator<Item = &'a Reader<'a>>) -> Vec<u8> {
+    columns.filter_map(|column| column.0.iter().nth_back(5).copied()).collect()
+}
+
+/// The length of the first packet.
+pub(super) fn length(bytes: &[u8]) -> Option<usize> {
+    usize::try_from(4 + Reader(bytes).little(3)?).ok()
+}
+
+/// The sequence number and the payload of each packet in `bytes`.
+fn packets(bytes: &[u8]) -> Option<Vec<(u8, Reader<'_>)>> {
     let (mut rest, mut packets) = (Reader(bytes), Vec::new());
-    while !rest.0.is_empty() {
-        let length = rest.little(3)?.try_into().ok()?;
-        rest.byte().filter(|it| Some(*it) == numbers.next())?;
-        packets.push(Reader(rest.take(length)?));
+    while let Some(length) = length(rest.0) {
+        let packet = rest.take(length)?;
+        packets.push((packet[3], Reader(&packet[4..])));
     }
     Some(packets)
+}
+
+/// Removes the offer of TLS from the `greeting` of a server.
+pub(super) fn hide_tls(greeting: &mut [u8]) {
+    // The capabilities follow the version, the id of the connection, a salt and a filler.
+    if let [_, _, _, 0, 10, rest @ ..] = greeting
+        && let Some(version) = rest.iter().position(|byte| *byte == 0)
+        && let Some(second_byte) = rest.get_mut(version + 15)
+    {
+        *second_byte &= !TLS.to_le_bytes()[1];
+    }
 }
 
 /// The low byte of the status flags, if `packet` is an OK or ends a result.
@@ -145,10 +236,6 @@ fn status(packet: &Reader<'_>) -> Option<u8> {
         0xfe => packet.0.get(3).copied(),
         _ => None,
     }
-}
-
-fn text(bytes: &[u8]) -> Option<String> {
-    str::from_utf8(bytes).ok().map(str::to_owned)
 }
 
 fn is_set(bits: &[u8], index: usize) -> bool {
@@ -215,24 +302,59 @@ mod tests {
     fn a_prepared_statement_is_shown_with_its_parameters_and_its_rows() {
         let mut connection = MySql::default();
         let prepared = connection.request(&bytes(0, &[b"\x16DO f(?, ?, ?)"]));
-        assert_eq!(prepared.unwrap(), ["PREPARE DO f(?, ?, ?)"]);
+        assert_eq!(prepared.unwrap().shown(), ["PREPARE DO f(?, ?, ?)"]);
         assert_eq!(connection.reply(&bytes(1, &[b"\0\x07\0\0\0\0\0\x03\0\0"])).unwrap(), ["OK"]);
         for parameters in
             [&b"\x02\x01\xfd\0\x06\0\x02\0"[..], b"\x02\0", b"\x03\x02\x01\xfd\0\0\x06\0\0\x02\0\0"]
         {
             let execute = [b"\x17\x07\0\0\0\0\x01\0\0\0", parameters, b"\x01k\xfe\xff"].concat();
             let shown = connection.request(&bytes(0, &[&execute]));
-            assert_eq!(shown.unwrap(), ["DO f(?, ?, ?) ['k', NULL, -2]"], "{parameters:?}");
+            assert_eq!(shown.unwrap().shown(), ["DO f(?, ?, ?) ['k', NULL, -2]"], "{parameters:?}");
         }
         let rows = bytes(1, &[b"\x01", BIGINT, END, b"\0\0\x01\0\0\0\0\0\0\0", b"\0\x04", END]);
         assert_eq!(connection.reply(&rows).unwrap(), ["[1] [NULL]"]);
     }
 
     #[test]
+    fn attributes_binary_strings_and_gbk_hide_no_statement() {
+        for (query, expected) in [
+            (&b"\x03\x01\x01\0\x01\xfe\0\x05trace\x02abDO 0"[..], "DO 0"),
+            (b"\x03DO '\xca\xd6\xbb\xfa'", "DO '手机'"),
+            (b"\x03DO _binary'\xff'", "DO _binary'\u{fffd}'"),
+        ] {
+            assert_eq!(MySql::default().request(&bytes(0, &[query])).unwrap().shown(), [expected]);
+        }
+    }
+
+    #[test]
+    fn mariadb_executes_before_its_preparation_is_answered() {
+        let mut connection = MySql::default();
+        let both = [
+            bytes(0, &[b"\x16SELECT ? -- ?"]),
+            bytes(0, &[b"\x17\xff\xff\xff\xff\0\x01\0\0\0\0\x01\x01\0\x05"]),
+        ];
+        assert_eq!(connection.request(&both.concat()).unwrap().shown(), ["SELECT ? -- ? [5]"]);
+        let replies = [
+            bytes(1, &[b"\0\x07\0\0\0\x01\0\x01\0\0", BIGINT, BIGINT]),
+            bytes(1, &[b"\x01\0", b"\0\0\x05\0\0\0\0\0\0\0", END]),
+        ];
+        assert_eq!(connection.reply(&replies.concat()).unwrap(), ["OK; [5]"]);
+        let again = bytes(0, &[b"\x17\x07\0\0\0\0\x01\0\0\0\0\0\x06"]);
+        assert_eq!(connection.request(&again).unwrap().shown(), ["SELECT ? -- ? [6]"]);
+    }
+
+    #[test]
+    fn a_greeting_loses_only_its_offer_of_tls() {
+        let mut greeting = bytes(0, &[b"\x0a8.4.0\0\x09\0\0\0saltsalt\0\xff\xff\xff"]);
+        hide_tls(&mut greeting);
+        assert!(greeting.ends_with(b"saltsalt\0\xff\xf7\xff"));
+    }
+
+    #[test]
     fn queries_and_their_replies_are_shown_and_logins_are_not() {
         let mut connection = MySql::default();
         for query in [&b"\x03DO 0"[..], b"\x03\0\x01DO 0"] {
-            assert_eq!(connection.request(&bytes(0, &[query])).unwrap(), ["DO 0"]);
+            assert_eq!(connection.request(&bytes(0, &[query])).unwrap().shown(), ["DO 0"]);
         }
         for (reply, text) in [
             (&[&b"\xff\xb5\x04#HY000no"[..]][..], "(error) no"),

@@ -7,8 +7,32 @@ use super::effect::Effect;
 pub enum Content<'a> {
     /// The words of a Redis command.
     Command(&'a [&'a [u8]]),
-    /// A line of any other protocol, as the timeline would show it. It may have secrets.
-    Line(&'a str),
+    /// The SQL statements that one request executes; none for a ping or a preparation.
+    Sql(&'a [Execution]),
+    /// A request of any other protocol.
+    Other,
+    /// Bytes that were not decoded.
+    Unreadable(Obstacle),
+}
+
+/// A statement with the values of its parameters. Both may have secrets.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Execution {
+    /// Its text, which may hold several statements.
+    pub text: String,
+    /// Each as a literal.
+    pub values: Vec<String>,
+}
+
+/// Why traffic was not decoded.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub enum Obstacle {
+    /// It is a login, or not understood.
+    Unknown,
+    /// The connection is compressed.
+    Compression,
+    /// The connection uses TLS.
+    Tls,
 }
 
 /// A request before it is forwarded.
@@ -18,6 +42,8 @@ pub struct Observed<'a> {
     pub connection: u64,
     /// Whether the last reply of a SQL server said that a transaction is open.
     pub in_transaction: bool,
+    /// The Redis database that the connection has selected.
+    pub database: u32,
     /// What it is.
     pub content: Content<'a>,
 }

@@ -3,52 +3,87 @@
 use std::collections::HashMap;
 
 use super::reader::Reader;
-use super::sql::{NULL, execution, literal, printable, remember, row};
+use super::sql::{NULL, Request, literal, printable, remember, row, text};
+
+/// The OIDs of `bigint`, `smallint` and `integer`.
+const INTEGERS: [i64; 3] = [20, 21, 23];
+
+#[derive(Debug)]
+struct Statement {
+    text: String,
+    /// The OID of each parameter, as far as the client or the server has said it.
+    types: Vec<i64>,
+}
 
 /// The state of one connection.
 #[derive(Debug, Default)]
 pub(super) struct Postgres {
     /// Its prepared statements by name.
-    statements: HashMap<String, String>,
+    statements: HashMap<Vec<u8>, Statement>,
+    /// The name of the one that was prepared last.
+    latest: Vec<u8>,
+    has_replied: bool,
     pub(super) in_transaction: bool,
 }
 
 impl Postgres {
     /// The statements that `bytes` prepare or execute.
-    pub(super) fn request(&mut self, bytes: &[u8]) -> Option<Vec<String>> {
-        let (mut executed, mut prepared) = (Vec::new(), Vec::new());
+    pub(super) fn request(&mut self, bytes: &[u8]) -> Option<Request> {
+        let mut request = Request::default();
         for (kind, mut body) in messages(bytes)? {
             match kind {
-                b'Q' => executed.push(body.terminated()?.to_owned()),
+                b'Q' => request.execute(text(body.terminated()?), Vec::new()),
                 b'P' => {
-                    let (name, text) = (body.terminated()?, body.terminated()?);
-                    remember(&mut self.statements, name.to_owned(), text.to_owned());
-                    prepared.push(format!("PREPARE {text}"));
+                    self.latest = body.terminated()?.to_vec();
+                    let (text, types) = (text(body.terminated()?), numbers(&mut body, 4)?);
+                    request.others.push(format!("PREPARE {text}"));
+                    remember(&mut self.statements, self.latest.clone(), Statement { text, types });
                 }
                 b'B' => {
                     let (_portal, name) = (body.terminated()?, body.terminated()?);
-                    let formats = usize::try_from(body.big(2)?).ok()?;
-                    body.take(2 * formats)?;
-                    executed.push(execution(self.statements.get(name)?, &values(body)?));
+                    let (Statement { text, types }, formats) =
+                        (self.statements.get(name)?, numbers(&mut body, 2)?);
+                    let is_integer = |index: usize| {
+                        formats.get(index).or(formats.first()) == Some(&1)
+                            && types.get(index).is_some_and(|oid| INTEGERS.contains(oid))
+                    };
+                    request.execute(text.clone(), values(body, is_integer)?);
                 }
                 // Describe, execute, sync, flush, close and terminate.
                 b'D' | b'E' | b'S' | b'H' | b'C' | b'X' => {}
                 _ => return None,
             }
         }
-        Some(if executed.is_empty() { prepared } else { executed })
+        Some(request)
+    }
+
+    /// Whether `reply` is the single byte that accepts or declines TLS.
+    pub(super) fn negotiates_tls(&self, reply: &[u8]) -> bool {
+        !self.has_replied && matches!(reply, b"S" | b"N")
     }
 
     /// The rows, command tags and errors in `bytes`.
     pub(super) fn reply(&mut self, bytes: &[u8]) -> Option<Vec<String>> {
+        if bytes.is_empty() {
+            return Some(Vec::new());
+        }
+        self.has_replied = true;
         let mut parts = Vec::new();
         for (kind, mut body) in messages(bytes)? {
             match kind {
-                b'D' => parts.push(row(&values(body)?)),
-                b'C' => parts.push(body.terminated()?.to_owned()),
+                b'D' => parts.push(row(&values(body, |_| false)?)),
+                b'C' => parts.push(text(body.terminated()?)),
+                b't' => {
+                    if let Some(statement) = self.statements.get_mut(&self.latest) {
+                        statement.types = numbers(&mut body, 4)?;
+                    }
+                }
                 b'E' => {
                     let mut fields = std::iter::from_fn(|| body.terminated());
-                    parts.push(format!("(error) {}", fields.find_map(|it| it.strip_prefix('M'))?));
+                    parts.push(format!(
+                        "(error) {}",
+                        text(fields.find_map(|field| field.strip_prefix(b"M"))?)
+                    ));
                 }
                 b'Z' => self.in_transaction = body.byte()? != b'I',
                 // Authentication.
@@ -58,6 +93,17 @@ impl Postgres {
         }
         Some(vec![if parts.is_empty() { "OK".to_owned() } else { parts.join(" ") }])
     }
+}
+
+/// The length of the first message. Those that start a connection have no kind.
+pub(super) fn length(bytes: &[u8]) -> Option<usize> {
+    let kind = usize::from(*bytes.first()? != 0);
+    Some(kind + u32::from_be_bytes(*bytes[kind..].first_chunk()?) as usize)
+}
+
+/// Numbers of `size` bytes, after their count.
+fn numbers(body: &mut Reader<'_>, size: usize) -> Option<Vec<i64>> {
+    (0..body.big(2)?).map(|_| body.big(size)).collect()
 }
 
 /// The kind and the body of each message, if `bytes` are whole messages.
@@ -70,14 +116,14 @@ fn messages(bytes: &[u8]) -> Option<Vec<(u8, Reader<'_>)>> {
     Some(messages)
 }
 
-/// The parameters of a statement, or the columns of a row. Their types are not known, so binary data
-/// of an integer's size is shown as one.
-fn values(mut body: Reader<'_>) -> Option<Vec<String>> {
-    let count = body.big(2)?;
-    let value = |_| {
+/// The parameters of a statement, or the columns of a row. A value of an integer's size is shown as one if
+/// it is no text, or if its index `is_integer`.
+fn values(mut body: Reader<'_>, is_integer: impl Fn(usize) -> bool) -> Option<Vec<String>> {
+    let count = usize::try_from(body.big(2)?).ok()?;
+    let value = |index| {
         let Ok(length) = usize::try_from(body.big(4)?) else { return Some(NULL.to_owned()) };
         let bytes = body.take(length)?;
-        Some(match (printable(bytes), length) {
+        Some(match (printable(bytes).filter(|_| !is_integer(index)), length) {
             (None, 1 | 2 | 4 | 8) => Reader(bytes).big(length)?.to_string(),
             _ => literal(bytes),
         })
@@ -101,12 +147,18 @@ mod tests {
         let mut connection = Postgres::default();
         let parse = (b'P', &b"s\0SELECT f($1, $2, $3)\0\0\0"[..]);
         let bind = (b'B', &b"\0s\0\0\0\0\x03\0\0\0\x01k\xff\xff\xff\xff\0\0\0\x02\xff\xfe\0\0"[..]);
-        let mut shown = |messages: &[_]| connection.request(&bytes(messages));
+        let mut shown =
+            |messages: &[_]| connection.request(&bytes(messages)).map(|request| request.shown());
         assert_eq!(shown(&[bind]), None);
         assert_eq!(shown(&[parse, (b'S', b"")]).unwrap(), ["PREPARE SELECT f($1, $2, $3)"]);
         for messages in [&[bind, (b'E', b"\0\0\0\0\0")], &[parse, bind]] {
             assert_eq!(shown(messages).unwrap(), ["SELECT f($1, $2, $3) ['k', NULL, -2]"]);
         }
+        let typed = [
+            (b'P', &b"\0DO $1\0\0\x01\0\0\0\x17"[..]),
+            (b'B', b"\0\0\0\x01\0\x01\0\x01\0\0\0\x040000\0\0"),
+        ];
+        assert_eq!(shown(&typed).unwrap(), ["DO $1 [808464432]"]);
         assert_eq!(shown(&[(b'Q', b"DO 0\0")]).unwrap(), ["DO 0"]);
         assert_eq!(shown(&[(b'p', b"hush\0")]), None);
     }

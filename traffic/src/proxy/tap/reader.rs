@@ -30,8 +30,8 @@ impl<'a> Reader<'a> {
     }
 
     /// Text that ends with a zero byte.
-    pub(super) fn terminated(&mut self) -> Option<&'a str> {
+    pub(super) fn terminated(&mut self) -> Option<&'a [u8]> {
         let text = self.take(self.0.iter().position(|it| *it == 0)?)?;
-        self.byte().and(str::from_utf8(text).ok())
+        self.byte().and(Some(text))
     }
 }

@@ -1,9 +1,13 @@
 //! What the decoders of MySQL and PostgreSQL share. Neither decodes a login, so none is ever shown.
 
+use std::borrow::Cow;
 use std::collections::HashMap;
 use std::hash::Hash;
 
+use encoding_rs::GBK;
 use itertools::Itertools as _;
+
+use super::observer::Execution;
 
 /// The most prepared statements that are remembered for a connection.
 const STATEMENTS_MAX: usize = 1_000;
@@ -25,14 +29,47 @@ pub(super) fn literal(bytes: &[u8]) -> String {
     }
 }
 
-pub(super) fn printable(bytes: &[u8]) -> Option<&str> {
+pub(super) fn printable(bytes: &[u8]) -> Option<Cow<'_, str>> {
     let is_binary = |it: char| it.is_control() && !it.is_whitespace();
-    str::from_utf8(bytes).ok().filter(|text| !text.contains(is_binary))
+    decoded(bytes).filter(|text| !text.contains(is_binary))
 }
 
-/// A prepared statement with the values of its parameters.
-pub(super) fn execution(statement: &str, values: &[String]) -> String {
-    if values.is_empty() { statement.to_owned() } else { format!("{statement} {}", row(values)) }
+/// What a client sends at once.
+#[derive(Debug, Default, PartialEq, Eq)]
+pub(super) struct Request {
+    pub(super) executed: Vec<Execution>,
+    /// Preparations and pings, which are shown if nothing is executed.
+    pub(super) others: Vec<String>,
+}
+
+impl Request {
+    pub(super) fn execute(&mut self, text: String, values: Vec<String>) {
+        self.executed.push(Execution { text, values });
+    }
+
+    pub(super) fn shown(&self) -> Vec<String> {
+        let show = |Execution { text, values }: &Execution| {
+            if values.is_empty() { text.clone() } else { format!("{text} {}", row(values)) }
+        };
+        if self.executed.is_empty() {
+            self.others.clone()
+        } else {
+            self.executed.iter().map(show).collect()
+        }
+    }
+}
+
+/// Text in UTF-8 or GBK.
+fn decoded(bytes: &[u8]) -> Option<Cow<'_, str>> {
+    str::from_utf8(bytes)
+        .ok()
+        .map(Cow::from)
+        .or_else(|| GBK.decode_without_bom_handling_and_without_replacement(bytes))
+}
+
+/// A statement or a message, which may hold binary strings.
+pub(super) fn text(bytes: &[u8]) -> String {
+    decoded(bytes).unwrap_or_else(|| String::from_utf8_lossy(bytes)).into()
 }
 
 pub(super) fn row(values: &[String]) -> String {

@@ -14,6 +14,7 @@ from urllib.parse import parse_qsl, urlsplit
 
 import caches  # noqa: F401
 import limiters  # noqa: F401
+import traps  # noqa: F401
 from designs import DESIGNS
 
 

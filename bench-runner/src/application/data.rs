@@ -1,0 +1,147 @@
+//! Which tables, keys and statements hold what a workload tests.
+
+use itertools::Itertools as _;
+use strategies::internal::sql::Lexer;
+use traffic::internal::tap::Execution;
+use workloads::internal::Statement;
+
+use crate::application::sql::Sql;
+
+/// What a command accesses.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash)]
+pub(crate) struct Topics {
+    pub(crate) stock: bool,
+    pub(crate) orders: bool,
+    pub(crate) rebuild: bool,
+}
+
+/// Where a query finds its rows.
+#[derive(Debug, Clone, Default)]
+pub(super) struct Source {
+    tables: Vec<String>,
+    /// A Redis key, split at its item.
+    key: Vec<String>,
+}
+
+impl Source {
+    pub(super) fn of(query: &Statement) -> Self {
+        if let Some(key) = query.words.get(1) {
+            return Self {
+                key: key.split("{{item}}").map(str::to_owned).collect(),
+                ..Self::default()
+            };
+        }
+        let readings = [Lexer::MySql, Lexer::Postgres].map(|lexer| Sql::split(lexer, &query.text));
+        Self {
+            tables: readings.iter().flatten().flat_map(Sql::tables).map(str::to_owned).collect(),
+            ..Self::default()
+        }
+    }
+
+    fn has_key(&self, word: &[u8]) -> bool {
+        match &self.key[..] {
+            [whole] => word == whole.as_bytes(),
+            [before, after] => {
+                let item = word.strip_prefix(before.as_bytes());
+                let item = item.and_then(|rest| rest.strip_suffix(after.as_bytes()));
+                item.is_some_and(|rest| rest.iter().all(u8::is_ascii_digit))
+            }
+            _ => false,
+        }
+    }
+}
+
+/// A part of a statement, in which `*` is any text. It begins and ends with whole words.
+#[derive(Debug, Clone)]
+pub(super) struct Pattern {
+    parts: Vec<String>,
+    /// Whether a statement must also name the current item.
+    needs_item: bool,
+}
+
+/// `sql` in lower case, without quotes around names and with single spaces.
+fn normalised(sql: &str) -> String {
+    sql.to_lowercase().replace(['`', '"'], "").split_whitespace().join(" ")
+}
+
+impl Pattern {
+    pub(super) fn new(written: &str, needs_item: bool) -> Self {
+        Self {
+            parts: normalised(&written.replace("{{item}}", "*"))
+                .split('*')
+                .map(str::to_owned)
+                .collect(),
+            needs_item,
+        }
+    }
+
+    fn matches(&self, statement: &str) -> bool {
+        let (text, is_in_name) =
+            (normalised(statement), |sign: char| sign.is_alphanumeric() || sign == '_');
+        let splits_word =
+            |at: usize| text[..at].ends_with(is_in_name) && text[at..].starts_with(is_in_name);
+        let end_of = |from: usize, (index, part): (usize, &String)| {
+            let starts = text[from..].match_indices(part).map(|(at, _)| from + at);
+            let mut ends =
+                starts.filter(|at| index > 0 || !splits_word(*at)).map(|at| at + part.len());
+            ends.find(|at| index + 1 < self.parts.len() || !splits_word(*at))
+        };
+        self.parts.iter().enumerate().try_fold(0, end_of).is_some()
+    }
+}
+
+/// Where the stock and the orders of a sale are, or what rebuilds a cache.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Data {
+    pub(super) stock: Source,
+    pub(super) orders: Source,
+    pub(super) rebuild: Option<Pattern>,
+    /// The item that was created last.
+    pub(super) item: u64,
+}
+
+impl Data {
+    fn topics(&self, accesses: impl Fn(&Source) -> bool) -> Topics {
+        Topics { stock: accesses(&self.stock), orders: accesses(&self.orders), rebuild: false }
+    }
+
+    /// Those of a Redis command with these `words`; `None` if it may use any key.
+    pub(super) fn of_keys(&self, words: Option<&[&[u8]]>) -> Topics {
+        self.topics(|source| {
+            !source.key.is_empty()
+                && words.is_none_or(|words| words.iter().any(|word| source.has_key(word)))
+        })
+    }
+
+    /// Those of statements on these `tables`; `None` if they may use any.
+    pub(super) fn of_statements(&self, executed: &[Execution], tables: Option<&[&str]>) -> Topics {
+        let item = self.item.to_string();
+        let rebuilds = |pattern: &Pattern, Execution { text, values }: &Execution| {
+            pattern.matches(text)
+                && (!pattern.needs_item
+                    || values.iter().chain([text]).any(|part| part.contains(&item)))
+        };
+        let rebuild = self
+            .rebuild
+            .as_ref()
+            .is_some_and(|pattern| executed.iter().any(|one| rebuilds(pattern, one)));
+        let is_named = |table: &String| tables.is_none_or(|tables| tables.contains(&&**table));
+        Topics { rebuild, ..self.topics(|source| source.tables.iter().any(is_named)) }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_pattern_matches_whole_names_unless_it_has_a_wildcard() {
+        let matches = |pattern| {
+            ["select a from `goods` g", "SELECT * FROM goods_image"]
+                .map(|text| Pattern::new(pattern, false).matches(text))
+        };
+        assert_eq!(matches("SELECT * FROM goods"), [true, false]);
+        assert_eq!(matches("FROM goods*"), [true, true]);
+        assert_eq!(matches("image"), [false, false]);
+    }
+}

@@ -1,0 +1,20 @@
+//! The implementations of [`Kind`].
+
+pub(crate) mod cache;
+mod limiter;
+pub(crate) mod rows;
+mod sale;
+
+use workloads::internal::{HttpWorkload, Terms};
+
+use crate::application::kind::Kind;
+
+pub(crate) fn of(workload: &HttpWorkload) -> Box<dyn Kind + '_> {
+    match workload.terms {
+        Terms::Sale { stock, buyers, .. } => Box::new(sale::Sale { workload, stock, buyers }),
+        Terms::Limit { quota, users } => Box::new(limiter::Limiter { quota, users }),
+        Terms::Cache { ref rebuild, allowed, every } => {
+            Box::new(cache::Cache { workload, rebuild, allowed, every })
+        }
+    }
+}

@@ -1,0 +1,123 @@
+//! Reads the stock and the orders of a sale.
+
+use std::collections::{BTreeMap, HashMap};
+use std::time::Duration;
+
+use anyhow::{Context as _, Result, bail};
+use itertools::Itertools as _;
+use results::internal::http::{Balance, HttpRecord, HttpRequest, Log, Rows};
+use results::text::message::text;
+use strategies::clock::Moment;
+use tokio::time::sleep;
+use traffic::proxy::tap::shortened;
+
+use crate::application::client::AppClient;
+use crate::application::stores::Table;
+
+/// The pause between two readings.
+const POLL: Duration = Duration::from_millis(100);
+
+/// Rows that keep changing are waited for ten times `settle`, and at least for this long.
+const SETTLING_MIN: Duration = Duration::from_mins(1);
+
+/// The most rows that are shown of a query.
+const SHOWN_MAX: usize = 3;
+
+/// What `orders` and `remaining` return. The orders come first: a deduction in between only
+/// makes the stock smaller, which is no violation.
+async fn tables(client: &AppClient<'_>, items: &[u64]) -> Result<[Table; 2]> {
+    let queries = ["orders", "remaining"]
+        .into_iter()
+        .flat_map(|option| client.workload.statements_of(option));
+    client.stores.read(queries, items).await
+}
+
+/// The rows of the `items`, which count from `first_item`.
+pub(super) async fn read(
+    client: &AppClient<'_>,
+    first_item: u64,
+    items: &[u32],
+) -> Result<BTreeMap<u32, Rows>> {
+    let numbers = items.iter().map(|item| first_item + u64::from(*item)).collect_vec();
+    let [orders, remaining] = tables(client, &numbers).await?;
+    let indices: HashMap<_, _> = numbers.into_iter().zip(items).collect();
+    let index = |item: &str| indices.get(&item.trim().parse().ok()?).map(|index| **index);
+    let mut all = BTreeMap::<u32, Rows>::new();
+    for row in &orders {
+        let (item, buyer) = match &row[..] {
+            [item, user] => (item, client.buyer_named(user)),
+            [item] if client.workload.terms.per_user().is_none() => (item, None),
+            _ => bail!(text!("app-two-columns", option = "orders", count = row.len())),
+        };
+        let Some(item) = index(item) else { continue };
+        all.entry(item).or_default().orders.push(buyer.unwrap_or(0));
+    }
+    for row in &remaining {
+        let [item, units] = &row[..] else {
+            bail!(text!("app-two-columns", option = "remaining", count = row.len()))
+        };
+        let Some(item) = index(item) else { continue };
+        let whole = units.split('.').next().and_then(|whole| whole.trim().parse::<i64>().ok());
+        let units = whole.with_context(|| {
+            let value = client.stores.mask.apply(units).escape_debug().to_string();
+            text!("app-stock-not-a-number", value)
+        })?;
+        let sum = all.entry(item).or_default().remaining.get_or_insert(0);
+        *sum = sum.saturating_add(units);
+    }
+    for rows in all.values_mut() {
+        rows.orders.sort_unstable();
+    }
+    Ok(all)
+}
+
+/// Reads the rows of the `items` into `record`, and returns whether they have changed. It has none after an error.
+pub(crate) async fn refresh(
+    client: &AppClient<'_>,
+    record: &mut HttpRecord,
+    items: &[u32],
+) -> Result<bool> {
+    let Log::Sale(log) = &mut record.log else { return Ok(false) };
+    let rows = read(client, record.first_item, items).await.inspect_err(|_| log.rows = None)?;
+    Ok(log.rows.replace(rows) != log.rows)
+}
+
+/// Reads the rows until they account for `requests`, or have not changed for `settle`.
+pub(super) async fn settle(
+    client: &AppClient<'_>,
+    record: &mut HttpRecord,
+    requests: &[HttpRequest],
+) -> Result<()> {
+    let items = requests.iter().map(|request| request.item).dedup().collect_vec();
+    let (settle, began) = (client.workload.terms.settle(), Moment::now());
+    let mut changed = began;
+    while changed.since(began) <= settle.saturating_mul(10).max(SETTLING_MIN) {
+        let asked = Moment::now();
+        if refresh(client, record, &items).await? {
+            changed = Moment::now();
+        } else if !record.balances(requests).iter().any(Balance::is_incomplete) {
+            break;
+        } else if asked.since(changed) >= settle
+            && let Log::Sale(log) = &mut record.log
+        {
+            log.unchanged_ms = Some(settle.as_millis().try_into()?);
+            break;
+        }
+        sleep(POLL).await;
+    }
+    Ok(())
+}
+
+/// A line for each query, with the rows of `item`, or with others if it has none.
+pub(super) async fn shown(client: &AppClient<'_>, item: u64) -> Result<Vec<String>> {
+    let line = |option: &str, table: Table| {
+        let (own, other): (Table, Table) =
+            table.into_iter().partition(|row| row.contains(&item.to_string()));
+        let rows = own.iter().chain(other.iter().filter(|_| own.is_empty())).take(SHOWN_MAX);
+        let mut rows = rows
+            .map(|row| format!("({})", row.iter().map(|value| value.escape_debug()).join(", ")));
+        format!("{option}: [{}]", shortened(&client.stores.mask.apply(&rows.join(", ")), 200))
+    };
+    let [orders, remaining] = tables(client, &[item]).await?;
+    Ok(vec![line("remaining", remaining), line("orders", orders)])
+}

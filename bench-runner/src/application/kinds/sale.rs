@@ -1,0 +1,142 @@
+//! A sale, whose rows are compared with its replies.
+
+use std::time::Duration;
+
+use anyhow::Result;
+use async_trait::async_trait;
+use itertools::Itertools as _;
+use results::history::event::Outcome;
+use results::internal::http::{HttpRecord, HttpRequest, ITEMS_MAX, Rows};
+use results::text::message::text;
+use strategies::clock::Moment;
+use tokio::time::sleep;
+use workloads::internal::HttpWorkload;
+
+use crate::application::client::AppClient;
+use crate::application::data::{Data, Source};
+use crate::application::kind::{Kind, Supply};
+use crate::application::kinds::rows;
+use crate::application::visit::{USERS, Visit};
+
+/// How often an instance is probed, if it stores the order and its reply matches no rule.
+const ATTEMPTS: u64 = USERS - 1;
+
+const CONTENDER_PAUSE: Duration = Duration::from_millis(50);
+
+pub(super) struct Sale<'a> {
+    pub(super) workload: &'a HttpWorkload,
+    pub(super) stock: u32,
+    pub(super) buyers: u32,
+}
+
+#[async_trait(?Send)]
+impl Kind for Sale<'_> {
+    #[expect(
+        clippy::cast_possible_truncation,
+        clippy::cast_sign_loss,
+        reason = "the cast saturates"
+    )]
+    fn supply(&self, requests: f64, threads: u32) -> Supply {
+        let items =
+            ((requests / f64::from(self.buyers)) as u32).saturating_add(threads).min(ITEMS_MAX);
+        Supply { items, stock: self.stock, users: u64::from(items) * u64::from(self.buyers) }
+    }
+
+    fn data(&self) -> Data {
+        let source =
+            |option| self.workload.statements_of(option).next().map(Source::of).unwrap_or_default();
+        Data { stock: source("remaining"), orders: source("orders"), ..Data::default() }
+    }
+
+    async fn probe(&self, visit: &mut Visit<'_>) -> Result<Option<String>> {
+        let problem = problem(visit).await?;
+        visit.stored = rows::shown(visit.client, visit.record.first_item).await?;
+        Ok(problem)
+    }
+
+    /// While a fault holds back the write of an item, buys it from the next instance. Its own buyers
+    /// give up before a lease ends, and the load moves on to other items.
+    async fn accompany(
+        &self,
+        client: &AppClient<'_>,
+        record: &mut HttpRecord,
+        supply: Supply,
+    ) -> Result<()> {
+        let range = record.first_item..record.first_item + u64::from(supply.items);
+        loop {
+            sleep(CONTENDER_PAUSE).await;
+            let Some((holder, item)) = client.wire.caught_item(&range) else { continue };
+            let (item, count) = (item - range.start, record.contenders.len());
+            let user = ((item + 1) * u64::from(self.buyers) + count as u64) % supply.users;
+            let instance = (holder + 1) % client.briefing.urls.len();
+            let buyer = client.briefing.users.buyer(user);
+            let wanted =
+                HttpRequest::new(item.try_into()?, buyer, instance.try_into()?, Moment::now().0);
+            // Its outcome stays unknown if the load ends meanwhile.
+            record.contenders.push(wanted);
+            record.contenders[count] = client.ask(record, wanted).await.request;
+        }
+    }
+
+    async fn observe(
+        &self,
+        client: &AppClient<'_>,
+        record: &mut HttpRecord,
+        requests: &[HttpRequest],
+    ) -> Result<()> {
+        rows::settle(client, record, requests).await
+    }
+}
+
+async fn problem(visit: &mut Visit<'_>) -> Result<Option<String>> {
+    for attempt in 0..ATTEMPTS {
+        (visit.record, visit.asked) = (visit.client.offer(1, 1).await?, Vec::new());
+        let before = stored(visit).await?;
+        if before.remaining != Some(1) {
+            return Ok(Some(text!("app-probe-no-stock", count_item = visit.record.first_item)));
+        }
+        if !before.orders.is_empty() {
+            return Ok(Some(text!("app-probe-early-order")));
+        }
+        match buy(visit, attempt).await? {
+            (Outcome::Granted, rows) => return problem_after_sale(visit, rows).await,
+            (Outcome::Unknown, rows) if !rows.orders.is_empty() => {}
+            _ => break,
+        }
+    }
+    Ok(visit.mismatch(Outcome::Granted))
+}
+
+async fn problem_after_sale(visit: &mut Visit<'_>, rows: Rows) -> Result<Option<String>> {
+    match rows.orders[..] {
+        [] => return Ok(Some(text!("app-probe-no-order"))),
+        [0] if visit.client.workload.terms.per_user().is_none() => {}
+        [buyer] if buyer == visit.asked[0].request.buyer => {}
+        _ => return Ok(Some(text!("app-probe-other-order"))),
+    }
+    if rows.remaining != Some(0) {
+        return Ok(Some(text!("app-probe-not-deducted")));
+    }
+    Ok(match buy(visit, ATTEMPTS).await? {
+        // The scenario is right, and the load will show the oversell.
+        (_, rows) if rows.orders.len() > 1 => None,
+        (Outcome::Granted, _) => Some(text!("app-probe-sold-too-wide")),
+        (Outcome::Refused | Outcome::Denied, _) => None,
+        _ => visit.mismatch(Outcome::Refused),
+    })
+}
+
+/// The outcome for a new buyer, and the rows afterwards.
+async fn buy(visit: &mut Visit<'_>, attempt: u64) -> Result<(Outcome, Rows)> {
+    let outcome = visit.send(attempt).await;
+    let requests = visit.asked.iter().map(|asked| asked.request).collect_vec();
+    rows::settle(visit.client, &mut visit.record.clone(), &requests).await?;
+    Ok((outcome, stored(visit).await?))
+}
+
+async fn stored(visit: &Visit<'_>) -> Result<Rows> {
+    Ok(rows::read(visit.client, visit.record.first_item, &[0])
+        .await?
+        .remove(&0)
+        .unwrap_or_default())
+}

@@ -1,0 +1,44 @@
+//! The requests with which one instance is probed.
+
+use results::history::event::Outcome;
+use results::internal::http::{HttpRecord, HttpRequest};
+use results::text::message::text;
+
+use crate::application::client::{AppClient, Asked};
+
+/// The users of one visit.
+pub(super) const USERS: u64 = 6;
+
+pub(crate) struct Visit<'a> {
+    pub(super) client: &'a AppClient<'a>,
+    pub(super) instance: u8,
+    pub(super) first_user: u64,
+    pub(super) record: HttpRecord,
+    pub(super) asked: Vec<Asked>,
+    /// Lines that show what is stored, if something does not fit.
+    pub(super) stored: Vec<String>,
+}
+
+impl Visit<'_> {
+    /// The outcome of a request of the user with this `index`.
+    pub(super) async fn send(&mut self, index: u64) -> Outcome {
+        let user = self.client.briefing.users.buyer(self.first_user + index);
+        let asked =
+            self.client.ask(&self.record, HttpRequest::new(0, user, self.instance, 0)).await;
+        let outcome = asked.request.outcome;
+        self.asked.push(asked);
+        outcome
+    }
+
+    /// Why the last reply does not have the `expected` outcome; `None` if there is no rule for that.
+    pub(super) fn mismatch(&self, expected: Outcome) -> Option<String> {
+        let option = self.client.workload.rule_for(expected)?;
+        Some(match self.asked.last().map(|it| &it.answer) {
+            Some(answer) if answer.reply.is_err() => text!("app-probe-no-reply"),
+            Some(answer) if !answer.matched.is_empty() => {
+                text!("app-probe-other-rule", option, names = answer.matched.join(", "))
+            }
+            _ => text!("app-probe-no-rule", option),
+        })
+    }
+}

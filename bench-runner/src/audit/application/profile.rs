@@ -1,0 +1,149 @@
+//! Traces single requests before any fault. The traces give the checks their steps.
+
+use std::time::Duration;
+
+use anyhow::{Context as _, Result};
+use itertools::Itertools as _;
+use results::audit::message::Code;
+use strategies::strategy::BackendKind;
+use tokio::time::sleep;
+use traffic::internal::tap::Obstacle;
+use workloads::internal::USER;
+
+use crate::application::commands::{Key, Shape, Verb};
+use crate::application::wire::Recording;
+use crate::audit::application::ending::Ending;
+use crate::audit::application::lock_state::{look, shown};
+use crate::audit::application::stage::Stage;
+use crate::audit::application::trace::Trace;
+
+/// How long the application is watched for the commands of its background jobs.
+const IDLE: Duration = Duration::from_millis(2_200);
+
+const TRACES: u32 = 3;
+
+pub(super) struct Profile {
+    /// The first buyer of an item.
+    pub(super) first: Trace,
+    /// The next buyer, on another instance. No cache of the item is empty any more.
+    pub(super) next: Trace,
+    /// The first buyer again, on that instance.
+    pub(super) again: Trace,
+    pub(super) idle: Recording,
+    /// The value of `user` for the first buyer.
+    pub(super) user: String,
+    /// How long a request takes.
+    pub(super) latency: Duration,
+}
+
+/// The trace of `recording`, without the keys that Redis shows to be no locks.
+async fn confirmed(stage: &Stage<'_>, recording: Recording, item: u64) -> Result<Trace> {
+    let mut trace = Trace::new(recording, item, |key| shown(stage, key));
+    for lock in std::mem::take(&mut trace.locks) {
+        let (left, is_released) = (look(stage, &lock.key).await?, lock.released.is_some());
+        let is_lock = match trace.recording.sent[lock.acquired].shape.verb {
+            Verb::SetIfAbsent => is_released || left.is_none_or(|left| left.has_lease()),
+            _ => is_released && left.is_none(),
+        };
+        trace.locks.extend(is_lock.then_some(lock));
+    }
+    Ok(trace)
+}
+
+impl Profile {
+    /// `None` for an application without proxies.
+    pub(super) async fn trace(stage: &Stage<'_>) -> Result<Option<Self>> {
+        if stage.instances().is_empty() {
+            return Ok(None);
+        }
+        let stock = stage.client.workload.terms.stock().unwrap_or(TRACES).min(TRACES);
+        let (mut case, buyer) = (stage.offer(1, stock).await?, stage.buyer());
+        sleep(IDLE).await;
+        let idle = stage.wire.end_recording();
+        stage.wire.ignore(&idle);
+        let (mut traces, mut latency) = (Vec::new(), Duration::MAX);
+        for (instance, buyer) in
+            [(0, buyer), (stage.other(0), stage.buyer()), (stage.other(0), buyer)]
+        {
+            if stock < TRACES {
+                case = stage.offer(1, stock).await?;
+            }
+            let item = case.record.first_item;
+            stage.client.expire(item).await?;
+            stage.wire.start_recording();
+            let asked = stage.ask(&case, instance, buyer).await.request;
+            latency = latency.min(Duration::from_nanos(asked.ended - asked.sent));
+            traces.push(confirmed(stage, stage.close(&mut case).await?.recording, item).await?);
+        }
+        let user = stage.client.briefing.users.value(buyer, USER).into_owned();
+        let (first, next, again) =
+            traces.into_iter().collect_tuple().context("a trace is missing")?;
+        Ok(Some(Self { first, next, again, idle, user, latency }))
+    }
+
+    /// The result of a check that needs the critical commands, if none was seen.
+    pub(super) fn untraceable(&self) -> Option<Ending> {
+        if self.first.shapes().any(Shape::is_critical) {
+            return None;
+        }
+        let reason = self.first.shapes().find_map(|shape| {
+            let code = match shape.verb {
+                Verb::Unreadable(Obstacle::Tls) => Code::TrafficEncrypted,
+                Verb::Unreadable(Obstacle::Compression) => Code::TrafficCompressed,
+                Verb::Unreadable(_)
+                    if self
+                        .first
+                        .shapes()
+                        .all(|other| other.backend != shape.backend || other == shape) =>
+                {
+                    Code::TrafficUnknown
+                }
+                _ => return None,
+            };
+            Some(code.with([shape.backend.backend_name()]))
+        });
+        Some(
+            Ending::inconclusive(reason.unwrap_or(Code::NoWriteSeen.into()))
+                .with_timeline(&self.first.recording),
+        )
+    }
+
+    /// The commands that acquire its locks.
+    pub(super) fn acquires(&self) -> Vec<Shape> {
+        self.next
+            .locks
+            .iter()
+            .map(|lock| self.next.recording.sent[lock.acquired].shape.clone())
+            .collect()
+    }
+
+    pub(super) fn has_no_lock(&self) -> bool {
+        self.next.locks.is_empty() && !self.next.may_hide_lock()
+    }
+
+    /// Whether two buyers of one item take different locks.
+    pub(super) fn locks_each_user(&self) -> bool {
+        self.next
+            .locks
+            .iter()
+            .any(|own| self.first.locks.iter().all(|other| other.identity != own.identity))
+    }
+
+    /// The server besides a database that a request depends on.
+    pub(super) fn lock_server(&self) -> Option<BackendKind> {
+        self.next
+            .shapes()
+            .find(|shape| !shape.is_sql() && shape.verb != Verb::Poll)
+            .map(|shape| shape.backend)
+    }
+
+    /// The keys that consumers and background jobs use.
+    pub(super) fn queues(&self) -> impl Iterator<Item = &Key> {
+        let polls = self.first.recording.sent.iter().filter(|sent| sent.shape.verb == Verb::Poll);
+        polls
+            .chain(&self.idle.sent)
+            .map(|sent| &sent.key)
+            .filter(|key| !key.name.is_empty())
+            .unique()
+    }
+}

@@ -1,0 +1,213 @@
+//! Generates the cases of a sale: a disturbance at a step, with a rival and a stock.
+
+use itertools::{Itertools as _, iproduct};
+use results::audit::message::{Code, Message};
+use strategies::strategy::BackendKind;
+use workloads::internal::Terms;
+
+use crate::application::commands::Verb;
+use crate::application::wire::Target;
+use crate::audit::application::profile::Profile;
+use crate::audit::application::trace::Step;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Disturbance {
+    /// The step is held back while a rival buys.
+    LateCommand,
+    LateCommit,
+    /// The same, and the rival is the same buyer.
+    Resubmission,
+    /// It is held back until the rival's acquire has timed out.
+    SlowHolder,
+    /// It is held back until the lease has ended.
+    Overrun,
+    /// Meanwhile Redis loses what the request has written.
+    Failover,
+    LostReply,
+    Crash,
+    /// The lock's server does not answer.
+    Stall,
+    /// It resets every connection.
+    Outage,
+}
+
+impl Disturbance {
+    /// Whether it is more than a delay.
+    pub(super) const fn is_fault(self) -> bool {
+        !matches!(self, Self::LateCommand | Self::LateCommit | Self::Resubmission)
+    }
+
+    /// Whether the holder loses its lock, which no lock with a lease can prevent.
+    pub(super) const fn takes_lock(self) -> bool {
+        matches!(self, Self::Overrun | Self::Failover)
+    }
+
+    /// The event in a timeline that shows it.
+    pub(super) const fn event(self) -> Code {
+        match self {
+            Self::Failover => Code::ReplacedByReplica,
+            Self::LostReply => Code::ReplyLost,
+            Self::Crash => Code::Crashed,
+            Self::Stall => Code::ServerStalls,
+            Self::Outage => Code::ServerResets,
+            _ => Code::RequestHeld,
+        }
+    }
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) struct Buyers {
+    /// Whether the rival is the same buyer.
+    pub(super) are_same: bool,
+    /// The units that the buyer has bought before.
+    pub(super) earlier: u32,
+    pub(super) stock: u32,
+}
+
+impl Buyers {
+    pub(super) fn two(terms: &Terms, stock: u32) -> Self {
+        Self { are_same: false, earlier: 0, stock: stock.min(terms.stock().unwrap_or(1)) }
+    }
+
+    /// One who may buy one more unit.
+    pub(super) fn same(terms: &Terms) -> Self {
+        let limit = terms.per_user().unwrap_or(1);
+        Self { are_same: true, earlier: limit - 1, ..Self::two(terms, limit + 1) }
+    }
+}
+
+#[derive(Clone)]
+pub(super) struct SaleCase {
+    pub(super) disturbance: Disturbance,
+    pub(super) buyers: Buyers,
+    /// `None` if the disturbance comes before or after the whole request.
+    pub(super) step: Option<Step>,
+}
+
+/// Whether the situation of a case occurred.
+pub(super) enum Occurrence {
+    /// With what the application did in it.
+    Shown(Message),
+    /// With the remedy.
+    Missed(Code),
+    /// Why it cannot occur.
+    Impossible(Message),
+}
+
+/// What was seen while a case was played.
+pub(super) struct Played {
+    pub(super) occurrence: Occurrence,
+    /// What would explain a violation.
+    pub(super) cause: Option<Message>,
+    /// Whether a lease may have ended, although the case needs it to last.
+    pub(super) may_have_overrun: bool,
+    /// Whether further cases would only repeat a long wait.
+    pub(super) is_enough: bool,
+}
+
+impl From<Occurrence> for Played {
+    fn from(occurrence: Occurrence) -> Self {
+        Self { occurrence, cause: None, may_have_overrun: false, is_enough: false }
+    }
+}
+
+impl SaleCase {
+    pub(super) fn target(&self) -> Target {
+        self.step.as_ref().map_or(Target::Critical, |step| step.target.clone())
+    }
+
+    /// Whether a request may do without its step, such as one that fills a cache.
+    pub(super) fn is_optional(&self) -> bool {
+        self.step
+            .as_ref()
+            .is_some_and(|step| !step.shape.is_critical() && step.shape.verb != Verb::Commit)
+    }
+
+    pub(super) fn situation(&self, profile: &Profile) -> Message {
+        let code = match (self.disturbance, self.buyers.are_same) {
+            (Disturbance::LateCommand, _) => Code::RivalBuys,
+            (Disturbance::LateCommit, _) => Code::RivalBuysAtCommit,
+            (Disturbance::Resubmission, _) | (Disturbance::SlowHolder, true) => Code::SameBuyerBuys,
+            (Disturbance::SlowHolder, false) => Code::RivalWaits,
+            (Disturbance::Overrun, false) => Code::RivalBuysAfterLease,
+            (Disturbance::Overrun, true) => Code::SameBuyerAfterLease,
+            (Disturbance::Failover, false) => Code::RivalBuysAfterFailover,
+            (Disturbance::Failover, true) => Code::SameBuyerAfterFailover,
+            (Disturbance::LostReply, _) => Code::CommitReplyLost,
+            (Disturbance::Crash, _) => Code::KilledInPurchase,
+            (outage @ (Disturbance::Stall | Disturbance::Outage), _) => {
+                return outage.event().with(profile.lock_server().map(BackendKind::backend_name));
+            }
+        };
+        code.into()
+    }
+}
+
+/// The steps to which `disturbance` applies, or why there are none. `ends_leases` is whether a lease can be
+/// ended without waiting for it.
+fn steps(
+    disturbance: Disturbance,
+    profile: &Profile,
+    ends_leases: bool,
+) -> Result<Vec<Option<Step>>, Code> {
+    let (changes, guarded) = (profile.first.changes(), profile.first.guarded());
+    let has_lock = !profile.first.locks.is_empty();
+    let steps = match disturbance {
+        Disturbance::LateCommand => {
+            changes.filter(|step| step.shape.verb != Verb::Commit).collect_vec()
+        }
+        Disturbance::LateCommit => changes.filter(|step| step.shape.verb == Verb::Commit).collect(),
+        Disturbance::Resubmission => changes.collect(),
+        Disturbance::SlowHolder | Disturbance::Overrun if profile.has_no_lock() => {
+            return Err(Code::TakesNoLock);
+        }
+        Disturbance::Overrun if has_lock && ends_leases => guarded,
+        Disturbance::Failover if !has_lock => {
+            // What a failover loses then is a write.
+            let mut later = changes.skip_while(|step| step.shape.backend != BackendKind::Redis);
+            return later
+                .next()
+                .map(|_| vec![later.find(|step| step.shape.is_sql())])
+                .ok_or(Code::UsesNoServer);
+        }
+        Disturbance::SlowHolder | Disturbance::Overrun | Disturbance::Failover => {
+            guarded.into_iter().take(1).collect()
+        }
+        Disturbance::LostReply => {
+            changes.filter(|step| step.is_durable && !step.is_of_lock).collect()
+        }
+        Disturbance::Crash => {
+            // A crash before the first leaves nothing behind, and one within a transaction equals one at its end.
+            let durable = changes.filter(|step| step.is_durable).collect_vec();
+            durable[usize::from(durable.len() > 1)..].to_vec()
+        }
+        Disturbance::Stall | Disturbance::Outage => {
+            return profile.lock_server().map(|_| vec![None]).ok_or(Code::UsesNoServer);
+        }
+    };
+    if steps.is_empty() { Err(Code::NoCommit) } else { Ok(steps.into_iter().map(Some).collect()) }
+}
+
+/// The cases for `disturbance`, or why it does not apply.
+pub(super) fn generate(
+    disturbance: Disturbance,
+    terms: &Terms,
+    profile: &Profile,
+    ends_leases: bool,
+) -> Result<Vec<SaleCase>, Code> {
+    let (last_unit, several, same) =
+        (Buyers::two(terms, 1), Buyers::two(terms, 2), Buyers::same(terms));
+    let has_limit = terms.per_user().is_some();
+    let mut buyers = match disturbance {
+        Disturbance::LateCommand | Disturbance::LateCommit => vec![last_unit, several],
+        Disturbance::Resubmission if !has_limit => return Err(Code::NoLimitPerUser),
+        Disturbance::Resubmission | Disturbance::LostReply | Disturbance::Crash => vec![same],
+        _ if profile.locks_each_user() => vec![same, last_unit, several],
+        _ if has_limit => vec![last_unit, several, same],
+        _ => vec![last_unit, several],
+    };
+    buyers.dedup();
+    Ok(iproduct!(buyers, steps(disturbance, profile, ends_leases)?)
+        .map(|(buyers, step)| SaleCase { disturbance, buyers, step })
+        .collect())
+}

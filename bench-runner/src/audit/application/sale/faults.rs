@@ -1,0 +1,124 @@
+//! The cases in which a server, a connection or an instance fails during a purchase.
+
+use std::cell::Cell;
+use std::time::Duration;
+
+use anyhow::{Context as _, Result};
+use futures_util::future::{join, join_all};
+use results::audit::message::Code;
+use results::text::message::text;
+use strategies::clock::Moment;
+use strategies::strategy::BackendKind;
+use tokio::time::sleep;
+use traffic::proxy::condition::Condition;
+use traffic::proxy::tap::Effect;
+
+use crate::audit::application::holder::{Holder, TIMEOUT_MAX};
+use crate::audit::application::sale::cases::{Disturbance, Occurrence, Played};
+use crate::audit::application::sale::race::Scene;
+use crate::audit::application::stage::{PAUSE, reset, until};
+use crate::backends::redis::replicated::settled;
+use crate::faults::server::outage::Outage;
+use crate::network::redis_connection::ask_once;
+use crate::plan::server_name;
+
+impl Scene<'_, '_> {
+    /// Redis is replaced by one that has a snapshot from before the request, as a replica that lags
+    /// would. Its address stays, as it does behind DNS or a cloud endpoint.
+    pub(super) async fn failover(&self) -> Result<Played> {
+        let (stage, server) = (self.stage, server_name(BackendKind::Redis, 1));
+        if stage.testbed.lock().await.own(&server).is_err() {
+            return Ok(Played {
+                is_enough: true,
+                ..Occurrence::Impossible(Code::NeedsManagedRedis.into()).into()
+            });
+        }
+        ask_once::<()>(stage.client.stores.address(Some(BackendKind::Redis))?, &["SAVE"]).await?;
+        let replace = async |_: &Holder| {
+            stage.note(None, Code::ReplacedByReplica);
+            let (mut testbed, mut outage) = (stage.testbed.lock().await, Outage::default());
+            outage.kill(&mut testbed, &server).await?;
+            outage.end(&mut testbed).await?;
+            let is_back =
+                async || Ok((!outage.is_over(&mut testbed).await?).then(|| server.clone()));
+            settled(is_back).await.with_context(|| text!("audit-servers-not-back"))
+        };
+        self.race(replace).await
+    }
+
+    /// Loses the reply to the step. A buyer who is not told of a sale tries again.
+    pub(super) async fn lose_reply(&self) -> Played {
+        let stage = self.stage;
+        stage.wire.set_trap(None, self.spec.target(), Effect::LoseReply);
+        let is_sold = stage.ask(self.case, 0, self.buyer).await.succeeded();
+        if until(stage.client.workload.terms.settle(), || stage.wire.caught().pop()).await.is_none()
+        {
+            return Occurrence::Missed(Code::StepNotReached).into();
+        }
+        sleep(PAUSE).await;
+        stage.release();
+        if !is_sold {
+            stage.ask_in_time(self.case, stage.other(0), self.buyer).await;
+        }
+        Occurrence::Shown(Code::SoldOut.into()).into()
+    }
+
+    /// Two requests come while no instance reaches the lock's server.
+    pub(super) async fn lose_server(&self) -> Result<Played> {
+        let Self { stage, profile, .. } = *self;
+        let server = profile.lock_server().context("a request uses no server")?;
+        let (stalls, began) = (self.spec.disturbance == Disturbance::Stall, Moment::now());
+        // A client that queues its commands until it has reconnected shows no error, so it is given one.
+        let mut on_redis =
+            profile.next.steps().filter(|step| !stalls && step.shape.backend == BackendKind::Redis);
+        let acquire = on_redis.find(|step| {
+            step.is_of_lock || step.shape.is_change() && profile.next.locks.is_empty()
+        });
+        stage.note(None, self.spec.situation(profile));
+        stage.set(server, &if stalls { Condition::default().silenced() } else { reset() });
+        let (both, replies) = ([(0, self.buyer), (stage.other(0), self.rival())], Cell::new(0));
+        let buying = both.map(async |(instance, buyer)| {
+            stage.wire.set_trap(Some(instance), self.guarded_write(), Effect::HoldRequest);
+            stage.ask(self.case, instance, buyer).await;
+            replies.set(replies.get() + 1);
+        });
+        let healing = async {
+            let have_reacted = || (stage.wire.held() + replies.get() >= both.len()).then_some(());
+            let limit =
+                if acquire.is_some() { stage.client.workload.timeout() } else { TIMEOUT_MAX };
+            if until(limit, have_reacted).await.is_none()
+                && let Some(acquire) = acquire
+            {
+                for (instance, _) in both {
+                    stage.wire.set_trap(Some(instance), acquire.target.clone(), Effect::Reject);
+                }
+                stage.set(server, &Condition::default());
+                until(TIMEOUT_MAX, have_reacted).await;
+            }
+            let played = self.reaction(server, replies.get(), Moment::now().since(began));
+            stage.note(None, Code::ServerIsBack.with([server.backend_name()]));
+            stage.set(server, &Condition::default());
+            stage.release();
+            played
+        };
+        Ok(Box::pin(join(join_all(buying), healing)).await.1)
+    }
+
+    /// What two requests, with so many `replies`, have done without `server` in the time that has `passed`.
+    fn reaction(&self, server: BackendKind, replies: usize, passed: Duration) -> Played {
+        let writes = self.stage.wire.held();
+        let deed = match (writes, replies) {
+            (0, 0) => Code::RequestsWaited,
+            (0, _) => Code::RequestsEnded,
+            _ => Code::RequestsWrote,
+        }
+        .with([passed.as_millis()]);
+        self.stage.note(None, deed.clone());
+        Played {
+            cause: (writes > 1 && !self.profile.has_no_lock())
+                .then(|| Code::WroteAfterError.with([server.backend_name()])),
+            is_enough: writes == 0,
+            ..Occurrence::Shown(deed).into()
+        }
+    }
+}

@@ -1,0 +1,208 @@
+//! Plays the generated cases of a property, and judges each.
+
+use anyhow::Result;
+use results::audit::Outcome;
+use results::audit::message::{Code, Message};
+use results::history::event::Outcome as Reply;
+use results::internal::http::Anomaly;
+use tokio::time::sleep;
+
+use crate::audit::application::ending::{Ending, Events, Failure, Need};
+use crate::audit::application::health::{damage, pending_entry};
+use crate::audit::application::lock_state::{age_leftovers, delete_leftovers};
+use crate::audit::application::profile::Profile;
+use crate::audit::application::sale::cases::{Disturbance, Occurrence, Played, SaleCase, generate};
+use crate::audit::application::sale::causes::{existing_guard, explain};
+use crate::audit::application::sale::race::Scene;
+use crate::audit::application::sale::sell_out::Blockage;
+use crate::audit::application::sale::verdict::{imbalance, violation, without_race};
+use crate::audit::application::stage::{Case, PAUSE, Stage};
+
+/// The first finding among the cases of `disturbance`. A pass needs the proof of every case that can occur.
+pub(super) async fn check(
+    stage: &mut Stage<'_>,
+    profile: &Profile,
+    disturbance: Disturbance,
+) -> Result<Ending> {
+    if let Some(ending) = profile.untraceable() {
+        return Ok(ending);
+    }
+    let specs = match generate(disturbance, &stage.client.workload.terms, profile, stage.owns_redis)
+    {
+        Ok(specs) => specs,
+        Err(reason) => return Ok(Ending::not_applicable(reason)),
+    };
+    let (mut endings, mut cases) = (Vec::new(), 0);
+    for spec in &specs {
+        let (mut ending, mut is_enough) = Box::pin(play(stage, profile, spec)).await?;
+        if ending.says(&[Code::NoRival]) {
+            (ending, is_enough) = Box::pin(play(stage, profile, spec)).await?;
+        }
+        if spec.is_optional() && ending.says(&[Code::StepNotReached]) {
+            continue;
+        }
+        cases += u32::from(ending.outcome() != Outcome::NotApplicable);
+        is_enough |= !matches!(ending.outcome(), Outcome::Pass | Outcome::NotApplicable)
+            && !ending.says(&[Code::StepNotReached]);
+        endings.push(ending);
+        if is_enough {
+            break;
+        }
+    }
+    // Among passes, one in which the rival was held off shows the most.
+    let order = [
+        Outcome::Defect,
+        Outcome::Inherent,
+        Outcome::Inconclusive,
+        Outcome::Pass,
+        Outcome::NotApplicable,
+    ];
+    let rank = |ending: &Ending| {
+        (
+            order.iter().position(|outcome| *outcome == ending.outcome()),
+            ending.says(&[Code::RivalWrote, Code::LockNotWanted]),
+        )
+    };
+    let mut ending = endings.into_iter().min_by_key(rank).unwrap_or_else(Ending::unreached);
+    ending.cases = cases;
+    Ok(ending)
+}
+
+async fn disturb(
+    stage: &mut Stage<'_>,
+    profile: &Profile,
+    spec: &SaleCase,
+    case: &Case,
+    buyer: u32,
+) -> Result<Played> {
+    let scene = Scene { stage, profile, spec, case, buyer };
+    match spec.disturbance {
+        Disturbance::Overrun => scene.race(async |holder| holder.outlast(scene.stage).await).await,
+        Disturbance::Failover => scene.failover().await,
+        Disturbance::LostReply => Ok(scene.lose_reply().await),
+        Disturbance::Stall | Disturbance::Outage => scene.lose_server().await,
+        Disturbance::Crash => {
+            let Some(holder) = scene.hold().kill(scene.stage, profile).await? else {
+                return Ok(Occurrence::Missed(Code::StepNotReached).into());
+            };
+            if holder.has_adjustable_lease(stage) {
+                holder.outlast(stage).await?;
+            }
+            // It may take up its queued orders again.
+            stage.restart(holder.instance).await?;
+            Ok(Occurrence::Shown(Code::SoldOut.into()).into())
+        }
+        _ => scene.race(async |_| Ok(())).await,
+    }
+}
+
+/// The result of one case, and whether the others would add nothing.
+async fn play(stage: &mut Stage<'_>, profile: &Profile, spec: &SaleCase) -> Result<(Ending, bool)> {
+    let (mut case, buyer, is_fault) =
+        (stage.offer(1, spec.buyers.stock).await?, stage.buyer(), spec.disturbance.is_fault());
+    for _ in 0..spec.buyers.earlier {
+        stage.ask(&case, 0, buyer).await;
+        stage.settle(&mut case.clone()).await?;
+    }
+    stage.wire.start_recording();
+    let played = Box::pin(disturb(stage, profile, spec, &case, buyer)).await?;
+    stage.release();
+    // An application may reject a request whose command timed out, and took effect.
+    for request in
+        case.requests.get_mut().iter_mut().filter(|request| {
+            request.outcome != Reply::Granted && (is_fault || request.instance == 0)
+        })
+    {
+        request.outcome = Reply::Unknown;
+    }
+    // A consumer goes on after the replies.
+    sleep(PAUSE / 2).await;
+    age_leftovers(stage, &profile.acquires()).await?;
+    let mut recording = stage.wire.end_recording();
+    let damage = if is_fault { damage(stage, profile).await? } else { Vec::new() };
+    stage.wire.start_recording();
+    let scene = Scene { stage, profile, spec, case: &case, buyer };
+    let (balance, _) = scene.glance().await?;
+    let is_decided =
+        !damage.is_empty() || Anomaly::ALL.into_iter().any(|anomaly| balance.proves(anomaly));
+    let blockage = if is_decided { None } else { scene.sell_out().await? };
+    let Events { requests, recording: selling } = stage.close(&mut case).await?;
+    recording.steps.extend(selling.without_traffic().steps);
+    delete_leftovers(stage).await?;
+    let (scene, is_enough) = (Scene { stage, profile, spec, case: &case, buyer }, played.is_enough);
+    Ok((scene.judge(&Events { requests, recording }, played, blockage, damage).await?, is_enough))
+}
+
+impl Scene<'_, '_> {
+    async fn judge(
+        &self,
+        events: &Events,
+        played: Played,
+        blockage: Option<Blockage>,
+        damage: Vec<Message>,
+    ) -> Result<Ending> {
+        let (disturbance, situation) = (self.spec.disturbance, self.spec.situation(self.profile));
+        let fail = |failure, messages: Vec<Message>| {
+            let is_inherent = failure == Failure::Defect && disturbance.takes_lock();
+            events.fail(
+                if is_inherent { Failure::Inherent } else { failure },
+                [vec![situation.clone()], messages].concat(),
+            )
+        };
+        let violation = violation(self.case, events);
+        if !damage.is_empty() {
+            return Ok(fail(Failure::Defect, Vec::from_iter(violation.map(|(_, what)| what)))
+                .with_damage(damage));
+        }
+        let pending = pending_entry(self.stage, self.profile).await?;
+        self.stage.is_spoiled.set(self.stage.is_spoiled.get() || pending.is_some());
+        if let Some((anomaly, what)) = violation {
+            if let Some(plain) = without_race(self.stage, anomaly).await? {
+                let premise = if anomaly == Anomaly::DuplicateOrder {
+                    "race.same-buyer"
+                } else {
+                    "race.interleaved"
+                };
+                return Ok(if disturbance.is_fault() {
+                    Ending::inconclusive(Code::DependsOn.with([premise]))
+                } else {
+                    plain
+                });
+            }
+            let mut causes =
+                Vec::from_iter(if anomaly == Anomaly::LostOrder { pending } else { played.cause });
+            if causes.is_empty() && !disturbance.is_fault() {
+                causes = explain(self.profile, anomaly);
+            }
+            if causes.is_empty() && played.may_have_overrun {
+                return Ok(fail(Failure::Inconclusive, vec![what, Code::LeaseMayHaveEnded.into()]));
+            }
+            return Ok(fail(
+                Failure::Defect,
+                [what]
+                    .into_iter()
+                    .chain(causes)
+                    .chain(existing_guard(self.profile, anomaly))
+                    .collect(),
+            ));
+        }
+        Ok(match (blockage, imbalance(self.case, events), played.occurrence) {
+            (Some(Blockage { failure, messages }), ..) => {
+                fail(failure, messages.into_iter().chain(pending).collect())
+            }
+            // Every request may have its order there, so one has several.
+            (_, Some(what), _) if disturbance == Disturbance::LostReply => {
+                fail(Failure::Defect, vec![what])
+            }
+            (_, Some(what), _) => fail(Failure::Inconclusive, vec![what]),
+            (.., Occurrence::Missed(remedy)) => {
+                Ending::inconclusive(remedy).with_timeline(&events.recording)
+            }
+            (.., Occurrence::Impossible(reason)) => Ending::not_applicable(reason),
+            (.., Occurrence::Shown(deed)) => {
+                let needs = [disturbance.event(), deed.code].map(Need::Event);
+                Ending::pass_or(events.prove([situation, deed], needs), Code::StepNotReached)
+            }
+        })
+    }
+}

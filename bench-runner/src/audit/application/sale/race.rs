@@ -1,0 +1,295 @@
+//! Holds back one command of a buyer, while a rival asks another instance.
+
+use std::cell::Cell;
+use std::collections::HashSet;
+use std::time::Duration;
+
+use anyhow::Result;
+use futures_util::future::join;
+use results::audit::message::{Code, Message};
+use results::history::event::Outcome as Reply;
+use strategies::clock::Moment;
+use tokio::time::sleep;
+use traffic::proxy::tap::{Effect, now_us};
+
+use crate::application::commands::{Shape, Verb};
+use crate::application::instance::name;
+use crate::application::wire::Target;
+use crate::audit::application::holder::{Hold, Holder, TIMEOUT_MAX, patience};
+use crate::audit::application::lock_state::{Held, is_unchanged, shown};
+use crate::audit::application::profile::Profile;
+use crate::audit::application::sale::cases::{Disturbance, Occurrence, Played, SaleCase};
+use crate::audit::application::stage::{Case, PAUSE, Stage, until};
+
+const POLL: Duration = Duration::from_millis(50);
+
+/// A case in progress.
+pub(super) struct Scene<'a, 'b> {
+    pub(super) stage: &'a Stage<'b>,
+    pub(super) profile: &'a Profile,
+    pub(super) spec: &'a SaleCase,
+    pub(super) case: &'a Case,
+    pub(super) buyer: u32,
+}
+
+/// What the rival has done while the holder was held back.
+#[derive(Default)]
+struct Rival {
+    shapes: HashSet<Shape>,
+    /// Its commands for the holder's locks.
+    attempts: usize,
+    has_written: bool,
+    /// Its last reply, once it asks no more.
+    reply: Option<Reply>,
+    /// Whether it has sent nothing new for a while.
+    is_waiting: bool,
+    has_waited: bool,
+}
+
+impl Rival {
+    /// A queued order is written after its reply.
+    fn has_finished(&self) -> bool {
+        self.reply.is_some_and(|reply| reply != Reply::Granted || self.has_written)
+    }
+
+    /// Whether it has got as far as a lock or the data, unlike one that failed early.
+    fn has_contended(&self) -> bool {
+        let counts = |shape: &Shape| {
+            shape.is_change() || shape.is_data() || !shape.is_sql() && !shape.is_understood()
+        };
+        self.shapes.iter().any(counts)
+            || matches!(self.reply, Some(Reply::Granted | Reply::Refused | Reply::Denied))
+    }
+
+    /// Whether nothing but the data, or a lock on its rows, has stopped it.
+    fn has_passed_lock(&self) -> bool {
+        self.has_written
+            || matches!(self.reply, Some(Reply::Granted | Reply::Refused))
+            || self.shapes.iter().any(|shape| shape.verb == Verb::Guard)
+    }
+
+    fn deed(&self) -> Message {
+        match self.reply {
+            _ if self.has_written => Code::RivalWrote,
+            None | Some(Reply::Granted) => Code::RivalWaited,
+            Some(_) => Code::RivalRejected,
+        }
+        .into()
+    }
+}
+
+impl Scene<'_, '_> {
+    pub(super) fn rival(&self) -> u32 {
+        if self.spec.buyers.are_same { self.buyer } else { self.stage.buyer() }
+    }
+
+    pub(super) fn hold(&self) -> Hold<'_> {
+        Hold { case: self.case, user: self.buyer, step: self.spec.target() }
+    }
+
+    /// The first write that needs the lock.
+    pub(super) fn guarded_write(&self) -> Target {
+        self.profile
+            .next
+            .changes()
+            .find(|step| step.is_under_lock && step.shape.is_critical())
+            .map_or(Target::Critical, |step| step.target)
+    }
+
+    /// Plays the case. `meanwhile` precedes the rival.
+    pub(super) async fn race(
+        &self,
+        meanwhile: impl AsyncFnOnce(&Holder) -> Result<()>,
+    ) -> Result<Played> {
+        let (stage, began) = (self.stage, Moment::now());
+        let racing = async |holder: Holder| {
+            if self.spec.disturbance == Disturbance::Overrun
+                && !holder.locks.is_empty()
+                && !holder.locks.iter().any(Held::has_lease)
+            {
+                stage.release();
+                return Ok(Played {
+                    is_enough: true,
+                    ..Occurrence::Impossible(Code::LockHasNoLease.into()).into()
+                });
+            }
+            meanwhile(&holder).await?;
+            self.send_rivals(&holder, began).await
+        };
+        if self.spec.step.is_none() {
+            stage.ask(self.case, 0, self.buyer).await;
+            return racing(Holder { instance: 0, locks: Vec::new() }).await;
+        }
+        Ok(self
+            .hold()
+            .run(stage, self.profile, racing)
+            .await?
+            .unwrap_or(Occurrence::Missed(Code::StepNotReached).into()))
+    }
+
+    /// Sends rivals, and releases `holder`, whose request `began` then, when they have finished or are waiting.
+    async fn send_rivals(&self, holder: &Holder, began: Moment) -> Result<Played> {
+        let Self { stage, spec: SaleCase { disturbance, .. }, .. } = *self;
+        let (instance, reply, is_over) =
+            (stage.other(holder.instance), Cell::new(None), Cell::new(false));
+        stage.wire.set_trap(Some(instance), self.guarded_write(), Effect::HoldRequest);
+        let buying = async {
+            for attempt in 0.. {
+                let outcome = stage.ask(self.case, instance, self.rival()).await.request.outcome;
+                let tries_again = match disturbance {
+                    Disturbance::SlowHolder => false,
+                    _ if disturbance.takes_lock() => attempt == 0 || outcome != Reply::Refused,
+                    // A rival that is rejected may remove the lock, which only the next one shows.
+                    _ => attempt == 0,
+                };
+                if is_over.get() || outcome == Reply::Granted || !tries_again {
+                    return reply.set(Some(outcome));
+                }
+                sleep(if attempt > 0 { PAUSE } else { Duration::ZERO }).await;
+            }
+        };
+        let watching = async {
+            let played = self.watch(holder, &reply, began).await;
+            is_over.set(true);
+            if let Ok(Played { occurrence: Occurrence::Shown(deed), .. }) = &played {
+                stage.note(Some(instance), deed.clone());
+            }
+            stage.note(Some(holder.instance), Code::Delivered);
+            stage.release();
+            played
+        };
+        Box::pin(join(watching, buying)).await.0
+    }
+
+    /// Follows the rival until the situation of the case has occurred, or the time is up.
+    async fn watch(
+        &self,
+        holder: &Holder,
+        reply: &Cell<Option<Reply>>,
+        began: Moment,
+    ) -> Result<Played> {
+        let (stage, takes_lock, arrived) =
+            (self.stage, self.spec.disturbance.takes_lock(), Moment::now());
+        let instance = stage.other(holder.instance);
+        let mut is_kept = !takes_lock && holder.can_keep_locks(stage);
+        let limit = if self.spec.disturbance.is_fault() {
+            TIMEOUT_MAX
+        } else {
+            stage.client.workload.timeout()
+        };
+        let safe = if is_kept || takes_lock || holder.locks.is_empty() {
+            Moment::NEVER
+        } else {
+            holder.safe_until(stage)
+        };
+        let (mut rival, mut cause, mut read, mut progressed) =
+            (Rival::default(), None, stage.wire.sent().len(), arrived);
+        let occurrence = loop {
+            is_kept = is_kept && holder.keep(stage).await?;
+            let (had_written, had_reply) = (rival.has_written, rival.reply);
+            let writes = || !had_written && stage.wire.caught().contains(&instance);
+            until(POLL, || (writes() || reply.get() != had_reply).then_some(())).await;
+            if writes() {
+                (rival.has_written, cause) = (true, unlocked_write(stage, holder).await?);
+                stage.note(Some(instance), Code::Delivered);
+                stage.instances()[instance].release();
+            }
+            rival.reply = reply.get();
+            for sent in stage
+                .wire
+                .sent_after(read)
+                .into_iter()
+                .inspect(|_| read += 1)
+                .filter(|sent| sent.instance == instance)
+            {
+                rival.attempts += holder.locks.iter().filter(|lock| lock.key == sent.key).count();
+                if rival.shapes.insert(sent.shape) {
+                    progressed = Moment::now();
+                }
+            }
+            let now = Moment::now();
+            rival.is_waiting =
+                rival.has_contended() && now.since(progressed) > patience(self.profile);
+            rival.has_waited |= rival.is_waiting && !rival.has_written;
+            match self.occurrence(&rival, holder, now.since(arrived), now.since(arrived) > limit) {
+                // The holder has given up first, so the rival's wait did not time out.
+                Some(Occurrence::Shown(deed))
+                    if deed.code == Code::AcquireEnded
+                        && rival.has_written
+                        && !holder.locks.is_empty()
+                        && cause.is_none() =>
+                {
+                    break Occurrence::Missed(Code::HolderGaveUp);
+                }
+                Some(occurrence) => break occurrence,
+                None if now < safe => {}
+                None if rival.has_contended() && !self.spec.disturbance.is_fault() => {
+                    break Occurrence::Shown(rival.deed());
+                }
+                None => break Occurrence::Missed(Code::WaitOutlastsLease),
+            }
+        };
+        Ok(Played {
+            occurrence,
+            cause: cause.filter(|_| !takes_lock),
+            may_have_overrun: !takes_lock
+                && !is_kept
+                && !self.profile.has_no_lock()
+                && Moment::now().since(began) >= stage.lease.get(),
+            is_enough: self.spec.disturbance == Disturbance::SlowHolder
+                && rival.has_waited
+                && !rival.has_written,
+        })
+    }
+
+    /// What the `rival` has shown in the time that has `passed`; `None` while it may show more.
+    fn occurrence(
+        &self,
+        rival: &Rival,
+        holder: &Holder,
+        passed: Duration,
+        is_time_up: bool,
+    ) -> Option<Occurrence> {
+        let rests = rival.has_finished() || rival.is_waiting;
+        // A lock that is not recognised shows in a wait, or in a rejection.
+        let is_stopped =
+            rival.has_waited || matches!(rival.reply, Some(Reply::Denied | Reply::Unknown));
+        let wants_lock = rival.attempts > 0 || holder.locks.is_empty() && is_stopped;
+        Some(match self.spec.disturbance {
+            _ if !rests && !is_time_up => return None,
+            _ if !rival.has_contended() => Occurrence::Missed(Code::NoRival),
+            Disturbance::SlowHolder if !wants_lock => {
+                Occurrence::Impossible(Code::LockNotWanted.into())
+            }
+            Disturbance::SlowHolder if rival.has_finished() || rival.has_written => {
+                Occurrence::Shown(Code::AcquireEnded.with([passed.as_millis()]))
+            }
+            Disturbance::SlowHolder => is_time_up
+                .then(|| Occurrence::Impossible(Code::NeverTimesOut.with([passed.as_secs()])))?,
+            other if other.takes_lock() && !rival.has_passed_lock() => {
+                is_time_up.then_some(Occurrence::Missed(Code::LeaseMayBeLonger))?
+            }
+            _ => Occurrence::Shown(rival.deed()),
+        })
+    }
+}
+
+/// Why a rival that has tried the lock of `holder` is about to write.
+async fn unlocked_write(stage: &Stage<'_>, holder: &Holder) -> Result<Option<Message>> {
+    let (rival, sent) = (stage.other(holder.instance), stage.wire.sent());
+    for lock in &holder.locks {
+        let mut own = sent.iter().filter(|sent| sent.instance == rival && sent.key == lock.key);
+        let Some(attempt) = own.next() else { continue };
+        let names = [name(rival), name(holder.instance), shown(stage, &lock.key)];
+        if is_unchanged(stage, lock).await? {
+            let waited = (now_us() - attempt.at_us) / 1_000;
+            return Ok(Some(
+                Code::WroteAfterTimeout.with(names.into_iter().chain([waited.to_string()])),
+            ));
+        }
+        if Moment::now() < lock.after(1.0) && own.any(|sent| sent.shape.verb == Verb::Delete) {
+            return Ok(Some(Code::RemovedForeignLock.with(names)));
+        }
+    }
+    Ok(None)
+}

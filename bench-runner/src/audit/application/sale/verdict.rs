@@ -1,0 +1,55 @@
+//! Finds the violation of a case, and whether it needs concurrency at all.
+
+use anyhow::Result;
+use results::audit::message::{Code, Message};
+use results::internal::http::{Anomaly, Balance};
+use results::text::message::text;
+
+use crate::audit::application::ending::{Ending, Events, Failure};
+use crate::audit::application::sale::cases::Buyers;
+use crate::audit::application::stage::{Case, Stage};
+
+/// The first violation in a `case` that has settled, with its description.
+pub(super) fn violation(case: &Case, events: &Events) -> Option<(Anomaly, Message)> {
+    let balances = case.record.balances(&events.requests);
+    Anomaly::ALL.into_iter().find_map(|anomaly| {
+        let balance = balances.iter().find(|balance| balance.proves(anomaly))?;
+        Some((
+            anomaly,
+            Code::Violated.with([anomaly.name(), &balance.describe(anomaly, &case.record)]),
+        ))
+    })
+}
+
+/// What prevents a pass of `case`, although it is no violation.
+pub(super) fn imbalance(case: &Case, events: &Events) -> Option<Message> {
+    let balances = case.record.balances(&events.requests);
+    let is_unsettled =
+        case.record.sale()?.unchanged_ms.is_none() && balances.iter().any(Balance::is_incomplete);
+    let what = if is_unsettled {
+        text!("sale-unsettled")
+    } else {
+        balances.iter().find_map(Balance::unexplained)?
+    };
+    Some(Code::Unbalanced.with([what]))
+}
+
+/// The defect, if requests that come one after another cause `anomaly` too.
+pub(super) async fn without_race(stage: &Stage<'_>, anomaly: Anomaly) -> Result<Option<Ending>> {
+    let terms = &stage.client.workload.terms;
+    let buyers = if anomaly == Anomaly::DuplicateOrder {
+        Buyers::same(terms)
+    } else {
+        Buyers::two(terms, 2)
+    };
+    let (mut case, same) = (stage.offer(1, buyers.stock).await?, stage.buyer());
+    let count = if buyers.are_same { buyers.earlier + 2 } else { buyers.stock + 1 };
+    for instance in (0..stage.count()).cycle().take(count as usize) {
+        stage.settle(&mut case.clone()).await?;
+        stage.ask(&case, instance, if buyers.are_same { same } else { stage.buyer() }).await;
+    }
+    let events = stage.close(&mut case).await?;
+    let same_anomaly = violation(&case, &events).filter(|(found, _)| *found == anomaly);
+    Ok(same_anomaly
+        .map(|(_, what)| events.fail(Failure::Defect, vec![Code::OneAfterAnother.into(), what])))
+}

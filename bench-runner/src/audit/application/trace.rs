@@ -1,0 +1,165 @@
+//! The commands of one request that ran alone.
+//!
+//! A lock is a key that `SET NX` takes, or that a script uses first and that is gone after another
+//! command for it. So no script needs to be understood.
+
+use itertools::Itertools as _;
+
+use crate::application::commands::{Key, Shape, Verb};
+use crate::application::wire::{Recording, Sent, Target};
+
+/// A lock in a trace, with the positions of its commands.
+#[derive(Debug)]
+pub(super) struct Lock {
+    pub(super) key: Key,
+    /// Its key with `{{item}}` for the item, and the same without secrets.
+    pub(super) identity: String,
+    pub(super) name: String,
+    pub(super) acquired: usize,
+    pub(super) released: Option<usize>,
+}
+
+pub(super) struct Trace {
+    pub(super) recording: Recording,
+    pub(super) locks: Vec<Lock>,
+}
+
+/// A command that can be disturbed.
+#[derive(Clone)]
+pub(super) struct Step {
+    pub(super) shape: Shape,
+    /// What a trap for it waits for.
+    pub(super) target: Target,
+    /// Whether it acquires or releases a lock.
+    pub(super) is_of_lock: bool,
+    pub(super) is_under_lock: bool,
+    /// Whether it lasts without a later commit.
+    pub(super) is_durable: bool,
+}
+
+impl Trace {
+    /// Takes every key for a lock that may be one. `show` names a key, and `item` is the number of its item.
+    pub(super) fn new(recording: Recording, item: u64, show: impl Fn(&Key) -> String) -> Self {
+        let all = &recording.sent;
+        let last_write = all.iter().rposition(|sent| sent.shape.is_critical()).unwrap_or(all.len());
+        let may_acquire = |sent: &Sent| {
+            matches!(sent.shape.verb, Verb::SetIfAbsent | Verb::Script)
+                && !sent.key.name.is_empty()
+                && !sent.shape.is_data()
+        };
+        let lock = |acquired: usize| {
+            let key = all[acquired].key.clone();
+            let is_release = |sent: &Sent| {
+                sent.key == key && matches!(sent.shape.verb, Verb::Delete | Verb::Script)
+            };
+            let released = all.iter().rposition(is_release).filter(|released| *released > acquired);
+            let [identity, name] = [key.name.escape_ascii().to_string(), show(&key)]
+                .map(|text| text.replace(&item.to_string(), "{{item}}"));
+            Lock { key, identity, name, acquired, released }
+        };
+        let locks = all[..last_write]
+            .iter()
+            .positions(may_acquire)
+            .unique_by(|index| &all[*index].key)
+            .map(lock)
+            .collect();
+        Self { recording, locks }
+    }
+
+    pub(super) fn shapes(&self) -> impl DoubleEndedIterator<Item = &Shape> {
+        self.recording.sent.iter().map(|sent| &sent.shape)
+    }
+
+    pub(super) fn steps(&self) -> impl Iterator<Item = Step> {
+        self.recording.sent.iter().enumerate().map(|(index, sent)| {
+            let before = self.shapes().take(index).filter(|shape| **shape == sent.shape).count();
+            let next = self.recording.sent[index + 1..]
+                .iter()
+                .find(|next| next.connection == sent.connection);
+            let holds = |lock: &Lock| {
+                lock.acquired < index && lock.released.is_none_or(|released| index <= released)
+            };
+            Step {
+                shape: sent.shape.clone(),
+                target: Target::Like(sent.shape.clone(), before),
+                is_of_lock: self.locks.iter().any(|lock| lock.key == sent.key),
+                is_under_lock: self.locks.iter().any(holds),
+                is_durable: sent.shape.verb == Verb::Commit
+                    || next.is_none_or(|next| !next.in_transaction),
+            }
+        })
+    }
+
+    /// The steps whose effect another request can see.
+    pub(super) fn changes(&self) -> impl Iterator<Item = Step> {
+        self.steps().filter(|step| step.shape.is_change())
+    }
+
+    /// Those that its lock protects. If none is recognised, these are its critical writes and their commits.
+    pub(super) fn guarded(&self) -> Vec<Step> {
+        let is_guarded = |step: &Step| {
+            if self.locks.is_empty() {
+                step.shape.is_critical() || step.shape.verb == Verb::Commit
+            } else {
+                step.is_under_lock
+            }
+        };
+        let mut steps = self.changes().filter(is_guarded).min_set_by_key(|step| step.is_of_lock);
+        // SQL comes first, because it can be held back without the timeouts and the renewals of Redis.
+        steps.sort_by_key(|step| !step.shape.is_sql());
+        steps
+    }
+
+    /// Its first lock, if it reads nothing from Redis between that and its write.
+    pub(super) fn lock_without_second_look(&self) -> Option<&str> {
+        let lock = self.locks.first()?;
+        let mut between =
+            self.shapes().skip(lock.acquired + 1).take_while(|shape| !shape.is_critical());
+        between
+            .all(|shape| shape.is_sql() || !matches!(shape.verb, Verb::Read | Verb::Script))
+            .then_some(&lock.name)
+    }
+
+    /// Whether a command that is not understood could be a lock.
+    pub(super) fn may_hide_lock(&self) -> bool {
+        let is_decoded =
+            |backend| self.shapes().any(|shape| shape.backend == backend && shape.is_understood());
+        let is_lock = |sent: &Sent| self.locks.iter().any(|lock| lock.key == sent.key);
+        let mut before_write =
+            self.recording.sent.iter().take_while(|sent| !sent.shape.is_critical());
+        before_write.any(|sent| match sent.shape.verb {
+            Verb::Script => !is_lock(sent),
+            Verb::Guard => true,
+            Verb::Write => sent.shape.is_sql(),
+            Verb::Foreign | Verb::Unreadable(_) => !is_decoded(sent.shape.backend),
+            _ => false,
+        })
+    }
+
+    /// The position from which other requests see the last write that is `relevant`.
+    pub(super) fn durable(&self, relevant: impl Fn(&Shape) -> bool) -> Option<usize> {
+        let all = &self.recording.sent;
+        let write =
+            all.iter().rposition(|sent| sent.shape.is_critical() && relevant(&sent.shape))?;
+        let commits = |sent: &Sent| {
+            sent.shape.verb == Verb::Commit && sent.connection == all[write].connection
+        };
+        Some(write + all[write..].iter().position(commits).unwrap_or(0))
+    }
+
+    /// Whether the `relevant` data that it acts on is older than the command at `acquired`.
+    pub(super) fn reads_early(&self, acquired: usize, relevant: impl Fn(&Shape) -> bool) -> bool {
+        let (before, after) = self.recording.sent.split_at(acquired);
+        let reads = |sent: &&Sent| {
+            matches!(sent.shape.verb, Verb::Read | Verb::Guard) && relevant(&sent.shape)
+        };
+        let Some(again) = after.iter().find(reads) else {
+            return before.iter().any(|sent| reads(&sent));
+        };
+        // The first read of a transaction fixes its snapshot, whatever table it is in.
+        let own = before.iter().rev().filter(|sent| sent.connection == again.connection);
+        let mut same_transaction =
+            own.take_while(|sent| !matches!(sent.shape.verb, Verb::Commit | Verb::End));
+        again.in_transaction && same_transaction.any(|sent| sent.shape.verb == Verb::Read)
+    }
+}

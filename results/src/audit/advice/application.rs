@@ -1,0 +1,97 @@
+//! Chooses the cause and the fix for an application, by its violation and by what its requests already do.
+
+use crate::audit::application::{CAUSES, RACE};
+use crate::audit::message::Code;
+use crate::audit::property::{Pair, Property};
+use crate::audit::{Finding, Outcome};
+use crate::http::balance::Anomaly;
+
+const UNIQUE_KEY: Pair =
+    ["Add a unique key on item and user to the orders.", "在订单的商品和用户上建唯一键。"];
+const USER_LOCK: Pair = [
+    "Check for an earlier order under a lock for the user that all instances share, or add a unique key on item and user.",
+    "在所有实例共用的用户级锁内检查是否已下单，或在商品和用户上建唯一键。",
+];
+const CONDITION: Pair = [
+    "Check and deduct in one step where the stock is stored, as UPDATE … SET stock = stock - 1 WHERE stock > 0 does.",
+    "在保存库存的地方一步完成检查和扣减，如 UPDATE … SET stock = stock - 1 WHERE stock > 0。",
+];
+const AFFECTED_ROWS: Pair = [
+    "Confirm and store an order only if that UPDATE has changed a row.",
+    "只有该 UPDATE 确实修改了一行，才确认并保存订单。",
+];
+const DURABLE: Pair = [
+    "Confirm a sale only after a database has stored its deduction and its order.",
+    "数据库保存了扣减和订单之后，再确认购买成功。",
+];
+const NO_LIMIT: Pair = [
+    "Nothing checks for an earlier order, so this is no race.",
+    "没有任何地方检查是否已下单，因此这不是并发问题。",
+];
+const NO_CHECK: Pair = [
+    "The stock is not checked and updated where all instances see it, so this is no race.",
+    "库存的检查和更新没有在所有实例共用的位置进行，因此这不是并发问题。",
+];
+
+/// The causes as they appear on a JVM.
+#[rustfmt::skip]
+const ON_JVM: &[(Code, Pair)] = &[
+    (Code::NoLockCommand, ["There is no lock, or it is local to one process, as synchronized and ReentrantLock are.", "没有加锁，或锁只在进程内生效，如 synchronized 和 ReentrantLock。"]),
+    (Code::ReleasedBeforeCommit, ["The lock is inside the transaction. With @Transactional, Spring commits after the method has returned.", "锁位于事务内部。使用 @Transactional 时，Spring 在方法返回之后才提交。"]),
+    (Code::NoLimiterCommand, ["Each instance counts by itself, as Guava's RateLimiter does, so the quota grows with their number.", "每个实例各自计数（如 Guava 的 RateLimiter），限额随实例数成倍增加。"]),
+    (Code::RebuildsInEachInstance, ["The lock is local to one process, as synchronized and @Cacheable(sync = true) are.", "锁只在进程内生效，如 synchronized 和 @Cacheable(sync = true)。"]),
+];
+
+/// The cause and the fix of a defect or an inherent limit in `property`; `None` if none fits the evidence.
+pub(super) fn of(finding: &Finding, property: &Property) -> Option<[Pair; 2]> {
+    let said = |code| finding.messages.iter().find(|message| message.code == code);
+    let has = |code| said(code).is_some();
+    let violation = said(Code::Violated).and_then(|message| message.values.first());
+    let anomaly = Anomaly::ALL
+        .into_iter()
+        .find(|anomaly| violation.is_some_and(|name| name == anomaly.name()));
+    let (is_duplicate, is_conditional) =
+        (anomaly == Some(Anomaly::DuplicateOrder), has(Code::DeductsConditionally));
+    if let Some(&(code, cause, fix)) = CAUSES.iter().find(|(code, ..)| has(*code)) {
+        let on_jvm = ON_JVM
+            .iter()
+            .find(|(other, _)| *other == code && finding.runtime.as_deref() == Some("jvm"));
+        let fix = match code {
+            Code::NoLockCommand if is_duplicate => USER_LOCK,
+            Code::NoLockCommand if is_conditional => AFFECTED_ROWS,
+            _ => fix,
+        };
+        return Some([on_jvm.map_or(cause, |(_, cause)| *cause), fix]);
+    }
+    let usual = property.remedy.or(property.fix).map(|fix| [property.cause.0, fix.0]);
+    let protection = match anomaly {
+        Some(Anomaly::DuplicateOrder) => UNIQUE_KEY,
+        Some(Anomaly::LostOrder) => DURABLE,
+        _ if is_conditional => AFFECTED_ROWS,
+        _ => CONDITION,
+    };
+    match (property.id, anomaly) {
+        (_, Some(Anomaly::DuplicateOrder)) if has(Code::OneAfterAnother) => {
+            Some([NO_LIMIT, USER_LOCK])
+        }
+        (_, Some(Anomaly::Oversell | Anomaly::LostUpdate)) if has(Code::OneAfterAnother) => {
+            Some([NO_CHECK, protection])
+        }
+        ("lock-server.failover", Some(_))
+            if finding
+                .timeline
+                .iter()
+                .all(|step| !step.text.to_uppercase().starts_with("UPDATE")) =>
+        {
+            Some([property.cause.0, DURABLE])
+        }
+        (_, Some(_)) if finding.result == Outcome::Inherent => Some([property.cause.0, protection]),
+        ("holder.crash", Some(Anomaly::LostOrder)) => usual,
+        (_, Some(Anomaly::LostOrder)) => None,
+        ("holder.lost-commit", _) if has(Code::Violated) || has(Code::Unbalanced) => usual,
+        (id, Some(_)) => id.starts_with("race.").then_some([RACE, protection]),
+        // Only the commands of a request tell their causes apart.
+        ("cache.contention" | "cache.slow-rebuild", _) => None,
+        _ => usual.filter(|_| has(Code::Violated) || finding.result == Outcome::Inherent),
+    }
+}

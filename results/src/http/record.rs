@@ -1,0 +1,144 @@
+//! `application.json`: the terms of an application's trial, and what the controller saw of it.
+
+use std::collections::BTreeMap;
+use std::io::BufReader;
+use std::path::Path;
+
+use serde::{Deserialize, Serialize};
+
+use crate::fs::regular_file;
+use crate::http::quota::Quota;
+use crate::http::rebuilds::CacheLog;
+use crate::http::request::HttpRequest;
+
+/// The file of the record; present only in the trials of an application.
+pub const RECORD_FILE: &str = "application.json";
+
+/// What the controller knows about a trial.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(from = "Saved", into = "Saved")]
+pub struct HttpRecord {
+    /// The number that the application knows the first item by. The others follow it.
+    pub first_item: u64,
+    /// Why `log` is incomplete.
+    pub error: Option<String>,
+    /// The requests that the controller sent for an item whose write a fault held back.
+    pub contenders: Vec<HttpRequest>,
+    /// The value of `user` for each buyer from a users file.
+    pub users: BTreeMap<u32, String>,
+    /// What depends on the workload.
+    pub log: Log,
+}
+
+/// The promise of an application, and what was seen besides its replies.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Log {
+    /// Of `http-sale`.
+    Sale(SaleLog),
+    /// Of `http-rate-limit`.
+    Limiter(Quota),
+    /// Of `http-cache`.
+    Cache(CacheLog),
+}
+
+/// The terms and the rows of a sale.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct SaleLog {
+    /// The initial stock of each item.
+    pub stock: u32,
+    /// The most orders of one buyer for one item.
+    pub per_user: Option<u32>,
+    /// The rows of each item by its index; `None` if they were not read.
+    pub rows: Option<BTreeMap<u32, Rows>>,
+    /// If they do not match the replies: for how long they had not changed. `None` if they were still
+    /// changing.
+    pub unchanged_ms: Option<u64>,
+}
+
+/// What is stored for one item.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Rows {
+    /// Its stock; `None` if the query has no row for it.
+    pub remaining: Option<i64>,
+    /// The buyer of each order, sorted; 0 for none, or for a user whom lockbench did not send.
+    pub orders: Vec<u32>,
+}
+
+impl HttpRecord {
+    /// The record of a trial that has not begun.
+    pub const fn new(first_item: u64, log: Log) -> Self {
+        Self { first_item, error: None, contenders: Vec::new(), users: BTreeMap::new(), log }
+    }
+
+    /// That of the checked trial in `directory`, if it is an application's.
+    pub(crate) fn of_trial(directory: &Path) -> Option<Self> {
+        serde_json::from_reader(BufReader::new(
+            regular_file::open(&directory.join(RECORD_FILE)).ok()?,
+        ))
+        .ok()
+    }
+
+    /// What the commands for `request` name: its user in a rate limiter, or else its item.
+    pub(crate) fn subject(&self, request: &HttpRequest) -> String {
+        match self.log {
+            Log::Limiter(_) => {
+                self.users.get(&request.buyer).cloned().unwrap_or_else(|| request.buyer.to_string())
+            }
+            _ => self.first_item.saturating_add(request.item.into()).to_string(),
+        }
+    }
+
+    /// Its log, if it is that of a sale.
+    pub const fn sale(&self) -> Option<&SaleLog> {
+        if let Log::Sale(log) = &self.log { Some(log) } else { None }
+    }
+
+    /// The quota, if it is that of a rate limiter.
+    pub const fn quota(&self) -> Option<&Quota> {
+        if let Log::Limiter(quota) = &self.log { Some(quota) } else { None }
+    }
+
+    /// Its log, if it is that of a cache.
+    pub const fn cache(&self) -> Option<&CacheLog> {
+        if let Log::Cache(log) = &self.log { Some(log) } else { None }
+    }
+}
+
+/// The released format. It is a sale unless it has a `quota` or a `cache`.
+#[derive(Default, Serialize, Deserialize)]
+struct Saved {
+    first_item: u64,
+    stock: u32,
+    per_user: Option<u32>,
+    rows: Option<BTreeMap<u32, Rows>>,
+    error: Option<String>,
+    unchanged_ms: Option<u64>,
+    contenders: Vec<HttpRequest>,
+    quota: Option<Quota>,
+    cache: Option<CacheLog>,
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    users: BTreeMap<u32, String>,
+}
+
+impl From<Saved> for HttpRecord {
+    fn from(saved: Saved) -> Self {
+        let Saved { stock, per_user, rows, unchanged_ms, .. } = saved;
+        let other = saved.quota.map(Log::Limiter).or(saved.cache.map(Log::Cache));
+        let log = other.unwrap_or(Log::Sale(SaleLog { stock, per_user, rows, unchanged_ms }));
+        let Saved { first_item, error, contenders, users, .. } = saved;
+        Self { first_item, error, contenders, users, log }
+    }
+}
+
+impl From<HttpRecord> for Saved {
+    fn from(HttpRecord { first_item, error, contenders, users, log }: HttpRecord) -> Self {
+        let common = Self { first_item, error, contenders, users, ..Self::default() };
+        match log {
+            Log::Sale(SaleLog { stock, per_user, rows, unchanged_ms }) => {
+                Self { stock, per_user, rows, unchanged_ms, ..common }
+            }
+            Log::Limiter(quota) => Self { quota: Some(quota), ..common },
+            Log::Cache(log) => Self { cache: Some(log), ..common },
+        }
+    }
+}
