@@ -183,11 +183,12 @@ static DROPS_RECORDS: Lie = Lie {
     what: "the writer drops one record in ten thousand",
     about: About::Long,
     tell: |mut evidence, folder| {
-        let mut seen = 0_u64;
+        // A slow host may record fewer.
+        let (mut seen, period) = (0_usize, (evidence.events().count() / 2).min(9_973));
         for recording in &mut evidence.histories {
             recording.events.retain(|_| {
                 seen += 1;
-                !seen.is_multiple_of(9_973)
+                !seen.is_multiple_of(period)
             });
         }
         inconsistency(&evidence, folder)
