@@ -58,6 +58,7 @@ impl Scene<'_, '_> {
     /// Sends new buyers until the item is sold out, or with `is_own` the buyer until they have their unit.
     async fn insist(&self, is_own: bool) -> Result<Option<Blockage>> {
         let Self { stage, profile, .. } = *self;
+        let patience = CONTINUES_WITHIN.max(stage.client.workload.terms.settle());
         let (began, mut pause, mut instance) = (Moment::now(), PAUSE, 0);
         loop {
             let (balance, bought) = self.glance().await?;
@@ -70,7 +71,7 @@ impl Scene<'_, '_> {
                 .ask_in_time(self.case, instance, if is_own { self.buyer } else { stage.buyer() })
                 .await;
             let reply = asked.map(|asked| asked.request.outcome);
-            if reply == Some(Reply::Granted) && waited < CONTINUES_WITHIN + LEASE_MAX {
+            if reply == Some(Reply::Granted) && waited < patience + LEASE_MAX {
                 continue;
             }
             let locks = age_leftovers(stage, &profile.acquires()).await?;
@@ -79,7 +80,7 @@ impl Scene<'_, '_> {
                 && (!locks.is_empty()
                     || profile.next.may_hide_lock() && reply != Some(Reply::Refused));
             let lease = if may_expire { stage.lease.get().min(LEASE_MAX) } else { Duration::ZERO };
-            if waited > CONTINUES_WITHIN + lease {
+            if waited > patience + lease {
                 let seconds = waited.as_secs();
                 let what = if is_own {
                     Code::BuyerLockedOut.with([
