@@ -21,7 +21,6 @@ pub(crate) async fn probe(client: &AppClient<'_>, started: &[Instance]) -> Resul
     let count = client.briefing.urls.len();
     let kind = kinds::of(client.workload);
     let first_user = client.reset(count as u64 * USERS, kind.needs_new_users()).await?;
-    let mut warnings = Vec::new();
     for (number, index) in (0..count).zip(0..=u8::MAX) {
         let first_user = first_user + u64::from(index) * USERS;
         let mut visit = Visit {
@@ -34,7 +33,7 @@ pub(crate) async fn probe(client: &AppClient<'_>, started: &[Instance]) -> Resul
         };
         let problem = kind.probe(&mut visit).await?;
         let instance = started.get(number);
-        let bypass = instance.and_then(|it| bypass(it, problem.is_some(), &mut warnings));
+        let bypass = instance.and_then(bypass);
         let statements = client.wire.end_recording().steps;
         let Some(why) = bypass.or(problem) else { continue };
         let error =
@@ -46,19 +45,19 @@ pub(crate) async fn probe(client: &AppClient<'_>, started: &[Instance]) -> Resul
         };
         return Err(anyhow!(error + &log));
     }
-    Ok(warnings)
+    // One instance may have had no reason to connect, because another stored its queued order.
+    let silent = || started.iter().flat_map(Instance::silent_backends);
+    let unused =
+        silent().unique().filter(|kind| silent().filter(|other| other == kind).count() == count);
+    Ok(unused.map(|kind| text!("app-backend-unused", name = kind.backend_name())).collect())
 }
 
-/// Why `instance` seems to have the address of a server in its source. It may also have had no
-/// reason to connect, which is only a warning.
-fn bypass(instance: &Instance, failed: bool, warnings: &mut Vec<String>) -> Option<String> {
+/// Why `instance` seems to have the address of a server in its source.
+fn bypass(instance: &Instance) -> Option<String> {
     let name = instance.silent_backends().next()?.backend_name();
     let direct = instance.ports().1;
-    if !direct.is_empty() {
-        return Some(text!("app-bypasses-proxy", name, ports = direct.iter().join(", ")));
-    }
-    warnings.extend((!failed).then(|| text!("app-backend-unused", name)));
-    None
+    (!direct.is_empty())
+        .then(|| text!("app-bypasses-proxy", name, ports = direct.iter().join(", ")))
 }
 
 /// The requests, their replies, and the rows or the last `commands`, each indented on a new line.

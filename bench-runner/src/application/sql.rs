@@ -157,7 +157,7 @@ impl Sql {
                 "insert" | "replace" | "merge" | "truncate" if after != "(" => is_due = true,
                 _ if is_due && (word == "." || after == "." || is_among(word, MODIFIERS)) => {}
                 _ if before != "." && is_among(word, CLAUSES) => {
-                    (is_due, is_in_list) = (false, false)
+                    (is_due, is_in_list) = (false, false);
                 }
                 _ => tables.extend(
                     (std::mem::take(&mut is_due) && is_name(word))

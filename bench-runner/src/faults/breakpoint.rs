@@ -64,7 +64,7 @@ impl Breakpoint {
         self.racing = true;
         match scene.testbed.application() {
             Ok(running) => {
-                running.launch.wire.set_trap(None, Target::Critical, Effect::HoldRequest)
+                running.launch.wire.set_trap(None, Target::Critical, Effect::HoldRequest);
             }
             Err(_) => scene.agents.start_race(point).await?,
         }

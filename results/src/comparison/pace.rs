@@ -16,6 +16,8 @@ pub(crate) enum Pace {
     Schedule,
     /// Closed-loop workers that spend most of their time in think time.
     ThinkTime,
+    /// The same, or at an application's ceiling.
+    Ceiling,
     /// The workload rejected most requests without acquiring the lock, for example because an item
     /// was sold out.
     PreCheck,
@@ -37,7 +39,9 @@ impl Pace {
             return None;
         }
         if cell.trial_median(WORKER_UTILISATION).is_some_and(|busy| busy < 0.5) {
-            return Some(Self::ThinkTime);
+            let has_ceiling =
+                cell.head.is_application() && cell.head.options["strategy"]["ceiling"].is_object();
+            return Some(if has_ceiling { Self::Ceiling } else { Self::ThinkTime });
         }
         if cell.unlocked_share().is_some_and(|share| share > 0.5) {
             return Some(if cell.cache.is_some() { Self::CacheHits } else { Self::PreCheck });
@@ -101,7 +105,7 @@ pub(crate) fn cap_note(metric: &str, candidate: &CellResult) -> Option<String> {
     let what = match (Cap::of(candidate), Pace::of(candidate)) {
         (Some(Cap::Stock | Cap::PartOfStock), _) => text!("comparison-cap-stock"),
         (Some(Cap::Quota | Cap::Ticks), _) if counts_successes => text!("comparison-cap-quota"),
-        (_, Some(Pace::Schedule)) => text!("comparison-cap-load"),
+        (_, Some(Pace::Schedule | Pace::Ceiling)) => text!("comparison-cap-load"),
         (_, Some(Pace::ThinkTime)) => text!("comparison-cap-think-time"),
         (_, Some(Pace::HoldTime)) => text!("comparison-cap-hold-time"),
         (_, Some(Pace::PreCheck | Pace::CacheHits)) => text!("comparison-cap-unlocked"),
@@ -114,7 +118,10 @@ pub(crate) fn cap_note(metric: &str, candidate: &CellResult) -> Option<String> {
 /// compared.
 pub(crate) fn masks_lock_speed(cell: &CellResult) -> bool {
     Cap::is_stock(cell)
-        || matches!(Pace::of(cell), Some(Pace::Schedule | Pace::ThinkTime | Pace::PreCheck))
+        || matches!(
+            Pace::of(cell),
+            Some(Pace::Schedule | Pace::ThinkTime | Pace::Ceiling | Pace::PreCheck)
+        )
 }
 
 /// Returns the offered and the served requests per second of an open-loop cell if more than 5% of

@@ -4,6 +4,7 @@ use std::collections::{BTreeSet, HashMap};
 use std::time::Duration;
 
 use anyhow::Result;
+use nix::sys::signal::Signal;
 use redis::Value;
 use results::audit::message::{Code, Message};
 use strategies::clock::Moment;
@@ -81,11 +82,22 @@ pub(super) async fn damage(stage: &mut Stage<'_>, profile: &Profile) -> Result<V
         stage.heal().await?;
         let locks = age_leftovers(stage, &profile.acquires()).await?;
         let waited = Moment::now().since(began);
-        survey.ask(stage, instance).await?;
-        let repeats = survey.repeated[instance] >= REPETITIONS;
-        if survey.suspect() == Some(instance)
-            && waited > if repeats { REPEATS_FOR } else { RECOVERS_WITHIN }
+        // A consumer that is merely slower than the others gets its turn while those are paused.
+        let rivals = stage.instances().iter().enumerate().filter(|(other, _)| *other != instance);
+        for (_, rival) in
+            rivals.filter(|_| survey.unserved.is_empty() && waited > RECOVERS_WITHIN / 2)
         {
+            rival.signal(Signal::SIGSTOP)?;
+        }
+        survey.ask(stage, instance).await?;
+        stage.release();
+        let repeats = survey.repeated[instance] >= REPETITIONS;
+        let limit = stage.client.workload.terms.settle().max(if repeats {
+            REPEATS_FOR
+        } else {
+            RECOVERS_WITHIN
+        });
+        if survey.suspect() == Some(instance) && waited > limit {
             stage.is_spoiled.set(true);
             let code =
                 if stage.all_store_orders { Code::StoresNoOrder } else { Code::InstanceStuck };

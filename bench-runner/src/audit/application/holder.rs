@@ -24,9 +24,6 @@ pub(super) const WAITING: (Duration, Duration) =
 /// The share of its lease for which a holder is held back, unless the lease is to end.
 const WITHIN_LEASE: f64 = 0.7;
 
-/// How long after its reply a request may still reach a command, as a queued order does.
-const AFTER_REPLY: Duration = Duration::from_secs(1);
-
 /// The longest lease that is waited out.
 pub(super) const LEASE_MAX: Duration = Duration::from_mins(1);
 
@@ -67,10 +64,11 @@ impl Hold<'_> {
             replied.set(Some(Moment::now()));
         };
         let holding = async {
-            let has_passed =
-                || replied.get().is_some_and(|at| Moment::now().since(at) > AFTER_REPLY);
+            // A queued order is written after its reply.
+            let settle = stage.client.workload.terms.settle();
+            let has_passed = || replied.get().is_some_and(|at| Moment::now().since(at) > settle);
             let caught = || stage.wire.caught().first().copied();
-            until(stage.client.workload.timeout(), || {
+            until(stage.client.workload.timeout() + settle, || {
                 (caught().is_some() || has_passed()).then_some(())
             })
             .await;

@@ -125,3 +125,24 @@ fn a_listener_outside_its_group_is_ended_and_gets_no_pause() {
     let pid = fs::read_to_string(bench.folder.path().join("pid")).unwrap();
     test_servers::eventually("it has ended", || !alive(pid.trim().parse().unwrap()));
 }
+
+#[test]
+fn requests_that_a_ceiling_keeps_apart_prove_nothing() {
+    let redis = RedisServer::start(&[]);
+    let instances = [(); 2].map(|()| Instance::start(&redis.url(), None));
+    let mut scenario = scenario(None, &["coupon"]);
+    scenario["strategies"][0]["app"] = json!({
+        "urls": instances.each_ref().map(|instance| &instance.url),
+        "ceiling": { "operations": "100/s", "connections": 2 },
+    });
+    let ceiling = json!({ "operations": "4000/s", "connections": 200 });
+    scenario["backends"] =
+        json!({ "redis": { "address": redis.url(), "disposable": true, "ceiling": ceiling } });
+    scenario["load"] = json!([{ "closed": { "think": "50ms" } }]);
+    scenario["clients"] = json!({ "agents": 1, "instances": 1, "workers": 60 });
+    (scenario["operations"], scenario["measure"]) = (60.into(), "10s".into());
+    assert_has(
+        &exits(&Bench::new(&scenario.to_string()), &["run", "--details"], 1),
+        &["while its requests overlapped"],
+    );
+}

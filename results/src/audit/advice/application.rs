@@ -6,8 +6,10 @@ use crate::audit::property::{Pair, Property};
 use crate::audit::{Finding, Outcome};
 use crate::http::balance::Anomaly;
 
-const UNIQUE_KEY: Pair =
-    ["Add a unique key on item and user to the orders.", "在订单的商品和用户上建唯一键。"];
+const UNIQUE_KEY: Pair = [
+    "Enforce the limit where the orders are stored, as a unique key on item and user does.",
+    "在保存订单的地方强制限购，如在商品和用户上建唯一键。",
+];
 const USER_LOCK: Pair = [
     "Check for an earlier order under a lock for the user that all instances share, or add a unique key on item and user.",
     "在所有实例共用的用户级锁内检查是否已下单，或在商品和用户上建唯一键。",

@@ -73,6 +73,9 @@ const fn pace_clause(pace: Pace, lang: Lang) -> &'static str {
     match pace {
         Pace::Schedule => lang.pick("the offered load sets the rate.", "速率由施加的负载决定。"),
         Pace::ThinkTime => lang.pick("the think time sets the rate.", "速率由思考时间决定。"),
+        Pace::Ceiling => {
+            lang.pick("the ceiling or the think time sets the rate.", "速率由上限或思考时间决定。")
+        }
         Pace::HoldTime => lang.pick("the hold time sets the rate.", "速率由持锁时间决定。"),
         Pace::PreCheck | Pace::CacheHits => {
             lang.pick("most of the requests needed no lock.", "大部分请求无需加锁。")

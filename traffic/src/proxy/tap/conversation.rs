@@ -57,11 +57,12 @@ impl Conversation {
             opaque: tap.decoding != Decoding::Resp,
             decoder: Decoder::new(tap.decoding),
             database: 0,
+            // An observer has not asked for the greeting of the server.
+            ignored: tap.observer.get().is_some(),
             greet: (tap.decoding == Decoding::MySql && tap.hides_tls.load(Ordering::Relaxed))
                 .then_some(mysql::hide_tls),
             tap,
             connection: CONNECTIONS.fetch_add(1, Ordering::Relaxed),
-            ignored: false,
             request: Vec::new(),
             reply: Vec::new(),
             in_transaction: false,

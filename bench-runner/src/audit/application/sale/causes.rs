@@ -51,3 +51,76 @@ pub(super) fn existing_guard(profile: &Profile, anomaly: Anomaly) -> Option<Mess
     (concerns_stock && profile.next.shapes().any(|shape| shape.is_conditional))
         .then(|| Code::DeductsConditionally.into())
 }
+
+#[cfg(test)]
+mod tests {
+    use std::time::Duration;
+
+    use super::*;
+    use crate::application::replay::{replay, wire};
+    use crate::application::wire::Recording;
+    use crate::audit::application::trace::Trace;
+
+    /// As Hibernate and Redisson send it, with the lock inside the transaction.
+    const HIBERNATE: [&str; 8] = [
+        "SET autocommit=0",
+        "> EVAL acquire 1 lock:700",
+        "select g1_0.id,g1_0.stock from goods g1_0 where g1_0.id=700",
+        "| insert into orders (goods_id,user_id) values (700,USER)",
+        "> EVAL release 2 lock:700 channel",
+        "| update goods set stock=1,name=null where id=700",
+        "| commit",
+        "SET autocommit=1",
+    ];
+
+    /// With the line breaks and the brackets of a mapper, and a lock for each user.
+    const MYBATIS: [&str; 7] = [
+        "> SET lock:USER owner EX 1200 NX",
+        "SET autocommit=0",
+        "select *\n        from orders\n        where user_id = USER and goods_id = 700",
+        "| UPDATE goods  SET stock=stock-1 \n \n WHERE (id = 700 AND stock > 0)",
+        "| INSERT INTO orders  ( user_id,\ngoods_id )  VALUES  ( USER,\n700 )",
+        "| commit",
+        "> EVALSHA release 1 lock:USER owner",
+    ];
+
+    fn causes(lines: &[&str], anomaly: Anomaly) -> Vec<Code> {
+        let [first, next, again] = ["1", "2", "1"].map(|user| {
+            let own = lines.join("\0").replace("USER", user);
+            Trace::new(replay(&wire(), &own.split('\0').collect_vec()), 700, |_| "***".to_owned())
+        });
+        let profile = Profile {
+            first,
+            next,
+            again,
+            idle: Recording::default(),
+            user: String::new(),
+            latency: Duration::ZERO,
+        };
+        explain(&profile, anomaly)
+            .into_iter()
+            .chain(existing_guard(&profile, anomaly))
+            .map(|message| message.code)
+            .collect()
+    }
+
+    #[test]
+    fn the_order_of_the_commands_gives_the_cause() {
+        let of = |order: &[usize]| {
+            causes(&order.iter().map(|index| HIBERNATE[*index]).collect_vec(), Anomaly::LostUpdate)
+        };
+        assert_eq!(causes(&HIBERNATE, Anomaly::LostUpdate), [Code::ReleasedBeforeCommit]);
+        assert_eq!(of(&[1, 2, 3, 5, 6, 4]), []);
+        assert_eq!(of(&[2, 1, 3, 5, 6, 4]), [Code::ReadBeforeAcquire]);
+        assert_eq!(of(&[2, 3, 5, 6]), [Code::NoLockCommand]);
+    }
+
+    #[test]
+    fn a_lock_for_each_user_protects_the_limit_and_not_the_stock() {
+        assert_eq!(causes(&MYBATIS, Anomaly::DuplicateOrder), []);
+        assert_eq!(
+            causes(&MYBATIS, Anomaly::Oversell),
+            [Code::KeysDiffer, Code::DeductsConditionally]
+        );
+    }
+}

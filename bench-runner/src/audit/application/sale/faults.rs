@@ -13,6 +13,7 @@ use tokio::time::sleep;
 use traffic::proxy::condition::Condition;
 use traffic::proxy::tap::Effect;
 
+use crate::application::commands::Verb;
 use crate::audit::application::holder::{Holder, TIMEOUT_MAX};
 use crate::audit::application::sale::cases::{Disturbance, Occurrence, Played};
 use crate::audit::application::sale::race::Scene;
@@ -72,7 +73,7 @@ impl Scene<'_, '_> {
         let mut on_redis =
             profile.next.steps().filter(|step| !stalls && step.shape.backend == BackendKind::Redis);
         let acquire = on_redis.find(|step| {
-            step.is_of_lock || step.shape.is_change() && profile.next.locks.is_empty()
+            step.shape.is_critical() || matches!(step.shape.verb, Verb::Script | Verb::SetIfAbsent)
         });
         stage.note(None, self.spec.situation(profile));
         stage.set(server, &if stalls { Condition::default().silenced() } else { reset() });

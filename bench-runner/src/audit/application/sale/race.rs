@@ -14,7 +14,7 @@ use traffic::proxy::tap::{Effect, now_us};
 
 use crate::application::commands::{Shape, Verb};
 use crate::application::instance::name;
-use crate::application::wire::Target;
+use crate::application::wire::{Sent, Target};
 use crate::audit::application::holder::{Hold, Holder, TIMEOUT_MAX, patience};
 use crate::audit::application::lock_state::{Held, is_unchanged, shown};
 use crate::audit::application::profile::Profile;
@@ -41,12 +41,33 @@ struct Rival {
     has_written: bool,
     /// Its last reply, once it asks no more.
     reply: Option<Reply>,
+    /// When it last sent a new kind of command.
+    progressed: Option<Moment>,
     /// Whether it has sent nothing new for a while.
     is_waiting: bool,
     has_waited: bool,
 }
 
 impl Rival {
+    /// Adds its latest `commands`. It is waiting if none was new for `patience`.
+    fn follow(
+        &mut self,
+        commands: impl Iterator<Item = Sent>,
+        holder: &Holder,
+        patience: Duration,
+    ) {
+        let now = Moment::now();
+        for sent in commands {
+            self.attempts += holder.locks.iter().filter(|lock| lock.key == sent.key).count();
+            if self.shapes.insert(sent.shape) {
+                self.progressed = Some(now);
+            }
+        }
+        self.is_waiting =
+            self.has_contended() && now.since(*self.progressed.get_or_insert(now)) > patience;
+        self.has_waited |= self.is_waiting && !self.has_written;
+    }
+
     /// A queued order is written after its reply.
     fn has_finished(&self) -> bool {
         self.reply.is_some_and(|reply| reply != Reply::Granted || self.has_written)
@@ -182,8 +203,7 @@ impl Scene<'_, '_> {
         } else {
             holder.safe_until(stage)
         };
-        let (mut rival, mut cause, mut read, mut progressed) =
-            (Rival::default(), None, stage.wire.sent().len(), arrived);
+        let (mut rival, mut cause, mut read) = (Rival::default(), None, stage.wire.sent().len());
         let occurrence = loop {
             is_kept = is_kept && holder.keep(stage).await?;
             let (had_written, had_reply) = (rival.has_written, rival.reply);
@@ -195,22 +215,13 @@ impl Scene<'_, '_> {
                 stage.instances()[instance].release();
             }
             rival.reply = reply.get();
-            for sent in stage
-                .wire
-                .sent_after(read)
-                .into_iter()
-                .inspect(|_| read += 1)
-                .filter(|sent| sent.instance == instance)
-            {
-                rival.attempts += holder.locks.iter().filter(|lock| lock.key == sent.key).count();
-                if rival.shapes.insert(sent.shape) {
-                    progressed = Moment::now();
-                }
-            }
-            let now = Moment::now();
-            rival.is_waiting =
-                rival.has_contended() && now.since(progressed) > patience(self.profile);
-            rival.has_waited |= rival.is_waiting && !rival.has_written;
+            let (sent, now) = (stage.wire.sent_after(read), Moment::now());
+            read += sent.len();
+            rival.follow(
+                sent.into_iter().filter(|sent| sent.instance == instance),
+                holder,
+                patience(self.profile),
+            );
             match self.occurrence(&rival, holder, now.since(arrived), now.since(arrived) > limit) {
                 // The holder has given up first, so the rival's wait did not time out.
                 Some(Occurrence::Shown(deed))
@@ -259,7 +270,8 @@ impl Scene<'_, '_> {
             _ if !rests && !is_time_up => return None,
             _ if !rival.has_contended() => Occurrence::Missed(Code::NoRival),
             Disturbance::SlowHolder if !wants_lock => {
-                Occurrence::Impossible(Code::LockNotWanted.into())
+                let is_past_it = rival.reply.is_some() || rival.has_written || is_time_up;
+                is_past_it.then(|| Occurrence::Impossible(Code::LockNotWanted.into()))?
             }
             Disturbance::SlowHolder if rival.has_finished() || rival.has_written => {
                 Occurrence::Shown(Code::AcquireEnded.with([passed.as_millis()]))
