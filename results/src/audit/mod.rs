@@ -2,6 +2,7 @@
 
 pub(crate) mod advice;
 pub(crate) mod application;
+mod application_codes;
 pub(crate) mod catalogue;
 mod codes;
 pub(crate) mod layout;

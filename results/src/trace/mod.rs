@@ -10,6 +10,7 @@ pub mod lane;
 mod lease_term;
 pub(crate) mod moment;
 pub(crate) mod reading;
+mod requests;
 pub mod ruler;
 pub mod swim_lanes;
 pub mod testimony;
@@ -137,7 +138,7 @@ impl<'a> Trace<'a> {
             }
         }
         if let Some(record) = HttpRecord::of_trial(directory) {
-            trace.moments = moment::requests(&trace.lanes, &record, lang);
+            trace.moments = requests::moments(&trace.lanes, &record, lang);
             trace.add_sentence(&text!(lang, "trace-audit-explains"));
         }
         if omitted > 0 {

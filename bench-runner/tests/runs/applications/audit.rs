@@ -9,10 +9,9 @@ use crate::support::Bench;
 use crate::support::lists::non_empty;
 
 /// The codes of the messages that explain a defect.
-const CAUSES: [&str; 18] = [
+const CAUSES: [&str; 17] = [
     "repeats-write",
     "pending-entry",
-    "units-unsold",
     "one-after-another",
     "no-lock-command",
     "keys-differ",

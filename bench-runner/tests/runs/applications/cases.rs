@@ -70,8 +70,11 @@ fn a_stale_write_needs_a_stock_of_two_and_orders_need_no_user() {
 #[test]
 fn a_unit_that_a_killed_request_has_taken_is_never_sold() {
     let bench = Bench::new(&unlimited("reserved").to_string());
-    assert_has(&exits(&bench, &["audit", "--only", "holder.crash"], 1), &["`remaining` is 1"]);
-    assert_defect(&bench, "reserved", "holder.crash", Some("units-unsold"));
+    assert_has(
+        &exits(&bench, &["audit", "--only", "holder.crash"], 1),
+        &["A unit can no longer be sold", "`remaining` is 1"],
+    );
+    assert_defect(&bench, "reserved", "holder.crash", None);
 }
 
 #[test]

@@ -120,6 +120,7 @@ fn a_listener_outside_its_group_is_ended_and_gets_no_pause() {
     );
     (scenario["faults"], scenario["measure"]) =
         (json!([{ "pause-client": { "for": "1s" } }]), "4s".into());
+    scenario["gates"] = json!([]);
     let bench = Bench::new(&scenario.to_string());
     assert_has(&exits(&bench, &["run"], 3), &["outside the process group"]);
     let pid = fs::read_to_string(bench.folder.path().join("pid")).unwrap();

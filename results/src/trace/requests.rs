@@ -1,0 +1,43 @@
+//! The timeline of an application's violation.
+
+use std::iter::repeat;
+
+use itertools::Itertools as _;
+
+use crate::history::event::{Event, EventKind, Outcome};
+use crate::http::record::HttpRecord;
+use crate::http::request::HttpRequest;
+use crate::text::escape::plain;
+use crate::text::lang::Lang;
+use crate::text::message::text;
+use crate::trace::lane::Lane;
+use crate::trace::moment::{Moment, Sign};
+
+/// The timeline of `lanes` that are requests to an application.
+pub(super) fn moments(lanes: &[Lane], record: &HttpRecord, lang: Lang) -> Vec<Moment> {
+    let moment = |lane, event: &Event| {
+        let (sign, label, words) = match event.kind {
+            EventKind::Write => {
+                let HttpRequest { buyer: count, instance, .. } = HttpRequest::of_event(event);
+                let count_instance = u32::from(instance) + 1;
+                let words = match record.users.get(&count) {
+                    Some(name) => {
+                        text!(lang, "trace-user-asks", name = plain(name), count_instance)
+                    }
+                    None => text!(lang, "trace-buyer-asks", count, count_instance),
+                };
+                (Sign::Asked, lang.pick("request", "请求"), words)
+            }
+            EventKind::Finish if event.arg == Outcome::Granted as u64 => {
+                (Sign::Write, lang.pick("succeeded", "成功"), text!(lang, "trace-reply-sold"))
+            }
+            EventKind::Finish => {
+                (Sign::Refused, lang.pick("unknown", "未知"), text!(lang, "trace-reply-unknown"))
+            }
+            _ => return None,
+        };
+        Some(Moment { at: event.at, lane, key: 0, sign, words, label: label.into(), weight: 10 })
+    };
+    let events = lanes.iter().enumerate().flat_map(|(index, it)| repeat(index).zip(&it.events));
+    events.filter_map(|(lane, event)| moment(lane, event)).sorted_by_key(|it| it.at).collect()
+}
