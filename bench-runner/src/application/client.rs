@@ -55,10 +55,12 @@ impl<'a> AppClient<'a> {
         briefing: Briefing,
         wire: Wire,
     ) -> Result<Self> {
-        let sender =
-            workload.sender(&briefing, workload.timeout() + LENIENCE).map_err(|it| anyhow!(it))?;
+        let sender = workload
+            .sender(&briefing, workload.timeout() + LENIENCE)
+            .map_err(|error| anyhow!(error))?;
         let numbers = (1..).take(briefing.users.rows.len());
-        let buyers = numbers.map(|it| (briefing.users.value(it, USER).into_owned(), it)).collect();
+        let buyers =
+            numbers.map(|buyer| (briefing.users.value(buyer, USER).into_owned(), buyer)).collect();
         Ok(Self { workload, stores, briefing, wire, sender, buyers })
     }
 
@@ -107,7 +109,7 @@ impl<'a> AppClient<'a> {
     /// The request that [`Self::ask`] sends, without secrets.
     pub(crate) fn show(&self, record: &HttpRecord, wanted: &HttpRequest) -> String {
         let request = self.request(record, wanted);
-        request.map_or_else(|it| it.to_string(), |it| self.sender.show_request(&it))
+        request.map_or_else(|error| error.to_string(), |request| self.sender.show_request(&request))
     }
 
     fn request(&self, record: &HttpRecord, wanted: &HttpRequest) -> Result<Request, Failure> {

@@ -53,8 +53,9 @@ fn decode(bytes: &[u8]) -> String {
     if let Some((encoding, _)) = Encoding::for_bom(bytes) {
         return encoding.decode_with_bom_removal(bytes).0.into();
     }
-    let exact =
-        |it: &&'static Encoding| it.decode_without_bom_handling_and_without_replacement(bytes);
+    let exact = |encoding: &&'static Encoding| {
+        encoding.decode_without_bom_handling_and_without_replacement(bytes)
+    };
     let text = [UTF_8, GB18030].iter().find_map(exact);
     text.unwrap_or_else(|| WINDOWS_1252.decode_without_bom_handling(bytes).0).into()
 }
@@ -65,20 +66,22 @@ fn parse(text: &str) -> Result<Users> {
     // Excel reads and writes a first line such as `sep=;`.
     let declared = first.trim_matches('"').strip_prefix("sep=");
     let separator =
-        SEPARATORS.into_iter().max_by_key(|it| declared.unwrap_or(first).matches(*it).count());
+        SEPARATORS.into_iter().max_by_key(|sign| declared.unwrap_or(first).matches(*sign).count());
     let mut reader = csv::ReaderBuilder::new()
-        .delimiter(separator.map_or(b',', |it| it as u8))
+        .delimiter(separator.map_or(b',', |sign| sign as u8))
         .has_headers(false)
         .flexible(true)
         .trim(csv::Trim::All)
         .from_reader(text.as_bytes());
     let records: Vec<_> = reader.records().skip(declared.iter().count()).try_collect()?;
-    let mut records = (1..).zip(&records).filter(|(_, it)| it.iter().any(|cell| !cell.is_empty()));
+    let mut records =
+        (1..).zip(&records).filter(|(_, record)| record.iter().any(|cell| !cell.is_empty()));
     let header = records.next().into_iter().flat_map(|(_, names)| names);
-    let name =
-        |it: &str| if it.eq_ignore_ascii_case(USER) { USER.to_owned() } else { it.to_owned() };
+    let name = |name: &str| {
+        if name.eq_ignore_ascii_case(USER) { USER.to_owned() } else { name.to_owned() }
+    };
     let mut users = Users { columns: header.map(name).collect(), rows: Vec::new() };
-    let Some(id) = users.columns.iter().position(|it| it == USER) else {
+    let Some(id) = users.columns.iter().position(|column| column == USER) else {
         bail!(text!("app-users-no-header"));
     };
     let mut seen = HashSet::new();
@@ -102,7 +105,7 @@ fn is_rounded(id: &str) -> bool {
 /// Checks that `users` have what `workload` needs.
 fn fit(users: &Users, workload: &HttpWorkload) -> Result<()> {
     for name in workload.columns() {
-        let column = users.columns.iter().position(|it| it == name);
+        let column = users.columns.iter().position(|column| column == name);
         let column = column.with_context(|| text!("app-users-no-column", name))?;
         let is_bad =
             |row: &Vec<String>| row[column].is_empty() || row[column].contains(char::is_control);

@@ -92,8 +92,10 @@ impl Instance {
             {
                 let open = |server| Route::open(number, launch, backend, &address, server);
                 let opened: Vec<_> = nodes.into_iter().map(open).try_collect()?;
-                let hosts =
-                    opened.iter().map(|it| format!("127.0.0.1:{}", it.proxy.port())).join(",");
+                let hosts = opened
+                    .iter()
+                    .map(|route| format!("127.0.0.1:{}", route.proxy.port()))
+                    .join(",");
                 address = with_hosts(&address, &hosts);
                 routes.extend(opened);
             }
@@ -116,7 +118,7 @@ impl Instance {
     }
 
     pub(crate) fn is_running(&self) -> bool {
-        self.process.as_ref().is_some_and(|it| it.ended().is_none())
+        self.process.as_ref().is_some_and(|process| process.ended().is_none())
     }
 
     /// Starts its process, and waits until that listens.
@@ -182,7 +184,7 @@ impl Instance {
         let (began, count_port) = (Moment::now(), self.port);
         let (mut sampled, mut cpu) = (began, 0);
         loop {
-            for host in ["127.0.0.1", "[::1]"].map(|it| format!("{it}:{count_port}")) {
+            for host in ["127.0.0.1", "[::1]"].map(|ip| format!("{ip}:{count_port}")) {
                 if TcpStream::connect(&host).await.is_ok() {
                     return Ok(format!("http://{host}"));
                 }
@@ -243,28 +245,34 @@ impl Instance {
 
     /// The ports that it listens on, and those that it has connected to past its proxies.
     pub(super) fn ports(&self) -> (BTreeSet<u16>, BTreeSet<u16>) {
-        let sockets = self.group().and_then(|it| local_ports::connections(it).ok());
+        let sockets = self.group().and_then(|group| local_ports::connections(group).ok());
         let sockets = sockets.unwrap_or_default();
         let listening = local_ports::select(0, &sockets);
         let is_known = |remote: u16| {
             sockets.iter().any(|(_, own)| *own == remote)
-                || self.routes.iter().any(|it| it.proxy.port() == remote)
+                || self.routes.iter().any(|route| route.proxy.port() == remote)
         };
         let outgoing = sockets.iter().filter(|(_, local)| !listening.contains(local));
-        let direct = outgoing.map(|(remote, _)| *remote).filter(|it| !is_known(*it)).collect();
+        let direct = outgoing.map(|(remote, _)| *remote).filter(|port| !is_known(*port)).collect();
         (listening, direct)
     }
 
     /// The proxied backends that it has never connected to.
     pub(super) fn silent_backends(&self) -> impl Iterator<Item = BackendKind> {
-        let is_used = |it: &&Route| it.proxy.counts().connections.accepted > 0;
-        let used = self.routes.iter().filter(is_used).map(|it| it.backend).collect_vec();
-        self.routes.iter().map(|it| it.backend).dedup().filter(move |it| !used.contains(it))
+        let is_used = |route: &&Route| route.proxy.counts().connections.accepted > 0;
+        let used = self.routes.iter().filter(is_used).map(|route| route.backend).collect_vec();
+        self.routes
+            .iter()
+            .map(|route| route.backend)
+            .dedup()
+            .filter(move |kind| !used.contains(kind))
     }
 
     /// Sets the condition of its proxies to `backend`, or to all.
     pub(crate) fn set(&self, backend: Option<BackendKind>, condition: &Condition) {
-        for route in self.routes.iter().filter(|it| backend.is_none_or(|kind| kind == it.backend)) {
+        for route in
+            self.routes.iter().filter(|route| backend.is_none_or(|kind| kind == route.backend))
+        {
             route.proxy.set(condition.clone());
         }
     }

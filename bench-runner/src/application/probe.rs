@@ -38,7 +38,8 @@ pub(crate) async fn probe(client: &AppClient<'_>, started: &[Instance]) -> Resul
         let Some(why) = bypass.or(problem) else { continue };
         let error =
             text!("app-probe-failed", name = name(number), why) + &transcript(&visit, &statements);
-        let failed = visit.asked.last().is_some_and(|it| it.request.outcome == Outcome::Unknown);
+        let failed =
+            visit.asked.last().is_some_and(|asked| asked.request.outcome == Outcome::Unknown);
         let log = match instance.filter(|_| failed) {
             Some(instance) => format!("\n{}", instance.with_log(&text!("app-no-match")).await),
             None => String::new(),

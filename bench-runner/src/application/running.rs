@@ -71,7 +71,7 @@ impl Running {
     /// Starts the instances that are not running, one after another, so that only the first
     /// migrates the schema.
     pub(crate) async fn start(&mut self) -> Result<()> {
-        for instance in self.instances.iter_mut().filter(|it| !it.is_running()) {
+        for instance in self.instances.iter_mut().filter(|instance| !instance.is_running()) {
             (self.probed, self.warmed) = (BTreeSet::new(), false);
             instance.start(&self.launch).await?;
         }
@@ -90,7 +90,7 @@ impl Running {
 
     /// The base URL of each instance.
     pub(crate) fn urls(&self) -> Vec<String> {
-        let started = self.instances.iter().map(|it| &it.url);
+        let started = self.instances.iter().map(|instance| &instance.url);
         started.chain(&self.launch.application.urls).cloned().collect()
     }
 
@@ -100,7 +100,7 @@ impl Running {
         for instance in &self.instances {
             instance.release();
             // An instance that has exited is reported elsewhere.
-            let _ = instance.group().map(|it| it.signal(Signal::SIGCONT));
+            let _ = instance.group().map(|group| group.signal(Signal::SIGCONT));
         }
     }
 }

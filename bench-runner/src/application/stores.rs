@@ -103,8 +103,9 @@ impl Stores {
             session.begin().await?;
         }
         for batch in subjects.chunks(batch_size(self.address(statement.backend)?, BATCH)) {
-            let mut all =
-                batch.iter().map(|it| fill(&statement.text, syntax, |name| value(it, name)));
+            let mut all = batch
+                .iter()
+                .map(|subject| fill(&statement.text, syntax, |name| value(subject, name)));
             // A statement may end in a comment.
             session.query(&all.join("\n;")).await?;
         }
@@ -122,7 +123,7 @@ impl Stores {
         for batch in subjects.chunks(batch_size(address, BATCH)) {
             let mut pipeline = redis::pipe();
             for subject in batch {
-                let word = |it: &String| fill(it, Syntax::Plain, |name| value(subject, name));
+                let word = |word: &String| fill(word, Syntax::Plain, |name| value(subject, name));
                 let words = statement.words.iter().map(word).collect_vec();
                 pipeline.cmd(&words[0]).arg(&words[1..]);
             }
@@ -151,7 +152,7 @@ impl Stores {
 
     async fn select(&self, query: &Statement, open: &mut Option<SqlSession>) -> Result<Table> {
         let dialect = Dialect::of(self.address(query.backend)?);
-        let session = match open.take().filter(|it| Some(it.dialect()) == dialect) {
+        let session = match open.take().filter(|session| Some(session.dialect()) == dialect) {
             Some(session) => open.insert(session),
             None => open.insert(self.session(query.backend).await?),
         };
@@ -171,7 +172,8 @@ impl Stores {
                 list => redis::from_redis_value(list)?,
             };
             // A JSON serialiser quotes strings.
-            let text = |it: &Vec<u8>| String::from_utf8_lossy(it).trim_matches('"').to_owned();
+            let text =
+                |bytes: &Vec<u8>| String::from_utf8_lossy(bytes).trim_matches('"').to_owned();
             rows.extend(values.iter().map(|value| vec![item.to_string(), text(value)]));
         }
         Ok(rows)

@@ -33,7 +33,7 @@ impl Visit<'_> {
     /// Why the last reply does not have the `expected` outcome; `None` if there is no rule for that.
     pub(super) fn mismatch(&self, expected: Outcome) -> Option<String> {
         let option = self.client.workload.rule_for(expected)?;
-        Some(match self.asked.last().map(|it| &it.answer) {
+        Some(match self.asked.last().map(|asked| &asked.answer) {
             Some(answer) if answer.reply.is_err() => text!("app-probe-no-reply"),
             Some(answer) if !answer.matched.is_empty() => {
                 text!("app-probe-other-rule", option, names = answer.matched.join(", "))

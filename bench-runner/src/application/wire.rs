@@ -187,7 +187,7 @@ impl Wire {
     /// The instance that is held back, and the one of `items` that its command names.
     pub(crate) fn caught_item(&self, items: &Range<u64>) -> Option<(usize, u64)> {
         let state = self.state();
-        Some((*state.caught.last()?, *state.numbers.iter().find(|it| items.contains(it))?))
+        Some((*state.caught.last()?, *state.numbers.iter().find(|number| items.contains(number))?))
     }
 
     pub(super) fn remove_traps(&self) {
@@ -208,8 +208,8 @@ fn numbers(content: Content<'_>) -> Vec<u64> {
             .collect(),
         Content::Other | Content::Unreadable(_) => Vec::new(),
     };
-    let digits = words.iter().flat_map(|word| word.split(|it| !it.is_ascii_digit()));
-    digits.filter_map(|it| str::from_utf8(it).ok()?.parse().ok()).collect()
+    let digits = words.iter().flat_map(|word| word.split(|byte| !byte.is_ascii_digit()));
+    digits.filter_map(|number| str::from_utf8(number).ok()?.parse().ok()).collect()
 }
 
 impl State {
@@ -290,7 +290,7 @@ impl State {
     /// The effect of the trap that a command of this `shape` triggers, if any.
     fn spring(&mut self, instance: usize, shape: &Shape) -> Option<Effect> {
         let index = self.traps.iter_mut().position(|trap| {
-            trap.instance.is_none_or(|it| it == instance)
+            trap.instance.is_none_or(|wanted| wanted == instance)
                 && match &mut trap.target {
                     Target::Critical => shape.is_critical(),
                     Target::Like(wanted, before) => {

@@ -31,9 +31,10 @@ impl Testbed {
             return Ok(Vec::new());
         };
         let count = if application.is_started() { cell.clients.agents as usize } else { 0 };
-        let is_own =
-            |it: &Running| it.launch.application == *application && it.instances.len() == count;
-        if self.applications.running.as_ref().is_none_or(|it| !is_own(it)) {
+        let is_own = |running: &Running| {
+            running.launch.application == *application && running.instances.len() == count
+        };
+        if self.applications.running.as_ref().is_none_or(|running| !is_own(running)) {
             self.applications.running = None;
             self.applications.running =
                 Some(self.launch_application(cell, application, count).await?);
@@ -85,7 +86,8 @@ impl Testbed {
         application: &Application,
         count: usize,
     ) -> Result<Running> {
-        let tokens = self.applications.files.users.values().flat_map(|it| it.secrets().cloned());
+        let tokens =
+            self.applications.files.users.values().flat_map(|users| users.secrets().cloned());
         let mask = Arc::new(mask(&self.drivers.secrets(), tokens));
         if let Some(path) = &application.schema {
             let schema = self.applications.files.schemas[path].clone();
@@ -104,7 +106,7 @@ impl Testbed {
         };
         let is_named = |name| application.backends().contains(name);
         let used =
-            cell.needs.iter().copied().filter(|it| is_named(it.backend_name())).collect_vec();
+            cell.needs.iter().copied().filter(|kind| is_named(kind.backend_name())).collect_vec();
         let routes = (0..count).map(|agent| self.endpoints(&used, Reach::ThroughLinks(agent)));
         Running::new(launch, &used, routes.collect()).await
     }
@@ -138,7 +140,7 @@ impl Testbed {
             expanded,
             users: workload
                 .users()
-                .map(|it| self.applications.files.users[it].clone())
+                .map(|path| self.applications.files.users[path].clone())
                 .unwrap_or_default(),
             ..Briefing::default()
         };

@@ -72,7 +72,7 @@ impl<'a> ApplicationTrial<'a> {
                 .is_none()
                 .then_some((clients.instances, clients.workers)),
             is_open_loop: job.cell.load.arrivals().is_some(),
-            ceiling: client.briefing.ceiling.map(|it| it.shared_by(clients.instances)),
+            ceiling: client.briefing.ceiling.map(|ceiling| ceiling.shared_by(clients.instances)),
             ..client.briefing.clone()
         };
         briefing.users.rows.truncate((first_user + users).try_into()?);
@@ -116,7 +116,7 @@ impl<'a> ApplicationTrial<'a> {
         }
         write_json(&folder.join(RECORD_FILE), &self.record)?;
         let ran_out = self.record.sale().is_some()
-            && requests.last().is_some_and(|it| it.item + 1 == self.supply.items);
+            && requests.last().is_some_and(|last| last.item + 1 == self.supply.items);
         Ok(Vec::from_iter(ran_out.then(|| text!("app-items-ran-out", count = self.supply.items))))
     }
 }
@@ -126,7 +126,8 @@ impl<'a> ApplicationTrial<'a> {
 pub(super) async fn unexpected_exit(testbed: &Testbed, agents: &[AgentFacts]) -> Option<String> {
     let running = testbed.application().ok()?;
     running.release();
-    let mut spared = running.instances.iter().zip(agents).filter(|it| it.1.obituary.is_none());
-    let (instance, exit) = spared.find_map(|(it, _)| Some((it, it.exit()?)))?;
+    let mut spared =
+        running.instances.iter().zip(agents).filter(|(_, agent)| agent.obituary.is_none());
+    let (instance, exit) = spared.find_map(|(instance, _)| Some((instance, instance.exit()?)))?;
     instance.with_log(&exit).await.lines().next().map(str::to_owned)
 }

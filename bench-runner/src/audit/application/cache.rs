@@ -52,7 +52,7 @@ fn allowed(case: &Case) -> usize {
 /// Readers on every instance at once.
 async fn crowd(stage: &Stage<'_>, case: &Case) {
     let instances = (0..stage.count()).cycle().take(stage.count() * (allowed(case) + READERS));
-    join_all(instances.map(|it| stage.ask(case, it, stage.buyer()))).await;
+    join_all(instances.map(|instance| stage.ask(case, instance, stage.buyer()))).await;
 }
 
 /// What a single request shows that explains rebuilds by these `instances`.
@@ -168,7 +168,7 @@ async fn contention(stage: &Stage<'_>, profile: &Profile) -> Result<Ending> {
         ending = judge(stage, profile, case, Failure::Defect, Code::ReadersAtOnce).await?;
         if ending.outcome() != Outcome::Pass {
             // Readers that happen to come one by one do not tell a local lock from none.
-            ending.messages.retain(|it| *it != Code::RebuildsInEachInstance.into());
+            ending.messages.retain(|message| *message != Code::RebuildsInEachInstance.into());
             return Ok(ending);
         }
     }

@@ -123,7 +123,7 @@ impl Holder {
 
     /// Until when it can be held back without losing its lock.
     pub(super) fn safe_until(&self, stage: &Stage<'_>) -> Moment {
-        let lease = self.locks.iter().map(|it| it.after(WITHIN_LEASE)).min();
+        let lease = self.locks.iter().map(|lock| lock.after(WITHIN_LEASE)).min();
         lease.unwrap_or(Moment::now() + stage.lease.get().mul_f64(WITHIN_LEASE))
     }
 

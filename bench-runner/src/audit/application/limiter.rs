@@ -97,7 +97,8 @@ fn too_long() -> Ending {
 async fn burst(stage: &Stage<'_>, quota: &Quota, case: &Case, user: u32, instances: &[usize]) {
     let width = instances.len() * (quota.burst / 20).clamp(1, AT_ONCE_MAX) as usize;
     for _ in (0..(3 * quota.burst + 4).min(REQUESTS_MAX)).step_by(width) {
-        let asking = instances.iter().cycle().take(width).map(|it| stage.ask(case, *it, user));
+        let asking =
+            instances.iter().cycle().take(width).map(|instance| stage.ask(case, *instance, user));
         if !join_all(asking).await.iter().any(Asked::succeeded) {
             return;
         }
@@ -117,10 +118,10 @@ impl<'a, 'b> Limiter<'a, 'b> {
     fn causes(&self) -> Option<Message> {
         let Profile { again, user, .. } = self.profile?;
         let sent = &again.recording.sent;
-        if sent.iter().all(|it| !it.shape.is_change() && it.shape.is_understood()) {
+        if sent.iter().all(|sent| !sent.shape.is_change() && sent.shape.is_understood()) {
             return Some(Code::NoLimiterCommand.into());
         }
-        let mut pairs = sent.iter().filter(|it| !it.key.name.is_empty()).tuple_combinations();
+        let mut pairs = sent.iter().filter(|sent| !sent.key.name.is_empty()).tuple_combinations();
         let (read, _) = pairs.find(|(read, change): &(&Sent, &Sent)| {
             read.shape.verb == Verb::Read && change.shape.is_change() && read.key == change.key
         })?;
@@ -185,8 +186,9 @@ impl<'a, 'b> Limiter<'a, 'b> {
         if ending.outcome() == Outcome::Pass {
             return Ok(ending);
         }
-        Ok(ending
-            .with_timeline(self.profile.map_or(&Recording::default(), |it| &it.again.recording)))
+        Ok(ending.with_timeline(
+            self.profile.map_or(&Recording::default(), |profile| &profile.again.recording),
+        ))
     }
 
     /// Holds back each change of a user's first and second request, while they use up their quota.
@@ -313,11 +315,11 @@ async fn crash(stage: &mut Stage<'_>, profile: &Profile) -> Result<Ending> {
             .recording
             .sent
             .iter()
-            .filter(|it| it.shape.is_change())
-            .map(|it| &it.key)
+            .filter(|sent| sent.shape.is_change())
+            .map(|sent| &sent.key)
             .unique()
         {
-            endless = endless.or(look(stage, key).await?.filter(|it| it.ttl.is_none()));
+            endless = endless.or(look(stage, key).await?.filter(|counter| counter.ttl.is_none()));
         }
         // A limiter may weigh the previous window too.
         sleep_until(since + window(&quota).mul_f64(2.1)).await;
@@ -326,7 +328,8 @@ async fn crash(stage: &mut Stage<'_>, profile: &Profile) -> Result<Ending> {
         events.recording.steps.extend(stage.wire.end_recording().steps);
         events.requests = vec![later];
         if later.outcome == Reply::Refused {
-            let cause = endless.map(|it| Code::CounterWithoutTtl.with([shown(stage, &it.key)]));
+            let cause =
+                endless.map(|counter| Code::CounterWithoutTtl.with([shown(stage, &counter.key)]));
             let messages = [
                 Code::KilledInLimiter.into(),
                 Code::StaysLimited.with([since.elapsed().as_millis()]),

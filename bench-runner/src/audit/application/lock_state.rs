@@ -69,7 +69,7 @@ pub(super) async fn look(stage: &Stage<'_>, key: &Key) -> Result<Option<Held>> {
     let is_string = string.is_some();
     let number = string
         .and_then(|bytes| String::from_utf8(bytes).ok())
-        .and_then(|it| it.trim_matches('"').parse::<f64>().ok());
+        .and_then(|text| text.trim_matches('"').parse::<f64>().ok());
     let (ttl, has_deadline) =
         (ttl.try_into().ok().map(Duration::from_millis), number > Some(TIMESTAMP_MIN));
     Ok(value.map(|value| Held { key: key.clone(), value, seen, ttl, has_deadline, is_string }))
@@ -87,12 +87,12 @@ pub(super) async fn held_by(
     instance: usize,
     shapes: &[Shape],
 ) -> Result<Vec<Held>> {
-    let is_acquire = |it: &Sent| it.instance == instance && shapes.contains(&it.shape);
+    let is_acquire = |sent: &Sent| sent.instance == instance && shapes.contains(&sent.shape);
     let mut locks = Vec::new();
-    for key in stage.wire.sent().into_iter().filter(is_acquire).map(|it| it.key).unique() {
+    for key in stage.wire.sent().into_iter().filter(is_acquire).map(|sent| sent.key).unique() {
         locks.extend(look(stage, &key).await?);
     }
-    locks.iter().filter_map(|it| it.ttl).min().inspect(|ttl| stage.lease.set(*ttl));
+    locks.iter().filter_map(|lock| lock.ttl).min().inspect(|ttl| stage.lease.set(*ttl));
     Ok(locks)
 }
 

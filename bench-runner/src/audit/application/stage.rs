@@ -92,7 +92,7 @@ impl<'a> Stage<'a> {
         Ok(Self {
             testbed: testbed.into(),
             owns_redis: redis
-                .is_some_and(|it| it.external().iter().all(|server| server.disposable)),
+                .is_some_and(|spec| spec.external().iter().all(|server| server.disposable)),
             is_spoiled: Cell::new(false),
             all_store_orders: false,
             locks: RefCell::default(),
@@ -193,7 +193,7 @@ impl<'a> Stage<'a> {
 
     /// Sets the condition of every proxy to `backend`.
     pub(super) fn set(&self, backend: BackendKind, condition: &Condition) {
-        self.instances().iter().for_each(|it| it.set(Some(backend), condition));
+        self.instances().iter().for_each(|instance| instance.set(Some(backend), condition));
     }
 
     /// Removes the traps, and delivers what they hold back.
