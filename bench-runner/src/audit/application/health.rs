@@ -21,8 +21,11 @@ use crate::audit::application::stage::{PAUSE, Stage};
 /// How long an instance may take to work again after a fault. Lettuce waits up to 30 s before it reconnects.
 const RECOVERS_WITHIN: Duration = Duration::from_secs(40);
 
-/// It is given up on sooner if it has sent this many writes for earlier items, over this time.
-const REPETITIONS: usize = 50;
+/// An instance is in a loop if it has sent this many writes for earlier items.
+const REPETITIONS: usize = 5;
+
+/// It is given up on sooner if it has sent this many, over this time.
+const MANY_REPETITIONS: usize = 50;
 const REPEATS_FOR: Duration = Duration::from_secs(10);
 
 /// The requests within which each instance of a healthy application stores an order, if it ever does.
@@ -91,8 +94,9 @@ pub(super) async fn damage(stage: &mut Stage<'_>, profile: &Profile) -> Result<V
         }
         survey.ask(stage, instance).await?;
         stage.release();
-        let repeats = survey.repeated[instance] >= REPETITIONS;
-        let limit = stage.client.workload.terms.settle().max(if repeats {
+        let [repeats, spins] =
+            [REPETITIONS, MANY_REPETITIONS].map(|count| survey.repeated[instance] >= count);
+        let limit = stage.client.workload.terms.settle().max(if spins {
             REPEATS_FOR
         } else {
             RECOVERS_WITHIN

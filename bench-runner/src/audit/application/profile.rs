@@ -142,6 +142,7 @@ impl Profile {
         let polls = self.first.recording.sent.iter().filter(|sent| sent.shape.verb == Verb::Poll);
         polls
             .chain(&self.idle.sent)
+            .filter(|sent| sent.shape.backend == BackendKind::Redis)
             .map(|sent| &sent.key)
             .filter(|key| !key.name.is_empty())
             .unique()

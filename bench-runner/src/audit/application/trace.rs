@@ -4,6 +4,7 @@
 //! command for it. So no script needs to be understood.
 
 use itertools::Itertools as _;
+use strategies::strategy::BackendKind;
 
 use crate::application::commands::{Key, Shape, Verb};
 use crate::application::wire::{Recording, Sent, Target};
@@ -45,6 +46,7 @@ impl Trace {
         let may_acquire = |sent: &Sent| {
             matches!(sent.shape.verb, Verb::SetIfAbsent | Verb::Script)
                 && !sent.key.name.is_empty()
+                && sent.shape.backend == BackendKind::Redis
                 && !sent.shape.is_data()
         };
         let lock = |acquired: usize| {
@@ -130,6 +132,7 @@ impl Trace {
         before_write.any(|sent| match sent.shape.verb {
             Verb::Script => !is_lock(sent),
             Verb::Guard => true,
+            Verb::SetIfAbsent => sent.shape.backend != BackendKind::Redis,
             Verb::Write => sent.shape.is_sql(),
             Verb::Foreign | Verb::Unreadable(_) => !is_decoded(sent.shape.backend),
             _ => false,
