@@ -39,7 +39,8 @@ const CODES: &str = "results::audit::codes";
 fn expand_codes(text: &str) -> String {
     let template = Regex::new(r"(?s)#\[derive.*?pub enum Code \{").unwrap();
     let variant = Regex::new(r"(?m)^    ([A-Z]\w*):").unwrap();
-    let variants = variant.captures_iter(text).map(|found| found[1].to_owned()).join(", ");
+    let lists = text.to_owned() + &read("results/src/audit/application_codes.rs");
+    let variants = variant.captures_iter(&lists).map(|found| found[1].to_owned()).join(", ");
     format!("{text}{}{variants}}}", template.find(text).unwrap().as_str())
 }
 
