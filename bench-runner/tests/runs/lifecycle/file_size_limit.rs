@@ -34,7 +34,7 @@ mod slow {
 
     #[test]
     fn a_check_whose_scratch_files_reach_the_limit_continues_in_memory() {
-        let (bench, cell) = run(0, &[&FAST[..], &["measure: 10s"]].concat());
+        let (bench, cell) = run(0, &[&FAST[..], &["operations: 550000", "measure: 2m"]].concat());
         assert!(cell["outcomes"]["granted"].as_u64() > Some(500_000), "too few for scratch files");
         let ended = limited(&bench, 20_000, "judge runs/latest");
         assert_eq!(ended.code, Some(0), "{ended:?}");
