@@ -15,7 +15,7 @@ use crate::application::wire::Recording;
 use crate::audit::application::ending::Ending;
 use crate::audit::application::lock_state::{look, shown};
 use crate::audit::application::stage::Stage;
-use crate::audit::application::trace::Trace;
+use crate::audit::application::trace::{Step, Trace};
 
 /// How long the application is watched for the commands of its background jobs.
 const IDLE: Duration = Duration::from_millis(2_200);
@@ -135,6 +135,14 @@ impl Profile {
             .shapes()
             .find(|shape| !shape.is_sql() && shape.verb != Verb::Poll)
             .map(|shape| shape.backend)
+    }
+
+    /// The command with which a request takes its lock in Redis, or else changes its stock there.
+    pub(super) fn redis_acquire(&self) -> Option<Step> {
+        self.next.steps().find(|Step { shape, .. }| {
+            shape.backend == BackendKind::Redis
+                && (shape.is_critical() || matches!(shape.verb, Verb::Script | Verb::SetIfAbsent))
+        })
     }
 
     /// The keys that consumers and background jobs use.

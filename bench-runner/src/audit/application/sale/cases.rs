@@ -117,10 +117,12 @@ impl SaleCase {
     }
 
     /// Whether a request may do without its step, such as one that fills a cache.
-    pub(super) fn is_optional(&self) -> bool {
-        self.step
-            .as_ref()
-            .is_some_and(|step| !step.shape.is_critical() && step.shape.verb != Verb::Commit)
+    pub(super) fn is_optional(&self, profile: &Profile) -> bool {
+        self.step.as_ref().is_some_and(|step| {
+            !step.shape.is_critical()
+                && step.shape.verb != Verb::Commit
+                && !profile.next.shapes().contains(&step.shape)
+        })
     }
 
     pub(super) fn situation(&self, profile: &Profile) -> Message {
@@ -182,7 +184,16 @@ fn steps(
             durable[usize::from(durable.len() > 1)..].to_vec()
         }
         Disturbance::Stall | Disturbance::Outage => {
-            return profile.lock_server().map(|_| vec![None]).ok_or(Code::UsesNoServer);
+            let server = profile.lock_server().ok_or(Code::UsesNoServer)?;
+            // A request that reads its session first fails there, so its acquire also fails by itself.
+            let first = profile
+                .next
+                .shapes()
+                .find(|shape| shape.backend == server && shape.verb != Verb::Poll);
+            let acquire = profile
+                .redis_acquire()
+                .filter(|step| disturbance == Disturbance::Outage && Some(&step.shape) != first);
+            return Ok(acquire.map(Some).into_iter().chain([None]).collect());
         }
     };
     if steps.is_empty() { Err(Code::NoCommit) } else { Ok(steps.into_iter().map(Some).collect()) }

@@ -13,11 +13,12 @@ use tokio::time::sleep;
 use traffic::proxy::condition::Condition;
 use traffic::proxy::tap::Effect;
 
-use crate::application::commands::Verb;
+use crate::application::wire::Sent;
 use crate::audit::application::holder::{Holder, TIMEOUT_MAX};
 use crate::audit::application::sale::cases::{Disturbance, Occurrence, Played};
 use crate::audit::application::sale::race::Scene;
 use crate::audit::application::stage::{PAUSE, reset, until};
+use crate::audit::application::trace::Step;
 use crate::backends::redis::replicated::settled;
 use crate::faults::server::outage::Outage;
 use crate::network::redis_connection::ask_once;
@@ -70,14 +71,21 @@ impl Scene<'_, '_> {
         let server = profile.lock_server().context("a request uses no server")?;
         let (stalls, began) = (self.spec.disturbance == Disturbance::Stall, Moment::now());
         // A client that queues its commands until it has reconnected shows no error, so it is given one.
-        let mut on_redis =
-            profile.next.steps().filter(|step| !stalls && step.shape.backend == BackendKind::Redis);
-        let acquire = on_redis.find(|step| {
-            step.shape.is_critical() || matches!(step.shape.verb, Verb::Script | Verb::SetIfAbsent)
-        });
+        let acquire = profile.redis_acquire().filter(|_| !stalls);
         stage.note(None, self.spec.situation(profile));
-        stage.set(server, &if stalls { Condition::default().silenced() } else { reset() });
+
         let (both, replies) = ([(0, self.buyer), (stage.other(0), self.rival())], Cell::new(0));
+        let reject = |acquire: &Step| {
+            for (instance, _) in both {
+                stage.wire.set_trap(Some(instance), acquire.target.clone(), Effect::Reject);
+            }
+        };
+        match &self.spec.step {
+            Some(acquire) => reject(acquire),
+            None => {
+                stage.set(server, &if stalls { Condition::default().silenced() } else { reset() })
+            }
+        }
         let buying = both.map(async |(instance, buyer)| {
             stage.wire.set_trap(Some(instance), self.guarded_write(), Effect::HoldRequest);
             stage.ask(self.case, instance, buyer).await;
@@ -87,16 +95,17 @@ impl Scene<'_, '_> {
             let have_reacted = || (stage.wire.held() + replies.get() >= both.len()).then_some(());
             let limit =
                 if acquire.is_some() { stage.client.workload.timeout() } else { TIMEOUT_MAX };
+            let mut rejected = self.spec.step.as_ref();
             if until(limit, have_reacted).await.is_none()
-                && let Some(acquire) = acquire
+                && let Some(acquire) = &acquire
             {
-                for (instance, _) in both {
-                    stage.wire.set_trap(Some(instance), acquire.target.clone(), Effect::Reject);
+                if rejected.replace(acquire).is_none() {
+                    reject(acquire);
                 }
                 stage.set(server, &Condition::default());
                 until(TIMEOUT_MAX, have_reacted).await;
             }
-            let played = self.reaction(server, replies.get(), Moment::now().since(began));
+            let played = self.reaction(server, rejected, replies.get(), Moment::now().since(began));
             stage.note(None, Code::ServerIsBack.with([server.backend_name()]));
             stage.set(server, &Condition::default());
             stage.release();
@@ -106,19 +115,38 @@ impl Scene<'_, '_> {
     }
 
     /// What two requests, with so many `replies`, have done without `server` in the time that has `passed`.
-    fn reaction(&self, server: BackendKind, replies: usize, passed: Duration) -> Played {
+    /// They were to get an error for the step `rejected`.
+    fn reaction(
+        &self,
+        server: BackendKind,
+        rejected: Option<&Step>,
+        replies: usize,
+        passed: Duration,
+    ) -> Played {
         let writes = self.stage.wire.held();
+        if rejected.is_some() && writes > 0 && self.stage.wire.caught().len() == writes {
+            return Occurrence::Missed(Code::StepNotReached).into();
+        }
+        // A client that repeats its acquire may hold the lock.
+        let has_retried = rejected.is_some_and(|step| {
+            let count = |all: &[Sent]| all.iter().filter(|sent| sent.shape == step.shape).count();
+            count(&self.stage.wire.sent()) > 2 * count(&self.profile.next.recording.sent)
+        });
         let deed = match (writes, replies) {
-            (0, 0) => Code::RequestsWaited,
+            (0, 0) => {
+                let waited =
+                    Occurrence::Impossible(Code::RequestsWaited.with([passed.as_millis()]));
+                return Played { is_enough: true, ..waited.into() };
+            }
             (0, _) => Code::RequestsEnded,
             _ => Code::RequestsWrote,
         }
         .with([passed.as_millis()]);
         self.stage.note(None, deed.clone());
         Played {
-            cause: (writes > 1 && !self.profile.has_no_lock())
+            cause: (writes > 1 && !has_retried && !self.profile.has_no_lock())
                 .then(|| Code::WroteAfterError.with([server.backend_name()])),
-            is_enough: writes == 0,
+            is_enough: writes == 0 && self.spec.step.is_none(),
             ..Occurrence::Shown(deed).into()
         }
     }

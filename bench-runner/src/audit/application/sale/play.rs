@@ -38,7 +38,7 @@ pub(super) async fn check(
         if ending.says(&[Code::NoRival]) {
             (ending, is_enough) = Box::pin(play(stage, profile, spec)).await?;
         }
-        if spec.is_optional() && ending.says(&[Code::StepNotReached]) {
+        if spec.is_optional(profile) && ending.says(&[Code::StepNotReached]) {
             continue;
         }
         cases += u32::from(ending.outcome() != Outcome::NotApplicable);
