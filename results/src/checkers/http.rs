@@ -5,6 +5,7 @@ use itertools::Itertools as _;
 use crate::analysis::checker::History;
 use crate::analysis::tally::{Tally, epsilon};
 use crate::history::event::Outcome;
+use crate::history::injection::property::Property;
 use crate::history::verdict::{Finding, Proof};
 use crate::http::HttpTrial;
 use crate::http::balance::{Anomaly, Balance};
@@ -115,8 +116,13 @@ fn conclude(tally: Tally, history: &History, trial: &HttpTrial, untested: &str) 
     }
 }
 
-/// An application may fail for as long as a fault lasts.
+/// An application may fail for as long as a fault lasts. A crash or a loss of data has no end, and lasts no time.
 fn breakdown(history: &History, trial: &HttpTrial) -> Option<String> {
-    let mut faults = history.injections.iter().filter(|fault| fault.begun.is_some());
-    trial.breakdown(faults.try_fold(0, |latest, fault| Some(fault.ended?.max(latest)))?)
+    let mut ends = history.injections.iter().filter(|fault| fault.begun.is_some()).map(|fault| {
+        let has = |property: Property| property.holds_for(&fault.fault);
+        let is_instant = has(Property::KillsClient)
+            || has(Property::DropsLocks) && !has(Property::RestartsServer);
+        fault.ended.or(fault.begun.filter(|_| is_instant))
+    });
+    trial.breakdown(ends.try_fold(0, |latest, end| Some(end?.max(latest)))?)
 }
