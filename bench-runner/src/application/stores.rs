@@ -9,7 +9,7 @@ use itertools::Itertools as _;
 use redis::Value;
 use results::text::message::text;
 use strategies::driver::secrets::Mask;
-use strategies::internal::application::{Syntax, fill};
+use strategies::internal::application::{Syntax, fill, word_syntax};
 use strategies::net::ceiling::batch_size;
 use strategies::sql::dialect::{Dialect, Isolation};
 use strategies::sql::session::SqlSession;
@@ -120,11 +120,16 @@ impl Stores {
     ) -> Result<Vec<Value>> {
         let (address, mut replies) = (self.address(statement.backend)?, Vec::new());
         let mut connection = connect(address).await.map_err(|error| anyhow!("{error}"))?;
+        let syntaxes = statement.words.iter().map(|word| word_syntax(word)).collect_vec();
         for batch in subjects.chunks(batch_size(address, BATCH)) {
             let mut pipeline = redis::pipe();
             for subject in batch {
-                let word = |word: &String| fill(word, Syntax::Plain, |name| value(subject, name));
-                let words = statement.words.iter().map(word).collect_vec();
+                let words = statement
+                    .words
+                    .iter()
+                    .zip(&syntaxes)
+                    .map(|(word, syntax)| fill(word, *syntax, |name| value(subject, name)))
+                    .collect_vec();
                 pipeline.cmd(&words[0]).arg(&words[1..]);
             }
             replies.extend(pipeline.query_async::<Vec<Value>>(&mut connection).await?);

@@ -19,11 +19,9 @@ use tokio::net::TcpStream;
 use tokio::time::{Instant, timeout_at};
 use tokio_rustls::TlsConnector;
 
+use crate::application::body::{BODY_MAX, decoded, too_long};
 use crate::net::address::{ServerAddress, is_loopback};
 use crate::net::tls;
-
-/// The longest body of a reply, in bytes.
-const BODY_MAX: usize = 1 << 20;
 
 /// An older connection is not reused. If the server closed it just as a request left, the outcome of
 /// that request would be unknown.
@@ -50,7 +48,9 @@ pub struct Request {
 pub struct Reply {
     /// Its status code.
     pub status: u16,
-    /// Its body.
+    /// Its headers.
+    pub headers: HeaderMap,
+    /// Its body, decompressed and in UTF-8.
     pub body: Bytes,
 }
 
@@ -63,6 +63,13 @@ pub enum Failure {
     /// It may have had one.
     #[error("{0}")]
     Unanswered(String),
+}
+
+impl Failure {
+    /// Whether the same request may succeed later.
+    pub fn may_pass(&self) -> bool {
+        self.to_string() != too_long()
+    }
 }
 
 /// The base URL of an instance.
@@ -209,12 +216,16 @@ async fn exchange(
 ) -> Result<Reply, Cause> {
     let (head, body) = connection.send_request(request).await?.into_parts();
     let body = Limited::new(body, BODY_MAX).collect().await?.to_bytes();
-    Ok(Reply { status: head.status.as_u16(), body })
+    Ok(Reply {
+        status: head.status.as_u16(),
+        body: decoded(&head.headers, body)?,
+        headers: head.headers,
+    })
 }
 
 fn describe(error: &(dyn Error + 'static)) -> String {
     if error.is::<LengthLimitError>() {
-        return format!("the reply is longer than {BODY_MAX} bytes");
+        return too_long();
     }
     let causes = std::iter::successors(Some(error), |it| (*it).source());
     causes.map(ToString::to_string).collect::<Vec<_>>().join(": ")

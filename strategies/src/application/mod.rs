@@ -1,7 +1,9 @@
 //! A whole application as the subject of a test: how it is started or reached, and its HTTP client.
 
+mod body;
 pub(crate) mod ceiling;
 pub(crate) mod client;
+pub(crate) mod redis_command;
 pub(crate) mod template;
 
 use std::collections::BTreeMap;

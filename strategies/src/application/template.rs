@@ -7,7 +7,7 @@ use serde_json::Value;
 use crate::net::address::encode;
 use crate::net::sql::lexer::Lexer;
 
-/// The most digits of a number that every JSON parser reads exactly.
+/// The most digits of a number that is exact as a double. MySQL compares text with a number in that type.
 const DIGITS_MAX: usize = 15;
 
 /// The syntax of the text around a variable.
@@ -62,7 +62,8 @@ pub fn fill<'v>(template: &str, syntax: Syntax, value: impl Fn(&str) -> Cow<'v, 
 impl Syntax {
     /// `value` as it must be written after the `preceding` part of its template.
     fn escape<'v>(self, value: &'v str, preceding: &str) -> Cow<'v, str> {
-        let is_number = (1..=DIGITS_MAX).contains(&value.len())
+        let is_number = !value.is_empty()
+            && (value.len() <= DIGITS_MAX || self == Self::Json && value.parse::<u64>().is_ok())
             && value.bytes().all(|byte| byte.is_ascii_digit())
             && (value == "0" || !value.starts_with('0'));
         let sql = |lexer| in_sql(value, lexer, format!("{preceding} ").as_bytes()).into();
@@ -155,8 +156,9 @@ mod tests {
 
     #[test]
     fn only_plain_numbers_stay_without_quotes() {
-        let values = ["17", "0", "007", "1e3", "", "1234567890123456"];
-        let expected = ["17", "0", "\"007\"", "\"1e3\"", "\"\"", "\"1234567890123456\""];
+        let values = ["17", "0", "007", "1e3", "", "1790000000000000001"];
+        let expected = ["17", "0", "\"007\"", "\"1e3\"", "\"\"", "1790000000000000001"];
+        assert_eq!(filled("{{u}}", Syntax::Sql, values[5]), "'1790000000000000001'");
         assert_eq!(values.map(|it| filled("{{u}}", Syntax::Json, it)), expected);
     }
 

@@ -123,6 +123,7 @@ fn steps(path: &str) -> Option<Vec<String>> {
 #[cfg(test)]
 mod tests {
     use serde_json::json;
+    use strategies::internal::application::HeaderMap;
 
     use super::*;
 
@@ -145,7 +146,11 @@ mod tests {
             "busy": { "status": 429 },
         }));
         let matched = |status, body: &'static str| {
-            let found = rules.as_ref().unwrap().matching(&Reply { status, body: body.into() });
+            let found = rules.as_ref().unwrap().matching(&Reply {
+                status,
+                headers: HeaderMap::new(),
+                body: body.into(),
+            });
             found.iter().map(|it| it.0).collect::<Vec<_>>().join(" ")
         };
         assert_eq!(matched(200, r#"{"data":[{"ok":true}]}"#), "sold");

@@ -42,6 +42,13 @@ pub struct Answer {
     pub outcome: Outcome,
 }
 
+impl Answer {
+    /// Whether an instance that is still starting could have caused it.
+    pub fn is_unavailable(&self) -> bool {
+        self.reply.as_ref().map_or_else(Failure::may_pass, |reply| reply.status >= 500)
+    }
+}
+
 impl Sender {
     pub(super) fn new(
         mut template: Template,
@@ -102,7 +109,7 @@ impl Sender {
 
     /// The status and the start of the body, or the failure, without secrets.
     pub fn show(&self, answer: &Answer) -> String {
-        let Reply { status, body } = match &answer.reply {
+        let Reply { status, body, .. } = match &answer.reply {
             Ok(reply) => reply,
             Err(failure) => return self.mask.apply(&failure.to_string()),
         };

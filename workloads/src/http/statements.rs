@@ -1,10 +1,9 @@
 //! The statements and queries that the controller runs for a workload.
 
-use strategies::internal::application::variables;
+use strategies::internal::application::{redis_words, variables};
 use strategies::net::protocol::{MYSQL, POSTGRES, REDIS};
 use strategies::strategy::{BackendKind, OptionError};
 
-use super::request::tightened;
 use super::settings::{Several, Written, WrittenStatements};
 use crate::range::invalid;
 
@@ -87,7 +86,7 @@ impl Statement {
         }
         let text = text.trim().trim_end_matches(';').to_owned();
         let words = match backend {
-            Some(BackendKind::Redis) => shlex::split(&tightened(&text)).filter(|it| !it.is_empty()),
+            Some(BackendKind::Redis) => redis_words(&text),
             _ => (!text.is_empty()).then(Vec::new),
         };
         match words {
