@@ -1,4 +1,4 @@
-//! Compiles `interposer/lib.rs` to a shared library, which this crate embeds.
+//! Compiles each file in `interposer` to a shared library, which this crate embeds.
 //!
 //! It cannot be a workspace crate. It is loaded into arbitrary programs before their libraries are
 //! initialized, so it must be `no_std`, whereas a crate's tests need the standard library.
@@ -8,35 +8,31 @@ use std::env;
 use std::path::Path;
 use std::process::{Command, ExitCode};
 
-const SOURCE: &str = "interposer/lib.rs";
+const LIBRARIES: [(&str, &str); 2] =
+    [("interposer/lib.rs", "clock_shim"), ("interposer/redirect.rs", "redirect_shim")];
 
 fn main() -> ExitCode {
-    println!("cargo::rerun-if-changed={SOURCE}");
+    println!("cargo::rerun-if-changed=interposer");
     println!("cargo::rustc-check-cfg=cfg(shim)");
     let of = |name: &str| env::var(name).unwrap_or_default();
     let known = ["x86_64", "aarch64"].contains(&of("CARGO_CFG_TARGET_ARCH").as_str());
     if of("CARGO_CFG_TARGET_OS") != "linux" || !known {
         return ExitCode::SUCCESS;
     }
-    let library = Path::new(&of("OUT_DIR")).join("clock_shim.so");
-    let compiled = Command::new(env::var_os("RUSTC").unwrap_or_else(|| "rustc".into()))
-        .args(["--edition", "2024", "--crate-name", "clock_shim", "--crate-type", "cdylib"])
-        .args(["-C", "panic=abort", "-C", "opt-level=3", "-C", "strip=symbols"])
-        .args(["--target", &of("TARGET"), SOURCE, "-o"])
-        .arg(&library)
-        .status();
-    match compiled {
-        Ok(status) if status.success() => {
-            println!("cargo::rustc-cfg=shim");
-            ExitCode::SUCCESS
+    for (source, name) in LIBRARIES {
+        let compiled = Command::new(env::var_os("RUSTC").unwrap_or_else(|| "rustc".into()))
+            .args(["--edition", "2024", "--crate-name", name, "--crate-type", "cdylib"])
+            .args(["-C", "panic=abort", "-C", "opt-level=3", "-C", "strip=symbols", "-C", "lto"])
+            .args(["--target", &of("TARGET"), source, "-o"])
+            .arg(Path::new(&of("OUT_DIR")).join(name).with_extension("so"))
+            .status();
+        match compiled {
+            Ok(status) if status.success() => continue,
+            Ok(status) => println!("cargo::error=rustc could not compile {source}: {status}"),
+            Err(error) => println!("cargo::error=rustc could not be started: {error}"),
         }
-        Ok(status) => {
-            println!("cargo::error=rustc could not compile {SOURCE}: {status}");
-            ExitCode::FAILURE
-        }
-        Err(error) => {
-            println!("cargo::error=rustc could not be started: {error}");
-            ExitCode::FAILURE
-        }
+        return ExitCode::FAILURE;
     }
+    println!("cargo::rustc-cfg=shim");
+    ExitCode::SUCCESS
 }

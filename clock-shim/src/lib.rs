@@ -7,6 +7,9 @@
 //!
 //! Each clock read in such a process makes a system call, which adds about 0.1 microseconds.
 
+#[doc(hidden)]
+pub mod internal;
+
 use std::ffi::OsString;
 use std::fs::{self, File};
 use std::io;

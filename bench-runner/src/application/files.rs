@@ -8,18 +8,19 @@ use encoding_rs::{Encoding, GB18030, UTF_8, WINDOWS_1252};
 use itertools::Itertools as _;
 use results::fs::regular_file;
 use results::text::message::text;
+use strategies::internal::application::SchemaStep;
 use workloads::internal::{HttpWorkload, USER, Users};
 
+use crate::application::migrations;
 use crate::plan::Plan;
 
 const BYTES_MAX: u64 = 64 << 20;
 const SEPARATORS: [char; 3] = [',', ';', '\t'];
 
-/// The contents of those files, by their paths.
+/// The users, by the path of their file. A schema may be large, and is read when it is needed.
 #[derive(Clone, Default)]
 pub(crate) struct Files {
     pub(crate) users: BTreeMap<String, Users>,
-    pub(crate) schemas: BTreeMap<String, String>,
 }
 
 impl Files {
@@ -27,12 +28,15 @@ impl Files {
         let mut files = Self::default();
         for cell in plan.resolved() {
             let Some((application, workload)) = cell.application() else { continue };
-            if let Some(path) = application.schema.as_ref() {
-                files.schemas.insert(path.clone(), read(path, "schema")?);
+            for step in application.schema() {
+                if let SchemaStep::Path(path) = step {
+                    migrations::files(path)?;
+                }
             }
             let Some(path) = workload.users() else { continue };
             if !files.users.contains_key(path) {
-                let users = parse(&read(path, "users")?).with_context(|| path.to_owned())?;
+                let users = parse(&decode(&read(path, "users", BYTES_MAX)?))
+                    .with_context(|| path.to_owned())?;
                 files.users.insert(path.to_owned(), users);
             }
             fit(&files.users[path], workload).with_context(|| path.to_owned())?;
@@ -41,15 +45,15 @@ impl Files {
     }
 }
 
-fn read(path: &str, option: &str) -> Result<String> {
-    let bytes = regular_file::read(Path::new(path), BYTES_MAX + 1)
+pub(super) fn read(path: &str, option: &str, limit: u64) -> Result<Vec<u8>> {
+    let bytes = regular_file::read(Path::new(path), limit + 1)
         .map_err(|error| anyhow!(text!("app-file-unreadable", option, path, error)))?;
-    ensure!(bytes.len() as u64 <= BYTES_MAX, text!("app-file-too-long", path, count = BYTES_MAX));
-    Ok(decode(&bytes))
+    ensure!(bytes.len() as u64 <= limit, text!("app-file-too-long", path, count = limit));
+    Ok(bytes)
 }
 
 /// Without a byte order mark, a spreadsheet saves in the encoding of its locale.
-fn decode(bytes: &[u8]) -> String {
+pub(super) fn decode(bytes: &[u8]) -> String {
     if let Some((encoding, _)) = Encoding::for_bom(bytes) {
         return encoding.decode_with_bom_removal(bytes).0.into();
     }

@@ -2,19 +2,22 @@
 //!
 //! See `docs/decisions/0023-applications.md`.
 
+pub(crate) mod account;
 pub(crate) mod client;
 pub(crate) mod commands;
 mod data;
 pub(crate) mod files;
-pub(crate) mod instance;
 pub(crate) mod kind;
 pub(crate) mod kinds;
+mod migrations;
 pub(crate) mod probe;
+pub(crate) mod process;
 #[cfg(test)]
 pub(crate) mod replay;
 pub(crate) mod running;
+pub(crate) mod schema;
 mod sql;
 pub(crate) mod stores;
-mod variables;
+
 mod visit;
 pub(crate) mod wire;

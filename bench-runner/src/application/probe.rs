@@ -1,64 +1,118 @@
 //! Before anything is measured, each instance answers a few requests whose effect is known.
 //! This finds a rule, a query or an address that does not fit the application.
 
-use anyhow::{Result, anyhow};
+use std::time::Duration;
+
+use anyhow::{Result, bail};
 use itertools::Itertools as _;
 use results::audit::timeline::{Kind, Step};
 use results::history::event::Outcome;
 use results::internal::http::HttpRecord;
 use results::text::message::text;
+use strategies::clock::Moment;
+use tokio::time::sleep;
 
 use crate::application::client::{AppClient, Asked};
-use crate::application::instance::{Instance, name};
 use crate::application::kinds;
+use crate::application::process::instance::{Instance, NOTICE_AFTER};
+use crate::application::process::routes::{Suspects, name};
+use crate::application::running::Running;
 use crate::application::visit::{USERS, Visit};
 
 /// The most commands that are shown of a request.
 const COMMANDS_MAX: usize = 20;
 
-/// Probes every instance, and returns warnings. `started` are those that lockbench has started.
-pub(crate) async fn probe(client: &AppClient<'_>, started: &[Instance]) -> Result<Vec<String>> {
-    let count = client.briefing.urls.len();
-    let kind = kinds::of(client.workload);
-    let first_user = client.reset(count as u64 * USERS, kind.needs_new_users()).await?;
-    for (number, index) in (0..count).zip(0..=u8::MAX) {
-        let first_user = first_user + u64::from(index) * USERS;
-        let mut visit = Visit {
-            client,
-            instance: index,
-            first_user,
-            record: HttpRecord::new(0, client.workload.terms.log()),
-            stored: Vec::new(),
-            asked: Vec::new(),
-        };
-        let problem = kind.probe(&mut visit).await?;
-        let instance = started.get(number);
-        let bypass = instance.and_then(bypass);
-        let statements = client.wire.end_recording().steps;
-        let Some(why) = bypass.or(problem) else { continue };
-        let error =
-            text!("app-probe-failed", name = name(number), why) + &transcript(&visit, &statements);
-        let failed =
-            visit.asked.last().is_some_and(|asked| asked.request.outcome == Outcome::Unknown);
-        let log = match instance.filter(|_| failed) {
-            Some(instance) => format!("\n{}", instance.with_log(&text!("app-no-match")).await),
-            None => String::new(),
-        };
-        return Err(anyhow!(error + &log));
-    }
-    // One instance may have had no reason to connect, because another stored its queued order.
-    let silent = || started.iter().flat_map(Instance::silent_backends);
-    let unused =
-        silent().unique().filter(|kind| silent().filter(|other| other == kind).count() == count);
-    Ok(unused.map(|kind| text!("app-backend-unused", name = kind.backend_name())).collect())
+/// The pause before an instance that is still starting is asked again.
+const PAUSE: Duration = Duration::from_millis(250);
+
+/// Why an instance did not pass.
+struct Misfit {
+    description: String,
+    /// Whether its log may explain it.
+    is_error: bool,
+    /// Whether its first request got a 5xx or no reply.
+    may_be_starting: bool,
 }
 
-/// Why `instance` seems to have the address of a server in its source.
-fn bypass(instance: &Instance) -> Option<String> {
-    let name = instance.silent_backends().next()?.backend_name();
-    let direct = instance.ports().1;
-    (!direct.is_empty())
-        .then(|| text!("app-bypasses-proxy", name, ports = direct.iter().join(", ")))
+/// Probes every instance, and returns warnings. Unless this workload `is_last`, another may need a
+/// server that it leaves unused.
+pub(crate) async fn probe(
+    mut client: AppClient<'_>,
+    running: &mut Running,
+    is_last: bool,
+) -> Result<Vec<String>> {
+    for number in 0..client.briefing.urls.len() {
+        let (instance, mut notice) = (running.instances.get(number), Moment::now() + NOTICE_AFTER);
+        while let Some(misfit) = visit(&mut client, number).await? {
+            let starting = instance.filter(|instance| {
+                misfit.may_be_starting
+                    && instance.is_running()
+                    && Moment::now() < instance.ready_by
+                    && instance.bypass(Suspects::UsualPorts).is_none()
+            });
+            if let Some(instance) = starting {
+                if Moment::now() > notice {
+                    instance.announce_wait(&misfit.explain(Some(instance)).await);
+                    notice = Moment::NEVER;
+                }
+                sleep(PAUSE).await;
+                running.unready_for =
+                    running.unready_for.max(Moment::now().since(instance.listens_since));
+                continue;
+            }
+            bail!(misfit.explain(instance).await);
+        }
+    }
+    for instance in &running.instances {
+        if let Some(exit) = instance.exit() {
+            bail!(instance.with_log(&exit).await);
+        }
+    }
+    // Load must not reach a server that has taken the place of one in the variables.
+    let unused = running.unused_backends().collect_vec();
+    let is_settled = is_last && !unused.is_empty();
+    let suspects = if is_settled { Suspects::Open } else { Suspects::UsualPorts };
+    match running.instances.iter().find_map(|instance| instance.bypass(suspects)) {
+        Some(bypass) if !unused.is_empty() => bail!(bypass),
+        None if is_settled => Ok(unused),
+        bypass => Ok(Vec::from_iter(bypass)),
+    }
+}
+
+async fn visit(client: &mut AppClient<'_>, number: usize) -> Result<Option<Misfit>> {
+    let kind = kinds::of(client.workload);
+    let first_user = client.reset((number as u64 + 1) * USERS, kind.needs_new_users()).await?;
+    let mut visit = Visit {
+        client,
+        instance: number.try_into()?,
+        first_user: first_user + number as u64 * USERS,
+        record: HttpRecord::new(0, client.workload.terms.log()),
+        stored: Vec::new(),
+        asked: Vec::new(),
+    };
+    let problem = kind.probe(&mut visit).await?;
+    let statements = client.wire.end_recording().steps;
+    Ok(problem.map(|why| Misfit {
+        description: text!("app-probe-failed", name = name(number), why)
+            + &transcript(&visit, &statements),
+        is_error: visit.asked.last().is_some_and(|asked| asked.request.outcome == Outcome::Unknown),
+        may_be_starting: visit.asked.first().is_some_and(|asked| asked.answer.is_unavailable()),
+    }))
+}
+
+impl Misfit {
+    /// Its description, with what the processes of `instance` show.
+    async fn explain(&self, instance: Option<&Instance>) -> String {
+        let mut lines = vec![self.description.clone()];
+        if let Some(instance) = instance {
+            if let Some(problem) = instance.exit().or(self.is_error.then(|| text!("app-no-match")))
+            {
+                lines.push(instance.with_log(&problem).await);
+            }
+            lines.extend(instance.bypass(Suspects::All));
+        }
+        lines.join("\n")
+    }
 }
 
 /// The requests, their replies, and the rows or the last `commands`, each indented on a new line.

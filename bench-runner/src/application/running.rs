@@ -1,16 +1,26 @@
 //! The application that runs on a testbed. There is one at a time, because two would share their
 //! queues and caches.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::Duration;
 
 use anyhow::Result;
+use itertools::Itertools as _;
 use nix::sys::signal::Signal;
+use results::text::message::text;
+use strategies::internal::application::Application;
 use strategies::strategy::{BackendKind, Endpoints, ServerAddress};
 
+use crate::application::account::Account;
 use crate::application::files::Files;
-use crate::application::instance::{Instance, Launch};
+use crate::application::process::instance::Instance;
+use crate::application::process::launch::Launch;
+use crate::application::process::routes::Routes;
+use crate::application::stores::Stores;
 use crate::ceilings::guard::Guard;
+use crate::plan::Plan;
 
 /// What a testbed knows about the applications of its cells.
 #[derive(Default)]
@@ -18,13 +28,29 @@ pub(crate) struct Applications {
     pub(crate) files: Files,
     pub(crate) running: Option<Running>,
     pub(crate) logs: PathBuf,
-    /// The schemas that were created.
-    pub(crate) schemas: BTreeSet<String>,
+    /// The checksums of the schemas that were created.
+    pub(crate) schemas: BTreeSet<u32>,
+    /// The backends that lockbench has started.
+    pub(crate) managed: Vec<BackendKind>,
+    /// The applications of the plan, each with the options of a workload that was not yet probed.
+    pub(crate) unprobed: Vec<(Application, String)>,
 }
 
 impl Applications {
-    pub(crate) fn logging_to(logs: &Path) -> Self {
-        Self { logs: logs.to_owned(), ..Self::default() }
+    pub(crate) fn new(plan: &Plan, logs: &Path) -> Self {
+        let managed = plan
+            .backends
+            .specs()
+            .filter(|(_, spec)| spec.external().is_empty())
+            .map(|(kind, _)| kind)
+            .collect();
+        let cells = plan.resolved().filter(|cell| cell.head.applicable);
+        let unprobed = cells
+            .filter_map(|cell| {
+                Some((cell.application()?.0.clone(), cell.workload.options().to_string()))
+            })
+            .collect();
+        Self { managed, unprobed, logs: logs.to_owned(), ..Self::default() }
     }
 }
 
@@ -44,6 +70,11 @@ pub(crate) struct Running {
     pub(crate) probed: BTreeSet<String>,
     /// Whether the instances were warmed up since then.
     pub(crate) warmed: bool,
+    pub(crate) accounts: BTreeMap<BackendKind, Account>,
+    /// Whether the instances have all their taps.
+    pub(crate) is_tapped: bool,
+    /// The longest time for which an instance has listened before it was ready.
+    pub(crate) unready_for: Duration,
 }
 
 /// The address of the backend `kind` among `endpoints`.
@@ -58,14 +89,25 @@ impl Running {
         launch: Launch,
         backends: &[BackendKind],
         mut endpoints: Vec<Endpoints>,
+        accounts: BTreeMap<BackendKind, Account>,
     ) -> Result<Self> {
         let guard = Guard::for_controller(&mut endpoints, true).await?;
         let instance = |(number, own): (usize, &Endpoints)| {
             let servers = backends.iter().filter_map(|kind| Some((*kind, address(own, *kind)?)));
-            Instance::new(number, &launch, servers.collect())
+            let stores = Stores { addresses: servers.collect(), mask: Arc::clone(&launch.mask) };
+            Instance::new(Routes::open(number, &launch, stores.with(&accounts).addresses)?)
         };
         let instances = endpoints.iter().enumerate().map(instance).collect::<Result<_>>()?;
-        Ok(Self { launch, instances, _guard: guard, probed: BTreeSet::new(), warmed: false })
+        Ok(Self {
+            is_tapped: !endpoints.is_empty(),
+            accounts,
+            unready_for: Duration::ZERO,
+            launch,
+            instances,
+            _guard: guard,
+            probed: BTreeSet::new(),
+            warmed: false,
+        })
     }
 
     /// Starts the instances that are not running, one after another, so that only the first
@@ -81,26 +123,53 @@ impl Running {
     /// Lets MySQL offer TLS from now on, if the instances have connected to it and sent no statement.
     /// Returns whether they had.
     pub(crate) fn offer_tls(&mut self) -> bool {
-        let has_connected =
-            |instance: &Instance| instance.silent_backends().all(|kind| kind != BackendKind::MYSQL);
+        let has_connected = |instance: &Instance| {
+            instance.routes.silent_backends().all(|kind| kind != BackendKind::MYSQL)
+        };
         !self.launch.wire.has_seen_sql()
             && self.instances.iter().any(has_connected)
             && std::mem::take(&mut self.launch.hides_tls)
     }
 
+    /// Stops the instances, which from now on connect without the taps that they do not need. Returns warnings.
+    pub(crate) fn remove_taps(&mut self) -> Vec<String> {
+        let keeps_redis =
+            self.instances.iter().any(|instance| instance.routes.has_accepted_password());
+        for instance in &mut self.instances {
+            instance.kill();
+            instance.routes.remove_taps(&self.launch, keeps_redis);
+        }
+        self.is_tapped = false;
+        let kept = self.instances.iter().take(1).flat_map(|instance| instance.routes.backends());
+        kept.map(|backend| text!("app-keeps-proxy", name = backend.backend_name())).collect()
+    }
+
+    /// A warning for each backend that no instance has connected to.
+    pub(crate) fn unused_backends(&self) -> impl Iterator<Item = String> {
+        let silent = self
+            .instances
+            .iter()
+            .flat_map(|instance| instance.routes.silent_backends())
+            .sorted()
+            .dedup_with_count();
+        silent
+            .filter(|(count, _)| *count == self.instances.len())
+            .map(|(_, kind)| text!("app-backend-unused", name = kind.backend_name()))
+    }
+
     /// The base URL of each instance.
     pub(crate) fn urls(&self) -> Vec<String> {
         let started = self.instances.iter().map(|instance| &instance.url);
-        started.chain(&self.launch.application.urls).cloned().collect()
+        started.chain(self.launch.application.instance_urls()).cloned().collect()
     }
 
     /// Removes all traps, delivers what they hold back, and resumes paused instances.
     pub(crate) fn release(&self) {
         self.launch.wire.remove_traps();
         for instance in &self.instances {
-            instance.release();
+            instance.routes.release();
             // An instance that has exited is reported elsewhere.
-            let _ = instance.group().map(|group| group.signal(Signal::SIGCONT));
+            let _ = instance.signal(Signal::SIGCONT);
         }
     }
 }

@@ -1,6 +1,7 @@
 //! Runs the statements and queries of a scenario on the servers of its application.
 
 use std::borrow::Cow;
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -17,6 +18,7 @@ use strategies::strategy::{BackendKind, ServerAddress};
 use traffic::proxy::tap::shortened;
 use workloads::internal::Statement;
 
+use crate::application::account::Account;
 use crate::network::redis_connection::connect;
 
 /// The most statements in one request.
@@ -44,21 +46,27 @@ impl Stores {
         Ok(&found.context("the plan lacks a backend of the application")?.1)
     }
 
-    async fn session(&self, backend: Option<BackendKind>) -> Result<SqlSession> {
-        let session = SqlSession::open(self.address(backend)?, TIMEOUT).await?;
+    /// The same servers with these `accounts`.
+    pub(crate) fn with(&self, accounts: &BTreeMap<BackendKind, Account>) -> Self {
+        let own = self.addresses.iter().map(|(kind, address)| {
+            (*kind, accounts.get(kind).unwrap_or(&Account::default()).apply(address))
+        });
+        Self { addresses: own.collect(), mask: Arc::clone(&self.mask) }
+    }
+
+    pub(crate) async fn session(&self, backend: Option<BackendKind>) -> Result<SqlSession> {
+        Self::open(self.address(backend)?).await
+    }
+
+    pub(super) async fn open(address: &ServerAddress) -> Result<SqlSession> {
+        let session = SqlSession::open(address, TIMEOUT).await?;
         if session.dialect() == Dialect::Postgres {
             session.query("SET standard_conforming_strings = on").await?;
         }
         Ok(session)
     }
 
-    pub(crate) async fn create_schema(&self, path: &str, statements: &str) -> Result<()> {
-        let creating = async { anyhow::Ok(self.session(None).await?.query(statements).await?) };
-        let failed = |error| anyhow!(text!("app-schema-failed", path, error = self.shown(&error)));
-        creating.await.map(drop).map_err(failed)
-    }
-
-    fn shown(&self, error: &anyhow::Error) -> String {
+    pub(super) fn shown(&self, error: &anyhow::Error) -> String {
         self.mask.apply(&error.to_string()).split_whitespace().join(" ")
     }
 
@@ -82,7 +90,14 @@ impl Stores {
             let ran = if statement.words.is_empty() {
                 self.run_sql(statement, subjects, &value).await
             } else {
-                self.run_redis(statement, subjects, &value).await.map(drop)
+                // XGROUP CREATE has no IF NOT EXISTS.
+                let exists = |error: &anyhow::Error| {
+                    subjects.len() == 1 && error.to_string().contains("BUSYGROUP")
+                };
+                self.run_redis(statement, subjects, &value)
+                    .await
+                    .map(drop)
+                    .or_else(|error| if exists(&error) { Ok(()) } else { Err(error) })
             };
             self.blame(statement, ran)?;
         }

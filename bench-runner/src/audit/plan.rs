@@ -6,7 +6,6 @@ use results::audit::{EXPLORE, LOAD};
 use results::internal::audit::APPLICATION_PROPERTIES;
 use results::internal::extension::{AuditSettings, Extension as _};
 use serde_json::json;
-use strategies::internal::application::Application;
 use strategies::lock::Modes;
 use strategies::strategy::{BackendKind, Role};
 use traffic::address::host_and_port;
@@ -92,13 +91,11 @@ pub(crate) fn convert(plan: &mut Plan, settings: &AuditSettings) -> Result<()> {
 fn convert_application(plan: &mut Plan, settings: &AuditSettings) -> Result<()> {
     plan.cells.retain(|cell| cell.head.applicable);
     (plan.trials, plan.controls) = (0, Vec::new());
-    let has_one_url = |it: &Application| it.urls.len() == 1;
+
     let problem = if settings.explore.is_some() || settings.thorough {
         "--explore and --thorough are for locks; omit them for an application"
     } else if plan.resolved().any(|cell| cell.application().is_none()) {
         "an application is audited by itself; move the locks to another scenario"
-    } else if plan.resolved().any(|cell| cell.strategy.application().is_some_and(has_one_url)) {
-        "an audit needs two instances; add one to `urls`"
     } else {
         return Ok(());
     };

@@ -212,7 +212,7 @@ impl Drop for DriverProcess {
 }
 
 /// A path to `file` that fits a socket address, however long TMPDIR is.
-fn short_path(file: &File) -> PathBuf {
+pub(crate) fn short_path(file: &File) -> PathBuf {
     format!("/proc/{}/fd/{}", std::process::id(), file.as_raw_fd()).into()
 }
 

@@ -98,7 +98,7 @@ impl Plan {
     pub(crate) fn executes(&self) -> Option<String> {
         let command = self.resolved().find_map(|cell| {
             let words = match cell.strategy.application() {
-                Some(application) => &application.command,
+                Some(application) => application.commands().next()?.1,
                 None => cell.strategy.driver()?.command()?.0,
             };
             Some(format!("`{}` runs the command {:?}", cell.entry.name, words.first()?))

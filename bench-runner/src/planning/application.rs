@@ -2,7 +2,7 @@
 
 use itertools::Itertools as _;
 use results::gate::rule::Field;
-use strategies::internal::application::Application;
+use strategies::internal::application::{Application, SchemaStep};
 use strategies::probe::Point;
 use strategies::strategy::{BackendKind, Strategy};
 use traffic::assignment::kinds::named;
@@ -41,8 +41,7 @@ impl Subject<'_> {
     /// SQL is for the database that `scenario` names.
     pub(super) fn needs(&self, scenario: &Scenario) -> Result<Vec<BackendKind>, ValidationError> {
         let used = self.application.backends().filter_map(|it| named(it).ok());
-        let mut kinds =
-            used.chain(self.http.statements.iter().filter_map(|it| it.backend)).collect_vec();
+        let mut kinds = used.chain(self.stores().filter_map(|(backend, _)| backend)).collect_vec();
         let mut stores = self.stores();
         if let Some((_, place)) = stores.find(|(backend, _)| backend.is_none()) {
             if !kinds.iter().any(|it| is_sql(*it)) {
@@ -63,8 +62,18 @@ impl Subject<'_> {
 
     /// The backend of each statement and of the schema, with its position.
     fn stores(&self) -> impl Iterator<Item = (Option<BackendKind>, Place)> {
-        let schema =
-            self.application.schema.as_ref().map(|_| (None, place(self.strategy, "schema")));
+        let backends = self.application.schema().iter().flat_map(|step| match step {
+            SchemaStep::Path(_) => vec![None],
+            SchemaStep::Redis { .. } => vec![Some(BackendKind::Redis)],
+            SchemaStep::Command { .. } => self
+                .application
+                .backends()
+                .filter_map(|name| named(name).ok())
+                .filter(|kind| is_sql(*kind))
+                .map(Some)
+                .collect(),
+        });
+        let schema = backends.map(|backend| (backend, place(self.strategy, "schema")));
         let statements = self.http.statements.iter();
         statements.map(|it| (it.backend, place(self.workload, it.option))).chain(schema)
     }
@@ -97,8 +106,13 @@ impl Subject<'_> {
             };
             Some(ValidationError::at(place, problem).remedy(remedy))
         });
+        let is_managed = database
+            .and_then(|kind| backends.spec(kind))
+            .is_some_and(|spec| spec.external().is_empty());
+        let account = (self.application.database.is_some() && !is_managed).then(|| ValidationError::at(place(self.strategy, "database"), "`database` needs a managed MySQL or PostgreSQL").remedy("name one in `redirect` or in a variable; an external server has these in its address"));
         let rate = loads::highest_rate(&scenario.loads);
         errors
+            .chain(account)
             .chain(self.without_proxies())
             .chain(self.too_many_connections(scenario))
             .chain(self.too_fast(rate))
@@ -116,7 +130,7 @@ impl Subject<'_> {
 
     fn too_many_connections(&self, scenario: &Scenario) -> Option<ValidationError> {
         let (limit, threads) = (self.application.ceiling?.connections, scenario.clients.instances);
-        let needed = threads as usize * self.application.urls.len();
+        let needed = threads as usize * self.application.instance_urls().count();
         (needed > limit as usize).then(|| {
             let problem = format!("{needed} connections are needed, but the ceiling is {limit}");
             ValidationError::at(place(self.strategy, "ceiling"), problem)

@@ -6,6 +6,7 @@ use std::iter::repeat;
 use std::path::Path;
 
 use anyhow::{Result, anyhow};
+use itertools::Itertools as _;
 use results::fs::regular_file;
 use serde_json::Value;
 use strategies::net::address::ServerAddress;
@@ -55,7 +56,7 @@ pub(crate) fn errors(
         let option = |name| wanted.options.as_ref()?.get(name).filter(|it| !it.is_empty());
         match (wanted.name, option("env").or_else(|| option("headers")), option("config")) {
             (
-                "external" | "app" | "http-workload" | "http-rate-limit" | "http-cache",
+                "external" | "app" | "http-sale" | "http-rate-limit" | "http-cache",
                 Some(Node { shape: Shape::Map(pairs), .. }),
                 _,
             ) => {
@@ -130,10 +131,18 @@ pub(crate) fn inputs(plan: &Plan, environment: Environment<'_>) -> Result<Driver
         let driver = cell.strategy.driver();
         let of_application = cell.application().into_iter();
         let of_application =
-            of_application.flat_map(|(own, workload)| own.env.values().chain(workload.headers()));
+            of_application.flat_map(|(own, workload)| own.expandable().chain(workload.headers()));
         for written in driver.into_iter().flat_map(|it| it.env.values()).chain(of_application) {
-            let value = expand(written, Place::default(), &recorded, &mut Vec::new())
-                .ok_or_else(|| anyhow!("a variable in `env` or `headers` is not set"))?;
+            let mut errors = Vec::new();
+            let value =
+                expand(written, Place::default(), &recorded, &mut errors).ok_or_else(|| {
+                    anyhow!(
+                        errors
+                            .iter()
+                            .flat_map(|error| [&error.message].into_iter().chain(&error.remedy))
+                            .join("; ")
+                    )
+                })?;
             inputs.values.insert(written.clone(), value);
         }
         if let Some(path) =

@@ -11,15 +11,16 @@ use strategies::strategy::BackendKind;
 use workloads::internal::{Briefing, HttpWorkload};
 
 use crate::application::client::AppClient;
-use crate::application::instance::{Instance, Launch};
 use crate::application::kinds;
 use crate::application::probe::probe;
+use crate::application::process::instance::Instance;
+use crate::application::process::launch::Launch;
 use crate::application::running::{Running, address};
+use crate::application::schema;
 use crate::application::stores::Stores;
 use crate::application::wire::Wire;
 use crate::network::links::Reach;
 use crate::plan::resolved::ResolvedCell;
-use crate::plan::server_name;
 use crate::testbed::Testbed;
 
 impl Testbed {
@@ -45,6 +46,9 @@ impl Testbed {
         // An earlier fault may have left broken connections in the pools, or the application requires TLS.
         if probed.is_err() && (was_used || running.offer_tls()) {
             running.instances.iter_mut().for_each(Instance::kill);
+            if was_used {
+                schema::restore_redis(application, &self.client(cell, workload)?.stores).await?;
+            }
             probed = self.start_and_probe(cell, workload).await;
         }
         let mut warnings = probed?;
@@ -54,6 +58,7 @@ impl Testbed {
         }
         warnings
             .extend((self.applications.schemas.len() > 1).then(|| text!("app-shared-database")));
+        warnings.extend((application.urls.len() == 1).then(|| text!("app-one-url")));
         Ok(warnings)
     }
 
@@ -68,7 +73,12 @@ impl Testbed {
         if !running.probed.insert(cell.workload.options().to_string()) {
             return Ok(Vec::new());
         }
-        probe(&self.client(cell, workload)?, &self.application()?.instances).await
+        let own = (running.launch.application.clone(), cell.workload.options().to_string());
+        let unprobed = &mut self.applications.unprobed;
+        let is_first_probe = unprobed.extract_if(.., |other| *other == own).count() > 0;
+        let is_last =
+            is_first_probe && unprobed.iter().all(|(application, _)| *application != own.0);
+        Box::pin(probe(self.client(cell, workload)?, self.application_mut()?, is_last)).await
     }
 
     pub(crate) fn application(&self) -> Result<&Running> {
@@ -89,26 +99,28 @@ impl Testbed {
         let tokens =
             self.applications.files.users.values().flat_map(|users| users.secrets().cloned());
         let mask = Arc::new(mask(&self.drivers.secrets(), tokens));
-        if let Some(path) = &application.schema {
-            let schema = self.applications.files.schemas[path].clone();
-            if self.applications.schemas.insert(schema.clone()) {
-                self.stores(cell, Arc::clone(&mask)).create_schema(path, &schema).await?;
-            }
-        }
         let launch = Launch {
             application: application.clone(),
             expanded: self.drivers.inputs.values.clone(),
             mask,
             wire: Wire::default(),
-            hides_tls: self.own(&server_name(BackendKind::MYSQL, 1)).is_ok(),
+            hides_tls: self.applications.managed.contains(&BackendKind::MYSQL),
+            managed: self.applications.managed.clone(),
             folder: self.link.folder().to_owned(),
             logs: self.applications.logs.clone(),
         };
+        let stores = self.stores(cell, Arc::clone(&launch.mask));
+        let accounts =
+            Box::pin(schema::prepare(&launch, &stores, &mut self.applications.schemas)).await?;
+        if launch.hides_tls && accounts.contains_key(&BackendKind::MYSQL) {
+            // MySQL 8 accepts a password without TLS or an RSA key only after one login has had either.
+            stores.with(&accounts).session(Some(BackendKind::MYSQL)).await?;
+        }
         let is_named = |name| application.backends().contains(name);
         let used =
             cell.needs.iter().copied().filter(|kind| is_named(kind.backend_name())).collect_vec();
         let routes = (0..count).map(|agent| self.endpoints(&used, Reach::ThroughLinks(agent)));
-        Running::new(launch, &used, routes.collect()).await
+        Running::new(launch, &used, routes.collect(), accounts).await
     }
 
     fn stores(&self, cell: &ResolvedCell, mask: Arc<Mask>) -> Stores {
@@ -146,7 +158,7 @@ impl Testbed {
         };
         AppClient::new(
             workload,
-            self.stores(cell, Arc::clone(mask)),
+            self.stores(cell, Arc::clone(mask)).with(&running.accounts),
             briefing,
             running.launch.wire.clone(),
         )

@@ -111,7 +111,7 @@ impl Testbed {
         backends.sort_by_key(|backend| backend.kind() == BackendKind::Witness);
 
         let drivers = Drivers::new(setup.plan.secrets(), link.folder(), setup.logs, shim.clone());
-        let (paused, applications) = (Vec::new(), Applications::logging_to(setup.logs));
+        let (paused, applications) = (Vec::new(), Applications::new(setup.plan, setup.logs));
         let testbed =
             Self { link, backends, links, shim, clocks, pids, paused, drivers, applications };
         testbed.check_resource_store()?;

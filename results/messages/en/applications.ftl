@@ -55,14 +55,20 @@ app-users-too-few = there are { $count } users, and the workload needs { $count_
 
 app-instance-failed = instance { $name } of the application: { $why }; see { $path }
 app-ended = its command { $what }
-app-ended-unconnected = { $what } before it connected to every server in its variables, so check that it takes their addresses from there
 app-other-port = it listens on { $ports } instead of port { $count_port }, so check how the port is passed to it
 app-not-listening = it did not listen on port { $count_port } within its `start-timeout` of { $count } s
 app-no-match = its reply matches no rule
+app-companion-ended = its companion `{ $name }` { $what }
+app-still-starting = waiting up to { $count } s more (`start-timeout`) in case instance { $name } is still starting: { $why }
+app-needs-redirect = the application bypasses lockbench's proxies with an address of its own. If that is the address of this backend, add to `app`: { $line }
+app-redirect-unreached = `redirect` cannot reach { $name }, because it needs LD_PRELOAD, which has no effect on Go, static programs, containers, sudo or a cleared environment; pass the address in `env` or `command` instead
+app-redirect-platform = `redirect` needs Linux on x86-64 or ARM64; pass the address in `env` or `command` instead
+app-redirect-no-proxy = `redirect` needs a proxy to { $name }; give that backend a TCP address without TLS
+app-keeps-proxy = the application reaches { $name } through a proxy, which accepts its password or serves its redirect, and adds latency; to measure without it, name your own server in `backends` and pass its variables
+app-one-url = there is one URL, so lockbench cannot see which instance answers. The result assumes that concurrent connections reach different instances; with one instance or sticky sessions, a lock that is local to a process passes
 app-not-restored = the application did not work again after `reset` and a restart; make `reset` empty its queues, or run the remaining checks with --only
 app-left-group = the process that listens is outside the process group of `command`, so it cannot be paused or killed; start it without timeout, setsid, a daemon or a container
 app-shared-database = several schemas ran in one database, so each application sees the tables of the last; make them variants with a managed database or an address each
-app-bypasses-proxy = it bypasses lockbench's proxy: it has not connected to the { $name } in its variables, and is connected to port { $ports } instead. Take that address out of its source, or use `urls`; if the request needs no { $name }, remove the variables
 app-backend-unused = the application has not connected to the { $name } in its variables; if it has another address in its source, faults and traces miss that server
 app-progress-warming = warming up the application, for up to { $count } s
 app-not-warm = the JVMs of the application were still compiling after a warm-up of { $count } s, so its first trials are slower; raise `server-warmup`
@@ -71,6 +77,10 @@ app-items-ran-out = all { $count } items were used, so later buyers may have fou
 ## Statements
 
 app-schema-failed = the schema { $path } failed: { $error }
+app-schema-without-client = could not load { $path } as one query: { $error }. For a dump and for line numbers, install the server's client (mariadb, mysql or psql); with TLS, a ceiling or `urls`, run that client as a `command` in `schema`
+app-schema-empty = the `schema` directory { $path } has no .sql file; for other migrations, run their tool as a `command` in `schema`
+app-schema-command-failed = the `schema` command `{ $name }` { $what }; see { $path }
+app-schema-command-late = `{ $name }` in `schema` did not end within `start-timeout`; raise that, or see { $path }
 app-statement-failed = a statement of `{ $option }` failed: { $error }
 app-two-columns = `{ $option }` must select two columns, the item first, and selects { $count }
 app-stock-not-a-number = `remaining` must give a number, and gave "{ $value }"

@@ -53,14 +53,20 @@ app-users-too-few = 只有 { $count } 个用户，而该负载需要 { $count_bu
 
 app-instance-failed = 应用的实例 { $name }：{ $why }；参见 { $path }
 app-ended = 其命令{ $what }
-app-ended-unconnected = { $what }，此时尚未连接变量中的全部服务器，请确认它从这些变量获取地址
 app-other-port = 它监听的是 { $ports } 而不是端口 { $count_port }，请检查端口的传入方式
 app-not-listening = 它未在 `start-timeout`（{ $count } 秒）内监听端口 { $count_port }
 app-no-match = 其响应不匹配任何规则
+app-companion-ended = 其伴随进程 `{ $name }` { $what }
+app-still-starting = 实例 { $name } 可能仍在启动，最多再等待 { $count } 秒（`start-timeout`）：{ $why }
+app-needs-redirect = 应用使用自带的地址，绕过了 lockbench 的代理。如果该地址就是此后端，请在 `app` 中添加：{ $line }
+app-redirect-unreached = `redirect` 对 { $name } 无效：它依赖 LD_PRELOAD，而 Go、静态链接程序、容器、sudo 或被清空的环境变量不受其影响；请改为通过 `env` 或 `command` 传入地址
+app-redirect-platform = `redirect` 需要 x86-64 或 ARM64 上的 Linux；请改为通过 `env` 或 `command` 传入地址
+app-redirect-no-proxy = `redirect` 需要到 { $name } 的代理；请为该后端使用不带 TLS 的 TCP 地址
+app-keeps-proxy = 应用通过代理访问 { $name }（用于接受其密码或实现重定向），这会增加延迟；如需不经代理测量，请在 `backends` 中指定自己的服务器并传入其变量
+app-one-url = 只有一个 URL，lockbench 无法得知由哪个实例响应。结果假定并发连接会到达不同实例；如果只有一个实例或启用了会话保持，进程内的本地锁也会通过
 app-not-restored = 执行 `reset` 并重启后应用仍无法工作；请让 `reset` 清空其队列，或用 --only 运行其余检查
 app-left-group = 监听端口的进程不在 `command` 的进程组中，无法暂停或杀死；启动时请不要使用 timeout、setsid、守护进程或容器
 app-shared-database = 多个 schema 在同一个数据库中执行，每个应用看到的都是最后一个的表；请把它们写成变体，并使用托管数据库或各自的地址
-app-bypasses-proxy = 它绕过了 lockbench 的代理：没有连接变量中的 { $name }，而是连接了端口 { $ports }。请把该地址移出源码，或改用 `urls`；若该请求不需要 { $name }，请删除这些变量
 app-backend-unused = 应用没有连接变量中的 { $name }；若其源码中写有别的地址，故障注入和追踪都不会作用于那台服务器
 app-progress-warming = 正在预热应用，最多 { $count } 秒
 app-not-warm = 预热 { $count } 秒后应用的 JVM 仍在编译，最初几轮会偏慢；请增大 `server-warmup`
@@ -69,6 +75,10 @@ app-items-ran-out = { $count } 个商品已全部用完，之后的买家可能�
 ## 语句
 
 app-schema-failed = 建表文件 { $path } 执行失败：{ $error }
+app-schema-without-client = 无法将 { $path } 作为单个查询加载：{ $error }。如需加载转储文件或显示行号，请安装数据库客户端（mariadb、mysql 或 psql）；使用 TLS、负载上限或 `urls` 时，请在 `schema` 中以 `command` 运行该客户端
+app-schema-empty = `schema` 目录 { $path } 中没有 .sql 文件；其他形式的迁移请在 `schema` 中以 `command` 运行其工具
+app-schema-command-failed = `schema` 命令 `{ $name }` { $what }；见 { $path }
+app-schema-command-late = `schema` 中的 `{ $name }` 未在 `start-timeout` 内结束；请调大该值，或查看 { $path }
 app-statement-failed = `{ $option }` 中的语句执行失败：{ $error }
 app-two-columns = `{ $option }` 必须查询两列且第一列为商品，实际为 { $count } 列
 app-stock-not-a-number = `remaining` 必须返回数字，实际返回 "{ $value }"

@@ -4,6 +4,7 @@ mod body;
 pub(crate) mod ceiling;
 pub(crate) mod client;
 pub(crate) mod redis_command;
+pub(crate) mod setup;
 pub(crate) mod template;
 
 use std::collections::BTreeMap;
@@ -12,6 +13,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::application::ceiling::Ceiling;
+use crate::application::setup::{Database, SchemaStep, Several};
 use crate::application::template::variables;
 use crate::units::Period;
 
@@ -26,12 +28,21 @@ pub struct Application {
     /// Environment variables for the command. Pass a secret as `${NAME}`, whose value is not saved. Default: none.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub env: BTreeMap<String, String>,
-    /// A file of SQL statements, run once before the first instance starts. Default: none.
+    /// Addresses in the application's source, each with the backend that takes its place, as in `{ "localhost:6379": redis }`. Default: none.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub redirect: BTreeMap<String, String>,
+    /// What runs before the first instance starts: a SQL file, a directory of migrations, `{ command: [..] }`, `{ redis: COMMAND }`, or a list of these. Default: none.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub schema: Option<String>,
-    /// How long an instance may take to listen.
+    pub schema: Option<Several<SchemaStep>>,
+    /// The `name`, `user` and `password` that a managed database must have, if the application has them in its source. Default: none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub database: Option<Database>,
+    /// Commands by name that run once beside the instances, such as the consumer of a queue. Default: none.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub processes: BTreeMap<String, Vec<String>>,
+    /// How long an instance may take to listen, and to stop answering with 5xx.
     pub start_timeout: Period,
-    /// The base URLs of running instances, in place of `command`. Default: none.
+    /// The base URLs of running instances or of their load balancer, in place of `command`. Default: none.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub urls: Vec<String>,
     /// The most requests per second (`operations`) and `connections` for all `urls` together. Required outside loopback. Default: none.
@@ -47,7 +58,10 @@ impl Default for Application {
         Self {
             command: Vec::new(),
             env: BTreeMap::new(),
+            redirect: BTreeMap::new(),
             schema: None,
+            database: None,
+            processes: BTreeMap::new(),
             start_timeout: Period::millis(180_000),
             urls: Vec::new(),
             ceiling: None,
@@ -68,13 +82,49 @@ impl Application {
         !self.command.is_empty()
     }
 
-    /// The variables in `command` and `env`.
-    pub fn variables(&self) -> impl Iterator<Item = &str> {
-        self.command.iter().chain(self.env.values()).flat_map(|it| variables(it))
+    /// The entries of `schema`.
+    pub fn schema(&self) -> &[SchemaStep] {
+        Several::of(self.schema.as_ref())
     }
 
-    /// The backends that these variables name, with repetitions.
+    /// All its commands, each with the option that it is in.
+    pub fn commands(&self) -> impl Iterator<Item = (&'static str, &Vec<String>)> {
+        let of_schema = self.schema().iter().filter_map(|step| match step {
+            SchemaStep::Command { command } => Some(("schema", command)),
+            _ => None,
+        });
+        let companions = self.processes.values().map(|command| ("processes", command));
+        self.is_started()
+            .then_some(("command", &self.command))
+            .into_iter()
+            .chain(companions)
+            .chain(of_schema)
+    }
+
+    /// The words of its commands, and the values in `env`.
+    pub fn templates(&self) -> impl Iterator<Item = &String> {
+        self.commands().flat_map(|(_, words)| words).chain(self.env.values())
+    }
+
+    /// The variables in those.
+    pub fn variables(&self) -> impl Iterator<Item = &str> {
+        self.templates().flat_map(|text| variables(text))
+    }
+
+    /// The values that may have environment variables.
+    pub fn expandable(&self) -> impl Iterator<Item = &String> {
+        self.env.values().chain(self.database.iter().flat_map(|database| &database.password))
+    }
+
+    /// `urls`, in which a single one stands for two instances behind a load balancer.
+    pub fn instance_urls(&self) -> impl Iterator<Item = &String> {
+        self.urls.iter().cycle().take(self.urls.len().max(2))
+    }
+
+    /// The backends that its variables and redirects name, with repetitions.
     pub fn backends(&self) -> impl Iterator<Item = &str> {
-        self.variables().filter_map(|it| Some(it.split_once('.')?.0))
+        self.variables()
+            .filter_map(|it| Some(it.split_once('.')?.0))
+            .chain(self.redirect.values().map(String::as_str))
     }
 }

@@ -1,5 +1,7 @@
 //! `app`: a user's whole application, reached over HTTP. Its locks are its own.
 
+use std::collections::BTreeMap;
+use std::net::Ipv6Addr;
 use std::rc::Rc;
 use std::time::Duration;
 
@@ -8,9 +10,12 @@ use serde_json::Value;
 
 use crate::application::Application;
 use crate::application::client::BaseUrl;
+use crate::application::redis_command::redis_words;
+use crate::application::setup::SchemaStep;
 use crate::application::template::variables;
 use crate::entry_base::BASE;
 use crate::lock::{LeasePolicy, LockError, LockInstance};
+use crate::net::address::split_host;
 use crate::net::protocol::PROTOCOLS;
 use crate::options;
 use crate::probe::Probe;
@@ -56,10 +61,73 @@ fn build(block: &Value) -> Result<Box<dyn Strategy>, OptionError> {
             return invalid("command", format!("set `command`, as in {example}, or `urls`"));
         }
     }
+    check_variables(&application)?;
+    check_setup(&application)?;
+    check_redirects(&application)?;
     Ok(Box::new(App { application, unlocked: super::no_lock::build(&Value::Null)? }))
 }
 
-fn check_command(application: &Application) -> Result<(), OptionError> {
+fn products() -> String {
+    let mut products: Vec<_> = PROTOCOLS.iter().map(|protocol| protocol.product).collect();
+    products.dedup();
+    products.join(", ")
+}
+
+fn check_setup(application: &Application) -> Result<(), OptionError> {
+    if let Some((option, _)) = application.commands().find(|(_, words)| words.is_empty()) {
+        return invalid(option, "a command is empty; list the program and its arguments");
+    }
+    let is_name = |name: &String| {
+        !name.is_empty() && name.chars().all(|sign| sign.is_alphanumeric() || "-_".contains(sign))
+    };
+    let accounts =
+        application.database.iter().flat_map(|database| [&database.name, &database.user]).flatten();
+    let mut names = accounts
+        .map(|name| ("database", name))
+        .chain(application.processes.keys().map(|name| ("processes", name)));
+    if let Some((option, name)) = names.find(|(_, name)| !is_name(name)) {
+        return invalid(option, format!("{name:?} is not a name; use letters, digits, - and _"));
+    }
+    for step in application.schema() {
+        if let SchemaStep::Redis { redis } = step
+            && (redis_words(redis).is_none() || variables(redis).next().is_some())
+        {
+            return invalid(
+                "schema",
+                "write a Redis command without variables, and close its quotes",
+            );
+        }
+    }
+    Ok(())
+}
+
+fn check_redirects(application: &Application) -> Result<(), OptionError> {
+    let mut backends = BTreeMap::new();
+    for (address, backend) in &application.redirect {
+        let (host, port) = split_host(address);
+        let is_name = !host.is_empty()
+            && host.chars().all(|sign| sign.is_ascii_alphanumeric() || ".-_".contains(sign));
+        let is_host = is_name || host.trim_matches(['[', ']']).parse::<Ipv6Addr>().is_ok();
+        let Some(port) = port.filter(|port| is_host && *port > 0) else {
+            return invalid(
+                "redirect",
+                "write each address as host:port, as in { \"localhost:6379\": redis }",
+            );
+        };
+        if PROTOCOLS.iter().all(|protocol| protocol.product != backend) {
+            return invalid(
+                "redirect",
+                format!("`{backend}` is not a backend; use one of {}", products()),
+            );
+        }
+        if backends.insert(port, backend).is_some_and(|other| other != backend) {
+            return invalid("redirect", format!("port {port} leads to two backends; remove one"));
+        }
+    }
+    Ok(())
+}
+
+fn check_variables(application: &Application) -> Result<(), OptionError> {
     let is_known = |name: &str| match name.split_once('.') {
         None => Application::OF_INSTANCE.contains(&name),
         Some((product, part)) => {
@@ -67,21 +135,31 @@ fn check_command(application: &Application) -> Result<(), OptionError> {
                 && Application::OF_BACKEND.contains(&part)
         }
     };
-    let words = application.command.iter().map(|it| ("command".to_owned(), it));
+    let words = application
+        .commands()
+        .flat_map(|(option, words)| words.iter().map(move |word| (option.to_owned(), word)));
     let values = application.env.iter().map(|(name, it)| (format!("env.{name}"), it));
     for (path, text) in words.chain(values) {
         if let Some(name) = variables(text).find(|it| !is_known(it)) {
-            let mut products: Vec<_> = PROTOCOLS.iter().map(|it| it.product).collect();
-            products.dedup();
-            let (products, parts) = (products.join(", "), Application::OF_BACKEND.join(", "));
+            let (products, parts) = (products(), Application::OF_BACKEND.join(", "));
             let known = format!("port, instance, or a backend ({products}) with one of {parts}");
             return invalid(&path, format!("`{name}` is not a variable; use {known}"));
         }
     }
+    Ok(())
+}
+
+fn check_command(application: &Application) -> Result<(), OptionError> {
     if application.env.keys().any(|name| name.is_empty() || name.contains(['=', '\0'])) {
         return invalid("env", "the name of a variable must not be empty or contain =");
     }
-    if !application.variables().any(|name| name == "port") {
+    if !application
+        .command
+        .iter()
+        .chain(application.env.values())
+        .flat_map(|text| variables(text))
+        .any(|name| name == "port")
+    {
         let remedy = "pass {{port}} in `command` or `env`, as in \"--server.port={{port}}\"";
         return invalid("command", format!("each instance needs a port of its own; {remedy}"));
     }
@@ -92,9 +170,13 @@ fn check_command(application: &Application) -> Result<(), OptionError> {
 }
 
 fn check_urls(application: &Application) -> Result<(), OptionError> {
-    let Application { urls, env, ceiling, .. } = application;
-    if !env.is_empty() {
-        return invalid("env", "only `command` has an environment; remove it");
+    let Application { urls, env, ceiling, redirect, processes, .. } = application;
+    for (option, count) in
+        [("env", env.len()), ("redirect", redirect.len()), ("processes", processes.len())]
+    {
+        if count > 0 {
+            return invalid(option, format!("`{option}` needs `command`; remove it"));
+        }
     }
     if urls.len() > URLS_MAX {
         return invalid("urls", format!("there may be at most {URLS_MAX}"));

@@ -7,6 +7,7 @@ pub use crate::application::Application;
 pub use crate::application::ceiling::{Admission, Ceiling, Limiter};
 pub use crate::application::client::{BaseUrl, Client, Failure, Reply, Request};
 pub use crate::application::redis_command::{redis_words, word_syntax};
+pub use crate::application::setup::{Database, SchemaStep, Several};
 pub use crate::application::template::{Syntax, fill, variables};
 use crate::net::mask::Mask;
 

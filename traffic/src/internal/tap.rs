@@ -38,3 +38,13 @@ pub fn observe(tap: &Tap, observer: Observer) {
 pub fn hide_tls(tap: &Tap, hides: bool) {
     tap.hides_tls.store(hides, Ordering::Relaxed);
 }
+
+/// Makes `tap` accept any password for a Redis server that has none.
+pub fn accept_passwords(tap: &Tap) {
+    tap.accepts_passwords.store(true, Ordering::Relaxed);
+}
+
+/// Whether a client of `tap` has sent a password that its server would have rejected.
+pub fn has_accepted_password(tap: &Tap) -> bool {
+    tap.has_accepted_password.load(Ordering::Relaxed)
+}

@@ -2,11 +2,11 @@
 
 use results::history::event::Outcome;
 use serde_json::{Map, Value};
-use strategies::internal::application::Reply;
+use strategies::internal::application::{Reply, Several};
 use strategies::strategy::OptionError;
 
 use super::field::field;
-use super::settings::{Several, WrittenRules};
+use super::settings::WrittenRules;
 use crate::range::invalid;
 
 /// A test that passes for any of its values.

@@ -6,30 +6,12 @@ use schemars::JsonSchema;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
+use strategies::internal::application::Several;
 use strategies::options;
 use strategies::strategy::OptionError;
 use strategies::units::Period;
 
 use super::briefing::Briefing;
-
-/// One value, or a list of them.
-#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
-#[serde(untagged, expecting = "expected one such value, or a list of them")]
-#[schemars(inline)]
-pub(crate) enum Several<T> {
-    Many(Vec<T>),
-    One(T),
-}
-
-impl<T> Several<T> {
-    pub(crate) fn of(option: Option<&Self>) -> &[T] {
-        match option {
-            None => &[],
-            Some(Self::Many(all)) => all,
-            Some(Self::One(one)) => std::slice::from_ref(one),
-        }
-    }
-}
 
 /// SQL for the database, or the name of a backend with a statement for it.
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]

@@ -1,10 +1,10 @@
 //! The statements and queries that the controller runs for a workload.
 
-use strategies::internal::application::{redis_words, variables};
+use strategies::internal::application::{Several, redis_words, variables};
 use strategies::net::protocol::{MYSQL, POSTGRES, REDIS};
 use strategies::strategy::{BackendKind, OptionError};
 
-use super::settings::{Several, Written, WrittenStatements};
+use super::settings::{Written, WrittenStatements};
 use crate::range::invalid;
 
 /// The backends that take statements.

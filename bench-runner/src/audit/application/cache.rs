@@ -9,8 +9,8 @@ use results::history::verdict::ViolationKind;
 use strategies::clock::Moment;
 use tokio::time::sleep;
 
-use crate::application::instance::name;
 use crate::application::kinds::cache::rebuilds;
+use crate::application::process::routes::name;
 use crate::application::wire::Target;
 use crate::audit::application::check::Check;
 use crate::audit::application::ending::{Ending, Failure, Need};

@@ -11,7 +11,7 @@ use strategies::clock::Moment;
 use tokio::time::sleep;
 
 use crate::application::commands::Key;
-use crate::application::instance::name;
+use crate::application::process::routes::name;
 use crate::audit::application::lock_state::{
     Held, age_leftovers, connection, delete_leftovers, expire, look, shown, without_lease,
 };

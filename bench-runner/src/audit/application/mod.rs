@@ -24,7 +24,7 @@ use results::internal::extension::AuditSettings;
 use results::text::message::text;
 use workloads::internal::Terms;
 
-use crate::application::instance::Instance;
+use crate::application::process::instance::Instance;
 use crate::audit::application::check::Check;
 use crate::audit::application::ending::Ending;
 use crate::audit::application::health::{Baseline, damage};

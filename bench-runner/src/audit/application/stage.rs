@@ -18,8 +18,9 @@ use traffic::proxy::tap::now_us;
 
 use crate::application::client::{AppClient, Asked};
 use crate::application::commands::Key;
-use crate::application::instance::{Instance, name};
 use crate::application::kinds;
+use crate::application::process::instance::Instance;
+use crate::application::process::routes::name;
 use crate::application::running::Running;
 use crate::application::wire::Wire;
 use crate::audit::application::ending::Events;
@@ -178,7 +179,7 @@ impl<'a> Stage<'a> {
         self.note(Some(instance), Code::Crashed);
         let instance = &self.instances()[instance];
         instance.signal(Signal::SIGKILL)?;
-        instance.set(None, &reset());
+        instance.routes.set(None, &reset());
         Ok(())
     }
 
@@ -193,7 +194,7 @@ impl<'a> Stage<'a> {
 
     /// Sets the condition of every proxy to `backend`.
     pub(super) fn set(&self, backend: BackendKind, condition: &Condition) {
-        self.instances().iter().for_each(|instance| instance.set(Some(backend), condition));
+        self.instances().iter().for_each(|instance| instance.routes.set(Some(backend), condition));
     }
 
     /// Removes the traps, and delivers what they hold back.
@@ -204,8 +205,19 @@ impl<'a> Stage<'a> {
     /// Ends every fault, and starts the instances that have exited, as whoever runs the application would.
     pub(super) async fn heal(&mut self) -> Result<()> {
         self.release();
-        self.instances().iter().for_each(|instance| instance.set(None, &Condition::default()));
-        self.running.start().await
+        self.instances()
+            .iter()
+            .for_each(|instance| instance.routes.set(None, &Condition::default()));
+        self.start().await
+    }
+
+    /// Starts the instances that are not running. A request to see whether they are ready would disturb the case.
+    async fn start(&mut self) -> Result<()> {
+        if !self.instances().iter().all(Instance::is_running) {
+            self.running.start().await?;
+            sleep(self.running.unready_for).await;
+        }
+        Ok(())
     }
 
     /// Waits for the effects of the requests of `case`, and returns those by item and time.
@@ -225,7 +237,7 @@ impl<'a> Stage<'a> {
 
     pub(super) async fn restart(&mut self, instance: usize) -> Result<()> {
         self.running.instances[instance].kill();
-        self.running.start().await
+        self.start().await
     }
 
     /// Stops all instances, and runs the scenario's `reset` and `each-user` again.

@@ -24,6 +24,10 @@ pub(super) const SERVER: &str = "mysql-1";
 /// closed.
 const RESERVED_CONNECTIONS: u64 = 50;
 
+/// lockbench has an account of its own, because an application may need a password for `root`.
+const SETUP: &str = "CREATE DATABASE lockbench; CREATE USER lockbench_admin@'127.0.0.1'; \
+    GRANT ALL ON *.* TO lockbench_admin@'127.0.0.1' WITH GRANT OPTION";
+
 #[derive(Debug)]
 pub(super) struct ManagedServer {
     pid: u32,
@@ -31,7 +35,7 @@ pub(super) struct ManagedServer {
     pub(super) address: ServerAddress,
     /// Its settings, recorded in the result.
     pub(super) settings: Vec<String>,
-    /// Its address without a database, which does not exist at first.
+    /// The address that shows whether it serves. At first there is only `root`, and no database.
     root: ServerAddress,
     command: ServerCommand,
     manners: Manners,
@@ -63,17 +67,22 @@ pub(super) async fn launch(order: Order<'_>) -> Result<ManagedServer> {
     run_to_end(link, command(initializer, arguments), manners, INITIALIZATION_TIMEOUT).await?;
 
     let (port, settings) = (free_port()?, mysql::settings(connections + RESERVED_CONNECTIONS));
-    let root = format!("mysql://root@127.0.0.1:{port}");
+    let address =
+        |user, database| ServerAddress::new(format!("mysql://{user}@127.0.0.1:{port}{database}"));
+    let mut arguments = mysql::arguments(port, &settings);
+    arguments
+        .extend(["--character-set-server=utf8mb4", "--max-allowed-packet=1G"].map(str::to_owned));
     let mut server = ManagedServer {
         pid: 0,
-        address: ServerAddress::new(format!("{root}/lockbench")),
-        root: ServerAddress::new(root),
-        command: command(program, mysql::arguments(port, &settings)),
+        address: address("lockbench_admin", "/lockbench"),
+        root: address("root", ""),
+        command: command(program, arguments),
         settings,
         manners,
     };
     server.launch(link).await?;
     wait_until_ready(link, "mysql", std::slice::from_ref(&server)).await?;
-    SqlSession::new(&server.root, RESPONSE_TIMEOUT)?.query("CREATE DATABASE lockbench").await?;
+    SqlSession::new(&server.root, RESPONSE_TIMEOUT)?.query(SETUP).await?;
+    server.root = server.address.clone();
     Ok(server)
 }

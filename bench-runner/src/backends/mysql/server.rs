@@ -38,7 +38,7 @@ const STATUS: &str = "SHOW GLOBAL STATUS WHERE Variable_name IN \
 
 /// The other sessions of a managed server, with their `host:port`.
 const SESSIONS: &str = "SELECT id, host FROM information_schema.processlist \
-    WHERE user = 'root' AND id <> CONNECTION_ID()";
+    WHERE user IN ('root', 'lockbench_admin') AND id <> CONNECTION_ID()";
 
 /// The number of all connections, which needs no privilege, and the sessions that the user may see:
 /// its own, and with `PROCESS` also those of replicas.

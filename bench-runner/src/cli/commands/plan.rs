@@ -11,6 +11,7 @@ use results::text::quantity::quantity;
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
 use std::time::Duration;
+use strategies::internal::application::SchemaStep;
 
 use crate::application::files::Files;
 use crate::backends::catalog;
@@ -200,7 +201,11 @@ fn statements(plan: &Plan) -> Vec<String> {
     let mut lines = Vec::new();
     for cell in plan.resolved() {
         let Some((application, workload)) = cell.application() else { continue };
-        lines.extend(application.schema.iter().map(|path| format!("runs schema: {path}")));
+        lines.extend(application.schema().iter().map(|step| match step {
+            SchemaStep::Path(path) => format!("runs schema: {path}"),
+            SchemaStep::Command { command } => format!("runs schema: {}", command.join(" ")),
+            SchemaStep::Redis { redis } => format!("runs schema on redis: {redis}"),
+        }));
         lines.extend(workload.statements.iter().map(|it| {
             let backend = it.backend.map(|kind| format!(" on {}", kind.backend_name()));
             format!("runs {}{}: {}", it.option, backend.unwrap_or_default(), it.text)

@@ -7,8 +7,8 @@ use results::internal::extension::{AuditSettings, Extension as _};
 use results::text::message::text;
 use strategies::clock::Moment;
 
-use crate::application::instance::Instance;
 use crate::application::kinds;
+use crate::application::process::instance::Instance;
 use crate::failure::Failure;
 use crate::os::process::Process;
 use crate::plan::Plan;
@@ -31,12 +31,12 @@ pub(crate) async fn start(
     plan: &Plan,
     job: &TrialSpec,
 ) -> Result<Vec<String>, Failure> {
-    let warnings = testbed.start_application(&job.cell).await?;
+    let mut warnings = testbed.start_application(&job.cell).await?;
     if let Ok(running) = testbed.application_mut()
-        && running.instances.iter().any(Instance::has_taps)
+        && running.is_tapped
         && !keeps_taps(plan)
     {
-        running.instances.iter_mut().for_each(Instance::remove_taps);
+        warnings.extend(running.remove_taps());
         testbed.start_application(&job.cell).await?;
     }
     Ok(warnings)

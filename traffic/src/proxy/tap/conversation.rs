@@ -96,7 +96,18 @@ impl Conversation {
     }
 
     fn pass_request(&mut self, piece: &[u8]) -> Option<Vec<u8>> {
-        let (commands, bytes) = split(&mut self.request, piece, &mut self.opaque);
+        let (commands, mut bytes) = split(&mut self.request, piece, &mut self.opaque);
+        if self.tap.accepts_passwords.load(Ordering::Relaxed)
+            && !self.opaque
+            && commands.iter().any(|command| without_login(command).is_some())
+        {
+            self.tap.has_accepted_password.store(true, Ordering::Relaxed);
+            let words = commands
+                .iter()
+                .map(|command| without_login(command).unwrap_or_else(|| command.words()));
+            bytes =
+                words.flat_map(|words| redis::Cmd::new().arg(words).get_packed_command()).collect();
+        }
         let mut counts = self.opaque && self.record_opaque(Direction::ToServer, &bytes);
         let was_in_transaction = self.in_transaction;
         for command in &commands {
@@ -179,6 +190,21 @@ impl Conversation {
             return None;
         }
         Some(bytes)
+    }
+}
+
+/// A command with the reply that `command` would get for the right password, if a server without one rejects it.
+fn without_login(command: &Frame) -> Option<Vec<&[u8]>> {
+    let name = Some(command.name()).filter(|name| matches!(&**name, "AUTH" | "HELLO"))?;
+    let mut words = command.words();
+    let login = words.iter().position(|word| word.eq_ignore_ascii_case(b"AUTH"))?;
+    match words[login + 1..] {
+        [b"default", _, ..] => None,
+        _ if name == "AUTH" => Some(vec![b"UNWATCH"]),
+        _ => {
+            *words.get_mut(login + 1)? = b"default";
+            Some(words)
+        }
     }
 }
 

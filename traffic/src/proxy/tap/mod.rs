@@ -46,6 +46,9 @@ pub struct Tap {
     /// Without one, every request is recorded.
     pub(crate) observer: OnceLock<Observer>,
     pub(crate) hides_tls: AtomicBool,
+    /// Whether it accepts any Redis password in the place of its server, and whether it has had to.
+    pub(crate) accepts_passwords: AtomicBool,
+    pub(crate) has_accepted_password: AtomicBool,
     /// The effect, and how many requests are left up to the one that triggers it.
     trap: Mutex<Option<(Effect, usize)>>,
     /// The effect of the trap, once it has triggered.
@@ -73,7 +76,7 @@ impl Tap {
     ) -> Arc<Self> {
         let (client, server) = (client.to_owned(), server.to_owned());
         let (trap, triggered) = (Mutex::default(), watch::Sender::new(None));
-        let (observer, hides_tls) = Default::default();
+        let (observer, hides_tls, accepts_passwords, has_accepted_password) = Default::default();
         Arc::new(Self {
             decoding,
             client,
@@ -82,6 +85,8 @@ impl Tap {
             mask,
             observer,
             hides_tls,
+            accepts_passwords,
+            has_accepted_password,
             trap,
             triggered,
         })

@@ -83,7 +83,7 @@ impl Scene<'_, '_> {
         match &self.spec.step {
             Some(acquire) => reject(acquire),
             None => {
-                stage.set(server, &if stalls { Condition::default().silenced() } else { reset() })
+                stage.set(server, &if stalls { Condition::default().silenced() } else { reset() });
             }
         }
         let buying = both.map(async |(instance, buyer)| {

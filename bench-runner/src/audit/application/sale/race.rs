@@ -13,7 +13,7 @@ use tokio::time::sleep;
 use traffic::proxy::tap::{Effect, now_us};
 
 use crate::application::commands::{Shape, Verb};
-use crate::application::instance::name;
+use crate::application::process::routes::name;
 use crate::application::wire::{Sent, Target};
 use crate::audit::application::holder::{Hold, Holder, TIMEOUT_MAX, patience};
 use crate::audit::application::lock_state::{Held, is_unchanged, shown};
@@ -212,7 +212,7 @@ impl Scene<'_, '_> {
             if writes() {
                 (rival.has_written, cause) = (true, unlocked_write(stage, holder).await?);
                 stage.note(Some(instance), Code::Delivered);
-                stage.instances()[instance].release();
+                stage.instances()[instance].routes.release();
             }
             rival.reply = reply.get();
             let (sent, now) = (stage.wire.sent_after(read), Moment::now());

@@ -6,7 +6,7 @@ use strategies::sql::dialect::Dialect;
 use strategies::strategy::ServerAddress;
 
 /// The `part` of the backend at `address`. `host` and `port` are those of its first server.
-pub(super) fn of_backend(address: &ServerAddress, part: &str) -> String {
+pub(crate) fn of_backend(address: &ServerAddress, part: &str) -> String {
     let servers = address.hosts().map(split_host);
     let servers = servers.map(|(host, port)| (host, port.unwrap_or(address.default_port())));
     let (host, number) = servers.collect_vec().first().copied().unwrap_or_default();

@@ -1,0 +1,226 @@
+//! One instance of an application. The first also has the companions in `processes`, which share its
+//! proxies, and stop and start with it.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use anyhow::{Result, bail, ensure};
+use itertools::Itertools as _;
+use nix::sys::signal::Signal;
+use results::text::message::text;
+use server_setup::port::free_port;
+use strategies::clock::Moment;
+use tokio::net::TcpStream;
+use tokio::time::sleep;
+
+use crate::application::process::launch::Launch;
+use crate::application::process::redirect::check_process;
+use crate::application::process::routes::{Routes, Suspects, name};
+use crate::drivers::process::DriverProcess;
+use crate::os::group_guard::GroupGuard;
+use crate::os::process::Process;
+use crate::os::{local_ports, terminal};
+
+const POLL: Duration = Duration::from_millis(50);
+
+/// After this time, the user is told what a start is waiting for.
+pub(crate) const NOTICE_AFTER: Duration = Duration::from_secs(10);
+
+pub(crate) struct Instance {
+    /// These are dropped first, so that they do not log the end of their proxies.
+    process: Option<DriverProcess>,
+    companions: BTreeMap<String, DriverProcess>,
+    /// Whether the process that listens is outside its group, and the group of that if it is a descendant.
+    has_left_group: bool,
+    stray: Option<GroupGuard>,
+    port: u16,
+    pub(crate) url: String,
+    /// When it began to listen, and until when it may answer with errors.
+    pub(crate) listens_since: Moment,
+    pub(crate) ready_by: Moment,
+    pub(crate) routes: Routes,
+}
+
+fn group_of(process: &DriverProcess) -> Option<Process> {
+    Some(Process::now(process.pid)?.with_group(Some(process.group())))
+}
+
+impl Instance {
+    pub(crate) fn new(routes: Routes) -> Result<Self> {
+        Ok(Self {
+            process: None,
+            companions: BTreeMap::new(),
+            has_left_group: false,
+            stray: None,
+            port: free_port()?,
+            url: String::new(),
+            listens_since: Moment::NEVER,
+            ready_by: Moment::NEVER,
+            routes,
+        })
+    }
+
+    pub(crate) fn is_running(&self) -> bool {
+        self.process.is_some() && self.exit().is_none()
+    }
+
+    /// Starts its processes, and waits until it listens.
+    pub(crate) async fn start(&mut self, launch: &Launch) -> Result<()> {
+        self.kill();
+        self.routes.restore(launch);
+        let (application, limit) = (&launch.application, launch.application.start_timeout.0);
+        self.ready_by = Moment::now() + limit;
+        self.process = Some(self.routes.spawn(
+            launch,
+            &application.command,
+            self.port,
+            &name(self.routes.instance),
+        )?);
+        self.start_companions(launch)?;
+        match self.wait_until_listening(limit).await {
+            Ok(url) => (self.url, self.listens_since) = (url, Moment::now()),
+            Err(why) => bail!(
+                [self.with_log(&why.to_string()).await]
+                    .into_iter()
+                    .chain(self.bypass(Suspects::All))
+                    .join("\n")
+            ),
+        }
+        // One may have exited because the instance had not yet created its tables.
+        self.start_companions(launch)?;
+        let listens = |process: &Process| {
+            local_ports::to(0, *process).is_ok_and(|ports| ports.contains(&self.port))
+        };
+        self.has_left_group = !self.group().iter().any(listens);
+        let mut others = self
+            .group()
+            .filter(|_| self.has_left_group)
+            .into_iter()
+            .flat_map(Process::groups_below);
+        let stray = others.find(listens);
+        self.stray = stray.map(|leader| GroupGuard::new(leader.pid().unsigned_abs()));
+        let members = stray
+            .or(self.group())
+            .filter(|_| !application.redirect.is_empty())
+            .into_iter()
+            .flat_map(Process::members);
+        members
+            .filter(|pid| Process::now(pid.unsigned_abs()).iter().any(listens))
+            .try_for_each(check_process)
+    }
+
+    fn start_companions(&mut self, launch: &Launch) -> Result<()> {
+        for (name, command) in &launch.application.processes {
+            if self.routes.instance == 0
+                && self.companions.get(name).is_none_or(|process| process.ended().is_some())
+            {
+                self.companions
+                    .insert(name.clone(), self.routes.spawn(launch, command, free_port()?, name)?);
+            }
+        }
+        Ok(())
+    }
+
+    pub(crate) fn signal(&self, signal: Signal) -> Result<()> {
+        self.ensure_in_group()?;
+        let mut groups = self.process.iter().chain(self.companions.values()).filter_map(group_of);
+        Ok(groups.try_for_each(|group| group.signal(signal))?)
+    }
+
+    /// Its base URL.
+    async fn wait_until_listening(&self, limit: Duration) -> Result<String> {
+        let (mut notice, count_port) = (Moment::now() + NOTICE_AFTER, self.port);
+        let elsewhere = || {
+            let ports = local_ports::select(0, &self.sockets()).iter().join(", ");
+            (!ports.is_empty()).then(|| text!("app-other-port", ports, count_port))
+        };
+        loop {
+            for host in ["127.0.0.1", "[::1]"].map(|ip| format!("{ip}:{count_port}")) {
+                if TcpStream::connect(&host).await.is_ok() {
+                    return Ok(format!("http://{host}"));
+                }
+            }
+            if let Some(what) = self.process.as_ref().and_then(DriverProcess::ended) {
+                bail!(text!("app-ended", what));
+            }
+            if Moment::now() > self.ready_by {
+                bail!(elsewhere().unwrap_or_else(|| text!(
+                    "app-not-listening",
+                    count_port,
+                    count = limit.as_secs()
+                )));
+            }
+            if Moment::now() > notice {
+                let why = elsewhere().inspect(|why| self.announce_wait(why));
+                notice = if why.is_some() { Moment::NEVER } else { notice + NOTICE_AFTER };
+            }
+            sleep(POLL).await;
+        }
+    }
+
+    pub(crate) fn announce_wait(&self, why: &str) {
+        let count = self.ready_by.since(Moment::now()).as_secs();
+        terminal::tell(&text!("app-still-starting", count, name = name(self.routes.instance), why));
+    }
+
+    /// How it or a companion exited; `None` while they are running, or after they were killed.
+    pub(crate) fn exit(&self) -> Option<String> {
+        let own = self.process.as_ref()?.ended().map(|what| text!("app-ended", what));
+        own.or_else(|| {
+            self.companions.iter().find_map(|(name, process)| {
+                Some(text!("app-companion-ended", name, what = process.ended()?))
+            })
+        })
+    }
+
+    /// `problem` with the name of this instance, and the lines of a log that may explain it.
+    pub(crate) async fn with_log(&self, problem: &str) -> String {
+        let ended = self
+            .process
+            .iter()
+            .chain(self.companions.values())
+            .find(|process| process.ended().is_some());
+        let Some(process) = ended.or(self.process.as_ref()) else { return problem.to_owned() };
+        let (name, path) = (name(self.routes.instance), process.log.display());
+        text!("app-instance-failed", name, why = problem, path) + &process.logged_errors().await
+    }
+
+    pub(crate) fn kill(&mut self) {
+        (self.process, self.stray) = (None, None);
+        self.companions.clear();
+    }
+
+    /// The remote and the local port of each of its sockets.
+    fn sockets(&self) -> BTreeSet<(u16, u16)> {
+        self.group().and_then(|group| local_ports::connections(group).ok()).unwrap_or_default()
+    }
+
+    /// See [`Routes::bypass`].
+    pub(crate) fn bypass(&self, suspects: Suspects) -> Option<String> {
+        let sockets = self.sockets();
+        let listening = local_ports::select(0, &sockets);
+        let outgoing = sockets.iter().filter(|(remote, local)| {
+            !listening.contains(local) && sockets.iter().all(|(_, own)| own != remote)
+        });
+        self.routes.bypass(&outgoing.map(|(remote, _)| *remote).collect_vec(), suspects)
+    }
+
+    /// Fails if a signal to its group would miss the process that listens.
+    pub(crate) fn ensure_in_group(&self) -> Result<()> {
+        ensure!(!self.has_left_group, text!("app-left-group"));
+        Ok(())
+    }
+
+    pub(crate) fn is_on_jvm(&self) -> bool {
+        let has_jvm = |pid| {
+            std::fs::read_to_string(format!("/proc/{pid}/maps"))
+                .is_ok_and(|maps| maps.contains("/libjvm.so"))
+        };
+        self.group().into_iter().flat_map(Process::members).any(has_jvm)
+    }
+
+    /// Its process group.
+    pub(crate) fn group(&self) -> Option<Process> {
+        group_of(self.process.as_ref()?)
+    }
+}

@@ -1,0 +1,162 @@
+//! Sends the addresses in an application's source to its proxies, with a preloaded library that also
+//! lists where else it connects. See `docs/decisions/0025-unchanged-applications.md`.
+
+use std::collections::BTreeMap;
+use std::ffi::OsString;
+use std::fs::{self, File};
+use std::io::Write as _;
+use std::net::IpAddr;
+use std::path::{Path, PathBuf};
+
+use anyhow::{Result, bail, ensure};
+use clock_shim::internal::REDIRECT_LIBRARY;
+use itertools::Itertools as _;
+use nix::sys::memfd::{MFdFlags, memfd_create};
+use results::fs::regular_file;
+use results::text::message::text;
+use server_setup::program;
+use strategies::net::address::split_host;
+
+use crate::drivers::process::short_path;
+
+/// The name of the library among the mappings of a process.
+const LIBRARY: &str = "lockbench-redirect";
+
+/// What the library resolves redirected names to.
+const STAND_IN: &str = "239.255.76.66";
+
+/// The files of the library. They are in memory, because a temporary directory may forbid execution.
+pub(super) struct Interposer {
+    library: File,
+    hosts: File,
+    dialled: File,
+}
+
+/// An address that a process has tried to reach.
+pub(super) struct Dialled {
+    pub(super) host: String,
+    /// `None` for a name that could not be resolved.
+    pub(super) port: Option<u16>,
+}
+
+fn in_memory(name: &str, contents: &[u8]) -> Result<File> {
+    let mut file = File::from(memfd_create(name, MFdFlags::MFD_CLOEXEC)?);
+    file.write_all(contents)?;
+    Ok(file)
+}
+
+fn host_of(address: &str) -> &str {
+    let host = split_host(address).0.trim_matches(['[', ']']);
+    if host.eq_ignore_ascii_case("localhost") { "127.0.0.1" } else { host }
+}
+
+impl Interposer {
+    /// `None` on a platform without the library.
+    pub(super) fn new(redirect: &BTreeMap<String, String>) -> Result<Option<Self>> {
+        let Some(library) = REDIRECT_LIBRARY else {
+            ensure!(redirect.is_empty(), text!("app-redirect-platform"));
+            return Ok(None);
+        };
+        let names = redirect
+            .keys()
+            .map(|address| host_of(address))
+            .filter(|host| host.parse::<IpAddr>().is_err());
+        let hosts = names.map(|name| format!("{STAND_IN} {name}\n")).join("")
+            + &fs::read_to_string("/etc/hosts").unwrap_or_default();
+        Ok(Some(Self {
+            library: in_memory(LIBRARY, library)?,
+            hosts: in_memory("hosts", hosts.as_bytes())?,
+            dialled: in_memory("dialled", &[])?,
+        }))
+    }
+
+    /// The variables that send each address of `targets` to its port on 127.0.0.1. The libraries that are
+    /// `preloaded` already stay.
+    pub(super) fn environment(
+        &self,
+        targets: &BTreeMap<&str, u16>,
+        preloaded: Option<OsString>,
+    ) -> [(&'static str, OsString); 4] {
+        let mut rules = targets.iter().map(|(address, target)| {
+            format!("{},{},{target}", host_of(address), split_host(address).1.unwrap_or(0))
+        });
+        let mut libraries = preloaded.unwrap_or_default();
+        libraries.extend([" ".as_ref(), short_path(&self.library).as_os_str()]);
+        [
+            ("LD_PRELOAD", libraries),
+            ("LOCKBENCH_REDIRECTS", rules.join(" ").into()),
+            ("LOCKBENCH_HOSTS_FILE", short_path(&self.hosts).into()),
+            ("LOCKBENCH_DIALLED", short_path(&self.dialled).into()),
+        ]
+    }
+
+    /// The addresses that were not redirected.
+    pub(super) fn dialled(&self) -> Vec<Dialled> {
+        let lines = fs::read_to_string(short_path(&self.dialled)).unwrap_or_default();
+        let entries = lines.lines().filter_map(|line| line.split_once(' '));
+        entries
+            .map(|(host, port)| Dialled {
+                host: match host.trim_start_matches("::ffff:") {
+                    "::1" | "127.0.0.1" => "localhost".to_owned(),
+                    ip if ip.contains(':') => format!("[{ip}]"),
+                    other => other.to_owned(),
+                },
+                port: port.parse().ok().filter(|port| *port > 0),
+            })
+            .collect()
+    }
+}
+
+/// Whether `program` connects without the system's C library, because it has no loader or is written in Go.
+fn avoids_libc(program: &Path) -> bool {
+    const PT_INTERP: usize = 3;
+    const PT_NOTE: usize = 4;
+    let start = regular_file::read(program, 1 << 16).unwrap_or_default();
+    if !start.starts_with(b"\x7fELF") {
+        return false;
+    }
+    let bytes =
+        |offset: usize, length| start.iter().skip(offset).take(length).copied().collect_vec();
+    let number = |offset, length| {
+        bytes(offset, length).iter().rfold(0, |high, low| high << 8 | usize::from(*low))
+    };
+    // The offsets are those of ELF64: its table of segments, and the place and size of each.
+    let segments = |kind| {
+        (0..number(56, 2))
+            .map(move |index| number(32, 4) + 56 * index)
+            .filter(move |header| number(*header, 4) == kind)
+    };
+    let is_of_go = |header| {
+        bytes(number(header + 8, 4), number(header + 32, 4)).chunks(4).any(|word| word == b"Go\0\0")
+    };
+    segments(PT_INTERP).next().is_none() || segments(PT_NOTE).any(is_of_go)
+}
+
+/// Fails if `command` names a program that would connect to the real addresses.
+pub(super) fn check_command(command: &[String]) -> Result<()> {
+    for word in command
+        .iter()
+        .flat_map(|argument| argument.split([' ', '\n', ';', '&', '"', '\'']).chain([&**argument]))
+    {
+        let drops_library = ["sudo", "ssh", "docker", "podman"].contains(&word);
+        if drops_library || program::find(&[word]).is_some_and(|path| avoids_libc(&path)) {
+            bail!(text!("app-redirect-unreached", name = word));
+        }
+    }
+    Ok(())
+}
+
+/// Fails if the library has no effect on a running process, which a script may have started.
+pub(super) fn check_process(pid: i32) -> Result<()> {
+    let folder = PathBuf::from(format!("/proc/{pid}"));
+    let (Ok(maps), Ok(program)) =
+        (fs::read_to_string(folder.join("maps")), fs::read_link(folder.join("exe")))
+    else {
+        return Ok(());
+    };
+    ensure!(
+        maps.contains(LIBRARY) && !avoids_libc(&program),
+        text!("app-redirect-unreached", name = program.display())
+    );
+    Ok(())
+}

@@ -1,0 +1,264 @@
+//! The tapped proxies of one instance, and the processes that are started with their addresses.
+
+use std::collections::BTreeMap;
+use std::ffi::OsString;
+use std::sync::Arc;
+
+use anyhow::{Context as _, Result};
+use itertools::Itertools as _;
+use results::text::message::text;
+use strategies::internal::application::{Syntax, fill};
+use strategies::net::address::split_host;
+use strategies::net::protocol::PROTOCOLS;
+use strategies::strategy::{BackendKind, ServerAddress};
+use traffic::address::{host_and_port, with_hosts};
+use traffic::internal::tap::{
+    Decoding, accept_passwords, has_accepted_password, hide_tls, observe, tap,
+};
+use traffic::proxy::adapter::Adapter;
+use traffic::proxy::condition::Condition;
+use traffic::proxy::tap::Tap;
+use traffic::proxy::{Order, Proxy};
+
+use crate::application::process::launch::{Launch, MANAGED_PASSWORD};
+use crate::application::process::redirect::{Dialled, Interposer, check_command};
+use crate::application::process::variables;
+use crate::drivers::process::DriverProcess;
+
+/// The name of an instance in messages and timelines: `A`, `B` and so on.
+pub(crate) fn name(number: usize) -> String {
+    ('A'..='Z').nth(number).map_or_else(|| (number + 1).to_string(), String::from)
+}
+
+/// Which connections past the proxies are taken for those to a backend.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Suspects {
+    /// Those to the usual port of a product.
+    UsualPorts,
+    /// Also the open ones, if a backend is unused.
+    Open,
+    /// Also those that failed or were closed.
+    All,
+}
+
+struct Route {
+    backend: BackendKind,
+    proxy: Proxy,
+    tap: Arc<Tap>,
+}
+
+pub(crate) struct Routes {
+    pub(super) instance: usize,
+    servers: Vec<(BackendKind, ServerAddress)>,
+    tapped: Vec<Route>,
+    interposer: Option<Interposer>,
+}
+
+impl Routes {
+    /// Starts the proxies to `servers`. One that cannot be proxied is reached directly.
+    pub(crate) fn open(
+        instance: usize,
+        launch: &Launch,
+        servers: Vec<(BackendKind, ServerAddress)>,
+    ) -> Result<Self> {
+        let mut tapped = Vec::new();
+        for (backend, address) in servers.iter().filter(|(_, address)| address.socket().is_none()) {
+            let nodes = address.hosts().map(|host| host_and_port(&with_hosts(address, host)));
+            for server in nodes.collect::<Result<Vec<_>>>().unwrap_or_default() {
+                tapped.push(Route::open(instance, launch, *backend, address, server)?);
+            }
+        }
+        Ok(Self {
+            instance,
+            servers,
+            tapped,
+            interposer: Interposer::new(&launch.application.redirect)?,
+        })
+    }
+
+    /// The address that a process is given for the backend `name`.
+    fn address(&self, name: &str) -> Option<ServerAddress> {
+        let (backend, address) =
+            self.servers.iter().find(|(kind, _)| kind.backend_name() == name)?;
+        let own = self.tapped.iter().filter(|route| route.backend == *backend);
+        let hosts = own.map(|route| format!("127.0.0.1:{}", route.proxy.port())).join(",");
+        Some(if hosts.is_empty() { address.clone() } else { with_hosts(address, &hosts) })
+    }
+
+    /// Starts `command` with the variables, the environment and the redirects of the application.
+    pub(crate) fn spawn(
+        &self,
+        launch: &Launch,
+        command: &[String],
+        port: u16,
+        log: &str,
+    ) -> Result<DriverProcess> {
+        let value = |variable: &str| match variable.split_once('.') {
+            Some((backend, "password"))
+                if backend == BackendKind::Redis.backend_name()
+                    && launch.managed.contains(&BackendKind::Redis) =>
+            {
+                MANAGED_PASSWORD.to_owned()
+            }
+            Some((backend, field)) => self
+                .address(backend)
+                .map(|address| variables::of_backend(&address, field))
+                .unwrap_or_default(),
+            None if variable == "port" => port.to_string(),
+            None => self.instance.to_string(),
+        };
+        let filled = |text: &str| fill(text, Syntax::Plain, |variable| value(variable).into());
+        let command = command.iter().map(|word| filled(word)).collect_vec();
+        let mut env: BTreeMap<_, OsString> = launch
+            .application
+            .env
+            .iter()
+            .map(|(name, text)| (&**name, filled(launch.expand(text)).into()))
+            .collect();
+        let mut targets = BTreeMap::new();
+        for (address, name) in &launch.application.redirect {
+            let target = self
+                .address(name)
+                .and_then(|server| server.hosts().next()?.strip_prefix("127.0.0.1:")?.parse().ok());
+            targets
+                .insert(&**address, target.with_context(|| text!("app-redirect-no-proxy", name))?);
+        }
+        if !targets.is_empty() {
+            check_command(&command)?;
+        }
+        if let Some(interposer) = &self.interposer {
+            let preloaded = env.remove("LD_PRELOAD").or_else(|| std::env::var_os("LD_PRELOAD"));
+            env.extend(interposer.environment(&targets, preloaded));
+        }
+        let log = launch.logs.join(format!("app-{log}.log"));
+        DriverProcess::spawn(
+            &command,
+            env.into_iter().collect(),
+            &launch.folder,
+            log,
+            Arc::clone(&launch.mask),
+        )
+    }
+
+    /// Ends all faults before a start.
+    pub(super) fn restore(&self, launch: &Launch) {
+        self.release();
+        for route in &self.tapped {
+            hide_tls(&route.tap, launch.hides_tls);
+        }
+        self.set(None, &Condition::default());
+    }
+
+    /// Stops the proxies, except those that accept a password or that a redirect needs to reach another host.
+    pub(crate) fn remove_taps(&mut self, launch: &Launch, keeps_redis: bool) {
+        self.tapped.retain(|Route { backend, .. }| {
+            let is_redirected =
+                launch.application.redirect.values().any(|name| name == backend.backend_name());
+            keeps_redis && *backend == BackendKind::Redis
+                || is_redirected && !launch.managed.contains(backend)
+        });
+    }
+
+    pub(crate) fn has_accepted_password(&self) -> bool {
+        self.tapped.iter().any(|route| has_accepted_password(&route.tap))
+    }
+
+    /// The backends that have a proxy.
+    pub(crate) fn backends(&self) -> impl Iterator<Item = BackendKind> {
+        self.tapped.iter().map(|route| route.backend).dedup()
+    }
+
+    /// Those that no process has connected to.
+    pub(crate) fn silent_backends(&self) -> impl Iterator<Item = BackendKind> {
+        self.backends().filter(|backend| {
+            self.tapped.iter().all(|route| {
+                route.backend != *backend || route.proxy.counts().connections.accepted == 0
+            })
+        })
+    }
+
+    /// Says which `redirect` is missing, if a process has gone past the proxies to what seems to be a backend.
+    /// It is still `connected` to these ports.
+    pub(super) fn bypass(&self, connected: &[u16], suspects: Suspects) -> Option<String> {
+        let given = self
+            .servers
+            .iter()
+            .filter_map(|(kind, _)| self.address(kind.backend_name()))
+            .collect_vec();
+        let own = given
+            .iter()
+            .flat_map(|address| {
+                address.hosts().map(|host| split_host(host).1.unwrap_or(address.default_port()))
+            })
+            .collect_vec();
+        let silent = self.silent_backends().next().map(BackendKind::backend_name);
+        let dialled = self.interposer.iter().flat_map(Interposer::dialled).chain(
+            connected.iter().map(|&port| Dialled { host: "HOST".to_owned(), port: Some(port) }),
+        );
+        let foreign = dialled
+            .unique_by(|dialled| dialled.port)
+            .filter(|dialled| dialled.port.is_none_or(|port| !own.contains(&port)));
+        let entries = foreign.filter_map(|Dialled { host, port }| {
+            // Further servers of a product usually have the neighbouring ports.
+            let usual = PROTOCOLS.iter().find(|protocol| {
+                port.is_some_and(|port| port.abs_diff(protocol.default_port) < 10)
+            });
+            let is_open = port.is_some_and(|port| connected.contains(&port));
+            let silent = silent
+                .filter(|_| suspects == Suspects::All || suspects == Suspects::Open && is_open);
+            let protocol = usual
+                .or_else(|| PROTOCOLS.iter().find(|protocol| Some(protocol.product) == silent))?;
+            Some((
+                usual.is_some(),
+                format!(
+                    "\"{host}:{}\": {}",
+                    port.unwrap_or(protocol.default_port),
+                    protocol.product
+                ),
+            ))
+        });
+        let entries = entries
+            .max_set_by_key(|(is_usual, _)| *is_usual)
+            .into_iter()
+            .map(|(_, entry)| entry)
+            .join(", ");
+        (!entries.is_empty())
+            .then(|| text!("app-needs-redirect", line = format!("redirect: {{ {entries} }}")))
+    }
+
+    /// Sets the condition of the proxies to `backend`, or to all.
+    pub(crate) fn set(&self, backend: Option<BackendKind>, condition: &Condition) {
+        for route in
+            self.tapped.iter().filter(|route| backend.is_none_or(|kind| kind == route.backend))
+        {
+            route.proxy.set(condition.clone());
+        }
+    }
+
+    /// Delivers what the taps hold back.
+    pub(crate) fn release(&self) {
+        for route in &self.tapped {
+            route.tap.disarm();
+        }
+    }
+}
+
+impl Route {
+    fn open(
+        instance: usize,
+        Launch { wire, mask, managed, .. }: &Launch,
+        backend: BackendKind,
+        address: &ServerAddress,
+        server: String,
+    ) -> Result<Self> {
+        let (decoding, client) = (Decoding::of(address), name(instance));
+        let tap = tap(decoding, &client, backend.backend_name(), wire.sink(), Arc::clone(mask));
+        observe(&tap, wire.observer(instance, backend));
+        if managed.contains(&backend) {
+            accept_passwords(&tap);
+        }
+        let order = Order { server, seed: 0, condition: Condition::default() };
+        let proxy = Proxy::tapped(order, Adapter::default(), Some(Arc::clone(&tap)));
+        Ok(Self { backend, proxy: proxy.context("could not start a proxy")?, tap })
+    }
+}

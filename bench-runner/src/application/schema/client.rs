@@ -1,0 +1,105 @@
+//! Loads SQL with the command-line client of its server.
+
+use std::process::Stdio;
+
+use anyhow::{Result, bail};
+use itertools::Itertools as _;
+use regex::Regex;
+use results::text::message::text;
+use server_setup::{mysql, postgres, program};
+use strategies::driver::secrets::Mask;
+use strategies::sql::dialect::Dialect;
+use strategies::strategy::ServerAddress;
+use tokio::io::AsyncWriteExt as _;
+use tokio::process::Command;
+use traffic::proxy::tap::shortened;
+
+use crate::application::process::variables::of_backend;
+
+/// Older servers accept a date of zeros as a default, and Navicat does not save that mode.
+const ZERO_DATES: &str = "--init-command=SET sql_mode = REPLACE(REPLACE(@@sql_mode, 'NO_ZERO_DATE', ''), 'NO_ZERO_IN_DATE', '')";
+
+/// The client for `address`; `None` if there is none, or the address has options such as TLS or a ceiling.
+pub(super) fn find(address: &ServerAddress) -> Option<Command> {
+    let dialect = Dialect::of(address)
+        .filter(|_| address.options().next().is_none() && address.socket().is_none())?;
+    let (server, names) = if dialect == Dialect::MySql {
+        (mysql::find(), &["mariadb", "mysql"][..])
+    } else {
+        (postgres::find(), &["psql"][..])
+    };
+    let beside = names
+        .iter()
+        .filter_map(|name| Some(server.as_ref().ok()?.with_file_name(name)))
+        .find(|path| path.is_file());
+    let mut client = Command::new(beside.or_else(|| program::find(names))?);
+    let part = |name| of_backend(address, name);
+    if dialect == Dialect::MySql {
+        client.args([
+            "--no-defaults",
+            "--protocol=TCP",
+            "--binary-mode",
+            "--default-character-set=utf8mb4",
+            "--max-allowed-packet=1G",
+            ZERO_DATES,
+        ]);
+        client
+            .args(["-P", &part("port"), "-u", &part("user"), "-D", &part("database")])
+            .env("MYSQL_PWD", part("password"));
+    } else {
+        // One such as PGHOSTADDR or PGSERVICE could lead to another server.
+        for (name, _) in
+            std::env::vars_os().filter(|(name, _)| name.as_encoded_bytes().starts_with(b"PG"))
+        {
+            client.env_remove(name);
+        }
+        client.args([
+            "--no-psqlrc",
+            "--no-password",
+            "--quiet",
+            "--set=ON_ERROR_STOP=1",
+            "--file=-",
+            "-p",
+            &part("port"),
+            "-U",
+            &part("user"),
+        ]);
+        client
+            .env("PGDATABASE", part("database"))
+            .env("PGPASSWORD", part("password"))
+            .env("PGCLIENTENCODING", "UTF8")
+            .env("PGOPTIONS", "-c synchronous_commit=off");
+    }
+    client.args(["-h", part("host").trim_matches(['[', ']'])]);
+    Some(client)
+}
+
+/// Passes `sql`, which is the file at `path`, to `client`.
+pub(super) async fn load(mut client: Command, path: &str, sql: &[u8], mask: &Mask) -> Result<()> {
+    let mut child = client
+        .stdin(Stdio::piped())
+        .stdout(Stdio::null())
+        .stderr(Stdio::piped())
+        .kill_on_drop(true)
+        .spawn()?;
+    let input = child.stdin.take();
+    // It stops reading at its first error.
+    let (_, output) =
+        tokio::join!(async { input?.write_all(sql).await.ok() }, child.wait_with_output());
+    let output = output?;
+    if output.status.success() {
+        return Ok(());
+    }
+    let printed = String::from_utf8_lossy(&output.stderr);
+    let located = Regex::new(r"(?m)^(?:ERROR.*? at line |psql:<stdin>:)(\d+): (.*)")?
+        .captures_iter(&printed)
+        .last();
+    let (path, error) = located.as_ref().map_or((path.to_owned(), &*printed), |groups| {
+        (format!("{path}:{}", &groups[1]), &groups[2])
+    });
+    bail!(text!(
+        "app-schema-failed",
+        path,
+        error = shortened(&mask.apply(error).split_whitespace().join(" "), 400)
+    ))
+}

@@ -1,0 +1,199 @@
+//! A SQL file, and what it assumes of the server that it was dumped from. Rows and line numbers never change.
+
+use std::collections::BTreeSet;
+use std::io::BufRead as _;
+use std::ops::Range;
+use std::path::Path;
+
+use anyhow::Result;
+use regex::bytes::{Captures, Regex};
+use strategies::sql::dialect::Dialect;
+
+use crate::application::files::{decode, read};
+
+const BYTES_MAX: u64 = 2 << 30;
+
+/// The start of a dump, which has its origin and its character set.
+const HEADER: usize = 2048;
+
+/// What only the original server or its own client accepts.
+const MYSQL_ORIGIN: &str = r"^/\*M?!999999\\-.*\*/|^SET @@GLOBAL.GTID_PURGED[^;]*;|\bDEFINER ?= ?`[^`]*`@`[^`]*`|NO_AUTO_CREATE_USER,|,NO_AUTO_CREATE_USER";
+const POSTGRES_ORIGIN: &str =
+    r"^\\(un)?restrict .*|^SET (transaction_timeout|default_table_access_method) .*";
+
+pub(super) struct Dump {
+    pub(super) path: String,
+    pub(super) bytes: Vec<u8>,
+    /// The runs of lines that have no rows.
+    definitions: Vec<Range<usize>>,
+}
+
+fn pattern(text: &str) -> Regex {
+    Regex::new(&format!("(?im-u){text}")).expect("the patterns are constants")
+}
+
+impl Dump {
+    pub(super) fn read(path: &Path) -> Result<Self> {
+        let path = path.display().to_string();
+        Ok(Self::new(read(&path, "schema", BYTES_MAX)?, path))
+    }
+
+    fn new(mut bytes: Vec<u8>, path: String) -> Self {
+        // A dump that declares its character set may have binary values, which no decoding would keep.
+        if bytes.starts_with("\u{feff}".as_bytes()) {
+            bytes.drain(..3);
+        } else if str::from_utf8(&bytes).is_err()
+            && !pattern("SET (NAMES|client_encoding)").is_match(&bytes[..HEADER.min(bytes.len())])
+        {
+            bytes = decode(&bytes).into();
+        }
+        let (mut definitions, mut rest, mut is_copying) =
+            (Vec::<Range<usize>>::new(), &bytes[..], false);
+        // goose and dbmate keep the way back in the same file.
+        while !rest.is_empty()
+            && !rest.starts_with(b"-- +goose Down")
+            && !rest.starts_with(b"-- migrate:down")
+        {
+            let start = bytes.len() - rest.len();
+            let end = start + rest.skip_until(b'\n').unwrap_or_default();
+            let line = bytes[start..end].trim_ascii();
+            if is_copying {
+                is_copying = line != b"\\.";
+            } else if !line.starts_with(b"(")
+                && !line.starts_with(b"INSERT")
+                && !line.starts_with(b"insert")
+            {
+                is_copying = line.starts_with(b"COPY ") && line.ends_with(b"FROM stdin;");
+                let start =
+                    definitions.pop_if(|last| last.end == start).map_or(start, |last| last.start);
+                definitions.push(start..end);
+            }
+        }
+        bytes.truncate(bytes.len() - rest.len());
+        Self { path, bytes, definitions }
+    }
+
+    /// The first group of each match of `text` among its definitions.
+    fn find(&self, text: &str) -> Vec<String> {
+        let pattern = pattern(text);
+        let matches = self
+            .definitions
+            .iter()
+            .flat_map(|lines| pattern.captures_iter(&self.bytes[lines.clone()]));
+        matches.map(|groups| String::from_utf8_lossy(&groups[1]).into()).collect()
+    }
+
+    /// The last database that it switches to, other than those of the system.
+    pub(super) fn used_database(&self) -> Option<String> {
+        let names = self.find(r#"(?:(?:^|;)[ \t]*USE\b|^\\c(?:onnect)? (?:.*dbname=')?)[ `"]*([^\s`"';]+)[`"' ]*(?:;|\r?$)"#);
+        names
+            .into_iter()
+            .rfind(|name| !name.starts_with("template") && !["mysql", "sys"].contains(&&**name))
+    }
+
+    /// The database that its header names.
+    pub(super) fn source_database(&self, dialect: Dialect) -> Option<String> {
+        let navicat = if dialect == Dialect::MySql { "Schema" } else { "Catalog" };
+        self.find(&format!(
+            r"^(?:-- Host: .* Database| ?Source (?:Database|{navicat}) *): ([\w-]+)\r?$"
+        ))
+        .pop()
+    }
+
+    /// The PostgreSQL roles that own something or get privileges, as they are written.
+    pub(super) fn named_roles(&self) -> Vec<String> {
+        self.find(r#"(?:\bOWNER TO|\bGRANT .* TO|\bREVOKE .* FROM) ("[^"]+"|\w+)"#)
+    }
+
+    pub(super) fn created_roles(&self) -> Vec<String> {
+        self.find(r#"\bCREATE (?:ROLE|USER) ("[^"]+"|\w+)"#)
+    }
+
+    /// Whether it has a MySQL routine without `DELIMITER`, which a server accepts and its client would cut up.
+    pub(super) fn has_bare_routine(&self) -> bool {
+        !self
+            .find(r"\bCREATE\b[^;]*\b(PROCEDURE|FUNCTION|TRIGGER|EVENT)\b[^;]*\bBEGIN\b")
+            .is_empty()
+            && self.find(r"^\s*(DELIMITER)\s").is_empty()
+    }
+
+    /// Its text for a server with these `collations`, on which lockbench has `created` a database.
+    pub(super) fn adapted(
+        &self,
+        dialect: Dialect,
+        collations: &BTreeSet<String>,
+        created: Option<&str>,
+    ) -> Vec<u8> {
+        let is_mysql = dialect == Dialect::MySql;
+        let (origin, kind) = if is_mysql {
+            (MYSQL_ORIGIN, "DATABASE|SCHEMA")
+        } else {
+            (POSTGRES_ORIGIN, "DATABASE")
+        };
+        let creation = created.map(|name| format!(r#"|(?:/\*!\d+ )?\b(?:CREATE|DROP) (?:{kind}) +(?:/\*.*?\*/ |IF (?:NOT )?EXISTS +)?[`"]?(?u:{})(?:[`"\s][^;]*)?;"#, regex::escape(name)));
+        let unwanted = pattern(&format!("{origin}{}", creation.unwrap_or_default()));
+        let collation = pattern(r"\b(utf8(?:mb4)?)(?:mb3)?_(?:\w+_)?(ci|cs|bin)\b");
+        let (mut adapted, mut copied) = (Vec::with_capacity(self.bytes.len()), 0);
+        for lines in &self.definitions {
+            let kept = unwanted.replace_all(&self.bytes[lines.clone()], |found: &Captures<'_>| {
+                found[0].iter().copied().filter(|byte| *byte == b'\n').collect::<Vec<_>>()
+            });
+            adapted.extend_from_slice(&self.bytes[copied..lines.start]);
+            adapted.extend_from_slice(&collation.replace_all(&kept, |found: &Captures<'_>| {
+                let name = String::from_utf8_lossy(&found[0]).to_lowercase();
+                if !is_mysql
+                    || collations.contains(&name)
+                    || collations.contains(&name.replace("utf8_", "utf8mb3_"))
+                {
+                    return found[0].to_vec();
+                }
+                [&found[1], if name.ends_with("ci") { b"_general_ci" } else { b"_bin" }].concat()
+            }));
+            copied = lines.end;
+        }
+        adapted.extend_from_slice(&self.bytes[copied..]);
+        adapted
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn dump(text: &str) -> Dump {
+        Dump::new(text.into(), String::new())
+    }
+
+    #[test]
+    fn the_database_is_found_in_statements_and_headers() {
+        for text in [
+            "USE `a-b`;\r\nUSE mysql;",
+            "CREATE DATABASE x; use a-b;\nSELECT 1 FROM t\nUSE INDEX (i);",
+            "\\connect -reuse-previous=on \"dbname='a-b'\"",
+            "\\c a-b\nCOPY t FROM stdin;\nUSE c;\n\\.\n",
+        ] {
+            assert_eq!(dump(text).used_database().unwrap(), "a-b", "{text}");
+        }
+        for text in ["-- Host: db    Database: shop\n", "/*\r\n Source Schema         : shop\r\n*/"]
+        {
+            assert_eq!(dump(text).source_database(Dialect::MySql).unwrap(), "shop");
+        }
+    }
+
+    #[test]
+    fn only_what_ties_a_dump_to_its_server_changes() {
+        let rows = "INSERT INTO t VALUES ('utf8mb4_0900_ai_ci'),\n('DEFINER=`a`@`b`');\nCREATE DATABASE shop2;\n";
+        let text = format!(
+            "SET @@GLOBAL.GTID_PURGED='a,\nb';\nCREATE DATABASE `shop`;\nutf8mb4_0900_as_cs utf8mb4_uca1400_ai_ci utf8_unicode_ci\n{rows}-- +goose Down\nDROP TABLE t;"
+        );
+        let adapted = dump(&text).adapted(
+            Dialect::MySql,
+            &["utf8mb3_unicode_ci".to_owned()].into(),
+            Some("shop"),
+        );
+        assert_eq!(
+            String::from_utf8(adapted).unwrap(),
+            format!("\n\n\nutf8mb4_bin utf8mb4_general_ci utf8_unicode_ci\n{rows}")
+        );
+    }
+}
