@@ -1,18 +1,23 @@
 //! One workload as the controller sees it: it creates items and users, and sends single requests.
 
+use std::cell::Cell;
 use std::collections::HashMap;
+use std::path::PathBuf;
 use std::sync::LazyLock;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use anyhow::{Result, anyhow};
+use futures_util::{StreamExt as _, stream};
 use itertools::Itertools as _;
 use results::history::event::Outcome;
 use results::internal::http::{HttpRecord, HttpRequest, Log};
 use strategies::clock::Moment;
 use strategies::internal::application::{Failure, Request};
-use workloads::internal::{Answer, Briefing, HttpWorkload, Sender, USER};
+use workloads::internal::{Answer, Briefing, HttpWorkload, Sender, Terms, USER, UUID};
 
+use crate::application::process::launch::scrub_logs;
+use crate::application::running::Running;
 use crate::application::stores::Stores;
 use crate::application::wire::Wire;
 
@@ -24,12 +29,20 @@ static NEXT_ITEM: LazyLock<AtomicU64> =
 /// How much longer than `timeout` the controller waits, for a cold instance or a held request.
 const LENIENCE: Duration = Duration::from_secs(70);
 
+/// So many users take turns if each must log in, because a password hash is slow on purpose.
+pub(crate) const LOGGED_IN: u64 = 200;
+
+const LOGINS_AT_ONCE: usize = 8;
+
 pub(crate) struct AppClient<'a> {
     pub(crate) workload: &'a HttpWorkload,
     pub(crate) stores: Stores,
     pub(crate) briefing: Briefing,
     pub(crate) wire: Wire,
     sender: Sender,
+    /// Whether each instance knows only the sessions that it has created.
+    pub(crate) has_local_sessions: bool,
+    logs: PathBuf,
     /// The buyer of each `user` in a file.
     buyers: HashMap<String, u32>,
 }
@@ -52,29 +65,76 @@ impl<'a> AppClient<'a> {
     pub(crate) fn new(
         workload: &'a HttpWorkload,
         stores: Stores,
-        briefing: Briefing,
-        wire: Wire,
+        mut briefing: Briefing,
+        running: &Running,
     ) -> Result<Self> {
+        let (wire, logs) = (running.launch.wire.clone(), running.launch.logs.clone());
+        if let Terms::Sale { buyers, .. } = workload.terms
+            && workload.has_login()
+        {
+            briefing.users.pool = Some(LOGGED_IN.max(buyers.into()));
+        }
         let sender = workload
             .sender(&briefing, workload.timeout() + LENIENCE)
             .map_err(|error| anyhow!(error))?;
         let numbers = (1..).take(briefing.users.rows.len());
         let buyers =
             numbers.map(|buyer| (briefing.users.value(buyer, USER).into_owned(), buyer)).collect();
-        Ok(Self { workload, stores, briefing, wire, sender, buyers })
+        Ok(Self {
+            workload,
+            stores,
+            briefing,
+            wire,
+            sender,
+            has_local_sessions: running.has_local_sessions,
+            logs,
+            buyers,
+        })
     }
 
-    /// Runs `reset`, creates `count` users, and returns the index of the first. If they `are_new`, no
+    /// Runs `reset`, creates `count` users for [`Self::log_in`], and returns the index of the first. If they `are_new`, no
     /// earlier call has had them.
-    pub(crate) async fn reset(&self, count: u64, are_new: bool) -> Result<u64> {
+    pub(crate) async fn reset(&mut self, count: u64, are_new: bool) -> Result<u64> {
         let (of, all) = (|option| self.workload.statements_of(option), &self.briefing.users);
         self.stores.run(of("reset"), &[()], |(), _| "".into()).await?;
         let first = if are_new { NEXT_ITEM.fetch_add(count, Ordering::Relaxed) } else { 0 };
-        let wanted =
-            (first..first + count).take(if of("each-user").count() > 0 { usize::MAX } else { 0 });
+        let is_needed = self.workload.has_login() || of("each-user").count() > 0;
+        let wanted = (first..first + count.min(all.count())).take_while(|_| is_needed);
         let buyers = wanted.map(|index| all.buyer(index)).unique().collect_vec();
         self.stores.run(of("each-user"), &buyers, |buyer, name| all.value(*buyer, name)).await?;
+        let logins = buyers.into_iter().filter(|_| self.workload.has_login());
+        self.briefing.users.sessions = logins.map(|buyer| (buyer, Vec::new())).collect();
         Ok(first)
+    }
+
+    /// Gives the users of the last reset new sessions.
+    pub(crate) async fn log_in(&mut self) -> Result<()> {
+        let (users, mask) = (&self.briefing.users, &*self.stores.mask);
+        if users.sessions.is_empty() {
+            return Ok(());
+        }
+        let instances =
+            (0..=u8::MAX).take(if self.has_local_sessions { self.briefing.urls.len() } else { 1 });
+        let logins =
+            users.sessions.keys().cartesian_product(instances).map(async |(buyer, instance)| {
+                anyhow::Ok((*buyer, self.sender.log_in(users, *buyer, instance, mask).await?))
+            });
+        // After a failure, those in flight still end, so that their secrets are known.
+        let has_failed = Cell::new(false);
+        let running =
+            stream::iter(logins.take_while(|_| !has_failed.get())).buffered(LOGINS_AT_ONCE);
+        let ended: Vec<_> = self
+            .wire
+            .unrecorded(
+                running
+                    .inspect(|login| has_failed.set(has_failed.get() || login.is_err()))
+                    .collect(),
+            )
+            .await;
+        scrub_logs(&self.logs, mask)?;
+        self.briefing.users.sessions =
+            ended.into_iter().process_results(|all| all.into_group_map())?.into_iter().collect();
+        Ok(())
     }
 
     /// Creates `items` new items with this `stock`, and returns the terms of their trial.
@@ -82,7 +142,12 @@ impl<'a> AppClient<'a> {
         let first_item = NEXT_ITEM.fetch_add(items.into(), Ordering::Relaxed);
         let numbers = (first_item..first_item + u64::from(items)).collect_vec();
         let value = |item: &u64, name: &str| {
-            if name == "stock" { stock.to_string() } else { item.to_string() }.into()
+            match name {
+                "stock" => stock.to_string(),
+                UUID => uuid::Uuid::new_v4().to_string(),
+                _ => item.to_string(),
+            }
+            .into()
         };
         self.stores.run(self.workload.statements_of("each-item"), &numbers, value).await?;
         self.wire.focus(first_item);
@@ -114,7 +179,7 @@ impl<'a> AppClient<'a> {
 
     fn request(&self, record: &HttpRecord, wanted: &HttpRequest) -> Result<Request, Failure> {
         let item = record.first_item + u64::from(wanted.item);
-        self.sender.request(item, |name| self.briefing.users.value(wanted.buyer, name))
+        self.sender.request(item, &self.briefing.users, wanted)
     }
 
     /// Sends the `wanted` request for an item of `record`.

@@ -84,7 +84,7 @@ fn parse(text: &str) -> Result<Users> {
     let name = |name: &str| {
         if name.eq_ignore_ascii_case(USER) { USER.to_owned() } else { name.to_owned() }
     };
-    let mut users = Users { columns: header.map(name).collect(), rows: Vec::new() };
+    let mut users = Users { columns: header.map(name).collect(), ..Users::default() };
     let Some(id) = users.columns.iter().position(|column| column == USER) else {
         bail!(text!("app-users-no-header"));
     };
@@ -109,8 +109,7 @@ fn is_rounded(id: &str) -> bool {
 /// Checks that `users` have what `workload` needs.
 fn fit(users: &Users, workload: &HttpWorkload) -> Result<()> {
     for name in workload.columns() {
-        let column = users.columns.iter().position(|column| column == name);
-        let column = column.with_context(|| text!("app-users-no-column", name))?;
+        let column = users.column(name).with_context(|| text!("app-users-no-column", name))?;
         let is_bad =
             |row: &Vec<String>| row[column].is_empty() || row[column].contains(char::is_control);
         if let Some(index) = users.rows.iter().position(is_bad) {
@@ -138,7 +137,7 @@ mod tests {
             utf16.collect(),
         ];
         for file in files {
-            let Users { columns, rows } = parse(&decode(&file)).unwrap();
+            let Users { columns, rows, .. } = parse(&decode(&file)).unwrap();
             assert_eq!([columns, rows.concat()], [["user", "token"], ["张三", "a,b"]]);
         }
     }

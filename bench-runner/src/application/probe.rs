@@ -11,6 +11,7 @@ use results::internal::http::HttpRecord;
 use results::text::message::text;
 use strategies::clock::Moment;
 use tokio::time::sleep;
+use workloads::internal::LoginFailure;
 
 use crate::application::client::{AppClient, Asked};
 use crate::application::kinds;
@@ -44,6 +45,13 @@ pub(crate) async fn probe(
     for number in 0..client.briefing.urls.len() {
         let (instance, mut notice) = (running.instances.get(number), Moment::now() + NOTICE_AFTER);
         while let Some(misfit) = visit(&mut client, number).await? {
+            // An instance may not know a session that the first has created. Only a failure both ways counts.
+            if number > 0 && client.workload.has_login() && !running.has_local_sessions {
+                client.has_local_sessions ^= true;
+                if client.has_local_sessions {
+                    continue;
+                }
+            }
             let starting = instance.filter(|instance| {
                 misfit.may_be_starting
                     && instance.is_running()
@@ -62,6 +70,7 @@ pub(crate) async fn probe(
             }
             bail!(misfit.explain(instance).await);
         }
+        running.has_local_sessions = client.has_local_sessions;
     }
     for instance in &running.instances {
         if let Some(exit) = instance.exit() {
@@ -82,6 +91,14 @@ pub(crate) async fn probe(
 async fn visit(client: &mut AppClient<'_>, number: usize) -> Result<Option<Misfit>> {
     let kind = kinds::of(client.workload);
     let first_user = client.reset((number as u64 + 1) * USERS, kind.needs_new_users()).await?;
+    if let Err(error) = client.log_in().await {
+        let failure: LoginFailure = error.downcast()?;
+        return Ok(Some(Misfit {
+            description: failure.to_string(),
+            is_error: failure.is_unavailable,
+            may_be_starting: failure.is_unavailable,
+        }));
+    }
     let mut visit = Visit {
         client,
         instance: number.try_into()?,

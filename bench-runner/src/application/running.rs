@@ -75,6 +75,8 @@ pub(crate) struct Running {
     pub(crate) is_tapped: bool,
     /// The longest time for which an instance has listened before it was ready.
     pub(crate) unready_for: Duration,
+    /// Whether the probe has found that the instances do not share their sessions.
+    pub(crate) has_local_sessions: bool,
 }
 
 /// The address of the backend `kind` among `endpoints`.
@@ -102,6 +104,7 @@ impl Running {
             is_tapped: !endpoints.is_empty(),
             accounts,
             unready_for: Duration::ZERO,
+            has_local_sessions: false,
             launch,
             instances,
             _guard: guard,

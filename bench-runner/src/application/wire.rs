@@ -159,6 +159,14 @@ impl Wire {
             .to_vec()
     }
 
+    /// Leaves what happens during `work` out of the recording.
+    pub(super) async fn unrecorded<T>(&self, work: impl Future<Output = T>) -> T {
+        let recording = self.state().recording.take();
+        let result = work.await;
+        self.state().recording = recording;
+        result
+    }
+
     pub(crate) fn end_recording(&self) -> Recording {
         self.state().recording.take().unwrap_or_default()
     }

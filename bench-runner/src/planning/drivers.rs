@@ -40,7 +40,7 @@ pub(crate) fn errors(
     let mut errors: Vec<_> = exposed
         .map(|(place, secret)| {
             let (reader, remedy) = if secret.for_application {
-                ("an application", "write \"${VARIABLE}\" in `env` or `headers`, or put it in the `users` file")
+                ("an application", "write \"${VARIABLE}\" in `env` or in a request, or put it in the `users` file")
             } else {
                 ("a driver", "write env: { NAME: \"${VARIABLE}\" } beside command, and read NAME in the driver")
             };
@@ -130,12 +130,14 @@ pub(crate) fn inputs(plan: &Plan, environment: Environment<'_>) -> Result<Driver
     for cell in plan.resolved() {
         let driver = cell.strategy.driver();
         let of_application = cell.application().into_iter();
-        let of_application =
-            of_application.flat_map(|(own, workload)| own.expandable().chain(workload.headers()));
-        for written in driver.into_iter().flat_map(|it| it.env.values()).chain(of_application) {
+        let of_application = of_application
+            .flat_map(|(own, workload)| own.expandable().cloned().chain(workload.expandable()));
+        for written in
+            driver.into_iter().flat_map(|it| it.env.values().cloned()).chain(of_application)
+        {
             let mut errors = Vec::new();
             let value =
-                expand(written, Place::default(), &recorded, &mut errors).ok_or_else(|| {
+                expand(&written, Place::default(), &recorded, &mut errors).ok_or_else(|| {
                     anyhow!(
                         errors
                             .iter()
@@ -143,7 +145,7 @@ pub(crate) fn inputs(plan: &Plan, environment: Environment<'_>) -> Result<Driver
                             .join("; ")
                     )
                 })?;
-            inputs.values.insert(written.clone(), value);
+            inputs.values.insert(written, value);
         }
         if let Some(path) =
             driver.and_then(|it| it.config.clone()).filter(|it| !inputs.configs.contains_key(it))

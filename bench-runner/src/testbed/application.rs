@@ -8,7 +8,7 @@ use results::text::message::text;
 use strategies::driver::secrets::Mask;
 use strategies::internal::application::{Application, mask};
 use strategies::strategy::BackendKind;
-use workloads::internal::{Briefing, HttpWorkload};
+use workloads::internal::{Briefing, HttpWorkload, Users};
 
 use crate::application::client::AppClient;
 use crate::application::kinds;
@@ -96,8 +96,7 @@ impl Testbed {
         application: &Application,
         count: usize,
     ) -> Result<Running> {
-        let tokens =
-            self.applications.files.users.values().flat_map(|users| users.secrets().cloned());
+        let tokens = self.applications.files.users.values().flat_map(Users::secrets);
         let mask = Arc::new(mask(&self.drivers.secrets(), tokens));
         let launch = Launch {
             application: application.clone(),
@@ -139,7 +138,7 @@ impl Testbed {
         let (running, inputs) = (self.application()?, &self.drivers.inputs);
         let Launch { application, mask, .. } = &running.launch;
         let mut expanded = inputs.values.clone();
-        expanded.retain(|written, _| workload.headers().contains(written));
+        expanded.retain(|written, _| workload.expandable().contains(written));
         // A reply can quote whatever the application was given.
         let is_known = |secret: &String| {
             application.is_started() || expanded.values().any(|header| header.contains(secret))
@@ -160,7 +159,7 @@ impl Testbed {
             workload,
             self.stores(cell, Arc::clone(mask)).with(&running.accounts),
             briefing,
-            running.launch.wire.clone(),
+            running,
         )
     }
 }

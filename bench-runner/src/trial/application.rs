@@ -53,10 +53,11 @@ impl<'a> ApplicationTrial<'a> {
         assignments: &mut [Assignment],
     ) -> Result<Option<Self>> {
         let Some((_, workload)) = job.cell.application() else { return Ok(None) };
-        let (client, kind) = (testbed.client(&job.cell, workload)?, kinds::of(workload));
+        let (mut client, kind) = (testbed.client(&job.cell, workload)?, kinds::of(workload));
         let supply @ Supply { items, stock, users } =
             kind.supply(most_requests(job), job.cell.clients.instances);
         let first_user = client.reset(users, kind.needs_new_users()).await?;
+        client.log_in().await?;
         let record = client.offer(items, stock).await?;
         // If the controller is killed, the trial can still be checked by its replies.
         write_json(&folder.join(RECORD_FILE), &record)?;

@@ -88,6 +88,9 @@ app-stock-not-a-number = `remaining` must give a number, and gave "{ $value }"
 ## The probe
 
 app-probe-failed = the probe of instance { $name } failed: { $why }
+app-login-failed = request { $count } of `login` failed for the user { $name }: { $why }
+app-step-rejected = its reply is an error, or does not match `expect`; check the request, and that `each-user` creates the user
+app-step-no-value = its reply has no value for `{ $name }`; correct the request or `capture`
 app-probe-no-stock = `each-item` created item { $count_item } with one unit, and `remaining` does not show that unit
 app-probe-early-order = `orders` shows an order for a new item; it must select one row of item and user for each order
 app-probe-no-reply = its request got no reply

@@ -86,6 +86,9 @@ app-stock-not-a-number = `remaining` 必须返回数字，实际返回 "{ $value
 ## 探测
 
 app-probe-failed = 实例 { $name } 的探测失败：{ $why }
+app-login-failed = 用户 { $name } 的第 { $count } 个 `login` 请求失败：{ $why }
+app-step-rejected = 响应是错误或不匹配 `expect`；请检查该请求，并确认 `each-user` 创建了该用户
+app-step-no-value = 响应中没有 `{ $name }` 的值；请修正请求或 `capture`
 app-probe-no-stock = `each-item` 创建了库存为一件的商品 { $count_item }，但 `remaining` 没有查到这一件
 app-probe-early-order = `orders` 查到了新商品的订单；它必须为每个订单返回一行“商品、用户”
 app-probe-no-reply = 请求没有得到响应

@@ -1,7 +1,9 @@
 //! What the controller and the workloads need to test an application.
 
 pub use hyper::Method;
-pub use hyper::header::{CONTENT_LENGTH, CONTENT_TYPE, HeaderMap, HeaderName, HeaderValue};
+pub use hyper::header::{
+    CONTENT_LENGTH, CONTENT_TYPE, COOKIE, HeaderMap, HeaderName, HeaderValue, SET_COOKIE,
+};
 
 pub use crate::application::Application;
 pub use crate::application::ceiling::{Admission, Ceiling, Limiter};
@@ -13,5 +15,17 @@ use crate::net::mask::Mask;
 
 /// A mask for `secrets` in all their forms, and for any number of `tokens` as they are.
 pub fn mask(secrets: &[String], tokens: impl Iterator<Item = String>) -> Mask {
-    Mask::new(secrets).with_tokens(tokens)
+    let mask = Mask::new(secrets);
+    mask.add_tokens(tokens);
+    mask
+}
+
+/// Makes `mask` hide `tokens` too, wherever it is in use.
+pub fn add_tokens(mask: &Mask, tokens: impl Iterator<Item = String>) {
+    mask.add_tokens(tokens);
+}
+
+/// The byte ranges of `text` that `mask` hides.
+pub fn secret_places(mask: &Mask, text: &str) -> Vec<std::ops::Range<usize>> {
+    mask.places(text)
 }

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::ops::Range;
+use std::sync::{PoisonError, RwLock};
 
 use base64::Engine as _;
 use base64::prelude::{BASE64_STANDARD, BASE64_URL_SAFE};
@@ -14,7 +15,7 @@ const BACKSLASHES_MAX: usize = 8;
 const WORD_MIN: usize = 4;
 
 /// Replaces secrets with `***`.
-pub struct Mask(Vec<Vec<Letter>>, Tokens);
+pub struct Mask(Vec<Vec<Letter>>, RwLock<Tokens>);
 
 /// Secrets that are too many to be searched for one by one.
 #[derive(Default)]
@@ -56,30 +57,31 @@ impl Mask {
         all.sort();
         all.dedup();
         let letters = all.iter().map(|secret| secret.chars().map(Letter::new).collect());
-        Self(letters.collect(), Tokens::default())
+        Self(letters.collect(), RwLock::default())
     }
 
     /// Also masks `tokens`, as they are, in a URL and in JSON. The cost hardly depends on their
     /// number.
-    pub(crate) fn with_tokens(self, tokens: impl Iterator<Item = String>) -> Self {
+    pub(crate) fn add_tokens(&self, tokens: impl Iterator<Item = String>) {
         let forms = tokens.filter(|it| it.len() >= WORD_MIN).flat_map(|token| {
             let json = serde_json::Value::from(token.as_str()).to_string();
             let url = utf8_percent_encode(&token, NON_ALPHANUMERIC).to_string();
             [json[1..json.len() - 1].to_owned(), url, token]
         });
-        let all: BTreeSet<String> = forms.collect();
-        let mut beginnings = vec![false; usize::from(!all.is_empty()) << SLOT_BITS];
-        for slot in all.iter().filter_map(|token| slot(token.as_bytes())) {
-            beginnings[slot] = true;
+        let mut known = self.1.write().unwrap_or_else(PoisonError::into_inner);
+        for form in forms {
+            known.beginnings.resize(1 << SLOT_BITS, false);
+            known.beginnings[slot(form.as_bytes()).unwrap_or(0)] = true;
+            known.lengths.insert(form.len());
+            known.all.insert(form);
         }
-        Self(self.0, Tokens { lengths: all.iter().map(String::len).collect(), all, beginnings })
     }
 
     /// A mask for `secret` alone, without its other forms. It is cheap enough to build for each
     /// failed request.
     pub(crate) fn literal(secret: &str) -> Self {
         let letters: Vec<_> = secret.chars().map(|it| Letter(it.into(), Vec::new())).collect();
-        Self(Vec::from_iter((!letters.is_empty()).then_some(letters)), Tokens::default())
+        Self(Vec::from_iter((!letters.is_empty()).then_some(letters)), RwLock::default())
     }
 
     /// `text` without the secrets.
@@ -89,6 +91,17 @@ impl Mask {
 
     /// `text` with `cover` in place of each secret.
     pub(crate) fn replace(&self, text: &str, cover: &str) -> String {
+        let (mut masked, mut from) = (String::new(), 0);
+        for place in self.places(text) {
+            masked.extend([&text[from..place.start], cover]);
+            from = place.end;
+        }
+        masked + &text[from..]
+    }
+
+    /// The byte ranges of the secrets in `text`, sorted and disjoint.
+    pub(crate) fn places(&self, text: &str) -> Vec<Range<usize>> {
+        let tokens = self.1.read().unwrap_or_else(PoisonError::into_inner);
         let mut found: Vec<Range<usize>> = Vec::new();
         let mut may_begin = [false; 256];
         for byte in self.0.iter().flat_map(|secret| secret[0].first_bytes()) {
@@ -104,18 +117,13 @@ impl Mask {
                 let bytes: usize = secret.iter().map(|letter| letter.0.len()).sum();
                 (bytes >= WORD_MIN || !inside).then_some(end)
             });
-            let Some(end) = ends.chain(self.1.end_at(text, start)).max() else { continue };
+            let Some(end) = ends.chain(tokens.end_at(text, start)).max() else { continue };
             match found.last_mut() {
                 Some(last) if start < last.end => last.end = last.end.max(end),
                 _ => found.push(start..end),
             }
         }
-        let (mut masked, mut from) = (String::new(), 0);
-        for place in found {
-            masked.extend([&text[from..place.start], cover]);
-            from = place.end;
-        }
-        masked + &text[from..]
+        found
     }
 }
 

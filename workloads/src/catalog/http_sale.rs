@@ -36,10 +36,11 @@ A reply that matches `sold` is **granted**, one that matches `refused` is **refu
 
 | option | default | meaning |
 |---|---|---|
-| `request` | required | method, path and query, with `{{item}}`, `{{user}}` and the columns of `users` |
+| `request` | required | method, path and query, with `{{item}}`, `{{user}}`, `{{uuid}}` and the columns of `users` |
 | `headers` | none | headers; a secret is `${NAME}` or a column of `users` |
 | `json`, `form` | none | the body |
 | `users` | numbers from 1 | a CSV file with a header row and the column `user` |
+| `login` | none | [requests that log each user in](application-setup.md#logins) |
 | `sold` | required | the rule for a reply that promises an order |
 | `refused`, `busy` | none | the rules for sold out or already ordered, and for a lock timeout or a rate limit |
 | `reset` | none | statements that run before each trial |
@@ -113,7 +114,8 @@ fn build(block: &Value) -> Result<Box<dyn Workload>, OptionError> {
         ("refused", Outcome::Refused, &own.refused),
         ("busy", Outcome::Denied, &own.busy),
     ])?;
-    let mut statements = Statement::list("each-item", &own.each_item, Some(&["item", "stock"]))?;
+    let mut statements =
+        Statement::list("each-item", &own.each_item, Some(&["item", "stock", "uuid"]))?;
     if ["item", "stock"].iter().any(|name| !statements.iter().any(|it| it.uses(name))) {
         let example = "INSERT INTO goods (id, stock) VALUES ({{item}}, {{stock}})";
         return invalid("each-item", format!("create each item with its stock: {example}"));

@@ -10,6 +10,7 @@ use serde_json::Value;
 /// The value that the names and indices in `steps` lead to; `None` if there is none, or `json` is
 /// malformed.
 pub(super) fn field(json: &[u8], steps: &[String]) -> Option<Value> {
+    let json = json.strip_prefix("\u{feff}".as_bytes()).unwrap_or(json);
     let mut parser = serde_json::Deserializer::from_slice(json);
     let found = Path(steps).deserialize(&mut parser).ok()?;
     parser.end().ok().and(found)

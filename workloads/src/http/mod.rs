@@ -8,6 +8,7 @@ pub(crate) mod rules;
 pub(crate) mod sender;
 pub(crate) mod settings;
 pub(crate) mod statements;
+mod steps;
 pub(crate) mod terms;
 mod tickets;
 pub(crate) mod users;
@@ -39,9 +40,10 @@ use rules::Rules;
 use sender::Sender;
 use settings::Common;
 use statements::Statement;
+use steps::Step;
 pub(crate) use terms::Terms;
 use tickets::Tickets;
-use users::USER;
+use users::{USER, UUID};
 
 /// The pause of a worker that could not connect, without which a closed loop would spin.
 const RECONNECT_DELAY: Duration = Duration::from_millis(100);
@@ -54,6 +56,7 @@ pub struct HttpWorkload {
     /// What the application promises.
     pub terms: Terms,
     template: Template,
+    login: Vec<Step>,
     rules: Rules,
     /// What the controller runs, in order.
     pub statements: Vec<Statement>,
@@ -83,7 +86,8 @@ impl HttpWorkload {
         let reset = Statement::list("reset", &common.reset, Some(&[]))?;
         let mut workload = Self {
             filled: filled.map(|(name, value)| (name, value.clone())).collect(),
-            template: Template::new(&common)?,
+            template: Template::new(&common.main_step())?,
+            login: Step::list("login", common.login.as_deref().unwrap_or_default())?,
             statements: [reset, Statement::list("each-user", &common.each_user, None)?, statements]
                 .concat(),
             tickets: Tickets::new(&terms),
@@ -102,8 +106,11 @@ impl HttpWorkload {
     }
 
     fn check_variables(&self) -> Result<(), OptionError> {
+        if self.login.iter().any(|step| step.template.variables().any(|name| name == "item")) {
+            return invalid("login", "a login has no {{item}}; remove it");
+        }
         if let Some(name) = self.columns().find(|it| *it != USER && self.users().is_none()) {
-            let remedy = "use item and user, or add `users`, a CSV file with that column";
+            let remedy = "use item, user and uuid, capture it in `login`, or add `users`, a CSV file with that column";
             return invalid("request", format!("`{name}` is not a variable; {remedy}"));
         }
         let problem = match (&self.terms, self.names_item(), self.names_user()) {
@@ -124,7 +131,21 @@ impl HttpWorkload {
 
     /// Whether its request differs between users.
     pub fn names_user(&self) -> bool {
-        self.template.variables().any(|name| name != "item")
+        self.has_login()
+            || self
+                .template
+                .variables()
+                .any(|name| name != "item" && (name != UUID || self.users().is_some()))
+    }
+
+    /// Whether its users log in.
+    pub const fn has_login(&self) -> bool {
+        !self.login.is_empty()
+    }
+
+    /// Its requests in the order of sending.
+    fn templates(&self) -> impl Iterator<Item = &Template> {
+        self.login.iter().map(|step| &step.template).chain([&self.template])
     }
 
     /// The statements of `option`.
@@ -135,12 +156,23 @@ impl HttpWorkload {
     /// The variables of a user that it uses, with repetitions.
     pub fn columns(&self) -> impl Iterator<Item = &str> {
         let statements = self.statements_of("each-user").flat_map(|it| variables(&it.text));
-        self.template.variables().filter(|name| *name != "item").chain(statements)
+        let uncaptured = self.templates().enumerate().flat_map(move |(index, template)| {
+            template
+                .variables()
+                .filter(move |name| !self.login[..index].iter().any(|step| step.captures(name)))
+        });
+        uncaptured.chain(statements).filter(|name| !["item", UUID].contains(name))
     }
 
     /// A client for the instances in `briefing`.
     pub fn sender(&self, briefing: &Briefing, timeout: Duration) -> Result<Sender, String> {
-        Sender::new(self.template.clone(), self.rules.clone(), briefing, timeout)
+        Sender::new(
+            self.template.clone(),
+            self.login.clone(),
+            self.rules.clone(),
+            briefing,
+            timeout,
+        )
     }
 
     /// The options `block` of this workload for the agents of a trial.
@@ -150,9 +182,9 @@ impl HttpWorkload {
         block
     }
 
-    /// The values of its headers, before environment variables are expanded.
-    pub fn headers(&self) -> impl Iterator<Item = &String> {
-        self.common.headers.values()
+    /// The texts in its requests that may have environment variables.
+    pub fn expandable(&self) -> impl Iterator<Item = String> {
+        self.templates().flat_map(Template::expandable)
     }
 
     /// The path of its users file.
@@ -231,7 +263,7 @@ impl Workload for HttpWorkload {
         };
         let purchase = self.tickets.purchase(op, briefing);
         let item = briefing.first_item + u64::from(purchase.item);
-        let request = sender.request(item, |name| briefing.users.value(purchase.buyer, name));
+        let request = sender.request(item, &briefing.users, &purchase);
         session.record_request(op, &purchase);
         let answer = sender.send(admission, purchase.instance, request).await;
         if matches!(answer.outcome, Outcome::Error | Outcome::Unknown) {

@@ -1,18 +1,21 @@
 //! The request of a user, from its template.
 
 use std::borrow::Cow;
+use std::cell::OnceCell;
 use std::collections::BTreeMap;
 
+use results::text::message::text;
 use serde_json::Value;
 use strategies::internal::application::{
-    CONTENT_LENGTH, CONTENT_TYPE, HeaderMap, HeaderName, HeaderValue, Method, Request, Syntax,
-    fill, variables,
+    CONTENT_LENGTH, CONTENT_TYPE, COOKIE, Failure, HeaderMap, HeaderName, HeaderValue, Method,
+    Request, Syntax, fill, variables,
 };
 use strategies::net::address::encode;
 use strategies::strategy::OptionError;
 
 use super::rules::as_text;
-use super::settings::Common;
+use super::settings::WrittenStep;
+use super::users::UUID;
 use crate::range::invalid;
 
 const EXAMPLE: &str = "write the method and the path, as in POST /buy?item={{item}}&user={{user}}";
@@ -23,10 +26,12 @@ pub(super) struct Template {
     target: String,
     headers: Vec<(HeaderName, String)>,
     body: (String, Syntax),
+    /// The value of each `${NAME}` in the target and the body, which have it as the variable `$NAME`.
+    environment: BTreeMap<String, String>,
 }
 
 impl Template {
-    pub(super) fn new(options: &Common) -> Result<Self, OptionError> {
+    pub(super) fn new(options: &WrittenStep) -> Result<Self, OptionError> {
         let parts = options.request.trim().split_once(' ');
         let parts = parts.and_then(|(method, target)| {
             let target = Some(target.trim()).filter(|it| it.starts_with('/'))?;
@@ -44,11 +49,18 @@ impl Template {
             };
             headers.push((parsed, value.clone()));
         }
-        Ok(Self { method, target, headers, body })
+        Ok(Self { method, target, headers, body, environment: BTreeMap::new() })
+    }
+
+    /// The texts whose environment variables the controller expands.
+    pub(super) fn expandable(&self) -> impl Iterator<Item = String> {
+        let names = variables(&self.target).chain(variables(&self.body.0)).filter_map(reference);
+        self.headers.iter().map(|(_, value)| value.clone()).chain(names)
     }
 
     /// Replaces each header value that is a key of `expanded`.
     pub(super) fn expand(&mut self, expanded: &BTreeMap<String, String>) {
+        self.environment.clone_from(expanded);
         for (_, value) in &mut self.headers {
             *value = expanded.get(value).unwrap_or(value).clone();
         }
@@ -56,38 +68,82 @@ impl Template {
 
     pub(super) fn variables(&self) -> impl Iterator<Item = &str> {
         let headers = self.headers.iter().map(|it| &it.1);
-        [&self.target, &self.body.0].into_iter().chain(headers).flat_map(|it| variables(it))
+        [&self.target, &self.body.0]
+            .into_iter()
+            .chain(headers)
+            .flat_map(|it| variables(it))
+            .filter(|name| !name.starts_with('$'))
     }
 
-    /// The request with the `value` of each variable. Fails with the name of an invalid header.
+    /// The request for `item` of a user, who has these `cookies`, and the `value` of each other variable.
     pub(super) fn fill<'v>(
-        &self,
+        &'v self,
+        item: u64,
+        cookies: &str,
         value: impl Fn(&str) -> Cow<'v, str>,
-    ) -> Result<Request, &HeaderName> {
+    ) -> Result<Request, Failure> {
+        let uuid = OnceCell::new();
+        let value = |name: &str| match name {
+            "item" => item.to_string().into(),
+            UUID => uuid.get_or_init(|| value(name)).clone(),
+            _ => reference(name)
+                .and_then(|written| self.environment.get(&written))
+                .map_or_else(|| value(name), Cow::from),
+        };
+        let header = |name: &HeaderName, bytes: Vec<u8>| {
+            HeaderValue::try_from(bytes)
+                .map_err(|_| Failure::NotSent(text!("sale-bad-header", name)))
+        };
         let mut headers = HeaderMap::with_capacity(self.headers.len() + 1);
         for (name, text) in &self.headers {
-            let filled = HeaderValue::try_from(fill(text, Syntax::Plain, &value));
-            headers.insert(name, filled.map_err(|_| name)?);
+            headers.insert(name, header(name, fill(text, Syntax::Plain, value).into())?);
+        }
+        if !cookies.is_empty() {
+            let all = headers
+                .get(COOKIE)
+                .map(HeaderValue::as_bytes)
+                .into_iter()
+                .chain([cookies.as_bytes()])
+                .collect::<Vec<_>>()
+                .join(&b"; "[..]);
+            headers.insert(COOKIE, header(&COOKIE, all)?);
         }
         Ok(Request {
             method: self.method.clone(),
-            target: fill(&self.target, Syntax::Url, &value),
+            target: fill(&self.target, Syntax::Url, value),
             headers,
-            body: fill(&self.body.0, self.body.1, &value),
+            body: fill(&self.body.0, self.body.1, value),
         })
     }
 }
 
-/// `text` with `escape` applied to everything but its variables.
-fn around_variables(text: &str, escape: impl Fn(&str) -> String) -> String {
-    let marked = fill(text, Syntax::Plain, |name| format!("\0{{{{{name}}}}}\0").into());
-    let parts = marked.split('\0').enumerate();
-    parts.map(|(index, part)| if index % 2 == 0 { escape(part) } else { part.to_owned() }).collect()
+/// The `${NAME}` that the `variable` stands for, if any.
+fn reference(variable: &str) -> Option<String> {
+    variable.strip_prefix('$').map(|name| format!("${{{name}}}"))
 }
 
-/// `text` without spaces inside the braces of its variables.
-pub(super) fn tightened(text: &str) -> String {
-    around_variables(text, str::to_owned)
+/// `text` with each `${NAME}` as a variable, so that its value is escaped.
+fn with_references(text: &str) -> String {
+    let mut pieces = text.split("${");
+    let mut all = pieces.next().unwrap_or_default().to_owned();
+    let is_name = |name: &str| {
+        !name.is_empty() && name.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'_')
+    };
+    for piece in pieces {
+        match piece.split_once('}').filter(|(name, _)| is_name(name)) {
+            Some((name, rest)) => all.extend(["{{$", name, "}}", rest]),
+            None => all.extend(["${", piece]),
+        }
+    }
+    all
+}
+
+/// `text` with `escape` applied to everything but its variables.
+fn around_variables(text: &str, escape: impl Fn(&str) -> String) -> String {
+    let marked =
+        fill(&with_references(text), Syntax::Plain, |name| format!("\0{{{{{name}}}}}\0").into());
+    let parts = marked.split('\0').enumerate();
+    parts.map(|(index, part)| if index % 2 == 0 { escape(part) } else { part.to_owned() }).collect()
 }
 
 /// Percent-encodes the characters that a path or a query cannot have.
@@ -101,7 +157,7 @@ fn encoded(target: &str) -> String {
 }
 
 /// The template of the body with its syntax, and its content type.
-fn body(options: &Common) -> Result<((String, Syntax), Option<&'static str>), OptionError> {
+fn body(options: &WrittenStep) -> Result<((String, Syntax), Option<&'static str>), OptionError> {
     Ok(match (&options.json, &options.form) {
         (None, None) => ((String::new(), Syntax::Plain), None),
         (Some(_), Some(_)) => return invalid("form", "set either `json` or `form`"),
@@ -113,7 +169,7 @@ fn body(options: &Common) -> Result<((String, Syntax), Option<&'static str>), Op
             ((form, Syntax::Url), Some("application/x-www-form-urlencoded"))
         }
         (Some(json), None) => {
-            let text = json.as_str().map_or_else(|| with_numbers(json), str::to_owned);
+            let text = json.as_str().map_or_else(|| with_numbers(json), with_references);
             let sample = fill(&text, Syntax::Json, |_| "1".into());
             if let Err(error) = serde_json::from_str::<Value>(&sample) {
                 return invalid("json", format!("this is not JSON: {error}"));
@@ -125,7 +181,7 @@ fn body(options: &Common) -> Result<((String, Syntax), Option<&'static str>), Op
 
 /// `json` as text, in which an item or a user that is a whole string becomes a number if it is one.
 fn with_numbers(json: &Value) -> String {
-    let text = tightened(&json.to_string());
+    let text = around_variables(&json.to_string(), str::to_owned);
     text.replace("\"{{item}}\"", "{{item}}").replace("\"{{user}}\"", "{{user}}")
 }
 
@@ -136,9 +192,9 @@ mod tests {
     use super::*;
 
     fn request(block: &Value, user: &str) -> Result<Request, String> {
-        let template = Template::new(&strategies::options::read(block).unwrap()).unwrap();
-        let value = |name: &str| if name == "item" { "7".into() } else { user.to_owned().into() };
-        template.fill(value).map_err(ToString::to_string)
+        let mut template = Template::new(&strategies::options::read(block).unwrap()).unwrap();
+        template.expand(&[("${KEY}".into(), "\"&".into())].into());
+        template.fill(7, "", |_| user.into()).map_err(|error| error.to_string())
     }
 
     #[test]
@@ -153,7 +209,15 @@ mod tests {
         assert_eq!(odd.headers["x-user"], "u a&\"b");
         assert_eq!(odd.body, r#"{"id":7,"by":"a&\"b","code":"a&\"b"}"#);
         assert_eq!(request(&block, "3").unwrap().body, r#"{"id":7,"by":3,"code":"3"}"#);
-        assert_eq!(request(&block, "a\r\nX: 1").unwrap_err(), "x-user");
+        assert_eq!(
+            request(&block, "a\r\nX: 1").unwrap_err(),
+            "the header x-user has a character that is not allowed"
+        );
+        assert_eq!(request(&block, "张三").unwrap().headers["x-user"], "u 张三");
+        let secret =
+            request(&json!({ "request": "POST /?k=${KEY}", "json": { "k": "${KEY}" } }), "")
+                .unwrap();
+        assert_eq!([secret.target, secret.body], ["/?k=%22%26", r#"{"k":"\"&"}"#]);
     }
 
     #[test]

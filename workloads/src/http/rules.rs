@@ -51,7 +51,7 @@ impl Rules {
 
     /// The options whose rules `reply` matches, with their outcomes.
     pub(super) fn matching<'a>(&'a self, reply: &Reply) -> Vec<(&'static str, Outcome)> {
-        let json = reply.body.strip_prefix("\u{feff}".as_bytes()).unwrap_or(&reply.body);
+        let json = &*reply.body;
         let has = |text: &str, words: &[String]| words.iter().any(|it| text.contains(it));
         // The rules usually test the same field.
         let mut last_read = None;
@@ -113,7 +113,7 @@ fn condition(key: &str, value: &Value) -> Result<Condition, String> {
 }
 
 /// The names and indices in a path such as `$.data[0].code`.
-fn steps(path: &str) -> Option<Vec<String>> {
+pub(super) fn steps(path: &str) -> Option<Vec<String>> {
     let path = path.strip_prefix('$').filter(|it| !it.contains(['*', '?', '\'', '"']))?;
     let mut steps = path.split(['.', '[']).map(|it| it.trim_end_matches(']'));
     steps.next().filter(|it| it.is_empty())?;

@@ -4,16 +4,19 @@ use std::borrow::Cow;
 use std::time::Duration;
 
 use results::history::event::Outcome;
+use results::internal::http::HttpRequest;
 use results::text::message::text;
 use serde_json::Value;
 use strategies::driver::secrets::Mask;
 use strategies::internal::application::{
-    Admission, Client, Failure, Limiter, Reply, Request, mask,
+    Admission, Client, Failure, Limiter, Reply, Request, add_tokens, mask,
 };
 
 use super::briefing::Briefing;
 use super::request::Template;
 use super::rules::Rules;
+use super::steps::{Step, possible_tokens};
+use super::users::{USER, UserSession, Users};
 
 /// The most characters that are shown of a body, and the most bytes that they are taken from.
 const SHOWN_MAX: usize = 200;
@@ -27,6 +30,7 @@ pub struct Sender {
     client: Client,
     limiter: Option<Limiter>,
     template: Template,
+    login: Vec<Step>,
     rules: Rules,
     mask: Mask,
 }
@@ -42,6 +46,27 @@ pub struct Answer {
     pub outcome: Outcome,
 }
 
+/// Why a user could not log in, without secrets.
+#[derive(Debug, thiserror::Error)]
+#[error("{description}")]
+pub struct LoginFailure {
+    description: String,
+    /// See [`Answer::is_unavailable`].
+    pub is_unavailable: bool,
+}
+
+fn filled(
+    template: &Template,
+    item: u64,
+    users: &Users,
+    buyer: u32,
+    session: &UserSession,
+) -> Result<Request, Failure> {
+    template.fill(item, &session.cookie_header(), |name| {
+        session.captured.get(name).map_or_else(|| users.value(buyer, name), Cow::from)
+    })
+}
+
 impl Answer {
     /// Whether an instance that is still starting could have caused it.
     pub fn is_unavailable(&self) -> bool {
@@ -52,26 +77,75 @@ impl Answer {
 impl Sender {
     pub(super) fn new(
         mut template: Template,
+        mut login: Vec<Step>,
         rules: Rules,
         briefing: &Briefing,
         timeout: Duration,
     ) -> Result<Self, String> {
         let Briefing { urls, ca, ceiling, expanded, secrets, users, .. } = briefing;
         template.expand(expanded);
+        for step in &mut login {
+            step.template.expand(expanded);
+        }
         let client = Client::new(urls, ca.as_deref(), timeout)?;
         let limiter =
             ceiling.map(|ceiling| Limiter::new(ceiling, urls.len(), !briefing.is_open_loop));
-        Ok(Self { client, limiter, template, rules, mask: mask(secrets, users.secrets().cloned()) })
+        Ok(Self { client, limiter, template, login, rules, mask: mask(secrets, users.secrets()) })
     }
 
-    /// The request for `item`. `user` gives the values of the other variables.
-    pub fn request<'v>(
+    /// The `wanted` request of one of `users`, for the item with this number.
+    pub fn request(
         &self,
         item: u64,
-        user: impl Fn(&str) -> Cow<'v, str>,
+        users: &Users,
+        wanted: &HttpRequest,
     ) -> Result<Request, Failure> {
-        let value = |name: &str| if name == "item" { item.to_string().into() } else { user(name) };
-        self.template.fill(value).map_err(|name| Failure::NotSent(text!("sale-bad-header", name)))
+        let none = UserSession::default();
+        filled(
+            &self.template,
+            item,
+            users,
+            wanted.buyer,
+            users.session(wanted.buyer, wanted.instance).unwrap_or(&none),
+        )
+    }
+
+    /// Sends the requests of `login` for `buyer`. All secrets in their replies are added to the `shared` mask.
+    pub async fn log_in(
+        &self,
+        users: &Users,
+        buyer: u32,
+        instance: u8,
+        shared: &Mask,
+    ) -> Result<UserSession, LoginFailure> {
+        let mut session = UserSession::default();
+        for (count, step) in (1..).zip(&self.login) {
+            let request = filled(&step.template, 0, users, buyer, &session);
+            let answer = self.send(self.admit().await, instance, request.clone()).await;
+            let absorbed = answer
+                .reply
+                .as_ref()
+                .map_err(|_| text!("app-probe-no-reply"))
+                .and_then(|reply| step.absorb(reply, &mut session));
+            for mask in [&self.mask, shared] {
+                let doubtful = answer
+                    .reply
+                    .iter()
+                    .filter(|reply| absorbed.is_err() && reply.status < 400)
+                    .flat_map(possible_tokens);
+                add_tokens(mask, session.secrets().map(str::to_owned).chain(doubtful));
+            }
+            if let Err(why) = absorbed {
+                let problem =
+                    text!("app-login-failed", count, name = users.value(buyer, USER), why);
+                let sent = request.map(|request| self.show_request(&request)).unwrap_or_default();
+                return Err(LoginFailure {
+                    description: format!("{problem}\n  → {sent}\n  ← {}", self.show(&answer)),
+                    is_unavailable: answer.is_unavailable(),
+                });
+            }
+        }
+        Ok(session)
     }
 
     /// Waits until the ceiling allows a request.

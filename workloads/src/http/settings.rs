@@ -41,12 +41,41 @@ pub(crate) struct Common {
     pub(super) reset: WrittenStatements,
     /// Statements that create `{{user}}`, or its session.
     pub(super) each_user: WrittenStatements,
+    /// Requests that each user sends before a trial. Their cookies are kept.
+    pub(super) login: Option<Vec<WrittenStep>>,
     /// How long a reply may take.
     pub(super) timeout: Period,
     /// Set by the controller for the agents of a trial, and never saved.
     #[serde(skip_serializing)]
     #[schemars(skip)]
     pub(super) briefing: Option<Briefing>,
+}
+
+/// A request that prepares later ones.
+#[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
+#[schemars(rename = "HttpStep")]
+pub(super) struct WrittenStep {
+    /// The method, path and query, as in `POST /login`. Required.
+    pub(super) request: String,
+    /// Headers of the request.
+    pub(super) headers: BTreeMap<String, String>,
+    /// A JSON body, as a value or as text.
+    pub(super) json: Option<Value>,
+    /// The fields of a form body.
+    pub(super) form: Option<Map<String, Value>>,
+    /// The rule for its reply. Default: a status below 400.
+    pub(super) expect: WrittenRules,
+    /// New variables, each from a JSON field such as `$.data.token`, from `header.NAME` or from `cookie.NAME`.
+    pub(super) capture: BTreeMap<String, String>,
+}
+
+impl Common {
+    /// The request that is measured.
+    pub(super) fn main_step(&self) -> WrittenStep {
+        let Self { request, headers, json, form, .. } = self.clone();
+        WrittenStep { request, headers, json, form, ..WrittenStep::default() }
+    }
 }
 
 impl Default for Common {
@@ -59,6 +88,7 @@ impl Default for Common {
             users: None,
             reset: None,
             each_user: None,
+            login: None,
             timeout: Period::millis(10_000),
             briefing: None,
         }

@@ -8,6 +8,39 @@ use serde::{Deserialize, Serialize};
 /// The variable, and the column, by which the application and its orders know a user.
 pub const USER: &str = "user";
 
+/// The variable that has a new random value in each request, unless it is a column.
+pub const UUID: &str = "uuid";
+
+/// A shorter cookie is a setting, such as a language.
+const SECRET_COOKIE_MIN: usize = 8;
+
+/// What the login of a user has left.
+#[derive(Clone, Default, Serialize, Deserialize)]
+pub struct UserSession {
+    pub(super) captured: BTreeMap<String, String>,
+    pub(super) cookies: BTreeMap<String, String>,
+}
+
+impl UserSession {
+    /// Its secret values. Of one such as `Bearer TOKEN`, the last word is also a secret by itself.
+    pub fn secrets(&self) -> impl Iterator<Item = &str> {
+        let values = self
+            .captured
+            .values()
+            .chain(self.cookies.values().filter(|value| value.len() >= SECRET_COOKIE_MIN));
+        values.flat_map(|value| [value, value.rsplit(' ').next().unwrap_or_default()])
+    }
+
+    /// The value of the header `Cookie`.
+    pub(super) fn cookie_header(&self) -> String {
+        self.cookies
+            .iter()
+            .map(|(name, value)| format!("{name}={value}"))
+            .collect::<Vec<_>>()
+            .join("; ")
+    }
+}
+
 /// The rows of a users file. Without one there are no columns, and a user is a number.
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub struct Users {
@@ -15,6 +48,12 @@ pub struct Users {
     pub columns: Vec<String>,
     /// The values of each user. All but [`USER`] are secrets.
     pub rows: Vec<Vec<String>>,
+    /// How many users take turns, if there is no file and each must log in.
+    #[serde(default)]
+    pub pool: Option<u64>,
+    /// For each buyer who has logged in: one session for all instances, or one for each.
+    #[serde(default)]
+    pub sessions: BTreeMap<u32, Vec<UserSession>>,
 }
 
 impl std::fmt::Debug for Users {
@@ -24,18 +63,39 @@ impl std::fmt::Debug for Users {
 }
 
 impl Users {
+    /// How many different users there are.
+    pub fn count(&self) -> u64 {
+        if self.rows.is_empty() {
+            self.pool.unwrap_or(i32::MAX as u64)
+        } else {
+            self.rows.len() as u64
+        }
+    }
+
+    /// The position of the column `name`, which may be in another letter case.
+    pub fn column(&self, name: &str) -> Option<usize> {
+        let exact = self.columns.iter().position(|column| column == name);
+        exact.or_else(|| self.columns.iter().position(|column| column.eq_ignore_ascii_case(name)))
+    }
+
+    /// The session of `buyer` with `instance`.
+    pub(super) fn session(&self, buyer: u32, instance: u8) -> Option<&UserSession> {
+        self.sessions.get(&buyer)?.iter().cycle().nth(instance.into())
+    }
+
     /// The number of the buyer with this index, from 1. The users of a file are used again and
     /// again.
     pub fn buyer(&self, index: u64) -> u32 {
-        let count = if self.rows.is_empty() { i32::MAX as u64 } else { self.rows.len() as u64 };
-        u32::try_from(index % count + 1).unwrap_or(u32::MAX)
+        u32::try_from(index % self.count() + 1).unwrap_or(u32::MAX)
     }
 
     /// The value of the variable `name` for `buyer`.
     pub fn value(&self, buyer: u32, name: &str) -> Cow<'_, str> {
-        let (row, column) = (buyer as usize - 1, self.columns.iter().position(|it| it == name));
-        let value = column.and_then(|column| self.rows.get(row)?.get(column));
-        value.map_or_else(|| buyer.to_string().into(), |it| it.as_str().into())
+        match self.column(name).and_then(|column| self.rows.get(buyer as usize - 1)?.get(column)) {
+            Some(value) => value.into(),
+            None if name == UUID => uuid::Uuid::new_v4().to_string().into(),
+            None => buyer.to_string().into(),
+        }
     }
 
     /// The value of `user` for each of `buyers`; none without a file.
@@ -48,8 +108,13 @@ impl Users {
     }
 
     /// The secret values of all users.
-    pub fn secrets(&self) -> impl Iterator<Item = &String> {
+    pub fn secrets(&self) -> impl Iterator<Item = String> {
         let cells = self.rows.iter().flat_map(|row| self.columns.iter().zip(row));
-        cells.filter(|(column, _)| *column != USER).map(|(_, value)| value)
+        let sessions = self.sessions.values().flatten().flat_map(UserSession::secrets);
+        cells
+            .filter(|(column, _)| *column != USER)
+            .map(|(_, value)| &**value)
+            .chain(sessions)
+            .map(str::to_owned)
     }
 }

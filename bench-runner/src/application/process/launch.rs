@@ -1,11 +1,14 @@
 //! What all processes of an application are started with.
 
 use std::collections::BTreeMap;
-use std::path::PathBuf;
+use std::fs::{self, File};
+use std::io;
+use std::os::unix::fs::FileExt as _;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use strategies::driver::secrets::Mask;
-use strategies::internal::application::Application;
+use strategies::internal::application::{Application, secret_places};
 use strategies::strategy::BackendKind;
 
 use crate::application::wire::Wire;
@@ -33,4 +36,19 @@ impl Launch {
     pub(crate) fn expand<'a>(&'a self, written: &'a str) -> &'a str {
         self.expanded.get(written).map_or(written, String::as_str)
     }
+}
+
+/// Overwrites the secrets in the `logs` of an application, which may have logged a session before lockbench
+/// knew it. No length changes, because the files are still being written.
+pub(crate) fn scrub_logs(logs: &Path, mask: &Mask) -> io::Result<()> {
+    let entries = fs::read_dir(logs)?
+        .flatten()
+        .filter(|entry| entry.file_name().as_encoded_bytes().starts_with(b"app-"));
+    for path in entries.map(|entry| entry.path()) {
+        let log = File::options().write(true).open(&path)?;
+        for place in secret_places(mask, &String::from_utf8_lossy(&fs::read(&path)?)) {
+            log.write_all_at("*".repeat(place.len()).as_bytes(), place.start as u64)?;
+        }
+    }
+    Ok(())
 }

@@ -15,8 +15,9 @@ use tokio::sync::Mutex;
 use tokio::time::{sleep, timeout};
 use traffic::proxy::condition::{Condition, Door};
 use traffic::proxy::tap::now_us;
+use workloads::internal::HttpWorkload;
 
-use crate::application::client::{AppClient, Asked};
+use crate::application::client::{AppClient, Asked, LOGGED_IN};
 use crate::application::commands::Key;
 use crate::application::kinds;
 use crate::application::process::instance::Instance;
@@ -28,8 +29,10 @@ use crate::plan::Plan;
 use crate::plan::resolved::ResolvedCell;
 use crate::testbed::Testbed;
 
-/// The buyers take turns.
-const BUYERS: u64 = 2_000;
+/// How many buyers take turns.
+const fn buyers(workload: &HttpWorkload) -> u64 {
+    if workload.has_login() { LOGGED_IN } else { 2_000 }
+}
 
 const POLL: Duration = Duration::from_millis(5);
 
@@ -86,8 +89,10 @@ impl<'a> Stage<'a> {
         cell: &'a ResolvedCell,
     ) -> Result<Self> {
         let (_, workload) = cell.application().context("the cell has no application")?;
-        let client = testbed.client(cell, workload)?;
-        let first_buyer = client.reset(BUYERS, kinds::of(workload).needs_new_users()).await?;
+        let mut client = testbed.client(cell, workload)?;
+        let first_buyer =
+            client.reset(buyers(workload), kinds::of(workload).needs_new_users()).await?;
+        client.log_in().await?;
         let running = testbed.applications.running.take().context("no application is running")?;
         let redis = plan.backends.spec(BackendKind::Redis);
         Ok(Self {
@@ -126,10 +131,10 @@ impl<'a> Stage<'a> {
     }
 
     pub(super) fn buyer(&self) -> u32 {
-        self.client
-            .briefing
-            .users
-            .buyer(self.first_buyer + self.buyers.replace(self.buyers.get() + 1) % BUYERS)
+        self.client.briefing.users.buyer(
+            self.first_buyer
+                + self.buyers.replace(self.buyers.get() + 1) % buyers(self.client.workload),
+        )
     }
 
     /// Creates the items of a case, and starts to record.
@@ -216,6 +221,11 @@ impl<'a> Stage<'a> {
         if !self.instances().iter().all(Instance::is_running) {
             self.running.start().await?;
             sleep(self.running.unready_for).await;
+            if self.client.has_local_sessions
+                || self.client.briefing.users.sessions.values().any(Vec::is_empty)
+            {
+                self.client.log_in().await?;
+            }
         }
         Ok(())
     }
@@ -243,8 +253,10 @@ impl<'a> Stage<'a> {
     /// Stops all instances, and runs the scenario's `reset` and `each-user` again.
     pub(super) async fn start_over(&mut self) -> Result<()> {
         self.running.instances.iter_mut().for_each(Instance::kill);
-        self.first_buyer =
-            self.client.reset(BUYERS, kinds::of(self.client.workload).needs_new_users()).await?;
+        self.first_buyer = self
+            .client
+            .reset(buyers(self.client.workload), kinds::of(self.client.workload).needs_new_users())
+            .await?;
         Ok(())
     }
 }

@@ -58,6 +58,22 @@ pub(super) fn is_harmless(value: &str) -> bool {
         || ["./", "../", "~/"].iter().any(|it| value.starts_with(it))
         || value.strip_prefix('$').is_some_and(|it| is_variable_name(it) && it == it.to_uppercase())
         || only_labels_variables(value)
+        || is_made_of_variables(value)
+}
+
+/// Whether `value` is made up for each user, as `t{{user}}` and `lang=zh; sid=s-{{user}}` are. A long word, or a
+/// further cookie with a long value, may still be a secret.
+fn is_made_of_variables(value: &str) -> bool {
+    let has_variable = |text: &str| variables(text).next().is_some();
+    let is_setting =
+        |cookie: &str| cookie.split_once('=').is_some_and(|(_, value)| value.len() <= 5);
+    let mut words = literals(value, 0..value.len())
+        .into_iter()
+        .flat_map(|part| value[part].split([' ', ';', '=', ':']));
+    has_variable(value)
+        && !value.contains(":-")
+        && value.split(';').all(|part| has_variable(part) || is_setting(part))
+        && words.all(|word| word.len() < 16)
 }
 
 /// Whether each literal part of `value` only introduces a variable, as in `Bearer {{token}}` and

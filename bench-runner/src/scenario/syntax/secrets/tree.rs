@@ -25,6 +25,8 @@ enum Zone {
     Driver,
     /// The block of `app` or of its workload.
     Application,
+    /// Keys here are the names of companions.
+    Processes,
     /// Text that appears in results: `name`, `prefix` and `gates`.
     Public,
     Other,
@@ -193,6 +195,9 @@ fn zone_of_value(zone: Zone, Pair { key, value, .. }: &Pair) -> (Zone, bool) {
         Zone::Scenario if is(key, "name prefix gates") => (Zone::Public, false),
         Zone::Scenario if is(key, "variants") => (Zone::Variants, false),
         Zone::Scenario if is(key, "backends backend") => (Zone::Backends, false),
+        Zone::Application if is(key, "capture redirect") => (Zone::Public, false),
+        Zone::Application if is(key, "processes") => (Zone::Processes, false),
+        Zone::Processes => (Zone::Application, false),
         Zone::Variants => (Zone::Scenario, false),
         Zone::Backends => {
             let known = PROTOCOLS.iter().any(|it| is(key, it.product))

@@ -1,0 +1,134 @@
+//! Requests that prepare later ones, with the values and cookies that their replies leave.
+
+use results::history::event::Outcome;
+use results::text::message::text;
+use strategies::internal::application::{HeaderName, Reply, SET_COOKIE};
+use strategies::strategy::OptionError;
+
+use super::field::field;
+use super::request::Template;
+use super::rules::{Rules, as_text, steps};
+use super::settings::WrittenStep;
+use super::users::{USER, UserSession};
+use crate::range::invalid;
+
+#[derive(Clone)]
+enum Source {
+    Field(Vec<String>),
+    Header(HeaderName),
+    Cookie(String),
+}
+
+#[derive(Clone)]
+pub(super) struct Step {
+    pub(super) template: Template,
+    expect: Option<Rules>,
+    captures: Vec<(String, Source)>,
+}
+
+impl Step {
+    /// The steps that are `written` for `option`.
+    pub(super) fn list(option: &str, written: &[WrittenStep]) -> Result<Vec<Self>, OptionError> {
+        let located = |index, error: OptionError| OptionError {
+            path: format!("{option}.{index}.{}", error.path),
+            ..error
+        };
+        written
+            .iter()
+            .enumerate()
+            .map(|(index, step)| Self::new(step).map_err(|error| located(index, error)))
+            .collect()
+    }
+
+    fn new(written: &WrittenStep) -> Result<Self, OptionError> {
+        let mut captures = Vec::new();
+        for (name, place) in &written.capture {
+            if [USER, "item"].contains(&&**name) {
+                return invalid("capture", format!("lockbench chooses `{name}`; use another name"));
+            }
+            let source = match place.split_once('.') {
+                Some(("header", header)) => header.parse().ok().map(Source::Header),
+                Some(("cookie", cookie)) => Some(Source::Cookie(cookie.to_owned())),
+                _ => steps(place).map(Source::Field),
+            };
+            let Some(source) = source else {
+                return invalid(
+                    "capture",
+                    "write a field such as $.data.token, header.NAME or cookie.NAME",
+                );
+            };
+            captures.push((name.clone(), source));
+        }
+        let expect = written
+            .expect
+            .is_some()
+            .then(|| Rules::new(&[("expect", Outcome::Granted, &written.expect)]))
+            .transpose()?;
+        Ok(Self { template: Template::new(written)?, expect, captures })
+    }
+
+    pub(super) fn captures(&self, variable: &str) -> bool {
+        self.captures.iter().any(|(name, _)| name == variable)
+    }
+
+    /// Adds the cookies and values of `reply` to `session`, or says why the step has failed.
+    pub(super) fn absorb(&self, reply: &Reply, session: &mut UserSession) -> Result<(), String> {
+        for header in reply.headers.get_all(SET_COOKIE) {
+            let header = String::from_utf8_lossy(header.as_bytes());
+            let mut parts = header.split(';').map(str::trim);
+            let Some((name, value)) = parts.next().and_then(|pair| pair.split_once('=')) else {
+                continue;
+            };
+            if value.is_empty() || parts.any(|part| part.eq_ignore_ascii_case("max-age=0")) {
+                session.cookies.remove(name);
+            } else {
+                session.cookies.insert(name.to_owned(), value.to_owned());
+            }
+        }
+        if self
+            .expect
+            .as_ref()
+            .map_or(reply.status >= 400, |rules| rules.matching(reply).is_empty())
+        {
+            return Err(text!("app-step-rejected"));
+        }
+        for (name, source) in &self.captures {
+            let value = match source {
+                Source::Field(steps) => match field(&reply.body, steps) {
+                    // `$` is also a body that is no JSON.
+                    None if steps.is_empty() => {
+                        Some(String::from_utf8_lossy(reply.body.trim_ascii()).into())
+                    }
+                    found => found.as_ref().filter(|value| !value.is_null()).map(as_text),
+                },
+                Source::Header(header) => reply
+                    .headers
+                    .get(header)
+                    .map(|value| String::from_utf8_lossy(value.as_bytes()).into()),
+                Source::Cookie(cookie) => session.cookies.get(cookie).cloned(),
+            };
+            session.captured.insert(
+                name.clone(),
+                value
+                    .filter(|value| !value.is_empty())
+                    .ok_or_else(|| text!("app-step-no-value", name))?,
+            );
+        }
+        Ok(())
+    }
+}
+
+/// The words in the body of `reply` that look like tokens. A step with a wrong `capture` must not show them.
+pub(super) fn possible_tokens(reply: &Reply) -> Vec<String> {
+    let body = String::from_utf8_lossy(&reply.body);
+    let words = body.split(|sign: char| !sign.is_ascii_alphanumeric() && !"-_.+/=".contains(sign));
+    words
+        .filter(|word| {
+            word.len() >= 20
+                || word.len() >= 6
+                    && word.contains(char::is_numeric)
+                    && word.contains(char::is_alphabetic)
+        })
+        .map(str::to_owned)
+        .collect()
+}
