@@ -69,10 +69,12 @@ impl<'a> AppClient<'a> {
         running: &Running,
     ) -> Result<Self> {
         let (wire, logs) = (running.launch.wire.clone(), running.launch.logs.clone());
-        if let Terms::Sale { buyers, .. } = workload.terms
+        if let Terms::Sale { buyers, is_hot, per_user, .. } = workload.terms
             && workload.has_login()
         {
-            briefing.users.pool = Some(LOGGED_IN.max(buyers.into()));
+            // With a limit for each user, every unit of a hot item needs another buyer.
+            let pool = if is_hot && per_user.is_some() { 100 * LOGGED_IN } else { LOGGED_IN };
+            briefing.users.pool = Some(pool.max(buyers.into()));
         }
         let sender = workload
             .sender(&briefing, workload.timeout() + LENIENCE)

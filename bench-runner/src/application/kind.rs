@@ -14,13 +14,24 @@ pub(crate) struct Supply {
     pub(crate) items: u32,
     pub(crate) stock: u32,
     pub(crate) users: u64,
+    /// The requests for a hot item.
+    pub(crate) hot_buyers: Option<u64>,
+}
+
+/// The load of a trial.
+#[derive(Clone, Copy)]
+pub(crate) struct Demand {
+    /// The requests of an open loop on average, or those of a closed loop at most.
+    pub(crate) requests: f64,
+    pub(crate) is_open_loop: bool,
+    pub(crate) threads: u32,
 }
 
 /// Prepares, probes and observes one kind of workload. `results` judges the record.
 #[async_trait(?Send)]
 pub(crate) trait Kind {
-    /// What so many `requests` from so many `threads` can ask for.
-    fn supply(&self, requests: f64, threads: u32) -> Supply;
+    /// What `demand` can ask for.
+    fn supply(&self, demand: Demand) -> Supply;
 
     /// Whether a user may be used in only one trial or audit.
     fn needs_new_users(&self) -> bool {

@@ -9,6 +9,7 @@ use std::time::Duration;
 use anyhow::Result;
 use itertools::Itertools as _;
 use nix::sys::signal::Signal;
+use results::internal::http::Unloaded;
 use results::text::message::text;
 use strategies::internal::application::Application;
 use strategies::strategy::{BackendKind, Endpoints, ServerAddress};
@@ -28,6 +29,8 @@ pub(crate) struct Applications {
     pub(crate) files: Files,
     pub(crate) running: Option<Running>,
     pub(crate) logs: PathBuf,
+    /// In a capacity search, what single requests have shown of each cell.
+    pub(crate) unloaded: BTreeMap<String, Unloaded>,
     /// The checksums of the schemas that were created.
     pub(crate) schemas: BTreeSet<u32>,
     /// The backends that lockbench has started.

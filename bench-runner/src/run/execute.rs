@@ -25,13 +25,14 @@ use crate::run::disk::{self, Reserve};
 use crate::run::drivers;
 use crate::run::environment::Environment;
 use crate::run::explore;
+use crate::run::interrupt::interruptible;
 use crate::run::judging::Ledger;
 use crate::run::limits;
 use crate::run::metrics_server::MetricsServer;
 use crate::run::output;
 use crate::run::source;
 use crate::run::testbeds::Testbeds;
-use crate::run::trials::{Trials, interruptible};
+use crate::run::trials::Trials;
 use crate::store::run_directory::{DEFAULT_OUT, RUN_FILE, RunDirectory, SCENARIO_FILE};
 use crate::trial::progress::{Display, Loudness};
 

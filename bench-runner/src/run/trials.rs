@@ -21,6 +21,7 @@ use crate::fleet::Fleet;
 use crate::os::signals::Signals;
 use crate::plan::{Cell, Keep, Plan};
 use crate::planning::{OVERHEAD, cleanup_time};
+use crate::run::interrupt::interruptible;
 use crate::run::judging::{self, Ledger, reuse};
 use crate::run::source::{self, Batch};
 use crate::run::testbeds::{Servers, Testbeds};
@@ -163,10 +164,7 @@ impl Trials<'_> {
     async fn prepare(&mut self, job: &TrialSpec, ledger: &mut Ledger<'_>) -> Result<(), Failure> {
         let (plan, fleet) = (self.plan, self.fleet);
         let context = &mut self.context(&job.cell, None).0;
-        let signals = context.signals.clone();
-        let starting = warmup::application::start(context.testbed, plan, job);
-        ledger.warn(interruptible(signals, "the application was ready", starting).await?);
-        ledger.warn(Vec::from_iter(Box::pin(warmup::application::warm(context, plan, job)).await?));
+        ledger.warn(Box::pin(warmup::application::prepare(context, plan, job)).await?);
         ledger.warn(context.testbed.company().await);
         if let Some(fleet) = fleet {
             Box::pin(drivers::warm_remote(context, plan, job, fleet)).await?;
@@ -224,19 +222,6 @@ impl Trials<'_> {
             }
             None => Ok(()),
         }
-    }
-}
-
-/// The result of `work`, unless the user interrupts first.
-pub(super) async fn interruptible<T>(
-    mut signals: Signals,
-    before: &str,
-    work: impl Future<Output = Result<T, Failure>>,
-) -> Result<T, Failure> {
-    tokio::select! {
-        biased;
-        done = Box::pin(work) => done,
-        exit = signals.stop() => Err(Failure { exit, error: anyhow!(text!("stopped-before", what = before)) }),
     }
 }
 

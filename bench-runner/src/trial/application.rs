@@ -6,13 +6,13 @@ use std::time::Duration;
 
 use anyhow::Result;
 use results::history::trial::{AgentFacts, TrialFacts};
-use results::internal::http::{HttpRecord, RECORD_FILE, requests};
+use results::internal::http::{HttpRecord, Log, RECORD_FILE, requests};
 use results::text::message::text;
 use workloads::internal::{Briefing, HttpWorkload};
 
 use crate::agent::protocol::Assignment;
 use crate::application::client::AppClient;
-use crate::application::kind::{Kind, Supply};
+use crate::application::kind::{Demand, Kind, Supply};
 use crate::application::kinds;
 use crate::plan::Load;
 use crate::plan::load::Leg;
@@ -32,16 +32,18 @@ pub(super) struct ApplicationTrial<'a> {
     supply: Supply,
 }
 
-/// The most requests that the load of `job` can send.
-fn most_requests(job: &TrialSpec) -> f64 {
+fn demand(job: &TrialSpec) -> Demand {
     let requests = if let Load::Closed { think, .. } = job.cell.load {
         let rate = f64::from(job.cell.clients.total()) / (think + REPLY_MIN).as_secs_f64();
         rate.min(CLOSED_RATE_MAX) * (job.warmup + job.measure).as_secs_f64()
     } else {
         job.cell.load.legs(job.warmup, job.measure).iter().map(Leg::operations).sum()
     };
-    // Random arrivals exceed their mean.
-    requests + 6.0 * requests.sqrt()
+    Demand {
+        requests,
+        is_open_loop: job.cell.load.arrivals().is_some(),
+        threads: job.cell.clients.instances,
+    }
 }
 
 impl<'a> ApplicationTrial<'a> {
@@ -54,11 +56,13 @@ impl<'a> ApplicationTrial<'a> {
     ) -> Result<Option<Self>> {
         let Some((_, workload)) = job.cell.application() else { return Ok(None) };
         let (mut client, kind) = (testbed.client(&job.cell, workload)?, kinds::of(workload));
-        let supply @ Supply { items, stock, users } =
-            kind.supply(most_requests(job), job.cell.clients.instances);
+        let supply @ Supply { items, stock, users, hot_buyers } = kind.supply(demand(job));
         let first_user = client.reset(users, kind.needs_new_users()).await?;
         client.log_in().await?;
-        let record = client.offer(items, stock).await?;
+        let mut record = client.offer(items, stock).await?;
+        if let Log::Sale(log) = &mut record.log {
+            log.unloaded = testbed.applications.unloaded.get(&job.cell.head.id).cloned();
+        }
         // If the controller is killed, the trial can still be checked by its replies.
         write_json(&folder.join(RECORD_FILE), &record)?;
         let clients = job.cell.clients;
@@ -66,6 +70,7 @@ impl<'a> ApplicationTrial<'a> {
             first_item: record.first_item,
             first_user,
             items,
+            hot_buyers,
             closed: job
                 .cell
                 .load
@@ -116,6 +121,17 @@ impl<'a> ApplicationTrial<'a> {
             self.record.error = Some(error.to_string().replace("\n ", ":"));
         }
         write_json(&folder.join(RECORD_FILE), &self.record)?;
+        if self.supply.hot_buyers.is_some() {
+            let count = self.client.briefing.users.count();
+            let wanted = u64::from(self.supply.stock).min(requests.len() as u64);
+            let are_few = self
+                .client
+                .workload
+                .terms
+                .per_user()
+                .is_some_and(|limit| count * u64::from(limit) < wanted);
+            return Ok(Vec::from_iter(are_few.then(|| text!("app-users-ran-out", count))));
+        }
         let ran_out = self.record.sale().is_some()
             && requests.last().is_some_and(|last| last.item + 1 == self.supply.items);
         Ok(Vec::from_iter(ran_out.then(|| text!("app-items-ran-out", count = self.supply.items))))

@@ -36,6 +36,8 @@ pub struct Display {
     so_far: watch::Sender<Option<Arc<RunResult>>>,
     last: Option<Moment>,
     warned: Vec<String>,
+    /// Whether the current trial is that of an application.
+    pub(crate) counts_requests: bool,
 }
 
 /// A live view of the progress for other tasks, such as the metrics endpoint.
@@ -69,6 +71,7 @@ impl Display {
             so_far: watch::Sender::new(None),
             last: None,
             warned: Vec::new(),
+            counts_requests: false,
         }
     }
 
@@ -89,7 +92,7 @@ impl Display {
         if let Output::Bar(bar) = &self.output {
             let standing = self.standing.borrow();
             bar.set_position(standing.current as u64 - 1);
-            bar.set_message(line(&standing));
+            bar.set_message(line(&standing, self.counts_requests));
         }
     }
 
@@ -134,7 +137,7 @@ impl Display {
             standing.fault = fault;
         });
         if is_new || self.last.is_none() {
-            let text = line(&self.standing.borrow());
+            let text = line(&self.standing.borrow(), self.counts_requests);
             self.replace_line(text);
         }
     }
@@ -185,17 +188,18 @@ impl Display {
 
 /// Formats the progress line. The trial label comes last, because a terminal truncates the line and
 /// the changing metrics matter more.
-fn line(standing: &Standing) -> String {
+fn line(standing: &Standing, counts_requests: bool) -> String {
     let rate = standing.granted as f64 / standing.since.as_secs_f64().max(0.001);
-    let metrics = text!(
-        lang(),
-        "progress",
-        count = standing.current,
-        count_all = standing.trials,
-        time = humantime::format_duration(Duration::from_secs(standing.remaining().as_secs())),
-        rate = format_args!("{rate:.0}"),
-        violations = standing.violations,
+    let (count, count_all, violations) = (standing.current, standing.trials, standing.violations);
+    let (time, rate) = (
+        humantime::format_duration(Duration::from_secs(standing.remaining().as_secs())),
+        format!("{rate:.0}"),
     );
+    let metrics = if counts_requests {
+        text!(lang(), "progress-requests", count, count_all, time, rate, violations)
+    } else {
+        text!(lang(), "progress", count, count_all, time, rate, violations)
+    };
     let faults = standing.fault.as_deref().map(|it| injections(it, lang()));
     [metrics].into_iter().chain(faults).chain([lang().show(&standing.label)]).join(" | ")
 }
@@ -286,7 +290,7 @@ mod tests {
         let terminal = Terminal::default();
         let bar = bar(120);
         bar.set_draw_target(ProgressDrawTarget::term_like(Box::new(terminal.clone())));
-        bar.set_message(line(&standing));
+        bar.set_message(line(&standing, false));
         bar.tick();
         let shown = terminal.0.lock().unwrap().clone();
         for metric in ["trial 100/120", "59m 50s left", "12346 acq/s", "1234 violations"] {

@@ -73,6 +73,7 @@ app-backend-unused = the application has not connected to the { $name } in its v
 app-progress-warming = warming up the application, for up to { $count } s
 app-not-warm = the JVMs of the application were still compiling after a warm-up of { $count } s, so its first trials are slower; raise `server-warmup`
 app-items-ran-out = all { $count } items were used, so later buyers may have found no stock; add a think time, or use an open-loop load
+app-users-ran-out = all { $count } users had bought the hot item, so later requests were rejected and the rate is too high; add users
 
 ## Statements
 

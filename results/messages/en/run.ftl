@@ -6,6 +6,10 @@ progress = trial { $count }/{ $count_all } | { $time } left | { $rate } acq/s | 
     [one] { $violations } violation
    *[other] { $violations } violations
 }
+progress-requests = trial { $count }/{ $count_all } | { $time } left | { $rate } successful requests/s | { $violations ->
+    [one] { $violations } violation
+   *[other] { $violations } violations
+}
 progress-warning = warning: { $what }
 trial-name = { $cell }, trial { $count }
 trial-label = { $cell } trial { $count }

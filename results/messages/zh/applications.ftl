@@ -71,6 +71,7 @@ app-backend-unused = 应用没有连接变量中的 { $name }；若其源码中�
 app-progress-warming = 正在预热应用，最多 { $count } 秒
 app-not-warm = 预热 { $count } 秒后应用的 JVM 仍在编译，最初几轮会偏慢；请增大 `server-warmup`
 app-items-ran-out = { $count } 个商品已全部用完，之后的买家可能遇不到库存；请增加思考时间，或改用开环负载
+app-users-ran-out = 全部 { $count } 个用户都已购买该爆款商品，之后的请求均被拒绝，因此速率偏高；请增加用户
 
 ## 语句
 

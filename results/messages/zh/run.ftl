@@ -3,6 +3,7 @@
 ## Progress
 
 progress = 第 { $count }/{ $count_all } 轮 | 剩余 { $time } | 加锁 { $rate } 次/s | 违规 { $violations } 次
+progress-requests = 第 { $count }/{ $count_all } 轮 | 剩余 { $time } | 成功请求 { $rate } 次/s | 违规 { $violations } 次
 progress-warning = 警告：{ $what }
 trial-name = { $cell }，第 { $count } 轮
 trial-label = { $cell } 第 { $count } 轮

@@ -8,7 +8,8 @@ use crate::capacity::settings::{Settings, Shape};
 use crate::check::checked_trial::{self, CheckError, RESULT_FILE, TRIAL_FILE};
 use crate::check::trial_result::findings::counted_findings;
 use crate::history::trial::TrialFacts;
-use crate::run::capacity::{Bottleneck, ProbeResult, ProbeSpec};
+use crate::http::record::{HttpRecord, SaleLog};
+use crate::run::capacity::{Bottleneck, ProbeResult, ProbeSpec, TracedHold};
 use crate::run::wording::LONGEST_US;
 
 /// The file in a trial's folder that records the load of the probe.
@@ -44,6 +45,21 @@ pub(super) struct Probe {
     pub(super) refused: f64,
     /// The utilisation of the busiest key.
     pub(super) key_busy: Option<f64>,
+    pub(super) traced: Option<TracedHold>,
+}
+
+impl Probe {
+    /// The mean time for which an operation kept its worker, in seconds.
+    pub(super) fn service_time(&self) -> f64 {
+        self.busy_workers / self.result.served_per_second
+    }
+}
+
+/// Whether the orders of `sale` were stored later than without load, by more than 2% of the window.
+fn fell_behind(sale: &SaleLog, window_ns: u64) -> bool {
+    sale.unloaded
+        .as_ref()
+        .is_some_and(|unloaded| sale.lag_us > Some(unloaded.lag_us + window_ns / 1_000 / 50))
 }
 
 /// Loads the probes of the cell in `folder`, in order. Stops before the first one that is missing,
@@ -73,7 +89,13 @@ fn load_one(
     let (metrics, percentile) = (&checked.figures, settings.percentile());
     let (service, offered) = (metrics.service, metrics.offered);
     let in_time = service.map_or(0, |it| it.in_time);
-    let backlog_grew = service.is_some_and(|it| it.backlog_grew);
+    let record = HttpRecord::of_trial(folder);
+    let sale = record.as_ref().and_then(HttpRecord::sale);
+    let (unloaded, is_behind) = (
+        sale.and_then(|sale| sale.unloaded.as_ref()),
+        sale.is_some_and(|sale| fell_behind(sale, metrics.window_ns)),
+    );
+    let backlog_grew = is_behind || service.is_some_and(|it| it.backlog_grew);
     let met =
         in_time > 0 && offered.saturating_sub(in_time) <= offered / percentile.samples_needed();
     let latency = service.and_then(|it| it.response.at(percentile).or(it.response.max));
@@ -94,8 +116,10 @@ fn load_one(
         result,
         limit: if violated {
             (Bottleneck::Violation, None)
+        } else if is_behind {
+            (Bottleneck::OrderQueue, None)
         } else {
-            bottleneck(&facts, metrics, shape, settings.slo_us)
+            bottleneck(&facts, metrics, shape, settings, unloaded)
         },
         busy_workers: service.map_or(0.0, |it| it.busy_workers),
         longest_hold_us: holds.filter_map(|(_, it)| it.max).fold(0.0, f64::max),
@@ -103,5 +127,6 @@ fn load_one(
         round_trip_us: median_us(metrics, "release.granted"),
         refused: metrics.outcomes.refused as f64 / offered.max(1) as f64,
         key_busy: key_busy(&facts, metrics),
+        traced: unloaded.and_then(|unloaded| unloaded.hold.clone()),
     }))
 }

@@ -6,6 +6,7 @@ use std::path::Path;
 
 use itertools::Itertools;
 
+use crate::capacity::bottleneck::is_symptom;
 use crate::capacity::demand::Demand;
 use crate::capacity::probe::{self, NextProbe, Probe};
 use crate::capacity::search::{Bracket, Replay};
@@ -50,9 +51,13 @@ pub(super) fn conclude(
 ) -> Result<Capacity, NextProbe> {
     let mut replay = Replay::new(probes, settings.percentile());
     let Bracket { low, high } = replay.search(shape)?;
+    let quickest = probes.iter().map(Probe::service_time).fold(f64::MAX, f64::min);
     let (limited_by, utilisation) = match high {
         None => (Bottleneck::Ceiling, None),
         Some(probe) if low.is_none() && !probe.result.violated => (Bottleneck::Slo, None),
+        Some(probe) if is_symptom(probe.limit.0, probe.service_time() / quickest) => {
+            (Bottleneck::Slo, None)
+        }
         Some(probe) => probe.limit,
     };
     let target = low
@@ -79,6 +84,7 @@ pub(super) fn conclude(
         lease: low.and(sizing::lease(probes, settings, shape)),
         target,
         scalability: None,
+        hold: probes.last().and_then(|probe| probe.traced.clone()),
         probes: probes.iter().map(|probe| probe.result.clone()).collect(),
     })
 }

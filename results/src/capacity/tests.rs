@@ -3,7 +3,7 @@ mod simulation;
 use proptest::prelude::*;
 use serde_json::{Value, json};
 
-use super::bottleneck::busiest;
+use super::bottleneck::{busiest, is_limit};
 use super::demand::Demand;
 use super::pool::Pool;
 use super::probe::Probe;
@@ -101,6 +101,7 @@ fn replay(
             round_trip_us: 100.0,
             refused: if spec.keys > 50 { 0.2 } else { 0.0 },
             key_busy: Some(0.8),
+            traced: None,
         });
     }
     panic!("the search does not end");
@@ -234,7 +235,8 @@ fn a_key_that_cannot_be_split_needs_a_shorter_hold() {
 #[test]
 fn a_cause_is_named_before_its_symptom() {
     let of = |key, workers| {
-        busiest(&[(Bottleneck::HotKey, Some(key)), (Bottleneck::Workers, Some(workers))]).0
+        let evident = |used: f64| is_limit(used, 1e3, &settings(1e5, None)).then_some(used);
+        busiest(&[(Bottleneck::HotKey, evident(key)), (Bottleneck::Workers, evident(workers))]).0
     };
     assert_eq!(
         [of(0.95, 1.0), of(0.5, 0.8), of(0.1, 0.2)],
@@ -257,4 +259,12 @@ fn the_fit_recovers_its_coefficients_and_refuses_poor_data() {
     assert!(matches!(fit(&points[..4]), Scalability::Refused(_)));
     points[3].1 /= 2.0;
     assert!(matches!(fit(&points), Scalability::Refused(_)));
+}
+
+#[test]
+fn a_half_busy_resource_is_a_limit_only_if_its_queue_explains_the_slo() {
+    assert_eq!(
+        [1e3, 2e4].map(|turn_us| is_limit(0.54, turn_us, &settings(1e5, None))),
+        [false, true]
+    );
 }

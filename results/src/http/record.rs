@@ -10,6 +10,7 @@ use crate::fs::regular_file;
 use crate::http::quota::Quota;
 use crate::http::rebuilds::CacheLog;
 use crate::http::request::HttpRequest;
+use crate::run::capacity::TracedHold;
 
 /// The file of the record; present only in the trials of an application.
 pub const RECORD_FILE: &str = "application.json";
@@ -53,6 +54,21 @@ pub struct SaleLog {
     /// If they do not match the replies: for how long they had not changed. `None` if they were still
     /// changing.
     pub unchanged_ms: Option<u64>,
+    /// For how long after the last reply its rows were still being written, at least; `None` if they were not.
+    pub lag_us: Option<u64>,
+    /// In a capacity search, what this trial is compared with.
+    pub unloaded: Option<Unloaded>,
+}
+
+/// What the requests of a sale showed while each ran alone.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Unloaded {
+    /// Their lock, if the proxies have seen one.
+    pub hold: Option<TracedHold>,
+    /// For how long after a reply its rows were written, at most.
+    pub lag_us: u64,
+    /// The requests for each item; `None` if all are for one.
+    pub buyers: Option<u32>,
 }
 
 /// What is stored for one item.
@@ -116,15 +132,26 @@ struct Saved {
     contenders: Vec<HttpRequest>,
     quota: Option<Quota>,
     cache: Option<CacheLog>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    lag_us: Option<u64>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    unloaded: Option<Unloaded>,
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     users: BTreeMap<u32, String>,
 }
 
 impl From<Saved> for HttpRecord {
     fn from(saved: Saved) -> Self {
-        let Saved { stock, per_user, rows, unchanged_ms, .. } = saved;
+        let Saved { stock, per_user, rows, unchanged_ms, lag_us, unloaded, .. } = saved;
         let other = saved.quota.map(Log::Limiter).or(saved.cache.map(Log::Cache));
-        let log = other.unwrap_or(Log::Sale(SaleLog { stock, per_user, rows, unchanged_ms }));
+        let log = other.unwrap_or(Log::Sale(SaleLog {
+            stock,
+            per_user,
+            rows,
+            unchanged_ms,
+            lag_us,
+            unloaded,
+        }));
         let Saved { first_item, error, contenders, users, .. } = saved;
         Self { first_item, error, contenders, users, log }
     }
@@ -134,8 +161,8 @@ impl From<HttpRecord> for Saved {
     fn from(HttpRecord { first_item, error, contenders, users, log }: HttpRecord) -> Self {
         let common = Self { first_item, error, contenders, users, ..Self::default() };
         match log {
-            Log::Sale(SaleLog { stock, per_user, rows, unchanged_ms }) => {
-                Self { stock, per_user, rows, unchanged_ms, ..common }
+            Log::Sale(SaleLog { stock, per_user, rows, unchanged_ms, lag_us, unloaded }) => {
+                Self { stock, per_user, rows, unchanged_ms, lag_us, unloaded, ..common }
             }
             Log::Limiter(quota) => Self { quota: Some(quota), ..common },
             Log::Cache(log) => Self { cache: Some(log), ..common },

@@ -7,7 +7,7 @@ use crate::capacity::Settings;
 use crate::report::group::Group;
 use crate::report::value::Value;
 use crate::run::RunResult;
-use crate::run::capacity::{Bottleneck, Capacity, ProbeResult, Scalability, Stage};
+use crate::run::capacity::{Bottleneck, Capacity, ProbeResult, Scalability, Stage, TracedHold};
 use crate::run::wording::{duration, number, percentage};
 use crate::text::lang::{Lang, tr};
 pub(super) use sizing::bottleneck;
@@ -49,6 +49,9 @@ pub(super) fn conclusion(
             continue;
         }
         lines.push(format!("{name}{}{}", lang.pick(": ", "："), answer(found, lang)));
+        lines.extend(
+            found.hold.iter().flat_map(|hold| traced(hold, cell.head.has_hot_item(), lang)),
+        );
         if let Some((sizing, shape)) = found.target.as_ref().zip(settings.cells.get(&found.cell)) {
             lines.extend(sizing::advice(sizing, shape, lang));
         }
@@ -83,7 +86,10 @@ fn answer(found: &Capacity, lang: Lang) -> String {
     let (rate, high, limit) = (
         number(found.rate),
         number(found.high.unwrap_or_default()),
-        bottleneck(found.limited_by, lang),
+        match &found.hold {
+            Some(hold) if found.limited_by == Bottleneck::HotKey => lock_name(hold, lang),
+            _ => bottleneck(found.limited_by, lang).to_owned(),
+        },
     );
     if found.rate <= 0.0 {
         return if found.limited_by == Bottleneck::Violation {
@@ -95,6 +101,13 @@ fn answer(found: &Capacity, lang: Lang) -> String {
                 "没有任何速率满足 SLO（最低测到 {high}/s）。"
             )
         };
+    }
+    if found.limited_by == Bottleneck::Slo {
+        return tr!(
+            lang,
+            "{rate}/s; {high}/s was not sustained, and no bottleneck was measured.",
+            "{rate}/s；{high}/s 无法维持，未测到瓶颈。"
+        );
     }
     let evidence = match found.utilisation.map(|it| (it * 100.0).round()) {
         Some(busy) => tr!(lang, " ({busy}% busy at {high}/s)", "（{high}/s 时利用率 {busy}%）"),
@@ -110,6 +123,41 @@ fn answer(found: &Capacity, lang: Lang) -> String {
         "{bound}{rate}/s, limited by {limit}{evidence}.",
         "{bound}{rate}/s，瓶颈是{limit}{evidence}。"
     )
+}
+
+fn lock_name(hold: &TracedHold, lang: Lang) -> String {
+    match &hold.key {
+        Some(key) => tr!(lang, "the lock `{key}`", "锁 `{key}`"),
+        None => lang.pick("a lock in the database", "数据库中的锁").to_owned(),
+    }
+}
+
+/// What an application does under its lock, and the rate that this allows.
+fn traced(hold: &TracedHold, has_hot_item: bool, lang: Lang) -> Vec<String> {
+    let (lock, time, rate) = (
+        lock_name(hold, lang),
+        duration(hold.hold_us as f64),
+        number(1e6 / hold.hold_us.max(1) as f64),
+    );
+    let scope = if hold.is_per_item() {
+        lang.pick("one item", "单个商品")
+    } else {
+        lang.pick("all items together", "所有商品合计")
+    };
+    let mut lines = vec![tr!(
+        lang,
+        "A request that runs alone holds {lock} for {time}, which allows about {rate} sales/s for {scope}. The time from each command to the next:",
+        "单独执行的请求持有{lock} {time}，因此{scope}每秒最多约售出 {rate} 件。每条命令到下一条的耗时："
+    )];
+    lines.extend(
+        hold.commands
+            .iter()
+            .map(|command| format!("{}: {}", duration(command.duration_us as f64), command.text)),
+    );
+    if hold.is_per_item() && !has_hot_item {
+        lines.push(lang.pick("This load was spread over many items, and includes sold-out replies. For one best-seller, set `hot-item: true` in http-sale.", "本次负载分散在多个商品上，且包含售罄的响应。如需测量单个爆款商品，请在 http-sale 中设置 `hot-item: true`。").to_owned());
+    }
+    lines
 }
 
 fn scalability(fit: &Scalability, lang: Lang) -> String {

@@ -39,8 +39,40 @@ pub struct Capacity {
     /// The Universal Scalability Law, fitted to the cells that differ only in their number of
     /// workers. Only the last cell of such a group has it.
     pub scalability: Option<Scalability>,
+    /// The lock of an application, as requests that ran alone held it; absent if none was seen.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub hold: Option<TracedHold>,
     /// Every probe (trial of the search), in order.
     pub probes: Vec<ProbeResult>,
+}
+
+/// The longest hold of a lock that the buyers of one item share, in a typical request that ran alone.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[non_exhaustive]
+pub struct TracedHold {
+    /// Its key in Redis, with `{{item}}` for the item; `null` for a lock in the database.
+    pub key: Option<String>,
+    /// How long it was held.
+    pub hold_us: u64,
+    /// The commands from the acquire to the release.
+    pub commands: Vec<TracedCommand>,
+}
+
+/// A command under a lock.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[non_exhaustive]
+pub struct TracedCommand {
+    /// Its text, shortened and without secrets.
+    pub text: String,
+    /// The time until the next command, which includes the application's own work.
+    pub duration_us: u64,
+}
+
+impl TracedHold {
+    /// Whether each item has its own lock.
+    pub(crate) fn is_per_item(&self) -> bool {
+        self.key.as_ref().is_none_or(|key| key.contains("{{item}}"))
+    }
 }
 
 /// What limits the rate.
@@ -68,8 +100,10 @@ pub enum Bottleneck {
     Ceiling,
     /// A correctness violation, which occurred at a rate above the capacity.
     Violation,
-    /// The SLO was missed although nothing measured was busy.
+    /// The SLO was missed, and no measured resource explains it.
     Slo,
+    /// The queued orders of an application were stored more slowly than they were sold.
+    OrderQueue,
 }
 
 /// The purpose of a probe (one trial of a capacity search).
@@ -121,7 +155,7 @@ pub struct ProbeResult {
     /// The response time at the SLO's percentile, over all offered operations; `null` if that
     /// percentile falls among the operations that were never served.
     pub latency_us: Option<f64>,
-    /// Whether latency kept rising.
+    /// Whether a backlog grew: latency kept rising, or queued orders fell behind.
     pub backlog_grew: bool,
     /// Whether it had a violation of a kind that decides the cell's verdict.
     pub violated: bool,
@@ -220,6 +254,14 @@ pub enum Scalability {
 impl Bottleneck {
     /// Whether it is part of the test set-up, in which case the lock's capacity may be higher.
     pub(crate) const fn is_setup(self) -> bool {
-        !matches!(self, Self::HotKey | Self::ServerCpu | Self::Fsync | Self::Violation | Self::Slo)
+        !matches!(
+            self,
+            Self::HotKey
+                | Self::ServerCpu
+                | Self::Fsync
+                | Self::Violation
+                | Self::Slo
+                | Self::OrderQueue
+        )
     }
 }

@@ -51,6 +51,7 @@ A reply that matches `sold` is **granted**, one that matches `refused` is **refu
 | `per-user` | no limit | the most orders of one user for one item |
 | `stock` | `5` | units per item |
 | `buyers` | `10` | requests per item, without repeated ones |
+| `hot-item` | `false` | whether the load asks for [one best-seller](capacity.md#applications), in place of `stock` and `buyers` |
 | `timeout` | `10s` | how long a reply may take |
 | `settle` | `2s` | how long the rows must stay unchanged before a missing order or deduction counts |
 ";
@@ -78,6 +79,8 @@ struct Options {
     buyers: u32,
     /// How long the rows must stay unchanged before a missing order or deduction counts.
     settle: Period,
+    /// Whether the load asks for one item, whose stock lasts for most of a trial.
+    hot_item: Option<bool>,
 }
 
 impl Default for Options {
@@ -92,6 +95,7 @@ impl Default for Options {
             per_user: None,
             stock: 5,
             buyers: 10,
+            hot_item: None,
             settle: Period::millis(2_000),
         }
     }
@@ -127,7 +131,7 @@ fn build(block: &Value) -> Result<Box<dyn Workload>, OptionError> {
     HttpWorkload::build(
         common,
         &own,
-        Terms::Sale { stock, buyers, per_user, settle },
+        Terms::Sale { stock, buyers, per_user, settle, is_hot: own.hot_item == Some(true) },
         rules,
         statements,
     )

@@ -28,6 +28,9 @@ pub struct Briefing {
     pub first_item: u64,
     /// The number of items.
     pub items: u32,
+    /// The requests for a hot item.
+    #[serde(default)]
+    pub hot_buyers: Option<u64>,
     /// Under closed-loop load: the number of threads, and of workers in each.
     pub closed: Option<(u32, u32)>,
     /// Whether a schedule decides when requests leave.

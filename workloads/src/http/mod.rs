@@ -90,7 +90,10 @@ impl HttpWorkload {
             login: Step::list("login", common.login.as_deref().unwrap_or_default())?,
             statements: [reset, Statement::list("each-user", &common.each_user, None)?, statements]
                 .concat(),
-            tickets: Tickets::new(&terms),
+            tickets: Tickets::new(
+                &terms,
+                briefing.as_ref().and_then(|briefing| briefing.hot_buyers),
+            ),
             common,
             terms,
             rules,

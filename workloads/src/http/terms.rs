@@ -20,6 +20,8 @@ pub enum Terms {
         per_user: Option<u32>,
         /// How long the rows must stay unchanged before what is missing counts.
         settle: Duration,
+        /// Whether the load asks for one item.
+        is_hot: bool,
     },
     /// `http-rate-limit`.
     Limit {

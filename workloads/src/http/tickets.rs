@@ -27,9 +27,10 @@ pub(super) struct Tickets {
 }
 
 impl Tickets {
-    pub(super) fn new(terms: &Terms) -> Self {
+    pub(super) fn new(terms: &Terms, hot_buyers: Option<u64>) -> Self {
         Self {
-            buyers: matches!(terms, Terms::Sale { .. }).then(|| terms.users().into()),
+            buyers: matches!(terms, Terms::Sale { .. })
+                .then(|| hot_buyers.unwrap_or(terms.users().into())),
             per_user: terms.per_user().map(u64::from),
             drawn: Cell::new(0),
             repeated: Cell::new(None),

@@ -14,7 +14,7 @@ use workloads::internal::HttpWorkload;
 
 use crate::application::client::AppClient;
 use crate::application::data::{Data, Pattern};
-use crate::application::kind::{Kind, Supply};
+use crate::application::kind::{Demand, Kind, Supply};
 use crate::application::visit::Visit;
 
 /// No further command is expected after so long without one.
@@ -29,8 +29,8 @@ pub(super) struct Cache<'a> {
 
 #[async_trait(?Send)]
 impl Kind for Cache<'_> {
-    fn supply(&self, _: f64, _: u32) -> Supply {
-        Supply { items: 1, stock: 0, users: 1 }
+    fn supply(&self, _: Demand) -> Supply {
+        Supply { items: 1, stock: 0, hot_buyers: None, users: 1 }
     }
 
     fn needs_taps(&self) -> bool {

@@ -5,7 +5,7 @@ use async_trait::async_trait;
 use results::history::event::Outcome;
 use results::internal::http::Quota;
 
-use crate::application::kind::{Kind, Supply};
+use crate::application::kind::{Demand, Kind, Supply};
 use crate::application::visit::Visit;
 
 /// The most requests that are sent to see the reply to one that is limited.
@@ -19,8 +19,8 @@ pub(super) struct Limiter {
 #[async_trait(?Send)]
 impl Kind for Limiter {
     /// Each user stands for an item.
-    fn supply(&self, _: f64, _: u32) -> Supply {
-        Supply { items: self.users, stock: 0, users: self.users.into() }
+    fn supply(&self, _: Demand) -> Supply {
+        Supply { items: self.users, stock: 0, hot_buyers: None, users: self.users.into() }
     }
 
     fn needs_new_users(&self) -> bool {

@@ -11,7 +11,9 @@ use crate::application::kind::Kind;
 
 pub(crate) fn of(workload: &HttpWorkload) -> Box<dyn Kind + '_> {
     match workload.terms {
-        Terms::Sale { stock, buyers, .. } => Box::new(sale::Sale { workload, stock, buyers }),
+        Terms::Sale { stock, buyers, is_hot, .. } => {
+            Box::new(sale::Sale { workload, stock, buyers, is_hot })
+        }
         Terms::Limit { quota, users } => Box::new(limiter::Limiter { quota, users }),
         Terms::Cache { ref rebuild, allowed, every } => {
             Box::new(cache::Cache { workload, rebuild, allowed, every })

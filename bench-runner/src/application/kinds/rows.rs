@@ -15,7 +15,7 @@ use crate::application::client::AppClient;
 use crate::application::stores::Table;
 
 /// The pause between two readings.
-const POLL: Duration = Duration::from_millis(100);
+pub(crate) const POLL: Duration = Duration::from_millis(100);
 
 /// Rows that keep changing are waited for ten times `settle`, and at least for this long.
 const SETTLING_MIN: Duration = Duration::from_mins(1);
@@ -90,11 +90,15 @@ pub(super) async fn settle(
 ) -> Result<()> {
     let items = requests.iter().map(|request| request.item).dedup().collect_vec();
     let (settle, began) = (client.workload.terms.settle(), Moment::now());
-    let mut changed = began;
+    let (mut changed, mut previous) = (began, None);
+    let replied = Moment(requests.iter().map(|request| request.ended).max().unwrap_or(0));
     while changed.since(began) <= settle.saturating_mul(10).max(SETTLING_MIN) {
         let asked = Moment::now();
         if refresh(client, record, &items).await? {
             changed = Moment::now();
+            if let (Some(stale), Log::Sale(log)) = (previous, &mut record.log) {
+                log.lag_us = Some(Moment::since(stale, replied).as_micros().try_into()?);
+            }
         } else if !record.balances(requests).iter().any(Balance::is_incomplete) {
             break;
         } else if asked.since(changed) >= settle
@@ -103,6 +107,7 @@ pub(super) async fn settle(
             log.unchanged_ms = Some(settle.as_millis().try_into()?);
             break;
         }
+        previous = Some(asked);
         sleep(POLL).await;
     }
     Ok(())

@@ -14,12 +14,15 @@ use workloads::internal::HttpWorkload;
 
 use crate::application::client::AppClient;
 use crate::application::data::{Data, Source};
-use crate::application::kind::{Kind, Supply};
+use crate::application::kind::{Demand, Kind, Supply};
 use crate::application::kinds::rows;
 use crate::application::visit::{USERS, Visit};
 
 /// How often an instance is probed, if it stores the order and its reply matches no rule.
 const ATTEMPTS: u64 = USERS - 1;
+
+/// The buyers who find a hot item sold out.
+const HOT_SURPLUS: u64 = 3;
 
 const CONTENDER_PAUSE: Duration = Duration::from_millis(50);
 
@@ -27,6 +30,7 @@ pub(super) struct Sale<'a> {
     pub(super) workload: &'a HttpWorkload,
     pub(super) stock: u32,
     pub(super) buyers: u32,
+    pub(super) is_hot: bool,
 }
 
 #[async_trait(?Send)]
@@ -36,10 +40,37 @@ impl Kind for Sale<'_> {
         clippy::cast_sign_loss,
         reason = "the cast saturates"
     )]
-    fn supply(&self, requests: f64, threads: u32) -> Supply {
+    fn supply(&self, Demand { requests: mean, is_open_loop, threads }: Demand) -> Supply {
+        // Random arrivals exceed their mean.
+        let requests = mean + 6.0 * mean.sqrt();
+        if self.is_hot && is_open_loop {
+            // Only an item that sells out can be oversold, so another takes over near the end.
+            let stock = ((mean * 0.8) as u32).max(self.stock);
+            let buyers = u64::from(stock) + HOT_SURPLUS;
+            return Supply {
+                items: (requests / buyers as f64) as u32 + 2,
+                stock,
+                users: requests as u64 + buyers.min(self.buyers.into()),
+                hot_buyers: Some(buyers),
+            };
+        }
+        if self.is_hot {
+            // Its rate is not known, so it cannot be made to sell out.
+            return Supply {
+                items: 1,
+                stock: requests as u32,
+                users: requests as u64,
+                hot_buyers: Some((requests as u64 / u64::from(threads)).max(1)),
+            };
+        }
         let items =
             ((requests / f64::from(self.buyers)) as u32).saturating_add(threads).min(ITEMS_MAX);
-        Supply { items, stock: self.stock, users: u64::from(items) * u64::from(self.buyers) }
+        Supply {
+            items,
+            stock: self.stock,
+            users: u64::from(items) * u64::from(self.buyers),
+            hot_buyers: None,
+        }
     }
 
     fn data(&self) -> Data {
@@ -67,7 +98,9 @@ impl Kind for Sale<'_> {
             sleep(CONTENDER_PAUSE).await;
             let Some((holder, item)) = client.wire.caught_item(&range) else { continue };
             let (item, count) = (item - range.start, record.contenders.len());
-            let user = ((item + 1) * u64::from(self.buyers) + count as u64) % supply.users;
+            let user = ((item + 1) * supply.hot_buyers.unwrap_or(self.buyers.into())
+                + count as u64)
+                % supply.users;
             let instance = (holder + 1) % client.briefing.urls.len();
             let buyer = client.briefing.users.buyer(user);
             let wanted =

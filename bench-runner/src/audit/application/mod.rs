@@ -12,6 +12,7 @@ mod profile;
 mod sale;
 mod stage;
 mod trace;
+pub(crate) mod unloaded;
 
 use std::collections::HashMap;
 

@@ -37,7 +37,7 @@ pub(super) struct Profile {
 }
 
 /// The trace of `recording`, without the keys that Redis shows to be no locks.
-async fn confirmed(stage: &Stage<'_>, recording: Recording, item: u64) -> Result<Trace> {
+pub(super) async fn confirmed(stage: &Stage<'_>, recording: Recording, item: u64) -> Result<Trace> {
     let mut trace = Trace::new(recording, item, |key| shown(stage, key));
     for lock in std::mem::take(&mut trace.locks) {
         let (left, is_released) = (look(stage, &lock.key).await?, lock.released.is_some());

@@ -9,37 +9,61 @@ use strategies::clock::Moment;
 
 use crate::application::kinds;
 use crate::application::process::instance::Instance;
+use crate::audit::application::unloaded;
 use crate::failure::Failure;
 use crate::os::process::Process;
 use crate::plan::Plan;
 use crate::plan::resolved::ResolvedCell;
+use crate::run::interrupt::interruptible;
 use crate::run::jit;
-use crate::testbed::Testbed;
 use crate::trial::run_spec;
 use crate::trial::spec::TrialSpec;
 use crate::trial::stage::TrialContext;
+
+const READY: &str = "the application was ready";
 
 const ROUND: Duration = Duration::from_secs(4);
 
 /// The instances are warm if their compilers use less than this share of a round.
 const COMPILER_IDLE: f64 = 0.05;
 
-/// Starts and probes the application of `job`, if it has one, and returns warnings. The probe needs
+/// Starts, probes and warms up the application of `job`, if it has one, and returns warnings. The probe needs
 /// the taps. If nothing else does, the instances start again without them, because they cost speed.
-pub(crate) async fn start(
-    testbed: &mut Testbed,
+pub(crate) async fn prepare(
+    context: &mut TrialContext<'_>,
     plan: &Plan,
     job: &TrialSpec,
 ) -> Result<Vec<String>, Failure> {
-    let mut warnings = testbed.start_application(&job.cell).await?;
-    if let Ok(running) = testbed.application_mut()
+    let (cell, applications) = (&*job.cell, &mut context.testbed.applications);
+    context.display.counts_requests = cell.application().is_some();
+    let is_sale = cell.application().is_some_and(|(_, workload)| workload.terms.stock().is_some());
+    let needs_timing =
+        is_sale && job.probe.is_some() && !applications.unloaded.contains_key(&cell.head.id);
+    applications.running.take_if(|running| needs_timing && !running.is_tapped);
+    let mut warnings = start(context, cell).await?;
+    if needs_timing {
+        warm(context, plan, job).await?;
+        let timing = async { Ok(unloaded::measure(context.testbed, plan, cell).await?) };
+        let timed = interruptible(context.signals.clone(), READY, Box::pin(timing)).await?;
+        context.testbed.applications.unloaded.insert(cell.head.id.clone(), timed);
+    }
+    if let Ok(running) = context.testbed.application_mut()
         && running.is_tapped
         && !keeps_taps(plan)
     {
         warnings.extend(running.remove_taps());
-        testbed.start_application(&job.cell).await?;
+        start(context, cell).await?;
     }
+    warnings.extend(warm(context, plan, job).await?);
     Ok(warnings)
+}
+
+async fn start(
+    context: &mut TrialContext<'_>,
+    cell: &ResolvedCell,
+) -> Result<Vec<String>, Failure> {
+    let starting = async { Ok(context.testbed.start_application(cell).await?) };
+    interruptible(context.signals.clone(), READY, starting).await
 }
 
 /// A run without warm-up does not measure speed, and is spared the second start.
@@ -56,7 +80,7 @@ fn keeps_taps(plan: &Plan) -> bool {
 
 /// Repeats the load of `job` without its faults, until the JVMs of its application have stopped
 /// compiling. Returns a warning if they have not.
-pub(crate) async fn warm(
+async fn warm(
     context: &mut TrialContext<'_>,
     plan: &Plan,
     job: &TrialSpec,

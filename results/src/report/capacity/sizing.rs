@@ -184,10 +184,12 @@ pub(in crate::report) const fn bottleneck(limit: Bottleneck, lang: Lang) -> &'st
         Bottleneck::HostCpu => lang.pick("this host's CPUs", "本机 CPU"),
         Bottleneck::Ceiling => lang.pick("the declared ceiling", "声明的负载上限"),
         Bottleneck::Violation => lang.pick("a violation", "出现违规"),
-        Bottleneck::Slo => lang.pick(
-            "latency or errors, with no measured resource busy",
-            "延迟或错误，所测资源均不繁忙",
-        ),
+        Bottleneck::OrderQueue => {
+            lang.pick("queued orders that fall behind", "排队的订单来不及落库")
+        }
+        Bottleneck::Slo => {
+            lang.pick("latency or errors with no measured cause", "延迟或错误（未测到原因）")
+        }
     }
 }
 

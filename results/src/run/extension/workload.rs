@@ -27,6 +27,13 @@ impl Extension for Request {
     type Data = String;
 }
 
+struct HotItem;
+
+impl Extension for HotItem {
+    const KEY: &str = "hot-item";
+    type Data = bool;
+}
+
 struct LockOrder;
 
 impl Extension for LockOrder {
@@ -89,6 +96,11 @@ impl CellHead {
     /// Whether it tests a whole application, whose locks are not recorded.
     pub(crate) fn is_application(&self) -> bool {
         self.workload_option::<Request>().is_some()
+    }
+
+    /// Whether the load of its application asks for one item.
+    pub(crate) fn has_hot_item(&self) -> bool {
+        self.workload_option::<HotItem>() == Some(true)
     }
 
     /// Whether the lock itself is its rate limiter: clients let their leases expire.
