@@ -53,7 +53,7 @@ pub(super) fn read(path: &str, option: &str, limit: u64) -> Result<Vec<u8>> {
 }
 
 /// Without a byte order mark, a spreadsheet saves in the encoding of its locale.
-pub(super) fn decode(bytes: &[u8]) -> String {
+pub(crate) fn decode(bytes: &[u8]) -> String {
     if let Some((encoding, _)) = Encoding::for_bom(bytes) {
         return encoding.decode_with_bom_removal(bytes).0.into();
     }

@@ -129,7 +129,9 @@ pub enum Command {
     /// Create a commented starter scenario; never overwrites a file.
     #[command(after_help = "Examples:
   lockbench init flash-sale.yaml
-  lockbench init --from four-locks")]
+  lockbench init --from four-locks
+  lockbench init --from app app.yaml")]
+    #[command(args = flags::of::<flags::InitFlags>())]
     Init(InitArgs),
     /// Print the JSON Schema of scenarios, for editors.
     #[command(after_help = "Example:

@@ -63,6 +63,13 @@ pub(crate) struct RunFlags {
     pub(super) base: Option<String>,
 }
 
+#[derive(Default, Args)]
+pub(crate) struct InitFlags {
+    /// Take the request of an application from this curl command; `-` reads it from standard input.
+    #[arg(long, value_name = "COMMAND")]
+    pub(super) curl: Option<String>,
+}
+
 // Where `run` and `capacity` generate load, and whether the scenario may run its own code.
 #[derive(Default, Args)]
 pub(crate) struct Launch {

@@ -18,7 +18,7 @@ use clap::{ArgMatches, FromArgMatches};
 use results::report::model::View;
 
 use crate::cli::arguments::{AnyCommand, Command, RunArgs};
-use crate::cli::flags::{Details, Global, Hosts, Launch, RunFlags};
+use crate::cli::flags::{Details, Global, Hosts, InitFlags, Launch, RunFlags};
 use crate::cli::usage::Misuse;
 use crate::exit::Exit;
 use crate::os::{language, log, signals, terminal};
@@ -95,7 +95,9 @@ fn released(command: Command, own: &ArgMatches, quiet: bool, view: View) -> anyh
         Command::Plan(args) => commands::plan::run_with(&args, hosts()?),
         Command::List(args) => commands::list::run(&args),
         Command::Explain(args) => commands::explain::run(&args),
-        Command::Init(args) => commands::init::run(&args, quiet),
+        Command::Init(args) => {
+            commands::init::run_with(&args, &InitFlags::from_arg_matches(own)?, quiet)
+        }
         Command::Schema => commands::schema::run(),
         Command::Completions(args) => commands::completions::run(&args),
         Command::Judge(args) => commands::judge::run_with(&args, detailed()?),

@@ -19,7 +19,7 @@ pub mod gates;
 pub mod links;
 pub mod loads;
 pub(crate) mod matrix;
-mod redisson_config;
+pub(crate) mod redisson_config;
 pub mod refusal;
 pub mod second_look;
 pub mod selection;

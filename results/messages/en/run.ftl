@@ -32,6 +32,11 @@ explore-reducing = reducing schedule { $count }
 explore-repeating = repeating schedule { $count }
 explore-trouble = exploring { $lock }, { $what }
 init-wrote = wrote { $path }; try: lockbench plan { $path }
+init-read-project = filled in `app` from this project; the replies, tables and columns in `http-sale` are examples to replace
+init-build-first = { $path } does not exist yet; build it with `{ $command }`
+init-set-variables = the secrets of the request were not saved; set these environment variables to their values: { $names }
+init-name-the-item = the item was not recognised in the request; write { $variable } in its place
+init-one-user = the request is that of one user; for many users and for `per-user`, add `login`, `each-user` or `users`
 clean-done = aborted: { $count ->
     [one] { $count } trial
    *[other] { $count } trials

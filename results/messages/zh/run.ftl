@@ -26,6 +26,11 @@ explore-reducing = 正在精简故障序列 { $count }
 explore-repeating = 正在重复故障序列 { $count }
 explore-trouble = 探索 { $lock } 时，{ $what }
 init-wrote = 已写入 { $path }；下一步：lockbench plan { $path }
+init-read-project = 已根据本项目填写 `app`；`http-sale` 中的响应、表和列只是示例，请替换
+init-build-first = { $path } 尚不存在；请用 `{ $command }` 构建
+init-set-variables = 请求中的机密未被保存；请将以下环境变量设为对应的值：{ $names }
+init-name-the-item = 未能在请求中识别出商品；请在相应位置写上 { $variable }
+init-one-user = 该请求只属于一个用户；如需多个用户或 `per-user`，请添加 `login`、`each-user` 或 `users`
 clean-done = 中止的轮次：{ $count }；连同资源一起删除的锁：{ $count_locks }
 worktree-not-removed = 无法删除 ./{ $path }：{ $error }
 

@@ -1,5 +1,10 @@
 //! `lockbench init`: creates a starter scenario.
 
+mod application;
+mod curl;
+mod project;
+mod spring;
+
 use std::fs::OpenOptions;
 use std::io::{ErrorKind, Write as _};
 
@@ -8,6 +13,7 @@ use results::text::escape::shell;
 use results::text::message::text;
 
 use crate::cli::arguments::InitArgs;
+use crate::cli::flags::InitFlags;
 use crate::cli::usage::Misuse;
 use crate::exit::Exit;
 use crate::os::terminal::tell;
@@ -16,9 +22,28 @@ use crate::scenario::builtin;
 /// The default starter scenario, which documents every key in comments.
 pub const FIRST: &str = include_str!("../../../../scenarios/first.yaml");
 
+/// The built-in scenario that is filled in from a project.
+const APPLICATION: &str = "app";
+
 /// Writes a scenario to the given path. Never overwrites a file.
 pub fn run(args: &InitArgs, quiet: bool) -> anyhow::Result<Exit> {
-    let text = args.from.as_deref().map_or(Ok(FIRST), builtin::find)?;
+    run_with(args, &InitFlags::default(), quiet)
+}
+
+pub(crate) fn run_with(
+    args: &InitArgs,
+    InitFlags { curl }: &InitFlags,
+    quiet: bool,
+) -> anyhow::Result<Exit> {
+    let from = args.from.as_deref().or(curl.as_ref().map(|_| APPLICATION));
+    let mut text = from.map_or(Ok(FIRST), builtin::find)?.to_owned();
+    let notes = match (from, curl) {
+        (Some(APPLICATION), _) => application::fill_in(&mut text, curl.as_deref())?,
+        (_, Some(_)) => {
+            return Err(Misuse("--curl is for an application; use it with --from app".into()).into());
+        }
+        _ => Vec::new(),
+    };
     let path = shell(args.path.display());
     let mut file = match OpenOptions::new().write(true).create_new(true).open(&args.path) {
         Ok(file) => file,
@@ -29,6 +54,9 @@ pub fn run(args: &InitArgs, quiet: bool) -> anyhow::Result<Exit> {
     };
     file.write_all(text.as_bytes()).with_context(|| format!("could not write {path}"))?;
     if !quiet {
+        for note in &notes {
+            tell(note);
+        }
         tell(&text!("init-wrote", path));
     }
     Ok(Exit::Pass)

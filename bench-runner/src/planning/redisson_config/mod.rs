@@ -9,6 +9,8 @@ mod properties;
 mod sections;
 mod spring;
 
+use std::collections::BTreeMap;
+
 use strategies::strategy::BackendKind;
 
 pub(crate) use self::document::Problem;
@@ -18,6 +20,17 @@ pub(crate) use self::properties::is_properties;
 use self::sections::{Section, section};
 use crate::scenario::backends::WantedBackends;
 use crate::scenario::backends::addresses::Environment;
+
+/// The names and values in each document of a Spring file; none if it is malformed.
+pub(crate) fn spring_properties(
+    path: &str,
+    text: &str,
+) -> impl Iterator<Item = BTreeMap<String, String>> + use<> {
+    let documents = spring::documents(path, text).ok().flatten().unwrap_or_default();
+    documents.into_iter().map(|document| {
+        document.into_iter().map(|property| (property.name, property.value)).collect()
+    })
+}
 
 /// The Redisson settings of a file.
 pub(super) struct Settings {

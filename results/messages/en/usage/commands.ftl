@@ -1,6 +1,9 @@
 ### What `plan` and `driver` print, and the usage errors of commands.
 
 usage-it-has-neither-scenario = it has neither scenario.yaml nor run; see `lockbench driver new`
+usage-curl-is-for = --curl is for an application; use it with --from app
+usage-curl-needs-one = --curl needs one curl command with an http URL; use "Copy as cURL" in the browser, and pass it on standard input with --curl -
+usage-curl-body = the body of this request is neither JSON nor a URL-encoded form; copy a request with one of these
 usage-lockbench-list-strategies-shows = `lockbench list strategies` shows the strategies
 usage-is-not-strategy-driver = { $target } is not a strategy, a driver's directory or a scenario; { $what }
 usage-has-no-slo-to = { $value } has no SLO to search against; add a line such as `slo: {"{"} response: 100ms {"}"}`

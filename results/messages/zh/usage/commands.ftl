@@ -1,4 +1,7 @@
 usage-it-has-neither-scenario = 其中既没有 scenario.yaml 也没有 run；见 `lockbench driver new`
+usage-curl-is-for = --curl 用于应用；请与 --from app 一起使用
+usage-curl-needs-one = --curl 需要一条带 http URL 的 curl 命令；请在浏览器中“复制为 cURL”，并用 --curl - 从标准输入传入
+usage-curl-body = 该请求体既不是 JSON 也不是 URL 编码的表单；请复制这两种之一的请求
 usage-lockbench-list-strategies-shows = `lockbench list strategies` 可以列出策略
 usage-is-not-strategy-driver = { $target } 不是策略、驱动目录或场景；{ $what }
 usage-has-no-slo-to = { $value } 没有可供搜索的 SLO；请添加一行，例如 `slo: {"{"} response: 100ms {"}"}`

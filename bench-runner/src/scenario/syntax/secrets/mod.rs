@@ -8,8 +8,8 @@ mod tree;
 
 use std::ops::Range;
 
-pub(crate) use self::parts::is_variable_name;
 use self::parts::{WORD_MIN, merged, replaced};
+pub(crate) use self::parts::{is_secret_name, is_variable_name};
 pub(crate) use self::tree::Findings;
 use crate::scenario::syntax::validation_error::Place;
 use crate::scenario::syntax::yaml::{self, Shape};

@@ -17,7 +17,7 @@ use crate::backends::url_rules::{
 pub(super) const WORD_MIN: usize = 4;
 
 /// Whether `name`, such as `sslKeystorePassword` or `--auth-token`, names a secret itself. `password-file` does not.
-pub(super) fn is_secret_name(name: &str) -> bool {
+pub(crate) fn is_secret_name(name: &str) -> bool {
     const ENDINGS: [&str; 16] = [
         "authorization",
         "cookie",

@@ -1,0 +1,146 @@
+//! The options of `app` for a Spring Boot project. No password is copied from it.
+
+use std::collections::BTreeMap;
+
+use itertools::Itertools as _;
+use serde_json::{Map, Value, json};
+use strategies::net::protocol::{MYSQL, POSTGRES, Protocol, REDIS};
+
+use super::project::{Project, pattern};
+use crate::scenario::syntax::secrets::is_secret_name;
+
+const JDBC: &str = "jdbc:(mysql|mariadb|postgresql)://";
+
+fn product_of(scheme: &str) -> &'static Protocol {
+    if scheme.starts_with(POSTGRES.product) { &POSTGRES } else { &MYSQL }
+}
+
+pub(super) fn options(project: &Project) -> Map<String, Value> {
+    let properties = database_properties(project).into_iter().chain(redis_properties(project));
+    // Spring also finds a property under its name in upper case.
+    let env: Map<_, _> = properties
+        .map(|(name, value)| (name.to_uppercase().replace(['.', '-'], "_"), value.into()))
+        .collect();
+    let all = [
+        (
+            "command",
+            json!([
+                "java",
+                "-jar",
+                project.jar().1.to_string_lossy(),
+                "--server.address=127.0.0.1",
+                "--server.port={{port}}"
+            ]),
+        ),
+        ("env", env.into()),
+        ("redirect", json!(redirects(project))),
+        ("schema", project.schema().iter().map(|path| path.to_string_lossy()).collect()),
+    ];
+    all.into_iter()
+        .filter(|(_, value)| *value != json!({}) && *value != json!([]))
+        .map(|(name, value)| (name.to_owned(), value))
+        .collect()
+}
+
+fn database_properties(project: &Project) -> Vec<(String, String)> {
+    let url = pattern(&format!(r"{JDBC}[^?]*\??([^}}]*)"));
+    let mut sources = project
+        .properties
+        .iter()
+        .filter_map(|(name, value)| Some((&**name, url.captures(value)?.extract().1)))
+        .collect_vec();
+    if sources.is_empty() {
+        let driver = ["mysql", "mariadb", "postgresql"]
+            .into_iter()
+            .find(|name| project.build().contains(name));
+        sources.extend(driver.map(|scheme| ("spring.datasource.url", [scheme, ""])));
+    }
+    let mut properties = Vec::new();
+    for (name, [scheme, query]) in sources {
+        let variable = |part| format!("{{{{{}.{part}}}}}", product_of(scheme).product);
+        let is_replaced = |option: &str| {
+            is_secret_name(option)
+                || option.to_lowercase().contains("ssl")
+                || ["user", "allowPublicKeyRetrieval"].contains(&option)
+        };
+        let kept = query.split('&').filter(|pair| {
+            !pair.contains('$')
+                && pair.split_once('=').is_some_and(|(option, _)| !is_replaced(option))
+        });
+        // MariaDB's driver accepts only its own scheme.
+        let start = if scheme.starts_with("maria") {
+            format!(
+                "jdbc:{scheme}://{}/{}?sslMode=disable",
+                variable("address"),
+                variable("database")
+            )
+        } else {
+            variable("jdbc")
+        };
+        let prefix = name.rsplit_once('.').unwrap_or_default().0;
+        properties.extend([
+            (name.to_owned(), [&*start].into_iter().chain(kept).join("&")),
+            (format!("{prefix}.username"), variable("user")),
+            (format!("{prefix}.password"), variable("password")),
+        ]);
+    }
+    properties
+}
+
+/// A password stays as it is, because a managed Redis accepts any.
+fn redis_properties(project: &Project) -> Vec<(String, String)> {
+    let standard = match project.boot_version() {
+        Some(..3) => &["spring.redis"][..],
+        Some(_) => &["spring.data.redis"],
+        None => &["spring.redis", "spring.data.redis"],
+    };
+    let standard =
+        standard.iter().copied().filter(|_| pattern("[rj]edis").is_match(&project.build()));
+    let own = project
+        .properties
+        .keys()
+        .filter_map(|name| name.strip_suffix(".host"))
+        .filter(|prefix| prefix.contains(REDIS.product));
+    let bound = pattern(r#"@ConfigurationProperties\([^"]*"([\w.-]*redis)""#);
+    let bound = project.sources().filter_map(|text| Some(bound.captures(text)?.get(1)?.as_str()));
+    let mut properties = Vec::new();
+    for prefix in standard.chain(own).chain(bound).unique() {
+        properties.extend(
+            ["host", "port"]
+                .map(|part| (format!("{prefix}.{part}"), format!("{{{{redis.{part}}}}}"))),
+        );
+        // The statements of a scenario use database 0.
+        let database = format!("{prefix}.database");
+        if project.properties.get(&database).is_some_and(|number| number != "0") {
+            properties.push((database, "0".to_owned()));
+        }
+    }
+    properties
+}
+
+fn redirects(project: &Project) -> BTreeMap<String, &'static str> {
+    let server = r#"(?:[^@"'\s/]*@)?([\w.-]+)(?::(\d+)|[/"'\s]|$)"#;
+    let redis = [
+        format!("(redis)://{server}"),
+        r#"(Jedis|JedisPool|StandaloneConfiguration)\((?:\w+, ?)?"([\w.-]+)"(?:, ?(\d+))?"#
+            .to_owned(),
+    ]
+    .map(|text| pattern(&text));
+    let (jdbc, mut found) = (pattern(&format!("{JDBC}{server}")), BTreeMap::new());
+    let texts = project.sources().chain(project.properties.values().map(String::as_str));
+    let to_redis = texts
+        .flat_map(|text| redis.iter().flat_map(|regex| regex.captures_iter(text)))
+        .map(|groups| (&REDIS, groups));
+    let to_database = project
+        .sources()
+        .flat_map(|text| jdbc.captures_iter(text))
+        .map(|groups| (product_of(&groups[1]), groups));
+    for (protocol, groups) in to_redis.chain(to_database) {
+        let port = groups
+            .get(3)
+            .and_then(|port| port.as_str().parse().ok())
+            .unwrap_or(protocol.default_port);
+        found.insert(format!("{}:{port}", &groups[2]), protocol.product);
+    }
+    found
+}
