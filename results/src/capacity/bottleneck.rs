@@ -52,10 +52,10 @@ pub(super) fn bottleneck(
     let key = match sale {
         Some(sale) => traced_key(facts, metrics, settings, sale),
         None => shape.skew.and(key_busy(facts, metrics)).filter(|used| {
-            let waited = metrics
-                .latencies
-                .get("wait")
-                .and_then(|wait| wait.at(settings.percentile()).or(wait.max));
+            let waits = metrics.latencies.iter().filter(|(name, _)| name.starts_with("wait"));
+            let waited = waits
+                .filter_map(|(_, wait)| wait.at(settings.percentile()).or(wait.max))
+                .reduce(f64::max);
             is_limit(*used, median_us(metrics, "hold.granted"), settings)
                 || *used >= QUEUEING && waited >= Some(slo_us / 2.0)
         }),

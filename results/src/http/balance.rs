@@ -338,8 +338,16 @@ mod tests {
         let rows = Rows { remaining: Some(remaining), orders: orders.to_vec() };
         let rows = Some([(0, rows)].into());
         let per_user = (!orders.contains(&NOBODY)).then_some(1);
-        let record =
-            HttpRecord::new(0, Log::Sale(SaleLog { stock: 2, per_user, rows, unchanged_ms: None }));
+        let record = HttpRecord::new(
+            0,
+            Log::Sale(SaleLog {
+                stock: 2,
+                per_user,
+                rows,
+                unchanged_ms: None,
+                ..SaleLog::default()
+            }),
+        );
         record.balances(&(0..).zip(replies).map(request).collect_vec()).remove(0)
     }
 

@@ -81,15 +81,15 @@ fn longest_hold(trace: &Trace, profile: &Profile) -> Option<TracedHold> {
             Some((None, sent[first].at_us..reply.at_us))
         },
     );
-    let (key, held) =
-        in_redis.chain(in_database).max_by_key(|(_, held)| held.end.saturating_sub(held.start))?;
+    let (key, span) =
+        in_redis.chain(in_database).max_by_key(|(_, span)| span.end.saturating_sub(span.start))?;
     let commands = steps
         .iter()
-        .filter(|step| step.kind == Kind::Request && held.contains(&step.at_us))
+        .filter(|step| step.kind == Kind::Request && span.contains(&step.at_us))
         .take(COMMANDS_MAX);
-    let ends = commands.clone().skip(1).map(|next| next.at_us).chain([held.end]);
+    let ends = commands.clone().skip(1).map(|next| next.at_us).chain([span.end]);
     let mut hold = TracedHold::default();
-    (hold.key, hold.hold_us) = (key.cloned(), held.end.saturating_sub(held.start));
+    (hold.key, hold.hold_us) = (key.cloned(), span.end.saturating_sub(span.start));
     for (step, end) in commands.zip(ends) {
         let mut command = TracedCommand::default();
         command.text = shortened(&step.text.split_whitespace().join(" "), 80);

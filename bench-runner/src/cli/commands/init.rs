@@ -40,7 +40,9 @@ pub(crate) fn run_with(
     let notes = match (from, curl) {
         (Some(APPLICATION), _) => application::fill_in(&mut text, curl.as_deref())?,
         (_, Some(_)) => {
-            return Err(Misuse("--curl is for an application; use it with --from app".into()).into());
+            return Err(
+                Misuse("--curl is for an application; use it with --from app".into()).into()
+            );
         }
         _ => Vec::new(),
     };

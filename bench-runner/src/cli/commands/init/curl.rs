@@ -80,7 +80,7 @@ impl Arguments {
                 "-e" | "--referer" | "-x" | "--proxy" => drop(value()?),
                 "-F" | "--form" => return Err(unsupported_body()),
                 _ if word.starts_with("--data") || word == "-d" || word == "--json" => {
-                    all.data.push(value()?)
+                    all.data.push(value()?);
                 }
                 _ if word.starts_with("-X") => all.method = Some(word[2..].to_owned()),
                 _ if word.starts_with("http") => all.url = word,
