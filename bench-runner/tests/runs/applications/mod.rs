@@ -2,12 +2,18 @@
 
 mod audit;
 mod caches;
+mod capacity;
 mod cases;
+mod init;
 mod limiters;
 mod load;
+mod logins;
 mod probe;
+mod redirects;
 mod safety;
+mod schemas;
 mod spring;
+mod startup;
 
 use std::net::TcpStream;
 use std::path::Path;
@@ -16,7 +22,7 @@ use std::process::Command;
 use serde_json::{Value, json};
 use test_servers::{eventually, free_port};
 
-use crate::support::{Bench, Ended, Running};
+use crate::support::{Bench, Ended, Running, files};
 
 const SHOP: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/runs/applications/shop");
 const PYTHON: &str = concat!(env!("CARGO_TARGET_TMPDIR"), "/../python-tools/bin/python");
@@ -39,14 +45,16 @@ pub(super) fn sale(design: &str) -> Value {
         "orders": "SELECT goods_id, user_id FROM orders",
         "per-user": 1,
     });
-    if matches!(design, "script" | "queued" | "coupon" | "failing") {
+    let is_in_redis =
+        matches!(design, "script" | "coupon" | "failing" | "warming" | "handed-over" | "slow-hold");
+    if design == "queued" || is_in_redis {
         sale["each-item"] = json!({ "redis": "SET stock:{{item}} {{stock}}" });
         sale["remaining"] = json!({ "redis": "GET stock:{{item}}" });
     }
     if matches!(design, "stale-copy" | "reserved" | "streamed") {
         sale["each-item"] = json!([sale["each-item"], { "redis": "SET stock:{{item}} {{stock}}" }]);
     }
-    if matches!(design, "script" | "coupon" | "failing") {
+    if is_in_redis {
         sale["orders"] = json!({ "redis": "SMEMBERS buyers:{{item}}" });
     }
     json!({ "http-sale": sale })
@@ -78,6 +86,48 @@ fn scenario(database: Option<&str>, designs: &[&str]) -> Value {
 /// The options of the first workload of `scenario`.
 fn options(scenario: &mut Value) -> &mut Value {
     &mut scenario["workloads"][0]["http-sale"]
+}
+
+/// The options of the application of `scenario`.
+fn app(scenario: &mut Value) -> &mut Value {
+    &mut scenario["strategies"][0]["app"]
+}
+
+/// Asserts that the application of `bench` sells to a crowd without a violation, and returns all output.
+#[track_caller]
+fn sells(bench: &Bench) -> String {
+    let output = exits(bench, &["audit", "--only", "race.contention"], 0);
+    assert_eq!(bench.run_json()["audit"][0]["result"], "pass", "{output}");
+    output
+}
+
+/// A shop whose companion needs so many `seconds` to store each order.
+fn with_consumer(seconds: &str) -> Value {
+    let mut scenario = scenario(None, &["handed-over"]);
+    app(&mut scenario)["processes"] =
+        json!({ "consumer": [PYTHON, "-B", format!("{SHOP}/startup.py"), seconds] });
+    app(&mut scenario)["schema"] = json!({ "redis": "XGROUP CREATE sales writers $ MKSTREAM" });
+    options(&mut scenario)["orders"] = json!({ "redis": "SMEMBERS orders:{{item}}" });
+    options(&mut scenario)["settle"] = "20s".into();
+    scenario
+}
+
+/// Writes a file below the folder of `bench`.
+fn write(bench: &Bench, path: &str, contents: impl AsRef<[u8]>) {
+    let path = bench.folder.path().join(path);
+    std::fs::create_dir_all(path.parent().unwrap()).unwrap();
+    std::fs::write(path, contents).unwrap();
+}
+
+/// Asserts that no file of the latest run has the word with which the secrets of these tests begin.
+#[track_caller]
+fn assert_no_saved_secret(bench: &Bench) {
+    for file in files(&bench.latest()) {
+        assert!(
+            !String::from_utf8_lossy(&std::fs::read(&file).unwrap()).contains("hush"),
+            "{file:?}"
+        );
+    }
 }
 
 /// Runs `subcommand` on the scenario of `bench`, and asserts its exit code. Returns all its output.

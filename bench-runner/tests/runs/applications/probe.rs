@@ -1,7 +1,6 @@
 //! A scenario that does not fit its application ends before the load, and says what does not fit.
 
 use serde_json::{Value, json};
-use test_servers::RedisServer;
 
 use super::{assert_has, exits, options, scenario};
 use crate::support::Bench;
@@ -38,17 +37,16 @@ fn an_application_that_fails_shows_its_log() {
     let output =
         failure(|it| it["strategies"][0]["app"]["env"]["REDIS_URL"] = "{{redis.port}}".into());
     assert_has(&output, &["instance A of the application", "Redis URL must specify"]);
-    let output =
-        failure(|it| options(it)["request"] = "POST /none?item={{item}}&user={{user}}".into());
-    assert_has(&output, &["← 500", "KeyError"]);
-}
-
-#[test]
-fn an_address_in_the_source_is_named_as_a_bypass() {
-    let own = RedisServer::start(&[]);
-    let env = json!({ "REDIS_URL": own.url(), "UNUSED": "{{redis.url}}" });
-    let output = failure(|it| it["strategies"][0]["app"]["env"] = env);
-    assert_has(&output, &["bypasses lockbench's proxy", &format!("port {}", own.port())]);
+    let mut scenario = scenario(None, &["script"]);
+    options(&mut scenario)["request"] = "POST /none?item={{item}}&user={{user}}".into();
+    let bench = Bench::new(&scenario.to_string());
+    let _running = bench.run(&["--allow-exec"]);
+    let printed =
+        || std::fs::read_to_string(bench.folder.path().join("stderr")).unwrap_or_default();
+    test_servers::eventually("the wait for a 5xx is explained", || {
+        printed().contains("KeyError: ")
+    });
+    assert_has(&printed(), &["← 500", "in case instance A is still starting"]);
 }
 
 #[test]

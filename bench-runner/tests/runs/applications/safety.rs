@@ -6,7 +6,7 @@ use itertools::Itertools as _;
 use serde_json::{Value, json};
 use test_servers::RedisServer;
 
-use super::{Instance, assert_has, exits, options, scenario};
+use super::{Instance, assert_has, assert_no_saved_secret, exits, options, scenario};
 use crate::runs::redis::transport::certificates;
 use crate::support::{Bench, alive, files, lockbench};
 
@@ -63,9 +63,7 @@ fn tokens_are_sent_and_never_shown_and_odd_users_stay_text() {
     assert_eq!(bench.cells(1)[0]["verdict"], "valid");
     let saved = files(&bench.latest());
     assert!(saved.iter().any(|it| it.ends_with("app-A.log")));
-    for file in saved {
-        assert!(!String::from_utf8_lossy(&fs::read(&file).unwrap()).contains("hush"), "{file:?}");
-    }
+    assert_no_saved_secret(&bench);
 }
 
 #[test]
@@ -105,9 +103,7 @@ fn an_application_that_fails_for_good_is_not_valid_and_its_secret_is_masked() {
     let report = bench.spawn(&mut command).ends().stdout;
     assert_has(&report, &["the key *** was rejected", "served none of its last"]);
     assert_eq!(bench.cells(1)[0]["verdict"], "unknown");
-    for file in files(&bench.latest()) {
-        assert!(!String::from_utf8_lossy(&fs::read(&file).unwrap()).contains("hush"), "{file:?}");
-    }
+    assert_no_saved_secret(&bench);
 }
 
 #[test]
@@ -146,4 +142,31 @@ fn requests_that_a_ceiling_keeps_apart_prove_nothing() {
         &exits(&Bench::new(&scenario.to_string()), &["run", "--details"], 1),
         &["while its requests overlapped"],
     );
+}
+
+#[test]
+fn one_url_is_tested_with_a_note_on_what_it_hides() {
+    let redis = RedisServer::start(&[]);
+    let (instance, mut scenario) =
+        (Instance::start(&redis.url(), None), scenario(None, &["script"]));
+    *super::app(&mut scenario) = json!({ "urls": [instance.url] });
+    scenario["backends"] = json!({ "redis": { "address": redis.url(), "disposable": true } });
+    assert_has(
+        &super::sells(&Bench::new(&scenario.to_string())),
+        &["cannot see which instance answers"],
+    );
+}
+
+#[test]
+fn a_header_of_variables_is_no_secret_unless_it_has_one() {
+    for value in ["sid=hush-1234; u={{user}}", "hush0123456789abcdef{{user}}"] {
+        assert_has(
+            &rejection(|scenario| options(scenario)["headers"] = json!({ "Cookie": value })),
+            &["looks like a secret"],
+        );
+    }
+    let mut scenario = scenario(None, &["script"]);
+    options(&mut scenario)["headers"] =
+        json!({ "Cookie": "lang=zh; sid=s-{{user}}", "authorization": "t{{user}}" });
+    exits(&Bench::new(&scenario.to_string()), &["plan"], 0);
 }

@@ -101,7 +101,7 @@ fn redis_properties(project: &Project) -> Vec<(String, String)> {
         .keys()
         .filter_map(|name| name.strip_suffix(".host"))
         .filter(|prefix| prefix.contains(REDIS.product));
-    let bound = pattern(r#"@ConfigurationProperties\([^"]*"([\w.-]*redis)""#);
+    let bound = pattern(r#"(?:@ConfigurationProperties\([^"]*"|\$\{)([\w.-]*redis)(?:"|\.host\b)"#);
     let bound = project.sources().filter_map(|text| Some(bound.captures(text)?.get(1)?.as_str()));
     let mut properties = Vec::new();
     for prefix in standard.chain(own).chain(bound).unique() {

@@ -14,6 +14,8 @@ from urllib.parse import parse_qsl, urlsplit
 
 import caches  # noqa: F401
 import limiters  # noqa: F401
+import sessions
+import startup  # noqa: F401
 import traps  # noqa: F401
 from designs import DESIGNS
 
@@ -29,17 +31,23 @@ class Handler(BaseHTTPRequestHandler):
         sys.stdout.write(f"{time.monotonic()} {token}\n")
         sys.stdout.flush()
         try:
-            user = token.removeprefix("Bearer hush-") or str(fields["user"])
+            if url.path in sessions.STEPS:
+                return self.answer(*sessions.STEPS[url.path](fields, self.headers))
+            user = sessions.user_of(self.headers) if "Cookie" in self.headers else token.removeprefix("Bearer hush-") or str(fields["user"])
+            if user is None:
+                return self.answer(401, {})
             reply = {"code": DESIGNS[url.path](int(fields.get("item", 0)), user), "padding": "x" * int(fields.get("pad", 0))}
             self.answer(200, reply)
         except Exception as error:
             traceback.print_exc()
             self.answer(500, {"error": repr(error), "token": token})
 
-    def answer(self, status, reply):
+    def answer(self, status, reply, headers=()):
         body = json.dumps(reply).encode()
         self.send_response_only(status)
         self.send_header("Content-Length", len(body))
+        for header in headers:
+            self.send_header(*header)
         self.end_headers()
         self.wfile.write(body)
 

@@ -1,0 +1,75 @@
+//! Users who log in before they buy.
+
+use serde_json::{Value, json};
+
+use super::{app, assert_has, assert_no_saved_secret, options, scenario, write};
+use crate::support::{Bench, lockbench};
+
+fn with_login() -> Value {
+    let mut scenario = scenario(None, &["script"]);
+    let sale = options(&mut scenario);
+    sale["request"] = "POST /script?item={{item}}".into();
+    sale["headers"] = json!({ "X-Token": "{{token}}", "X-Request": "{{uuid}}" });
+    sale["login"] = json!([
+     { "request": "POST /form", "capture": { "csrf": "header.x-csrf" } },
+     {
+         "request": "POST /login",
+         "form": { "user": "{{user}}", "csrf": "{{csrf}}", "password": "${PASSWORD}" },
+         "capture": { "token": "$.data.token" },
+     },
+    ]);
+    scenario
+}
+
+/// The output of `arguments`, which must have this exit `code` and reveal no secret.
+fn discreet(bench: &Bench, arguments: &[&str], code: i32) -> String {
+    let mut command = lockbench();
+    command
+        .args(arguments)
+        .args(["scenario.yaml", "--allow-exec", "--details"])
+        .env("PASSWORD", "hush \"&");
+    let ended = bench.spawn(&mut command).ends_within(5 * test_servers::PATIENCE);
+    let output = ended.stdout + &ended.stderr;
+    assert!(ended.code == Some(code) && !output.contains("hush"), "{output}");
+    assert_no_saved_secret(bench);
+    output
+}
+
+#[test]
+fn the_load_has_the_cookies_and_values_of_each_user() {
+    let mut scenario = with_login();
+    options(&mut scenario)["users"] = "users.csv".into();
+    options(&mut scenario)["headers"]["X-Name"] = "{{name}}".into();
+    let bench = Bench::new(&scenario.to_string());
+    write(
+        &bench,
+        "users.csv",
+        (0..30).fold("USER,Name\n".to_owned(), |rows, user| format!("{rows}u{user},张三\n")),
+    );
+    discreet(&bench, &["run"], 0);
+    assert_eq!(bench.cells(1)[0]["verdict"], "valid");
+}
+
+#[test]
+fn sessions_in_memory_are_created_on_each_instance_and_after_a_crash() {
+    let mut scenario = with_login();
+    app(&mut scenario)["env"]["LOCAL_SESSIONS"] = "true".into();
+    let bench = Bench::new(&scenario.to_string());
+    let output = discreet(&bench, &["audit", "--only", "holder.crash"], 0);
+    assert_eq!(bench.run_json()["audit"][0]["result"], "pass", "{output}");
+}
+
+#[test]
+fn a_failed_login_shows_its_step_and_no_token() {
+    for (option, name, value, expected) in [
+        ("capture", "token", "$.token", "no value for `token`"),
+        ("form", "password", "p{{user}}", "wrong password"),
+    ] {
+        let mut scenario = with_login();
+        options(&mut scenario)["login"][1][option][name] = value.into();
+        assert_has(
+            &discreet(&Bench::new(&scenario.to_string()), &["run"], 3),
+            &["request 2 of `login` failed for the user 1", expected],
+        );
+    }
+}

@@ -1,0 +1,38 @@
+"""A login in two steps, whose secrets are logged. With LOCAL_SESSIONS, the instances do not share their sessions."""
+
+import os
+import uuid
+from http.cookies import SimpleCookie
+
+from stores import cache
+
+store = {} if "LOCAL_SESSIONS" in os.environ else cache
+
+
+def secret():
+    value = f"hush{uuid.uuid4().hex}"
+    print(value, flush=True)
+    return value
+
+
+def form(fields, headers):
+    csrf = secret()
+    return 200, {}, [("X-Csrf", csrf), ("Set-Cookie", f"csrf={csrf}; Path=/")]
+
+
+def login(fields, headers):
+    if headers["Cookie"] != f"csrf={fields['csrf']}" or fields["password"] != 'hush "&':
+        return 403, {"error": "wrong password"}
+    sid, token = secret(), secret()
+    store[f"{sid} {token}"] = str(fields["user"]).encode()
+    return 200, {"data": {"token": token}}, [("Set-Cookie", f"sid={sid}; HttpOnly"), ("Set-Cookie", "csrf=x; Max-Age=0")]
+
+
+def user_of(headers):
+    (sid,) = SimpleCookie(headers["Cookie"]).values()
+    assert cache.sadd("requests", uuid.UUID(headers["X-Request"]).hex)
+    user = store.get(f"{sid.value} {headers['X-Token']}")
+    return user and user.decode()
+
+
+STEPS = {"/form": form, "/login": login}
