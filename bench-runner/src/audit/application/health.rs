@@ -11,6 +11,7 @@ use strategies::clock::Moment;
 use tokio::time::sleep;
 
 use crate::application::commands::Key;
+use crate::application::process::instance::Instance;
 use crate::application::process::routes::name;
 use crate::audit::application::lock_state::{
     Held, age_leftovers, connection, delete_leftovers, expire, look, shown, without_lease,
@@ -20,6 +21,9 @@ use crate::audit::application::stage::{PAUSE, Stage};
 
 /// How long an instance may take to work again after a fault. Lettuce waits up to 30 s before it reconnects.
 const RECOVERS_WITHIN: Duration = Duration::from_secs(40);
+
+/// That time begins anew after a start, which may take longer, up to this many times.
+const RESTARTS: usize = 3;
 
 /// An instance is in a loop if it has sent this many writes for earlier items.
 const REPETITIONS: usize = 5;
@@ -80,9 +84,14 @@ impl Survey {
 
 /// Says which instance no longer works, and why; nothing if all do. Ends every fault first.
 pub(super) async fn damage(stage: &mut Stage<'_>, profile: &Profile) -> Result<Vec<Message>> {
-    let (mut survey, began) = (Survey::new(stage, stage.all_store_orders), Moment::now());
+    let mut restarts = 0..RESTARTS;
+    let (mut survey, mut began) = (Survey::new(stage, stage.all_store_orders), Moment::now());
     while let Some(instance) = survey.suspect() {
+        let is_down = !stage.instances().iter().all(Instance::is_running);
         stage.heal().await?;
+        if is_down && restarts.next().is_some() {
+            began = Moment::now();
+        }
         let locks = age_leftovers(stage, &profile.acquires()).await?;
         let waited = Moment::now().since(began);
         // A consumer that is merely slower than the others gets its turn while those are paused.
