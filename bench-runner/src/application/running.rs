@@ -17,7 +17,7 @@ use strategies::strategy::{BackendKind, Endpoints, ServerAddress};
 use crate::application::account::Account;
 use crate::application::files::Files;
 use crate::application::process::instance::Instance;
-use crate::application::process::launch::Launch;
+use crate::application::process::launch::{Launch, scrub_logs};
 use crate::application::process::routes::Routes;
 use crate::application::stores::Stores;
 use crate::ceilings::guard::Guard;
@@ -176,6 +176,16 @@ impl Running {
             instance.routes.release();
             // An instance that has exited is reported elsewhere.
             let _ = instance.signal(Signal::SIGCONT);
+        }
+    }
+}
+
+impl Drop for Running {
+    /// A line with a new session may have been on its way to a log during the login.
+    fn drop(&mut self) {
+        self.instances.clear();
+        if let Err(error) = scrub_logs(&self.launch.logs, &self.launch.mask) {
+            tracing::warn!(%error, "could not mask the logs");
         }
     }
 }

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use anyhow::{Context as _, Result};
 use itertools::Itertools as _;
 use results::text::message::text;
+use strategies::clock::Moment;
 use strategies::driver::secrets::Mask;
 use strategies::internal::application::{Application, mask};
 use strategies::strategy::BackendKind;
@@ -41,6 +42,10 @@ impl Testbed {
                 Some(self.launch_application(cell, application, count).await?);
         }
         let was_used = self.application()?.instances.iter().any(Instance::is_running);
+        // Their errors are no longer those of a start.
+        for instance in &mut self.application_mut()?.instances {
+            instance.ready_by = Moment::now();
+        }
         let mut probed = self.start_and_probe(cell, workload).await;
         let running = self.application_mut()?;
         // An earlier fault may have left broken connections in the pools, or the application requires TLS.

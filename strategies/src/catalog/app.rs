@@ -36,8 +36,8 @@ Starts one instance of `command` for each agent, which needs `--allow-exec`, or 
 instances at `urls`. It applies only to HTTP workloads. See [Testing an application](applications.md).
 
 `command` and `env` take the variables `{{port}}` and `{{instance}}`, and those of a backend, such as \
-`{{redis.host}}`: `host`, `port`, `address`, `url`, `user`, `password`, `database` and `jdbc`. The variables select the \
-backends. `lease` only states the lease of the application, for timing faults.
+`{{redis.host}}`: `host`, `port`, `address`, `url`, `user`, `password`, `database` and `jdbc`. The variables and `redirect` select the \
+backends; see [Setting up an application](application-setup.md). `lease` only states the lease of the application, for timing faults.
 
 **Limitations.** lockbench sees replies and stored rows, not holds, so it reports no hold times and no \
 `mutual-exclusion`.
@@ -51,7 +51,7 @@ fn invalid<T>(path: &str, message: impl Into<String>) -> Result<T, OptionError> 
 }
 
 fn build(block: &Value) -> Result<Box<dyn Strategy>, OptionError> {
-    let application: Application = options::read(block)?;
+    let application: Application = options::read(block).or_else(|error| if error.path == "schema" { invalid("schema", "expected a path, a block with `command` and its list of words, a block with `redis`, or a list of these") } else { Err(error) })?;
     match (application.is_started(), application.urls.is_empty()) {
         (true, true) => check_command(&application)?,
         (false, false) => check_urls(&application)?,

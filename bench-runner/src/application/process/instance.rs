@@ -131,7 +131,10 @@ impl Instance {
     async fn wait_until_listening(&self, limit: Duration) -> Result<String> {
         let (mut notice, count_port) = (Moment::now() + NOTICE_AFTER, self.port);
         let elsewhere = || {
-            let ports = local_ports::select(0, &self.sockets()).iter().join(", ");
+            let ports = local_ports::select(0, &self.sockets())
+                .iter()
+                .filter(|port| **port != count_port)
+                .join(", ");
             (!ports.is_empty()).then(|| text!("app-other-port", ports, count_port))
         };
         loop {
