@@ -13,7 +13,8 @@ strategies:
         SPRING_DATASOURCE_URL: "{{mysql.jdbc}}"      # or postgres.jdbc, and so on
         SPRING_DATASOURCE_USERNAME: "{{mysql.user}}"
         SPRING_DATASOURCE_PASSWORD: "{{mysql.password}}"
-      schema: schema.sql                             # runs once; omit it if the application creates its tables
+      schema: schema.sql                             # a dump or migrations; omit it if the application creates its tables
+      # redirect: { "localhost:6379": redis }        # for an address in its source
       # For running instances, replace all of the above, and give their servers in `backends`:
       # urls: ["http://127.0.0.1:8080", "http://127.0.0.1:8081"]
 
@@ -22,6 +23,7 @@ workloads:
       request: "POST /seckill?item={{item}}&user={{user}}"
       # json: { goodsId: "{{item}}" }                # or form
       # users: users.csv                             # a header row, as in user,token; each column is a variable
+      # login: [{ request: "POST /login?user={{user}}" }]
       # headers: { Authorization: "Bearer {{token}}" }
 
       # What a reply means, by its status, by text that it contains, or by a JSON field. Any other reply is unknown.

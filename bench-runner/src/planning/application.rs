@@ -109,7 +109,11 @@ impl Subject<'_> {
         let is_managed = database
             .and_then(|kind| backends.spec(kind))
             .is_some_and(|spec| spec.external().is_empty());
-        let account = (self.application.database.is_some() && !is_managed).then(|| ValidationError::at(place(self.strategy, "database"), "`database` needs a managed MySQL or PostgreSQL").remedy("name one in `redirect` or in a variable; an external server has these in its address"));
+        let remedy =
+            "name one in `redirect` or in a variable; an external server has these in its address";
+        let problem = "`database` needs a managed MySQL or PostgreSQL";
+        let account = (self.application.database.is_some() && !is_managed)
+            .then(|| ValidationError::at(place(self.strategy, "database"), problem).remedy(remedy));
         let rate = loads::highest_rate(&scenario.loads);
         errors
             .chain(account)

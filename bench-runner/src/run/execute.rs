@@ -25,7 +25,6 @@ use crate::run::disk::{self, Reserve};
 use crate::run::drivers;
 use crate::run::environment::Environment;
 use crate::run::explore;
-use crate::run::interrupt::interruptible;
 use crate::run::judging::Ledger;
 use crate::run::limits;
 use crate::run::metrics_server::MetricsServer;
@@ -35,6 +34,7 @@ use crate::run::testbeds::Testbeds;
 use crate::run::trials::Trials;
 use crate::store::run_directory::{DEFAULT_OUT, RUN_FILE, RunDirectory, SCENARIO_FILE};
 use crate::trial::progress::{Display, Loudness};
+use crate::trial::stage::interruptible;
 
 /// What is to be run, and how.
 #[derive(Debug, Clone)]

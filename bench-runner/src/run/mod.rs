@@ -10,7 +10,7 @@ pub mod execute;
 mod explore;
 pub(crate) mod filesystem;
 pub mod gates;
-mod interrupt;
+
 pub(crate) mod jit;
 pub mod judging;
 pub mod limits;

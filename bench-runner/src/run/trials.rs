@@ -21,7 +21,6 @@ use crate::fleet::Fleet;
 use crate::os::signals::Signals;
 use crate::plan::{Cell, Keep, Plan};
 use crate::planning::{OVERHEAD, cleanup_time};
-use crate::run::interrupt::interruptible;
 use crate::run::judging::{self, Ledger, reuse};
 use crate::run::source::{self, Batch};
 use crate::run::testbeds::{Servers, Testbeds};
@@ -30,7 +29,7 @@ use crate::store::run_directory::{RUN_FILE, RunDirectory};
 use crate::trial::progress::{Display, Loudness};
 use crate::trial::schedule::seed_of;
 use crate::trial::spec::TrialSpec;
-use crate::trial::stage::TrialContext;
+use crate::trial::stage::{TrialContext, interruptible};
 use crate::trial::{self, Taken};
 
 /// What all trials of a run share.

@@ -6,6 +6,7 @@ use std::time::Duration;
 use results::text::escape::shell;
 use results::text::message::text;
 
+use crate::failure::Failure;
 use crate::os::signals::Signals;
 use crate::os::terminal;
 use crate::store::run_directory::RunDirectory;
@@ -73,5 +74,18 @@ impl TrialContext<'_> {
     pub(crate) fn warn_of_keys(&self, what: &str, error: &anyhow::Error) {
         let (why, path) = (format!("{error:#}"), shell(self.directory.path().display()));
         terminal::warn(&text!("run-keys-left", what, why, path));
+    }
+}
+
+/// The result of `work`, unless the user interrupts first.
+pub(crate) async fn interruptible<T>(
+    mut signals: Signals,
+    before: &str,
+    work: impl Future<Output = Result<T, Failure>>,
+) -> Result<T, Failure> {
+    tokio::select! {
+        biased;
+        done = Box::pin(work) => done,
+        exit = signals.stop() => Err(Failure { exit, error: anyhow::anyhow!(text!("stopped-before", what = before)) }),
     }
 }

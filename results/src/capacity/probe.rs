@@ -8,8 +8,9 @@ use crate::capacity::settings::{Settings, Shape};
 use crate::check::checked_trial::{self, CheckError, RESULT_FILE, TRIAL_FILE};
 use crate::check::trial_result::findings::counted_findings;
 use crate::history::trial::TrialFacts;
+use crate::http::hold::TracedHold;
 use crate::http::record::{HttpRecord, SaleLog};
-use crate::run::capacity::{Bottleneck, ProbeResult, ProbeSpec, TracedHold};
+use crate::run::capacity::{Bottleneck, ProbeResult, ProbeSpec};
 use crate::run::wording::LONGEST_US;
 
 /// The file in a trial's folder that records the load of the probe.

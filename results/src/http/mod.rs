@@ -4,6 +4,7 @@
 //! `docs/decisions/0023-applications.md`.
 
 pub(crate) mod balance;
+pub(crate) mod hold;
 pub(crate) mod quota;
 pub(crate) mod rebuilds;
 pub(crate) mod record;

@@ -7,10 +7,10 @@ use std::path::Path;
 use serde::{Deserialize, Serialize};
 
 use crate::fs::regular_file;
+use crate::http::hold::TracedHold;
 use crate::http::quota::Quota;
 use crate::http::rebuilds::CacheLog;
 use crate::http::request::HttpRequest;
-use crate::run::capacity::TracedHold;
 
 /// The file of the record; present only in the trials of an application.
 pub const RECORD_FILE: &str = "application.json";

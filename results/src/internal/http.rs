@@ -1,6 +1,7 @@
 //! What the runner and the workload need to record and check a trial of an application.
 
 pub use crate::http::balance::{Anomaly, Balance, overlap};
+pub use crate::http::hold::{TracedCommand, TracedHold};
 pub use crate::http::quota::{Excess, Limiting, Quota};
 pub use crate::http::rebuilds::{CacheLog, Rebuild};
 pub use crate::http::record::{HttpRecord, Log, RECORD_FILE, Rows, SaleLog, Unloaded};

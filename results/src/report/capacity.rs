@@ -4,10 +4,11 @@
 mod sizing;
 
 use crate::capacity::Settings;
+use crate::http::hold::TracedHold;
 use crate::report::group::Group;
 use crate::report::value::Value;
 use crate::run::RunResult;
-use crate::run::capacity::{Bottleneck, Capacity, ProbeResult, Scalability, Stage, TracedHold};
+use crate::run::capacity::{Bottleneck, Capacity, ProbeResult, Scalability, Stage};
 use crate::run::wording::{duration, number, percentage};
 use crate::text::lang::{Lang, tr};
 pub(super) use sizing::bottleneck;

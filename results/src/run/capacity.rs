@@ -6,6 +6,7 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::http::hold::TracedHold;
 use crate::workload::segments::Segments;
 
 /// The highest arrival rate at which one cell meets the SLO.
@@ -41,38 +42,9 @@ pub struct Capacity {
     pub scalability: Option<Scalability>,
     /// The lock of an application, as requests that ran alone held it; absent if none was seen.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub hold: Option<TracedHold>,
+    pub(crate) hold: Option<TracedHold>,
     /// Every probe (trial of the search), in order.
     pub probes: Vec<ProbeResult>,
-}
-
-/// The longest hold of a lock that the buyers of one item share, in a typical request that ran alone.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[non_exhaustive]
-pub struct TracedHold {
-    /// Its key in Redis, with `{{item}}` for the item; `null` for a lock in the database.
-    pub key: Option<String>,
-    /// How long it was held.
-    pub hold_us: u64,
-    /// The commands from the acquire to the release.
-    pub commands: Vec<TracedCommand>,
-}
-
-/// A command under a lock.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[non_exhaustive]
-pub struct TracedCommand {
-    /// Its text, shortened and without secrets.
-    pub text: String,
-    /// The time until the next command, which includes the application's own work.
-    pub duration_us: u64,
-}
-
-impl TracedHold {
-    /// Whether each item has its own lock.
-    pub(crate) fn is_per_item(&self) -> bool {
-        self.key.as_ref().is_none_or(|key| key.contains("{{item}}"))
-    }
 }
 
 /// What limits the rate.

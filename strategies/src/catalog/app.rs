@@ -51,7 +51,17 @@ fn invalid<T>(path: &str, message: impl Into<String>) -> Result<T, OptionError> 
 }
 
 fn build(block: &Value) -> Result<Box<dyn Strategy>, OptionError> {
-    let application: Application = options::read(block).or_else(|error| if error.path == "schema" { invalid("schema", "expected a path, a block with `command` and its list of words, a block with `redis`, or a list of these") } else { Err(error) })?;
+    let application: Application = options::read(block).or_else(|error| {
+        if error.path == "schema" {
+            invalid(
+                "schema",
+                "expected a path, a block with `command` and its list of words, \
+                 a block with `redis`, or a list of these",
+            )
+        } else {
+            Err(error)
+        }
+    })?;
     match (application.is_started(), application.urls.is_empty()) {
         (true, true) => check_command(&application)?,
         (false, false) => check_urls(&application)?,

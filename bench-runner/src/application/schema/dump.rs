@@ -7,6 +7,7 @@ use std::path::Path;
 
 use anyhow::Result;
 use regex::bytes::{Captures, Regex};
+use strategies::net::protocol::MYSQL;
 use strategies::sql::dialect::Dialect;
 
 use crate::application::files::{decode, read};
@@ -15,6 +16,8 @@ const BYTES_MAX: u64 = 2 << 30;
 
 /// The start of a dump, which has its origin and its character set.
 const HEADER: usize = 2048;
+
+const SYSTEM_DATABASES: [&str; 3] = [MYSQL.product, "sys", "template1"];
 
 /// What only the original server or its own client accepts.
 const MYSQL_ORIGIN: &str = r"^/\*M?!999999\\-.*\*/|^SET @@GLOBAL.GTID_PURGED[^;]*;|\bDEFINER ?= ?`[^`]*`@`[^`]*`|NO_AUTO_CREATE_USER,|,NO_AUTO_CREATE_USER";
@@ -86,9 +89,7 @@ impl Dump {
     /// The last database that it switches to, other than those of the system.
     pub(super) fn used_database(&self) -> Option<String> {
         let names = self.find(r#"(?:(?:^|;)[ \t]*USE\b|^\\c(?:onnect)? (?:.*dbname=')?)[ `"]*([^\s`"';]+)[`"' ]*(?:;|\r?$)"#);
-        names
-            .into_iter()
-            .rfind(|name| !name.starts_with("template") && !["mysql", "sys"].contains(&&**name))
+        names.into_iter().rfind(|name| !SYSTEM_DATABASES.contains(&&**name))
     }
 
     /// The database that its header names.

@@ -3,8 +3,7 @@
 use anyhow::Result;
 use itertools::Itertools as _;
 use results::audit::timeline::Kind;
-use results::internal::http::Unloaded;
-use results::run::capacity::{TracedCommand, TracedHold};
+use results::internal::http::{TracedCommand, TracedHold, Unloaded};
 use traffic::proxy::tap::shortened;
 use workloads::internal::Terms;
 
@@ -88,13 +87,13 @@ fn longest_hold(trace: &Trace, profile: &Profile) -> Option<TracedHold> {
         .filter(|step| step.kind == Kind::Request && span.contains(&step.at_us))
         .take(COMMANDS_MAX);
     let ends = commands.clone().skip(1).map(|next| next.at_us).chain([span.end]);
-    let mut hold = TracedHold::default();
-    (hold.key, hold.hold_us) = (key.cloned(), span.end.saturating_sub(span.start));
-    for (step, end) in commands.zip(ends) {
-        let mut command = TracedCommand::default();
-        command.text = shortened(&step.text.split_whitespace().join(" "), 80);
-        command.duration_us = end.saturating_sub(step.at_us);
-        hold.commands.push(command);
-    }
-    Some(hold)
+    let commands = commands.zip(ends).map(|(step, end)| TracedCommand {
+        text: shortened(&step.text.split_whitespace().join(" "), 80),
+        duration_us: end.saturating_sub(step.at_us),
+    });
+    Some(TracedHold {
+        key: key.cloned(),
+        hold_us: span.end.saturating_sub(span.start),
+        commands: commands.collect(),
+    })
 }

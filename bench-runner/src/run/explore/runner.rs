@@ -14,12 +14,12 @@ use crate::failure::Failure;
 use crate::plan::{Network, Plan};
 use crate::run::explore::candidate::Candidate;
 use crate::run::explore::space::Space;
-use crate::run::interrupt::interruptible;
 use crate::run::testbeds::Testbeds;
 use crate::run::trials::Trials;
 use crate::run::{judging, limits};
 use crate::trial::schedule::{Job, seed_of};
 use crate::trial::spec::TrialSpec;
+use crate::trial::stage::interruptible;
 use crate::trial::{self, Taken, footprint};
 
 /// A candidate runs as a trial of the audit's cell, so that `lockbench clean` can derive its keys.

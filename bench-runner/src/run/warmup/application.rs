@@ -14,11 +14,10 @@ use crate::failure::Failure;
 use crate::os::process::Process;
 use crate::plan::Plan;
 use crate::plan::resolved::ResolvedCell;
-use crate::run::interrupt::interruptible;
 use crate::run::jit;
 use crate::trial::run_spec;
 use crate::trial::spec::TrialSpec;
-use crate::trial::stage::TrialContext;
+use crate::trial::stage::{TrialContext, interruptible};
 
 const READY: &str = "the application was ready";
 

@@ -83,7 +83,7 @@ impl Arguments {
                     all.data.push(value()?);
                 }
                 _ if word.starts_with("-X") => all.method = Some(word[2..].to_owned()),
-                _ if word.starts_with("http") => all.url = word,
+                _ if word.contains("://") => all.url = word,
                 _ => {}
             }
         }
