@@ -54,6 +54,10 @@ pub(crate) fn errors(
         all.flat_map(|it| repeat(it).zip(it.strategies.iter().chain(&it.workloads)))
     {
         let option = |name| wanted.options.as_ref()?.get(name).filter(|it| !it.is_empty());
+        for node in ["request", "json", "form", "login", "database"].into_iter().filter_map(option)
+        {
+            check_references(node, environment, &mut errors);
+        }
         match (wanted.name, option("env").or_else(|| option("headers")), option("config")) {
             (
                 "external" | "app" | "http-sale" | "http-rate-limit" | "http-cache",
@@ -80,6 +84,29 @@ pub(crate) fn errors(
         }
     }
     errors
+}
+
+/// Reports each `${NAME}` in and below `node` that is not set. Any other `${` is text in a request.
+fn check_references(node: &Node, environment: Environment<'_>, errors: &mut Vec<ValidationError>) {
+    match &node.shape {
+        Shape::Scalar(scalar) => {
+            let names =
+                scalar.text.split("${").skip(1).filter_map(|rest| Some(rest.split_once('}')?.0));
+            for name in names.filter(|name| !name.is_empty() && secrets::is_variable_name(name)) {
+                expand(&format!("${{{name}}}"), node.place, environment, errors);
+            }
+        }
+        Shape::List(items) => {
+            for item in items {
+                check_references(item, environment, errors);
+            }
+        }
+        Shape::Map(pairs) => {
+            for pair in pairs {
+                check_references(&pair.value, environment, errors);
+            }
+        }
+    }
 }
 
 fn contains_value(plan: &Value, text: &str) -> bool {

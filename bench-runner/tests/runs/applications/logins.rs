@@ -73,3 +73,13 @@ fn a_failed_login_shows_its_step_and_no_token() {
         );
     }
 }
+
+#[test]
+fn an_unset_variable_is_a_validation_error() {
+    let mut scenario = with_login();
+    options(&mut scenario)["login"][1]["form"]["password"] = "${UNSET_IN_TESTS}".into();
+    assert_has(
+        &super::exits(&Bench::new(&scenario.to_string()), &["run"], 2),
+        &["scenario.yaml:1", "`UNSET_IN_TESTS` is not set"],
+    );
+}

@@ -125,7 +125,8 @@ fn assert_no_saved_secret(bench: &Bench) {
     for file in files(&bench.latest()) {
         assert!(
             !String::from_utf8_lossy(&std::fs::read(&file).unwrap()).contains("hush"),
-            "{file:?}"
+            "{}",
+            file.display()
         );
     }
 }
