@@ -114,6 +114,7 @@ fn a_write_without_the_lock_is_explained_by_what_preceded_it() {
     for (design, property, cause) in [
         ("ignored-timeout", "holder.slow", "wrote-after-timeout"),
         ("ignored-error", "lock-server.down", "wrote-after-error"),
+        ("error-after-session", "lock-server.down", "wrote-after-error"),
         ("foreign-release", "race.commit", "removed-foreign-lock"),
     ] {
         assert_found("mysql", property, &[(design, property, Some(cause))]);

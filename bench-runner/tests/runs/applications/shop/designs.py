@@ -185,6 +185,15 @@ def ignored_error(item, user):
 
 
 @design
+def error_after_session(item, user):
+    cache.get(f"session:{user}")
+    try:
+        return locked(item, user)
+    except redis.RedisError:
+        return unlocked(item, user)
+
+
+@design
 def foreign_release(item, user):
     try:
         return unlocked(item, user) if cache.set(f"lock:{item}", user, nx=True, ex=10) else BUSY
