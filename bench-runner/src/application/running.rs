@@ -13,6 +13,7 @@ use results::internal::http::Unloaded;
 use results::text::message::text;
 use strategies::internal::application::Application;
 use strategies::strategy::{BackendKind, Endpoints, ServerAddress};
+use traffic::proxy::recording::Recording;
 
 use crate::application::account::Account;
 use crate::application::files::Files;
@@ -29,6 +30,8 @@ pub(crate) struct Applications {
     pub(crate) files: Files,
     pub(crate) running: Option<Running>,
     pub(crate) logs: PathBuf,
+    /// That of the current trial, under `--trace-wire`.
+    pub(crate) recording: Option<Arc<Recording>>,
     /// In a capacity search, what single requests have shown of each cell.
     pub(crate) unloaded: BTreeMap<String, Unloaded>,
     /// The checksums of the schemas that were created.

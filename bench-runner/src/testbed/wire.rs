@@ -1,12 +1,15 @@
 //! Records the traffic between the agents of a trial and the lock's servers.
 
 use std::path::Path;
+use std::sync::Arc;
 
 use anyhow::Result;
 use results::internal::extension::TraceWire;
-use results::trace::wire::{WIRE_FILE, agent_name};
+use results::text::message::text;
+use results::trace::wire::{WIRE_FILE, WIRE_MAX, agent_name};
 use strategies::strategy::BackendKind;
-use traffic::internal::tap::Decoding;
+use traffic::internal::tap::{Decoding, record_into, stop_recording};
+use traffic::proxy::recording::Recording;
 
 use crate::backends::backend::Backend;
 use crate::plan::Cell;
@@ -17,6 +20,17 @@ impl Testbed {
     /// If `cell` is traced, records its new connections into the trial's `folder`.
     pub(crate) async fn start_recording(&mut self, cell: &Cell, folder: &Path) -> Result<()> {
         if !is_traced(cell) {
+            return Ok(());
+        }
+        // An application has opened its connections already, and only its own taps know its sessions.
+        if let Some(running) = &self.applications.running {
+            let recording = Recording::create(&folder.join(WIRE_FILE), &[], WIRE_MAX)?;
+            for (agent, instance) in (0..).zip(&running.instances) {
+                for tap in instance.routes.taps() {
+                    record_into(tap, Arc::clone(&recording), agent_name(agent));
+                }
+            }
+            self.applications.recording = Some(recording);
             return Ok(());
         }
         let used = |kind| kind != BackendKind::Witness && cell.needs.contains(&kind);
@@ -39,6 +53,15 @@ impl Testbed {
     pub(crate) async fn end_recording(&mut self, cell: &Cell) -> Option<String> {
         if !is_traced(cell) {
             return None;
+        }
+        if let Some(recording) = self.applications.recording.take() {
+            self.application()
+                .ok()?
+                .instances
+                .iter()
+                .flat_map(|instance| instance.routes.taps())
+                .for_each(stop_recording);
+            return recording.end().err().map(|why| text!("stopped-recording-incomplete", why));
         }
         self.link.record(&WireRequest::EndRecording).await.err().map(|error| format!("{error:#}"))
     }

@@ -5,7 +5,7 @@ use std::sync::atomic::Ordering;
 
 use strategies::driver::secrets::Mask;
 
-use crate::proxy::recording::Track;
+use crate::proxy::recording::{Recording, Track};
 pub use crate::proxy::tap::decoding::Decoding;
 pub use crate::proxy::tap::observer::{
     Attention, Content, Execution, Observed, Observer, Obstacle,
@@ -47,4 +47,17 @@ pub fn accept_passwords(tap: &Tap) {
 /// Whether a client of `tap` has sent a password that its server would have rejected.
 pub fn has_accepted_password(tap: &Tap) -> bool {
     tap.has_accepted_password.load(Ordering::Relaxed)
+}
+
+/// Makes `tap` write all traffic to `recording` as that of `client`, also that of its open connections.
+pub fn record_into(tap: &Tap, recording: Arc<Recording>, client: String) {
+    *tap.diversion() = Some(Box::new(move |connection, mut step| {
+        step.client.clone_from(&client);
+        recording.add(connection, step);
+    }));
+}
+
+/// Ends [`record_into`].
+pub fn stop_recording(tap: &Tap) {
+    *tap.diversion() = None;
 }

@@ -41,7 +41,7 @@ impl Recording {
         Ok(Arc::new(Self { mask, connections, limit, file }))
     }
 
-    fn add(&self, connection: u64, step: Step) {
+    pub(crate) fn add(&self, connection: u64, step: Step) {
         let mut file = self.file.lock().unwrap_or_else(PoisonError::into_inner);
         let Ok((writer, size)) = &mut *file else { return };
         let at_us = step.at_us;

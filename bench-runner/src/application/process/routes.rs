@@ -160,7 +160,7 @@ impl Routes {
     }
 
     pub(crate) fn has_accepted_password(&self) -> bool {
-        self.tapped.iter().any(|route| has_accepted_password(&route.tap))
+        self.taps().any(has_accepted_password)
     }
 
     /// The backends that have a proxy.
@@ -233,6 +233,10 @@ impl Routes {
         {
             route.proxy.set(condition.clone());
         }
+    }
+
+    pub(crate) fn taps(&self) -> impl Iterator<Item = &Tap> {
+        self.tapped.iter().map(|route| &*route.tap)
     }
 
     /// Delivers what the taps hold back.

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use results::history::injection::property::Property;
-use results::internal::extension::{AuditSettings, Extension as _};
+use results::internal::extension::{AuditSettings, Extension as _, TraceWire};
 use results::text::message::text;
 use strategies::clock::Moment;
 
@@ -69,7 +69,9 @@ async fn start(
 fn keeps_taps(plan: &Plan) -> bool {
     let is_watched = |cell: ResolvedCell| {
         cell.application().is_some_and(|(_, workload)| {
-            !cell.faults.is_empty() || kinds::of(workload).needs_taps()
+            !cell.faults.is_empty()
+                || TraceWire::is_on(&cell.head.options)
+                || kinds::of(workload).needs_taps()
         })
     };
     plan.server_warmup.is_zero()

@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 
 use super::{app, assert_has, assert_no_saved_secret, options, scenario, write};
-use crate::support::{Bench, lockbench};
+use crate::support::{Bench, files, lockbench};
 
 fn with_login() -> Value {
     let mut scenario = scenario(None, &["script"]);
@@ -46,7 +46,16 @@ fn the_load_has_the_cookies_and_values_of_each_user() {
         "users.csv",
         (0..30).fold("USER,Name\n".to_owned(), |rows, user| format!("{rows}u{user},张三\n")),
     );
-    discreet(&bench, &["run"], 0);
+    discreet(&bench, &["run", "--trace-wire"], 0);
+    let wire =
+        files(&bench.latest()).into_iter().find(|file| file.ends_with("wire.jsonl")).unwrap();
+    let wire = std::fs::read_to_string(wire).unwrap();
+    // Every request looks its session up, also on a connection from before the trial.
+    assert!(
+        wire.matches("*** ***").count() as u64
+            >= bench.cells(1)[0]["outcomes"]["granted"].as_u64().unwrap().max(1),
+        "{wire}"
+    );
     assert_eq!(bench.cells(1)[0]["verdict"], "valid");
 }
 

@@ -120,7 +120,11 @@ impl Conversation {
             let recorded =
                 !HOUSEKEEPING.contains(&&*name) && self.attends(Content::Command(&command.words()));
             if recorded {
-                self.tap.record(Kind::Request, &command.as_command(&|it| self.tap.safe(it)));
+                self.tap.record(
+                    self.connection,
+                    Kind::Request,
+                    &command.as_command(&|it| self.tap.safe(it)),
+                );
             }
             self.unanswered.push_back(recorded);
             self.in_transaction =
@@ -167,7 +171,7 @@ impl Conversation {
         }
         lines.retain(|_| !self.ignored);
         for line in &lines {
-            self.tap.record(kind, &self.tap.safe_line(&line.text()));
+            self.tap.record(self.connection, kind, &self.tap.safe_line(&line.text()));
         }
         !lines.is_empty()
     }
@@ -181,7 +185,11 @@ impl Conversation {
         for reply in &replies {
             let published = matches!(&*reply.name(), "MESSAGE" | "PMESSAGE" | "SMESSAGE");
             if published || self.unanswered.pop_front().unwrap_or(true) {
-                self.tap.record(Kind::Reply, &reply.as_reply(&|it| self.tap.safe(it)));
+                self.tap.record(
+                    self.connection,
+                    Kind::Reply,
+                    &reply.as_reply(&|it| self.tap.safe(it)),
+                );
                 answered |= !published;
             }
         }

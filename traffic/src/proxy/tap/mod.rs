@@ -18,7 +18,7 @@ mod sql;
 mod zookeeper;
 
 use std::sync::atomic::AtomicBool;
-use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
 use results::audit::timeline::{Kind, Step};
 use strategies::clock::Moment;
@@ -46,6 +46,8 @@ pub struct Tap {
     /// Without one, every request is recorded.
     pub(crate) observer: OnceLock<Observer>,
     pub(crate) hides_tls: AtomicBool,
+    /// While there is one, it gets all traffic in the place of `sink`, whatever the observer says.
+    diversion: Mutex<Option<Diversion>>,
     /// Whether it accepts any Redis password in the place of its server, and whether it has had to.
     pub(crate) accepts_passwords: AtomicBool,
     pub(crate) has_accepted_password: AtomicBool,
@@ -54,6 +56,9 @@ pub struct Tap {
     /// The effect of the trap, once it has triggered.
     triggered: watch::Sender<Option<Effect>>,
 }
+
+/// Takes each step with the number of its connection.
+type Diversion = Box<dyn Fn(u64, Step) + Send>;
 
 impl std::fmt::Debug for Tap {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
@@ -88,6 +93,7 @@ impl Tap {
             accepts_passwords,
             has_accepted_password,
             trap,
+            diversion: Mutex::default(),
             triggered,
         })
     }
@@ -120,7 +126,11 @@ impl Tap {
         if let Attention::Trap(effect) = attention {
             self.arm(effect, 1);
         }
-        attention != Attention::Ignore
+        attention != Attention::Ignore || self.diversion().is_some()
+    }
+
+    pub(crate) fn diversion(&self) -> MutexGuard<'_, Option<Diversion>> {
+        self.diversion.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Counts a request, and returns the effect if it triggers the trap.
@@ -145,8 +155,15 @@ impl Tap {
         self.mask.apply(text).split_whitespace().collect::<Vec<_>>().join(" ")
     }
 
-    fn record(&self, kind: Kind, text: &str) {
-        self.send(Step::new(now_us(), kind, &self.client, shortened(text, LINE_MAX)));
+    fn record(&self, connection: u64, kind: Kind, text: &str) {
+        let mut step = Step::new(now_us(), kind, &self.client, shortened(text, LINE_MAX));
+        match &*self.diversion() {
+            Some(divert) => {
+                step.server.clone_from(&self.server);
+                divert(connection, step);
+            }
+            None => self.send(step),
+        }
     }
 
     fn remark(&self, effect: Effect) {
