@@ -44,6 +44,7 @@ docs: ## Build the manual as a site in target/manual/site, and check its links
 check: docs ## Check formatting, lints and repository conventions
 	@scripts/setup tests
 	cargo fmt --all --check
+	clippy-driver --edition 2024 --crate-type cdylib -C panic=abort --emit metadata --out-dir $(target)/tmp -D warnings clock-shim/interposer/redirect.rs
 	$(target)/python-tools/bin/ruff check --no-cache $(python) bench-runner/tests/runs/drivers bench-runner/tests/runs/audit bench-runner/tests/runs/applications corpus/python
 	$(target)/python-tools/bin/mypy --strict --scripts-are-modules --cache-dir=/dev/null $(python)
 	go vet -C drivers/go ./...
