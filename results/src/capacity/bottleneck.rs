@@ -51,14 +51,7 @@ pub(super) fn bottleneck(
     // More CPUs would not help a key that is held most of the time.
     let key = match sale {
         Some(sale) => traced_key(facts, metrics, settings, sale),
-        None => shape.skew.and(key_busy(facts, metrics)).filter(|used| {
-            let waits = metrics.latencies.iter().filter(|(name, _)| name.starts_with("wait"));
-            let waited = waits
-                .filter_map(|(_, wait)| wait.at(settings.percentile()).or(wait.max))
-                .reduce(f64::max);
-            is_limit(*used, median_us(metrics, "hold.granted"), settings)
-                || *used >= QUEUEING && waited >= Some(slo_us / 2.0)
-        }),
+        None => shape.skew.and(hot_key(facts, metrics, settings)),
     };
     let held = shape.skew.and(metrics.time_split).is_some_and(|it| it.work >= HELD)
         || sale.is_some_and(|sale| sale.buyers.is_none() && key >= Some(HELD));
@@ -101,6 +94,19 @@ fn spacing_us(metrics: &TrialMetrics) -> f64 {
 pub(super) fn is_limit(used: f64, turn_us: f64, settings: &Settings) -> bool {
     let wait_us = turn_us / (1.0 - used) * (settings.percentile().samples_needed() as f64).ln();
     used >= BUSY || used >= QUEUEING && wait_us >= settings.slo_us / 2.0
+}
+
+/// The utilisation of the busiest key, if that explains a failed probe.
+fn hot_key(facts: &TrialFacts, metrics: &TrialMetrics, settings: &Settings) -> Option<f64> {
+    key_busy(facts, metrics).filter(|used| {
+        let waits = metrics.latencies.iter().filter(|(name, _)| name.starts_with("wait"));
+        let waited = waits
+            .filter_map(|(_, wait)| wait.at(settings.percentile()).or(wait.max))
+            .reduce(f64::max);
+        let backlog_grew = metrics.service.is_some_and(|service| service.backlog_grew);
+        is_limit(*used, median_us(metrics, "hold.granted"), settings)
+            || *used >= QUEUEING && (backlog_grew || waited >= Some(settings.slo_us / 2.0))
+    })
 }
 
 /// The utilisation of an application's lock while its item is on sale, if that explains a missed SLO.
