@@ -233,9 +233,10 @@ fn a_stuck_key_has_no_recovery_time_in_the_decision_matrix() {
         &[
             "strategies: [redis-pubsub-lock, redisson-lock]",
             "workloads: [lock-only: { hold: 50ms }]",
-            "load: [closed: { think: 10ms }]",
-            "faults: [out-of-memory: { at: 500ms, for: 1s }]",
-            "warmup: 500ms",
+            "clients: { agents: 2, instances: 2, workers: 2 }",
+            // The lease of the dead holder outlasts the trial and its last wait.
+            "lock: { lease: 10m, patience: 200ms }",
+            "faults: [kill-client: { point: after-grant, at: 0ms }]",
             "measure: 4s",
             "gates: []",
         ],
