@@ -79,13 +79,12 @@ impl Agent {
         agent
     }
 
-    /// Waits for the final report, and returns it with the number of progress reports before it.
-    fn done(&mut self) -> (Done, u32) {
-        let mut progress = 0;
+    /// Waits for the final report.
+    fn done(&mut self) -> Done {
         loop {
             match self.receive().expect("a last word") {
-                Report::Progress(_) => progress += 1,
-                Report::Done(done) => return (done, progress),
+                Report::Progress(_) => {}
+                Report::Done(done) => return done,
                 other => panic!("{other:?}"),
             }
         }
@@ -187,13 +186,21 @@ fn twenty() -> Load {
 #[test]
 fn closed_loop_load_is_generated_and_recorded() {
     let (redis, folder) = (with_password(), tempfile::tempdir().expect("a folder"));
-    let assignment = assignment(&redis, folder.path());
+    let assignment = Assignment { measure_ns: 120 * SECOND, ..assignment(&redis, folder.path()) };
     prepare(&assignment);
     let mut agent = Agent::start(&assignment);
     agent.begin();
-    let (done, progress) = agent.done();
+    for count in 1.. {
+        let Some(Report::Progress(progress)) = agent.receive() else {
+            panic!("it ended after {count} reports")
+        };
+        if count >= 2 && progress.granted > 50 {
+            break;
+        }
+    }
+    agent.order(&Order::Stop);
+    let done = agent.done();
     assert!(agent.child.wait().expect("it ends").success());
-    assert!(progress >= 2, "progress was told {progress} times");
     assert_eq!(done.histories, ["history-0.lbh", "history-1.lbh"]);
     assert_eq!((done.scheduled, done.recording_stopped.clone()), (None, None));
     assert!(done.errors.is_empty(), "{:?}", done.errors);
@@ -216,7 +223,7 @@ fn wake_ups_are_counted_by_cause() {
     };
     let mut agent = Agent::start(&assignment);
     agent.begin();
-    let (done, _) = agent.done();
+    let done = agent.done();
     let woken = done.wake_ups.message + done.wake_ups.lease_end;
     assert!(done.wake_ups.message > 0, "eight callers want one lock: {done:?}");
     assert!(woken <= done.outcomes.values().sum(), "{done:?}");
@@ -235,7 +242,7 @@ fn every_scheduled_operation_is_accounted_for() {
     };
     let mut agent = Agent::start(&assignment);
     agent.begin();
-    let (done, _) = agent.done();
+    let done = agent.done();
     assert_eq!(done.scheduled, Some(1000), "one second at 1000/s");
     assert_eq!(due_in_window(&assignment), done.scheduled, "known without it, should it die");
     let (starts, ends, _) = read(folder.path());
@@ -255,7 +262,7 @@ fn unserved_operations_are_cancelled_and_recorded() {
     };
     let mut agent = Agent::start(&assignment);
     agent.begin();
-    let (done, _) = agent.done();
+    let done = agent.done();
     let (starts, ends, outcomes) = read(folder.path());
     assert_eq!(starts, ends);
     assert_eq!(done.outcomes.values().sum::<u64>(), starts);
@@ -280,7 +287,7 @@ fn retry_pause_does_not_block_the_worker() {
     prepare(&assignment);
     let mut agent = Agent::start(&assignment);
     let begin = agent.begin();
-    let (done, _) = agent.done();
+    let done = agent.done();
     assert_eq!((done.outcomes["denied"], done.scheduled), (60, Some(60)), "{:?}", done.outcomes);
     let (retries, firsts) = starts(folder.path(), flags::RETRY);
     assert_eq!((retries.len(), firsts.len()), (40, 20));
@@ -307,7 +314,7 @@ fn duplicate_submission_stores_one_order() {
     prepare(&assignment);
     let mut agent = Agent::start(&assignment);
     agent.begin();
-    let (done, _) = agent.done();
+    let done = agent.done();
     let ended = ["granted", "refused"].map(|outcome| done.outcomes[outcome]);
     assert_eq!((ended, done.scheduled), ([20, 20], Some(40)), "{:?}", done.outcomes);
     let (doubles, firsts) = starts(folder.path(), flags::DOUBLE);
@@ -341,7 +348,7 @@ fn agent_exits_within_two_seconds_after_stdin_closes() {
     let mut agent = Agent::at_work(&assignment);
     drop(agent.child.stdin.take());
     let asked = Moment::now();
-    let (done, _) = agent.done();
+    let done = agent.done();
     agent.child.wait().expect("it ends");
     assert!(Moment::now().since(asked) < promised(2));
     let (starts, ends, _) = read(folder.path());
@@ -355,7 +362,7 @@ fn stop_order_lets_running_operations_finish() {
     let mut agent = Agent::at_work(&assignment);
     agent.order(&Order::Stop);
     let asked = Moment::now();
-    let (done, _) = agent.done();
+    let done = agent.done();
     let took = Moment::now().since(asked);
     assert!(took < promised(2), "{took:?}");
     assert_eq!(done.outcomes["cancelled"], 0, "{:?} after {took:?}", done.outcomes);
