@@ -7,6 +7,9 @@ use super::sql::{NULL, Request, literal, printable, remember, row, text};
 
 /// The OIDs of `bigint`, `smallint` and `integer`.
 const INTEGERS: [i64; 3] = [20, 21, 23];
+const REAL: i64 = 700;
+const DOUBLE: i64 = 701;
+const NUMERIC: i64 = 1_700;
 
 #[derive(Debug)]
 struct Statement {
@@ -43,11 +46,13 @@ impl Postgres {
                     let (_portal, name) = (body.terminated()?, body.terminated()?);
                     let (Statement { text, types }, formats) =
                         (self.statements.get(name)?, numbers(&mut body, 2)?);
-                    let is_integer = |index: usize| {
-                        formats.get(index).or(formats.first()) == Some(&1)
-                            && types.get(index).is_some_and(|oid| INTEGERS.contains(oid))
+                    let binary_type = |index: usize| {
+                        types
+                            .get(index)
+                            .copied()
+                            .filter(|_| formats.get(index).or(formats.first()) == Some(&1))
                     };
-                    request.execute(text.clone(), values(body, is_integer)?);
+                    request.execute(text.clone(), values(body, binary_type)?);
                 }
                 // Describe, execute, sync, flush, close and terminate.
                 b'D' | b'E' | b'S' | b'H' | b'C' | b'X' => {}
@@ -71,7 +76,7 @@ impl Postgres {
         let mut parts = Vec::new();
         for (kind, mut body) in messages(bytes)? {
             match kind {
-                b'D' => parts.push(row(&values(body, |_| false)?)),
+                b'D' => parts.push(row(&values(body, |_| None)?)),
                 b'C' => parts.push(text(body.terminated()?)),
                 b't' => {
                     if let Some(statement) = self.statements.get_mut(&self.latest) {
@@ -117,18 +122,53 @@ fn messages(bytes: &[u8]) -> Option<Vec<(u8, Reader<'_>)>> {
 }
 
 /// The parameters of a statement, or the columns of a row. A value of an integer's size is shown as one if
-/// it is no text, or if its index `is_integer`.
-fn values(mut body: Reader<'_>, is_integer: impl Fn(usize) -> bool) -> Option<Vec<String>> {
+/// it is no text, unless its index has a `binary_type` that is known.
+fn values(mut body: Reader<'_>, binary_type: impl Fn(usize) -> Option<i64>) -> Option<Vec<String>> {
     let count = usize::try_from(body.big(2)?).ok()?;
     let value = |index| {
         let Ok(length) = usize::try_from(body.big(4)?) else { return Some(NULL.to_owned()) };
         let bytes = body.take(length)?;
-        Some(match (printable(bytes).filter(|_| !is_integer(index)), length) {
+        if let Some(number) = binary_type(index).and_then(|oid| number(oid, bytes)) {
+            return Some(number);
+        }
+        Some(match (printable(bytes), length) {
             (None, 1 | 2 | 4 | 8) => Reader(bytes).big(length)?.to_string(),
             _ => literal(bytes),
         })
     };
     (0..count).map(value).collect()
+}
+
+/// The binary value `bytes`, if the type `oid` is a number.
+fn number(oid: i64, bytes: &[u8]) -> Option<String> {
+    let mut body = Reader(bytes);
+    match oid {
+        REAL => Some(f32::from_be_bytes(bytes.try_into().ok()?).to_string()),
+        DOUBLE => Some(f64::from_be_bytes(bytes.try_into().ok()?).to_string()),
+        NUMERIC => {
+            // Groups of four digits follow. The first has this weight, and zeros at the end are left out.
+            let (_count, weight, sign, scale) =
+                (body.big(2)?, body.big(2)?, body.big(2)?, body.big(2)?);
+            let sign = match sign {
+                0 => "",
+                0x4000 => "-",
+                _ => return None,
+            };
+            let mut group =
+                |place| format!("{:04}", if place > weight { 0 } else { body.big(2).unwrap_or(0) });
+            let whole: String = (0..=weight).rev().map(&mut group).collect();
+            let fraction: String = (-(scale + 3) / 4..0).rev().map(group).collect();
+            let text = format!(
+                "{sign}{:0>1}.{}",
+                whole.trim_start_matches('0'),
+                fraction.get(..scale.try_into().ok()?)?
+            );
+            Some(text.trim_end_matches('.').to_owned())
+        }
+        _ => {
+            body.big(bytes.len()).filter(|_| INTEGERS.contains(&oid)).map(|value| value.to_string())
+        }
+    }
 }
 
 #[cfg(test)]
@@ -161,6 +201,17 @@ mod tests {
         assert_eq!(shown(&typed).unwrap(), ["DO $1 [808464432]"]);
         assert_eq!(shown(&[(b'Q', b"DO 0\0")]).unwrap(), ["DO 0"]);
         assert_eq!(shown(&[(b'p', b"hush\0")]), None);
+    }
+
+    #[test]
+    fn binary_numbers_are_decoded_by_their_type() {
+        let numeric = |words: &[i16]| {
+            number(NUMERIC, &words.iter().flat_map(|word| word.to_be_bytes()).collect::<Vec<_>>())
+        };
+        assert_eq!(numeric(&[2, 2, 0, 0, 5, 854]).unwrap(), "508540000");
+        assert_eq!(numeric(&[1, -2, 0x4000, 6, 1_200]).unwrap(), "-0.000012");
+        assert_eq!(numeric(&[0, 0, 0, 0]).unwrap(), "0");
+        assert_eq!(number(DOUBLE, &700_123_f64.to_be_bytes()).unwrap(), "700123");
     }
 
     #[test]
