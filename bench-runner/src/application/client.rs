@@ -2,6 +2,7 @@
 
 use std::cell::Cell;
 use std::collections::HashMap;
+use std::net::Ipv4Addr;
 use std::path::PathBuf;
 use std::sync::LazyLock;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -11,7 +12,7 @@ use anyhow::{Result, anyhow};
 use futures_util::{StreamExt as _, stream};
 use itertools::Itertools as _;
 use results::history::event::Outcome;
-use results::internal::http::{HttpRecord, HttpRequest, Log};
+use results::internal::http::{HttpRecord, HttpRequest, Log, Updates};
 use strategies::clock::Moment;
 use strategies::internal::application::{Failure, Request};
 use workloads::internal::{Answer, Briefing, HttpWorkload, Sender, Terms, USER, UUID};
@@ -51,13 +52,14 @@ pub(crate) struct AppClient<'a> {
 pub(crate) struct Asked {
     pub(crate) request: HttpRequest,
     pub(crate) answer: Answer,
-    /// The reply, without secrets.
+    /// The request and the reply, without secrets.
+    pub(crate) call: String,
     pub(crate) reply: String,
 }
 
 impl Asked {
     pub(crate) fn succeeded(&self) -> bool {
-        self.request.outcome == Outcome::Granted
+        self.request.succeeded()
     }
 }
 
@@ -175,8 +177,11 @@ impl<'a> AppClient<'a> {
 
     /// The request that [`Self::ask`] sends, without secrets.
     pub(crate) fn show(&self, record: &HttpRecord, wanted: &HttpRequest) -> String {
-        let request = self.request(record, wanted);
-        request.map_or_else(|error| error.to_string(), |request| self.sender.show_request(&request))
+        self.shown(self.request(record, wanted).as_ref())
+    }
+
+    fn shown(&self, request: Result<&Request, &Failure>) -> String {
+        request.map_or_else(Failure::to_string, |request| self.sender.show_request(request))
     }
 
     fn request(&self, record: &HttpRecord, wanted: &HttpRequest) -> Result<Request, Failure> {
@@ -186,12 +191,40 @@ impl<'a> AppClient<'a> {
 
     /// Sends the `wanted` request for an item of `record`.
     pub(crate) async fn ask(&self, record: &HttpRecord, wanted: HttpRequest) -> Asked {
-        let admission = self.sender.admit().await;
+        self.send(wanted, self.request(record, &wanted)).await
+    }
+
+    /// Writes the next of the `updates` of `item`, as the `wanted` user. `None` without such a request.
+    pub(crate) async fn update(
+        &self,
+        item: u64,
+        wanted: &HttpRequest,
+        updates: &mut Updates,
+    ) -> Option<Asked> {
+        let request = self.sender.update(
+            item,
+            &self.briefing.users,
+            wanted,
+            updates.begin(Moment::now().0),
+        )?;
+        let mut asked = self.send(*wanted, request).await;
+        let is_acknowledged = self.sender.acknowledges(&asked.answer);
+        asked.request.outcome = if is_acknowledged { Outcome::Granted } else { Outcome::Unknown };
+        updates.all.last_mut()?.acknowledged = is_acknowledged.then_some(asked.request.ended);
+        Some(asked)
+    }
+
+    async fn send(&self, wanted: HttpRequest, request: Result<Request, Failure>) -> Asked {
+        let (call, admission) = (self.shown(request.as_ref()), self.sender.admit().await);
         let sent = Moment::now().0;
-        let answer =
-            self.sender.send(admission, wanted.instance, self.request(record, &wanted)).await;
-        let request =
-            HttpRequest { sent, ended: Moment::now().0, outcome: answer.outcome, ..wanted };
-        Asked { request, reply: self.sender.show(&answer), answer }
+        let answer @ Answer { outcome, version, .. } =
+            self.sender.send(admission, wanted.instance, request).await;
+        let request = HttpRequest { sent, ended: Moment::now().0, outcome, version, ..wanted };
+        Asked { request, call, reply: self.sender.show(&answer), answer }
+    }
+
+    /// Sends later requests from this loopback address.
+    pub(crate) fn connect_from(&self, source: Option<Ipv4Addr>) {
+        self.sender.connect_from(source);
     }
 }

@@ -125,6 +125,16 @@ impl Shape {
         }
     }
 
+    /// The keys of the request `seen` after the first, if it is a script.
+    pub(super) fn further_keys(&self, seen: Observed<'_>) -> Vec<Key> {
+        let (Verb::Script, Content::Command([_, _, count, rest @ ..])) = (self.verb, seen.content)
+        else {
+            return Vec::new();
+        };
+        let names = rest.iter().take(String::from_utf8_lossy(count).parse().unwrap_or(0));
+        names.skip(1).map(|name| Key { database: seen.database, name: name.to_vec() }).collect()
+    }
+
     fn read_sql(&mut self, executed: &[Execution], in_transaction: bool, data: &Data) {
         let lexer =
             if self.backend == Dialect::MySql.backend() { Lexer::MySql } else { Lexer::Postgres };

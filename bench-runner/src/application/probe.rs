@@ -134,9 +134,10 @@ impl Misfit {
 
 /// The requests, their replies, and the rows or the last `commands`, each indented on a new line.
 fn transcript(visit: &Visit<'_>, commands: &[Step]) -> String {
-    let exchanges = visit.asked.iter().flat_map(|Asked { request, reply, .. }| {
-        [format!("→ {}", visit.client.show(&visit.record, request)), format!("← {reply}")]
-    });
+    let exchanges = visit
+        .asked
+        .iter()
+        .flat_map(|Asked { call, reply, .. }| [format!("→ {call}"), format!("← {reply}")]);
     let sent = commands.iter().filter(|step| step.kind == Kind::Request);
     let sent =
         sent.map(|step| format!("{}: {}", step.server, step.text)).unique().take(COMMANDS_MAX);

@@ -30,6 +30,8 @@ pub(crate) struct Sent {
     pub(crate) in_transaction: bool,
     pub(crate) shape: Shape,
     pub(crate) key: Key,
+    /// The keys of a script after its first.
+    pub(crate) further_keys: Vec<Key>,
     /// Whether it names the item that was created last.
     pub(crate) names_item: bool,
 }
@@ -257,6 +259,7 @@ impl State {
                 at_us: now_us(),
                 connection,
                 in_transaction,
+                further_keys: shape.further_keys(seen),
                 shape,
                 key,
                 names_item,

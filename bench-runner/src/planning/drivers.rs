@@ -54,7 +54,9 @@ pub(crate) fn errors(
         all.flat_map(|it| repeat(it).zip(it.strategies.iter().chain(&it.workloads)))
     {
         let option = |name| wanted.options.as_ref()?.get(name).filter(|it| !it.is_empty());
-        for node in ["request", "json", "form", "login", "database"].into_iter().filter_map(option)
+        for node in ["request", "json", "form", "login", "update", "database"]
+            .into_iter()
+            .filter_map(option)
         {
             check_references(node, environment, &mut errors);
         }

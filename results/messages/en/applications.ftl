@@ -107,9 +107,39 @@ app-probe-not-cached = a statement matched `rebuild` although the entry was fres
 
 ## Rate limiters and caches
 
-limit-exceeded = user { $count_user } was admitted { $count } times within { $count_ms } ms, with a limit of { $count_limit } in { $count_window } ms
-limit-exceeded-by = the user { $name } was admitted { $count } times within { $count_ms } ms, and the limit is { $count_limit } in { $count_window } ms
-limit-with-burst = { $what } and a burst of { $count }
 limit-not-tested = no user asked two instances clearly more often than the quota allows; raise the load, or lower `active-users`
 cache-rebuilt-often = one expiry was followed by { $count } rebuilds, with a limit of { $count_limit }
 cache-not-tested = no rebuild had readers on two instances; raise the load
+# Also a literal in the code.
+requirement-lock-out = A user who has quota left must be admitted
+limit-per-user = for each user
+limit-per-address = for each address
+limit-for-everyone = for everyone together
+limit-for-all-users = for all users from this address
+limit-on-each-instance = { $what } on each instance
+limit-declared = { $count } at once and { $count_limit } in { $count_window }, { $what }
+limit-of-all = of all users together
+limit-of-user = of user { $name }
+limit-excess = { $count } requests { $what } were admitted within { $count_ms } ms, where the quota allows { $count_allowed }
+limit-shortfall-at-once = a request { $what } was limited after only { $count } of the first { $count_limit }
+limit-shortfall = a request { $what } was limited with only { $count } of { $count_limit } used in the previous { $count_ms } ms
+limit-run-too-short = more than the quota was admitted, and the trial is too short to rule out the edge of a window; raise `measure` to three windows, or use `lockbench audit`
+limit-no-readmission = no limited user was due to be admitted again; raise `measure` to three windows
+limit-refill-never = then none within { $count_time }
+limit-refill-once = then { $count } more { $count_time } after the first request
+limit-refill-sliding = then each again { $count_time } after it was admitted
+limit-refill-gradual = then one every { $count_time }
+limit-refill-weighted = then after a pause one every { $count_time }
+limit-steps = then { $count } more every { $count_time }
+limit-steps-from-first = then { $count } every { $count_time } from the first request
+limit-steps-each-second = then { $count } at each full second
+limit-steps-by-clock = then { $count } at each full { $count_time } of the clock
+limit-steps-common = then { $count } every { $count_time } at the same time for all
+limit-steps-own = then { $count } every { $count_time } at a time that differs between users
+# Also a literal in the code.
+requirement-stale-read = A reader must see an acknowledged update within the allowed time
+cache-stale = a reader still got an old value { $count_ms } ms after version { $count } was acknowledged, and `stale-for` allows { $count_allowed } ms
+cache-update-not-read = no update was acknowledged and then read on two instances after `stale-for`; raise `measure` or the load
+app-probe-update-failed = the reply to `update` is an error, or does not match its `expect`
+app-probe-no-version = `update` wrote version { $count } before the first read of an item, and `value` does not find it in the reply; correct one of them
+trace-reply-rejected = the application rejects the request

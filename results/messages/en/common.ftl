@@ -20,3 +20,6 @@ released-lease-validity-unknown = lease validity is unknown
 gate-regression-unconfirmed = { $change }; not confirmed by a second measurement, which `lockbench run` makes for rules under `gates`
 gate-regression-confirmed = { $change }; again { $again }
 gate-repeat-inconclusive = { $change }; measured again: { $why }
+limit-exceeded = user { $count_user } was admitted { $count } times within { $count_ms } ms, with a limit of { $count_limit } in { $count_window } ms
+limit-exceeded-by = the user { $name } was admitted { $count } times within { $count_ms } ms, and the limit is { $count_limit } in { $count_window } ms
+limit-with-burst = { $what } and a burst of { $count }

@@ -14,3 +14,6 @@ released-lease-validity-unknown = 租约是否有效未知
 gate-regression-unconfirmed = { $change }；未经复测确认，`lockbench run` 只对 `gates` 中的规则复测
 gate-regression-confirmed = { $change }；复测 { $again }
 gate-repeat-inconclusive = { $change }；复测：{ $why }
+limit-exceeded = 用户 { $count_user } 在 { $count_ms } 毫秒内被放行 { $count } 次，限额为每 { $count_window } 毫秒 { $count_limit } 次
+limit-exceeded-by = 用户 { $name } 在 { $count_ms } 毫秒内被放行 { $count } 次，限额为每 { $count_window } 毫秒 { $count_limit } 次
+limit-with-burst = { $what }，突发上限为 { $count } 次

@@ -35,6 +35,38 @@ const ONE_SCRIPT: Pair = [
     "Count, check and set the expiry in one Lua script.",
     "在同一个 Lua 脚本中完成计数、检查和设置过期时间。",
 ];
+const OTHER_SETTINGS: Pair = [
+    "The settings of the limiter mean something else than the scenario declares. This is no race.",
+    "限流器配置的实际含义与场景的声明不符，这不是并发问题。",
+];
+const COMPARE: Pair = [
+    "Correct its settings and its key, or the declaration if the measurement is what you want.",
+    "修正限流器的配置和键；若实测结果正是所需，则修正声明。",
+];
+const STEPS: Pair = [
+    "The limiter counts in fixed windows or refills in steps, so it admits two batches around an edge.",
+    "限流器按固定窗口计数或分批补充，因此在边界附近会连续放行两批。",
+];
+const SMOOTH: Pair = [
+    "Declare that algorithm, or use a sliding window or a bucket that refills continuously.",
+    "按该算法声明，或改用滑动窗口、连续补充的令牌桶。",
+];
+const EVICT: Pair = [
+    "Delete the entry after the commit, with the key that readers use.",
+    "在提交之后删除缓存项，并使用与读者相同的键。",
+];
+const EARLY_EVICTION: Pair = [
+    "A reader misses between the eviction and the commit, and caches the old row again.",
+    "读者在清除缓存与提交之间未命中，把旧数据重新写入了缓存。",
+];
+const SET_TTL: Pair = [
+    "Check the TTL and its unit, and that no limiter with another window shares the key or the store.",
+    "检查 TTL 及其单位，并确认没有窗口不同的其他限流器共用该键或存储。",
+];
+const CREATED_ANEW: Pair = [
+    "If the counter expires between two commands, the later one creates it without a TTL, and it blocks its user for ever.",
+    "计数器若在两条命令之间过期，后一条命令会重新创建没有 TTL 的计数器，该用户从此一直被限流。",
+];
 const UNGUARDED_REBUILD: Pair = [
     "Every reader that finds the entry expired queries the database.",
     "每个发现缓存项过期的读者都会查询数据库。",
@@ -114,8 +146,17 @@ pub const APPLICATION_PROPERTIES: &[Property] = &[
     required(
         "limiter.quota",
         ["A user who asks all instances is admitted no more often than the quota allows.", "同时请求所有实例的用户，放行次数不超过限额。"],
-        ["The limiter has another limit or algorithm, or its key differs between requests.", "限流器的限额或算法与场景不符，或其键在不同请求之间不一致。"],
-        ["Compare its settings with `limit`, `window` and `algorithm`, and its keys in the timeline.", "把它的配置与 `limit`、`window` 和 `algorithm` 对照，并检查时间线中的键。"],
+        OTHER_SETTINGS, COMPARE,
+    ),
+    required(
+        "limiter.new-user",
+        ["A new user gets the whole quota.", "新用户能得到完整的限额。"],
+        OTHER_SETTINGS, COMPARE,
+    ),
+    required(
+        "limiter.refill",
+        ["A limited user gets the quota again after the window.", "被限流的用户在窗口结束后重新得到限额。"],
+        OTHER_SETTINGS, COMPARE,
     ),
     required(
         "limiter.interleaved",
@@ -125,8 +166,12 @@ pub const APPLICATION_PROPERTIES: &[Property] = &[
     required(
         "limiter.edge",
         ["Bursts on both sides of a window's edge stay within the promise.", "窗口边界两侧的突发请求不超过承诺的限额。"],
-        ["The limiter counts in fixed windows, which admit twice the limit around an edge.", "限流器按固定窗口计数，在边界附近会放行两倍的限额。"],
-        ["Keep the times of admissions in a sorted set, or use a token bucket.", "用有序集合记录放行的时间，或使用令牌桶。"],
+        STEPS, SMOOTH,
+    ),
+    required(
+        "limiter.expiry",
+        ["After a counter expires between two commands, its user is admitted again in a later window.", "计数器在两条命令之间过期后，用户在之后的窗口中仍能被放行。"],
+        CREATED_ANEW, ONE_SCRIPT,
     ),
     required(
         "limiter.crash",
@@ -139,6 +184,23 @@ pub const APPLICATION_PROPERTIES: &[Property] = &[
         ["While its server is down, the limiter keeps its promise and admits requests.", "服务器宕机期间，限流器既遵守限额，又放行请求。"],
         ["Without its server, a limiter must choose between its quota and its users.", "没有服务器时，限流器只能在限额和可用性之间二选一。"],
         ["Fail closed where the quota protects money or accounts. Otherwise fall back to a limit in each instance.", "限额关乎资金或账号安全时应拒绝请求；否则降级为各实例的本地限流。"],
+    ),
+    required(
+        "cache.update",
+        ["After an update, every instance serves the new value within `stale-for`.", "更新之后，所有实例在 `stale-for` 内返回新值。"],
+        ["The update leaves the old value in a cache.", "更新之后，旧值仍留在缓存中。"],
+        EVICT,
+    ),
+    required(
+        "cache.slow-commit",
+        ["Readers that come before the commit of an update leave no old value in the cache.", "在更新提交之前到来的读者，不会把旧值留在缓存中。"],
+        EARLY_EVICTION, EVICT,
+    ),
+    inherent(
+        "cache.late-write",
+        ["A slow reader does not store an old value after an update.", "缓慢的读者不会在更新之后把旧值写入缓存。"],
+        ["In plain cache-aside, nothing orders a reader's write and a writer's eviction.", "普通的旁路缓存无法保证读者写缓存与写者清缓存的先后顺序。"],
+        ["Every plain cache-aside has this race. Give the entry a TTL that you can accept, or let rebuilds and updates take the same lock. A second, delayed eviction only makes it rarer.", "普通的旁路缓存都有这一竞争。请为缓存项设置可以接受的 TTL，或让重建和更新使用同一把锁；延迟双删只能降低概率。"],
     ),
     required(
         "cache.slow-rebuild",
@@ -210,6 +272,74 @@ pub(super) const CAUSES: &[(Code, Pair, Pair)] = &[
         ["Count in Redis, with one Lua script.", "在 Redis 中计数：使用一个 Lua 脚本。"],
     ),
     (Code::ReadsThenCounts, NOT_ATOMIC, ONE_SCRIPT),
+    (
+        Code::MoreThanInSequence,
+        NOT_ATOMIC,
+        ["Check and count in one step: one Lua script, or one UPDATE with a condition.", "一步完成检查和计数：使用一个 Lua 脚本，或一条带条件的 UPDATE。"],
+    ),
+    (
+        Code::InstancesCountApart,
+        ["Each instance counts in its own memory or under its own key, so the quota grows with their number.", "每个实例在自己的内存或键中计数，限额随实例数成倍增加。"],
+        ["Let all instances count on one server, under the same key.", "让所有实例在同一服务器的同一个键中计数。"],
+    ),
+    (
+        Code::QuotaShared,
+        ["The key does not tell clients apart. Many libraries use the address by default, and behind a proxy all clients have the same one.", "限流的键没有区分客户端。许多库默认按地址限流，而经过代理后所有客户端的地址都相同。"],
+        ["Put the user in the key, or declare `per: address` or `per: everyone`.", "把用户加入键中，或声明 `per: address` 或 `per: everyone`。"],
+    ),
+    (
+        Code::CountsTwice,
+        ["Two limiters use the same key, or one is applied twice.", "两个限流器使用了同一个键，或同一个限流器被执行了两次。"],
+        ["Apply each limiter once, with a key prefix of its own.", "每个限流器只执行一次，并使用各自的键前缀。"],
+    ),
+    (
+        Code::CounterExpiresEarly,
+        ["The TTL of the counter is shorter than the window, so the limiter forgets a user too soon.", "计数器的 TTL 短于窗口，限流器过早忘记了用户。"],
+        SET_TTL,
+    ),
+    (
+        Code::CounterExpiresLate,
+        ["The TTL of the counter is longer than the window.", "计数器的 TTL 长于窗口。"],
+        SET_TTL,
+    ),
+    (
+        Code::LimitedRequestsCount,
+        ["A limited request is counted too, or renews the TTL, so a client that retries is never admitted.", "被限流的请求也被计数，或会刷新 TTL，因此不断重试的客户端永远得不到放行。"],
+        ["Count only admitted requests and set the TTL once, or declare `counts-limited: true`.", "只对放行的请求计数，且只设置一次 TTL；或声明 `counts-limited: true`。"],
+    ),
+    (Code::CounterLostTtl, CREATED_ANEW, ONE_SCRIPT),
+    (Code::RefillsInSteps, STEPS, SMOOTH),
+    (Code::Declared, OTHER_SETTINGS, COMPARE),
+    (
+        Code::LimitsNoMore,
+        ["Its client does not connect again, or the limiter stays in its fallback.", "客户端没有重新连接，或限流器一直停留在降级状态。"],
+        ["Let the client reconnect, and try the server again after a failure.", "让客户端自动重连，并在失败之后重新尝试服务器。"],
+    ),
+    (
+        Code::LimiterHangs,
+        ["The client queues or retries commands while it is disconnected.", "客户端在断开期间把命令排队或不断重试。"],
+        ["Give the commands of the limiter a short timeout, and decide whether to admit requests after it.", "为限流器的命令设置较短的超时，并决定超时之后是否放行。"],
+    ),
+    (
+        Code::EvictsBeforeCommit,
+        EARLY_EVICTION,
+        ["Evict after the commit.", "在提交之后清除缓存。"],
+    ),
+    (
+        Code::EntryNotEvicted,
+        ["The update evicts nothing, or another key.", "更新没有清除缓存，或清除的是另一个键。"],
+        EVICT,
+    ),
+    (
+        Code::StaleOnOneInstance,
+        ["Each instance has a cache of its own, and an update evicts only one.", "每个实例各有一份缓存，而更新只清除了其中一份。"],
+        ["Publish evictions to all instances, or use only a shared cache.", "把清除操作通知所有实例，或只使用共用的缓存。"],
+    ),
+    (
+        Code::FreshLater,
+        ["The entry is evicted or expires only some time after the reply.", "缓存项要到响应之后一段时间才被清除或过期。"],
+        ["Evict between the commit and the reply, or allow that time in `stale-for`.", "在提交之后、响应之前清除缓存，或用 `stale-for` 允许这段时间。"],
+    ),
     (Code::RebuildsInOneInstance, UNGUARDED_REBUILD, MUTEX),
     (
         Code::RebuildsInEachInstance,

@@ -114,6 +114,58 @@ macro_rules! with_application_codes { ($($others:tt)+) => { codes! { $($others)+
     RepeatsWrite: "instance {0} keeps repeating the write of an earlier order", "实例 {0} 不断重复之前某个订单的写入";
     PendingEntry: "the stream {0} has a pending entry that no consumer has finished", "Stream {0} 中有一条待处理消息，没有消费者将其处理完";
     DeductsConditionally: "its UPDATE of the stock already has a condition", "扣减库存的 UPDATE 已经带有条件";
+
+    // The measurement of a rate limiter, against its declaration.
+    Measured: "measured: {0} at once, {1}, {2}", "实测：一次放行 {0} 个，{1}，{2}";
+    MeasuredWithTtl: "measured: {0} at once, {1}, {2}, in a counter with a TTL of {3}", "实测：一次放行 {0} 个，{1}，{2}，计数器的 TTL 为 {3}";
+    SequenceNotLimited: "{0} requests that came one after another were never limited", "依次到来的 {0} 个请求均未被限流";
+    Declared: "declared: {0}", "声明：{0}";
+    FitsAlgorithm: "the measurement fits `algorithm: {0}`", "实测结果符合 `algorithm: {0}`";
+    UserAsksInTurn: "a user sent one request after another, to each instance in turn", "同一用户逐个发送请求，依次访问各实例";
+    UserKeepsAsking: "a user kept asking after the quota was used up, one request after another", "限额用完之后，用户继续逐个发送请求";
+    AskedAfterLimit: "a user was limited, and kept asking for less than one window", "用户被限流之后，在不足一个窗口的时间内继续请求";
+    FromAddress: "the next requests come from {0}", "之后的请求来自 {0}";
+    SeenRepeatedly: "this happened {0} times in a row, so no edge of a window explains it", "连续 {0} 次都是如此，因此无法用窗口边界解释";
+    InstancesCountApart: "the next instance admitted a user whom the first had limited", "已被第一个实例限流的用户，在下一个实例上仍被放行";
+    QuotaShared: "clients share one quota: after one was limited, others were limited at their first request", "多个客户端共用一份限额：一个被限流之后，其他客户端的首个请求就被限流";
+    QuotaNotShared: "after one client had used up the shared quota, others got one of their own", "一个客户端用完共用的限额之后，其他客户端仍各有一份限额";
+    QuotaNotWhole: "earlier requests may have used the quota; use a shorter `window` for the audit, or a managed Redis", "此前的请求可能已经用掉限额；请在审计时缩短 `window`，或使用托管的 Redis";
+    CountsTwice: "one request is counted twice in {0}", "一个请求在 {0} 中被计数两次";
+    CounterExpiresEarly: "the counter {0} expires after only {1}, and the quota is then whole again", "计数器 {0} 仅 {1} 后就过期，限额随即完全恢复";
+    CounterExpiresLate: "the counter {0} expires only after {1}", "计数器 {0} 要到 {1} 之后才过期";
+    CounterLostTtl: "the counter {0} had a TTL at first, and then none", "计数器 {0} 起初有 TTL，后来却没有了";
+    LimitedRequestsCount: "a user who paused was admitted again, so limited requests prolong the block", "暂停请求的用户得以再次放行，可见被限流的请求会延长封禁";
+    RefillsInSteps: "the quota comes back in steps", "限额是分批恢复的";
+    NoEdgeSeen: "no user who kept asking was limited and then admitted again", "没有持续请求的用户先被限流、再被放行";
+
+    // Its races, lock-outs and outages.
+    MoreThanInSequence: "of requests that came one after another, it admitted only {0}", "请求依次到来时，只放行了 {0} 个";
+    KeyExpiresNow: "the audit lets {0} expire now", "审计让 {0} 立即过期";
+    ExpiredInLimiter: "the counter expired between two commands of a request, and the user then used up the quota", "计数器在一个请求的两条命令之间过期，随后用户用完了限额";
+    NoGapInLimiter: "a request has no two commands between which this could affect its counter", "请求中没有哪两条命令之间会因此影响计数器";
+    CountsOutsideRedis: "the limiter does not count in Redis", "限流器不在 Redis 中计数";
+    LimiterHangs: "the limiter hangs: a request had no reply within the `timeout` of {0}. A longer one shows whether it then fails open or closed", "限流器挂起：请求在 `timeout`（{0}）内没有得到响应。调大它可以看到之后是放行还是拒绝";
+    RequestWaited: "a request first waited for {0}", "请求先等待了 {0}";
+    FallsBack: "the limiter falls back to a limit in the instance, which admitted {0} requests", "限流器降级为实例内限流，放行了 {0} 个请求";
+    LimitsNoMore: "instance {0} did not limit with its server again within {1} s afterwards", "此后 {1} 秒内，实例 {0} 没有恢复通过服务器限流";
+
+    // The updates of a cache.
+    UpdatedAlone: "a cached item was updated and then read, without any overlap", "更新已缓存的数据后再读取，没有任何并发";
+    CommitHeld: "readers came while the write or the COMMIT of an update was held back", "更新的写入或 COMMIT 被扣住期间，读者到来";
+    CacheWriteHeld: "a reader had read the old row, and its write to the cache was held back during an update", "读者读到旧数据之后，其缓存写入在一次更新期间被扣住";
+    AllServeUpdate: "every instance serves the new version", "所有实例都返回新版本";
+    NeverStale: "no reader got an old value after the update was acknowledged", "更新确认之后，没有读者读到旧值";
+    StaleWithinLimit: "readers got the old value for {0}, which `stale-for` allows", "读者在 {0} 内读到旧值，未超过 `stale-for`";
+    StaleUntilTtl: "the old value stays in {0} until its TTL ends, in {1}", "旧值会留在 {0} 中，直到 {1} 后 TTL 到期";
+    StaleWithoutTtl: "the old value stays in {0}, which has no TTL", "旧值会一直留在 {0} 中，该键没有 TTL";
+    FreshLater: "after that, readers got the new version", "此后读者读到了新版本";
+    StaleOnOneInstance: "instance {0} kept serving the old value, while another served the new one", "实例 {0} 一直返回旧值，而另一实例已返回新值";
+    EntryNotEvicted: "the update neither deletes nor writes {0}, which readers use", "更新既没有删除也没有改写读者使用的 {0}";
+    EvictsBeforeCommit: "an update evicts the entry before its write is committed, and not afterwards", "更新在写入提交之前清除缓存项，提交之后没有再清除";
+    StaleForTooLong: "readers still got the old value; the audit waits for a `stale-for` of at most {0} s", "读者仍读到旧值；审计最多等待 {0} 秒的 `stale-for`";
+    NoUpdateSeen: "no SQL write of the update was seen; turn off TLS and compression for the audit", "未看到更新的 SQL 写入；请在审计时关闭 TLS 和压缩";
+    NoCacheWrite: "a reader writes nothing to Redis after its query", "读者查询之后不向 Redis 写入任何内容";
+    OptionMissing: "the workload has no `{0}`", "该负载未设置 `{0}`";
 } }; }
 
 pub(super) use with_application_codes;

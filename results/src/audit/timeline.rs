@@ -75,9 +75,11 @@ impl Step {
         self.kind == Kind::Event && !self.client.is_empty()
     }
 
-    /// What the attempts of a polling client have in common. Their arguments and numbers differ.
+    /// What the attempts of a polling client have in common. Their arguments and numbers differ, but not the
+    /// status of a reply.
     fn shape(&self) -> (Kind, &str, Option<&str>) {
-        (self.kind, &self.client, self.text.split(|it: char| it == ' ' || it.is_numeric()).next())
+        let ends_word = |sign: char| sign == ' ' || sign.is_numeric() && self.kind != Kind::Return;
+        (self.kind, &self.client, self.text.split(ends_word).next())
     }
 }
 

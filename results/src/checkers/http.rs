@@ -4,14 +4,14 @@ use itertools::Itertools as _;
 
 use crate::analysis::checker::History;
 use crate::analysis::tally::{Tally, epsilon};
-use crate::history::event::Outcome;
+use crate::history::event::Nanos;
 use crate::history::injection::property::Property;
 use crate::history::verdict::{Finding, Proof};
 use crate::http::HttpTrial;
 use crate::http::balance::{Anomaly, Balance};
-use crate::http::quota::{Quota, is_shared};
+use crate::http::limiter::quota::Quota;
 use crate::http::rebuilds::CacheLog;
-use crate::http::request::HttpRequest;
+use crate::http::request::{HttpRequest, on_two_instances};
 use crate::text::message::text;
 
 /// The most requests in the evidence of a violation.
@@ -73,22 +73,31 @@ pub(crate) fn over_admission(
     trial: &HttpTrial,
     quota: &Quota,
 ) -> Finding {
-    let margin = history.clocks.widest + epsilon(history);
+    let margin = margin(history);
     for requests in trial.groups() {
-        if is_shared(requests) {
-            tally.add_opportunities(quota.opportunities(requests, margin));
+        if on_two_instances(requests.iter().filter(|request| request.was_answered())) {
+            tally.add_opportunities(quota.bound().opportunities(requests, margin));
         }
-        let Some(excess) = quota.excess(requests, margin) else { continue };
-        let admitted =
-            requests.iter().filter(|it| it.outcome == Outcome::Granted && it.ended <= excess.at);
-        tally.by(Proof::ClockBounds).violations_at(excess.count, excess.at, || {
+        let Some(excess) = quota.bound().excess(requests, margin) else { continue };
+        let admitted = requests.iter().filter(|request| {
+            request.succeeded() && request.sent >= excess.from && request.ended <= excess.to
+        });
+        tally.by(Proof::ClockBounds).violations_at(excess.count, excess.to, || {
             (
-                quota.describe(&excess, &trial.record.users),
+                excess.describe(quota, &trial.record.users),
                 admitted.tail(SHOWN).map(HttpRequest::event).collect(),
             )
         });
     }
+    if trial.groups().any(|requests| quota.is_undecided(requests, margin)) {
+        return tally.undecided(history, &text!("limit-run-too-short"));
+    }
     conclude(tally, history, trial, &text!("limit-not-tested"))
+}
+
+/// By how much the clocks of two requests may differ.
+pub(super) fn margin(history: &History) -> Nanos {
+    history.clocks.widest + epsilon(history)
 }
 
 pub(crate) fn duplicate_rebuild(
@@ -109,20 +118,30 @@ pub(crate) fn duplicate_rebuild(
     conclude(tally, history, trial, &text!("cache-not-tested"))
 }
 
-fn conclude(tally: Tally, history: &History, trial: &HttpTrial, untested: &str) -> Finding {
+pub(super) fn conclude(
+    tally: Tally,
+    history: &History,
+    trial: &HttpTrial,
+    untested: &str,
+) -> Finding {
     match trial.record.error.clone().or_else(|| breakdown(history, trial)) {
         Some(reason) => tally.undecided(history, &reason),
         None => tally.conclude(history, untested),
     }
 }
 
-/// An application may fail for as long as a fault lasts. A crash or a loss of data has no end, and lasts no time.
+/// An application may fail for as long as a fault lasts.
 fn breakdown(history: &History, trial: &HttpTrial) -> Option<String> {
+    trial.breakdown(healed_at(history)?)
+}
+
+/// When the last fault ended, if all did; 0 without faults. A crash or a loss of data lasts no time.
+pub(super) fn healed_at(history: &History) -> Option<Nanos> {
     let mut ends = history.injections.iter().filter(|fault| fault.begun.is_some()).map(|fault| {
         let has = |property: Property| property.holds_for(&fault.fault);
         let is_instant = has(Property::KillsClient)
             || has(Property::DropsLocks) && !has(Property::RestartsServer);
         fault.ended.or(fault.begun.filter(|_| is_instant))
     });
-    trial.breakdown(ends.try_fold(0, |latest, end| Some(end?.max(latest)))?)
+    ends.try_fold(0, |latest, end| Some(end?.max(latest)))
 }

@@ -5,10 +5,11 @@
 
 pub(crate) mod balance;
 pub(crate) mod hold;
-pub(crate) mod quota;
+pub(crate) mod limiter;
 pub(crate) mod rebuilds;
 pub(crate) mod record;
 pub(crate) mod request;
+pub(crate) mod staleness;
 
 use std::ops::Deref;
 use std::path::Path;
@@ -67,9 +68,14 @@ impl HttpTrial {
         Ok(Self { balances: record.balances(&requests), record, requests })
     }
 
-    /// The requests for each item, or of each user of a rate limiter.
+    /// The requests for each item, or for each quota of a rate limiter.
     pub(crate) fn groups(&self) -> impl Iterator<Item = &[HttpRequest]> {
         self.requests.chunk_by(|one, next| one.item == next.item)
+    }
+
+    /// Whether no request before the trial has used its quotas. Those in a users file come again.
+    pub(crate) fn has_new_quotas(&self) -> bool {
+        self.record.users.is_empty() && self.record.quota().is_some_and(|quota| !quota.is_shared())
     }
 
     /// The number of instances that sold something.

@@ -1,10 +1,10 @@
 //! The rebuilds of an application's cache entry, by the expiry that they follow.
 
-use itertools::Itertools as _;
 use serde::{Deserialize, Serialize};
 
 use crate::history::event::Nanos;
-use crate::http::request::HttpRequest;
+use crate::http::request::{HttpRequest, on_two_instances};
+use crate::http::staleness::Updates;
 use crate::text::message::text;
 
 /// A statement that rebuilds the entry, as a proxy saw it.
@@ -27,9 +27,13 @@ pub struct CacheLog {
     pub rebuilds: Vec<Rebuild>,
     /// The highest rate of all SQL statements within 100 ms, per second.
     pub peak_statements: u64,
+    /// `None` without an `update` request.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub updates: Option<Updates>,
 }
 
-/// The time between two expiries, if it has a rebuild. One during an expiry belongs to neither side.
+/// The time from an expiry to the next, or to an update, if it has a rebuild.
+/// One during an expiry belongs to neither side.
 #[derive(Debug, Clone)]
 pub(crate) struct Epoch<'a> {
     pub(crate) rebuilds: &'a [Rebuild],
@@ -53,6 +57,10 @@ impl CacheLog {
                 ..requests.partition_point(|it| it.sent <= to)]
         };
         self.expiries.iter().zip(ends).filter_map(move |(&(began, expired), until)| {
+            // A writer may read the row too, and evict the entry any number of times.
+            let updates = self.updates.as_ref().map_or(&[][..], |updates| &updates.all);
+            let update = updates.get(updates.partition_point(|update| update.sent < expired));
+            let until = update.map_or(until, |update| update.sent.min(until));
             let [from, to] =
                 [expired, until].map(|at| self.rebuilds.partition_point(|it| it.at < at));
             let rebuilds = self.rebuilds.get(from..to)?;
@@ -75,8 +83,7 @@ impl CacheLog {
 impl Epoch<'_> {
     /// Whether the entry could have been rebuilt too often: enough readers came, on two instances.
     pub(crate) fn is_opportunity(&self, allowed: u32) -> bool {
-        self.readers.len() > allowed as usize
-            && !self.readers.iter().map(|it| it.instance).all_equal()
+        self.readers.len() > allowed as usize && on_two_instances(self.readers.iter())
     }
 }
 
@@ -92,7 +99,7 @@ mod tests {
             allowed: 1,
             expiries: vec![(0, 10), (100, 110)],
             rebuilds,
-            peak_statements: 0,
+            ..CacheLog::default()
         };
         let request = |instance, outcome| HttpRequest {
             outcome,

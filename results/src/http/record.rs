@@ -8,9 +8,10 @@ use serde::{Deserialize, Serialize};
 
 use crate::fs::regular_file;
 use crate::http::hold::TracedHold;
-use crate::http::quota::Quota;
+use crate::http::limiter::quota::Quota;
 use crate::http::rebuilds::CacheLog;
 use crate::http::request::HttpRequest;
+use crate::http::staleness::Updates;
 
 /// The file of the record; present only in the trials of an application.
 pub const RECORD_FILE: &str = "application.json";
@@ -112,6 +113,11 @@ impl HttpRecord {
     /// The quota, if it is that of a rate limiter.
     pub const fn quota(&self) -> Option<&Quota> {
         if let Log::Limiter(quota) = &self.log { Some(quota) } else { None }
+    }
+
+    /// The updates, if it is that of a cache with an `update` request.
+    pub fn updates(&self) -> Option<&Updates> {
+        self.cache()?.updates.as_ref()
     }
 
     /// Its log, if it is that of a cache.

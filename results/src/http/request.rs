@@ -1,8 +1,10 @@
 //! One request of a buyer, and how a history records it.
 
 use std::collections::HashMap;
+use std::num::NonZeroU32;
 use std::path::Path;
 
+use itertools::Itertools as _;
 use serde::{Deserialize, Serialize};
 
 use crate::history::HistoryError;
@@ -34,12 +36,24 @@ pub struct HttpRequest {
     pub ended: Nanos,
     /// `Granted` means sold, `Refused` sold out or already ordered, and `Denied` busy.
     pub outcome: Outcome,
+    /// The version in the reply of a cache. 1 stands for any value that no update can have written.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub version: Option<NonZeroU32>,
 }
 
 impl HttpRequest {
     /// A request whose end is not known.
     pub const fn new(item: u32, buyer: u32, instance: u8, sent: Nanos) -> Self {
-        Self { item, buyer, instance, op: CONTROLLER, sent, ended: sent, outcome: Outcome::Unknown }
+        Self {
+            item,
+            buyer,
+            instance,
+            op: CONTROLLER,
+            sent,
+            ended: sent,
+            outcome: Outcome::Unknown,
+            version: None,
+        }
     }
 
     /// The `arg` of the `Write` event that precedes the request.
@@ -59,6 +73,11 @@ impl HttpRequest {
         Event { at: self.sent, op: self.op, key: 0, kind, outcome, flags: 0, arg, seq: 0 }
     }
 
+    /// Whether it was sold, admitted or served.
+    pub const fn succeeded(&self) -> bool {
+        matches!(self.outcome, Outcome::Granted)
+    }
+
     /// Whether a reply matched a rule.
     pub const fn was_answered(&self) -> bool {
         matches!(self.outcome, Outcome::Granted | Outcome::Refused | Outcome::Denied)
@@ -76,6 +95,10 @@ pub(crate) fn read(
             EventKind::Write => {
                 open.insert(event.op, HttpRequest::of_event(&event));
             }
+            EventKind::Read => {
+                let version = event.arg.try_into().ok().and_then(NonZeroU32::new);
+                open.entry(event.op).and_modify(|request| request.version = version);
+            }
             EventKind::Finish => {
                 let outcome = Outcome::from_code(event.arg).unwrap_or(Outcome::Unknown);
                 let sent = open.remove(&event.op).filter(|_| outcome != Outcome::Error);
@@ -86,4 +109,19 @@ pub(crate) fn read(
     }
     all.extend(open.into_values());
     Ok(all)
+}
+
+/// The times at which `requests` were sent, and those at which they ended, each sorted.
+pub(crate) fn times<'a>(requests: impl Iterator<Item = &'a HttpRequest>) -> [Vec<Nanos>; 2] {
+    let mut both: [Vec<_>; 2] =
+        requests.map(|request| (request.sent, request.ended)).unzip().into();
+    for times in &mut both {
+        times.sort_unstable();
+    }
+    both
+}
+
+/// Whether `requests` went to more than one instance.
+pub(crate) fn on_two_instances<'a>(requests: impl Iterator<Item = &'a HttpRequest>) -> bool {
+    !requests.map(|request| request.instance).all_equal()
 }

@@ -1,15 +1,14 @@
 //! The report columns of each workload: its results and its data anomalies.
 
+mod application;
+
 use crate::comparison::pace::Cap;
 use crate::history::verdict::ViolationKind;
-use crate::http::balance::Anomaly;
 use crate::metrics::latency::LatencyKind;
 use crate::report::column::Column;
 use crate::report::value::Value;
 use crate::run::CellResult;
-use crate::run::extension::serving::{
-    DEADLOCK_MEDIAN_US, DEADLOCKED_SHARE, EXPIRIES, PEAK_STATEMENTS, REJECTED_ORDERS, UNORDERED,
-};
+use crate::run::extension::serving::{DEADLOCK_MEDIAN_US, DEADLOCKED_SHARE};
 use crate::stats::percentiles::Percentile;
 
 /// The number of violations of `kind`. `business` holds the results of the workload that the column
@@ -35,7 +34,14 @@ pub(super) fn outcome_columns(cells: &[&CellResult]) -> Vec<&'static Column> {
     const ALWAYS: [&[&str]; 10] = [
         &["sold", "oversold"],
         &["admitted", "over limit"],
-        &["rebuilds", "duplicate rebuilds", "rebuilds per expiry", "peak SQL/s"],
+        &[
+            "rebuilds",
+            "duplicate rebuilds",
+            "rebuilds per expiry",
+            "peak SQL/s",
+            "updates",
+            "longest stale",
+        ],
         &["numbers drawn", "out of order"],
         &["ticks run", "run twice"],
         &["transitions", "stale transitions"],
@@ -136,33 +142,9 @@ pub(super) const BUSINESS: &[Column] = &[
         meaning: ["Orders stored more than once.", "被写入多次的订单。"],
         read: |cell| Value::count(cell.sale.map(|sale| sale.duplicates)),
     },
-    Column {
-        name: ["lost orders", "丢失订单"],
-        meaning: [
-            "Sales that an application confirmed and did not store.",
-            "应用已确认却未保存的订单。",
-        ],
-        read: |cell| {
-            let lost = cell.findings().find(|(kind, _)| kind.name() == Anomaly::LostOrder.name());
-            Value::count(lost.map(|(_, found)| found.count))
-        },
-    },
-    Column {
-        name: ["deducted without order", "扣减但无订单"],
-        meaning: [
-            "Units that an application deducted without an order. Not a violation.",
-            "应用已扣减却没有对应订单的件数，不算违规。",
-        ],
-        read: |cell| Value::count(cell.trial_total(UNORDERED)),
-    },
-    Column {
-        name: ["orders of rejected buyers", "被拒买家的订单"],
-        meaning: [
-            "Orders of buyers whom an application only rejected. Not a violation.",
-            "只收到拒绝响应的买家却有订单，不算违规。",
-        ],
-        read: |cell| Value::count(cell.trial_total(REJECTED_ORDERS)),
-    },
+    application::LOST_ORDERS,
+    application::DEDUCTED,
+    application::OF_REJECTED,
     Column {
         name: ["undersold", "少卖"],
         meaning: [
@@ -184,8 +166,8 @@ pub(super) const BUSINESS: &[Column] = &[
     Column {
         name: ["wrongly rejected", "误拒"],
         meaning: [
-            "Requests rejected below the limit. Not a violation.",
-            "未达限额却被拒绝的请求，不算违规。",
+            "Requests rejected below the limit. Only in an application can that be a violation.",
+            "未达限额却被拒绝的请求；仅对应用可能构成违规。",
         ],
         read: |cell| Value::count(cell.admission.and_then(|it| it.wrongly_refused)),
     },
@@ -207,25 +189,10 @@ pub(super) const BUSINESS: &[Column] = &[
         ],
         read: |cell| anomalies(cell, cell.cache, ViolationKind::DuplicateRebuild),
     },
-    Column {
-        name: ["rebuilds per expiry", "每次过期的重建"],
-        meaning: [
-            "Statements that rebuilt an application's entry, for each expiry.",
-            "应用的缓存项每过期一次，平均发出的重建语句数。",
-        ],
-        read: |cell| {
-            let both = cell.cache.zip(cell.trial_total(EXPIRIES).filter(|it| *it > 0));
-            Value::number(both.map(|(cache, expiries)| cache.rebuilds as f64 / expiries as f64))
-        },
-    },
-    Column {
-        name: ["peak SQL/s", "SQL 峰值/秒"],
-        meaning: [
-            "An application's highest rate of SQL statements within 100 ms.",
-            "应用在任意 100 毫秒内的最高 SQL 语句速率。",
-        ],
-        read: |cell| Value::number(cell.trial_values(PEAK_STATEMENTS).into_iter().reduce(f64::max)),
-    },
+    application::PER_EXPIRY,
+    application::PEAK_SQL,
+    application::UPDATED,
+    application::STALE_FOR,
     Column {
         name: ["stale overwrites", "旧值覆盖"],
         meaning: ["Cached values written over a newer one.", "覆盖了较新值的缓存写入。"],

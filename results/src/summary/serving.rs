@@ -8,7 +8,7 @@ use crate::run::cell::CellHead;
 use crate::run::extension::serving::{
     DEADLOCK_MEDIAN_US, DEADLOCKED_SHARE, DEADLOCKS, EXPIRIES, FENCED_OFF, ORDERS, PEAK_STATEMENTS,
     REJECTED_ORDERS, RELEASES, RELEASES_NOT_HELD, REQUESTS, SERVED, SERVER_UTILISATION,
-    SLO_ATTAINMENT, UNORDERED, WORKER_UTILISATION,
+    SLO_ATTAINMENT, STALE_US, UNORDERED, UPDATES, WORKER_UTILISATION,
 };
 
 /// The entries of one trial for `CellResult::per_trial`. Rates and utilisations need the whole
@@ -60,6 +60,7 @@ pub(super) fn of_application(
     result: &TrialResult,
 ) -> Vec<(&'static str, Option<f64>)> {
     let count = |name| Some(*result.figures.activity.as_ref()?.counts.get(name)? as f64);
-    let names = [UNORDERED, REJECTED_ORDERS, EXPIRIES, PEAK_STATEMENTS].into_iter();
+    let names =
+        [UNORDERED, REJECTED_ORDERS, EXPIRIES, PEAK_STATEMENTS, UPDATES, STALE_US].into_iter();
     names.filter(|_| head.is_application()).map(|name| (name, count(name))).collect()
 }

@@ -1,5 +1,7 @@
 //! Parses durations with units.
 
+use std::time::Duration;
+
 /// Parses the duration at the start of `text`, such as `80ms`, `1.5 s` or `1m 30s`. Returns it in
 /// nanoseconds with the remaining text, or `None` if there is no valid duration.
 pub fn read(text: &str) -> Option<(f64, &str)> {
@@ -27,6 +29,20 @@ fn split(text: &str, accept: impl Fn(char) -> bool) -> (&str, &str) {
 fn unit(word: &str) -> Option<f64> {
     let unit = humantime::parse_duration(&format!("1{}", word.replace(['µ', 'μ'], "u"))).ok()?;
     (unit.as_secs() <= 86_400).then_some(unit.as_nanos() as f64)
+}
+
+/// `time` as one word with at most one decimal, such as `400ms`, `2.5s` or `24h`.
+pub(crate) fn rounded(time: Duration) -> String {
+    let (size, unit) = match time.as_millis() {
+        0 => (1e-6, "µs"),
+        1..1_000 => (1e-3, "ms"),
+        1_000..180_000 => (1.0, "s"),
+        180_000..3_600_000 => (60.0, "min"),
+        _ => (3_600.0, "h"),
+    };
+    let number = time.as_secs_f64() / size;
+    let scale = if number < 10.0 { 10.0 } else { 1.0 };
+    format!("{}{unit}", (number * scale).round() / scale)
 }
 
 #[cfg(test)]

@@ -31,6 +31,11 @@ pub(super) fn moments(lanes: &[Lane], record: &HttpRecord, lang: Lang) -> Vec<Mo
             EventKind::Finish if event.arg == Outcome::Granted as u64 => {
                 (Sign::Write, lang.pick("succeeded", "成功"), text!(lang, "trace-reply-sold"))
             }
+            EventKind::Finish if event.arg == Outcome::Refused as u64 => (
+                Sign::Refused,
+                lang.pick("rejected", "被拒绝"),
+                text!(lang, "trace-reply-rejected"),
+            ),
             EventKind::Finish => {
                 (Sign::Refused, lang.pick("unknown", "未知"), text!(lang, "trace-reply-unknown"))
             }

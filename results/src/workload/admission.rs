@@ -64,13 +64,15 @@ pub(crate) fn admission(history: &History) -> Option<Admission> {
 fn of_application(trial: &HttpTrial, margin: Nanos) -> Option<Admission> {
     let (quota, requests) = (trial.record.quota()?, &trial.requests);
     let count = |outcome| requests.iter().filter(|it| it.outcome == outcome).count() as u64;
-    let since = requests.iter().map(|it| it.sent).min().unwrap_or_default();
     Some(Admission {
         users: trial.groups().count() as u64,
         admitted: count(Outcome::Granted),
         refused: count(Outcome::Refused),
         wrongly_refused: Some(
-            trial.groups().map(|it| quota.wrongly_limited(it, since, margin)).sum(),
+            trial
+                .groups()
+                .map(|own| quota.shortfalls(own, trial.has_new_quotas(), margin).count() as u64)
+                .sum(),
         ),
     })
 }

@@ -101,7 +101,7 @@ pub(crate) fn cache(
 
 /// A read counts as a miss if it was sent between an expiry and the end of its first rebuild.
 fn of_application(trial: &HttpTrial, window: Window<'_>) -> Option<(Cache, Paged<Nanos>)> {
-    let log = trial.record.cache()?;
+    let log = trial.record.cache().filter(|log| !log.expiries.is_empty())?;
     let is_read = |it: &&HttpRequest| it.outcome == Outcome::Granted && window.holds(it.sent);
     let (mut cache, mut waits) = (Cache::default(), Paged::default());
     for epoch in log.epochs(&trial.requests) {

@@ -1,8 +1,9 @@
 //! An HTTP/1.1 client for the instances of an application. It keeps connections alive, and neither
 //! resends a request nor follows a redirect.
 
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::error::Error;
+use std::net::Ipv4Addr;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -15,7 +16,7 @@ use hyper::{Method, Uri};
 use hyper_util::rt::TokioIo;
 use rustls::pki_types::ServerName;
 use tokio::io::{AsyncRead, AsyncWrite};
-use tokio::net::TcpStream;
+use tokio::net::{TcpSocket, TcpStream, lookup_host};
 use tokio::time::{Instant, timeout_at};
 use tokio_rustls::TlsConnector;
 
@@ -113,6 +114,7 @@ struct Instance {
     url: BaseUrl,
     host: HeaderValue,
     tls: Option<TlsConnector>,
+    source: Cell<Option<Ipv4Addr>>,
     /// With the time of their last reply, which is latest at the end.
     idle: RefCell<Vec<(Connection, Instant)>>,
 }
@@ -136,11 +138,20 @@ impl Client {
                 url,
                 host,
                 tls: tls.map(|it| Arc::new(it).into()),
+                source: Cell::default(),
                 idle: RefCell::default(),
             })
         };
         let instances = urls.iter().map(instance).collect::<Result<_, String>>()?;
         Ok(Self { instances, timeout })
+    }
+
+    /// Sends later requests from this loopback address, which fails for an instance elsewhere.
+    pub fn connect_from(&self, source: Option<Ipv4Addr>) {
+        for instance in &self.instances {
+            instance.source.set(source);
+            instance.idle.take();
+        }
     }
 
     /// Sends `request` to the instance with this index. Dropping the future closes the connection.
@@ -193,7 +204,20 @@ impl Instance {
 
     async fn connect(&self) -> Result<Connection, Cause> {
         let port = self.url.0.port_u16().unwrap_or(if self.tls.is_some() { 443 } else { 80 });
-        let stream = TcpStream::connect((self.url.host(), port)).await?;
+        let stream = if let Some(source) = self.source.get() {
+            let (socket, mut targets) =
+                (TcpSocket::new_v4()?, lookup_host((self.url.host(), port)).await?);
+            socket.bind((source, 0).into())?;
+            socket
+                .connect(
+                    targets
+                        .find(|target| target.is_ipv4() && target.ip().is_loopback())
+                        .ok_or("not on IPv4 loopback")?,
+                )
+                .await?
+        } else {
+            TcpStream::connect((self.url.host(), port)).await?
+        };
         stream.set_nodelay(true)?;
         let Some(tls) = &self.tls else { return start(stream).await };
         start(tls.connect(ServerName::try_from(self.url.host().to_owned())?, stream).await?).await

@@ -1,7 +1,7 @@
 //! `http-rate-limit`: the rate limiter of a user's application, checked by the times of its replies.
 
 use results::history::event::Outcome;
-use results::internal::http::{Limiting, Quota};
+use results::internal::http::{Limiting, Quota, Scope};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -10,6 +10,7 @@ use strategies::units::Period;
 
 use crate::http::rules::Rules;
 use crate::http::settings::{self, WrittenRules};
+use crate::http::terms::nanos;
 use crate::http::{HttpWorkload, Terms};
 use crate::range::{invalid, within};
 use crate::workload::{Entry, Workload};
@@ -24,12 +25,12 @@ pub(super) static ENTRY: Entry = Entry {
 
 const PAGE: &str = "\
 Each operation is one HTTP request of a user, whose requests alternate between the instances. It applies only to an \
-application. See [Testing an application](applications.md#rate-limiters).
+application. See [Testing a rate limiter](rate-limiters.md).
 
 A reply that matches `admitted` is **granted**, and one that matches `limited` is **refused**.
 
-**Invariant**, per user: there are instants between the sending of the admitted requests and their replies that the \
-algorithm allows (otherwise *over-admission*).
+**Invariant**, per quota: there are instants between the sending of the admitted requests and their replies that the \
+algorithm allows (otherwise *over-admission*), and no request is limited while its quota certainly has room (*lock-out*).
 
 | option | default | meaning |
 |---|---|---|
@@ -37,8 +38,11 @@ algorithm allows (otherwise *over-admission*).
 | `admitted` | `{ status: 200 }` | the rule for a request that passed the limiter |
 | `limited` | `{ status: 429 }` | the rule for one that did not |
 | `limit`, `window` | required | the admissions of one user in each window |
-| `algorithm` | required | `fixed-window`, `sliding-window` or `token-bucket` |
-| `burst` | `limit` | the size of a token bucket |
+| `algorithm` | any | `fixed-window`, `sliding-window`, `sliding-counter`, `token-bucket`, `gcra`, `stepped-bucket` or `leaky-bucket` |
+| `burst` | `limit` | the size of a bucket; for `leaky-bucket`, nginx's `burst`, which defaults to 0 |
+| `per` | `user` | who has one quota: `user`, `address` or `everyone` |
+| `counts-limited` | `false` | whether limited requests use the quota too |
+| `block-for` | `0s` | for how long a user may be blocked who has exceeded the quota |
 | `active-users` | `4` | the users who send requests |
 
 It also takes `headers`, `json`, `form`, `users`, `reset`, `each-user` and `timeout`, as [`http-sale`](#http-sale) does.
@@ -55,10 +59,16 @@ struct Options {
     limit: Option<u32>,
     /// The length of a window. Required.
     window: Option<Period>,
-    /// The algorithm that the limiter promises. Required.
+    /// The algorithm that the limiter promises. Default: any.
     algorithm: Option<Limiting>,
-    /// The size of a token bucket. Default: `limit`.
+    /// The size of a bucket. Default: `limit`. For `leaky-bucket`, the `burst` of nginx.
     burst: Option<u32>,
+    /// Who has one quota. Default: each user.
+    per: Option<Scope>,
+    /// Whether limited requests use the quota too.
+    counts_limited: Option<bool>,
+    /// For how long a user may be blocked who has exceeded the quota.
+    block_for: Option<Period>,
     /// The users who send requests.
     active_users: u32,
 }
@@ -73,6 +83,9 @@ impl Default for Options {
             window: None,
             algorithm: None,
             burst: None,
+            per: None,
+            counts_limited: None,
+            block_for: None,
             active_users: 4,
         }
     }
@@ -80,28 +93,45 @@ impl Default for Options {
 
 fn build(block: &Value) -> Result<Box<dyn Workload>, OptionError> {
     let (common, own) = settings::read::<Options>(block)?;
-    let Options { limit: Some(limit), window: Some(window), algorithm: Some(algorithm), .. } = own
-    else {
-        let example = "limit: 10, window: 1s, algorithm: fixed-window";
+    let Options { limit: Some(limit), window: Some(window), algorithm, .. } = own else {
+        let example = "limit: 10, window: 1s";
         return invalid("limit", format!("state what the limiter promises, as in {example}"));
     };
-    let (burst, window_ns) =
-        (own.burst.unwrap_or(limit), window.0.as_nanos().try_into().unwrap_or(u64::MAX));
+    let burst = match algorithm {
+        Some(Limiting::LeakyBucket) => own.burst.unwrap_or(0).saturating_add(1),
+        _ => own.burst.unwrap_or(limit),
+    };
     within("limit", limit.into(), 1..=10_000_000)?;
     within("burst", burst.into(), 1..=10_000_000)?;
     within("active-users", own.active_users.into(), 1..=1_000_000)?;
     if !(10..=86_400_000).contains(&window.0.as_millis()) {
         return invalid("window", "a window must be between 10ms and 24h");
     }
-    if own.burst.is_some() && algorithm != Limiting::TokenBucket {
-        return invalid("burst", "only a token-bucket has one; remove it");
+    if own.burst.is_some()
+        && matches!(
+            algorithm,
+            Some(Limiting::FixedWindow | Limiting::SlidingWindow | Limiting::SlidingCounter)
+        )
+    {
+        return invalid(
+            "burst",
+            "only a bucket has one; remove it, or use stepped-bucket or token-bucket",
+        );
     }
     let rules = Rules::new(&[
         ("admitted", Outcome::Granted, &own.admitted),
         ("limited", Outcome::Refused, &own.limited),
     ])?;
     let terms = Terms::Limit {
-        quota: Quota { algorithm, limit, burst, window_ns },
+        quota: Quota {
+            algorithm,
+            limit,
+            burst,
+            window_ns: nanos(window.0),
+            per: own.per.unwrap_or_default(),
+            counts_limited: own.counts_limited.unwrap_or_default(),
+            block_ns: own.block_for.map_or(0, |time| nanos(time.0)),
+        },
         users: own.active_users,
     };
     HttpWorkload::build(common, &own, terms, rules, Vec::new())

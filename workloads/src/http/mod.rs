@@ -12,6 +12,7 @@ mod steps;
 pub(crate) mod terms;
 mod tickets;
 pub(crate) mod users;
+pub(crate) mod versioning;
 
 use std::any::Any;
 use std::cell::Cell;
@@ -21,7 +22,7 @@ use std::time::Duration;
 use async_trait::async_trait;
 use results::history::event::Outcome;
 use results::history::trial::Check;
-use results::internal::http::Anomaly;
+use results::internal::http::{Anomaly, LOCK_OUT, STALE_READ};
 use serde::Serialize;
 use serde_json::Value;
 use strategies::internal::application::{Admission, variables};
@@ -37,13 +38,14 @@ use crate::workload::Workload;
 use briefing::Briefing;
 use request::Template;
 use rules::Rules;
-use sender::Sender;
+use sender::{Requests, Sender};
 use settings::Common;
 use statements::Statement;
 use steps::Step;
 pub(crate) use terms::Terms;
 use tickets::Tickets;
 use users::{USER, UUID};
+use versioning::VERSION;
 
 /// The pause of a worker that could not connect, without which a closed loop would spin.
 const RECONNECT_DELAY: Duration = Duration::from_millis(100);
@@ -117,9 +119,14 @@ impl HttpWorkload {
             return invalid("request", format!("`{name}` is not a variable; {remedy}"));
         }
         let problem = match (&self.terms, self.names_item(), self.names_user()) {
-            (Terms::Sale { .. }, false, _) => "the request must name the item; put {{item}} in it",
+            (Terms::Sale { .. } | Terms::Cache { versioning: Some(_), .. }, false, _) => {
+                "the request must name the item; put {{item}} in it"
+            }
             (Terms::Limit { .. }, true, _) => "a rate limiter has no {{item}}; write a constant",
-            (Terms::Sale { per_user: Some(_), .. } | Terms::Limit { .. }, _, false) => {
+            (Terms::Limit { quota, .. }, _, false) if !quota.is_shared() => {
+                "the request names no user; put {{user}} in it, or set `per` to address or everyone"
+            }
+            (Terms::Sale { per_user: Some(_), .. }, _, false) => {
                 "the request must name the user; put {{user}} in it, or a column of `users`"
             }
             _ => return Ok(()),
@@ -148,7 +155,8 @@ impl HttpWorkload {
 
     /// Its requests in the order of sending.
     fn templates(&self) -> impl Iterator<Item = &Template> {
-        self.login.iter().map(|step| &step.template).chain([&self.template])
+        let update = self.terms.versioning().map(|versioning| &versioning.update.template);
+        self.login.iter().map(|step| &step.template).chain([&self.template]).chain(update)
     }
 
     /// The statements of `option`.
@@ -162,20 +170,21 @@ impl HttpWorkload {
         let uncaptured = self.templates().enumerate().flat_map(move |(index, template)| {
             template
                 .variables()
-                .filter(move |name| !self.login[..index].iter().any(|step| step.captures(name)))
+                .filter(move |name| index <= self.login.len() || *name != VERSION)
+                .filter(move |name| !self.login.iter().take(index).any(|step| step.captures(name)))
         });
         uncaptured.chain(statements).filter(|name| !["item", UUID].contains(name))
     }
 
     /// A client for the instances in `briefing`.
     pub fn sender(&self, briefing: &Briefing, timeout: Duration) -> Result<Sender, String> {
-        Sender::new(
-            self.template.clone(),
-            self.login.clone(),
-            self.rules.clone(),
-            briefing,
-            timeout,
-        )
+        let requests = Requests {
+            template: self.template.clone(),
+            login: self.login.clone(),
+            rules: self.rules.clone(),
+            versioning: self.terms.versioning().cloned(),
+        };
+        Sender::new(requests, briefing, timeout)
     }
 
     /// The options `block` of this workload for the agents of a trial.
@@ -273,6 +282,9 @@ impl Workload for HttpWorkload {
             let shown = sender.show(&answer).replace(&item.to_string(), "{{item}}");
             session.record_failed_request(answer.reply.as_ref().map(|it| it.status), &shown);
         }
+        if let Some(version) = answer.version {
+            session.record_version(op, version);
+        }
         match answer.outcome {
             Outcome::Granted => session.count_successful_request(),
             Outcome::Error => session.work(RECONNECT_DELAY).await,
@@ -293,14 +305,18 @@ impl Workload for HttpWorkload {
         match self.terms {
             Terms::Sale { .. } => vec![Check::Oversell, Check::LostUpdate],
             Terms::Limit { .. } => vec![Check::OverAdmission],
+            Terms::Cache { rebuild: None, .. } => Vec::new(),
             Terms::Cache { .. } => vec![Check::DuplicateRebuild],
         }
     }
 
     fn open_checks(&self) -> BTreeMap<String, Value> {
-        let Terms::Sale { per_user, .. } = self.terms else { return BTreeMap::new() };
-        let kinds =
-            [Anomaly::LostOrder].into_iter().chain(per_user.map(|_| Anomaly::DuplicateOrder));
-        kinds.map(|kind| (kind.name().to_owned(), Value::Null)).collect()
+        let names = [
+            self.terms.stock().map(|_| Anomaly::LostOrder.name()),
+            self.terms.per_user().map(|_| Anomaly::DuplicateOrder.name()),
+            self.terms.quota().map(|_| LOCK_OUT),
+            self.terms.stale_for().map(|_| STALE_READ),
+        ];
+        names.into_iter().flatten().map(|name| (name.to_owned(), Value::Null)).collect()
     }
 }

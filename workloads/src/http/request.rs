@@ -169,7 +169,9 @@ fn body(options: &WrittenStep) -> Result<((String, Syntax), Option<&'static str>
             ((form, Syntax::Url), Some("application/x-www-form-urlencoded"))
         }
         (Some(json), None) => {
-            let text = json.as_str().map_or_else(|| with_numbers(json), with_references);
+            let text = json
+                .as_str()
+                .map_or_else(|| with_numbers(json, options.is_update), with_references);
             let sample = fill(&text, Syntax::Json, |_| "1".into());
             if let Err(error) = serde_json::from_str::<Value>(&sample) {
                 return invalid("json", format!("this is not JSON: {error}"));
@@ -179,10 +181,14 @@ fn body(options: &WrittenStep) -> Result<((String, Syntax), Option<&'static str>
     })
 }
 
-/// `json` as text, in which an item or a user that is a whole string becomes a number if it is one.
-fn with_numbers(json: &Value) -> String {
+/// `json` as text, in which an item, a user or the version of an update that is a whole string
+/// becomes a number if it is one.
+fn with_numbers(json: &Value, is_update: bool) -> String {
     let text = around_variables(&json.to_string(), str::to_owned);
-    text.replace("\"{{item}}\"", "{{item}}").replace("\"{{user}}\"", "{{user}}")
+    ["{{item}}", "{{user}}"]
+        .iter()
+        .chain(is_update.then_some(&"{{version}}"))
+        .fold(text, |text, variable| text.replace(&format!("\"{variable}\""), variable))
 }
 
 #[cfg(test)]

@@ -1,6 +1,8 @@
 //! Sends the requests of buyers, and reads the replies.
 
 use std::borrow::Cow;
+use std::net::Ipv4Addr;
+use std::num::NonZeroU32;
 use std::time::Duration;
 
 use results::history::event::Outcome;
@@ -17,6 +19,7 @@ use super::request::Template;
 use super::rules::Rules;
 use super::steps::{Step, possible_tokens};
 use super::users::{USER, UserSession, Users};
+use super::versioning::{VERSION, Versioning};
 
 /// The most characters that are shown of a body, and the most bytes that they are taken from.
 const SHOWN_MAX: usize = 200;
@@ -32,7 +35,16 @@ pub struct Sender {
     template: Template,
     login: Vec<Step>,
     rules: Rules,
+    versioning: Option<Versioning>,
     mask: Mask,
+}
+
+/// The requests of a workload, and the rules for their replies.
+pub(super) struct Requests {
+    pub(super) template: Template,
+    pub(super) login: Vec<Step>,
+    pub(super) rules: Rules,
+    pub(super) versioning: Option<Versioning>,
 }
 
 /// The result of one request.
@@ -44,6 +56,8 @@ pub struct Answer {
     pub matched: Vec<&'static str>,
     /// `Unknown` unless exactly one matches, or nothing was sent.
     pub outcome: Outcome,
+    /// The version that a cache has served.
+    pub version: Option<NonZeroU32>,
 }
 
 /// Why a user could not log in, without secrets.
@@ -76,21 +90,29 @@ impl Answer {
 
 impl Sender {
     pub(super) fn new(
-        mut template: Template,
-        mut login: Vec<Step>,
-        rules: Rules,
+        Requests { mut template, mut login, rules, mut versioning }: Requests,
         briefing: &Briefing,
         timeout: Duration,
     ) -> Result<Self, String> {
         let Briefing { urls, ca, ceiling, expanded, secrets, users, .. } = briefing;
         template.expand(expanded);
-        for step in &mut login {
+        for step in
+            login.iter_mut().chain(versioning.as_mut().map(|versioning| &mut versioning.update))
+        {
             step.template.expand(expanded);
         }
         let client = Client::new(urls, ca.as_deref(), timeout)?;
         let limiter =
             ceiling.map(|ceiling| Limiter::new(ceiling, urls.len(), !briefing.is_open_loop));
-        Ok(Self { client, limiter, template, login, rules, mask: mask(secrets, users.secrets()) })
+        Ok(Self {
+            client,
+            limiter,
+            template,
+            login,
+            rules,
+            versioning,
+            mask: mask(secrets, users.secrets()),
+        })
     }
 
     /// The `wanted` request of one of `users`, for the item with this number.
@@ -108,6 +130,38 @@ impl Sender {
             wanted.buyer,
             users.session(wanted.buyer, wanted.instance).unwrap_or(&none),
         )
+    }
+
+    /// Like [`Self::request`], for the `update` that writes `version`; `None` if there is none.
+    pub fn update(
+        &self,
+        item: u64,
+        users: &Users,
+        wanted: &HttpRequest,
+        version: u32,
+    ) -> Option<Result<Request, Failure>> {
+        let mut session = users.session(wanted.buyer, wanted.instance).cloned().unwrap_or_default();
+        session.captured.insert(VERSION.to_owned(), version.to_string());
+        Some(filled(
+            &self.versioning.as_ref()?.update.template,
+            item,
+            users,
+            wanted.buyer,
+            &session,
+        ))
+    }
+
+    /// Whether `answer` confirms an update.
+    pub fn acknowledges(&self, answer: &Answer) -> bool {
+        self.versioning
+            .as_ref()
+            .zip(answer.reply.as_ref().ok())
+            .is_some_and(|(versioning, reply)| versioning.update.accepts(reply))
+    }
+
+    /// See [`Client::connect_from`].
+    pub fn connect_from(&self, source: Option<Ipv4Addr>) {
+        self.client.connect_from(source);
     }
 
     /// Sends the requests of `login` for `buyer`. All secrets in their replies are added to the `shared` mask.
@@ -173,7 +227,13 @@ impl Sender {
             (_, [(_, outcome)]) => *outcome,
             _ => Outcome::Unknown,
         };
-        Answer { reply, matched: matched.into_iter().map(|it| it.0).collect(), outcome }
+        let served = self
+            .versioning
+            .as_ref()
+            .zip(reply.as_ref().ok())
+            .filter(|_| outcome == Outcome::Granted);
+        let version = served.and_then(|(versioning, reply)| versioning.version(reply));
+        Answer { reply, matched: matched.into_iter().map(|it| it.0).collect(), outcome, version }
     }
 
     /// `request` in one line, without headers and secrets.

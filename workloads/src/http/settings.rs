@@ -51,11 +51,11 @@ pub(crate) struct Common {
     pub(super) briefing: Option<Briefing>,
 }
 
-/// A request that prepares later ones.
+/// A request besides the measured one.
 #[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 #[schemars(rename = "HttpStep")]
-pub(super) struct WrittenStep {
+pub(crate) struct WrittenStep {
     /// The method, path and query, as in `POST /login`. Required.
     pub(super) request: String,
     /// Headers of the request.
@@ -68,6 +68,15 @@ pub(super) struct WrittenStep {
     pub(super) expect: WrittenRules,
     /// New variables, each from a JSON field such as `$.data.token`, from `header.NAME` or from `cookie.NAME`.
     pub(super) capture: BTreeMap<String, String>,
+    /// Whether `{{version}}` is that of a cached item, and not a column.
+    #[serde(skip)]
+    pub(super) is_update: bool,
+}
+
+impl From<&str> for WrittenStep {
+    fn from(request: &str) -> Self {
+        Self { request: request.to_owned(), ..Self::default() }
+    }
 }
 
 impl Common {

@@ -29,15 +29,21 @@ pub(super) struct Step {
 impl Step {
     /// The steps that are `written` for `option`.
     pub(super) fn list(option: &str, written: &[WrittenStep]) -> Result<Vec<Self>, OptionError> {
-        let located = |index, error: OptionError| OptionError {
-            path: format!("{option}.{index}.{}", error.path),
-            ..error
-        };
         written
             .iter()
             .enumerate()
-            .map(|(index, step)| Self::new(step).map_err(|error| located(index, error)))
+            .map(|(index, step)| Self::at(&format!("{option}.{index}"), step))
             .collect()
+    }
+
+    /// The step that is `written` at `path`.
+    pub(super) fn at(path: &str, written: &WrittenStep) -> Result<Self, OptionError> {
+        Self::new(written)
+            .map_err(|error| OptionError { path: format!("{path}.{}", error.path), ..error })
+    }
+
+    pub(super) fn accepts(&self, reply: &Reply) -> bool {
+        self.expect.as_ref().map_or(reply.status < 400, |rules| !rules.matching(reply).is_empty())
     }
 
     fn new(written: &WrittenStep) -> Result<Self, OptionError> {
@@ -85,22 +91,12 @@ impl Step {
                 session.cookies.insert(name.to_owned(), value.to_owned());
             }
         }
-        if self
-            .expect
-            .as_ref()
-            .map_or(reply.status >= 400, |rules| rules.matching(reply).is_empty())
-        {
+        if !self.accepts(reply) {
             return Err(text!("app-step-rejected"));
         }
         for (name, source) in &self.captures {
             let value = match source {
-                Source::Field(steps) => match field(&reply.body, steps) {
-                    // `$` is also a body that is no JSON.
-                    None if steps.is_empty() => {
-                        Some(String::from_utf8_lossy(reply.body.trim_ascii()).into())
-                    }
-                    found => found.as_ref().filter(|value| !value.is_null()).map(as_text),
-                },
+                Source::Field(steps) => text_at(reply, steps),
                 Source::Header(header) => reply
                     .headers
                     .get(header)
@@ -131,4 +127,12 @@ pub(super) fn possible_tokens(reply: &Reply) -> Vec<String> {
         })
         .map(str::to_owned)
         .collect()
+}
+
+/// The field of `reply` that `steps` lead to. Without steps, it is also a body that is no JSON.
+pub(super) fn text_at(reply: &Reply, steps: &[String]) -> Option<String> {
+    match field(&reply.body, steps) {
+        None if steps.is_empty() => Some(String::from_utf8_lossy(reply.body.trim_ascii()).into()),
+        found => found.as_ref().filter(|value| !value.is_null()).map(as_text),
+    }
 }

@@ -2,13 +2,15 @@
 
 use std::time::Duration;
 
-use results::internal::http::{CacheLog, Log, Quota, SaleLog};
+use results::internal::http::{CacheLog, Log, Quota, SaleLog, Updates};
+
+use super::versioning::Versioning;
 
 /// An audit needs this many users of a rate limiter, because it uses each once.
 const FRESH_USERS: u32 = 50;
 
 /// The promise that a workload tests.
-#[derive(Debug, Clone)]
+#[derive(Clone)]
 pub enum Terms {
     /// `http-sale`.
     Sale {
@@ -32,12 +34,14 @@ pub enum Terms {
     },
     /// `http-cache`.
     Cache {
-        /// The pattern of the statement that rebuilds the entry.
-        rebuild: String,
+        /// The pattern of the statement that rebuilds the entry; `None` if only updates are tested.
+        rebuild: Option<String>,
         /// The most rebuilds for one expiry.
         allowed: u32,
         /// The time between expiries.
         every: Duration,
+        /// How its value is changed and read.
+        versioning: Option<Box<Versioning>>,
     },
 }
 
@@ -46,6 +50,7 @@ impl Terms {
     pub fn users(&self) -> u32 {
         match *self {
             Self::Sale { buyers, .. } => buyers,
+            Self::Limit { users, quota } if quota.is_shared() => users,
             Self::Limit { users, .. } => users.max(FRESH_USERS),
             Self::Cache { .. } => 1,
         }
@@ -61,6 +66,20 @@ impl Terms {
         if let Self::Sale { stock, .. } = self { Some(*stock) } else { None }
     }
 
+    /// The quota of a rate limiter.
+    pub const fn quota(&self) -> Option<Quota> {
+        if let Self::Limit { quota, .. } = self { Some(*quota) } else { None }
+    }
+
+    pub(super) fn versioning(&self) -> Option<&Versioning> {
+        if let Self::Cache { versioning, .. } = self { versioning.as_deref() } else { None }
+    }
+
+    /// For how long a cache may serve an old value; `None` without an `update` request.
+    pub fn stale_for(&self) -> Option<Duration> {
+        self.versioning().map(|versioning| versioning.stale_for)
+    }
+
     /// How long the effect of a request may follow its reply.
     pub const fn settle(&self) -> Duration {
         if let Self::Sale { settle, .. } = self { *settle } else { Duration::from_secs(2) }
@@ -73,7 +92,17 @@ impl Terms {
                 Log::Sale(SaleLog { stock, per_user, ..SaleLog::default() })
             }
             Self::Limit { quota, .. } => Log::Limiter(quota),
-            Self::Cache { allowed, .. } => Log::Cache(CacheLog { allowed, ..CacheLog::default() }),
+            Self::Cache { allowed, .. } => {
+                let updates = self
+                    .stale_for()
+                    .map(|time| Updates { stale_for_ns: nanos(time), all: Vec::new() });
+                Log::Cache(CacheLog { allowed, updates, ..CacheLog::default() })
+            }
         }
     }
+}
+
+/// `time` as a record has it.
+pub(crate) fn nanos(time: Duration) -> u64 {
+    time.as_nanos().try_into().unwrap_or(u64::MAX)
 }

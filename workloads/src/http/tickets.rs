@@ -5,7 +5,7 @@
 
 use std::cell::Cell;
 
-use results::internal::http::HttpRequest;
+use results::internal::http::{HttpRequest, Scope};
 use strategies::clock::Moment;
 
 use super::briefing::Briefing;
@@ -21,6 +21,8 @@ pub(super) struct Tickets {
     /// The requests for each item of a sale.
     buyers: Option<u64>,
     per_user: Option<u64>,
+    /// Who has one quota of a rate limiter.
+    scope: Scope,
     /// Under closed-loop load: how many were drawn, and one that is to be submitted again.
     drawn: Cell<u64>,
     repeated: Cell<Option<u64>>,
@@ -32,6 +34,7 @@ impl Tickets {
             buyers: matches!(terms, Terms::Sale { .. })
                 .then(|| hot_buyers.unwrap_or(terms.users().into())),
             per_user: terms.per_user().map(u64::from),
+            scope: terms.quota().map(|quota| quota.per).unwrap_or_default(),
             drawn: Cell::new(0),
             repeated: Cell::new(None),
         }
@@ -72,7 +75,8 @@ impl Tickets {
                 let (item, slot) = (ticket / buyers, ticket % buyers);
                 (item % items, item * buyers + slot / self.per_user.unwrap_or(1))
             }
-            // Each user stands for an item, and asks all instances in turn.
+            // Each quota stands for an item, and each user asks all instances in turn.
+            None if self.scope != Scope::User => (0, ticket / urls % items),
             None => (ticket / urls % items, ticket / urls % items),
         };
         let buyer = briefing.users.buyer(briefing.first_user + user);

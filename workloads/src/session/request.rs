@@ -1,5 +1,7 @@
 //! A client's requests to an application, which has its own locks.
 
+use std::num::NonZeroU32;
+
 use results::history::event::{EventKind, StepOutcome};
 use results::internal::http::HttpRequest;
 use strategies::clock::Moment;
@@ -14,6 +16,17 @@ impl Session {
         let step = (EventKind::Write, StepOutcome::Info, 0);
         let unlocked = Held { op: op.id, key: op.key, flags: 0 };
         self.record_at(Moment(purchase.sent), &unlocked, step, (purchase.argument(), 0));
+    }
+
+    /// Records the `version` in the reply of a cache.
+    pub(crate) fn record_version(&self, op: &Op, version: NonZeroU32) {
+        let unlocked = Held { op: op.id, key: op.key, flags: 0 };
+        self.record_at(
+            Moment::now(),
+            &unlocked,
+            (EventKind::Read, StepOutcome::Info, 0),
+            (version.get().into(), 0),
+        );
     }
 
     /// Counts a successful request for the progress line.

@@ -1,18 +1,21 @@
-//! A cache, whose entry the controller expires and whose rebuilds the taps count.
+//! A cache, whose entry the controller expires and updates, and whose rebuilds the taps count.
 
+use std::cell::Cell;
 use std::time::Duration;
 
 use anyhow::Result;
 use async_trait::async_trait;
+use futures_util::FutureExt as _;
+use futures_util::future::{join, join_all};
 use itertools::Itertools as _;
 use results::history::event::Outcome;
-use results::internal::http::{CacheLog, HttpRecord, HttpRequest, Log};
+use results::internal::http::{HttpRecord, HttpRequest, Log};
 use results::text::message::text;
 use strategies::clock::Moment;
 use tokio::time::sleep;
 use workloads::internal::HttpWorkload;
 
-use crate::application::client::AppClient;
+use crate::application::client::{AppClient, Asked};
 use crate::application::data::{Data, Pattern};
 use crate::application::kind::{Demand, Kind, Supply};
 use crate::application::visit::Visit;
@@ -20,9 +23,12 @@ use crate::application::visit::Visit;
 /// No further command is expected after so long without one.
 const QUIET: Duration = Duration::from_millis(200);
 
+/// The controller's own readers during an update.
+const READERS: usize = 3;
+
 pub(super) struct Cache<'a> {
     pub(super) workload: &'a HttpWorkload,
-    pub(super) rebuild: &'a str,
+    pub(super) rebuild: Option<&'a str>,
     pub(super) allowed: u32,
     pub(super) every: Duration,
 }
@@ -39,13 +45,18 @@ impl Kind for Cache<'_> {
 
     fn data(&self) -> Data {
         Data {
-            rebuild: Some(Pattern::new(self.rebuild, self.workload.names_item())),
+            rebuild: self.rebuild.map(|pattern| Pattern::new(pattern, self.workload.names_item())),
             ..Data::default()
         }
     }
 
     /// The first request fills the cache, the second follows an expiry, and the third is a hit.
     async fn probe(&self, visit: &mut Visit<'_>) -> Result<Option<String>> {
+        let problem = probe_update(visit).await?;
+        if problem.is_some() || self.rebuild.is_none() {
+            return Ok(problem);
+        }
+        visit.asked.clear();
         visit.record = visit.client.offer(1, 0).await?;
         for expired in [None, Some(true), Some(false)] {
             if expired == Some(true) {
@@ -73,17 +84,37 @@ impl Kind for Cache<'_> {
         record: &mut HttpRecord,
         _: Supply,
     ) -> Result<()> {
+        let (terms, count) = (record.clone(), client.briefing.urls.len());
+        let wanted = |instance| HttpRequest::new(0, client.briefing.users.buyer(0), instance, 0);
         let Log::Cache(log) = &mut record.log else { return Ok(()) };
         client.wire.count_into(Some(log.clone()));
-        loop {
-            // If the load ends meanwhile, it may take effect at any later time.
-            log.expiries.push((Moment::now().0, Moment::NEVER.0));
-            client.expire(record.first_item).await?;
-            if let Some((_, ended)) = log.expiries.last_mut() {
-                *ended = Moment::now().0;
-            }
-            sleep(self.every).await;
+        if self.rebuild.is_none() {
+            // The first update is to find the item cached.
+            client.ask(&terms, wanted(0)).await;
         }
+        for (writer, reader) in (0..=u8::MAX).take(count).cycle().map(wanted).tuple_windows() {
+            if self.rebuild.is_some() {
+                // If the load ends meanwhile, it may take effect at any later time.
+                log.expiries.push((Moment::now().0, Moment::NEVER.0));
+                client.expire(record.first_item).await?;
+                if let Some((_, ended)) = log.expiries.last_mut() {
+                    *ended = Moment::now().0;
+                }
+                sleep(self.every).await;
+            }
+            if let Some(updates) = &mut log.updates {
+                // The load alone seldom has a reader just before the commit.
+                let has_ended = Cell::new(false);
+                let updating =
+                    client.update(record.first_item, &writer, updates).map(|_| has_ended.set(true));
+                let readers = (0..READERS).map(async |_| {
+                    while !has_ended.get() && client.ask(&terms, reader).await.succeeded() {}
+                });
+                join(updating, join_all(readers)).await;
+                sleep(self.every + Duration::from_nanos(updates.stale_for_ns)).await;
+            }
+        }
+        Ok(())
     }
 
     async fn observe(
@@ -94,11 +125,39 @@ impl Kind for Cache<'_> {
     ) -> Result<()> {
         match (client.wire.count_into(None), &mut record.log) {
             (Some(counted), Log::Cache(log)) => {
-                *log = CacheLog { expiries: std::mem::take(&mut log.expiries), ..counted }
+                (log.rebuilds, log.peak_statements) = (counted.rebuilds, counted.peak_statements);
             }
-            _ => drop(rebuilds(client, true).await),
+            _ => drop(rebuilds(client, self.rebuild.is_some()).await),
         }
         Ok(())
+    }
+}
+
+/// Updates an item that nobody has read, so that no cache can have an old value.
+async fn probe_update(visit: &mut Visit<'_>) -> Result<Option<String>> {
+    let Some(mut updates) = visit.record.updates().cloned() else { return Ok(None) };
+    let client = visit.client;
+    visit.record = client.offer(1, 0).await?;
+    let wanted =
+        HttpRequest::new(0, client.briefing.users.buyer(visit.first_user), visit.instance, 0);
+    visit.asked.extend(client.update(visit.record.first_item, &wanted, &mut updates).await);
+    if !visit.asked.iter().all(Asked::succeeded) {
+        return Ok(Some(text!("app-probe-update-failed")));
+    }
+    // `each-item` may have filled the cache, and a reader may only start a rebuild.
+    client.expire(visit.record.first_item).await?;
+    let deadline = Moment::now() + client.workload.terms.settle();
+    loop {
+        let is_last = Moment::now() > deadline;
+        if visit.send(0).await != Outcome::Granted {
+            return Ok(visit.mismatch(Outcome::Granted));
+        }
+        let is_new = visit.asked[1].request.version.map(u32::from) == Some(updates.latest());
+        if is_new || is_last {
+            return Ok((!is_new).then(|| text!("app-probe-no-version", count = updates.latest())));
+        }
+        visit.asked.pop();
+        sleep(QUIET).await;
     }
 }
 

@@ -4,6 +4,7 @@ use anyhow::Result;
 use async_trait::async_trait;
 use results::history::event::Outcome;
 use results::internal::http::Quota;
+use strategies::clock::Moment;
 
 use crate::application::kind::{Demand, Kind, Supply};
 use crate::application::visit::Visit;
@@ -27,17 +28,24 @@ impl Kind for Limiter {
         true
     }
 
+    /// The first request may be limited too, if users share a quota.
     async fn probe(&self, visit: &mut Visit<'_>) -> Result<Option<String>> {
-        if visit.send(0).await != Outcome::Granted {
-            return Ok(visit.mismatch(Outcome::Granted));
-        }
-        // A limiter that admits all of these is left to the load.
-        for _ in 0..(2 * self.quota.burst).min(LIMITED_WITHIN) {
+        // A shared quota is left to the load, as is a limiter that admits all of these.
+        let further =
+            if self.quota.is_shared() { 0 } else { (2 * self.quota.burst).min(LIMITED_WITHIN) };
+        let deadline = Moment::now() + visit.client.workload.timeout();
+        for earlier in 0..=further {
             visit.asked.truncate(1);
             match visit.send(0).await {
-                Outcome::Granted => {}
-                Outcome::Refused => break,
-                _ => return Ok(visit.mismatch(Outcome::Refused)),
+                Outcome::Granted if Moment::now() < deadline => {}
+                Outcome::Granted | Outcome::Refused => break,
+                _ => {
+                    return Ok(visit.mismatch(if earlier == 0 {
+                        Outcome::Granted
+                    } else {
+                        Outcome::Refused
+                    }));
+                }
             }
         }
         Ok(None)

@@ -15,8 +15,8 @@ pub(crate) fn of(workload: &HttpWorkload) -> Box<dyn Kind + '_> {
             Box::new(sale::Sale { workload, stock, buyers, is_hot })
         }
         Terms::Limit { quota, users } => Box::new(limiter::Limiter { quota, users }),
-        Terms::Cache { ref rebuild, allowed, every } => {
-            Box::new(cache::Cache { workload, rebuild, allowed, every })
+        Terms::Cache { ref rebuild, allowed, every, .. } => {
+            Box::new(cache::Cache { workload, rebuild: rebuild.as_deref(), allowed, every })
         }
     }
 }

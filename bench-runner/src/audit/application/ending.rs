@@ -47,6 +47,11 @@ pub(super) struct Ending {
 }
 
 impl Events {
+    /// The requests with this `reply`.
+    pub(super) fn count(&self, reply: Reply) -> usize {
+        self.requests.iter().filter(|request| request.outcome == reply).count()
+    }
+
     fn show(&self, need: Need) -> bool {
         match need {
             Need::Event(code) => self
@@ -55,7 +60,7 @@ impl Events {
                 .iter()
                 .flat_map(|step| &step.message)
                 .any(|message| message.code == code),
-            Need::Reply(reply) => self.requests.iter().any(|request| request.outcome == reply),
+            Need::Reply(reply) => self.count(reply) > 0,
             Need::Overlap => self
                 .requests
                 .chunk_by(|one, next| one.item == next.item)
@@ -109,6 +114,12 @@ impl Ending {
 
     pub(super) fn says(&self, codes: &[Code]) -> bool {
         self.messages.iter().any(|message| codes.contains(&message.code))
+    }
+
+    /// With these further sentences.
+    pub(super) fn and(mut self, messages: impl IntoIterator<Item = Message>) -> Self {
+        self.messages.extend(messages);
+        self
     }
 
     pub(super) fn with_timeline(self, recording: &Recording) -> Self {

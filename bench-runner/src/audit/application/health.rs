@@ -7,6 +7,7 @@ use anyhow::Result;
 use nix::sys::signal::Signal;
 use redis::Value;
 use results::audit::message::{Code, Message};
+use results::history::event::Outcome;
 use strategies::clock::Moment;
 use tokio::time::sleep;
 
@@ -20,7 +21,7 @@ use crate::audit::application::profile::Profile;
 use crate::audit::application::stage::{PAUSE, Stage};
 
 /// How long an instance may take to work again after a fault. Lettuce waits up to 30 s before it reconnects.
-const RECOVERS_WITHIN: Duration = Duration::from_secs(40);
+pub(super) const RECOVERS_WITHIN: Duration = Duration::from_secs(40);
 
 /// That time begins anew after a start, which may take longer, up to this many times.
 const RESTARTS: usize = 3;
@@ -65,7 +66,10 @@ impl Survey {
         let events = stage.close(&mut case).await?;
         let is_stored =
             case.record.balances(&events.requests).first().map(|balance| balance.orders > 0);
-        if is_stored.unwrap_or(asked.is_some_and(|asked| asked.succeeded())) {
+        // Users may share the quota of a rate limiter.
+        let is_served = asked
+            .is_some_and(|asked| asked.succeeded() || asked.request.outcome == Outcome::Refused);
+        if is_stored.unwrap_or(is_served) {
             self.unserved.remove(&instance);
         }
         for write in events.recording.sent.iter().filter(|sent| sent.shape.is_critical()) {

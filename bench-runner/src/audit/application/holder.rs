@@ -57,37 +57,49 @@ impl Hold<'_> {
         profile: &Profile,
         then: impl AsyncFnOnce(Holder) -> Result<T>,
     ) -> Result<Option<T>> {
-        let replied = Cell::new(None);
-        stage.wire.set_trap(None, self.step, Effect::HoldRequest);
-        let asking = async {
-            stage.ask(self.case, 0, self.user).await;
-            replied.set(Some(Moment::now()));
-        };
-        let holding = async {
-            // A queued order is written after its reply.
-            let settle = stage.client.workload.terms.settle();
-            let has_passed = || replied.get().is_some_and(|at| Moment::now().since(at) > settle);
-            let caught = || stage.wire.caught().first().copied();
-            until(stage.client.workload.timeout() + settle, || {
-                (caught().is_some() || has_passed()).then_some(())
-            })
-            .await;
-            let Some(instance) = caught() else { return Ok(None) };
-            let locks = held_by(stage, instance, &profile.acquires()).await?;
-            then(Holder { instance, locks }).await.map(Some)
-        };
-        let releasing = holding.inspect(|result| {
-            if !matches!(result, Ok(Some(_))) {
-                stage.release();
-            }
-        });
-        Box::pin(join(asking, releasing)).await.1
+        let request = Box::pin(stage.ask(self.case, 0, self.user));
+        hold_back(stage, profile, self.step, request, then).await
     }
 
     /// Sends the request, and kills the instance that reaches its step.
     pub(super) async fn kill(self, stage: &Stage<'_>, profile: &Profile) -> Result<Option<Holder>> {
         self.run(stage, profile, async |holder| stage.kill(holder.instance).map(|()| holder)).await
     }
+}
+
+/// Like [`Hold::run`], for any `request`.
+pub(super) async fn hold_back<T>(
+    stage: &Stage<'_>,
+    profile: &Profile,
+    step: Target,
+    request: impl Future,
+    then: impl AsyncFnOnce(Holder) -> Result<T>,
+) -> Result<Option<T>> {
+    let replied = Cell::new(None);
+    stage.wire.set_trap(None, step, Effect::HoldRequest);
+    let asking = async {
+        request.await;
+        replied.set(Some(Moment::now()));
+    };
+    let holding = async {
+        // A queued order is written after its reply.
+        let settle = stage.client.workload.terms.settle();
+        let has_passed = || replied.get().is_some_and(|at| Moment::now().since(at) > settle);
+        let caught = || stage.wire.caught().first().copied();
+        until(stage.client.workload.timeout() + settle, || {
+            (caught().is_some() || has_passed()).then_some(())
+        })
+        .await;
+        let Some(instance) = caught() else { return Ok(None) };
+        let locks = held_by(stage, instance, &profile.acquires()).await?;
+        then(Holder { instance, locks }).await.map(Some)
+    };
+    let releasing = holding.inspect(|result| {
+        if !matches!(result, Ok(Some(_))) {
+            stage.release();
+        }
+    });
+    Box::pin(join(asking, releasing)).await.1
 }
 
 impl Holder {

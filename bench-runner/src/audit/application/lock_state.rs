@@ -35,6 +35,8 @@ pub(super) struct Held {
     /// Whether its value is a time, by which clients may expire it themselves.
     pub(super) has_deadline: bool,
     pub(super) is_string: bool,
+    /// Its value, if that is a number.
+    pub(super) number: Option<f64>,
 }
 
 impl Held {
@@ -72,7 +74,24 @@ pub(super) async fn look(stage: &Stage<'_>, key: &Key) -> Result<Option<Held>> {
         .and_then(|text| text.trim_matches('"').parse::<f64>().ok());
     let (ttl, has_deadline) =
         (ttl.try_into().ok().map(Duration::from_millis), number > Some(TIMESTAMP_MIN));
-    Ok(value.map(|value| Held { key: key.clone(), value, seen, ttl, has_deadline, is_string }))
+    Ok(value.map(|value| Held {
+        key: key.clone(),
+        value,
+        seen,
+        ttl,
+        has_deadline,
+        is_string,
+        number,
+    }))
+}
+
+/// The Redis keys of the command `sent` that exist.
+pub(super) async fn keys_of(stage: &Stage<'_>, sent: &Sent) -> Result<Vec<Held>> {
+    let (keys, mut found) = ([&sent.key].into_iter().chain(&sent.further_keys), Vec::new());
+    for key in keys.filter(|key| sent.shape.backend == BackendKind::Redis && !key.name.is_empty()) {
+        found.extend(look(stage, key).await?);
+    }
+    Ok(found)
 }
 
 /// Whether nothing has changed `lock` but its TTL.

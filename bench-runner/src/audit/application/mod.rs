@@ -8,9 +8,11 @@ mod health;
 mod holder;
 mod limiter;
 mod lock_state;
+mod measurement;
 mod profile;
 mod sale;
 mod stage;
+mod staleness;
 mod trace;
 pub(crate) mod unloaded;
 
@@ -40,14 +42,26 @@ use crate::trial::stage::TrialContext;
 const REVERSE: &str = "LOCKBENCH_REVERSE_CHECKS";
 
 /// The causes that have a check of their own, which their discovery in a premise must not prevent.
-const OWN_CHECK: [Code; 2] = [Code::ReadsThenCounts, Code::WroteAfterTimeout];
+const OWN_CHECK: [Code; 3] =
+    [Code::CounterLostTtl, Code::MoreThanInSequence, Code::WroteAfterTimeout];
 
-const fn checks(terms: &Terms) -> &'static [Check] {
-    match terms {
-        Terms::Sale { .. } => sale::CHECKS,
-        Terms::Limit { .. } => limiter::CHECKS,
-        Terms::Cache { .. } => cache::CHECKS,
-    }
+fn checks(terms: &Terms) -> impl Iterator<Item = &'static Check> + use<> {
+    let tables: &[&[Check]] = match terms {
+        Terms::Sale { .. } => &[sale::CHECKS],
+        Terms::Limit { .. } => &[limiter::CHECKS],
+        Terms::Cache { .. } => &[staleness::CHECKS, cache::CHECKS],
+    };
+    tables.iter().copied().flatten()
+}
+
+/// The option that `check` needs, if `terms` lack it.
+fn missing_option(terms: &Terms, check: &Check) -> Option<&'static str> {
+    let (option, table) = match terms {
+        Terms::Cache { rebuild: None, .. } => ("rebuild", cache::CHECKS),
+        Terms::Cache { versioning: None, .. } => ("update", staleness::CHECKS),
+        _ => return None,
+    };
+    table.iter().any(|other| other.id == check.id).then_some(option)
 }
 
 struct Auditor<'a> {
@@ -60,9 +74,12 @@ struct Auditor<'a> {
 impl Auditor<'_> {
     /// The result of `check`. Its premises run first, also if they are not selected.
     async fn ending(&mut self, check: &Check) -> Result<Ending> {
+        if let Some(option) = missing_option(&self.stage.client.workload.terms, check) {
+            return Ok(Ending::not_applicable(Code::OptionMissing.with([option])));
+        }
         let all = checks(&self.stage.client.workload.terms);
         let applies = self.traced.is_some() || check.by_replies.is_some();
-        for premise in all.iter().filter(|other| applies && check.premises.contains(&other.id)) {
+        for premise in all.filter(|other| applies && check.premises.contains(&other.id)) {
             let ending = self.once(premise).await?;
             if ending.outcome() == Outcome::Defect && !ending.says(&OWN_CHECK) {
                 return Ok(Ending::inconclusive(Code::DependsOn.with([premise.id])));
@@ -123,7 +140,6 @@ pub(crate) async fn audit(
         let mut stage = Stage::new(context.testbed, plan, cell).await?;
         let runtime = stage.instances().iter().any(Instance::is_on_jvm).then(|| "jvm".to_owned());
         let mut selected = checks(&stage.client.workload.terms)
-            .iter()
             .filter(|check| selects(settings, check.id))
             .collect_vec();
         if std::env::var_os(REVERSE).is_some() {

@@ -8,7 +8,6 @@ use results::audit::message::Code;
 use strategies::strategy::BackendKind;
 use tokio::time::sleep;
 use traffic::internal::tap::Obstacle;
-use workloads::internal::USER;
 
 use crate::application::commands::{Key, Shape, Verb};
 use crate::application::wire::Recording;
@@ -30,8 +29,6 @@ pub(super) struct Profile {
     /// The first buyer again, on that instance.
     pub(super) again: Trace,
     pub(super) idle: Recording,
-    /// The value of `user` for the first buyer.
-    pub(super) user: String,
     /// How long a request takes.
     pub(super) latency: Duration,
 }
@@ -75,10 +72,9 @@ impl Profile {
             latency = latency.min(Duration::from_nanos(asked.ended - asked.sent));
             traces.push(confirmed(stage, stage.close(&mut case).await?.recording, item).await?);
         }
-        let user = stage.client.briefing.users.value(buyer, USER).into_owned();
         let (first, next, again) =
             traces.into_iter().collect_tuple().context("a trace is missing")?;
-        Ok(Some(Self { first, next, again, idle, user, latency }))
+        Ok(Some(Self { first, next, again, idle, latency }))
     }
 
     /// The result of a check that needs the critical commands, if none was seen.

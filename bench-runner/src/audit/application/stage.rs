@@ -1,7 +1,8 @@
 //! What the checks of an application work with: its users, its instances, and the items of a case.
 
-use std::cell::{Cell, RefCell};
-use std::collections::HashSet;
+use std::cell::{Cell, OnceCell, RefCell};
+use std::collections::{HashMap, HashSet};
+use std::rc::Rc;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result};
@@ -25,6 +26,7 @@ use crate::application::process::routes::name;
 use crate::application::running::Running;
 use crate::application::wire::Wire;
 use crate::audit::application::ending::Events;
+use crate::audit::application::measurement::Measurement;
 use crate::plan::Plan;
 use crate::plan::resolved::ResolvedCell;
 use crate::testbed::Testbed;
@@ -55,6 +57,11 @@ pub(super) struct Stage<'a> {
     pub(super) wire: Wire,
     /// The lease that the scenario states, until a lock was seen on its server.
     pub(super) lease: Cell<Duration>,
+    /// That of a rate limiter, once a check has needed it.
+    pub(super) measurement: OnceCell<Rc<Measurement>>,
+    began: Moment,
+    /// When each user last got a reply.
+    replied: RefCell<HashMap<u32, Moment>>,
     first_buyer: u64,
     buyers: Cell<u64>,
 }
@@ -106,6 +113,9 @@ impl<'a> Stage<'a> {
             wire: running.launch.wire.clone(),
             running,
             lease: cell.lock.lease.into(),
+            measurement: OnceCell::new(),
+            began: Moment::now(),
+            replied: RefCell::default(),
             first_buyer,
             buyers: Cell::new(0),
         })
@@ -137,6 +147,20 @@ impl<'a> Stage<'a> {
         )
     }
 
+    /// Since when `buyer` has certainly sent nothing, or else anyone.
+    pub(super) fn idle_since(&self, buyer: Option<u32>) -> Moment {
+        let replied = self.replied.borrow();
+        *buyer
+            .map_or_else(|| replied.values().max(), |buyer| replied.get(&buyer))
+            .unwrap_or(&self.began)
+    }
+
+    /// Whether the next buyer has never sent a request.
+    pub(super) fn has_new_buyers(&self) -> bool {
+        self.client.briefing.users.rows.is_empty()
+            && self.buyers.get() < buyers(self.client.workload)
+    }
+
     /// Creates the items of a case, and starts to record.
     pub(super) async fn offer(&self, items: u32, stock: u32) -> Result<Case> {
         let record = self.client.offer(items, stock).await?;
@@ -164,6 +188,7 @@ impl<'a> Stage<'a> {
         let index = case.requests.borrow().len();
         case.requests.borrow_mut().push(wanted);
         let asked = self.client.ask(&case.record, wanted).await;
+        self.replied.borrow_mut().insert(buyer, Moment::now());
         step(Kind::Return, asked.reply.clone());
         case.requests.borrow_mut()[index] = asked.request;
         asked

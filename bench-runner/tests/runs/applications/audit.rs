@@ -9,7 +9,17 @@ use crate::support::Bench;
 use crate::support::lists::non_empty;
 
 /// The codes of the messages that explain a defect.
-const CAUSES: [&str; 17] = [
+const CAUSES: &[&str] = &[
+    "quota-shared",
+    "counts-twice",
+    "counter-expires-early",
+    "counter-expires-late",
+    "limited-requests-count",
+    "refills-in-steps",
+    "limits-no-more",
+    "evicts-before-commit",
+    "entry-not-evicted",
+    "stale-on-one-instance",
     "repeats-write",
     "pending-entry",
     "one-after-another",

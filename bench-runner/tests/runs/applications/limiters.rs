@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 
 use super::audit::{assert_correct, assert_defect};
-use super::{assert_has, exits, scenario};
+use super::{app, assert_has, exits, scenario};
 use crate::support::Bench;
 use crate::support::faulted::count;
 
@@ -21,6 +21,37 @@ fn limiters(algorithm: &str, designs: &[&str]) -> Value {
     scenario
 }
 
+/// The same for an hour, so that no result depends on timing. They state no algorithm.
+fn hourly(designs: &[&str]) -> Value {
+    let mut scenario = limiters("", designs);
+    app(&mut scenario)["env"]["WINDOW"] = "3600".into();
+    for workload in scenario["workloads"].as_array_mut().unwrap() {
+        workload["http-rate-limit"]["window"] = "1h".into();
+        workload["http-rate-limit"].as_object_mut().unwrap().remove("algorithm");
+    }
+    scenario
+}
+
+fn options(scenario: &mut Value) -> &mut Value {
+    &mut scenario["workloads"][0]["http-rate-limit"]
+}
+
+/// Asserts that the limiter of `scenario` has a defect in `property`, with this `cause`.
+#[track_caller]
+fn assert_found(scenario: &Value, property: &str, cause: &str) {
+    let (bench, request) = (
+        Bench::new(&scenario.to_string()),
+        &scenario["workloads"][0]["http-rate-limit"]["request"],
+    );
+    exits(&bench, &["audit", "--only", property], 1);
+    assert_defect(
+        &bench,
+        request.as_str().unwrap().split(['/', '?']).nth(1).unwrap(),
+        property,
+        Some(cause),
+    );
+}
+
 #[test]
 fn a_local_limiter_exceeds_its_quota_and_a_shared_one_does_not() {
     let mut scenario = limiters("fixed-window", &["lua-limiter", "local-limiter"]);
@@ -33,29 +64,109 @@ fn a_local_limiter_exceeds_its_quota_and_a_shared_one_does_not() {
         "{report}"
     );
     assert!(count(&cells[1], "over-admission") > 0, "{report}");
-    assert_has(&report, &["with a limit of 5 in 3000 ms"]);
+    assert_has(&report, &["where the quota allows"]);
 }
 
 #[test]
 fn a_quota_that_is_never_exceeded_is_unknown() {
     let mut scenario = limiters("sliding-window", &["lua-limiter"]);
-    scenario["workloads"][0]["http-rate-limit"]["active-users"] = 1_000.into();
+    options(&mut scenario)["active-users"] = 1_000.into();
     let bench = Bench::new(&scenario.to_string());
     assert_has(&exits(&bench, &["run", "--details"], 1), &["lower `active-users`"]);
 }
 
 #[test]
-fn the_audit_explains_each_mistake() {
-    for (design, algorithm, property, cause) in [
-        ("local-limiter", "fixed-window", "limiter.quota", Some("no-limiter-command")),
-        ("get-then-incr", "fixed-window", "limiter.interleaved", Some("reads-then-counts")),
-        ("incr-then-expire", "fixed-window", "limiter.crash", Some("counter-without-ttl")),
-        ("lua-limiter", "sliding-window", "limiter.edge", None),
+fn the_audit_explains_each_excess() {
+    assert_found(&hourly(&["local-limiter"]), "limiter.quota", "no-limiter-command");
+    assert_found(&hourly(&["get-then-incr"]), "limiter.interleaved", "reads-then-counts");
+    assert_found(&limiters("sliding-window", &["lua-limiter"]), "limiter.edge", "refills-in-steps");
+}
+
+#[test]
+fn a_race_for_a_limit_of_one_has_its_true_cause() {
+    let mut scenario = hourly(&["get-then-incr"]);
+    app(&mut scenario)["env"]["LIMIT"] = "1".into();
+    options(&mut scenario)["limit"] = 1.into();
+    assert_found(&scenario, "limiter.interleaved", "reads-then-counts");
+}
+
+#[test]
+fn the_audit_explains_each_lock_out() {
+    assert_found(&hourly(&["incr-then-expire"]), "limiter.crash", "counter-without-ttl");
+    assert_found(&hourly(&["set-then-incr"]), "limiter.expiry", "counter-without-ttl");
+    assert_found(&hourly(&["counted-twice"]), "limiter.new-user", "counts-twice");
+}
+
+#[test]
+fn a_window_that_is_too_long_to_wait_for_is_compared_by_its_ttl() {
+    for (window, property, cause) in [
+        ("24h", "limiter.quota", "counter-expires-early"),
+        ("5m", "limiter.refill", "counter-expires-late"),
     ] {
-        let bench = Bench::new(&limiters(algorithm, &[design]).to_string());
-        exits(&bench, &["audit", "--only", property], 1);
-        assert_defect(&bench, design, property, cause);
+        let mut scenario = hourly(&["lua-limiter"]);
+        options(&mut scenario)["window"] = window.into();
+        assert_found(&scenario, property, cause);
     }
+}
+
+#[test]
+fn a_shared_quota_is_a_defect_unless_it_is_declared() {
+    let mut scenario = hourly(&["shared-limiter"]);
+    assert_found(&scenario, "limiter.new-user", "quota-shared");
+    options(&mut scenario)["per"] = "everyone".into();
+    let bench = Bench::new(&scenario.to_string());
+    assert_has(
+        &exits(&bench, &["audit"], 0),
+        &["Measured: 5 at once", "for everyone together, in a counter with a TTL of 1h"],
+    );
+    assert_correct(&bench, "shared-limiter", &["limiter.server-down"]);
+    exits(&bench, &["run"], 0);
+}
+
+#[test]
+fn a_block_that_retries_prolong_is_a_defect_unless_it_is_declared() {
+    let mut scenario = limiters("fixed-window", &["renewing-limiter"]);
+    assert_found(&scenario, "limiter.refill", "limited-requests-count");
+    options(&mut scenario)["counts-limited"] = true.into();
+    assert_has(
+        &exits(&Bench::new(&scenario.to_string()), &["audit", "--only", "limiter.refill"], 0),
+        &["pass: refill"],
+    );
+}
+
+#[test]
+fn a_run_reports_a_lock_out_and_does_not_pass_twice_the_quota() {
+    let mut scenario = hourly(&["counted-twice", "local-limiter"]);
+    scenario["gates"] = json!(["lock-out == 0"]);
+    let bench = Bench::new(&scenario.to_string());
+    let report = exits(&bench, &["run", "--details"], 1);
+    assert_has(&report, &["locked users out", "of the first 5", "too short to rule out the edge"]);
+    assert_eq!(
+        bench.cells(2).iter().map(|cell| &cell["verdict"]).collect::<Vec<_>>(),
+        ["violated", "unknown"]
+    );
+}
+
+#[test]
+fn an_outage_of_either_server_shows_what_the_limiter_does() {
+    let mut all = scenario(Some("mysql"), &[]);
+    all["workloads"] = hourly(&["waiting-limiter", "sql-limiter"])["workloads"].take();
+    let report =
+        exits(&Bench::new(&all.to_string()), &["audit", "--only", "limiter.server-down"], 0);
+    assert_has(
+        &report,
+        &["Redis is down. The limiter hangs", "Mysql is down.", "The limiter fails open"],
+    );
+}
+
+#[test]
+fn an_outage_has_ended_before_the_next_endpoint() {
+    let mut scenario = hourly(&["slow-to-return"; 2]);
+    options(&mut scenario)["request"] = "POST /slow-to-return?first&user={{user}}".into();
+    assert_has(
+        &exits(&Bench::new(&scenario.to_string()), &["audit"], 0),
+        &["falls back to a limit in the instance"],
+    );
 }
 
 #[test]
@@ -67,15 +178,19 @@ fn a_script_has_no_defect_and_fails_closed() {
 
 #[test]
 fn a_wrong_quota_is_not_blamed_on_a_race_or_an_edge() {
-    let mut scenario = limiters("token-bucket", &["lua-limiter"]);
-    scenario["workloads"][0]["http-rate-limit"]["burst"] = 2.into();
+    let mut scenario = hourly(&["lua-limiter"]);
+    options(&mut scenario)["algorithm"] = "token-bucket".into();
+    options(&mut scenario)["burst"] = 2.into();
     let report = exits(&Bench::new(&scenario.to_string()), &["audit"], 1);
-    assert_has(&report, &["1 defect found", "burst of 2", "because limiter.quota has a defect"]);
+    assert_has(
+        &report,
+        &["1 defect found", "Declared: 2 at once", "because limiter.quota has a defect"],
+    );
 }
 
 #[test]
 fn instances_that_an_earlier_endpoint_has_broken_are_restarted() {
-    let scenario = limiters("fixed-window", &["local-limiter", "fragile-limiter"]);
+    let scenario = hourly(&["local-limiter", "fragile-limiter"]);
     let bench = Bench::new(&scenario.to_string());
     let report = exits(&bench, &["audit", "--only", "limiter.quota"], 1);
     assert_has(&report, &["pass: quota"]);

@@ -26,6 +26,10 @@ const DURABLE: Pair = [
     "Confirm a sale only after a database has stored its deduction and its order.",
     "数据库保存了扣减和订单之后，再确认购买成功。",
 ];
+const SET_NX: Pair = [
+    "Admit a request only if SET key 1 NX EX window has set the key.",
+    "只有 SET key 1 NX EX window 成功设置了键，才放行请求。",
+];
 const NO_LIMIT: Pair = [
     "Nothing checks for an earlier order, so this is no race.",
     "没有任何地方检查是否已下单，因此这不是并发问题。",
@@ -41,6 +45,7 @@ const ON_JVM: &[(Code, Pair)] = &[
     (Code::NoLockCommand, ["There is no lock, or it is local to one process, as synchronized and ReentrantLock are.", "没有加锁，或锁只在进程内生效，如 synchronized 和 ReentrantLock。"]),
     (Code::ReleasedBeforeCommit, ["The lock is inside the transaction. With @Transactional, Spring commits after the method has returned.", "锁位于事务内部。使用 @Transactional 时，Spring 在方法返回之后才提交。"]),
     (Code::NoLimiterCommand, ["Each instance counts by itself, as Guava's RateLimiter does, so the quota grows with their number.", "每个实例各自计数（如 Guava 的 RateLimiter），限额随实例数成倍增加。"]),
+    (Code::EvictsBeforeCommit, ["The eviction is inside the transaction, or before it. @CacheEvict waits for the commit only with a transactionAware() cache manager.", "缓存在事务内部或事务之前被清除。只有缓存管理器启用了 transactionAware()，@CacheEvict 才会等到提交之后。"]),
     (Code::RebuildsInEachInstance, ["The lock is local to one process, as synchronized and @Cacheable(sync = true) are.", "锁只在进程内生效，如 synchronized 和 @Cacheable(sync = true)。"]),
 ];
 
@@ -61,6 +66,11 @@ pub(super) fn of(finding: &Finding, property: &Property) -> Option<[Pair; 2]> {
         let fix = match code {
             Code::NoLockCommand if is_duplicate => USER_LOCK,
             Code::NoLockCommand if is_conditional => AFFECTED_ROWS,
+            Code::ReadsThenCounts
+                if said(Code::MoreThanInSequence).is_some_and(|burst| burst.values == ["1"]) =>
+            {
+                SET_NX
+            }
             _ => fix,
         };
         return Some([on_jvm.map_or(cause, |(_, cause)| *cause), fix]);
@@ -92,6 +102,7 @@ pub(super) fn of(finding: &Finding, property: &Property) -> Option<[Pair; 2]> {
         (_, Some(Anomaly::LostOrder)) => None,
         ("holder.lost-commit", _) if has(Code::Violated) || has(Code::Unbalanced) => usual,
         (id, Some(_)) => id.starts_with("race.").then_some([RACE, protection]),
+        ("limiter.crash" | "limiter.expiry", _) => usual.filter(|_| has(Code::CounterWithoutTtl)),
         // Only the commands of a request tell their causes apart.
         ("cache.contention" | "cache.slow-rebuild", _) => None,
         _ => usual.filter(|_| has(Code::Violated) || finding.result == Outcome::Inherent),

@@ -12,7 +12,9 @@ use crate::http::HttpTrial;
 use crate::http::balance::{Anomaly, Balance};
 use crate::http::record::HttpRecord;
 use crate::http::request::CONTROLLER;
-use crate::run::extension::serving::{EXPIRIES, PEAK_STATEMENTS, REJECTED_ORDERS, UNORDERED};
+use crate::run::extension::serving::{
+    EXPIRIES, PEAK_STATEMENTS, REJECTED_ORDERS, STALE_US, UNORDERED, UPDATES,
+};
 use crate::workload::sale::Sale;
 
 /// Adds the trial with this `record` to `history`.
@@ -45,6 +47,13 @@ pub(super) fn measure(trial: &HttpTrial, facts: &TrialFacts, figures: &mut Trial
     if let Some(log) = trial.record.cache() {
         count(EXPIRIES, log.epochs(&trial.requests).count() as u64);
         count(PEAK_STATEMENTS, log.peak_statements);
+    }
+    if let Some(updates) = trial.record.updates() {
+        let acknowledged = updates.all.iter().filter_map(|update| update.acknowledged).count();
+        count(UPDATES, acknowledged as u64);
+        if acknowledged > 0 {
+            count(STALE_US, updates.stalest(&trial.requests).map_or(0, |read| read.age / 1_000));
+        }
     }
     if trial.record.sale().is_none_or(|log| log.rows.is_none()) {
         return;

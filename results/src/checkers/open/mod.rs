@@ -5,13 +5,17 @@ use crate::history::verdict::kind::Kind;
 
 mod duplicate_order;
 pub(crate) mod entry;
+mod lock_out;
 mod lost_order;
 #[cfg(test)]
 pub(crate) mod order_limit;
+mod stale_read;
 
 pub(crate) static OPEN_CHECKERS: &[&Entry] = &[
     &duplicate_order::ENTRY,
     &lost_order::ENTRY,
+    &lock_out::ENTRY,
+    &stale_read::ENTRY,
     #[cfg(test)]
     &order_limit::ENTRY,
 ];

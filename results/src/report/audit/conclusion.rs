@@ -4,6 +4,7 @@ use itertools::Itertools;
 
 use super::{Lock, locks};
 use crate::audit::Outcome;
+use crate::audit::message::{Code, sentences};
 use crate::run::RunResult;
 use crate::text::lang::{Lang, tr};
 use crate::text::quantity::quantity;
@@ -63,5 +64,10 @@ fn sentence(run: &RunResult, lock: &Lock, lang: Lang) -> String {
         }
     };
     let name = &lock.name;
-    tr!(lang, "{name}: {verdict} ({others}).", "{name}：{verdict}（{others}）。")
+    let mut messages = lock.entries.iter().flat_map(|entry| entry.finding.messages.chunks(1));
+    let measured = messages.find(|one| {
+        matches!(one[0].code, Code::Measured | Code::MeasuredWithTtl | Code::SequenceNotLimited)
+    });
+    let result = tr!(lang, "{name}: {verdict} ({others}).", "{name}：{verdict}（{others}）。");
+    [result].into_iter().chain(measured.map(|one| sentences(one, lang))).join(lang.pick(" ", ""))
 }

@@ -2,6 +2,7 @@
 
 mod application;
 mod drivers;
+mod endpoints;
 mod gaps;
 mod limits;
 mod names;
@@ -49,6 +50,7 @@ pub(super) fn conclusion(run: &RunResult, groups: &[Group<'_>], lang: Lang) -> V
         }
     }
     sentences.extend(preceding_faults(&faulted, lang).take(SENTENCES_MAX));
+    sentences.extend(endpoints::sentences(groups, lang));
     sentences.extend(releases::expired_locks(&measured, lang));
     sentences.extend(releases::single_instances(&measured, lang));
     sentences.extend(application::mistakes(groups, lang));

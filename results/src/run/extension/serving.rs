@@ -19,6 +19,9 @@ pub(crate) const REJECTED_ORDERS: &str = "orders-of-rejected";
 /// In an application's cache: the expiries with a rebuild, and the peak of SQL statements per second.
 pub(crate) const EXPIRIES: &str = "expiries";
 pub(crate) const PEAK_STATEMENTS: &str = "peak-statements";
+/// With updates: those that were acknowledged, and the longest time for which a reader missed one.
+pub(crate) const UPDATES: &str = "updates";
+pub(crate) const STALE_US: &str = "stale-us";
 /// The releases that reported their effect, and those of them that found the lock not held.
 pub(crate) const RELEASES: &str = "releases";
 pub(crate) const RELEASES_NOT_HELD: &str = "releases.not-held";

@@ -89,14 +89,8 @@ mod tests {
             let own = lines.join("\0").replace("USER", user);
             Trace::new(replay(&wire(), &own.split('\0').collect_vec()), 700, |_| "***".to_owned())
         });
-        let profile = Profile {
-            first,
-            next,
-            again,
-            idle: Recording::default(),
-            user: String::new(),
-            latency: Duration::ZERO,
-        };
+        let profile =
+            Profile { first, next, again, idle: Recording::default(), latency: Duration::ZERO };
         explain(&profile, anomaly)
             .into_iter()
             .chain(existing_guard(&profile, anomaly))

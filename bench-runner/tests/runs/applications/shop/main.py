@@ -17,6 +17,7 @@ import limiters  # noqa: F401
 import sessions
 import startup  # noqa: F401
 import traps  # noqa: F401
+import updates  # noqa: F401
 from designs import DESIGNS
 
 

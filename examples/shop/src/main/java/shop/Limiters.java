@@ -63,9 +63,11 @@ public class Limiters {
     /** Other requests can be counted between the check and the increment. */
     @GetMapping("/get-then-incr")
     public ResponseEntity<Void> getThenIncr(long user) {
-        redisson.getBucket("count:" + user).setIfAbsent(0, WINDOW);
-        RAtomicLong count = redisson.getAtomicLong("count:" + user);
-        return admitIf(count.get() < LIMIT && count.incrementAndGet() > 0);
+        if (redisson.getAtomicLong("count:" + user).get() >= LIMIT) {
+            return admitIf(false);
+        }
+        lua(user);
+        return admitIf(true);
     }
 
     /** A crash between the two commands leaves a counter that never expires. */
