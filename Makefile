@@ -52,10 +52,10 @@ check: docs ## Check formatting, lints and repository conventions
 	go vet -C reproductions/redsync ./...
 	go test -C drivers/go ./...
 	$(lint_java) --file drivers/java -Dlibrary=project -Ddriver.target=$(abspath $(target))/java-project
-	for project in corpus/java/pom.xml examples/shop/pom.xml reproductions/*/pom.xml; do $(lint_java) --file $$project || exit; done
+	for project in corpus/java/pom.xml corpus/applications/java/pom.xml examples/shop/pom.xml reproductions/*/pom.xml; do $(lint_java) --file $$project || exit; done
 	npm run --prefix results --silent check
 	npm run --prefix drivers/node --silent check
-	shellcheck --external-sources scripts/perf/instructions.sh scripts/audit-quality scripts/check-filters scripts/cpu-time scripts/fetch-release scripts/move-major-tag scripts/fetch-servers scripts/fetch-zookeeper scripts/dist scripts/quick-jvm/java scripts/test .ci/run corpus/*/run examples/shop/run drivers/*/example/run drivers/python/run drivers/java/project/run
+	shellcheck --external-sources scripts/perf/instructions.sh scripts/audit-quality scripts/check-filters scripts/cpu-time scripts/fetch-release scripts/move-major-tag scripts/fetch-servers scripts/fetch-zookeeper scripts/dist scripts/quick-jvm/java scripts/test .ci/run corpus/*/run corpus/applications/*/run examples/shop/run drivers/*/example/run drivers/python/run drivers/java/project/run
 	cargo clippy --workspace --all-targets --locked -- -D warnings
 	cargo test --workspace --locked --test runner_tests tidy::
 

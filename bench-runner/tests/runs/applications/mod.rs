@@ -4,6 +4,7 @@ mod audit;
 mod caches;
 mod capacity;
 mod cases;
+mod corpus;
 mod init;
 mod limiters;
 mod load;
