@@ -143,3 +143,4 @@ cache-update-not-read = no update was acknowledged and then read on two instance
 app-probe-update-failed = the reply to `update` is an error, or does not match its `expect`
 app-probe-no-version = `update` wrote version { $count } before the first read of an item, and `value` does not find it in the reply; correct one of them
 trace-reply-rejected = the application rejects the request
+limit-none-admitted = no request was admitted; check the rules `admitted` and `limited`, or clear the quota in `reset`

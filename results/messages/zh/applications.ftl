@@ -139,3 +139,4 @@ cache-update-not-read = 没有哪次更新在确认并经过 `stale-for` 之后�
 app-probe-update-failed = `update` 的响应是错误，或不匹配其 `expect`
 app-probe-no-version = `update` 在首次读取之前写入了版本 { $count }，但 `value` 在响应中找不到它；请修正其中之一
 trace-reply-rejected = 应用拒绝了该请求
+limit-none-admitted = 没有任何请求被放行；请检查 `admitted` 和 `limited` 规则，或在 `reset` 中清除已用的限额

@@ -92,6 +92,9 @@ pub(crate) fn over_admission(
     if trial.groups().any(|requests| quota.is_undecided(requests, margin)) {
         return tally.undecided(history, &text!("limit-run-too-short"));
     }
+    if tally.has_opportunities() && !trial.requests.iter().any(HttpRequest::succeeded) {
+        return tally.undecided(history, &text!("limit-none-admitted"));
+    }
     conclude(tally, history, trial, &text!("limit-not-tested"))
 }
 

@@ -195,3 +195,13 @@ fn instances_that_an_earlier_endpoint_has_broken_are_restarted() {
     let report = exits(&bench, &["audit", "--only", "limiter.quota"], 1);
     assert_has(&report, &["pass: quota"]);
 }
+
+#[test]
+fn a_shared_quota_that_admits_nothing_is_unknown() {
+    let mut scenario = hourly(&["shared-limiter"]);
+    app(&mut scenario)["env"]["LIMIT"] = "0".into();
+    options(&mut scenario)["per"] = "everyone".into();
+    let bench = Bench::new(&scenario.to_string());
+    assert_has(&exits(&bench, &["run", "--details"], 1), &["no request was admitted"]);
+    assert_eq!(bench.cells(1)[0]["verdict"], "unknown");
+}
