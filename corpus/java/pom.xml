@@ -57,6 +57,18 @@
       <artifactId>shedlock-provider-redis-spring</artifactId>
       <version>${shedlock.version}</version>
     </dependency>
+    <dependency>
+      <groupId>org.springframework.integration</groupId>
+      <artifactId>spring-integration-jdbc</artifactId>
+      <version>6.4.10</version>
+      <exclusions>
+        <!-- It would replace the version that spring-context brings for the other wrappers. -->
+        <exclusion>
+          <groupId>io.micrometer</groupId>
+          <artifactId>micrometer-observation</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
   </dependencies>
 
   <build>

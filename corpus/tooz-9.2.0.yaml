@@ -1,0 +1,10 @@
+# The etcd lock of tooz, with its heartbeat thread.
+# defect renewal.stops: only a successful release takes a lock from the heartbeat, so a failed one leaves it renewed.
+name: tooz-9.2.0
+strategies:
+  - external:
+      command: [corpus/python/run, with_tooz.py, tooz==9.2.0, etcd3gw==2.8.0, tenacity==9.2.1]
+      backend: etcd
+      renews: true
+      objects: [/tooz/locksKEY]
+      start-timeout: 10m
