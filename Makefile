@@ -2,13 +2,13 @@
 
 target := $(or $(CARGO_TARGET_DIR),target)
 lockbench := $(target)/release/lockbench
-python := scripts/perf/*.py drivers/python reproductions/redis-py scripts/ap-cp-summary scripts/gate-quality scripts/libraries scripts/site
+python := scripts/perf/*.py drivers/python reproductions/redis-py scripts/ap-cp-summary scripts/audit-mutants scripts/gate-quality scripts/libraries scripts/site
 lint_java := mvn --quiet --batch-mode -Dmaven.compiler.failOnWarning compile
 
 # `scripts/setup` installs a Go here if that of the system is too old.
 export PATH := $(or $(XDG_DATA_HOME),$(HOME)/.local/share)/lockbench/go/bin:$(PATH)
 
-.PHONY: help setup build dist bench test-fast test test-full check check-features check-docs docs perf soak gate-quality audit-quality libraries
+.PHONY: help setup build dist bench test-fast test test-full check check-features check-docs docs perf soak gate-quality audit-quality audit-mutants libraries
 
 help: ## List the targets
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "make %-14s %s\n", $$1, $$2 }' Makefile
@@ -83,6 +83,9 @@ gate-quality: build ## Measure the accuracy of comparisons (docs/ci.md); takes a
 
 audit-quality: build ## Time the audit, and count its false findings (docs/audit.md); takes hours, needs python3
 	scripts/audit-quality
+
+audit-mutants: build ## Score the audit on broken locks that it was not tuned to (docs/audit.md); takes a quarter of an hour, needs python3
+	scripts/audit-mutants scoring
 
 libraries: build ## Audit every supported library, and rewrite the table of docs/libraries.md; takes half an hour
 	@scripts/setup maven go python node

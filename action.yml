@@ -1,11 +1,14 @@
 name: lockbench
 description: Gate a change on the speed and the safety of its distributed locks
 inputs:
+  command:
+    description: "`run` to measure the scenario and apply its gates, or `audit` to test its locks or its application"
+    default: run
   scenario:
-    description: The scenario to run
+    description: The scenario to run; for an audit, also a strategy name or a driver's directory
     default: scenarios/ci.yaml
   arguments:
-    description: More arguments of `lockbench run`, separated by spaces
+    description: More arguments of that command, separated by spaces
     default: ""
   out:
     description: Folder for the run and its reports (report.html, report.xml, report.md, report.prom)
@@ -87,10 +90,13 @@ runs:
     - name: Install what the scenario needs
       shell: bash
       env:
+        COMMAND: ${{ inputs.command }}
         SCENARIO: ${{ inputs.scenario }}
       run: |
         # An older binary lacks this format, and the run reports an invalid scenario.
-        if ! needs=$("$LOCKBENCH" plan "$SCENARIO" --format needs); then
+        list=(plan "$SCENARIO" --format needs)
+        [ "$COMMAND" != audit ] || list=(audit "$SCENARIO" --needs)
+        if ! needs=$("$LOCKBENCH" "${list[@]}"); then
           echo "::warning::lockbench could not list what the scenario needs, so only Redis is installed"
           needs=redis
         fi
@@ -107,6 +113,7 @@ runs:
       shell: bash
       env:
         OUT: ${{ inputs.out }}
+        LOCKBENCH_COMMAND: ${{ inputs.command }}
         SCENARIO: ${{ inputs.scenario }}
         ARGUMENTS: ${{ inputs.arguments }}
       run: |

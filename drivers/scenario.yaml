@@ -9,7 +9,7 @@ strategies:
       renews: false   # true if it can renew a lease until the release
       tokens: false   # true if it returns fencing tokens
       objects: [KEY]  # what it stores for a lock named KEY, the lock itself first: ["lock:KEY", "KEY:token"]
-      # Also, if true of its API: tries-once, whole-seconds, one-connection. See docs/drivers.md.
+      # Also, if true of its API: tries-once, whole-seconds, one-lease, one-connection. See docs/drivers.md.
       start-timeout: 10m  # includes the build
 workloads: [lock-only: { keys: 1, hold: 20ms }]
 clients: { agents: 2, instances: 2, workers: 2 }

@@ -117,6 +117,8 @@ pub struct Driver {
     pub lease_unit: Duration,
     /// Whether all clients of a process use the connection that its first client opened.
     pub one_connection: bool,
+    /// Whether the lease of a key is one setting, which all its clients must share.
+    pub one_lease: bool,
 }
 
 impl Driver {
@@ -157,6 +159,7 @@ impl Driver {
             poll_interval: None,
             lease_unit: Duration::from_millis(1),
             one_connection: false,
+            one_lease: false,
         }
     }
 }

@@ -1,15 +1,17 @@
 //! Repeats a script or a case until its result is certain.
 
 use std::cell::RefCell;
+use std::cmp::Reverse;
 use std::rc::Rc;
 
 use futures_util::future::join_all;
 use results::audit::Outcome;
 use results::audit::message::{Code, Message};
-use results::audit::timeline::Step;
+use results::internal::audit::{Consequence, Trigger};
 
 use crate::audit::checks::SURVIVES;
 use crate::audit::rig::Rig;
+use crate::audit::rig::evidence::Evidence;
 use crate::audit::rig::stop::Checked;
 use crate::audit::rig::subject::Subject;
 
@@ -17,13 +19,17 @@ use crate::audit::rig::subject::Subject;
 const ATTEMPTS_MAX: u32 = 4;
 const SCALE_MAX: u32 = 4;
 
-/// A result other than a pass.
+/// Each result outweighs those before it.
+const WEIGHTS: [Outcome; 4] =
+    [Outcome::NotApplicable, Outcome::Inherent, Outcome::Inconclusive, Outcome::Defect];
+
+/// A result other than a pass without a note.
 #[derive(Debug, Clone)]
 pub(super) struct Verdict {
     pub(super) property: &'static str,
     pub(super) outcome: Outcome,
     pub(super) messages: Vec<Message>,
-    pub(super) timeline: Vec<Step>,
+    pub(super) evidence: Evidence,
 }
 
 /// How something is run.
@@ -77,7 +83,11 @@ impl<'t> Attempts<'t> {
                 Err(stopped) => stopped,
             };
             let is_defect = verdict.outcome == Outcome::Defect;
-            if !timed || is_defect && (suspected.is_some() || is_known(&verdict)) {
+            // A milder defect does not confirm a worse one.
+            let recurs = suspected
+                .as_ref()
+                .is_some_and(|first| first.consequence() >= verdict.consequence());
+            if !timed || is_defect && (recurs || is_known(&verdict)) {
                 return Err(verdict);
             }
             tracing::debug!(verdict.property, scale, "repeating a check: {:?}", verdict.messages);
@@ -131,10 +141,8 @@ impl<'t> Attempts<'t> {
                     (Verdict::new(property, stop.outcome, vec![stop.message]), stop.timed)
                 }
             };
-            if verdict.outcome != Outcome::NotApplicable {
-                let (description, timeline) = rig.evidence().await;
-                verdict.messages.splice(..0, description);
-                verdict.timeline = timeline;
+            if !matches!(verdict.outcome, Outcome::NotApplicable | Outcome::Pass) {
+                verdict.evidence = rig.evidence(&mut verdict.messages).await;
             }
             rig.close().await;
             return Err((verdict, timed));
@@ -143,12 +151,23 @@ impl<'t> Attempts<'t> {
 }
 
 impl Verdict {
-    pub(super) const fn new(
-        property: &'static str,
-        outcome: Outcome,
-        messages: Vec<Message>,
-    ) -> Self {
-        Self { property, outcome, messages, timeline: Vec::new() }
+    pub(super) fn new(property: &'static str, outcome: Outcome, messages: Vec<Message>) -> Self {
+        Self { property, outcome, messages, evidence: Evidence::default() }
+    }
+
+    /// What it costs, if it is a defect.
+    pub(super) fn consequence(&self) -> Option<Consequence> {
+        (self.outcome == Outcome::Defect).then(|| Consequence::of(self.property, &self.messages))
+    }
+
+    /// Whether it is the worse result. Of two equal defects, the one that takes less is worse.
+    pub(super) fn outweighs(&self, other: &Self) -> bool {
+        let weight = |verdict: &Self| {
+            let trigger = || Reverse(Trigger::of(verdict.property, &verdict.messages));
+            let cost = verdict.consequence().map(|consequence| (consequence, trigger()));
+            (WEIGHTS.iter().position(|outcome| *outcome == verdict.outcome), cost)
+        };
+        weight(self) > weight(other)
     }
 }
 

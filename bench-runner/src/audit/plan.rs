@@ -3,7 +3,7 @@
 use anyhow::Result;
 use itertools::Itertools as _;
 use results::audit::{EXPLORE, LOAD};
-use results::internal::audit::APPLICATION_PROPERTIES;
+use results::internal::audit::{APPLICATION_PROPERTIES, Acceptance, audit_label};
 use results::internal::extension::{AuditSettings, Extension as _};
 use serde_json::json;
 use strategies::lock::Modes;
@@ -12,7 +12,7 @@ use traffic::address::host_and_port;
 
 use crate::audit::checks;
 use crate::audit::rig::subject::home;
-use crate::audit::selection::selects;
+use crate::audit::selection::{matches, selects};
 use crate::backends::capability::Capability;
 use crate::backends::catalog::supports;
 use crate::failure::Misuse;
@@ -59,14 +59,13 @@ pub(crate) fn convert(plan: &mut Plan, settings: &AuditSettings) -> Result<()> {
     } else {
         checks::all().map(|it| it.id).chain([LOAD, EXPLORE]).collect_vec()
     };
-    if let Some(only) =
-        settings.only.as_ref().filter(|_| !ids.iter().any(|it| selects(settings, it)))
-    {
-        let ids = ids.iter().sorted().join(", ");
+    if let Some(only) = settings.patterns().find(|only| !ids.iter().any(|id| matches(only, id))) {
+        let ids = ids.iter().sorted().dedup().join(", ");
         return Err(
             Misuse(format!("no property matches `{only}`; the properties are {ids}")).into()
         );
     }
+    check_acceptances(plan, settings, &ids)?;
     AuditSettings::set(&mut plan.effective, settings);
     if is_application {
         return convert_application(plan, settings);
@@ -100,6 +99,24 @@ fn convert_application(plan: &mut Plan, settings: &AuditSettings) -> Result<()> 
         return Ok(());
     };
     Err(Misuse(problem.to_owned()).into())
+}
+
+/// Rejects an entry of `accept` that no finding of `plan`, whose properties are `ids`, can match.
+fn check_acceptances(plan: &Plan, settings: &AuditSettings, ids: &[&str]) -> Result<(), Misuse> {
+    let labels = plan.cells.iter().map(|cell| audit_label(&cell.head)).unique().collect_vec();
+    for Acceptance { property, strategy, .. } in &settings.policy.accept {
+        let problem = match strategy {
+            _ if !ids.contains(&&**property) => {
+                "this audit has no such property; remove it".to_owned()
+            }
+            Some(name) if !labels.contains(name) => {
+                format!("there is no strategy `{name}`; use one of `{}`", labels.join("`, `"))
+            }
+            _ => continue,
+        };
+        return Err(Misuse(format!("{}: accept: {property}: {problem}", settings.target)));
+    }
+    Ok(())
 }
 
 /// Rejects a selection among the properties `ids` that contradicts `--explore`.

@@ -84,7 +84,7 @@ pub(crate) async fn audit(
     checked
 }
 
-/// What tests the `selected` properties, in order. Enters them into `tally`.
+/// What tests the `selected` properties, in order: first what can show two holders. Enters them into `tally`.
 fn schedule(
     subject: &Subject<'_>,
     selected: &[&Check],
@@ -92,7 +92,8 @@ fn schedule(
     tally: &mut Tally,
 ) -> Vec<Work> {
     let unmet = |check: &Check| check.needs.iter().find_map(|it| it.unmet(subject));
-    for check in selected {
+    // A property applies if one of its checks does.
+    for check in selected.iter().sorted_by_key(|check| unmet(check).is_none()) {
         tally.select(check.id, unmet(check));
     }
     // The longest scripts and cases start first, except among those that run alone.
@@ -102,12 +103,13 @@ fn schedule(
     let cases = cases::selection::of(subject, thorough);
     let cases = cases.sorted_by_key(|it| !it.may_need_longer_lease()).map(Work::Case);
     let works = together.into_iter().chain(cases).chain(alone);
-    let works = works.filter(|it| tally.wants(&it.properties()));
-    let works =
-        works.sorted_by_key(|it| it.phase() != Phase::Alone && !tally.wants(&[it.property()]));
+    let is_selected = |work: &Work| selected.iter().any(|check| check.id == work.property());
+    let works = works.filter(|work| tally.wants(&work.risks())).sorted_by_key(|work| {
+        (work.phase() == Phase::Together).then(|| (!is_selected(work), !work.aims_at_overlap()))
+    });
     let works = works.collect_vec();
     for work in &works {
-        tally.expect(&work.properties(), true);
+        tally.expect(&work.risks(), true);
     }
     works
 }

@@ -4,5 +4,9 @@ use results::internal::extension::AuditSettings;
 use wildmatch::WildMatch;
 
 pub(super) fn selects(settings: &AuditSettings, property: &str) -> bool {
-    settings.only.as_ref().is_none_or(|only| WildMatch::new(only).matches(property))
+    settings.only.is_none() || settings.patterns().any(|pattern| matches(pattern, property))
+}
+
+pub(super) fn matches(pattern: &str, property: &str) -> bool {
+    WildMatch::new(pattern).matches(property)
 }

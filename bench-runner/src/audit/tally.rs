@@ -2,15 +2,13 @@
 
 use std::collections::BTreeMap;
 
-use results::audit::message::Code;
+use results::audit::message::{Code, Message};
 use results::audit::{Finding, Outcome};
+use results::internal::audit::{Consequence, set_holds};
 
 use crate::audit::attempts::Verdict;
 use crate::audit::checks::SURVIVES;
-
-/// Each result outweighs those before it.
-const WEIGHTS: [Outcome; 4] =
-    [Outcome::NotApplicable, Outcome::Inherent, Outcome::Inconclusive, Outcome::Defect];
+use crate::audit::checks::check::Risk;
 
 /// What is known about the selected properties.
 #[derive(Default)]
@@ -19,8 +17,10 @@ pub(super) struct Tally(BTreeMap<&'static str, Entry>);
 #[derive(Default)]
 struct Entry {
     verdict: Option<Verdict>,
-    /// The scripts and cases that can still find a defect.
-    pending: usize,
+    /// The worst that each script and case can still find.
+    pending: Vec<Consequence>,
+    /// What a pass does not cover.
+    notes: Vec<Message>,
     /// Of the scripts and cases that were run for this property: how many passed, how many were
     /// skipped, and why the first of those was.
     passed: usize,
@@ -28,6 +28,15 @@ struct Entry {
     obstacle: Option<Verdict>,
     /// How many cases were played, counting each disturbed request.
     cases: u32,
+}
+
+impl Entry {
+    /// Whether a defect with this `consequence` would be worse than its verdict.
+    fn is_open_to(&self, consequence: Consequence) -> bool {
+        self.verdict.as_ref().is_none_or(|verdict| {
+            verdict.outcome != Outcome::NotApplicable && verdict.consequence() < Some(consequence)
+        })
+    }
 }
 
 impl Tally {
@@ -38,32 +47,32 @@ impl Tally {
         self.0.insert(property, Entry { verdict, ..Entry::default() });
     }
 
-    /// Whether a defect in one of `properties` would be news.
-    pub(super) fn wants(&self, properties: &[&str]) -> bool {
-        let is_open = |it: &Entry| {
-            it.verdict
-                .as_ref()
-                .is_none_or(|it| matches!(it.outcome, Outcome::Inconclusive | Outcome::Inherent))
-        };
-        properties.iter().filter_map(|it| self.0.get(it)).any(is_open)
+    /// Whether one of `risks` would be worse than what is known.
+    pub(super) fn wants(&self, risks: &[Risk]) -> bool {
+        risks
+            .iter()
+            .any(|risk| self.0.get(risk.property).is_some_and(|entry| entry.is_open_to(risk.worst)))
     }
 
-    pub(super) fn has_defect(&self, property: &str) -> bool {
-        self.0
-            .get(property)
-            .and_then(|it| it.verdict.as_ref())
-            .is_some_and(|it| it.outcome == Outcome::Defect)
+    /// Whether `verdict` would not change its finding.
+    pub(super) fn knows(&self, verdict: &Verdict) -> bool {
+        let known = self.0.get(verdict.property).and_then(|entry| entry.verdict.as_ref());
+        known.is_some_and(|known| !verdict.outweighs(known))
     }
 
     pub(super) fn is_settled(&self) -> bool {
-        !self.0.keys().any(|it| self.wants(&[it]))
+        self.0.values().all(|entry| entry.pending.iter().all(|worst| !entry.is_open_to(*worst)))
     }
 
-    /// Counts a script or a case for `properties` as pending, or as no longer so.
-    pub(super) fn expect(&mut self, properties: &[&str], is_pending: bool) {
-        for (_, entry) in self.0.iter_mut().filter(|(id, _)| properties.contains(id)) {
-            entry.pending =
-                if is_pending { entry.pending + 1 } else { entry.pending.saturating_sub(1) };
+    /// Counts a script or a case with these `risks` as pending, or as no longer so.
+    pub(super) fn expect(&mut self, risks: &[Risk], is_pending: bool) {
+        for Risk { property, worst } in risks {
+            let Some(Entry { pending, .. }) = self.0.get_mut(property) else { continue };
+            if is_pending {
+                pending.push(*worst);
+            } else if let Some(index) = pending.iter().position(|other| other == worst) {
+                pending.swap_remove(index);
+            }
         }
     }
 
@@ -71,8 +80,11 @@ impl Tally {
         self.0.entry(property).and_modify(|it| it.cases += 1);
     }
 
-    pub(super) fn passed(&mut self, property: &'static str) {
-        self.0.entry(property).and_modify(|it| it.passed += 1);
+    pub(super) fn passed(&mut self, property: &'static str, notes: Vec<Message>) {
+        self.0.entry(property).and_modify(|entry| {
+            entry.passed += 1;
+            entry.notes.extend(notes);
+        });
     }
 
     /// Records that something could not test `property`, because of `reason`.
@@ -89,23 +101,33 @@ impl Tally {
             self.0.entry(SURVIVES).or_default();
         }
         let Some(entry) = self.0.get_mut(verdict.property) else { return };
-        let weight = |it: &Verdict| WEIGHTS.iter().position(|known| *known == it.outcome);
         let applies = entry.verdict.as_ref().is_none_or(|it| it.outcome != Outcome::NotApplicable);
-        if entry.verdict.as_ref().and_then(weight) < weight(verdict)
+        if entry.verdict.as_ref().is_none_or(|known| verdict.outweighs(known))
             && (applies || verdict.outcome == Outcome::Defect)
         {
+            if let Some(consequence) = verdict.consequence() {
+                tracing::info!(
+                    property = verdict.property,
+                    consequence = consequence.name(),
+                    "defect found"
+                );
+            }
             entry.verdict = Some(verdict.clone());
         }
     }
 
     /// The findings of the lock `strategy`, except those that an interrupt has left open.
     pub(super) fn findings(&self, strategy: &str) -> Vec<Finding> {
-        let decided = self.0.iter().filter(|(id, it)| it.pending == 0 || !self.wants(&[id]));
+        let decided = self.0.iter().filter(|(_, entry)| {
+            entry.pending.is_empty() || !entry.is_open_to(Consequence::Contract)
+        });
         let finding = |(property, entry): (&&'static str, &Entry)| {
             let verdict =
                 entry.verdict.clone().unwrap_or_else(|| self.without_defect(property, entry));
             let mut finding = Finding::new(strategy, property, verdict.outcome, verdict.messages);
-            (finding.timeline, finding.cases) = (verdict.timeline, entry.cases.try_into().ok());
+            (finding.timeline, finding.cases) =
+                (verdict.evidence.timeline, entry.cases.try_into().ok());
+            set_holds(&mut finding, verdict.evidence.holds);
             finding
         };
         decided.map(finding).collect()
@@ -114,11 +136,11 @@ impl Tally {
     /// A property passes only if most of what tests it could run.
     fn without_defect(&self, property: &'static str, entry: &Entry) -> Verdict {
         let Some(reason) = &entry.obstacle else {
-            return Verdict::new(property, Outcome::Pass, Vec::new());
+            return Verdict::new(property, Outcome::Pass, entry.notes.clone());
         };
         if entry.passed > entry.skipped {
             let note = Code::CasesSkipped.with([&entry.skipped.to_string(), reason.property]);
-            return Verdict::new(property, Outcome::Pass, vec![note]);
+            return Verdict::new(property, Outcome::Pass, [&entry.notes[..], &[note]].concat());
         }
         let code = if reason.outcome == Outcome::Defect {
             Code::DependsOn
@@ -130,7 +152,7 @@ impl Tally {
         // Otherwise that property has a finding of its own.
         if !self.0.contains_key(reason.property) {
             verdict.messages.extend_from_slice(&reason.messages);
-            verdict.timeline.clone_from(&reason.timeline);
+            verdict.evidence.clone_from(&reason.evidence);
         }
         verdict
     }

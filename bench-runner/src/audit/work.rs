@@ -1,18 +1,19 @@
 //! Runs one script or case, after its preconditions, and records its result.
 
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::collections::HashMap;
 use std::hash::Hash;
 use std::rc::Rc;
 
 use results::audit::Outcome;
+use results::internal::audit::Consequence;
 use tokio::sync::OnceCell;
 
 use crate::audit::attempts::{Attempts, Terms, Verdict};
 use crate::audit::cases::case::Case;
 use crate::audit::cases::play::{Played, play};
 use crate::audit::checks::SURVIVES;
-use crate::audit::checks::check::{Check, Phase, Premise, Script};
+use crate::audit::checks::check::{Check, Phase, Premise, Risk, Script};
 use crate::audit::tally::Tally;
 
 #[derive(Clone, Copy)]
@@ -31,10 +32,19 @@ impl Work {
     }
 
     /// All properties in which it can find a defect.
-    pub(super) fn properties(self) -> Vec<&'static str> {
-        let own =
-            if let Self::Case(case) = self { case.properties() } else { vec![self.property()] };
-        [own, vec![SURVIVES]].concat()
+    pub(super) fn risks(self) -> Vec<Risk> {
+        let own = match self {
+            Self::Script(check, _) => vec![Risk { property: check.id, worst: check.worst }],
+            Self::Case(case) => case.risks(),
+        };
+        [own, vec![Risk { property: SURVIVES, worst: Consequence::Blocked }]].concat()
+    }
+
+    pub(super) fn aims_at_overlap(self) -> bool {
+        match self {
+            Self::Script(check, _) => check.worst == Consequence::Unsafe,
+            Self::Case(case) => case.aims_at_overlap(),
+        }
     }
 
     pub(super) const fn phase(self) -> Phase {
@@ -89,13 +99,16 @@ impl<'a, 't> Worker<'a, 't> {
     }
 
     pub(super) async fn run(&self, work: Work) {
-        let (property, properties) = (work.property(), work.properties());
-        if self.tally.borrow().wants(&properties) {
+        let (property, risks) = (work.property(), work.risks());
+        if self.tally.borrow().wants(&risks) {
             let ended = Box::pin(self.test(work)).await;
             tracing::debug!(property, passed = matches!(ended, Ok(Ok(()))), "check ended");
             let mut tally = self.tally.borrow_mut();
             match ended {
-                Ok(Ok(())) => tally.passed(property),
+                Ok(Ok(())) => tally.passed(property, Vec::new()),
+                Ok(Err(own)) if own.outcome == Outcome::Pass => {
+                    tally.passed(property, own.messages)
+                }
                 Ok(Err(own)) if own.property != SURVIVES => tally.record(&own),
                 Ok(Err(obstacle)) | Err(obstacle) => {
                     tally.record(&obstacle);
@@ -103,27 +116,43 @@ impl<'a, 't> Worker<'a, 't> {
                 }
             }
         }
-        self.tally.borrow_mut().expect(&properties, false);
+        self.tally.borrow_mut().expect(&risks, false);
     }
 
     /// The result of `work`. Fails with the verdict of a precondition or a simpler case.
     async fn test(&self, work: Work) -> Result<Tested, Verdict> {
         for premise in work.premises() {
-            let (property, script) = premise.test();
-            self.premises.of(premise, self.script(property, script)).await?;
+            self.premise(premise).await?;
         }
         let case = match work {
-            Work::Script(check, script) => return Ok(self.script(check.id, script).await),
+            Work::Script(check, script) => {
+                let ended = self.script(check.id, script).await;
+                // The first script runs before any precondition, and fails for a lock that excludes nobody.
+                if ended.is_err() {
+                    self.premise(Premise::ExcludesProcesses).await?;
+                }
+                return Ok(ended);
+            }
             Work::Case(case) => case,
         };
-        case.simpler().filter_map(|it| self.cases.known(&it)).collect::<Tested>()?;
+        // The verdict of a simpler case explains every defect that is no worse.
+        let explains =
+            |worst| move |simpler: &Verdict| simpler.consequence().is_none_or(|own| own >= worst);
+        let mut known = case.simpler().filter_map(|simpler| self.cases.known(&simpler)?.err());
+        known.find(explains(Consequence::Unsafe)).map_or(Ok(()), Err)?;
         let ended = self.cases.of(case, self.series(case)).await;
-        if ended.as_ref().is_err_and(|it| it.outcome == Outcome::Defect) {
+        if let Some(worst) = ended.as_ref().err().and_then(Verdict::consequence) {
             for simpler in case.simpler() {
-                self.cases.of(simpler, self.series(simpler)).await?;
+                let failed = self.cases.of(simpler, self.series(simpler)).await.err();
+                failed.filter(explains(worst)).map_or(Ok(()), Err)?;
             }
         }
         Ok(ended)
+    }
+
+    async fn premise(&self, premise: Premise) -> Tested {
+        let (property, script) = premise.test();
+        self.premises.of(premise, self.script(property, script)).await
     }
 
     async fn script(&self, property: &'static str, script: Script) -> Tested {
@@ -131,20 +160,33 @@ impl<'a, 't> Worker<'a, 't> {
         self.attempts.decide(terms, async |rig| script(rig).await, |_| false).await
     }
 
-    /// Plays `case` for each request of its call.
+    /// Plays `case` for each request of its call, and returns the worst verdict.
     async fn series(&self, case: Case) -> Tested {
         let terms = Terms { property: case.property(), generated: true };
-        let is_known = |it: &Verdict| self.tally.borrow().has_defect(it.property);
+        let is_known = |verdict: &Verdict| self.tally.borrow().knows(verdict);
+        let (played, mut worst) = (Cell::new(Played::More), None::<Verdict>);
         for nth in 1.. {
-            let playing = async |rig: &_| play(rig, case, nth).await;
-            let played = Box::pin(self.attempts.decide(terms, playing, is_known)).await;
-            if !matches!(played, Ok(Played::NoSuchRequest)) {
+            let playing = async |rig: &_| play(rig, case, nth, &played).await;
+            let failed = Box::pin(self.attempts.decide(terms, playing, is_known)).await.err();
+            if played.get() != Played::NoSuchRequest {
                 self.tally.borrow_mut().played(terms.property);
             }
-            if played? != Played::More {
+            let mut is_last = played.get() != Played::More;
+            if let Some(verdict) = failed {
+                let consequence = verdict.consequence();
+                tracing::debug!(verdict.property, ?consequence, nth, ?case, "case failed");
+                // A later request can only matter if it may show something worse.
+                is_last |= verdict.property == SURVIVES
+                    || case
+                        .risks()
+                        .iter()
+                        .all(|risk| consequence.is_none_or(|found| risk.worst <= found));
+                worst = worst.filter(|known| !verdict.outweighs(known)).or(Some(verdict));
+            }
+            if is_last {
                 break;
             }
         }
-        Ok(())
+        worst.map_or(Ok(()), Err)
     }
 }

@@ -4,6 +4,7 @@
 use std::path::Path;
 
 use itertools::Itertools;
+use results::internal::audit::{Baseline, baseline};
 use results::internal::extension::{AuditSettings, Extension as _, TraceWire};
 use results::report::commands::resume;
 use serde_json::Value;
@@ -86,6 +87,18 @@ fn resumable(run: &SavedRun, trace_wire: bool) -> Result<(), Misuse> {
         return Ok(());
     };
     Err(Misuse(format!("cannot resume {}: {obstacle}", run.path().display())))
+}
+
+/// The results of the audit that `--baseline` names.
+pub(super) fn audit_baseline(path: &Path) -> Result<Baseline, Misuse> {
+    let run = SavedRun::open(path).and_then(|run| run.result());
+    let run = run.map_err(|error| Misuse(format!("--baseline: {error:#}")))?;
+    baseline(&run).ok_or_else(|| {
+        Misuse(format!(
+            "--baseline: {} is not an audit; name a run of `lockbench audit`",
+            path.display()
+        ))
+    })
 }
 
 pub(super) fn variable(name: &str) -> Option<String> {

@@ -13,6 +13,7 @@ use results::check::checked_trial::{self, CheckedTrial};
 use results::check::trial_result::TrialResult;
 use results::history::trial::TrialFacts;
 use results::history::verdict::Verdict;
+use results::internal::audit;
 use results::internal::findings::findings_of;
 use results::internal::trials::control_reason;
 use results::report::decision;
@@ -330,9 +331,7 @@ pub fn exit(run: &RunResult) -> Exit {
     // Missing data is expected in a partial run.
     let passes =
         |outcome| outcome == GateOutcome::Pass || (run.partial && outcome == GateOutcome::NoData);
-    if !run.gates.iter().all(|gate| passes(gate.outcome))
-        || run.audit().iter().any(|finding| finding.result.fails())
-    {
+    if !run.gates.iter().all(|gate| passes(gate.outcome)) || audit::fails(run) {
         exit = exit.or(Exit::Gate);
     }
     // A control is a strategy whose verdict is known in advance. Any run fails if a control got the

@@ -12,6 +12,7 @@ use crate::faults::ALL_FAULTS;
 use crate::faults::fault::{AUTO, Entry, Takes};
 use crate::scenario::backends::homes::{self, HOMES};
 use crate::scenario::behaviour::Behaviour;
+use crate::scenario::comparing::accept;
 use crate::scenario::faults::{NONE, REST};
 use crate::scenario::syntax::reference::{Form, keys};
 use crate::scenario::syntax::value_schema::{load_blocks, mapping};
@@ -58,6 +59,7 @@ pub fn schema() -> Value {
 /// The schema of one item of an axis: a name, or a name with its option block.
 fn items(axis: &str, definitions: &mut Map<String, Value>) -> Value {
     let blocks: Vec<(String, Option<Value>)> = match axis {
+        "properties" => return accept::schema(),
         "strategies" => strategies::catalog::all()
             .map(|entry| (entry.name.to_owned(), Some((entry.schema)())))
             .collect(),

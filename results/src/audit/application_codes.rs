@@ -1,7 +1,7 @@
 //! The sentences of an application's audit, in both languages.
 
-/// Calls `codes!` with these after the `others`. New sentences go last, because released ones keep their numbers.
-macro_rules! with_application_codes { ($($others:tt)+) => { codes! { $($others)+
+/// Calls `with_later_codes!` with these after the `others`.
+macro_rules! with_application_codes { ($($others:tt)+) => { with_later_codes! { $($others)+
     // The situation of a case in an application.
     BuyersAtOnce: "buyers asked all instances for an item at once", "多个买家同时向所有实例购买同一商品";
     SameBuyerAtOnce: "one buyer asked two instances at once", "同一买家同时请求两个实例";

@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::audit::application_codes::with_application_codes;
+use crate::audit::later_codes::with_later_codes;
 
 /// Declares `Code`, with the English and the Chinese text of each. `{0}` is the first value.
 macro_rules! codes {

@@ -72,6 +72,25 @@ fn answer(english: &str, lang: Lang) -> String {
 
 /// `rows` in indented columns, wrapped at `width`. Every line ends with a line break.
 pub(crate) fn text(rows: &[Row], width: usize) -> String {
+    heads(rows).zip(rows).map(|(head, row)| hanging(&head, &row.text, width)).collect()
+}
+
+/// Like [`text`], with one line for each row. A long text loses its middle, because names and values are last.
+pub(crate) fn lines(rows: &[Row], width: usize) -> String {
+    let line = |(head, row): (String, &Row)| {
+        let (room, signs) = (width.saturating_sub(display_width(&head)).max(40), row.text.chars());
+        let excess = signs.clone().count().saturating_sub(room);
+        if excess == 0 || row.class == "event" {
+            return format!("{head}{}\n", row.text);
+        }
+        let start = signs.clone().take(room * 2 / 3).chain(['…']);
+        head + &start.chain(signs.skip(room * 2 / 3 + excess + 1)).collect::<String>() + "\n"
+    };
+    heads(rows).zip(rows).map(line).collect()
+}
+
+/// The columns before the text of each row.
+fn heads(rows: &[Row]) -> impl Iterator<Item = String> {
     let widest = |part: fn(&Row) -> &str| rows.iter().map(|it| display_width(part(it))).max();
     let [time, client, server, mark] = [
         widest(|it| &it.time),
@@ -81,14 +100,13 @@ pub(crate) fn text(rows: &[Row], width: usize) -> String {
     ]
     .map(|it| it.filter(|width| *width > 0).map_or(0, |width| width + 2));
     let gap = |text: &str, width: usize| " ".repeat(width - display_width(text));
-    let line = |row: &Row| {
+    rows.iter().map(move |row| {
         let head = [
             ["  ", &gap(&row.time, time), &row.time, "  "].concat(),
             row.client.clone() + &gap(&row.client, client),
             row.server.clone() + &gap(&row.server, server),
             gap(row.mark, mark - 2) + row.mark,
         ];
-        hanging(&(head.concat() + " "), &row.text, width)
-    };
-    rows.iter().map(line).collect()
+        head.concat() + " "
+    })
 }

@@ -5,9 +5,14 @@ pub(crate) mod application;
 mod application_codes;
 pub(crate) mod catalogue;
 mod codes;
+pub(crate) mod impact;
+pub(crate) mod lanes;
+mod later_codes;
 pub(crate) mod layout;
 pub mod message;
+pub(crate) mod policy;
 pub mod property;
+pub(crate) mod standing;
 pub mod timeline;
 
 use std::num::NonZeroU32;
@@ -15,7 +20,10 @@ use std::num::NonZeroU32;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::audit::impact::{Consequence, Trigger};
+use crate::audit::lanes::HoldSpan;
 use crate::audit::message::Message;
+use crate::audit::standing::{Change, Waiver};
 use crate::audit::timeline::Step;
 use crate::text::lang::Lang;
 
@@ -83,6 +91,21 @@ pub struct Finding {
     /// `jvm` for an application that runs on one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub runtime: Option<String>,
+    /// What a `defect` or an `inherent` limit costs.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) consequence: Option<Consequence>,
+    /// What it takes to show.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) trigger: Option<Trigger>,
+    /// How the result differs from that of `--baseline`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) change: Option<Change>,
+    /// Why it does not fail the audit, although it would otherwise.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) waiver: Option<Waiver>,
+    /// The holds of a lock during the timeline.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) holds: Vec<HoldSpan>,
 }
 
 impl Finding {
@@ -100,7 +123,31 @@ impl Finding {
             product: None,
             cases: None,
             runtime: None,
+            consequence: None,
+            trigger: None,
+            change: None,
+            waiver: None,
+            holds: Vec::new(),
         }
+        .assessed()
+    }
+
+    /// With its consequence and its trigger, if it should have them.
+    pub(crate) fn assessed(mut self) -> Self {
+        if matches!(self.result, Outcome::Defect | Outcome::Inherent) {
+            self.consequence.get_or_insert_with(|| Consequence::of(&self.property, &self.messages));
+            self.trigger.get_or_insert_with(|| Trigger::of(&self.property, &self.messages));
+        }
+        self
+    }
+
+    /// Whether it fails its audit unless it has a waiver.
+    pub(crate) fn is_failure(&self) -> bool {
+        self.result.fails() || self.change.is_some_and(Change::is_regression)
+    }
+
+    pub(crate) fn fails(&self) -> bool {
+        self.is_failure() && self.waiver.is_none()
     }
 
     /// `detail` in `lang`.

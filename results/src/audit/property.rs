@@ -103,12 +103,12 @@ pub const PROPERTIES: &[Property] = &[
         ["The key has no TTL, milliseconds are passed as seconds, the lease is rounded up, or failed attempts refresh the TTL.", "键没有 TTL、把毫秒当作秒传入、租约被向上取整，或失败的加锁尝试刷新了 TTL。"],
         ["Set the TTL only together with the key: SET key owner NX PX lease. PX and PEXPIRE take milliseconds; EX and EXPIRE take seconds.", "只在写入键的同时设置 TTL：SET key owner NX PX lease。PX 和 PEXPIRE 的单位是毫秒，EX 和 EXPIRE 的单位是秒。"],
     ),
-    required(
+    Property { remedy: Some(Text(["The session ends only with its connection, so limit idle connections: wait_timeout in MySQL, and idle_session_timeout and idle_in_transaction_session_timeout in PostgreSQL.", "会话只随连接结束，因此应限制空闲连接：MySQL 设置 wait_timeout，PostgreSQL 设置 idle_session_timeout 和 idle_in_transaction_session_timeout。"])), ..required(
         "lease.crash",
-        ["A crash at any request, while holding or waiting, leaves nothing permanent.", "无论持锁还是等待，客户端在任一请求处崩溃都不会留下永久的残留。"],
+        ["A client that crashes or goes silent at any request blocks others only for its lease.", "客户端在任一请求处崩溃或失去响应，对其他客户端的阻塞都不超过其租约。"],
         ["SETNX and EXPIRE are separate requests, so a crash between them leaves a key without a TTL. Or a waiter's queue entry never expires.", "SETNX 和 EXPIRE 是两个请求，在两者之间崩溃会留下没有 TTL 的键。也可能是等待者的排队记录永不过期。"],
         ["Write each key and its TTL in one step: SET key owner NX PX lease, or setIfAbsent(key, owner, lease) in Spring. Give queue entries a deadline.", "原子地写入键和 TTL：SET key owner NX PX lease，在 Spring 中即 setIfAbsent(key, owner, lease)。排队记录也要有过期时间。"],
-    ),
+    ) },
     required(
         "lease.clock",
         ["A client's wall clock does not affect the lock.", "客户端的系统时间不影响锁。"],

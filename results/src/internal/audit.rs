@@ -1,5 +1,38 @@
-//! What the runner needs to audit an application.
+//! What the runner needs for an audit.
 
 pub use crate::audit::application::APPLICATION_PROPERTIES;
 pub use crate::audit::catalogue::all_properties;
+pub use crate::audit::impact::{Consequence, STAYS_TAKEN, Trigger};
+pub use crate::audit::lanes::HoldSpan;
+pub use crate::audit::policy::{Acceptance, Baseline, Policy};
+pub use crate::report::audit::changes::AuditComparison;
+pub use crate::report::audit::text::verdict;
 pub use crate::run::extension::workload::audit_label;
+
+use crate::audit::Finding;
+use crate::run::RunResult;
+use crate::run::extension::keyed::Extension as _;
+use crate::run::extension::scenario::AuditSettings;
+
+/// Whether a finding of `run` fails it.
+pub fn fails(run: &RunResult) -> bool {
+    run.audit().iter().any(Finding::fails)
+}
+
+/// The results of `run`, for a later audit to compare with; `None` if it is not an audit.
+pub fn baseline(run: &RunResult) -> Option<Baseline> {
+    run.is_audit().then(|| run.as_baseline())
+}
+
+/// Judges the findings of `run` again, against `baseline`.
+pub fn set_baseline(run: &mut RunResult, baseline: Baseline) {
+    let Some(mut settings) = AuditSettings::of(&run.scenario) else { return };
+    settings.policy.baseline = Some(baseline);
+    AuditSettings::set(&mut run.scenario, &settings);
+    run.attach_audit(run.audit());
+}
+
+/// Adds the `holds` that go with the timeline of `finding`.
+pub fn set_holds(finding: &mut Finding, holds: Vec<HoldSpan>) {
+    finding.holds = holds;
+}

@@ -102,11 +102,12 @@ impl From<&TitledTrace<'_>> for Picture {
 impl<'r> Report<'r> {
     /// The report of `run`, without timelines.
     pub fn new(run: &'r RunResult, View { lang, details }: View) -> Self {
-        let mut groups = Group::all(&run.cells);
+        let (mut groups, locks) = (Group::all(&run.cells), audit::locks(run, lang));
         let conclusion = if run.is_audit() {
             // The cells of an audit are its contended load, which `--only` can exclude.
             groups.retain(|group| group.cells.iter().any(|cell| cell.trials > 0));
-            audit::conclusion::conclusion(run, lang)
+            let sentences = locks.iter().map(|lock| audit::conclusion::sentence(run, lock, lang));
+            sentences.chain(audit::conclusion::gate(run, lang)).collect()
         } else {
             conclusion(run, &groups, lang).into_iter().chain(hosts::summary(run, lang)).collect()
         };
@@ -126,7 +127,7 @@ impl<'r> Report<'r> {
             environment: environment::facts(run, lang),
             groups,
             timelines: Vec::new(),
-            locks: audit::locks(run, lang),
+            locks,
         }
     }
 

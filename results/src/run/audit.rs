@@ -4,6 +4,7 @@ use itertools::Itertools as _;
 use serde_json::Value;
 
 use crate::audit::message::Code;
+use crate::audit::policy::{Baseline, Brief, Policy};
 use crate::audit::{EXPLORE, Finding, LOAD, Outcome};
 use crate::history::verdict::{Verdict, ViolationKind};
 use crate::run::extension::environment::AuditFindings;
@@ -23,12 +24,23 @@ impl RunResult {
 
     /// The pattern of `--only`, if this is an audit of some properties.
     pub(crate) fn audited_only(&self) -> Option<String> {
-        AuditSettings::of(&self.scenario)?.only.filter(|only| only != "*")
+        let settings = AuditSettings::of(&self.scenario)?;
+        let is_some = settings.only.is_some() && !settings.patterns().contains(&"*");
+        is_some.then(|| settings.patterns().join(", "))
+    }
+
+    pub(crate) fn audit_policy(&self) -> Policy {
+        AuditSettings::of(&self.scenario).unwrap_or_default().policy
+    }
+
+    pub(crate) fn as_baseline(&self) -> Baseline {
+        Baseline { run: self.run.clone(), results: self.audit().iter().map(Brief::of).collect() }
     }
 
     /// The findings, if this is a run of `lockbench audit`.
     pub fn audit(&self) -> Vec<Finding> {
-        AuditFindings::of(&self.environment).unwrap_or_default()
+        let saved = AuditFindings::of(&self.environment).unwrap_or_default();
+        saved.into_iter().map(Finding::assessed).collect()
     }
 
     /// If this is an audit, sets its findings to those of its checks, `findings`, and those that
@@ -42,16 +54,19 @@ impl RunResult {
         for finding in findings.iter_mut().filter(|it| it.result != Outcome::NotApplicable) {
             finding.command.get_or_insert_with(|| command(&self.scenario, Some(&finding.property)));
         }
+        self.audit_policy().apply(&mut findings);
         AuditFindings::set(&mut self.environment, &findings);
     }
 }
 
 /// The command that repeats the audit with this saved `scenario`, or only one `property` of it.
 pub(crate) fn command(scenario: &Value, property: Option<&str>) -> String {
-    let AuditSettings { target, only, explore, thorough } =
-        AuditSettings::of(scenario).unwrap_or_default();
-    let mut words = vec![format!("lockbench audit {}", shell(&target))];
-    words.extend(property.or(only.as_deref()).map(|only| format!("--only {}", shell(only))));
+    let settings = AuditSettings::of(scenario).unwrap_or_default();
+    let AuditSettings { target, explore, thorough, .. } = &settings;
+    let mut words = vec![format!("lockbench audit {}", shell(target))];
+    let patterns =
+        property.map_or_else(|| settings.patterns().collect(), |property| vec![property]);
+    words.extend(patterns.iter().map(|only| format!("--only {}", shell(only))));
     let explore = explore.filter(|_| property.is_none_or(|property| property == EXPLORE));
     words.extend(explore.map(|it| format!("--explore {}s --seed {}", it.seconds, it.seed)));
     words.extend(thorough.then(|| "--thorough".to_owned()));

@@ -65,6 +65,9 @@ struct Options {
     /// Whether a process has only one connection or pool, which its first `open` configures. The audit then starts a process for each client, and no process is kept between trials. Default: false.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     one_connection: bool,
+    /// Whether its lease is one setting for all clients, as in Spring's `JdbcLockRegistry`. The audit then gives all clients of a key the same lease. Default: false.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    one_lease: bool,
     /// The server objects of a lock named `KEY`, which are checked and deleted after a trial. The first is the lock itself.
     objects: Vec<String>,
     /// Passed to the driver, and saved with the results, so secrets go in `env`.
@@ -95,6 +98,7 @@ impl Default for Options {
             tries_once: false,
             whole_seconds: false,
             one_connection: false,
+            one_lease: false,
             objects: vec!["KEY".to_owned()],
             settings: serde_json::Map::new(),
             numbers: Vec::new(),
@@ -145,6 +149,7 @@ fn build(block: &Value) -> Result<Box<dyn Strategy>, OptionError> {
         poll_interval: options.tries_once.then_some(Duration::from_millis(20)),
         lease_unit: Duration::from_millis(if options.whole_seconds { 1_000 } else { 1 }),
         one_connection: options.one_connection,
+        one_lease: options.one_lease,
         ..Driver::of(Program::Command(command, options.start_timeout.0))
     };
     let modes = match options.kind {

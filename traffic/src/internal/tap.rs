@@ -1,7 +1,7 @@
 //! Taps for a given protocol.
 
-use std::sync::Arc;
 use std::sync::atomic::Ordering;
+use std::sync::{Arc, PoisonError};
 
 use strategies::driver::secrets::Mask;
 
@@ -10,7 +10,7 @@ pub use crate::proxy::tap::decoding::Decoding;
 pub use crate::proxy::tap::observer::{
     Attention, Content, Execution, Observed, Observer, Obstacle,
 };
-use crate::proxy::tap::{Sink, Tap};
+use crate::proxy::tap::{Effect, Sink, Tap};
 
 /// Like [`Tap::new`], for a server whose traffic has this `decoding`.
 pub fn tap(
@@ -32,6 +32,11 @@ pub const fn track(mut track: Track, decoding: Decoding) -> Track {
 /// Lets `observer` choose what `tap` records and traps, unless it has one.
 pub fn observe(tap: &Tap, observer: Observer) {
     tap.observer.get_or_init(|| observer);
+}
+
+/// Applies `effect` to the `nth` request after the one that triggers the trap of `tap`.
+pub fn arm_next(tap: &Tap, effect: Effect, nth: usize) {
+    *tap.next_trap.lock().unwrap_or_else(PoisonError::into_inner) = Some((effect, nth));
 }
 
 /// Sets whether `tap` keeps a MySQL server's offer of TLS from its clients, which then stay readable.

@@ -6,6 +6,7 @@ use std::io;
 use std::rc::Rc;
 use std::time::Duration;
 
+use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
 use tokio::sync::watch;
 
@@ -39,7 +40,10 @@ pub(crate) async fn proxy_connection(
         let tap = link.tap.clone().or_else(|| link.meters.track().as_ref().map(Track::tap));
         let tapped = tap.map(|tap| RefCell::new(Conversation::new(tap)));
         let pipe = Pipe { client, server, drop_reply: Cell::new(false), tapped };
-        if let Err(broken) = both_ways(&link, &pipe, &conditions).await
+        let ended = both_ways(&link, &pipe, &conditions).await;
+        if pipe.tapped.as_ref().is_some_and(|tapped| tapped.borrow().has_stranded()) {
+            deliver_late(&link, pipe).await;
+        } else if let Err(broken) = ended
             && pipe.tapped.as_ref().is_none_or(|it| !it.borrow().closes())
         {
             reset_both_ends(&link, &pipe, broken, conditions).await;
@@ -101,6 +105,23 @@ async fn both_ways(
         () = reset_requested(conditions.clone()) => Err(Broken::Dropped),
         outcome = both => outcome,
     }
+}
+
+/// Resets the client's end, and sends its stranded request when that is due. The tap records the reply.
+async fn deliver_late(link: &Link, pipe: Pipe) -> Option<()> {
+    let Pipe { client, mut server, tapped, .. } = pipe;
+    link.meters.reset.add(1);
+    // Fails only if the connection is already closed.
+    let _ = client.set_zero_linger();
+    drop(client);
+    let mut conversation = tapped?.into_inner();
+    server.write_all(&conversation.due_request().await?).await.ok()?;
+    let mut reply = vec![0; 1 << 12];
+    let count = tokio::select! {
+        count = server.read(&mut reply) => count.ok().filter(|count| *count > 0)?,
+        () = link.timer.sleep(Duration::from_secs(1)) => return None,
+    };
+    conversation.pass(Direction::ToClient, &reply[..count]).map(drop)
 }
 
 /// Completes when the condition becomes [`Door::Reset`], or the proxy shuts down.

@@ -4,6 +4,7 @@ use results::audit::message::{Code, Message};
 use results::audit::timeline::{Step, condensed};
 use results::audit::{Finding, Outcome};
 use results::history::event::Outcome as Reply;
+use results::internal::audit::Consequence;
 use results::internal::http::{HttpRequest, overlap};
 
 use crate::application::wire::Recording;
@@ -110,6 +111,15 @@ impl Ending {
 
     pub(super) const fn outcome(&self) -> Outcome {
         self.outcome
+    }
+
+    /// Whether it is a defect that another case could show to be worse.
+    pub(super) fn is_mild_defect(&self) -> bool {
+        self.consequence().is_some_and(|consequence| consequence < Consequence::Unsafe)
+    }
+
+    pub(super) fn consequence(&self) -> Option<Consequence> {
+        (self.outcome == Outcome::Defect).then(|| Consequence::of("", &self.messages))
     }
 
     pub(super) fn says(&self, codes: &[Code]) -> bool {

@@ -8,9 +8,9 @@ use results::audit::message::Code;
 use strategies::clock::Moment;
 use tokio::time::sleep;
 
-use crate::agent::directed::protocol::Answer;
+use crate::agent::directed::protocol::{Answer, Mode};
 use crate::audit::cases::blame::{Ending, Promise};
-use crate::audit::cases::case::{Disturbance, Lease, State, Step};
+use crate::audit::cases::case::{Lease, State, Step};
 use crate::audit::cases::play::{Play, SECOND, TAKEN};
 use crate::audit::checks::steps::{RECOVERS_WITHIN, ms};
 use crate::audit::rig::CRASH_SLACK;
@@ -29,9 +29,16 @@ impl Play<'_, '_> {
             return Ok(());
         };
         let prober = prober.on(suffix);
-        if let Answer::Granted(_) = prober.acquire(Ask::LONG).await?.answer {
-            self.judge()?;
-            prober.release().await?;
+        // A lock may keep writers out, and yet admit a reader beside its writer.
+        let has_writer = self
+            .model()
+            .certain()
+            .any(|held| held.suffix == suffix && held.ask.mode != Mode::Shared);
+        for mode in self.rig.modes().filter(|mode| *mode != Mode::Shared || has_writer) {
+            if let Answer::Granted(_) = prober.acquire(Ask::LONG.in_mode(mode)).await?.answer {
+                self.judge()?;
+                prober.release().await?;
+            }
         }
         Ok(())
     }
@@ -39,8 +46,10 @@ impl Play<'_, '_> {
     /// Probes the keys that are held, for as long as a late request or a missing renewal needs to
     /// end a hold.
     pub(super) async fn finds_held(&self) -> Checked {
-        let is_late = matches!(self.case.disturbance, Disturbance::LateRequest(_));
+        let is_late = self.case.disturbance.is_late_request();
         let length = match self.case.lease {
+            // Servers check sessions only now and then.
+            Lease::Renewed if self.case.lock.keeps_alive => self.rig.session.get() * 3 / 2,
             _ if self.case.has_renewals() => self.rig.session.get() * 5 / 4,
             Lease::Short if is_late => self.rig.short() + ms(200),
             _ => Duration::ZERO,
@@ -67,7 +76,7 @@ impl Play<'_, '_> {
         Ok(())
     }
 
-    async fn release(&self, actor: &Actor) -> Checked {
+    pub(super) async fn release(&self, actor: &Actor) -> Checked {
         let holds = self.model().of_key().any(|it| it.is_held() && it.actor == actor.name());
         if holds {
             actor.release().await?;

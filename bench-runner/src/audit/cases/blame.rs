@@ -1,8 +1,11 @@
 //! The property that a case blames for each broken promise.
 
 use itertools::Itertools as _;
+use results::internal::audit::Consequence;
 
 use crate::audit::cases::case::{Case, Delay, Disturbance, Lease, Peer, State, Step};
+use crate::audit::checks::check::Risk;
+use crate::audit::rig::ask::Expiry;
 
 /// What the call of `A` reported.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -38,13 +41,36 @@ pub(super) enum Promise {
     Timeout,
 }
 
+impl Promise {
+    /// The worst that its breach can mean.
+    const fn worst(self) -> Consequence {
+        match self {
+            Self::Timeout => Consequence::Contract,
+            Self::Freedom(_) | Self::WakeUp => Consequence::Blocked,
+            _ => Consequence::Unsafe,
+        }
+    }
+}
+
 impl Case {
     /// The property that it is run for.
     pub(crate) fn property(self) -> &'static str {
-        let late_request = matches!(self.disturbance, Disturbance::LateRequest(_));
-        self.blame(match (self.step, self.state) {
+        self.blame(self.aim())
+    }
+
+    /// Whether it is run to show two holders. A failed acquire may have been taken for a success.
+    pub(crate) fn aims_at_overlap(self) -> bool {
+        self.disturbance != Disturbance::Silence
+            && (self.aim().worst() == Consequence::Unsafe
+                || self.disturbance.is_error() && self.waiters() == 0)
+    }
+
+    fn aim(self) -> Promise {
+        let late_request = self.disturbance.is_late_request();
+        match (self.step, self.state) {
+            _ if self.disturbance == Disturbance::Silence => Promise::Freedom(Ending::Failed),
             (Step::Renewal, _) if late_request => Promise::Exclusion(Intruder::Newcomer),
-            (_, State::SecondKey) if self.lease != Lease::Renewed => Promise::SecondKey,
+            (_, State::SecondKey) if !self.has_renewals() => Promise::SecondKey,
             (Step::Renewal, _) | (_, State::SecondKey) => Promise::Renewal,
             (Step::Timeout, State::GivingUp(_)) => Promise::Timeout,
             (Step::Wait, _) | (_, State::Queued(_)) => Promise::WakeUp,
@@ -53,11 +79,11 @@ impl Case {
             _ if self.disturbance.stops_requests() => Promise::Freedom(Ending::Failed),
             _ if self.disturbance.is_on_wire() => Promise::Freedom(Ending::Denied),
             _ => Promise::Freedom(Ending::Succeeded),
-        })
+        }
     }
 
     /// All properties in which it can find a defect.
-    pub(crate) fn properties(self) -> Vec<&'static str> {
+    pub(crate) fn risks(self) -> Vec<Risk> {
         let (acquires, on_wire) = (self.step.acquires(), self.disturbance.is_on_wire());
         let promises = [
             (Promise::Exclusion(Intruder::A), acquires),
@@ -73,8 +99,10 @@ impl Case {
             (Promise::WakeUp, self.step == Step::Wait || self.waiters() > 0),
             (Promise::Timeout, true),
         ];
-        let blamed = promises.into_iter().filter(|it| it.1).map(|it| self.blame(it.0));
-        blamed.chain([self.property()]).unique().collect()
+        let promises = promises.into_iter().filter(|_| self.disturbance != Disturbance::Silence);
+        let at_risk = promises.filter_map(|(promise, applies)| applies.then_some(promise));
+        let risk = |promise| Risk { property: self.blame(promise), worst: promise.worst() };
+        at_risk.chain([self.aim()]).map(risk).unique().collect()
     }
 
     pub(super) fn blame(self, promise: Promise) -> &'static str {
@@ -82,6 +110,12 @@ impl Case {
         match (promise, self.disturbance) {
             (_, Disturbance::Clock(_)) => "lease.clock",
             (_, Disturbance::StalledNode) => "quorum.minority",
+            (_, Disturbance::Silence) => "lease.crash",
+            (_, Disturbance::Stranded(_) | Disturbance::LateCleanUp(_)) => match self.step {
+                Step::Release => "release.delayed",
+                Step::Renewal => "renewal.lost",
+                _ => "acquire.delayed",
+            },
             (Promise::Exclusion(intruder), _) => self.blame_overlap(intruder),
             (Promise::Lease, _) => "lease.lasts",
             (Promise::Renewal, _) if self.step == Step::Renewal && on_wire => "renewal.outage",
@@ -100,12 +134,15 @@ impl Case {
         let interleaved = delay.is_none_or(|it| it == Delay::Brief) && !self.disturbance.is_error();
         match (self.step, intruder) {
             (Step::Renewal, _) => "renewal.lost",
+            (Step::Release, _) if self.disturbance == Disturbance::Loss => "release.late",
             (Step::Release, _) if self.state == State::Expired && !on_wire => "release.late",
             _ if self.readers.any() && interleaved => "exclusion.readers",
             (Step::Release, _) if on_wire => "release.delayed",
             (_, Intruder::A) if self.disturbance.is_error() => "acquire.unreachable",
             (_, Intruder::Newcomer) if self.peer_holds() => "acquire.denied",
-            _ if !interleaved && self.lease == Lease::Short => "acquire.delayed",
+            _ if !interleaved && (self.lease == Lease::Short || self.state == State::Expiring) => {
+                "acquire.delayed"
+            }
             _ if on_wire => "exclusion.race",
             (_, Intruder::A) if self.peer == Peer::Thread => "exclusion.threads",
             _ => "exclusion.processes",
@@ -118,7 +155,9 @@ impl Case {
             Disturbance::LostReply(_) | Disturbance::LateReply(Delay::PastReadTimeout)
         );
         match (self.step.acquires(), ending) {
-            (false, _) if self.lease == Lease::Renewed => "renewal.stops",
+            (false, _) if (self.lease, self.lock.expiry) == (Lease::Renewed, Expiry::Lease) => {
+                "renewal.stops"
+            }
             (true, Ending::Denied) if gave_up_on_reply && !self.peer_holds() => {
                 "acquire.lost-reply"
             }

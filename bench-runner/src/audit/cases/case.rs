@@ -24,6 +24,10 @@ pub(crate) struct Case {
 pub(super) struct Abilities {
     pub(super) expiry: Expiry,
     pub(super) renews: bool,
+    /// Whether it keeps a session alive that outlasts a connection.
+    pub(super) keeps_alive: bool,
+    pub(super) on_redis: bool,
+    pub(super) on_sql: bool,
     pub(super) readers: bool,
     pub(super) spare_nodes: bool,
     pub(super) clock: bool,
@@ -66,6 +70,8 @@ pub(super) enum State {
     GivingUp(u32),
     /// A lease has just ended. Before a release it was that of `A`, and the peer holds the key now.
     Expired,
+    /// The lease of a third client ends during the call. That is a reader if `A` is one.
+    Expiring,
     /// Another thread of `A` holds a second key.
     SecondKey,
 }
@@ -82,7 +88,7 @@ pub(super) enum Step {
     Release,
 }
 
-/// What happens to that call. All but the last three hit one of its requests.
+/// What happens to that call. All but the last four hit one of its requests.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(super) enum Disturbance {
     LateRequest(Delay),
@@ -92,9 +98,26 @@ pub(super) enum Disturbance {
     ErrorReply,
     /// A lost reply, after which the clean-up cannot reach the servers either.
     Outage,
+    /// The peer makes a call meanwhile, whose request with this number waits until that of `A` has returned.
+    Lockstep(usize),
+    /// Nothing arrives from that request on, and the connections stay open.
+    Silence,
+    /// Its connection is reset, and it arrives when the key has a new holder.
+    Stranded(Successor),
+    /// It fails, and the request with this number after the error arrives when the key has a new holder.
+    LateCleanUp(usize),
     StalledNode,
     Clock(Way),
+    /// `A` has lost the key to its peer, and still has a second one.
+    Loss,
     None,
+}
+
+/// Who acquires the key next.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub(super) enum Successor {
+    SameThread,
+    Peer,
 }
 
 /// How a connection ends.
@@ -129,22 +152,32 @@ impl Step {
 impl Disturbance {
     pub(super) const fn effect(self) -> Option<Effect> {
         Some(match self {
-            Self::LateRequest(_) => Effect::HoldRequest,
+            Self::LateRequest(_) | Self::Lockstep(_) | Self::Silence => Effect::HoldRequest,
+            Self::Stranded(_) => Effect::Strand,
             Self::LateReply(_) => Effect::HoldReply,
-            Self::LostRequest => Effect::LoseRequest,
+            Self::LostRequest | Self::LateCleanUp(_) => Effect::LoseRequest,
             Self::LostReply(Cut::Reset) => Effect::LoseReply,
             Self::LostReply(Cut::Close) => Effect::CloseBeforeReply,
             Self::ErrorReply => Effect::Reject,
             Self::Outage => Effect::Outage,
-            Self::StalledNode | Self::Clock(_) | Self::None => return None,
+            Self::StalledNode | Self::Clock(_) | Self::Loss | Self::None => return None,
         })
     }
 
     pub(super) const fn delay(self) -> Option<Delay> {
         match self {
             Self::LateRequest(delay) | Self::LateReply(delay) => Some(delay),
+            Self::Lockstep(_) => Some(Delay::Brief),
             _ => None,
         }
+    }
+
+    /// Whether a request arrives after another client has acted.
+    pub(super) const fn is_late_request(self) -> bool {
+        matches!(
+            self,
+            Self::LateRequest(_) | Self::Lockstep(_) | Self::Stranded(_) | Self::LateCleanUp(_)
+        )
     }
 
     /// Whether the client sees an error, however patient it is.
@@ -154,7 +187,7 @@ impl Disturbance {
 
     /// Whether it concerns the connections of the client.
     pub(super) const fn is_on_wire(self) -> bool {
-        !matches!(self, Self::Clock(_) | Self::None)
+        !matches!(self, Self::Clock(_) | Self::Loss | Self::None)
     }
 
     /// Whether a request may not take effect before the client gives up on it.
@@ -173,16 +206,20 @@ impl Case {
             .filter(move |it| *it != self)
     }
 
-    /// Whether it affects every client of the process of `A`.
+    /// Whether it affects other cases: through the process of `A`, or through a transaction that stays open
+    /// and may lock more than its own row.
     pub(crate) const fn runs_alone(self) -> bool {
-        matches!(self.disturbance, Disturbance::Clock(_))
+        match self.disturbance {
+            Disturbance::Clock(_) => true,
+            Disturbance::Silence => self.lock.on_sql && matches!(self.lock.expiry, Expiry::Lease),
+            _ => false,
+        }
     }
 
     pub(crate) fn premises(self) -> impl Iterator<Item = Premise> {
-        let threads = self.peer == Peer::Thread
-            || self.waiters() > 1
-            || (self.state, self.step) == (State::Expired, Step::Acquire);
-        let expires = self.lease != Lease::Long || self.state == State::Expired;
+        let threads = self.peer == Peer::Thread || self.waiters() > 1 || self.follows_expiry();
+        let expires =
+            self.lease != Lease::Long || matches!(self.state, State::Expired | State::Expiring);
         [
             Some(Premise::DenialIsHarmless),
             threads.then_some(Premise::ExcludesThreads),
@@ -199,8 +236,14 @@ impl Case {
         }
     }
 
+    /// Whether `A` acquires after a third client that does not release.
+    pub(super) const fn follows_expiry(self) -> bool {
+        self.step.acquires() && matches!(self.state, State::Expired | State::Expiring)
+    }
+
     pub(super) fn is_late_release(self) -> bool {
         (self.step, self.state) == (Step::Release, State::Expired)
+            || (self.disturbance, self.lease) == (Disturbance::Loss, Lease::Short)
     }
 
     /// Whether nothing but the attempt whose reply is lost can keep `A` from the key.
@@ -219,12 +262,16 @@ impl Case {
 
     /// Whether a patient watchdog can lose its lease in it, so that it is repeated with a longer one.
     pub(crate) fn may_need_longer_lease(self) -> bool {
-        self.lease == Lease::Renewed && self.disturbance.is_on_wire()
+        self.lease == Lease::Renewed
+            && self.disturbance.is_on_wire()
+            && !matches!(self.disturbance, Disturbance::Silence | Disturbance::Stranded(_))
     }
 
     /// Whether any client asks for a renewed lease.
     pub(super) fn has_renewals(self) -> bool {
-        self.lease == Lease::Renewed || self.peer_renews()
+        self.lease == Lease::Renewed
+            || self.peer_renews()
+            || self.disturbance == Disturbance::Loss && self.lock.renews
     }
 
     /// Whether the peer holds the key when `A` calls.
@@ -233,7 +280,9 @@ impl Case {
             (Step::Timeout | Step::Wait, _)
             | (Step::Acquire, State::Queued(_))
             | (Step::Release, State::Expired) => true,
-            (_, state) => matches!(state, State::Held),
+            (_, state) => {
+                matches!(state, State::Held) || matches!(self.disturbance, Disturbance::Loss)
+            }
         }
     }
 }

@@ -3,7 +3,9 @@
 use itertools::Itertools as _;
 use results::audit::message::{Code, Message};
 
-use crate::audit::cases::case::{Case, Cut, Delay, Disturbance, Lease, Peer, State, Step};
+use crate::audit::cases::case::{
+    Case, Cut, Delay, Disturbance, Lease, Peer, State, Step, Successor,
+};
 use crate::os::wall_clock::Way;
 
 impl Case {
@@ -12,11 +14,13 @@ impl Case {
         let peer = if self.peer == Peer::Thread { "A.2" } else { "B" };
         let waiters = if self.waiters() > 1 { "C, C.2" } else { "C" };
         let is_late = self.is_late_release();
-        let holder = (self.peer_holds() && !is_late).then(|| Code::HeldBy.with([peer]));
+        let was_held = self.peer_holds() && !is_late && self.disturbance != Disturbance::Loss;
+        let holder = was_held.then(|| Code::HeldBy.with([peer]));
         let state = match self.state {
             State::Queued(_) => Some(Code::Queued.with([waiters])),
             State::GivingUp(_) => Some(Code::GaveUpAhead.with([waiters])),
             State::Expired if !is_late => Some(Code::JustExpired.with(["C.2"])),
+            State::Expiring => Some(Code::AboutToExpire.with(["C.2"])),
             State::SecondKey => Some(Code::HeldSecondKey.into()),
             _ => None,
         };
@@ -28,6 +32,7 @@ impl Case {
             Step::Acquire => Code::Tried.into(),
             Step::Timeout => Code::WaitedInVain.with([timeout_ms]),
             Step::Wait => Code::WaitedForRelease.with([peer]),
+            Step::Renewal if self.lock.keeps_alive => Code::KeptAlive.into(),
             Step::Renewal => Code::Renewed.into(),
             Step::Release if is_late => Code::LateRelease.with([peer]),
             Step::Release => Code::Released.into(),
@@ -40,10 +45,31 @@ impl Case {
             }
             delay => delay.map(|_| Code::TriedMeanwhile.with([peer])),
         };
-        let disturbance = match self.disturbance {
+        let meanwhile = match self.disturbance {
+            Disturbance::Lockstep(other) => Some(Code::InLockstep.with([peer, &other.to_string()])),
+            Disturbance::LateCleanUp(later) => {
+                Some(Code::CleanUpLate.with([&later.to_string(), peer]))
+            }
+            _ => meanwhile,
+        };
+        let disturbance = self.describe_disturbance(nth, peer);
+        [holder, state, readers, Some(step), disturbance, meanwhile].into_iter().flatten().collect()
+    }
+
+    fn describe_disturbance(self, nth: usize, peer: &str) -> Option<Message> {
+        match self.disturbance {
+            Disturbance::LateRequest(Delay::Brief) | Disturbance::Lockstep(_) => {
+                Some(Code::RequestOvertaken.with([nth]))
+            }
+            Disturbance::LateReply(Delay::Brief) => Some(Code::ReplyOvertaken.with([nth])),
             Disturbance::LateRequest(_) => Some(Code::RequestLate.with([nth])),
             Disturbance::LateReply(_) => Some(Code::ReplyLate.with([nth])),
-            Disturbance::LostRequest => Some(Code::RequestReset.with([nth])),
+            Disturbance::LateCleanUp(_) if self.step.acquires() => {
+                Some(Code::ReplyReset.with([nth]))
+            }
+            Disturbance::LostRequest | Disturbance::LateCleanUp(_) => {
+                Some(Code::RequestReset.with([nth]))
+            }
             Disturbance::LostReply(Cut::Reset) => Some(Code::ReplyReset.with([nth])),
             Disturbance::LostReply(Cut::Close) => Some(Code::ReplyClosed.with([nth])),
             Disturbance::ErrorReply => Some(Code::RequestRefused.with([nth])),
@@ -51,8 +77,13 @@ impl Case {
             Disturbance::StalledNode => Some(Code::NodeStalled.into()),
             Disturbance::Clock(Way::Forward) => Some(Code::SteppedAhead.into()),
             Disturbance::Clock(Way::Backward) => Some(Code::SteppedBack.into()),
+            Disturbance::Silence => Some(Code::WentSilent.with([nth])),
+            Disturbance::Stranded(successor) => {
+                let next = if successor == Successor::Peer { peer } else { "A" };
+                Some(Code::RequestStranded.with([&nth.to_string(), next]))
+            }
+            Disturbance::Loss => (self.lease == Lease::Renewed).then(|| Code::KeyLost.into()),
             Disturbance::None => None,
-        };
-        [holder, state, readers, Some(step), disturbance, meanwhile].into_iter().flatten().collect()
+        }
     }
 }

@@ -6,6 +6,8 @@ mod blame;
 pub(super) mod case;
 mod description;
 mod model;
+mod moving_on;
 pub(super) mod play;
 pub(super) mod selection;
 mod trap;
+mod watching;

@@ -10,13 +10,13 @@ use tokio::time::sleep;
 
 use crate::agent::directed::handle::Reply;
 use crate::agent::directed::protocol::{Answer, Mode};
-use crate::audit::cases::blame::{Ending, Intruder, Promise};
+use crate::audit::cases::blame::{Ending, Promise};
 use crate::audit::cases::case::{Case, Delay, Disturbance, Lease, Peer, State, Step};
-use crate::audit::cases::model::{Excuses, Model, Overlap};
-use crate::audit::checks::steps::{WAITER, WAKES_WITHIN, ms};
+use crate::audit::cases::model::{Excuses, Model};
+use crate::audit::checks::steps::{WAITER, ms};
 use crate::audit::rig::Rig;
 use crate::audit::rig::actor::Actor;
-use crate::audit::rig::ask::{Ask, Expiry};
+use crate::audit::rig::ask::Ask;
 use crate::audit::rig::stop::{Checked, Stop};
 
 /// The endings of the second key of `A`, and of the key that another client holds afterwards.
@@ -52,27 +52,29 @@ pub(super) struct Play<'r, 't> {
     pub(super) peer: Actor,
     pub(super) excuses: RefCell<Excuses>,
     pub(super) ending: Cell<Ending>,
-    pub(super) played: Cell<Played>,
+    pub(super) played: &'r Cell<Played>,
     /// From when waiters are expected to notice a free lock.
     pub(super) wakes_from: Cell<Moment>,
     /// Whether the case is over, except for using `A` again.
     pub(super) reusing: Cell<bool>,
 }
 
-/// Plays `case` with its disturbance at request `nth`.
-pub(crate) async fn play(rig: &Rig<'_>, case: Case, nth: usize) -> Checked<Played> {
-    let (played, usual) = (Box::pin(once(rig, case, nth)).await, rig.session.get());
-    let lapsed = played.as_ref().is_err_and(|it| it.property == Some(case.blame(Promise::Renewal)));
+/// Plays `case` with its disturbance at request `nth`. Sets `played`, also if it fails.
+pub(crate) async fn play(rig: &Rig<'_>, case: Case, nth: usize, played: &Cell<Played>) -> Checked {
+    let (ended, usual) = (Box::pin(once(rig, case, nth, played)).await, rig.session.get());
+    let lapsed =
+        ended.as_ref().is_err_and(|stop| stop.property == Some(case.blame(Promise::Renewal)));
     if !lapsed || !case.may_need_longer_lease() || usual >= REALISTIC_LEASE {
-        return played;
+        return ended;
     }
     rig.session.set(REALISTIC_LEASE);
-    let played = Box::pin(once(rig, case, nth)).await;
+    let ended = Box::pin(once(rig, case, nth, played)).await;
     rig.session.set(usual);
-    played
+    ended
 }
 
-async fn once(rig: &Rig<'_>, case: Case, nth: usize) -> Checked<Played> {
+async fn once(rig: &Rig<'_>, case: Case, nth: usize, played: &Cell<Played>) -> Checked {
+    played.set(Played::Done);
     let description = case.describe(nth, timeout(rig, case).as_millis());
     let [a, b, c] = rig.case_with(description, &[SECOND, TAKEN].map(str::to_owned)).await?;
     let play = Play {
@@ -85,7 +87,7 @@ async fn once(rig: &Rig<'_>, case: Case, nth: usize) -> Checked<Played> {
         c,
         excuses: RefCell::default(),
         ending: Cell::new(Ending::Succeeded),
-        played: Cell::new(Played::Done),
+        played,
         wakes_from: Cell::new(Moment::BEGINNING),
         reusing: Cell::new(false),
     };
@@ -94,7 +96,7 @@ async fn once(rig: &Rig<'_>, case: Case, nth: usize) -> Checked<Played> {
         ended = play.watch() => ended,
     };
     // An overlap also explains a step that went wrong.
-    play.judge().and(ended).map(|()| play.played.get())
+    play.judge().and(ended)
 }
 
 /// The acquire timeout of `A`.
@@ -142,8 +144,12 @@ impl Play<'_, '_> {
     }
 
     pub(super) fn peer_ask(&self) -> Ask {
-        let ask =
-            if self.case.peer_renews() { Ask::renewed(self.rig.session.get()) } else { Ask::LONG };
+        let ask = match self.case.disturbance {
+            _ if self.case.peer_renews() => Ask::renewed(self.rig.session.get()),
+            // A queue may keep a place until the holder's lease would have ended.
+            Disturbance::Silence => Ask::lease(2 * self.rig.short()),
+            _ => Ask::LONG,
+        };
         in_mode(ask, self.case.readers.peer)
     }
 
@@ -151,6 +157,12 @@ impl Play<'_, '_> {
         if !self.prepare().await? {
             self.played.set(Played::NoSuchRequest);
             return Ok(());
+        }
+        match self.case.disturbance {
+            Disturbance::Silence => return self.goes_silent().await,
+            Disturbance::Stranded(successor) => return self.strands_request(successor).await,
+            Disturbance::LateCleanUp(nth) => return self.cleans_up_late(nth).await,
+            _ => {}
         }
         let waiters = try_join_all((0..self.case.waiters()).map(|place| self.wait_at(place)));
         let calling = async {
@@ -180,13 +192,22 @@ impl Play<'_, '_> {
         if let (Disturbance::Clock(_), Some(clock)) = (case.disturbance, &self.rig.subject.clock) {
             clock.borrow_mut().set_right().map_err(anyhow::Error::from)?;
         }
+        if case.lease != Lease::Long {
+            self.a.with_common_lease(self.own_ask());
+        }
         if case.state == State::SecondKey {
-            self.a.sibling().on(SECOND).take(in_mode(self.own_ask(), false)).await?;
+            let ask = match case.disturbance {
+                Disturbance::Loss if case.lock.renews => Ask::renewed(self.rig.session.get()),
+                Disturbance::Loss => Ask::LONG,
+                _ => in_mode(self.own_ask(), false),
+            };
+            self.a.sibling().on(SECOND).take(ask).await?;
         }
         if !case.step.acquires() {
             self.a.take(self.own_ask()).await?;
-        } else if case.state == State::Expired {
-            self.c.sibling().take(Ask::lease(short)).await?;
+        } else if case.follows_expiry() {
+            let reads = case.state == State::Expiring && case.readers.a;
+            self.c.sibling().take(in_mode(Ask::lease(short), reads)).await?;
         }
         if case.state == State::Expired {
             sleep(short + ms(100)).await;
@@ -196,6 +217,7 @@ impl Play<'_, '_> {
         }
         match (case.peer_holds(), case.state, case.peer) {
             (false, ..) => {}
+            _ if case.disturbance == Disturbance::Loss => return self.loses_key().await,
             // A local mutex keeps the other thread out until the release.
             (true, State::Expired, Peer::Thread) => {
                 return Ok(self.peer.poll(self.peer_ask(), Moment::now()).await?.is_ok());
@@ -249,26 +271,34 @@ impl Play<'_, '_> {
         Err(self.breach(Promise::Timeout, Stop::suspect(actor.trouble(reply, Code::NoAnswer))))
     }
 
-    /// Makes the call of `A` under the disturbance.
-    async fn call(&self) -> Checked {
-        let Case { step, disturbance, .. } = self.case;
-        let grace = if disturbance.is_on_wire() { Ask::FAULTED.grace } else { RETURNS_WITHIN };
-        let ask = self.own_ask().waiting(timeout(self.rig, self.case)).answered_within(grace);
-        let calling = async {
-            match step {
-                Step::Release => self.a.release().await.map(Some),
-                Step::Renewal if disturbance.effect().is_some() => {
-                    self.a.triggers_within(2 * ask.lock.lease).await;
-                    Ok(None)
-                }
-                Step::Renewal => {
-                    sleep(ask.lock.lease).await;
-                    Ok(None)
-                }
-                _ => self.a.acquire(ask).await.map(Some),
+    /// The arguments with which `A` acquires in its call.
+    fn call_ask(&self) -> Ask {
+        let on_wire = self.case.disturbance.is_on_wire();
+        let grace = if on_wire { Ask::FAULTED.grace } else { RETURNS_WITHIN };
+        self.own_ask().waiting(timeout(self.rig, self.case)).answered_within(grace)
+    }
+
+    /// Makes the call of `A`. A renewal has no reply, and lasts until it is disturbed.
+    pub(super) async fn step(&self) -> Checked<Option<Reply>> {
+        let ask = self.call_ask();
+        match self.case.step {
+            Step::Release => self.a.release().await.map(Some),
+            Step::Renewal if self.case.disturbance.effect().is_some() => {
+                self.a.triggers_within(2 * ask.lock.lease).await;
+                Ok(None)
             }
-        };
-        let Some(reply) = self.disturbed(calling).await? else { return Ok(()) };
+            Step::Renewal => {
+                sleep(ask.lock.lease).await;
+                Ok(None)
+            }
+            _ => self.a.acquire(ask).await.map(Some),
+        }
+    }
+
+    /// Makes that call under the disturbance, and judges its reply.
+    async fn call(&self) -> Checked {
+        let (Case { step, disturbance, .. }, ask) = (self.case, self.call_ask());
+        let Some(reply) = self.disturbed(self.step()).await? else { return Ok(()) };
         self.returned(&self.a, &reply)?;
         // A client may leave out a request because its lease has ended.
         let was_late = self.model().of_key().any(|it| {
@@ -277,7 +307,7 @@ impl Play<'_, '_> {
         });
         if (step, self.played.get()) == (Step::Release, Played::NoSuchRequest)
             && self.case.lease == Lease::Short
-            && self.case.state != State::Expired
+            && !self.case.is_late_release()
             && was_late
         {
             return Err(Stop::undecided(Code::TooSlow));
@@ -312,71 +342,5 @@ impl Play<'_, '_> {
             return Err(self.was_not_served(&self.a, ask, &reply));
         }
         Ok(())
-    }
-
-    /// Fails if two clients have held a lock at once.
-    pub(super) fn judge(&self) -> Checked {
-        self.model().overlap().map_or(Ok(()), |it| Err(self.explain(&it)))
-    }
-
-    fn explain(&self, &Overlap { holder, intruder }: &Overlap<'_>) -> Stop {
-        let (promise, code) = match &*holder.suffix {
-            TAKEN => (Promise::Reuse, Code::GrantedHeldKey),
-            SECOND if holder.ask.lock.renewed => (Promise::Renewal, Code::SecondKeyLost),
-            SECOND => (Promise::SecondKey, Code::SecondKeyLost),
-            _ if holder.ask.lock.renewed && intruder.actor != "A" => {
-                (Promise::Renewal, Code::RenewedLockLost)
-            }
-            _ if self.reusing.get() => (Promise::Reuse, Code::Overlap),
-            _ if holder.actor == "A"
-                && self.case.step.acquires()
-                && self.case.lease == Lease::Short =>
-            {
-                (Promise::Lease, Code::Overlap)
-            }
-            _ if intruder.actor == "A" => (Promise::Exclusion(Intruder::A), Code::Overlap),
-            _ if intruder.ask.lock.patience > ms(300) => {
-                (Promise::Exclusion(Intruder::Waiter), Code::Overlap)
-            }
-            _ => (Promise::Exclusion(Intruder::Newcomer), Code::Overlap),
-        };
-        // A stall of the machine can end a session or a renewed lease.
-        let timed =
-            [holder, intruder].iter().flat_map(|it| &it.hold).any(|it| it.certain_until.is_none());
-        let stop = Stop::defect(code.with([&intruder.actor, &holder.actor]));
-        self.breach(promise, Stop { timed, ..stop })
-    }
-
-    /// Ends the case at an overlap, or when a waiter leaves the lock free.
-    async fn watch(&self) -> Checked {
-        loop {
-            sleep(ms(50)).await;
-            self.judge()?;
-            let Some((waiter, free_for)) = self.sleeper() else {
-                continue;
-            };
-            // A notification can be lost with its connection. A waiter then waits for the lease.
-            let may_miss_it =
-                self.case.disturbance.is_error() && self.case.lock.expiry != Expiry::Session;
-            if (may_miss_it || self.free_by().is_none()) && free_for > 2 * self.rig.short() {
-                for waiting in [&self.a, &self.c] {
-                    waiting.retire();
-                }
-                return Ok(());
-            }
-            if free_for > WAKES_WITHIN && self.free_by().is_some_and(|it| it < Moment::now()) {
-                let slept = Code::SleptOn.with([waiter, free_for.as_secs().to_string()]);
-                return Err(self.breach(Promise::WakeUp, Stop::suspect(slept)));
-            }
-        }
-    }
-
-    /// A client that waits for the key, and for how long it has been released.
-    fn sleeper(&self) -> Option<(String, Duration)> {
-        let model = self.model();
-        let mut pending = model.of_key().filter(|it| it.returned.is_none());
-        let waiter = pending.find(|it| it.ask.lock.patience >= WAITER.lock.patience)?;
-        let since = model.released_since()?.max(waiter.called).max(self.wakes_from.get());
-        Some((waiter.actor.clone(), Moment::now().since(since)))
     }
 }

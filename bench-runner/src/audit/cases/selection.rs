@@ -3,7 +3,7 @@
 use itertools::iproduct;
 
 use crate::audit::cases::case::{
-    Abilities, Case, Cut, Delay, Disturbance, Lease, Peer, Readers, State, Step,
+    Abilities, Case, Cut, Delay, Disturbance, Lease, Peer, Readers, State, Step, Successor,
 };
 use crate::audit::checks::check::Need;
 use crate::audit::rig::ask::Expiry;
@@ -12,10 +12,11 @@ use crate::os::wall_clock::Way;
 
 const STEPS: [Step; 5] = [Step::Acquire, Step::Timeout, Step::Wait, Step::Renewal, Step::Release];
 
-const STATES: [State; 8] = [
+const STATES: [State; 9] = [
     State::Free,
     State::Held,
     State::Expired,
+    State::Expiring,
     State::Queued(1),
     State::Queued(2),
     State::GivingUp(1),
@@ -23,9 +24,13 @@ const STATES: [State; 8] = [
     State::SecondKey,
 ];
 
-/// Undisturbed cases come early, because their defects explain those of the others.
-const DISTURBANCES: [Disturbance; 15] = [
+/// What is most common in production comes first, so a defect is reported with the least that it takes.
+const DISTURBANCES: [Disturbance; 24] = [
     Disturbance::None,
+    Disturbance::LateRequest(Delay::Brief),
+    Disturbance::LateReply(Delay::Brief),
+    Disturbance::Lockstep(2),
+    Disturbance::Lockstep(3),
     Disturbance::LateRequest(Delay::PastReadTimeout),
     Disturbance::LateReply(Delay::PastReadTimeout),
     Disturbance::StalledNode,
@@ -36,8 +41,13 @@ const DISTURBANCES: [Disturbance; 15] = [
     Disturbance::ErrorReply,
     Disturbance::LostRequest,
     Disturbance::Outage,
-    Disturbance::LateRequest(Delay::Brief),
-    Disturbance::LateReply(Delay::Brief),
+    Disturbance::Stranded(Successor::SameThread),
+    Disturbance::Stranded(Successor::Peer),
+    Disturbance::LateCleanUp(1),
+    Disturbance::LateCleanUp(2),
+    Disturbance::LateCleanUp(3),
+    Disturbance::Loss,
+    Disturbance::Silence,
     Disturbance::Clock(Way::Forward),
     Disturbance::Clock(Way::Backward),
 ];
@@ -48,6 +58,9 @@ pub(crate) fn of(subject: &Subject<'_>, thorough: bool) -> impl Iterator<Item = 
     let lock = Abilities {
         expiry: subject.expiry,
         renews: subject.renews_lease(),
+        keeps_alive: subject.keeps_session_alive(),
+        on_redis: subject.is_on_redis(),
+        on_sql: subject.is_on_sql(),
         readers: has(Need::Readers),
         spare_nodes: has(Need::Quorum) && has(Need::SpareNodes),
         clock: has(Need::Clock),
@@ -75,6 +88,10 @@ fn possible(lock: Abilities) -> impl Iterator<Item = Case> {
 impl Case {
     fn has_state(self) -> bool {
         match (self.step, self.state) {
+            (step, State::Expiring) => {
+                (step, self.lock.expiry) == (Step::Acquire, Expiry::Lease)
+                    && self.disturbance.delay() == Some(Delay::PastLease)
+            }
             (Step::Acquire, State::Expired) => self.lock.expiry == Expiry::Lease,
             (Step::Release, State::Expired) => self.lock.expiry != Expiry::Never,
             (Step::Release, State::Held) => self.readers.a && self.readers.peer,
@@ -85,8 +102,9 @@ impl Case {
     }
 
     fn has_clients(self) -> bool {
-        let peer_acts =
-            self.peer_holds() || self.disturbance.delay().is_some() && self.waiters() == 0;
+        let peer_acts = self.peer_holds()
+            || self.disturbance.delay().is_some() && self.waiters() == 0
+            || self.disturbance == Disturbance::Stranded(Successor::Peer);
         // The threads of a client share its session.
         let may_be_thread = self.state != State::SecondKey
             && self.step != Step::Renewal
@@ -99,10 +117,17 @@ impl Case {
 
     fn has_lease(self) -> bool {
         match self.lease {
+            // A keep-alive that is delayed may rightly end its session.
+            Lease::Renewed if self.lock.keeps_alive => {
+                use Disturbance::{LostReply, LostRequest, Outage};
+                (self.step, self.state) == (Step::Renewal, State::Free)
+                    && matches!(self.disturbance, LostRequest | LostReply(Cut::Reset) | Outage)
+            }
             Lease::Renewed => self.lock.renews && !self.is_late_release(),
             Lease::Short if self.lock.expiry != Expiry::Lease => false,
             lease if lease == self.usual_lease() => true,
             Lease::Long => false,
+            Lease::Short if self.disturbance == Disturbance::Loss => self.step == Step::Release,
             Lease::Short => {
                 self.disturbance.is_on_wire()
                     && self.step != Step::Renewal
@@ -122,8 +147,44 @@ impl Case {
                     && !matches!(self.step, Step::Timeout | Step::Wait)
                     && (self.state != State::Expired || self.lock.expiry == Expiry::Lease)
             }
+            // The peer needs proxies of its own, and a call that does not wait.
+            Disturbance::Lockstep(_) => {
+                self.peer == Peer::Process
+                    && matches!(self.step, Step::Acquire | Step::Release)
+                    && matches!(self.state, State::Free | State::Held | State::Expired)
+            }
+            Disturbance::Silence => self.can_go_silent(),
+            Disturbance::Stranded(_) => {
+                self.state == State::Free
+                    && (self.step == Step::Release || self.lock.expiry == Expiry::Lease)
+            }
+            Disturbance::LateCleanUp(_) => (self.state, self.lease) == (State::Free, Lease::Short),
+            // Only on Redis can the audit delete a key that is renewed.
+            Disturbance::Loss => {
+                self.state == State::SecondKey
+                    && !self.step.acquires()
+                    && (self.lease == Lease::Short
+                        || self.lease == Lease::Renewed && self.lock.on_redis)
+            }
             _ => true,
         }
+    }
+
+    fn can_go_silent(self) -> bool {
+        let has_state = matches!(
+            (self.step, self.state),
+            (_, State::Free) | (Step::Acquire, State::Expired) | (Step::Timeout, State::Held)
+        );
+        let can_end = match self.lock.expiry {
+            Expiry::Lease => self.lease != Lease::Long,
+            // One case shows that such a session lasts as long as its connection.
+            Expiry::Session if self.lock.on_sql => {
+                self.step == Step::Release && !self.readers.any()
+            }
+            Expiry::Session => true,
+            Expiry::Never => false,
+        };
+        self.peer == Peer::Process && has_state && can_end
     }
 
     fn usual_lease(self) -> Lease {
@@ -151,13 +212,36 @@ impl Case {
         let second_key =
             self.state == State::SecondKey && variations == 1 && renewed == self.lock.renews;
         match self.disturbance {
+            _ if self.state == State::Expiring => {
+                usual
+                    && self.peer == Peer::Process
+                    && !self.readers.peer
+                    && self.disturbance.is_late_request()
+            }
+            // The clean-up of one thread can hit the hold of another.
+            Disturbance::LostRequest if self.peer == Peer::Thread => {
+                usual && variations == 1 && (self.step, self.state) == (Step::Acquire, State::Held)
+            }
+            Disturbance::LateCleanUp(_) => variations == 0,
             Disturbance::None if self.step == Step::Wait => {
                 usual && variations <= 2 || variations == 0
             }
             Disturbance::None => usual && variations <= 1 || second_key,
+            // A loser's short lease can replace that of the winner.
+            Disturbance::LateRequest(Delay::Brief) if self.lease == Lease::Short && !usual => {
+                variations == 0 && self.step == Step::Acquire
+            }
             Disturbance::LateRequest(Delay::Brief) => {
                 usual && (variations == 0 || free && self.peer == Peer::Process)
             }
+            Disturbance::Lockstep(_) => usual,
+            Disturbance::Silence => variations == 0 && (!renewed || self.step == Step::Renewal),
+            Disturbance::Stranded(Successor::SameThread) => !renewed || self.step == Step::Renewal,
+            Disturbance::Stranded(Successor::Peer) => {
+                !self.readers.any()
+                    && (self.lease == Lease::Short || usual && self.step != Step::Acquire)
+            }
+            Disturbance::Loss => variations == 1,
             Disturbance::LateReply(Delay::Brief) => {
                 (free || usual && self.state == State::Held)
                     && self.lease != Lease::Short
@@ -191,6 +275,9 @@ mod tests {
             Abilities {
                 expiry,
                 renews: renews && expiry == Expiry::Lease,
+                keeps_alive: renews && expiry == Expiry::Session,
+                on_redis: expiry != Expiry::Session,
+                on_sql: !renews && expiry == Expiry::Session,
                 readers,
                 spare_nodes: true,
                 clock: true,
@@ -222,7 +309,8 @@ mod tests {
             let applies = |need: &Need| match need {
                 Need::Lease => lock.expiry == Expiry::Lease,
                 Need::LeaseOrSession => lock.expiry != Expiry::Never,
-                Need::Renewal => lock.renews,
+                Need::Renewal => lock.renews || lock.keeps_alive,
+                Need::KeepAlive => lock.expiry == Expiry::Lease || lock.keeps_alive,
                 _ => false,
             };
             let tested =
@@ -236,7 +324,8 @@ mod tests {
 
     #[test]
     fn cases_blame_only_known_properties() {
-        let blamed = locks().flat_map(possible).flat_map(Case::properties).unique();
+        let blamed =
+            locks().flat_map(possible).flat_map(Case::risks).map(|risk| risk.property).unique();
         let unknown = blamed.filter(|id| checks::all().all(|it| it.id != *id));
         assert_eq!(unknown.collect_vec(), [""; 0]);
     }

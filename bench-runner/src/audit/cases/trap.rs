@@ -7,6 +7,7 @@ use itertools::Itertools as _;
 use results::audit::message::Code;
 use strategies::clock::Moment;
 use tokio::time::sleep;
+use traffic::proxy::tap::Effect;
 
 use crate::audit::cases::case::{Delay, Disturbance, Lease, Peer, State, Step};
 use crate::audit::cases::play::{Play, Played};
@@ -38,8 +39,9 @@ impl Play<'_, '_> {
             (Disturbance::Clock(way), _) => drop(self.rig.set_clock(way).await?),
             _ => {}
         }
-        // A session may end with its connection.
-        if disturbance.is_error() && self.case.lock.expiry == Expiry::Session {
+        // A session may end with its connection, but it must outlast one failed keep-alive.
+        let has_session = self.case.lock.expiry == Expiry::Session;
+        if disturbance.is_error() && has_session && self.case.step != Step::Renewal {
             self.doubt_from(began);
         }
         let progress = Progress { returned: Cell::new(Moment::NEVER), moved: Cell::new(false) };
@@ -66,23 +68,21 @@ impl Play<'_, '_> {
         Ok(result)
     }
 
-    fn doubt_from(&self, moment: Moment) {
+    pub(super) fn doubt_from(&self, moment: Moment) {
         let doubt = &mut self.excuses.borrow_mut().doubt;
         doubt.start = doubt.start.min(moment);
     }
 
-    /// Keeps the trap shut for as long as the disturbance lasts.
-    async fn spring(&self, progress: &Progress, armed: Moment) -> Checked {
-        if self.case.disturbance.effect().is_none() {
-            return Ok(());
-        }
-        if !self.a.triggers_in_call(&progress.returned).await {
+    /// Waits until the trap has caught its request. Returns `false` if the call has `returned` without it.
+    pub(super) async fn is_trapped(&self, returned: &Cell<Moment>, armed: Moment) -> Checked<bool> {
+        if !self.a.triggers_in_call(returned).await {
             self.a.disarm();
             self.played.set(Played::NoSuchRequest);
             return match (self.nth, self.case.step, self.case.state) {
+                (1, Step::Renewal, _) if self.case.lock.keeps_alive => Ok(false),
                 (1, Step::Renewal, _) => Err(Stop::undecided(Code::NoRenewalSeen)),
                 (1, _, State::Free) => Err(Stop::undecided(Code::NoTraffic)),
-                _ => Ok(()),
+                _ => Ok(false),
             };
         }
         // A quorum lock sends a request to all its nodes. Other clients turn to the next server.
@@ -90,6 +90,26 @@ impl Play<'_, '_> {
             self.a.disarm_others();
         }
         self.played.set(if self.is_last(armed) { Played::Done } else { Played::More });
+        Ok(true)
+    }
+
+    /// Keeps the trap shut for as long as the disturbance lasts.
+    async fn spring(&self, progress: &Progress, armed: Moment) -> Checked {
+        if self.case.disturbance.effect().is_none() {
+            return Ok(());
+        }
+        if !self.is_trapped(&progress.returned, armed).await? {
+            // A tap does not count pings, so their connection is reset instead.
+            if (self.case.step, self.case.disturbance, self.nth)
+                == (Step::Renewal, Disturbance::Outage, 1)
+            {
+                self.a.cut();
+                sleep(OUTAGE).await;
+                self.a.reconnect();
+                self.played.set(Played::Done);
+            }
+            return Ok(());
+        }
         if let Some(delay) = self.case.disturbance.delay() {
             self.hold_back(delay, progress).await;
             self.a.disarm();
@@ -154,6 +174,9 @@ impl Play<'_, '_> {
         if self.case.waiters() > 0 || !self.a.triggers_in_call(&progress.returned).await {
             return Ok(());
         }
+        if let Disturbance::Lockstep(nth) = self.case.disturbance {
+            return self.peer_keeps_step(nth, progress).await;
+        }
         if self.case.peer_holds() {
             return self.probe("").await;
         }
@@ -163,6 +186,33 @@ impl Play<'_, '_> {
             _ => self.outlasts(),
         };
         self.peer.poll(self.peer_ask(), Moment::now() + limit).await.map(drop)
+    }
+
+    /// Lets the peer acquire or release up to its request `nth`, and continue when `A` has returned.
+    async fn peer_keeps_step(&self, nth: usize, progress: &Progress) -> Checked {
+        let (peer, has_returned) = (&self.peer, Cell::new(false));
+        peer.arm(Effect::HoldRequest, nth);
+        let calling = async {
+            let reply = if self.case.peer_holds() {
+                peer.release().await
+            } else {
+                peer.acquire(self.peer_ask()).await
+            };
+            has_returned.set(true);
+            reply
+        };
+        // Each of them may be waiting for a row that the other has locked.
+        let holding = async {
+            let deadline = Moment::now() + self.rig.short();
+            let is_held = peer.triggers(|| has_returned.get() || Moment::now() > deadline).await;
+            progress.moved.set(true);
+            while is_held && progress.returned.get() == Moment::NEVER && Moment::now() < deadline {
+                sleep(ms(10)).await;
+            }
+            peer.disarm();
+            Ok(())
+        };
+        tokio::try_join!(calling, holding).map(drop)
     }
 
     /// Frees the lock that `A` waits for: while its request is held back, or after its error.

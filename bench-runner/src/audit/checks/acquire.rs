@@ -15,8 +15,10 @@ use crate::audit::rig::ask::{Ask, Expiry};
 use crate::audit::rig::stop::{Checked, Stop};
 
 pub(super) const CHECKS: &[Check] = &[
-    Check::new("acquire.timeout", &[], |rig| Box::pin(timeout(rig))).slow(),
-    Check::new("acquire.handoff", &[], |rig| Box::pin(handoff(rig))).given(&[Premise::LeaseEnds]),
+    Check::new("acquire.timeout", &[], |rig| Box::pin(timeout(rig))).slow().of_progress(),
+    Check::new("acquire.handoff", &[], |rig| Box::pin(handoff(rig)))
+        .given(&[Premise::LeaseEnds])
+        .of_progress(),
     Check::generated("acquire.denied", &[]),
     Check::generated("acquire.no-hold", &[]),
     Check::generated("acquire.lost-reply", &[]),

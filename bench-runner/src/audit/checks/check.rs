@@ -2,6 +2,7 @@
 
 use futures_util::future::LocalBoxFuture;
 use results::audit::message::Code;
+use results::internal::audit::Consequence;
 
 use crate::audit::rig::Rig;
 use crate::audit::rig::ask::Expiry;
@@ -11,6 +12,7 @@ use crate::backends::capability::Capability;
 
 pub(crate) type Script = for<'a, 't> fn(&'a Rig<'t>) -> LocalBoxFuture<'a, Checked>;
 
+/// A script ends at its first defect, so a property whose defects differ in consequence has several checks.
 pub(crate) struct Check {
     /// The id of the property that it tests.
     pub(crate) id: &'static str,
@@ -22,6 +24,15 @@ pub(crate) struct Check {
     pub(crate) phase: Phase,
     /// Whether it takes more than a few seconds.
     pub(crate) slow: bool,
+    /// The worst that its script is written to show.
+    pub(crate) worst: Consequence,
+}
+
+/// A defect that a script or a case can find.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub(crate) struct Risk {
+    pub(crate) property: &'static str,
+    pub(crate) worst: Consequence,
 }
 
 /// When a check runs.
@@ -56,6 +67,8 @@ pub(crate) enum Need {
     Lease,
     LeaseOrSession,
     Renewal,
+    /// A lease, or a session that outlasts a connection.
+    KeepAlive,
     Tokens,
     Readers,
     Permits,
@@ -77,7 +90,8 @@ impl Check {
 
     /// A property that only generated cases test.
     pub(super) const fn generated(id: &'static str, needs: &'static [Need]) -> Self {
-        Self { id, needs, script: None, premises: &[], phase: Phase::Together, slow: false }
+        let (phase, worst) = (Phase::Together, Consequence::Unsafe);
+        Self { id, needs, script: None, premises: &[], phase, slow: false, worst }
     }
 
     pub(super) const fn during(self, phase: Phase) -> Self {
@@ -90,6 +104,11 @@ impl Check {
 
     pub(super) const fn slow(self) -> Self {
         Self { slow: true, ..self }
+    }
+
+    /// A check whose script does not look for two holders.
+    pub(super) const fn of_progress(self) -> Self {
+        Self { worst: Consequence::Blocked, ..self }
     }
 
     pub(crate) fn needs_replicas(&self) -> bool {
@@ -108,6 +127,9 @@ impl Need {
             Self::Lease => (subject.expiry == Expiry::Lease, Code::NoLease),
             Self::LeaseOrSession => (subject.expiry != Expiry::Never, Code::NoLease),
             Self::Renewal => (subject.renews(), Code::NoRenewal),
+            Self::KeepAlive => {
+                (subject.expiry == Expiry::Lease || subject.keeps_session_alive(), Code::NoLease)
+            }
             Self::Tokens => (subject.has_tokens(), Code::NoTokens),
             Self::Readers => (strategy.modes().shared, Code::NoReaders),
             Self::Permits => (strategy.modes().permits, Code::NoPermits),

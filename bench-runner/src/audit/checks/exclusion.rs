@@ -2,6 +2,7 @@
 
 use std::num::NonZeroU32;
 
+use results::audit::Outcome;
 use results::audit::message::Code;
 use traffic::proxy::tap::Effect;
 
@@ -9,7 +10,7 @@ use crate::agent::directed::protocol::{Answer, Mode};
 use crate::audit::checks::check::{Check, Need};
 use crate::audit::checks::steps::{REQUESTS_MAX, each_request, ms, sleep_until};
 use crate::audit::rig::Rig;
-use crate::audit::rig::ask::{Ask, Expiry};
+use crate::audit::rig::ask::Ask;
 use crate::audit::rig::stop::{Checked, Stop};
 
 pub(super) const CHECKS: &[Check] = &[
@@ -17,8 +18,21 @@ pub(super) const CHECKS: &[Check] = &[
     Check::new("exclusion.threads", &[], |rig| Box::pin(instances(rig))),
     Check::generated("exclusion.race", &[]),
     Check::new("exclusion.readers", &[Need::Readers], |rig| Box::pin(readers(rig))),
-    Check::new("exclusion.permits", &[Need::Permits], |rig| Box::pin(permits(rig))).slow(),
-    Check::new("exclusion.keys", &[], |rig| Box::pin(keys(rig))),
+    Check::new("exclusion.readers", &[Need::Lease, Need::Readers], |rig| {
+        Box::pin(shorter_reader(rig))
+    }),
+    Check::new("exclusion.permits", &[Need::Permits], |rig| Box::pin(permits(rig))),
+    Check::new("exclusion.permits", &[Need::Permits], |rig| Box::pin(last_permit(rig))).slow(),
+    Check::new("exclusion.permits", &[Need::Permits], |rig| Box::pin(resent_release(rig))),
+    Check::new("exclusion.permits", &[Need::Lease, Need::Permits], |rig| {
+        Box::pin(shorter_permit(rig))
+    }),
+    Check::new("exclusion.permits", &[Need::Lease, Need::Permits], |rig| {
+        Box::pin(late_permit(rig))
+    })
+    .slow(),
+    Check::new("exclusion.keys", &[], |rig| Box::pin(similar_keys(rig))).of_progress(),
+    Check::new("exclusion.keys", &[], |rig| Box::pin(several_keys(rig))),
 ];
 
 const SHARED: Ask = Ask::LONG.in_mode(Mode::Shared);
@@ -56,15 +70,15 @@ async fn readers(rig: &Rig<'_>) -> Checked {
     c.is_denied(&second).await?;
     b.give_up().await?;
     let writer = c.finds_free(Code::NotFree).await?;
-    a.is_denied_for(SHARED, &writer).await?;
-    if rig.subject.expiry == Expiry::Lease {
-        let [a, b, c] = rig.case(Code::ShorterLeaseBeside).await?;
-        let long = a.take(SHARED).await?;
-        let short = b.take(Ask::lease(rig.short()).in_mode(Mode::Shared)).await?;
-        sleep_until(short.returned + rig.short() + ms(300)).await;
-        c.is_denied(&long).await?;
-    }
-    Ok(())
+    a.is_denied_for(SHARED, &writer).await
+}
+
+async fn shorter_reader(rig: &Rig<'_>) -> Checked {
+    let [a, b, c] = rig.case(Code::ShorterLeaseBeside).await?;
+    let long = a.take(SHARED).await?;
+    let short = b.take(Ask::lease(rig.short()).in_mode(Mode::Shared)).await?;
+    sleep_until(short.returned + rig.short() + ms(300)).await;
+    c.is_denied(&long).await
 }
 
 async fn permits(rig: &Rig<'_>) -> Checked {
@@ -78,7 +92,10 @@ async fn permits(rig: &Rig<'_>) -> Checked {
     }
     b.give_up().await?;
     c.acquires(PERMIT, ms(1_000), Code::PermitDenied).await?;
-    exceeds(a.sibling().is_denied_for(PERMIT, &hold).await)?;
+    exceeds(a.sibling().is_denied_for(PERMIT, &hold).await)
+}
+
+async fn last_permit(rig: &Rig<'_>) -> Checked {
     each_request(REQUESTS_MAX, async |nth| {
         let [a, b, c] = rig.case(Code::InterleavedForPermit.with([nth])).await?;
         let hold = c.take(PERMIT).await?;
@@ -91,7 +108,10 @@ async fn permits(rig: &Rig<'_>) -> Checked {
         }
         Ok(true)
     })
-    .await?;
+    .await
+}
+
+async fn resent_release(rig: &Rig<'_>) -> Checked {
     let [a, b, c] = rig.case(Code::ReleaseReplyLost).await?;
     let hold = b.take(PERMIT).await?;
     b.sibling().take(PERMIT).await?;
@@ -101,15 +121,41 @@ async fn permits(rig: &Rig<'_>) -> Checked {
     if let Answer::Granted(_) = c.acquire(PERMIT).await?.answer {
         exceeds(c.sibling().is_denied_for(PERMIT, &hold).await)?;
     }
-    if rig.subject.expiry == Expiry::Lease {
-        let [a, b, c] = rig.case(Code::ShorterLeaseBeside).await?;
-        let long = a.take(PERMIT).await?;
-        a.sibling().take(PERMIT).await?;
-        b.take(Ask::lease(rig.short()).in_mode(PERMIT.mode)).await?;
-        c.acquires(PERMIT, rig.outlives(rig.short()), Code::PermitDenied).await?;
-        exceeds(c.sibling().is_denied_for(PERMIT, &long).await)?;
-    }
     Ok(())
+}
+
+async fn shorter_permit(rig: &Rig<'_>) -> Checked {
+    if rig.subject.has_one_lease() {
+        return Ok(());
+    }
+    let [a, b, c] = rig.case(Code::ShorterLeaseBeside).await?;
+    let long = a.take(PERMIT).await?;
+    a.sibling().take(PERMIT).await?;
+    b.take(Ask::lease(rig.short()).in_mode(PERMIT.mode)).await?;
+    c.acquires(PERMIT, rig.outlives(rig.short()), Code::PermitDenied).await?;
+    exceeds(c.sibling().is_denied_for(PERMIT, &long).await)
+}
+
+async fn late_permit(rig: &Rig<'_>) -> Checked {
+    if rig.subject.has_one_lease() {
+        return Ok(());
+    }
+    each_request(REQUESTS_MAX, async |nth| {
+        let [a, b, c] = rig.case(Code::LateForPermit.with([nth])).await?;
+        let short = c.sibling().take(Ask::lease(rig.short()).in_mode(PERMIT.mode)).await?;
+        let joining = async {
+            sleep_until(short.returned + rig.short() + ms(300)).await;
+            b.take(PERMIT).await?;
+            b.sibling().take(PERMIT).await
+        };
+        let interrupted = a.interrupted((Effect::HoldRequest, nth), a.acquire(PERMIT), joining);
+        let Some((reply, _)) = interrupted.await? else { return Ok(false) };
+        if let Some(hold) = a.hold(PERMIT, &reply) {
+            exceeds(c.is_denied_for(PERMIT, &hold).await)?;
+        }
+        Ok(true)
+    })
+    .await
 }
 
 /// Rewords an overlap for a semaphore, where only the fourth holder is one too many.
@@ -138,12 +184,31 @@ fn similar_names() -> Vec<[String; 2]> {
     short.map(|it| it.map(str::to_owned)).into_iter().chain(long).collect()
 }
 
-async fn keys(rig: &Rig<'_>) -> Checked {
-    for names in similar_names() {
-        let [a, b] = rig.case_with(vec![Code::SimilarKeys.into()], &names).await?;
-        a.on(&names[0]).take(Ask::LONG).await?;
-        b.on(&names[1]).acquires(Ask::LONG, ms(500), Code::OtherKeyDenied).await?;
+async fn similar_keys(rig: &Rig<'_>) -> Checked {
+    let (pairs, mut errors) = (similar_names(), Vec::new());
+    for names in &pairs {
+        let [a, b] = rig.case_with(vec![Code::SimilarKeys.into()], names).await?;
+        let (first, second) = (a.on(&names[0]), b.on(&names[1]));
+        if let Err(stop) = first.take(Ask::LONG).await {
+            // The error is about the name if the other fails too, and a usual name does not.
+            if stop.message.code != Code::CallFailed
+                || !matches!(second.acquire(Ask::LONG).await?.answer, Answer::Failed(_))
+            {
+                return Err(stop);
+            }
+            a.take(Ask::LONG).await?;
+            errors.extend(stop.message.values.last().cloned());
+            continue;
+        }
+        second.acquires(Ask::LONG, ms(500), Code::OtherKeyDenied).await?;
     }
+    let Some(error) = errors.first() else { return Ok(()) };
+    let note =
+        Code::NamesRejected.with([&errors.len().to_string(), &pairs.len().to_string(), error]);
+    Err(Stop::certain(Outcome::Pass, note))
+}
+
+async fn several_keys(rig: &Rig<'_>) -> Checked {
     let names = [":left", ":right", ":third"].map(str::to_owned);
     let [a, b] = rig.case_with(vec![Code::SeveralKeys.into()], &names).await?;
     let holders = [a.on(&names[0]), a.on(&names[1]), a.sibling().on(&names[2])];

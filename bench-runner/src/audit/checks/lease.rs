@@ -16,15 +16,20 @@ use crate::audit::checks::steps::{
     REQUESTS_MAX, WAITER, each_request, is_reentrant, lease_ends, ms,
 };
 use crate::audit::rig::actor::Actor;
-use crate::audit::rig::ask::{Ask, Expiry, Hold, LEASE_MARGIN};
+use crate::audit::rig::ask::{Ask, Hold, LEASE_MARGIN};
 use crate::audit::rig::stop::{Checked, Stop};
 use crate::audit::rig::{CRASH_SLACK, Rig};
 use crate::os::wall_clock::Way;
 
 pub(super) const CHECKS: &[Check] = &[
     Check::new("lease.lasts", &[Need::Lease], |rig| Box::pin(lasts(rig))),
-    Check::new("lease.ends", &[Need::Lease], |rig| Box::pin(ends(rig))),
-    Check::new("lease.crash", &[Need::LeaseOrSession], |rig| Box::pin(crash(rig))).slow(),
+    Check::new("lease.ends", &[Need::Lease], |rig| Box::pin(ends(rig))).of_progress(),
+    Check::new("lease.crash", &[Need::LeaseOrSession], |rig| Box::pin(crash(rig)))
+        .slow()
+        .of_progress(),
+    Check::new("lease.clock", &[Need::Clock, Need::Lease], |rig| Box::pin(ends_by_any_clock(rig)))
+        .during(Phase::Alone)
+        .of_progress(),
     Check::new("lease.clock", &[Need::Clock], |rig| Box::pin(clock(rig))).during(Phase::Alone),
     Check::new("lease.overrun", &[Need::LeaseOrSession], |rig| Box::pin(overrun(rig))),
     Check::new("lease.late-reply", &[Need::Lease], |rig| Box::pin(late_reply(rig))),
@@ -45,6 +50,7 @@ async fn lasts(rig: &Rig<'_>) -> Checked {
     }
     let lease = rig.whole(rig.short() + ms(450));
     let [a, b, c] = rig.case(Code::TriedAfterWaiting.with([lease.as_millis()])).await?;
+    a.with_common_lease(Ask::lease(lease));
     c.take(Ask::LONG).await?;
     let ask = Ask::lease(lease).waiting(WAITER.lock.patience);
     let freeing = async {
@@ -149,13 +155,26 @@ async fn recovers(rig: &Rig<'_>, crashed: Ask, next: &Actor) -> Checked {
     next.acquires(Ask::LONG, limit, Code::BlockedByCrash).await.map(drop)
 }
 
-async fn clock(rig: &Rig<'_>) -> Checked {
-    let (mut confirmed, lease) = (true, rig.short());
+const CLOCKS: [(Way, Code); 2] =
+    [(Way::Forward, Code::ClockAhead), (Way::Backward, Code::ClockBehind)];
+
+async fn ends_by_any_clock(rig: &Rig<'_>) -> Checked {
+    let ([_, b, c], lease) = (rig.case(Code::NotReleased).await?, rig.short());
     // A lease that does not end with a correct clock either is the subject of `lease.ends`.
-    let [_, b, c] = rig.case(Code::NotReleased).await?;
-    let ends = rig.subject.expiry == Expiry::Lease
-        && lease_ends(&b.take(Ask::lease(lease)).await?, lease, &c).await.is_ok();
-    for (way, code) in [(Way::Forward, Code::ClockAhead), (Way::Backward, Code::ClockBehind)] {
+    if lease_ends(&b.take(Ask::lease(lease)).await?, lease, &c).await.is_err() {
+        return Ok(());
+    }
+    for (way, code) in CLOCKS {
+        rig.set_clock(way).await?;
+        let [a, b] = rig.case(code).await?;
+        lease_ends(&a.take(Ask::lease(lease)).await?, lease, &b).await?;
+    }
+    Ok(())
+}
+
+async fn clock(rig: &Rig<'_>) -> Checked {
+    let mut confirmed = true;
+    for (way, code) in CLOCKS {
         confirmed &= rig.set_clock(way).await?;
         let [a, b] = rig.case(code).await?;
         let earlier = b.take(Ask::LONG).await?;
@@ -167,10 +186,6 @@ async fn clock(rig: &Rig<'_>) -> Checked {
         let later = b.finds_free(Code::NotFree).await?;
         if rig.subject.has_tokens() {
             hold.follows(&earlier).and(later.follows(&hold))?;
-        }
-        if ends {
-            let [a, b] = rig.case(code).await?;
-            lease_ends(&a.take(Ask::lease(lease)).await?, lease, &b).await?;
         }
     }
     if confirmed {

@@ -21,8 +21,11 @@ pub(super) const CHECKS: &[Check] = &[
     Check::new("quorum.majority", &[Need::Quorum], |rig| Box::pin(majority(rig))),
     Check::new("quorum.minority", SPARE, |rig| Box::pin(minority(rig))).slow(),
     Check::new("quorum.validity", &[Need::Quorum, Need::Lease], |rig| Box::pin(validity(rig))),
-    Check::new("quorum.rollback", SPARE, |rig| Box::pin(rollback(rig))).given(MAJORITY).slow(),
-    Check::new("quorum.release", SPARE, |rig| Box::pin(release(rig))).given(MAJORITY),
+    Check::new("quorum.rollback", SPARE, |rig| Box::pin(rollback(rig)))
+        .given(MAJORITY)
+        .of_progress(),
+    Check::new("quorum.rollback", SPARE, |rig| Box::pin(late_rollback(rig))).given(MAJORITY).slow(),
+    Check::new("quorum.release", SPARE, |rig| Box::pin(release(rig))).given(MAJORITY).of_progress(),
 ];
 
 /// Leaves `client` only the first half of the nodes, rounded down, and lets it try to acquire.
@@ -121,10 +124,13 @@ async fn rollback(rig: &Rig<'_>) -> Checked {
     a.is_denied(&b.take(Ask::FAULTED).await?).await?;
     b.release().await?;
     on_majority(&c);
-    c.acquires(Ask::FAULTED, ms(1_000), Code::NodesStayLocked).await?;
+    c.acquires(Ask::FAULTED, ms(1_000), Code::NodesStayLocked).await.map(drop)
+}
 
+async fn late_rollback(rig: &Rig<'_>) -> Checked {
     each_request(REQUESTS_MAX, async |nth| {
         let [a, b, c] = rig.case(Code::DelayedRollback.with([nth])).await?;
+        a.with_common_lease(Ask::lease(rig.short()));
         b.cut_from(0..(b.servers() - 1) / 2);
         b.take(Ask::FAULTED).await?;
         let succeeding = async {

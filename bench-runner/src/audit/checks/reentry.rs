@@ -16,7 +16,7 @@ use crate::audit::rig::stop::{Checked, Stop};
 
 pub(super) const CHECKS: &[Check] = &[
     Check::new("reentry.held", &[], |rig| Box::pin(held(rig))),
-    Check::new("reentry.free", &[], |rig| Box::pin(free(rig))),
+    Check::new("reentry.free", &[], |rig| Box::pin(free(rig))).of_progress(),
 ];
 
 /// Starts a case in which `A` has acquired the lock `depth` times. Returns `A`, `B`, and the

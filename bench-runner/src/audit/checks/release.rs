@@ -3,6 +3,7 @@
 use results::audit::Outcome;
 use results::audit::message::{Code, Message};
 use strategies::clock::Moment;
+use traffic::proxy::tap::Effect;
 
 use crate::agent::directed::protocol::Answer;
 use crate::audit::checks::check::{Check, Need, Phase, Premise};
@@ -18,7 +19,8 @@ pub(super) const CHECKS: &[Check] = &[
     Check::generated("release.frees", &[]),
     Check::generated("release.delayed", &[]),
     Check::new("release.truthful", &[Need::VerifiedRelease], |rig| Box::pin(truthful(rig)))
-        .given(&[Premise::LeaseEnds]),
+        .given(&[Premise::LeaseEnds])
+        .of_progress(),
 ];
 
 pub(super) async fn frees(rig: &Rig<'_>) -> Checked {
@@ -77,17 +79,30 @@ async fn truthful(rig: &Rig<'_>) -> Checked {
     }
     // With a session, a release without servers is as good as done: the session will end.
     if rig.subject.expiry != Expiry::Session {
-        let [a] = rig.case(Code::ReleaseWithoutServers).await?;
+        let [a, b] = rig.case(Code::ReleaseWithoutServers).await?;
         a.take(Ask::LONG).await?;
         a.cut();
-        removes_nothing(&a).await?;
+        admits_error(removes_nothing(&a).await?, &b).await?;
+        let [a, b] = rig.case(Code::ReleaseRejected).await?;
+        a.take(Ask::LONG).await?;
+        if let Some(reply) = a.faulted((Effect::Reject, 1), a.release()).await? {
+            admits_error(reply.answer, &b).await?;
+        }
     }
     Ok(())
 }
 
-async fn removes_nothing(client: &Actor) -> Checked {
+/// Expects that a release which got an error does not say that a lock is gone while it keeps `other` out.
+async fn admits_error(answer: Answer, other: &Actor) -> Checked {
+    if answer == Answer::NotHeld && other.acquire(Ask::LONG).await?.answer == Answer::Denied {
+        return Err(Stop::defect(Code::NotHeldAfterError.with([other.name()])));
+    }
+    Ok(())
+}
+
+async fn removes_nothing(client: &Actor) -> Checked<Answer> {
     match client.release().await?.answer {
         Answer::Removed => Err(Stop::defect(Code::FalselyRemoved)),
-        _ => Ok(()),
+        answer => Ok(answer),
     }
 }

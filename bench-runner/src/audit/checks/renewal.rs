@@ -21,9 +21,15 @@ pub(super) const CHECKS: &[Check] = &[
         Box::pin(continues(rig))
     })
     .slow(),
-    Check::generated("renewal.outage", LEASE),
-    Check::new("renewal.stops", LEASE, |rig| Box::pin(stops(rig))).given(EXPIRES).slow(),
-    Check::new("renewal.lost", LEASE, |rig| Box::pin(lost(rig))).given(EXPIRES).slow(),
+    Check::generated("renewal.outage", &[Need::Renewal, Need::KeepAlive]),
+    Check::new("renewal.stops", LEASE, |rig| Box::pin(stops(rig)))
+        .given(EXPIRES)
+        .slow()
+        .of_progress(),
+    Check::new("renewal.lost", LEASE, |rig| Box::pin(lost(rig)))
+        .given(EXPIRES)
+        .slow()
+        .of_progress(),
 ];
 
 async fn continues(rig: &Rig<'_>) -> Checked {

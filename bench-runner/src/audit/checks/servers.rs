@@ -20,7 +20,7 @@ use crate::faults::redis::replication_links::{RESET, SILENT};
 
 /// A lock that does not load its scripts again stays broken, so those faults come last.
 pub(super) const CHECKS: &[Check] = &[
-    Check::new("servers.reconnect", &[], |rig| Box::pin(reconnect(rig))),
+    Check::new("servers.reconnect", &[], |rig| Box::pin(reconnect(rig))).of_progress(),
     Check::new("servers.stalled-replicas", &[Need::Replicas], |rig| {
         Box::pin(stalled_replicas(rig))
     })

@@ -48,6 +48,7 @@ pub(super) async fn each_request(
 
 /// Expects `next` to acquire as soon as `hold`, with this `lease`, has ended.
 pub(super) async fn lease_ends(hold: &Hold, lease: Duration, next: &Actor) -> Checked {
+    let lease = next.with_common_lease(Ask::lease(lease)).lock.lease;
     match next.poll(Ask::LONG, hold.returned + lease + LEASE_SLACK).await? {
         Ok(_) => Ok(()),
         Err(reply) if reply.answer == Answer::Denied => {

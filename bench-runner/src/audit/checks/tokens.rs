@@ -48,7 +48,7 @@ async fn idle(rig: &Rig<'_>) -> Checked {
     let earlier = in_turn(&[&a], ask, None).await?;
     sleep(3 * rig.short()).await;
     rig.journal.note("", Code::Aged);
-    a.objects().expire().await;
+    a.objects().expire(|_| true).await;
     in_turn(&[&b], ask, earlier).await.map(drop)
 }
 

@@ -1,6 +1,7 @@
 //! One thread of a client, working on one key. Checks are written as its calls.
 
 use std::cell::{Cell, Ref, RefCell};
+use std::collections::HashMap;
 use std::ops::Deref;
 use std::rc::Rc;
 use std::sync::Arc;
@@ -41,6 +42,8 @@ pub(super) struct Case {
     pub(super) expiry: Expiry,
     pub(super) mask: Arc<Mask>,
     pub(super) attempts: RefCell<Vec<Attempt>>,
+    /// The lease of each key by its suffix, if the lock has one for all clients.
+    pub(super) leases: Option<RefCell<HashMap<String, Duration>>>,
 }
 
 /// Dereferences to its client, which is the target of faults.
@@ -89,6 +92,26 @@ impl Actor {
         [&*self.case.key, &self.suffix].concat()
     }
 
+    /// `ask` with the lease that its key has for all clients, if the lock needs that. The first call sets it.
+    pub(crate) fn with_common_lease(&self, mut ask: Ask) -> Ask {
+        if let Some(leases) = &self.case.leases {
+            ask.lock.lease =
+                *leases.borrow_mut().entry(self.suffix.clone()).or_insert(ask.lock.lease);
+        }
+        ask
+    }
+
+    /// Deletes its lock from the servers, but not the one with the suffix `other`.
+    pub(crate) async fn loses_key(&self, other: &str) {
+        for attempt in self.case.attempts.borrow_mut().iter_mut() {
+            if let Some(hold) = attempt.hold.as_mut().filter(|_| attempt.suffix == self.suffix) {
+                hold.certain_until = Some(Moment::now());
+            }
+        }
+        self.journal.note(self.client.name, Code::KeyDeleted);
+        self.case.objects.expire(|name| !name.contains(other)).await;
+    }
+
     /// Asks for the lock. That a timeout of 0 makes no attempt is the subject of `acquire.timeout`,
     /// so such a lock is asked again with a short one.
     pub(crate) async fn acquire(&self, ask: Ask) -> Checked<Reply> {
@@ -105,7 +128,7 @@ impl Actor {
     }
 
     pub(crate) async fn acquire_once(&self, ask: Ask) -> Checked<Reply> {
-        let (worker, key) = (self.worker, self.key());
+        let (worker, key, ask) = (self.worker, self.key(), self.with_common_lease(ask));
         let call = Call::Acquire { worker, key: key.clone(), mode: ask.mode, lock: ask.lock };
         let (lease, timeout) = (Period(ask.lock.lease), Period(ask.lock.patience));
         let what = if ask.lock.renewed {
@@ -188,6 +211,7 @@ impl Actor {
     /// The hold that `reply` to `ask` began, if it is a grant.
     pub(crate) fn hold(&self, ask: Ask, reply: &Reply) -> Option<Hold> {
         let Answer::Granted(token) = reply.answer else { return None };
+        let ask = self.with_common_lease(ask);
         let certain_until = match self.case.expiry {
             Expiry::Never => Some(Moment::NEVER),
             Expiry::Lease if !ask.lock.renewed => Some(reply.called + ask.lock.lease),

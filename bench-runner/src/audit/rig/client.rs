@@ -15,7 +15,7 @@ use strategies::driver::secrets::Mask;
 use strategies::strategy::{Endpoints, ServerAddress};
 use tokio::time::sleep;
 use traffic::address::{host_and_port, with_hosts};
-use traffic::internal::tap::{Decoding, tap};
+use traffic::internal::tap::{Decoding, arm_next, tap};
 use traffic::proxy::adapter::Adapter;
 use traffic::proxy::condition::{Condition, Door};
 use traffic::proxy::tap::{Effect, Tap};
@@ -206,6 +206,15 @@ impl Client {
         self.arm_for(0..self.servers(), effect, nth);
     }
 
+    /// Holds back its `nth` request after the one that triggers its trap.
+    pub(crate) fn then_hold_back(&self, nth: usize) {
+        self.links.iter().for_each(|(_, tap)| arm_next(tap, Effect::HoldRequest, nth));
+    }
+
+    pub(crate) fn is_held_back(&self) -> bool {
+        self.links.iter().any(|(_, tap)| tap.triggered() == Some(Effect::HoldRequest))
+    }
+
     /// Waits until a trap triggers, and returns `false` if `give_up` holds first.
     pub(crate) async fn triggers(&self, give_up: impl Fn() -> bool) -> bool {
         while self.links.iter().all(|(_, tap)| tap.triggered().is_none()) {
@@ -232,7 +241,10 @@ impl Client {
     /// Removes the traps, delivers what they hold back, and returns whether one had triggered.
     pub(crate) fn disarm(&self) -> bool {
         let held = |(_, tap): &(_, Arc<Tap>)| {
-            matches!(tap.triggered(), Some(Effect::HoldRequest | Effect::HoldReply))
+            matches!(
+                tap.triggered(),
+                Some(Effect::HoldRequest | Effect::HoldReply | Effect::Strand)
+            )
         };
         if self.links.iter().any(held) {
             self.journal.note(self.name, Code::Delivered);

@@ -3,6 +3,7 @@
 pub(super) mod actor;
 pub(super) mod ask;
 mod client;
+pub(super) mod evidence;
 mod journal;
 pub(super) mod servers;
 mod state;
@@ -19,7 +20,6 @@ use futures_util::future::{join_all, try_join_all};
 use itertools::Itertools as _;
 use results::audit::Outcome;
 use results::audit::message::{Code, Message};
-use results::audit::timeline::{Step, condensed};
 use results::text::message::text;
 use strategies::clock::Moment;
 use strategies::program::Package;
@@ -185,7 +185,8 @@ impl<'t> Rig<'t> {
             pattern: subject.is_managed().then(|| format!("*{key}*")),
         };
         let (expiry, mask) = (subject.expiry, Arc::clone(&subject.mask));
-        Ok(Rc::new(Case { key, objects, expiry, mask, attempts: RefCell::default() }))
+        let leases = subject.has_one_lease().then(RefCell::default);
+        Ok(Rc::new(Case { key, objects, expiry, mask, attempts: RefCell::default(), leases }))
     }
 
     /// The client in `slot`: that of the previous case if nothing has disturbed it, or a new one.
@@ -280,14 +281,6 @@ impl<'t> Rig<'t> {
         let log = driver.log.display().to_string();
         messages.extend((!lines.is_empty()).then(|| Code::DriverLog.with([log, lines])));
         Some(Death { messages, shared: self.subject.shares(&driver) })
-    }
-
-    /// The description and the timeline of the current case.
-    pub(super) async fn evidence(&self) -> (Vec<Message>, Vec<Step>) {
-        if let Some(actor) = self.first.take() {
-            actor.show_state().await;
-        }
-        (self.description.take(), condensed(self.journal.take()))
     }
 
     pub(super) async fn close(self) {

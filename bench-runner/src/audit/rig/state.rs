@@ -62,11 +62,11 @@ impl Objects {
         }
     }
 
-    /// Deletes the objects that would expire by themselves.
-    pub(crate) async fn expire(&self) {
+    /// Deletes the objects that would expire by themselves, if their name is `chosen`.
+    pub(crate) async fn expire(&self, chosen: impl Fn(&str) -> bool) {
         for (_, address) in &self.servers {
             let Some((mut connection, names)) = self.find(address).await else { continue };
-            for name in names {
+            for name in names.into_iter().filter(|name| chosen(name)) {
                 if ask::<i64>(&mut connection, &["PTTL", &name]).await.is_ok_and(|ms| ms >= 0) {
                     // A replica rejects this, and follows its master.
                     let _ = ask::<()>(&mut connection, &["DEL", &name]).await;

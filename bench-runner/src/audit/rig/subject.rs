@@ -18,7 +18,7 @@ use crate::audit::keys::Keys;
 use crate::audit::rig::ask::Expiry;
 use crate::audit::rig::client::Process;
 use crate::backends::capability::Capability;
-use crate::backends::catalog::{lock_supports, provider};
+use crate::backends::catalog::{lock_supports, provider, supports};
 use crate::drivers::pool::{connects_once, start_timeout};
 use crate::drivers::process::DriverProcess;
 use crate::os::wall_clock::WallClock;
@@ -142,6 +142,15 @@ impl<'t> Subject<'t> {
         provider(self.home).is_some_and(|it| it.service().is_none())
     }
 
+    /// Whether its server is a database, in which a session ends only with its connection.
+    pub(crate) fn is_on_sql(&self) -> bool {
+        supports(self.home, Capability::Sessions) && !supports(self.home, Capability::Durable)
+    }
+
+    pub(crate) fn has_one_lease(&self) -> bool {
+        self.cell.strategy.driver().is_some_and(|driver| driver.one_lease)
+    }
+
     pub(crate) fn is_managed(&self) -> bool {
         matches!(self.backends.spec(self.home), Some(BackendSpec::Managed(_)))
     }
@@ -163,6 +172,10 @@ impl<'t> Subject<'t> {
 
     pub(crate) fn renews_lease(&self) -> bool {
         self.renews() && self.expiry == Expiry::Lease
+    }
+
+    pub(crate) fn keeps_session_alive(&self) -> bool {
+        self.renews() && self.expiry == Expiry::Session && !self.is_on_sql()
     }
 
     pub(crate) fn has_tokens(&self) -> bool {

@@ -3,6 +3,8 @@
 use std::path::PathBuf;
 
 use clap::Args;
+use clap::builder::{PossibleValuesParser, TypedValueParser};
+use results::internal::audit::Consequence;
 
 use crate::cli::flags::{Details, Exec};
 use crate::scenario::syntax::values::DAY;
@@ -15,9 +17,10 @@ use crate::scenario::syntax::values::DAY;
   lockbench audit redis-set-nx
   lockbench audit my-lock --allow-exec
   lockbench audit scenario.yaml --only 'renewal.*'
+  lockbench audit scenario.yaml --baseline runs/known --fail-on unsafe
   lockbench audit redis-lua --explore 10m
 
-Exit codes: 0 no defect; 1 a defect or an inconclusive check."
+Exit codes: 0 no defect; 1 a defect or an inconclusive check that is not accepted."
 )]
 pub(crate) struct AuditArgs {
     /// A strategy name, a driver's directory, or a scenario file.
@@ -25,9 +28,15 @@ pub(crate) struct AuditArgs {
     /// The directory for runs; `runs` by default.
     #[arg(long, value_name = "DIR")]
     pub(crate) out: Option<PathBuf>,
-    /// Test only the properties that match this pattern (`*` and `?`), such as `release.*`.
+    /// Test only the properties that match this pattern (`*` and `?`), such as `release.*`. Can be repeated.
     #[arg(long, value_name = "GLOB")]
-    pub(crate) only: Option<String>,
+    pub(crate) only: Vec<String>,
+    /// Fail only for a finding that this earlier audit lacks, or whose consequence is worse now.
+    #[arg(long, value_name = "RUN")]
+    pub(crate) baseline: Option<PathBuf>,
+    /// Fail only for a defect with this consequence or a worse one, or for an inconclusive check.
+    #[arg(long, value_name = "CONSEQUENCE", value_parser = consequence())]
+    pub(crate) fail_on: Option<Consequence>,
     /// Run every combination of the generated cases. This takes much longer.
     #[arg(long)]
     pub(crate) thorough: bool,
@@ -37,10 +46,18 @@ pub(crate) struct AuditArgs {
     /// The seed of those sequences; random by default.
     #[arg(long, value_name = "N", requires = "explore")]
     pub(crate) seed: Option<u64>,
+    /// List the servers and toolchains that the audit needs, as `scripts/setup` names them, and run nothing.
+    #[arg(long)]
+    pub(crate) needs: bool,
     #[command(flatten)]
     pub(crate) details: Details,
     #[command(flatten)]
     pub(crate) exec: Exec,
+}
+
+fn consequence() -> impl TypedValueParser<Value = Consequence> {
+    let names = PossibleValuesParser::new(Consequence::ALL.map(Consequence::name));
+    names.try_map(|name| serde_json::from_value(name.into()))
 }
 
 fn seconds(text: &str) -> Result<u64, &'static str> {

@@ -3,11 +3,13 @@
 use std::path::Path;
 
 use results::comparison::{Comparison, Outcome, compare};
+use results::internal::audit::AuditComparison;
 use results::internal::comparison::{Assessed, align};
 use results::report::model::View;
 use results::run::RunResult;
 use results::text::lang::Lang;
 use results::text::nearest::nearest;
+use serde::Serialize;
 
 use crate::cli::arguments::{CompareArgs, CompareFormat};
 use crate::cli::usage::Misuse;
@@ -35,14 +37,19 @@ pub(crate) fn run_with(args: &CompareArgs, view: View) -> anyhow::Result<Exit> {
             );
         }
     };
-    if !comparison.differences.is_empty() && !args.anyway {
+    // The findings of a lock do not depend on the machine, and a changed lock is what they are compared for.
+    let audits = candidate.as_ref().and_then(|candidate| AuditComparison::new(&base, candidate));
+    if !comparison.differences.is_empty() && !args.anyway && audits.is_none() {
         return Err(not_comparable(&comparison).into());
     }
     let remarks = align(&mut comparison, candidate.as_ref().unwrap_or(&base));
     let comparison = Assessed::new(&comparison, &remarks);
-    print(&rendered(comparison, args.format, view.lang)?)?;
+    print(&rendered(comparison, audits.as_ref(), args.format, view.lang)?)?;
     if !comparison.trusted {
         return Ok(Exit::Environment);
+    }
+    if let Some(audits) = audits {
+        return Ok(if audits.passes() { Exit::Pass } else { Exit::Gate });
     }
     Ok(match comparison.outcome() {
         Outcome::Worse | Outcome::NoData => Exit::Gate,
@@ -84,14 +91,31 @@ fn not_comparable(comparison: &Comparison) -> Misuse {
     Misuse(message)
 }
 
-fn rendered(comparison: Assessed<'_>, format: CompareFormat, lang: Lang) -> anyhow::Result<String> {
+/// The JSON of two audits has their findings beside the comparison of their loads.
+#[derive(Serialize)]
+struct Document<'c> {
+    #[serde(flatten)]
+    cells: Assessed<'c>,
+    #[serde(flatten)]
+    audits: Option<&'c AuditComparison>,
+}
+
+fn rendered(
+    cells: Assessed<'_>,
+    audits: Option<&AuditComparison>,
+    format: CompareFormat,
+    lang: Lang,
+) -> anyhow::Result<String> {
     let mut out = Vec::new();
-    match format {
-        CompareFormat::Text => comparison.write_text(lang, &mut out)?,
-        CompareFormat::Markdown => comparison.write_markdown(lang, &mut out)?,
-        CompareFormat::Html => comparison.write_html(lang, &mut out)?,
-        CompareFormat::Json => {
-            let json = serde_json::to_string_pretty(&comparison)?;
+    match (format, audits) {
+        (CompareFormat::Text, None) => cells.write_text(lang, &mut out)?,
+        (CompareFormat::Text, Some(audits)) => audits.write_text(lang, &mut out)?,
+        (CompareFormat::Markdown, None) => cells.write_markdown(lang, &mut out)?,
+        (CompareFormat::Markdown, Some(audits)) => audits.write_markdown(lang, &mut out)?,
+        (CompareFormat::Html, None) => cells.write_html(lang, &mut out)?,
+        (CompareFormat::Html, Some(audits)) => audits.write_html(lang, &mut out)?,
+        (CompareFormat::Json, _) => {
+            let json = serde_json::to_string_pretty(&Document { cells, audits })?;
             out.extend(results::text::escape::json(&json).bytes());
             out.push(b'\n');
         }

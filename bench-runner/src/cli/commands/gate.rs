@@ -1,16 +1,16 @@
 //! `lockbench gate`: re-evaluates the gates (pass/fail thresholds) of a saved run.
 
-use results::audit::Outcome;
+use std::path::Path;
+
 use results::gate::weakness::weakness;
+use results::internal::audit::{set_baseline, verdict};
 use results::internal::gates::listing;
-use results::report::audit::conclusion::conclusion;
 use results::run::RunResult;
 use results::text::escape::plain;
-use results::text::lang::Lang;
 use serde_json::Value;
 
 use crate::cli::arguments::GateArgs;
-use crate::cli::usage::Misuse;
+use crate::cli::usage::{Misuse, audit_baseline};
 use crate::exit::Exit;
 use crate::os::language::lang;
 use crate::os::terminal::print;
@@ -27,7 +27,9 @@ pub fn run(args: &GateArgs) -> anyhow::Result<Exit> {
     let mut result = completed(&run)?;
     let mut gates = Gates::of_run(&run)?;
     ensure_same_run(&run, &result)?;
-    if let Some(baseline) = &args.baseline {
+    if let Some(baseline) = args.baseline.as_ref().filter(|_| result.is_audit()) {
+        set_baseline(&mut result, audit_baseline(Path::new(baseline))?);
+    } else if let Some(baseline) = &args.baseline {
         gates = gates.against(baseline)?;
         gates.must_have_baselines()?;
     }
@@ -45,7 +47,7 @@ pub fn run(args: &GateArgs) -> anyhow::Result<Exit> {
             format_args!("{}{}\n", lang.pick("untrusted: ", "不可信："), lang.show(why)),
         );
     }
-    describe_audit(&result, lang, &mut text);
+    text += &verdict(&result, lang);
     for gate in &result.gates {
         text += &listing(&result, gate, lang);
         if let Some(warning) = weakness(&gate.rule, &result.scenario, lang) {
@@ -79,24 +81,4 @@ fn ensure_same_run(run: &SavedRun, result: &RunResult) -> Result<(), Misuse> {
         "{}: plan.json and run.json belong to different runs; copy both from the same directory",
         run.path().display()
     )))
-}
-
-/// The conclusion of an audit, and the findings that fail it.
-fn describe_audit(run: &RunResult, lang: Lang, text: &mut String) {
-    for sentence in conclusion(run, lang) {
-        push(text, format_args!("{}\n", plain(&sentence)));
-    }
-    for finding in run.audit().iter().filter(|it| it.result.fails()) {
-        let label = if finding.result == Outcome::Defect {
-            lang.pick("defect", "缺陷")
-        } else {
-            lang.pick("inconclusive", "无法判定")
-        };
-        let [property, lock, detail] =
-            [&finding.property, &finding.strategy, &finding.detail_in(lang)].map(|it| plain(it));
-        push(text, format_args!("{label} {property} ({lock}){}{detail}\n", lang.colon()));
-        if let Some(command) = &finding.command {
-            push(text, format_args!("  {}\n", plain(command)));
-        }
-    }
 }

@@ -60,7 +60,7 @@ pub(crate) fn run_with(args: &PlanArgs, hosts: Option<u32>) -> anyhow::Result<Ex
     plan.warnings.extend(Files::read(&plan).err().map(|error| format!("{error:#}")));
     let text = match args.format {
         PlanFormat::Text => text(&plan),
-        PlanFormat::Needs => needs(&plan).into_iter().flat_map(|name| [name, "\n"]).collect(),
+        PlanFormat::Needs => listed_needs(&plan),
         PlanFormat::Json => escape::json(&serde_json::to_string_pretty(&plan)?) + "\n",
     };
     print(&text)?;
@@ -68,6 +68,11 @@ pub(crate) fn run_with(args: &PlanArgs, hosts: Option<u32>) -> anyhow::Result<Ex
         warn(&words);
     }
     Ok(Exit::Pass)
+}
+
+/// What `plan` needs to be installed, one name in each line.
+pub(super) fn listed_needs(plan: &Plan) -> String {
+    needs(plan).into_iter().flat_map(|name| [name, "\n"]).collect()
 }
 
 /// Prints one ACL command per external server, or per managed server if there are no external ones.

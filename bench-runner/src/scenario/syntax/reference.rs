@@ -312,6 +312,12 @@ static KEYS: &[Key] = &[
         "[violations == 0 where fault == none]",
         "thresholds, `METRIC OP VALUE [where FIELD == VALUE {and FIELD == VALUE}]`, or comparisons with a base, `{ versus: { variant: NAME } | { baseline: RUN }, METRIC: CHANGE, ..., where: CONDITIONS }` (see [ci.md](ci.md)); [] for none",
     ),
+    key(
+        "accept",
+        Form::Axis("properties"),
+        "[]",
+        "the findings that do not fail an [audit](audit.md#in-ci), each as `PROPERTY: REASON` or `{ property: PROPERTY, reason: REASON, up-to: CONSEQUENCE, strategy: NAME }`",
+    ),
     key("budget", Form::Duration, "3m", "time for further trials while a comparison is undecided"),
     key("strict", Form::Flag, "false", "whether a comparison that stays undecided fails the run"),
     key("slices", Form::Flag, "true", "whether compared cells [take turns](measurement.md#slices)"),

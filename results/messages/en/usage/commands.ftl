@@ -107,3 +107,6 @@ usage-write-command-with-balanced = write a command with balanced quotes
 usage-use-1-to-100 = use 1 to 100 letters, digits, `-` or `_`
 usage-no-broker-is-given = no broker is given; pass --nats URL, or set LOCKBENCH_NATS
 usage-number-from-1-or = a number from 1, or `list`
+usage-baseline-is-no-audit = --baseline: { $path } is not an audit; name a run of `lockbench audit`
+usage-accept-no-such-property = this audit has no such property; remove it
+usage-accept-no-such-strategy = there is no strategy `{ $name }`; use one of `{ $names }`

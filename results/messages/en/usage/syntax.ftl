@@ -177,3 +177,7 @@ usage-expected-true-or-false = expected `true` or `false`
 usage-expected-string-or-mapping = expected a string or a mapping
 usage-expected-one-key-not = expected one key, not several
 usage-value-is-required = a value is required
+usage-accept-needs-property = an accepted finding needs a `property`
+usage-accept-add-id = add its id, as in `property: lease.ends`
+usage-accept-needs-reason = an accepted finding needs a reason
+usage-accept-say-why = say why, as in `lease.ends: the library adds a margin of 1s`

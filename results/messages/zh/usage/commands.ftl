@@ -105,3 +105,6 @@ usage-write-command-with-balanced = 请写引号配对的命令
 usage-use-1-to-100 = 请使用 1 到 100 个字母、数字、`-` 或 `_`
 usage-no-broker-is-given = 没有指定消息代理；请传入 --nats URL，或设置 LOCKBENCH_NATS
 usage-number-from-1-or = 应为从 1 开始的数字或 `list`
+usage-baseline-is-no-audit = --baseline：{ $path } 不是审计；请指定 `lockbench audit` 的运行目录
+usage-accept-no-such-property = 本次审计没有该性质；请删除它
+usage-accept-no-such-strategy = 没有策略 `{ $name }`；请使用 `{ $names }` 之一

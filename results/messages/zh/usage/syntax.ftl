@@ -175,3 +175,7 @@ usage-expected-true-or-false = 应为 `true` 或 `false`
 usage-expected-string-or-mapping = 应为字符串或映射
 usage-expected-one-key-not = 应只有一个键，而不是多个
 usage-value-is-required = 需要一个值
+usage-accept-needs-property = 被接受的问题需要 `property`
+usage-accept-add-id = 请写明其 ID，如 `property: lease.ends`
+usage-accept-needs-reason = 被接受的问题需要说明理由
+usage-accept-say-why = 请写明理由，如 `lease.ends: 该库会多加 1 秒余量`

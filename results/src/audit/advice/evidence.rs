@@ -4,6 +4,7 @@ use itertools::Itertools as _;
 
 use crate::audit::Finding;
 use crate::audit::message::Code;
+use crate::audit::timeline::changes::SCRIPTS;
 use crate::audit::timeline::{Kind, Step};
 
 pub(super) struct Evidence<'a>(&'a Finding);
@@ -26,6 +27,7 @@ impl<'a> Evidence<'a> {
             Code::ReplyClosed,
             Code::RequestRefused,
             Code::ReplyOutage,
+            Code::RequestStranded,
         ])
     }
 
@@ -54,7 +56,7 @@ impl<'a> Evidence<'a> {
 
     /// Whether a client sent one of these `commands` outside a script.
     pub(super) fn sent(&self, commands: &[&str]) -> bool {
-        self.requests().any(|it| is_one_of(it, commands))
+        self.requests().any(|it| it.is_one_of(commands))
     }
 
     pub(super) fn runs_scripts(&self) -> bool {
@@ -67,8 +69,34 @@ impl<'a> Evidence<'a> {
 
     /// Whether a `SET` had this `option`.
     pub(super) fn sets_with(&self, option: &str) -> bool {
-        let mut sets = self.requests().filter(|it| is_one_of(it, &["SET"]));
-        sets.any(|it| it.text.split(' ').any(|word| word.eq_ignore_ascii_case(option)))
+        let mut sets = self.requests().filter(|it| it.is_one_of(&["SET"]));
+        sets.any(|it| it.has_word(option))
+    }
+
+    /// Whether a key was set without a TTL.
+    pub(super) fn sets_without_ttl(&self) -> bool {
+        let has_ttl =
+            |set: &Step| ["PX", "EX", "PXAT", "EXAT"].iter().any(|word| set.has_word(word));
+        self.requests().any(|request| {
+            request.is_one_of(&["SETNX"]) || request.is_one_of(&["SET"]) && !has_ttl(request)
+        })
+    }
+
+    /// Whether `A` looked at the key, and then set it whether it existed or not.
+    pub(super) fn checks_then_sets(&self) -> bool {
+        let own = self.requests().filter(|request| request.client == "A");
+        own.tuple_windows().any(|(first, second)| {
+            first.is_one_of(&["EXISTS", "GET"])
+                && second.is_one_of(&["SET", "SETEX", "PSETEX"])
+                && !second.has_word("NX")
+        })
+    }
+
+    /// Whether an old request of `A` arrived during a new hold of the same thread.
+    pub(super) fn hit_own_hold(&self) -> bool {
+        self.0.messages.iter().any(|message| {
+            message.code == Code::RequestStranded && message.values.ends_with(&["A".to_owned()])
+        })
     }
 
     /// Whether `A` sent the same request twice to one server.
@@ -80,26 +108,32 @@ impl<'a> Evidence<'a> {
     /// Whether `A` followed a plain `SET` with a request that can undo it.
     pub(super) fn cleaned_up(&self) -> bool {
         let mut own = self.requests().filter(|it| it.client == "A");
-        own.any(|it| is_one_of(it, &["SET"]))
-            && own.any(|it| is_one_of(it, SCRIPTS) || is_one_of(it, &["DEL"]))
+        own.any(|it| it.is_one_of(&["SET"]))
+            && own.any(|it| it.is_one_of(SCRIPTS) || it.is_one_of(&["DEL"]))
     }
 
-    /// Whether the lease that was asked for reached the server rounded up to whole seconds.
+    /// The milliseconds of the lease that lasted too long.
+    fn outlasted(&self) -> Option<u64> {
+        let outlasted = self.0.messages.iter().find(|message| message.code == Code::LeaseOutlasted);
+        outlasted?.values.get(1)?.parse().ok()
+    }
+
+    /// Whether the first `SET` asked for more milliseconds than that.
+    pub(super) fn adds_margin(&self) -> bool {
+        let mut words = self.requests().flat_map(|request| request.text.split(' '));
+        let sent = words
+            .find(|word| word.eq_ignore_ascii_case("PX"))
+            .and_then(|_| words.next()?.parse().ok());
+        self.outlasted().is_some_and(|asked| sent > Some(asked))
+    }
+
+    /// Whether it reached the server rounded up to whole seconds.
     pub(super) fn rounds_up(&self) -> bool {
-        let outlasted = self.0.messages.iter().find(|it| it.code == Code::LeaseOutlasted);
-        let asked = outlasted.and_then(|it| it.values.get(1)?.parse::<u64>().ok());
-        asked.filter(|ms| ms % 1_000 != 0).is_some_and(|ms| {
+        self.outlasted().filter(|ms| ms % 1_000 != 0).is_some_and(|ms| {
             let seconds = ms.div_ceil(1_000);
             let forms = [format!(" EX {seconds} "), format!(" {seconds}000 ")];
             let mut sent = self.requests().map(|it| it.text.to_ascii_uppercase() + " ");
             sent.any(|text| forms.iter().any(|it| text.contains(it)))
         })
     }
-}
-
-const SCRIPTS: &[&str] = &["EVAL", "EVALSHA", "FCALL"];
-
-fn is_one_of(request: &Step, commands: &[&str]) -> bool {
-    let name = request.text.split(' ').next().unwrap_or_default();
-    commands.iter().any(|it| it.eq_ignore_ascii_case(name))
 }

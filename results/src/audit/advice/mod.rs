@@ -4,9 +4,11 @@
 mod application;
 mod evidence;
 mod specific;
+mod sql;
 
 use crate::audit::advice::evidence::Evidence;
 use crate::audit::advice::specific::SPECIFIC;
+use crate::audit::advice::sql::SQL;
 use crate::audit::application::APPLICATION_PROPERTIES;
 use crate::audit::catalogue::find;
 use crate::audit::message::Code;
@@ -28,15 +30,28 @@ pub(crate) fn of(finding: &Finding) -> Option<Advice> {
         let (_, property) = find(id)?;
         return Some(Advice { cause: property.cause, fix: property.remedy.or(property.fix)? });
     }
-    let specific = SPECIFIC.iter().find(|it| it.properties.contains(&id) && (it.fits)(&evidence));
+    let mut all = SQL.iter().filter(|_| evidence.is_on_sql()).chain(SPECIFIC);
+    let specific = all.find(|it| it.properties.contains(&id) && (it.fits)(&evidence));
     if let Some(it) = specific {
         return Some(Advice { cause: Text(it.cause), fix: Text(it.fix) });
     }
-    // A plain delete is the same mistake, whenever it arrives.
-    let unchecked = id == "release.delayed" && !evidence.sent(&["GET", "HGET", "HEXISTS"]);
-    let (_, usual) = find(if unchecked { "release.late" } else { id })?;
+    let (_, usual) = find(origin(id, &evidence))?;
     let fix = usual.fix.or(usual.remedy).filter(|_| usual_fits(usual.id, &evidence))?;
     Some(Advice { cause: usual.cause, fix })
+}
+
+/// The property whose usual cause explains the defect in `id`.
+fn origin<'a>(id: &'a str, seen: &Evidence<'_>) -> &'a str {
+    match id {
+        // A plain delete is the same mistake, whenever it arrives.
+        "release.delayed" if !seen.sent(&["GET", "HGET", "HEXISTS"]) => "release.late",
+        "acquire.delayed" | "acquire.denied" | "exclusion.processes" | "lease.lasts"
+            if seen.checks_then_sets() =>
+        {
+            "exclusion.race"
+        }
+        _ => id,
+    }
 }
 
 /// Whether `seen` shows the usual cause of the property `id`, and a lock that lacks its usual fix.

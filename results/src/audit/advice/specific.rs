@@ -15,6 +15,54 @@ pub(super) struct Specific {
 #[rustfmt::skip]
 pub(super) const SPECIFIC: &[Specific] = &[
     Specific {
+        properties: &["lease.crash", "acquire.delayed", "acquire.after-error", "acquire.no-hold", "exclusion.race"],
+        fits: |seen| seen.is_on("redis") && seen.sets_without_ttl() && seen.sent(&["EXPIRE", "PEXPIRE"]),
+        cause: ["SETNX and EXPIRE are separate requests. Without the second, the key never expires; if it is late, it changes the lease of the next holder.", "SETNX 和 EXPIRE 是两个请求。缺少后者时键永不过期；后者迟到时，会修改下一个持有者的租约。"],
+        fix: ["Write the key and its TTL in one step: SET key owner NX PX lease, or setIfAbsent(key, owner, lease) in Spring.", "原子地写入键和 TTL：SET key owner NX PX lease，在 Spring 中即 setIfAbsent(key, owner, lease)。"],
+    },
+    Specific {
+        properties: &["lease.ends", "lease.crash"],
+        fits: |seen| seen.is_on("redis") && seen.sets_without_ttl() && !seen.sent(&["GET", "GETSET"]) && seen.shows("(no TTL)"),
+        cause: ["The key has no TTL, so only its holder can remove it.", "键没有 TTL，只有持有者才能删除它。"],
+        fix: ["Acquire with SET key owner NX PX lease.", "用 SET key owner NX PX lease 加锁。"],
+    },
+    Specific {
+        properties: &["lease.ends", "lease.crash", "lease.lasts"],
+        fits: |seen| seen.is_on("redis") && !seen.sets_without_ttl() && seen.shows("(no TTL)") && !seen.shows("(TTL "),
+        cause: ["The lock has no TTL. Either nothing ends its lease, or each client judges its age by its own lease.", "锁没有 TTL：或者没有任何机制结束租约，或者各客户端用自己的租约判断它是否过期。"],
+        fix: ["Set a TTL in the script that acquires. If all clients have the same lease, declare one-lease: true in the scenario.", "在加锁的脚本中设置 TTL。如果所有客户端的租约相同，请在场景中声明 one-lease: true。"],
+    },
+    Specific {
+        properties: &["lease.ends"],
+        fits: |seen| seen.sets_with("PX") && seen.sent(&["EXPIRE", "PEXPIRE"]) && seen.has(&[Code::NotReleased]),
+        cause: ["A client that was denied sets the TTL of the holder's key again.", "加锁被拒绝的客户端重新设置了持有者的键的 TTL。"],
+        fix: ["Write nothing if the key is taken.", "键已被占用时不做任何写入。"],
+    },
+    Specific {
+        properties: &["release.truthful"],
+        fits: |seen| seen.has(&[Code::NotHeldAfterError]),
+        cause: ["The release catches an error, and reports it like a lock that was lost.", "释放时捕获了异常，并把它报告成锁已丢失。"],
+        fix: ["Pass the error on, so that the caller can repeat the release.", "把异常抛给调用方，使其可以重试释放。"],
+    },
+    Specific {
+        properties: &["renewal.outage"],
+        fits: |seen| seen.has(&[Code::KeptAlive]),
+        cause: ["An error ends the thread that keeps the session alive, and the holder is not told.", "一次错误就终止了为会话保活的线程，而持有者并不知情。"],
+        fix: ["Catch errors in that thread, reconnect, and retry until the session has ended. Then tell the holder.", "在该线程中捕获异常，重连并持续重试，直到会话结束；届时通知持有者。"],
+    },
+    Specific {
+        properties: &["renewal.continues", "exclusion.keys"],
+        fits: |seen| seen.has(&[Code::SecondKeyLost]) && seen.has(&[Code::KeyLost, Code::LateRelease]),
+        cause: ["The locks of a client share one renewal task or one record, and the loss of one lock ends it for all.", "同一客户端的锁共用一个续期任务或一份记录，丢失其中一把锁会使它对所有锁都失效。"],
+        fix: ["Keep the state of each lock apart, and remove only the lost one from the renewal.", "分别保存每把锁的状态，只把丢失的那把锁移出续期。"],
+    },
+    Specific {
+        properties: &["release.delayed"],
+        fits: |seen| seen.hit_own_hold() && (seen.is_on("etcd") || seen.is_on("zookeeper")),
+        cause: ["Each acquisition of a session uses the same key, so an old release deletes the new hold.", "同一会话的每次加锁都使用相同的键，因此旧的释放请求会删除新的持有。"],
+        fix: ["Make the delete depend on the revision or the version at which this acquisition created the key.", "让删除操作以本次加锁创建该键时的 revision 或版本号为条件。"],
+    },
+    Specific {
         properties: &["exclusion.processes"],
         fits: |seen| seen.has(&[Code::OtherProcess]) && seen.requests().next().is_none(),
         cause: ["No request reached the server, so the lock is local to its process.", "没有请求到达服务器，说明这把锁只在进程内生效。"],
@@ -27,28 +75,16 @@ pub(super) const SPECIFIC: &[Specific] = &[
         fix: ["After each wake-up, read the queue again, and acquire only if nobody is ahead.", "每次被唤醒后重新读取队列，确认前面没有其他客户端才算加锁成功。"],
     },
     Specific {
-        properties: &["exclusion.threads"],
-        fits: |seen| seen.shows("GET_LOCK") || seen.shows("advisory"),
-        cause: ["The server's lock belongs to a connection and is reentrant, and two threads use the same connection.", "服务端的锁属于连接且可重入，而两个线程使用了同一个连接。"],
-        fix: ["Give each hold a connection of its own, and keep it out of the pool until the release.", "每次持锁独占一个连接，释放之前不要把它归还连接池。"],
-    },
-    Specific {
-        properties: &["exclusion.race"],
-        fits: |seen| seen.is_on_sql() && seen.sent(&["SELECT"]) && seen.sent(&["UPDATE", "INSERT", "DELETE"]),
-        cause: ["One statement reads the lock's row, and another writes it without checking it again.", "一条语句读取锁记录，另一条语句写入时没有再次检查。"],
-        fix: ["Acquire with an INSERT on a unique key, or an UPDATE whose WHERE clause requires a free lock, and check the number of affected rows.", "用带唯一键的 INSERT，或在 WHERE 条件中要求锁空闲的 UPDATE 加锁，并检查受影响的行数。"],
-    },
-    Specific {
         properties: &["lease.ends"],
         fits: |seen| seen.rounds_up(),
         cause: ["The lease is rounded up to whole seconds.", "租约被向上取整到秒。"],
         fix: ["If the lock's API takes only seconds, declare whole-seconds: true in the scenario.", "如果锁的 API 只接受整秒，请在场景中声明 whole-seconds: true。"],
     },
     Specific {
-        properties: &["lease.clock"],
-        fits: |seen| seen.is_on_sql(),
-        cause: ["The statements contain times from the client's clock.", "语句中使用了客户端的系统时间。"],
-        fix: ["Compute and compare expiry times in the database, as ShedLock does with usingDbTime().", "在数据库中计算和比较过期时间，例如使用 ShedLock 的 usingDbTime()。"],
+        properties: &["lease.ends"],
+        fits: |seen| seen.adds_margin(),
+        cause: ["The lock sets a longer TTL than the lease that was asked for.", "锁设置的 TTL 长于所申请的租约。"],
+        fix: ["Pass the lease unchanged. If the margin is deliberate, list lease.ends under accept in the scenario.", "原样传递租约。如果这一余量是有意的，请在场景的 accept 中列出 lease.ends。"],
     },
     Specific {
         properties: &["lease.clock"],
@@ -57,16 +93,10 @@ pub(super) const SPECIFIC: &[Specific] = &[
         fix: ["Let the server check the owner at each release and renewal, and measure local durations with a monotonic clock.", "每次释放和续期都由服务端校验持有者，本地计时使用单调时钟。"],
     },
     Specific {
-        properties: &["release.late"],
-        fits: |seen| seen.has_neighbour(),
-        cause: ["The threads or clients of one process share an owner value, so the owner check cannot tell them apart.", "同一进程中的线程或客户端共用持有者标识，校验持有者时无法区分它们。"],
+        properties: &["release.late", "release.delayed", "acquire.denied", "acquire.delayed", "renewal.lost"],
+        fits: |seen| (seen.has_neighbour() || seen.hit_own_hold()) && !seen.sent(&["DEL", "EXPIRE", "PEXPIRE"]) && !seen.checks_then_sets(),
+        cause: ["One owner value serves several acquisitions, of a thread or of a process, so the owner check cannot tell them apart.", "同一个持有者标识被同一线程或进程的多次加锁共用，校验持有者时无法区分它们。"],
         fix: ["Create a new random owner value for each acquisition, and keep it in the handle that the acquire returns.", "每次加锁生成新的随机持有者标识，并保存在加锁返回的句柄里。"],
-    },
-    Specific {
-        properties: &["release.late", "release.delayed"],
-        fits: |seen| seen.is_on_sql() && seen.sent(&["UPDATE", "DELETE"]),
-        cause: ["The statement that releases the lock also matches the row of a later holder.", "释放锁的语句也会匹配到后来持有者的记录。"],
-        fix: ["Store a new random owner with each acquisition, and put it in the WHERE clause of the release.", "每次加锁写入新的随机持有者标识，并把它加入释放语句的 WHERE 条件。"],
     },
     Specific {
         properties: &["acquire.timeout"],

@@ -51,11 +51,31 @@ fn the_failed_case_chooses_among_the_causes_of_a_property() {
 
 #[test]
 fn specific_advice_is_sentences_about_known_properties() {
-    for advice in SPECIFIC {
+    for advice in SPECIFIC.iter().chain(SQL) {
         assert!(advice.properties.iter().all(|it| find(it).is_some()), "{}", advice.cause[0]);
         for [en, zh] in [advice.cause, advice.fix] {
             assert!(en.ends_with('.') && zh.ends_with('。'), "{en}");
             assert_eq!([plain(en), plain(zh)], [en, zh]);
+        }
+    }
+}
+
+#[test]
+fn the_common_defects_of_a_lock_in_a_table_have_advice() {
+    let requests = ["INSERT INTO locks", "UPDATE locks", "COMMIT"];
+    for (property, codes, expected) in [
+        ("exclusion.keys", &[Code::SimilarKeys][..], "collation"),
+        ("exclusion.processes", &[Code::Overlap], "primary key"),
+        ("lease.ends", &[Code::LeaseOutlasted], "one-lease"),
+        ("lease.crash", &[Code::BlockedBySilence], "autocommit"),
+        ("acquire.lost-reply", &[Code::ReplyReset], "duplicate key"),
+        ("release.late", &[Code::Overlap], "WHERE clause"),
+        ("release.truthful", &[Code::FalselyRemoved], "your own lock"),
+        ("servers.restart", &[Code::CallFailed], "pool"),
+    ] {
+        for product in ["mysql", "postgres"] {
+            let fix = fix(property, product, codes, &requests).unwrap_or_default();
+            assert!(fix.contains(expected), "{property}: {fix}");
         }
     }
 }

@@ -1,10 +1,13 @@
-//! What an audit shows, in one sentence for each lock.
+//! What an audit shows, in one sentence for each lock, and whether it passes.
 
 use itertools::Itertools;
 
 use super::{Lock, locks};
-use crate::audit::Outcome;
+use crate::audit::impact::Consequence;
 use crate::audit::message::{Code, sentences};
+use crate::audit::policy::{Acceptance, Policy};
+use crate::audit::standing::Change;
+use crate::audit::{Finding, Outcome};
 use crate::run::RunResult;
 use crate::text::lang::{Lang, tr};
 use crate::text::quantity::quantity;
@@ -14,9 +17,34 @@ pub fn conclusion(run: &RunResult, lang: Lang) -> Vec<String> {
     locks(run, lang).iter().map(|lock| sentence(run, lock, lang)).collect()
 }
 
-fn sentence(run: &RunResult, lock: &Lock, lang: Lang) -> String {
-    let count = |result| lock.with(result).count();
-    let (defects, only) = (count(Outcome::Defect), run.audited_only());
+pub(in crate::report) fn sentence(run: &RunResult, lock: &Lock, lang: Lang) -> String {
+    let (name, verdict, counts) = (&lock.name, verdict(run, lock, lang), counts(lock, lang));
+    let mut messages = lock.entries.iter().flat_map(|entry| entry.finding.messages.chunks(1));
+    let measured = messages.find(|one| {
+        matches!(one[0].code, Code::Measured | Code::MeasuredWithTtl | Code::SequenceNotLimited)
+    });
+    let result = tr!(lang, "{name}: {verdict} ({counts}).", "{name}：{verdict}（{counts}）。");
+    [result].into_iter().chain(measured.map(|one| sentences(one, lang))).join(lang.pick(" ", ""))
+}
+
+/// How many causes there are, and what they cost.
+fn found(lock: &Lock, lang: Lang) -> String {
+    let costs = Consequence::ALL.into_iter().filter_map(|consequence| {
+        let count = lock.causes.iter().filter(|cause| cause.consequence == consequence).count();
+        let label = consequence.label(lang);
+        match count {
+            0 => None,
+            _ if lock.causes.len() == 1 => Some(label.to_owned()),
+            _ => Some(tr!(lang, "{count} {label}", "{count} 项{label}")),
+        }
+    });
+    let (count, costs) = (lock.causes.len(), costs.collect_vec().join(lang.pick(", ", "，")));
+    let defects = quantity(count, "defect");
+    tr!(lang, "{defects} found: {costs}", "发现 {count} 项缺陷：{costs}")
+}
+
+fn verdict(run: &RunResult, lock: &Lock, lang: Lang) -> String {
+    let (count, only) = (|result| lock.with(result).count(), run.audited_only());
     let gap = if !run.trusted && !run.partial {
         Some(lang.pick("the run is untrusted", "本次运行不可信").to_owned())
     } else if run.partial {
@@ -26,10 +54,9 @@ fn sentence(run: &RunResult, lock: &Lock, lang: Lang) -> String {
     };
     let gap = gap.as_deref();
     let undecided = |why| tr!(lang, "no verdict, because {why}", "不作结论，因为{why}");
-    let verdict = if defects > 0 {
-        let found = quantity(defects, "defect");
-        let found = tr!(lang, "{found} found", "发现 {defects} 项缺陷");
-        found + &gap.map(|gap| tr!(lang, ", and {gap}", "，且{gap}")).unwrap_or_default()
+    if !lock.causes.is_empty() {
+        found(lock, lang)
+            + &gap.map(|gap| tr!(lang, ", and {gap}", "，且{gap}")).unwrap_or_default()
     } else if count(Outcome::Inconclusive) > 0 {
         let open = lang.pick("not every check could decide", "部分检查无法判定");
         undecided([open].into_iter().chain(gap).join(lang.pick(" and ", "，且")))
@@ -39,35 +66,82 @@ fn sentence(run: &RunResult, lock: &Lock, lang: Lang) -> String {
         undecided(lang.pick("no check passed", "没有通过的检查").to_owned())
     } else {
         lang.pick("no defect found", "未发现缺陷").to_owned()
-    };
+    }
+}
+
+/// How many properties have each result.
+fn counts(lock: &Lock, lang: Lang) -> String {
+    let count = |result| lock.with(result).count();
+    let skipped: usize = lock.causes.iter().map(|cause| cause.skipped.len()).sum();
+    let (failed, passed) = (count(Outcome::Defect), count(Outcome::Pass));
     let others = [
-        (Outcome::Pass, "passed", "通过"),
-        (Outcome::Inconclusive, "inconclusive", "无法判定"),
-        (Outcome::Inherent, "inherent", "属固有局限"),
-        (Outcome::NotApplicable, "not applicable", "不适用"),
+        (skipped, "not tested because of that", "因此未测试"),
+        (count(Outcome::Inconclusive).saturating_sub(skipped), "inconclusive", "无法判定"),
+        (count(Outcome::Inherent), "inherent", "属固有局限"),
+        (count(Outcome::NotApplicable), "not applicable", "不适用"),
     ];
-    let others = others.map(|(result, en, zh)| (result, count(result), en, zh)).into_iter();
-    let others = others
-        .filter(|(result, count, ..)| *count > 0 || *result == Outcome::Pass)
-        .map(|(_, count, en, zh)| tr!(lang, "{count} {en}", "{count} 项{zh}"))
+    let first = [
+        (failed > lock.causes.len()).then_some((failed, "properties failed", "性质未通过")),
+        Some((passed, "passed", "通过")),
+    ];
+    let all =
+        first.into_iter().flatten().chain(others.into_iter().filter(|(count, ..)| *count > 0));
+    let all = all
+        .map(|(count, en, zh)| tr!(lang, "{count} {en}", "{count} 项{zh}"))
         .join(lang.pick(", ", "，"));
-    let others = match lock
-        .entries
-        .iter()
-        .filter_map(|it| it.finding.cases)
-        .map(|it| u64::from(it.get()))
-        .sum::<u64>()
-    {
-        0 => others,
-        cases => {
-            tr!(lang, "{others}; generated cases: {cases}", "{others}；生成的用例：{cases} 个")
-        }
+    let cases = lock.entries.iter().filter_map(|entry| entry.finding.cases);
+    match cases.map(|cases| u64::from(cases.get())).sum::<u64>() {
+        0 => all,
+        cases => tr!(lang, "{all}; generated cases: {cases}", "{all}；生成的用例：{cases} 个"),
+    }
+}
+
+/// What `accept`, `--baseline` and `--fail-on` make of the findings; nothing without them.
+pub(in crate::report) fn gate(run: &RunResult, lang: Lang) -> Vec<String> {
+    let (policy, findings) = (run.audit_policy(), run.audit());
+    if policy == Policy::default() {
+        return Vec::new();
+    }
+    let is_one_lock = findings.iter().map(|finding| &finding.strategy).all_equal();
+    let name = |strategy: &str, property: &str| {
+        if is_one_lock { property.to_owned() } else { format!("{property} ({strategy})") }
     };
-    let name = &lock.name;
-    let mut messages = lock.entries.iter().flat_map(|entry| entry.finding.messages.chunks(1));
-    let measured = messages.find(|one| {
-        matches!(one[0].code, Code::Measured | Code::MeasuredWithTtl | Code::SequenceNotLimited)
-    });
-    let result = tr!(lang, "{name}: {verdict} ({others}).", "{name}：{verdict}（{others}）。");
-    [result].into_iter().chain(measured.map(|one| sentences(one, lang))).join(lang.pick(" ", ""))
+    let list = |head: &str, names: Vec<String>| {
+        let names = names.join(lang.pick(", ", "、"));
+        (!names.is_empty()).then(|| [head, lang.colon(), &names, lang.pick(".", "。")].concat())
+    };
+    let failing = findings.iter().filter(|finding| finding.fails());
+    let failing = failing.map(|finding| name(&finding.strategy, &finding.property)).collect();
+    let verdict = list(lang.pick("The audit fails for", "导致审计不通过的性质"), failing);
+    let passes = lang.pick("No finding fails the audit.", "没有导致审计不通过的问题。");
+    let mut lines = vec![verdict.unwrap_or_else(|| passes.to_owned())];
+    if let Some(baseline) = &policy.baseline {
+        let (pairs, earlier) = (baseline.pairs(&findings), &baseline.run);
+        for (change, head) in [
+            (Change::Fixed, tr!(lang, "Fixed since {earlier}", "自 {earlier} 以来已修复")),
+            (Change::Untested, tr!(lang, "Tested only in {earlier}", "只在 {earlier} 中测试过")),
+        ] {
+            // The conclusion says already that `--only` or an interrupt has left properties out.
+            let is_whole = run.audited_only().is_none() && !run.partial;
+            let own = pairs
+                .iter()
+                .filter(|pair| pair.change == change && (is_whole || pair.candidate.is_some()));
+            lines.extend(list(
+                &head,
+                own.map(|pair| name(&pair.strategy, &pair.property)).collect(),
+            ));
+        }
+    }
+    let unused = policy.accept.iter().filter(|acceptance| is_unused(acceptance, &findings));
+    let head = lang.pick(
+        "Accepted, but no longer found; remove from `accept`",
+        "已接受但不再出现，请从 `accept` 中删除",
+    );
+    lines.extend(list(head, unused.map(|acceptance| acceptance.property.clone()).collect()));
+    lines
+}
+
+fn is_unused(acceptance: &Acceptance, findings: &[Finding]) -> bool {
+    let results = findings.iter().filter(|finding| acceptance.names(finding));
+    results.map(|finding| finding.result).all_equal_value() == Ok(Outcome::Pass)
 }

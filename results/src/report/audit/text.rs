@@ -5,21 +5,65 @@ use std::io;
 use itertools::Itertools;
 use textwrap::core::display_width;
 
-use super::{Entry, Lock, notable};
+use super::conclusion::{gate, sentence};
+use super::entry::{Entry, Fact};
+use super::{Lock, OUTCOMES, locks, others};
+use crate::audit::message::Code;
+use crate::audit::timeline::{Step, essentials};
 use crate::audit::{Outcome, layout};
-use crate::text::escape::{code, markdown, plain};
+use crate::run::RunResult;
+use crate::text::escape::{SENTENCE_MAX, clipped, code, markdown, markdown_clipped, plain};
 use crate::text::grid::{WIDTH, hanging, markdown_grid, rule};
 use crate::text::lang::{Lang, tr};
 
-/// The summary shows the timelines of this many defects.
+/// The summary shows the timelines of this many causes, each with about this many steps. One cause then
+/// fits 60 lines.
 const TIMELINES_MAX: usize = 3;
+const STEPS: usize = 17;
 
-/// The defects whose timelines are shown without `--details`. The locks take turns.
-fn with_timelines(locks: &[Lock]) -> Vec<&Entry> {
-    let ranked = locks.iter().flat_map(|lock| {
-        lock.with(Outcome::Defect).filter(|it| !it.timeline.is_empty()).enumerate()
-    });
-    ranked.sorted_by_key(|(rank, _)| *rank).map(|(_, entry)| entry).take(TIMELINES_MAX).collect()
+/// The conclusion for each of `locks` with its causes, and whether the audit passes.
+pub(in crate::report) fn conclusion(
+    run: &RunResult,
+    locks: &[Lock],
+    lang: Lang,
+    width: usize,
+) -> String {
+    let paragraph = |text: &str| {
+        hanging("", &clipped(text, SENTENCE_MAX), width.saturating_sub(2))
+            .trim_end()
+            .replace('\n', "\n  ")
+            + "\n"
+    };
+    let mut text = String::new();
+    for lock in locks {
+        text += &paragraph(&sentence(run, lock, lang));
+        for (number, cause) in (1..).zip(&lock.causes) {
+            text += &format!("\n{number}. {}\n{}", cause.title, facts(&cause.facts, width));
+        }
+        text += if lock.causes.is_empty() { "" } else { "\n" };
+    }
+    text.extend(gate(run, lang).iter().map(|line| paragraph(line)));
+    text.trim_end().to_owned() + "\n"
+}
+
+/// The conclusion of `run`, and each finding that fails it with its command; nothing unless it is an audit.
+pub fn verdict(run: &RunResult, lang: Lang) -> String {
+    let locks = locks(run, lang);
+    let entries = locks.iter().flat_map(|lock| &lock.entries);
+    let lines = entries.filter(|entry| entry.finding.fails()).flat_map(
+        |Entry { finding, label, .. }| {
+            let (label, detail) = (label.to_lowercase(), finding.detail_in(lang));
+            let line = format!(
+                "{label} {} ({}){}{detail}",
+                finding.property,
+                finding.strategy,
+                lang.colon()
+            );
+            [line].into_iter().chain(finding.command.iter().map(|command| format!("  {command}")))
+        },
+    );
+    let head = (!locks.is_empty()).then(|| conclusion(run, &locks, lang, usize::MAX));
+    head.into_iter().chain(lines.map(|line| clipped(&line, SENTENCE_MAX) + "\n")).collect()
 }
 
 /// Writes the overview of each lock, and explains the findings. With `details`, every text stays on
@@ -31,62 +75,101 @@ pub(in crate::report) fn terminal(
     out: &mut dyn io::Write,
 ) -> io::Result<()> {
     let width = if details { usize::MAX } else { WIDTH };
-    for lock in locks.iter().filter(|it| !it.entries.is_empty()) {
+    for lock in locks.iter().filter(|lock| !lock.entries.is_empty()) {
         writeln!(out, "\n{}", rule(&lock.name, WIDTH))?;
-        for (area, results) in lock.overview(lang) {
+        let results =
+            if details || lock.causes.is_empty() { &OUTCOMES[..] } else { &OUTCOMES[..4] };
+        for (area, results) in lock.overview(results, lang) {
             write!(out, "{}", hanging(&padded(&plain(area)), &plain(&results), width))?;
         }
     }
-    let (mut shown, mut hidden) = (0, 0);
-    let (blocked, explained): (Vec<_>, Vec<_>) =
-        notable(locks).partition(|it| !details && it.is_blocked());
-    let chosen = with_timelines(locks);
-    for entry in explained {
-        if entry.finding.result == Outcome::Pass && !details {
-            hidden += 1;
-            continue;
-        }
-        write!(out, "\n{}\n{}", rule(&entry.title(), WIDTH), facts(entry, width))?;
-        if entry.timeline.is_empty() {
-            continue;
-        }
-        if details || chosen.iter().any(|it| std::ptr::eq(*it, entry)) {
-            shown += 1;
-            write!(out, "\n{}", layout::text(&entry.timeline, width))?;
-        } else {
-            hidden += 1;
-        }
+    if !details {
+        return summary(locks, lang, out);
     }
-    let by_reason = blocked.iter().map(|it| ((&it.lock, it.finding.detail_in(lang)), it));
-    for ((lock, reason), entries) in
-        by_reason.into_group_map().into_iter().sorted_by_key(|it| it.0.clone())
-    {
-        let title = format!("{} ({lock})", entries[0].label);
-        let properties = entries.iter().map(|it| &it.finding.property).join(", ");
-        let lines = [reason, properties].map(|it| hanging("", &plain(&it), width));
-        write!(out, "\n{}\n{}", rule(&title, WIDTH), lines.concat())?;
+    let caused = locks.iter().flat_map(|lock| {
+        lock.causes.iter().flat_map(|cause| lock.at(&cause.failed).chain(lock.at(&cause.skipped)))
+    });
+    for entry in caused.chain(others(locks)) {
+        write!(out, "\n{}\n{}", rule(&entry.title(), WIDTH), facts(&entry.facts, width))?;
+        if !entry.timeline.is_empty() {
+            write!(out, "\n{}", layout::text(&entry.timeline, width))?;
+        }
     }
     let untested = untested(locks).collect_vec();
-    if details && !untested.is_empty() {
-        writeln!(out, "\n{}", rule(untested[0].label, WIDTH))?;
-        untested.iter().try_for_each(|it| writeln!(out, "{}", reason(it, plain, lang)))?;
-    } else if hidden + untested.len() > 0 {
-        let all = hidden + shown;
-        let more = [
-            (hidden > 0).then(|| tr!(lang, "all timelines ({all})", "全部时间线（{all} 条）")),
-            (!untested.is_empty())
-                .then(|| lang.pick("why properties are not applicable", "各项不适用的原因").into()),
-        ];
-        let more = more.into_iter().flatten().join(lang.pick(", and ", "和"));
-        writeln!(out, "\n{}", tr!(lang, "--details shows {more}.", "--details 可显示{more}。"))?;
+    untested.first().map(|first| writeln!(out, "\n{}", rule(first.label, WIDTH))).transpose()?;
+    untested.iter().try_for_each(|entry| writeln!(out, "{}", reason(entry, plain, lang)))
+}
+
+/// Writes the evidence for each cause that fails the audit, and what could not be decided. Inherent limits
+/// are explained for a lock without defects.
+fn summary(locks: &[Lock], lang: Lang, out: &mut dyn io::Write) -> io::Result<()> {
+    let by_lock = locks.iter().map(|lock| {
+        let failing = lock.causes.iter().filter(|cause| cause.fails);
+        failing.map(|cause| lock.worst(cause)).collect_vec()
+    });
+    let by_lock = by_lock.collect_vec();
+    // The locks take turns.
+    let ranked = by_lock
+        .iter()
+        .flat_map(|own| own.iter().filter(|entry| !entry.timeline.is_empty()).enumerate());
+    let chosen = ranked.sorted_by_key(|(rank, _)| *rank).map(|(_, entry)| entry.number);
+    let chosen = chosen.take(TIMELINES_MAX).collect_vec();
+    for entry in by_lock.iter().flatten() {
+        let own = entry.facts.iter().filter(|fact| !fact.is_in_conclusion);
+        write!(out, "\n{}\n{}", rule(&entry.title(), WIDTH), facts(own, WIDTH))?;
+        if chosen.contains(&entry.number) {
+            write!(out, "\n{}", short_timeline(&entry.finding.timeline, lang))?;
+        }
+    }
+    let has_defects =
+        |entry: &Entry| locks.iter().any(|lock| lock.name == entry.lock && !lock.causes.is_empty());
+    let (skipped, others): (Vec<_>, Vec<_>) =
+        others(locks).partition(|entry| entry.obstacle().is_some());
+    for entry in others {
+        let result = entry.finding.result;
+        if result == Outcome::Inconclusive || result == Outcome::Inherent && !has_defects(entry) {
+            write!(out, "\n{}\n{}", rule(&entry.title(), WIDTH), facts(&entry.facts, WIDTH))?;
+        }
+    }
+    for entry in locks.iter().flat_map(|lock| lock.with(Outcome::Pass)) {
+        if entry.finding.messages.iter().any(|message| message.code == Code::NamesRejected) {
+            write!(out, "\n{}\n{}", rule(&entry.title(), WIDTH), facts(&entry.facts, WIDTH))?;
+        }
+    }
+    let by_reason =
+        skipped.iter().into_group_map_by(|entry| (&entry.lock, entry.finding.detail_in(lang)));
+    for ((lock, reason), entries) in by_reason.into_iter().sorted_by_key(|(key, _)| key.clone()) {
+        let title = format!("{} ({lock})", entries[0].label);
+        let properties = entries.iter().map(|entry| &entry.finding.property).join(", ");
+        let lines = [reason, properties].map(|line| hanging("", &plain(&line), WIDTH));
+        write!(out, "\n{}\n{}", rule(&title, WIDTH), lines.concat())?;
+    }
+    let mut entries = locks.iter().flat_map(|lock| &lock.entries);
+    if entries.any(|entry| !entry.facts.is_empty()) {
+        let hint = lang.pick(
+            "--details explains every result, and has the whole timelines.",
+            "--details 可显示每项结果的说明和完整的时间线。",
+        );
+        writeln!(out, "\n{hint}")?;
     }
     Ok(())
 }
 
-/// The labelled parts of `entry`, wrapped at `width`. A command stays on one line, so that it can
-/// be copied.
-pub(in crate::report) fn facts(entry: &Entry, width: usize) -> String {
-    let lines = entry.facts.iter().flat_map(|fact| {
+/// The steps of `timeline` that explain the most, each on one line.
+fn short_timeline(timeline: &[Step], lang: Lang) -> String {
+    let mut steps = essentials(timeline, STEPS).into_iter().map(|(step, _)| step).collect_vec();
+    if let Some(last) = timeline.last().filter(|_| steps.len() < timeline.len()) {
+        steps.push(Step::event(last.at_us, "", Code::OnlyMainSteps.into()));
+    }
+    layout::lines(&layout::rows(&steps, lang), WIDTH)
+}
+
+/// `facts` in two columns, wrapped at `width`. A command stays on one line, so that it can be copied.
+pub(in crate::report) fn facts<'a>(
+    facts: impl IntoIterator<Item = &'a Fact>,
+    width: usize,
+) -> String {
+    let lines = facts.into_iter().flat_map(|fact| {
         let labels = [fact.label].into_iter().chain(std::iter::repeat(""));
         let width = if fact.is_command { usize::MAX } else { width };
         labels
@@ -96,24 +179,52 @@ pub(in crate::report) fn facts(entry: &Entry, width: usize) -> String {
     lines.collect()
 }
 
-/// Writes the overview of each lock, and every explanation with its timeline.
+/// `facts` as a list, whose items start with `indent`.
+fn items(facts: &[Fact], indent: &str, lang: Lang) -> String {
+    let item = |fact: &Fact| {
+        let escape = if fact.is_command { code } else { markdown };
+        let text = fact.texts.iter().map(|text| escape(text)).join(" ");
+        format!("{indent}- **{}**{}{text}\n", fact.label, lang.colon())
+    };
+    facts.iter().map(item).collect()
+}
+
+/// Writes the conclusion with its causes, the overview of each lock, and every explanation with its timeline.
 pub(in crate::report) fn document(
+    run: &RunResult,
     locks: &[Lock],
     lang: Lang,
     out: &mut dyn io::Write,
 ) -> io::Result<()> {
-    for lock in locks.iter().filter(|it| !it.entries.is_empty()) {
-        let rows = lock.overview(lang).map(|(area, results)| vec![area.to_owned(), results]);
+    for lock in locks {
+        writeln!(out, "- {}", markdown_clipped(&sentence(run, lock, lang), SENTENCE_MAX))?;
+        for (number, cause) in (1..).zip(&lock.causes) {
+            write!(
+                out,
+                "  {number}. **{}**\n{}",
+                cause.title,
+                items(&cause.facts, "      ", lang)
+            )?;
+        }
+    }
+    gate(run, lang)
+        .iter()
+        .try_for_each(|line| writeln!(out, "- {}", markdown_clipped(line, SENTENCE_MAX)))?;
+    writeln!(out)?;
+    for lock in locks.iter().filter(|lock| !lock.entries.is_empty()) {
+        let rows = lock
+            .overview(&OUTCOMES, lang)
+            .into_iter()
+            .map(|(area, results)| vec![area.to_owned(), results]);
         let head = [lang.pick("area", "类别"), &lock.name];
         writeln!(out, "{}\n", markdown_grid(&head, &rows.collect_vec()))?;
     }
-    for entry in notable(locks) {
-        writeln!(out, "## {}\n", markdown(&entry.title()))?;
-        for fact in &entry.facts {
-            let escape = if fact.is_command { code } else { markdown };
-            let text = fact.texts.iter().map(|it| escape(it)).join(" ");
-            writeln!(out, "- **{}**{}{text}", fact.label, lang.pick(": ", "："))?;
-        }
+    let caused = locks
+        .iter()
+        .flat_map(|lock| lock.causes.iter().flat_map(|cause| lock.at(&cause.failed).enumerate()));
+    for (rank, entry) in caused.chain(others(locks).map(|entry| (0, entry))) {
+        let level = if rank == 0 { "##" } else { "###" };
+        write!(out, "{level} {}\n\n{}", markdown(&entry.title()), items(&entry.facts, "", lang))?;
         if !entry.timeline.is_empty() {
             // Each line starts with a time, so none can close the block.
             writeln!(out, "\n```text\n{}```", layout::text(&entry.timeline, usize::MAX))?;

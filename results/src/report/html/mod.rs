@@ -2,7 +2,7 @@
 
 mod charts;
 pub(crate) mod comparison;
-mod page;
+pub(super) mod page;
 mod run;
 mod scatter;
 

@@ -6,18 +6,18 @@ use askama::Template;
 
 use crate::text::escape;
 
-pub(super) const STYLES: [&str; 2] = [
+pub(in crate::report) const STYLES: [&str; 2] = [
     include_str!("../../../templates/vendor/uPlot.min.css"),
     include_str!("../../../templates/report.css"),
 ];
-pub(super) const SCRIPTS: [&str; 2] = [
+pub(in crate::report) const SCRIPTS: [&str; 2] = [
     include_str!("../../../templates/vendor/uPlot.iife.min.js"),
     include_str!("../../../templates/report.js"),
 ];
-pub(super) const LICENSE: &str = include_str!("../../../templates/vendor/LICENSE");
+pub(in crate::report) const LICENSE: &str = include_str!("../../../templates/vendor/LICENSE");
 
 /// Renders `page`. The template escapes markup, and this function also escapes control and
 /// invisible characters.
-pub(super) fn write(page: &impl Template, out: &mut dyn io::Write) -> io::Result<()> {
+pub(in crate::report) fn write(page: &impl Template, out: &mut dyn io::Write) -> io::Result<()> {
     out.write_all(escape::visible(&page.render().map_err(io::Error::other)?).as_bytes())
 }

@@ -98,16 +98,22 @@ fn lock(lock: &Lock) -> TestSuite {
     for entry in &lock.entries {
         let finding = &entry.finding;
         let mut status = match finding.result {
-            Outcome::Pass | Outcome::Inherent => TestCaseStatus::success(),
-            Outcome::Defect => TestCaseStatus::non_success(NonSuccessKind::Failure),
-            Outcome::Inconclusive => TestCaseStatus::non_success(NonSuccessKind::Error),
+            _ if finding.waiver.is_some() => TestCaseStatus::skipped(),
             Outcome::NotApplicable => TestCaseStatus::skipped(),
+            Outcome::Inconclusive => TestCaseStatus::non_success(NonSuccessKind::Error),
+            _ if finding.fails() => TestCaseStatus::non_success(NonSuccessKind::Failure),
+            _ => TestCaseStatus::success(),
         };
-        let parts =
-            [audit::text::facts(entry, usize::MAX), layout::text(&entry.timeline, usize::MAX)];
+        let parts = [
+            audit::text::facts(&entry.facts, usize::MAX),
+            layout::text(&entry.timeline, usize::MAX),
+        ];
         let explanation = xml_lines(&parts.concat());
-        status.set_type(entry.label).set_message(xml_text(&finding.detail));
-        if finding.result.fails() {
+        let remarks = [entry.standing(Lang::En), entry.impact(Lang::En)].into_iter().flatten();
+        let message: String =
+            remarks.map(|remark| format!("[{remark}] ")).chain([finding.detail.clone()]).collect();
+        status.set_type(entry.label).set_message(xml_text(&message));
+        if finding.is_failure() {
             status.set_description(&explanation);
         }
         let mut case = TestCase::new(xml_text(&finding.property), status);

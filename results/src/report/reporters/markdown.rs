@@ -25,11 +25,14 @@ fn render(report: &Report<'_>, out: &mut dyn io::Write) -> io::Result<()> {
     for alert in &report.alerts {
         writeln!(out, "**{}**\n", markdown(alert))?;
     }
-    for sentence in &report.conclusion {
-        writeln!(out, "- {}", markdown_clipped(sentence, SENTENCE_MAX))?;
+    if report.run.is_audit() {
+        audit::text::document(report.run, &report.locks, lang, out)?;
+    } else {
+        for sentence in &report.conclusion {
+            writeln!(out, "- {}", markdown_clipped(sentence, SENTENCE_MAX))?;
+        }
+        writeln!(out)?;
     }
-    writeln!(out)?;
-    audit::text::document(&report.locks, lang, out)?;
     if report.run.is_audit() && !report.warnings.is_empty() {
         writeln!(out, "## {}\n", lang.pick("Warnings", "警告"))?;
     }

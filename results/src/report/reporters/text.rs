@@ -36,10 +36,10 @@ fn render(report: &Report<'_>, out: &mut dyn io::Write) -> io::Result<()> {
     let lang = report.lang;
     writeln!(out, "{} ({})\n", plain(report.name), plain(&report.run.run))?;
     report.alerts.iter().try_for_each(|alert| paragraph(report, alert, out))?;
-    report.conclusion.iter().try_for_each(|text| sentence(report, text, out))?;
     if report.run.is_audit() {
         return audit(report, out);
     }
+    report.conclusion.iter().try_for_each(|text| sentence(report, text, out))?;
     matrix(report, out)?;
     let limit = |most| if report.details { usize::MAX } else { most };
     writeln!(out, "\n{}", tally(&report.gates, lang))?;
@@ -71,6 +71,8 @@ fn render(report: &Report<'_>, out: &mut dyn io::Write) -> io::Result<()> {
 
 /// The findings of an audit. Its contended load is among the details.
 fn audit(report: &Report<'_>, out: &mut dyn io::Write) -> io::Result<()> {
+    let width = if report.details { usize::MAX } else { WIDTH };
+    write!(out, "{}", audit::text::conclusion(report.run, &report.locks, report.lang, width))?;
     if !report.details {
         warnings(report, audit::warnings(report.run).map(|it| report.lang.show(it)), out)?;
     }

@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
+use crate::audit::policy::Policy;
 use crate::run::extension::keyed::{Extension, Malformed};
 
 /// Checks the types of the values of this module, in a saved `scenario`.
@@ -23,7 +24,7 @@ pub(crate) fn validate(scenario: &Value) -> Result<(), Malformed> {
 pub struct AuditSettings {
     /// What to audit, as given on the command line.
     pub target: String,
-    /// The pattern of the properties to test; all if `None`.
+    /// The patterns of the properties to test, separated by commas; all if `None`.
     pub only: Option<String>,
     /// The settings of `--explore`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -31,6 +32,16 @@ pub struct AuditSettings {
     /// Whether all generated cases are run.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub thorough: bool,
+    /// The findings that do not fail it.
+    #[serde(flatten)]
+    pub policy: Policy,
+}
+
+impl AuditSettings {
+    /// The patterns of `--only`.
+    pub fn patterns(&self) -> impl Iterator<Item = &str> {
+        self.only.iter().flat_map(|only| only.split(',')).map(str::trim)
+    }
 }
 
 impl Extension for AuditSettings {

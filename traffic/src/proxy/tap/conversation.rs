@@ -49,6 +49,8 @@ pub(crate) struct Conversation {
     unanswered: VecDeque<bool>,
     /// What happens to the next reply.
     reply_effect: Option<Effect>,
+    /// The request that [`Effect::Strand`] has caught.
+    stranded: Option<Vec<u8>>,
 }
 
 impl Conversation {
@@ -68,6 +70,7 @@ impl Conversation {
             in_transaction: false,
             unanswered: VecDeque::new(),
             reply_effect: None,
+            stranded: None,
         }
     }
 
@@ -83,6 +86,16 @@ impl Conversation {
     /// Whether the trap closes the connection in order instead of resetting it.
     pub(crate) fn closes(&self) -> bool {
         self.reply_effect == Some(Effect::CloseBeforeReply)
+    }
+
+    pub(crate) const fn has_stranded(&self) -> bool {
+        self.stranded.is_some()
+    }
+
+    /// The stranded request, once the trap is removed.
+    pub(crate) async fn due_request(&mut self) -> Option<Vec<u8>> {
+        self.tap.changes().wait_for(|effect| *effect != Some(Effect::Strand)).await.ok()?;
+        self.stranded.take()
     }
 
     /// Takes the next bytes of `direction`, and returns those to forward. `None` ends the
@@ -151,6 +164,10 @@ impl Conversation {
         }
         match effect {
             Effect::LoseRequest | Effect::Crash => None,
+            Effect::Strand => {
+                self.stranded = Some(bytes);
+                None
+            }
             Effect::Reject => Some(REJECTION.repeat(commands.len())),
             _ => Some(bytes),
         }

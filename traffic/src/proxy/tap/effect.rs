@@ -23,6 +23,8 @@ pub enum Effect {
     Outage,
     /// Like `LoseReply`, but its connection is closed in order. Some clients resend only then.
     CloseBeforeReply,
+    /// The client's connection is reset, and the request is delivered on the server's at `Tap::disarm`.
+    Strand,
 }
 
 impl Effect {
@@ -36,6 +38,7 @@ impl Effect {
             Self::Crash => Code::Crashed,
             Self::Outage => Code::OutageBegins,
             Self::CloseBeforeReply => Code::ClosedBeforeReply,
+            Self::Strand => Code::RequestLeftInNetwork,
         }
     }
 

@@ -53,6 +53,8 @@ pub struct Tap {
     pub(crate) has_accepted_password: AtomicBool,
     /// The effect, and how many requests are left up to the one that triggers it.
     trap: Mutex<Option<(Effect, usize)>>,
+    /// The trap that is set when that one triggers.
+    pub(crate) next_trap: Mutex<Option<(Effect, usize)>>,
     /// The effect of the trap, once it has triggered.
     triggered: watch::Sender<Option<Effect>>,
 }
@@ -93,6 +95,7 @@ impl Tap {
             accepts_passwords,
             has_accepted_password,
             trap,
+            next_trap: Mutex::default(),
             diversion: Mutex::default(),
             triggered,
         })
@@ -112,6 +115,7 @@ impl Tap {
     pub fn disarm(&self) -> Option<Effect> {
         let mut trap = self.trap.lock().unwrap_or_else(PoisonError::into_inner);
         *trap = None;
+        self.take_next_trap();
         self.triggered.send_replace(None)
     }
 
@@ -141,8 +145,13 @@ impl Tap {
             *trap = Some((effect, left - 1));
             return None;
         }
+        *trap = self.take_next_trap();
         self.triggered.send_replace(Some(effect));
         Some(effect)
+    }
+
+    fn take_next_trap(&self) -> Option<(Effect, usize)> {
+        self.next_trap.lock().unwrap_or_else(PoisonError::into_inner).take()
     }
 
     /// One argument without secrets, on one line and shortened.

@@ -1,5 +1,7 @@
 //! Plays the generated cases of a property, and judges each.
 
+use std::cmp::Reverse;
+
 use anyhow::Result;
 use results::audit::Outcome;
 use results::audit::message::{Code, Message};
@@ -18,7 +20,7 @@ use crate::audit::application::sale::sell_out::Blockage;
 use crate::audit::application::sale::verdict::{imbalance, violation, without_race};
 use crate::audit::application::stage::{Case, PAUSE, Stage};
 
-/// The first finding among the cases of `disturbance`. A pass needs the proof of every case that can occur.
+/// The worst finding among the cases of `disturbance`. A pass needs the proof of every case that can occur.
 pub(super) async fn check(
     stage: &mut Stage<'_>,
     profile: &Profile,
@@ -43,7 +45,8 @@ pub(super) async fn check(
         }
         cases += u32::from(ending.outcome() != Outcome::NotApplicable);
         is_enough |= !matches!(ending.outcome(), Outcome::Pass | Outcome::NotApplicable)
-            && !ending.says(&[Code::StepNotReached]);
+            && !ending.says(&[Code::StepNotReached])
+            && (!ending.is_mild_defect() || stage.is_spoiled.get());
         endings.push(ending);
         if is_enough {
             break;
@@ -60,6 +63,7 @@ pub(super) async fn check(
     let rank = |ending: &Ending| {
         (
             order.iter().position(|outcome| *outcome == ending.outcome()),
+            Reverse(ending.consequence()),
             ending.says(&[Code::RivalWrote, Code::LockNotWanted]),
         )
     };

@@ -3,6 +3,7 @@
 use std::path::Path;
 
 use anyhow::Result;
+use results::internal::audit::Policy;
 use results::internal::extension::{AuditSettings, Exploration};
 use results::report::model::View;
 use results::text::nearest::nearest;
@@ -11,16 +12,30 @@ use serde_json::json;
 use crate::audit::plan::{convert, load_of};
 use crate::cli::arguments::RunArgs;
 use crate::cli::arguments::audit::AuditArgs;
+use crate::cli::commands::plan::listed_needs;
 use crate::cli::commands::run::start;
 use crate::cli::flags::Launch;
-use crate::cli::usage::{Misuse, open, planned, variable};
+use crate::cli::usage::{Misuse, audit_baseline, open, planned, variable};
 use crate::exit::Exit;
+use crate::os::terminal::print;
 use crate::planning::drivers;
 use crate::scenario::Scenario;
 use crate::scenario::syntax::diagnostic::Source;
 
 pub(crate) fn run(args: AuditArgs, quiet: bool, mut view: View) -> Result<Exit> {
-    let AuditArgs { target, out, only, thorough, explore, seed, details, exec } = args;
+    let AuditArgs {
+        target,
+        out,
+        only,
+        baseline,
+        fail_on,
+        thorough,
+        explore,
+        seed,
+        needs,
+        details,
+        exec,
+    } = args;
     view.details = details.wanted;
     let seed = seed.unwrap_or_else(|| rand::random::<u32>().into());
     let explore = explore.map(|seconds| Exploration { seconds, seed });
@@ -28,13 +43,19 @@ pub(crate) fn run(args: AuditArgs, quiet: bool, mut view: View) -> Result<Exit> 
     let plan_with = |load: &str| {
         let mut scenario = Scenario::of_locks(&source, load, directory, &variable);
         scenario.complaints.extend(drivers::errors(&scenario, &variable, &json!(null), |_| false));
-        planned(&scenario)
+        planned(&scenario).map(|plan| (plan, scenario.accepted()))
     };
     // The load depends on the kinds of the locks, which only a plan shows.
-    let mut plan = plan_with(&load_of(None))?;
-    plan = plan_with(&load_of(Some(&plan)))?;
-    let scenario = target.clone().into();
-    convert(&mut plan, &AuditSettings { target, only, explore, thorough })?;
+    let (first, _) = plan_with(&load_of(None))?;
+    let (mut plan, accept) = plan_with(&load_of(Some(&first)))?;
+    let baseline = baseline.as_deref().map(audit_baseline).transpose()?;
+    let (scenario, policy) = (target.clone().into(), Policy { accept, fail_on, baseline });
+    let only = (!only.is_empty()).then(|| only.join(","));
+    convert(&mut plan, &AuditSettings { target, only, explore, thorough, policy })?;
+    if needs {
+        print(&listed_needs(&plan))?;
+        return Ok(Exit::Pass);
+    }
     let args = RunArgs {
         scenario,
         out,

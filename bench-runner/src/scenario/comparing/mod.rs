@@ -1,7 +1,11 @@
-//! How cells are compared: `slices`, `budget`, `strict` and `versus` blocks. `Scenario::varied` keeps them as written.
+//! What decides a run: `slices`, `budget`, `strict`, `versus` blocks and `accept`. `Scenario::varied` keeps them
+//! as written.
+
+pub(super) mod accept;
 
 use std::time::Duration;
 
+use results::internal::audit::Acceptance;
 use results::internal::extension::{Budget, Extension as _, Slicing, Strict};
 use serde_json::Value;
 
@@ -29,6 +33,16 @@ impl Scenario {
     ) {
         let pairs = KEYS.into_iter().filter_map(|key| fields.take_pair(key));
         self.varied.extend(pairs.filter(|pair| read(pair, errors).is_some()).cloned());
+        if let Some(pair) = fields.take_pair(accept::KEY) {
+            accept::read(&pair.value, errors);
+            self.varied.push(pair.clone());
+        }
+    }
+
+    /// The findings that do not fail an audit.
+    pub(crate) fn accepted(&self) -> Vec<Acceptance> {
+        let pairs = self.varied.iter().filter(|pair| pair.key == accept::KEY);
+        pairs.flat_map(|pair| accept::read(&pair.value, &mut Vec::new())).collect()
     }
 
     pub(super) fn fill_gates(&mut self, gates: &Pair, errors: &mut Vec<ValidationError>) {

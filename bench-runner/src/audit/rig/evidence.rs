@@ -1,0 +1,60 @@
+//! What a case that has failed leaves for the report.
+
+use results::audit::message::{Code, Message};
+use results::audit::timeline::{Step, condensed};
+use results::internal::audit::{HoldSpan, STAYS_TAKEN};
+use strategies::clock::Moment;
+
+use crate::agent::directed::protocol::Mode;
+use crate::audit::rig::Rig;
+use crate::audit::rig::ask::{Attempt, Expiry};
+
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Evidence {
+    pub(crate) timeline: Vec<Step>,
+    pub(crate) holds: Vec<HoldSpan>,
+}
+
+impl Rig<'_> {
+    /// The evidence of the current case. Its description goes before `messages`, which say how it ended.
+    pub(crate) async fn evidence(&self, messages: &mut Vec<Message>) -> Evidence {
+        let mut attempts = Vec::new();
+        if let Some(actor) = self.first.take() {
+            actor.show_state().await;
+            attempts.clone_from(&actor.attempts());
+        }
+        let stays_taken = messages.iter().any(|message| STAYS_TAKEN.contains(&message.code));
+        if stays_taken
+            && self.subject.expiry == Expiry::Lease
+            && attempts.iter().any(may_still_last)
+        {
+            messages.push(Code::UntilLeaseEnds.into());
+        }
+        messages.splice(..0, self.description.take());
+        let steps = self.journal.take();
+        let start_us = steps.iter().map(|step| step.at_us).min().unwrap_or_default();
+        let holds = attempts.iter().filter_map(|attempt| span(attempt, start_us)).collect();
+        Evidence { timeline: condensed(steps), holds }
+    }
+}
+
+/// Whether `attempt` is one of `A`, and what it has left can be within its lease.
+fn may_still_last(attempt: &Attempt) -> bool {
+    attempt.actor.starts_with('A')
+        && (attempt.hold.is_some() || attempt.suffix.is_empty())
+        && attempt.called + attempt.ask.lock.lease > Moment::now()
+}
+
+/// The hold of `attempt`, unless it is one of those that a timeline sums up.
+fn span(attempt: &Attempt, start_us: u64) -> Option<HoldSpan> {
+    let since_start = |moment: Moment| (moment.0 / 1_000).saturating_sub(start_us);
+    let hold = attempt.hold.as_ref().filter(|_| attempt.suffix.is_empty() || attempt.is_held())?;
+    Some(HoldSpan {
+        client: attempt.actor.clone(),
+        key: attempt.suffix.clone(),
+        shared: attempt.ask.mode == Mode::Shared,
+        from_us: since_start(hold.returned),
+        until_us: attempt.released.map(since_start),
+        lease_end_us: hold.certain_until.filter(|end| *end != Moment::NEVER).map(since_start),
+    })
+}

@@ -1,0 +1,124 @@
+//! Tells from commands and replies which requests may have changed something. In doubt, one has.
+
+use std::collections::HashMap;
+
+use crate::audit::timeline::step::{Kind, Step};
+
+pub(crate) const SCRIPTS: &[&str] = &["EVAL", "EVALSHA", "FCALL"];
+
+/// The commands of Redis, SQL and ZooKeeper that only read, or prepare a write.
+#[rustfmt::skip]
+const READS: &[&str] = &[
+    "GET", "MGET", "EXISTS", "TTL", "PTTL", "TYPE", "TIME", "HGET", "HMGET", "HGETALL", "HEXISTS", "HLEN", "LRANGE",
+    "LINDEX", "LLEN", "SCARD", "SISMEMBER", "SMEMBERS", "ZCARD", "ZCOUNT", "ZRANGE", "ZRANK", "ZSCORE", "SUBSCRIBE",
+    "UNSUBSCRIBE", "PSUBSCRIBE", "PUNSUBSCRIBE", "SSUBSCRIBE", "SUNSUBSCRIBE", "PUBLISH", "WATCH", "UNWATCH", "MULTI",
+    "WAIT", "SCRIPT", "SELECT", "SHOW", "BEGIN", "START", "PREPARE", "getData", "getChildren", "sync", "addWatch",
+    "checkWatches", "removeWatches",
+];
+
+/// The commands whose reply 0 means that they did nothing.
+const COUNTED: &[&str] = &[
+    "SETNX",
+    "HSETNX",
+    "DEL",
+    "UNLINK",
+    "EXPIRE",
+    "PEXPIRE",
+    "HDEL",
+    "ZREM",
+    "SREM",
+    "ZREMRANGEBYSCORE",
+];
+
+/// The position of the reply to the request at `index`, if it came before the client's next request.
+pub(crate) fn reply_to(steps: &[Step], index: usize) -> Option<usize> {
+    let is_own = |step: &Step| {
+        matches!(step.kind, Kind::Request | Kind::Reply)
+            && (&step.client, &step.server) == (&steps[index].client, &steps[index].server)
+    };
+    let next = index + 1 + steps[index + 1..].iter().position(is_own)?;
+    (steps[next].kind == Kind::Reply).then_some(next)
+}
+
+/// For each step, whether it is a request that may have changed something.
+pub(crate) fn changes(steps: &[Step]) -> Vec<bool> {
+    let (mut previous, mut has_written) = (HashMap::new(), HashMap::new());
+    let is_change = |index: usize| {
+        let step = &steps[index];
+        if step.kind != Kind::Request || is_read(step) {
+            return false;
+        }
+        let (link, reply) = ((&*step.client, &*step.server), reply_to(steps, index));
+        let reply = reply.map(|reply| &*steps[reply].text);
+        if step.is_one_of(&["COMMIT", "ROLLBACK"]) {
+            return has_written.insert(link, false).unwrap_or(true);
+        }
+        let is_opaque = step.is_one_of(SCRIPTS)
+            || step.is_one_of(&["SELECT"])
+            || step.text.ends_with(" bytes)");
+        // A script that is repeated, and refused alike, is a poll. The first one stands for the others.
+        let round = (opening(&step.text), reply.map(opening));
+        let is_poll = is_opaque
+            && previous.insert(link, round.clone()) == Some(round)
+            && reply.is_some_and(|reply| !matches!(reply, "1" | "OK"));
+        let changed = !is_poll && !reply.is_some_and(|reply| is_refusal(step, reply));
+        *has_written.entry(link).or_default() |= changed;
+        changed
+    };
+    (0..steps.len()).map(is_change).collect()
+}
+
+fn is_read(request: &Step) -> bool {
+    let text = request.text.to_ascii_uppercase();
+    let locks = ["_LOCK(", "_UNLOCK(", " FOR UPDATE", "; "].iter().any(|part| text.contains(part));
+    let is_setting = ["SET AUTOCOMMIT", "SET SESSION ", "SET TRANSACTION ", "SET NAMES "];
+    request.is_one_of(READS) && !locks || is_setting.iter().any(|start| text.starts_with(start))
+}
+
+fn is_refusal(request: &Step, reply: &str) -> bool {
+    let no_rows = ["OK, affected rows: 0", "UPDATE 0", "DELETE 0", "INSERT 0 0"];
+    reply.starts_with("(error)")
+        || no_rows.contains(&reply)
+        || request.is_one_of(&["SET"]) && !request.has_word("GET") && reply == "(nil)"
+        || request.is_one_of(COUNTED) && reply == "0"
+}
+
+/// What stays the same from one attempt to the next: the start of `text`, without its long numbers.
+fn opening(text: &str) -> String {
+    let start =
+        text.split(' ').take(2).filter(|word| word.len() < 3 || word.parse::<i64>().is_err());
+    start.collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_request_is_a_change_unless_it_reads_is_refused_or_repeats_a_poll() {
+        let exchanges = [
+            ("SET k o NX PX 9", "OK", true),
+            ("set k o nx px 9", "(nil)", false),
+            ("TTL k", "0", false),
+            ("PEXPIRE k 9", "1", true),
+            ("PEXPIRE k 9", "0", false),
+            ("DECR k", "0", true),
+            ("EVALSHA 1f 1 k a", "980", true),
+            ("EVALSHA 1f 1 k b", "870", false),
+            ("EVALSHA 1f 1 k c", "(nil)", true),
+            ("EVALSHA 2e 1 k", "1", true),
+            ("EVALSHA 2e 1 k", "1", true),
+            ("COMMIT", "OK", true),
+            ("SET autocommit=0", "OK", false),
+            ("SELECT owner FROM locks", "['a']", false),
+            ("UPDATE locks SET owner = 'b'", "OK, affected rows: 0", false),
+            ("COMMIT", "OK", false),
+            ("SELECT GET_LOCK('k', 0)", "[1]", true),
+        ];
+        let step = |kind, text: &str| Step::new(0, kind, "B", text.to_owned());
+        let steps = exchanges
+            .map(|(request, reply, _)| [step(Kind::Request, request), step(Kind::Reply, reply)]);
+        let expected = exchanges.map(|(_, _, is_change)| [is_change, false]);
+        assert_eq!(changes(&steps.concat()), expected.concat());
+    }
+}

@@ -1,0 +1,260 @@
+//! Shortens a timeline. Every request that may have changed something stays, and so does every fault.
+
+use std::collections::HashSet;
+
+use itertools::Itertools as _;
+
+use crate::audit::message::Code;
+use crate::audit::timeline::changes::{changes, reply_to};
+use crate::audit::timeline::step::{Kind, Step};
+
+/// The steps that a saved timeline is shortened to, and the most that it has if more are essential.
+const STEPS: usize = 70;
+const STEPS_MAX: usize = 400;
+
+/// The longest sequence of steps that is recognised as one attempt of a polling client.
+const PERIOD_MAX: usize = 24;
+
+/// How much a step explains. The last go first.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Weight {
+    Essential,
+    /// The calls around changes, what a fault hit, and the final state.
+    Frame,
+    /// The first step of its kind.
+    First,
+    /// The reply to a request that is one of those.
+    Reply,
+    Repetition,
+}
+
+/// What the attempts of a polling client have in common. Their arguments and numbers differ, but not the
+/// status of a reply.
+fn shape(step: &Step) -> (Kind, &str, Option<&str>) {
+    let ends_word = |sign: char| sign == ' ' || sign.is_numeric() && step.kind != Kind::Return;
+    (step.kind, &step.client, step.text.split(ends_word).next())
+}
+
+/// Orders `steps`, shortens repetitions to their first and last round, omits steps if there
+/// are too many, and counts the time from the first.
+pub fn condensed(mut steps: Vec<Step>) -> Vec<Step> {
+    steps.sort_by_key(|step| step.at_us);
+    let start = steps.first().map_or(0, |step| step.at_us);
+    let steps = without_repetitions(&steps);
+    let (is_kept, mut kept) = (choose(&steps, &weights(&steps), STEPS), Vec::new());
+    for (is_kept, run) in &steps.into_iter().zip(is_kept).chunk_by(|(_, is_kept)| *is_kept) {
+        let run = run.map(|(step, _)| Step { at_us: step.at_us - start, ..step }).collect_vec();
+        if is_kept || run.len() == 1 {
+            kept.extend(run);
+        } else {
+            kept.push(Step::event(run[0].at_us, "", Code::Omitted.with([run.len()])));
+        }
+    }
+    kept
+}
+
+/// The `count` steps that explain the most, or more if more are essential, each with whether it is a change. A
+/// request to several servers is shown once.
+pub(crate) fn essentials(steps: &[Step], count: usize) -> Vec<(Step, bool)> {
+    let (changes, weights) = (changes(steps), weights(steps));
+    let with_room = |room| {
+        let is_kept = choose(steps, &weights, room);
+        let is_shown = |index: &usize| {
+            is_kept[*index] && (steps.len() <= count || weights[*index] < Weight::Repetition)
+        };
+        merged(
+            (0..steps.len()).filter(is_shown).map(|index| (steps[index].clone(), changes[index])),
+        )
+    };
+    // Merging makes room for further steps.
+    let fitting =
+        (count..=steps.len()).map(with_room).take_while(|shown| shown.len() <= count).last();
+    fitting.unwrap_or_else(|| with_room(count))
+}
+
+/// Joins the steps that differ only in their server, as far as no call or return lies between them.
+fn merged(steps: impl Iterator<Item = (Step, bool)>) -> Vec<(Step, bool)> {
+    let mut kept: Vec<(Step, bool)> = Vec::new();
+    for (step, is_change) in steps {
+        let mut recent = kept.iter_mut().rev().take_while(|(other, _)| !other.server.is_empty());
+        let twin = recent.find(|(other, was_change)| {
+            (other.kind, &other.client, &other.text, *was_change)
+                == (step.kind, &step.client, &step.text, is_change)
+                && other.server.split(',').all(|server| !step.server.ends_with(server))
+        });
+        match twin.filter(|_| !step.server.is_empty()) {
+            Some((twin, _)) => {
+                twin.server.extend([",", step.server.rsplit('-').next().unwrap_or_default()]);
+            }
+            None => kept.push((step, is_change)),
+        }
+    }
+    kept
+}
+
+fn without_repetitions(steps: &[Step]) -> Vec<Step> {
+    let shapes = steps.iter().map(shape).zip(changes(steps)).collect_vec();
+    let (mut kept, mut index) = (Vec::new(), 0);
+    while index < steps.len() {
+        let rest = &shapes[index..];
+        let rounds =
+            |period| rest.chunks_exact(period).take_while(|round| rest.starts_with(round)).count();
+        let repeated =
+            (1..=PERIOD_MAX).map(|period| (period, rounds(period))).find(|(_, rounds)| *rounds > 3);
+        let Some((period, rounds)) = repeated else {
+            kept.push(steps[index].clone());
+            index += 1;
+            continue;
+        };
+        let has_change = rest[..period].iter().any(|(_, is_change)| *is_change);
+        let code = if has_change { Code::RepeatedChanges } else { Code::Repeated };
+        kept.extend_from_slice(&steps[index..index + period]);
+        kept.push(Step::event(steps[index + period].at_us, "", code.with([rounds - 2])));
+        index += period * (rounds - 1);
+    }
+    kept
+}
+
+/// For each step, whether it is among the `count` that explain the most. Of equal ones, those near the first
+/// fault or the end are chosen.
+fn choose(steps: &[Step], weights: &[Weight], count: usize) -> Vec<bool> {
+    let fault = steps.iter().position(Step::is_fault).unwrap_or_default();
+    let distance = |index: usize| index.abs_diff(fault).min(steps.len() - index);
+    let essential = weights.iter().filter(|weight| **weight == Weight::Essential).count();
+    let order = (0..steps.len()).sorted_by_key(|index| (weights[*index], distance(*index)));
+    let mut is_kept = vec![false; steps.len()];
+    order.take(count.max(essential.min(STEPS_MAX))).for_each(|index| is_kept[index] = true);
+    // A reply without its request would be read as that of another.
+    for index in steps.iter().positions(|step| step.kind == Kind::Request) {
+        if let Some(reply) = reply_to(steps, index) {
+            is_kept[reply] &= is_kept[index];
+        }
+    }
+    is_kept
+}
+
+fn weights(steps: &[Step]) -> Vec<Weight> {
+    let (changes, mut seen) = (changes(steps), HashSet::new());
+    let last = |kind| steps.iter().rposition(|step| step.kind == kind);
+    let (last_return, last_state) = (last(Kind::Return), last(Kind::State));
+    let mut weights = Vec::new();
+    for (index, step) in steps.iter().enumerate() {
+        let is_hit =
+            steps.get(index + 1).is_some_and(|next| next.is_fault() && next.client == step.client);
+        let is_late =
+            steps[..index].last().is_some_and(|previous| previous.code() == Some(Code::Delivered));
+        let is_first = seen.insert(shape(step));
+        weights.push(match (step.kind, step.code()) {
+            _ if changes[index] || step.is_fault() || last_return == Some(index) => {
+                Weight::Essential
+            }
+            (_, Some(Code::RepeatedChanges)) => Weight::Essential,
+            (Kind::Return, _) if step.text.starts_with("granted") => Weight::Essential,
+            (_, Some(Code::Omitted | Code::DeniedAgain)) => Weight::Repetition,
+            (_, Some(Code::Repeated)) => Weight::Reply,
+            _ if last_state == Some(index) => Weight::Frame,
+            (Kind::Request, _) if is_hit => Weight::Frame,
+            (Kind::Reply, _) if is_late => Weight::Frame,
+            (Kind::Call, _) if step.text.starts_with("release") => Weight::Frame,
+            (Kind::Event, Some(code)) if code != Code::NoObjects => Weight::Frame,
+            (Kind::Request | Kind::Return, _) if is_first => Weight::First,
+            (Kind::Call, _) if is_first => Weight::Reply,
+            _ => Weight::Repetition,
+        });
+    }
+    for index in steps.iter().positions(|step| step.kind == Kind::Request) {
+        // What a read returned is the reason for the next step.
+        let weight = if changes[index] { Weight::Reply } else { weights[index].max(Weight::First) };
+        if let Some(reply) = reply_to(steps, index) {
+            weights[reply] = weights[reply].min(weight);
+        }
+    }
+    weights
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn timeline(exchanges: impl Iterator<Item = [String; 2]>) -> Vec<Step> {
+        let steps = exchanges.flat_map(|texts| [Kind::Request, Kind::Reply].into_iter().zip(texts));
+        let steps = (100..).zip(steps).map(|(at, (kind, text))| Step::new(at, kind, "B", text));
+        let steps = condensed(steps.collect());
+        assert_eq!(steps[0].at_us, 0);
+        steps
+    }
+
+    fn texts<'a>(steps: impl IntoIterator<Item = &'a Step>) -> Vec<&'a str> {
+        steps.into_iter().map(|step| &*step.text).collect()
+    }
+
+    /// Reads that never repeat in a pattern, with a change after each `every` of them.
+    fn irregular(every: usize) -> Vec<Step> {
+        let read = |number: usize| [format!("GET {number}"), "x".repeat(number)];
+        let change = |number| [format!("PEXPIRE k {number}"), "1".to_owned()];
+        timeline(
+            (1..=200).map(|number| if number % every == 0 { change(number) } else { read(number) }),
+        )
+    }
+
+    #[test]
+    fn polling_keeps_its_first_and_last_attempt_and_the_one_that_succeeds() {
+        let reply = |number| if number < 10 { "(nil)" } else { "OK" }.to_owned();
+        let steps = timeline((0..=10).map(|number| [format!("SET {number}"), reply(number)]));
+        let expected = ["SET 0", "(nil)", "8 more times", "SET 9", "(nil)", "SET 10", "OK"];
+        assert_eq!(texts(&steps), expected);
+    }
+
+    #[test]
+    fn a_change_is_not_taken_for_a_repetition_of_a_refused_request() {
+        let reply = |number| u8::from(number == 7).to_string();
+        let steps = timeline((0..15).map(|number| [format!("PEXPIRE {number}"), reply(number)]));
+        assert!(texts(&steps).contains(&"PEXPIRE 7") && steps.len() < 15, "{steps:?}");
+    }
+
+    #[test]
+    fn every_change_is_kept_however_short_the_timeline_is() {
+        for every in [3, 41, 67] {
+            let saved = irregular(every);
+            let shown = essentials(&saved, 8).into_iter().map(|(step, _)| step).collect_vec();
+            for steps in [&saved, &shown] {
+                let kept = texts(steps).into_iter().filter(|text| text.starts_with("PEXPIRE"));
+                assert_eq!(kept.count(), 200 / every);
+            }
+            assert_eq!(shown.len(), 8.max(200 / every));
+        }
+    }
+
+    #[test]
+    fn a_long_timeline_counts_the_steps_that_it_omits() {
+        let steps = irregular(500);
+        let count = |step: &Step| {
+            step.message.as_ref().map_or(1, |omitted| omitted.values[0].parse().unwrap())
+        };
+        assert_eq!((steps.len(), steps.iter().map(count).sum::<usize>()), (STEPS + 1, 400));
+    }
+
+    #[test]
+    fn the_steps_around_a_fault_are_kept_wherever_it_is() {
+        for fault in [1, 12, 18, 19, 50, 90, 100] {
+            let kind = |number| if number == fault { Kind::Event } else { Kind::Reply };
+            let step = |number| Step::new(number as u64, kind(number), "B", "x".repeat(number));
+            let steps = condensed((1..=100).map(step).collect());
+            let mut around = (fault.max(10) - 9..=100.min(fault + 20)).chain([100]);
+            assert!(around.all(|number| texts(&steps).contains(&&*"x".repeat(number))), "{fault}");
+        }
+    }
+
+    #[test]
+    fn a_request_to_every_node_is_one_line() {
+        let request = |node| Step {
+            server: format!("redis-{node}"),
+            ..Step::new(0, Kind::Request, "A", "DEL k".into())
+        };
+        let shown = essentials(&[1, 2, 3, 1].map(request), 8);
+        assert_eq!(
+            shown.iter().map(|(step, _)| &step.server).collect_vec(),
+            ["redis-1,2,3", "redis-1"]
+        );
+    }
+}

@@ -1,0 +1,142 @@
+//! Groups the findings of one lock by their cause.
+
+use std::cmp::Reverse;
+
+use itertools::Itertools as _;
+
+use crate::audit::impact::{Consequence, Trigger};
+use crate::audit::message::{Code, sentences};
+use crate::audit::{Finding, LOAD};
+use crate::report::audit::entry::{Entry, Fact};
+use crate::text::lang::{Lang, tr};
+
+/// One mistake, with the properties that it breaks.
+pub(crate) struct Cause {
+    /// Positions in the entries of its lock. The first shows it at its worst.
+    pub(crate) failed: Vec<usize>,
+    /// Those that could not be tested because of it.
+    pub(crate) skipped: Vec<usize>,
+    pub(crate) consequence: Consequence,
+    /// Whether it fails the audit.
+    pub(crate) fails: bool,
+    /// Its consequence and its trigger.
+    pub(crate) title: String,
+    pub(crate) facts: Vec<Fact>,
+}
+
+/// The causes of the defects in `entries`, worst first.
+pub(super) fn causes(entries: &[Entry], lang: Lang) -> Vec<Cause> {
+    let finding = |index: &usize| &entries[*index].finding;
+    let defects = entries
+        .iter()
+        .positions(|entry| entry.finding.is_failure() && entry.finding.consequence.is_some());
+    // The load only shows that some race exists, so it comes after the cases that can name it.
+    let rank = |finding: &Finding| {
+        (Reverse(finding.consequence), finding.trigger, finding.property == LOAD)
+    };
+    let mut groups: Vec<Vec<usize>> = Vec::new();
+    for index in defects.sorted_by_key(|index| rank(finding(index))) {
+        match groups.iter_mut().find(|group| explains(&entries[group[0]], &entries[index])) {
+            Some(group) => group.push(index),
+            None => groups.push(vec![index]),
+        }
+    }
+    groups.into_iter().map(|failed| Cause::new(entries, failed, lang)).collect()
+}
+
+/// Whether the cause of `first` is that of `other` too.
+fn explains(first: &Entry, other: &Entry) -> bool {
+    let cause = |entry: &Entry| entry.advice.as_ref().map(|advice| advice.cause);
+    let is_race = |Entry { finding, .. }: &Entry| {
+        (finding.consequence, finding.trigger)
+            == (Some(Consequence::Unsafe), Some(Trigger::NoFault))
+    };
+    // Without a cause, the same steps with the same ending are one mistake.
+    let codes =
+        |entry: &Entry| entry.finding.messages.iter().map(|message| message.code).collect_vec();
+    match cause(other) {
+        _ if other.finding.property == LOAD => is_race(first),
+        Some(known) => cause(first) == Some(known),
+        None => codes(first) == codes(other),
+    }
+}
+
+impl Cause {
+    fn new(entries: &[Entry], failed: Vec<usize>, lang: Lang) -> Self {
+        let members = failed.iter().map(|index| &entries[*index]).collect_vec();
+        let is_member =
+            |property: &str| members.iter().any(|entry| entry.finding.property == property);
+        let skipped =
+            entries.iter().positions(|entry| premise(entry).is_some_and(is_member)).collect_vec();
+        let (first, all) =
+            (members[0], failed.iter().chain(&skipped).map(|index| &entries[*index]));
+        let names = members.iter().map(|entry| &*entry.finding.property).join(", ");
+        // The advice for the load only refers to the other defects.
+        let advised =
+            members.iter().filter(|entry| members.len() == 1 || entry.finding.property != LOAD);
+        let fixes =
+            advised.filter_map(|entry| entry.advice.as_ref()).map(|advice| advice.fix.of(lang));
+        let facts = [
+            Fact::new(lang.pick("Breaks", "破坏的性质"), [names]),
+            first.advice.as_ref().map_or_else(
+                || Fact::new(lang.pick("Cause", "原因"), [unexplained(&first.finding, lang)]),
+                |advice| Fact::new(lang.pick("Usual cause", "常见原因"), [advice.cause.of(lang)]),
+            ),
+            Fact::new(first.fix_label(lang), fixes.unique()),
+            Fact::new(lang.pick("Not tested", "未测试"), not_tested(entries, &skipped, lang)),
+            Fact::new(lang.pick("Gate", "门禁"), standings(&all.clone().collect_vec(), lang)),
+        ];
+        Self {
+            consequence: first.finding.consequence.unwrap_or(Consequence::Unsafe),
+            fails: all.clone().any(|entry| entry.finding.fails()),
+            title: first.impact(lang).unwrap_or_default(),
+            facts: facts.into_iter().filter(|fact| !fact.texts.is_empty()).collect(),
+            failed,
+            skipped,
+        }
+    }
+
+    /// Its CSS class.
+    pub(crate) const fn status(&self) -> &'static str {
+        if self.fails { "violated" } else { "none" }
+    }
+}
+
+/// The property whose defect has kept `entry` from being tested.
+fn premise(entry: &Entry) -> Option<&str> {
+    let ending = entry.finding.messages.last().map(|message| message.code);
+    entry.obstacle().or_else(|| (ending == Some(Code::NeverEnded)).then_some("lease.ends"))
+}
+
+/// What is known of a defect that no cause fits.
+fn unexplained(finding: &Finding, lang: Lang) -> String {
+    let shown = finding.messages.iter().rposition(|message| message.code != Code::UntilLeaseEnds);
+    let ending = sentences(&finding.messages[shown.unwrap_or_default()..], lang);
+    tr!(lang, "Unknown; see the timeline. {ending}", "未知，请查看时间线。{ending}")
+}
+
+fn not_tested(entries: &[Entry], skipped: &[usize], lang: Lang) -> Vec<String> {
+    let skipped = skipped.iter().map(|index| &entries[*index]);
+    let sentence = |premise: &str| {
+        let own = skipped.clone().filter(|entry| self::premise(entry) == Some(premise));
+        let names = lang.list(&own.map(|entry| &*entry.finding.property).collect_vec());
+        tr!(lang, "{names}, because {premise} has a defect.", "{names}，因为 {premise} 存在缺陷。")
+    };
+    skipped.clone().filter_map(premise).unique().map(sentence).collect()
+}
+
+/// How `entries` stand against the scenario's `accept`, the baseline and the threshold.
+fn standings(entries: &[&Entry], lang: Lang) -> Vec<String> {
+    let standings = entries.iter().map(|entry| entry.standing(lang)).collect_vec();
+    if let Ok(common) = standings.iter().all_equal_value() {
+        return common.iter().cloned().collect();
+    }
+    let line = |standing: &Option<String>| {
+        let own = entries.iter().zip(&standings).filter(|(_, own)| *own == standing);
+        let names = lang.list(&own.map(|(entry, _)| &*entry.finding.property).collect_vec());
+        let standing =
+            standing.as_deref().unwrap_or(lang.pick("fails the audit", "导致审计不通过"));
+        [&names, standing].join(lang.colon())
+    };
+    standings.iter().unique().map(line).collect()
+}

@@ -1,0 +1,199 @@
+//! One finding with its explanation.
+
+use crate::audit::advice::{self, Advice};
+use crate::audit::catalogue::find;
+use crate::audit::impact::Consequence;
+use crate::audit::lanes::{Picture, picture};
+use crate::audit::layout::{self, Row};
+use crate::audit::message::{Code, sentences};
+use crate::audit::property::area_and_name;
+use crate::audit::standing::Change;
+use crate::audit::{Finding, LOAD, Outcome};
+use crate::report::commands;
+use crate::run::RunResult;
+use crate::text::lang::{Lang, tr};
+
+/// A finding with its explanation.
+pub(crate) struct Entry {
+    pub(crate) finding: Finding,
+    /// The name of its lock.
+    pub(crate) lock: String,
+    /// Its result in the language of the report.
+    pub(crate) label: &'static str,
+    /// What its property claims; empty if only a later version knows the property.
+    pub(crate) claim: &'static str,
+    pub(super) advice: Option<Advice>,
+    pub(crate) facts: Vec<Fact>,
+    pub(crate) timeline: Vec<Row>,
+    /// Its anchor in a page.
+    pub(crate) number: usize,
+}
+
+/// One labelled part of an explanation.
+pub(crate) struct Fact {
+    pub(crate) label: &'static str,
+    /// Sentences, or one command.
+    pub(crate) texts: Vec<String>,
+    pub(crate) is_command: bool,
+    /// Whether the conclusion says it too.
+    pub(crate) is_in_conclusion: bool,
+}
+
+impl Fact {
+    pub(super) fn new(
+        label: &'static str,
+        texts: impl IntoIterator<Item = impl Into<String>>,
+    ) -> Self {
+        let texts = texts.into_iter().map(Into::into).collect();
+        Self { label, texts, is_command: false, is_in_conclusion: false }
+    }
+}
+
+pub(super) fn label(result: Outcome, lang: Lang) -> &'static str {
+    match result {
+        Outcome::Defect => lang.pick("DEFECT", "缺陷"),
+        Outcome::Inconclusive => lang.pick("INCONCLUSIVE", "无法判定"),
+        Outcome::Inherent => lang.pick("inherent", "固有局限"),
+        Outcome::Pass => lang.pick("pass", "通过"),
+        Outcome::NotApplicable => lang.pick("not applicable", "不适用"),
+    }
+}
+
+impl Entry {
+    pub(super) fn new(
+        run: &RunResult,
+        lock: &str,
+        finding: &Finding,
+        number: usize,
+        lang: Lang,
+    ) -> Self {
+        let mut entry = Self {
+            finding: finding.clone(),
+            lock: lock.to_owned(),
+            label: label(finding.result, lang),
+            claim: find(&finding.property).map_or("", |(_, property)| property.claim.of(lang)),
+            advice: finding.consequence.and_then(|_| advice::of(finding)),
+            facts: Vec::new(),
+            timeline: layout::rows(&finding.timeline, lang),
+            number,
+        };
+        entry.facts = entry.explain(run, lang);
+        entry.facts.retain(|fact| !fact.texts.is_empty());
+        entry
+    }
+
+    fn explain(&self, run: &RunResult, lang: Lang) -> Vec<Fact> {
+        let Self { finding, advice, claim, .. } = self;
+        let command =
+            |label, command: Option<String>| Fact { is_command: true, ..Fact::new(label, command) };
+        let concluded = |fact| Fact { is_in_conclusion: true, ..fact };
+        let said =
+            |label| Fact::new(label, finding.messages.chunks(1).map(|one| sentences(one, lang)));
+        let (observed, reason) =
+            (said(lang.pick("Observed", "实际")), said(lang.pick("Reason", "原因")));
+        let expected = Fact::new(
+            lang.pick("Expected", "预期"),
+            Some(*claim).filter(|claim| !claim.is_empty()),
+        );
+        let repeat = command(lang.pick("Repeat", "复现"), finding.command.clone());
+        let fix =
+            Fact::new(self.fix_label(lang), advice.as_ref().map(|advice| advice.fix.of(lang)));
+        let standing = Fact::new(lang.pick("Gate", "门禁"), self.standing(lang));
+        match finding.result {
+            Outcome::Defect => vec![
+                concluded(Fact::new(lang.pick("Consequence", "后果"), self.impact(lang))),
+                expected,
+                observed,
+                concluded(Fact::new(
+                    lang.pick("Usual cause", "常见原因"),
+                    advice.as_ref().map(|advice| advice.cause.of(lang)),
+                )),
+                concluded(fix),
+                concluded(standing),
+                command(lang.pick("Evidence", "查看证据"), evidence(run, finding)),
+                repeat,
+            ],
+            Outcome::Inconclusive => vec![expected, reason, standing, repeat],
+            Outcome::Inherent => vec![observed, fix, concluded(standing)],
+            Outcome::Pass => vec![observed],
+            Outcome::NotApplicable => vec![reason],
+        }
+    }
+
+    pub(super) fn fix_label(&self, lang: Lang) -> &'static str {
+        if self.finding.result == Outcome::Inherent {
+            lang.pick("Remedy", "应对方法")
+        } else {
+            lang.pick("Fix", "修复方法")
+        }
+    }
+
+    /// What it costs and what it takes, such as `unsafe (two holders, or damaged data); takes a crash`.
+    pub(crate) fn impact(&self, lang: Lang) -> Option<String> {
+        let (consequence, trigger) = (self.finding.consequence?, self.finding.trigger?.label(lang));
+        let (label, meaning) = (consequence.label(lang), consequence.meaning(lang));
+        Some(tr!(lang, "{label} ({meaning}); {trigger}", "{label}（{meaning}）；{trigger}"))
+    }
+
+    /// Why it does not fail the audit, or how it differs from the baseline.
+    pub(crate) fn standing(&self, lang: Lang) -> Option<String> {
+        let regression = || match self.finding.change? {
+            Change::New => {
+                Some(lang.pick("new since the baseline", "基线中没有，属于新增").to_owned())
+            }
+            Change::Worse => {
+                Some(lang.pick("worse than in the baseline", "后果比基线更严重").to_owned())
+            }
+            _ => None,
+        };
+        self.finding.waiver.as_ref().map(|waiver| waiver.label(lang)).or_else(regression)
+    }
+
+    /// The property whose finding kept it from being tested, if it says nothing else.
+    pub(super) fn obstacle(&self) -> Option<&str> {
+        let [message] = &self.finding.messages[..] else { return None };
+        let is_skipped = matches!(message.code, Code::DependsOn | Code::PreconditionFailed);
+        message.values.first().filter(|_| is_skipped).map(String::as_str)
+    }
+
+    pub(crate) fn picture(&self, lang: Lang) -> Option<Picture> {
+        let Finding { timeline, holds, consequence, .. } = &self.finding;
+        picture(timeline, holds, *consequence == Some(Consequence::Unsafe), lang)
+    }
+
+    pub(super) fn area(&self) -> &str {
+        area_and_name(&self.finding.property).0
+    }
+
+    /// The name of its property within its area.
+    pub(crate) fn name(&self) -> &str {
+        area_and_name(&self.finding.property).1
+    }
+
+    /// Its result, property and lock.
+    pub(crate) fn title(&self) -> String {
+        format!("{} {} ({})", self.label, self.finding.property, self.lock)
+    }
+
+    /// The sentences of its explanation, without labels.
+    pub(crate) fn sentences(&self) -> impl Iterator<Item = &String> {
+        self.facts.iter().flat_map(|it| &it.texts)
+    }
+
+    /// The CSS class of its result.
+    pub(crate) const fn status(&self) -> &'static str {
+        match self.finding.result {
+            Outcome::Defect => "violated",
+            Outcome::Inconclusive => "unknown",
+            Outcome::Inherent => "overrun",
+            Outcome::Pass => "valid",
+            Outcome::NotApplicable => "none",
+        }
+    }
+}
+
+/// The command that shows the first violation behind a finding of the contended load.
+fn evidence(run: &RunResult, finding: &Finding) -> Option<String> {
+    let mut cells = run.cells.iter().filter(|_| finding.property == LOAD);
+    commands::evidence(run, cells.find(|cell| cell.head.strategy_label() == finding.strategy)?)
+}
