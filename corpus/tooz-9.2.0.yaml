@@ -1,5 +1,6 @@
 # The etcd lock of tooz, with its heartbeat thread.
-# defect renewal.stops: only a successful release takes a lock from the heartbeat, so a failed one leaves it renewed.
+# defect acquire.after-error: only a successful release takes a lock from the heartbeat, so a failed one leaves it renewed.
+# missed renewal.continues: a stalled release holds a mutex that the heartbeat needs, so the client's other locks expire.
 name: tooz-9.2.0
 strategies:
   - external:

@@ -4,7 +4,8 @@
 macro_rules! with_later_codes { ($($others:tt)+) => { codes! { $($others)+
     // Remarks in timelines.
     RepeatedChanges: "{0} more times, with the same changes", "又重复了 {0} 次，每次的修改相同";
-    OnlyMainSteps: "shortened; every request that changed something is shown", "已缩略；所有造成修改的请求均已列出";
+    FoldedChanges: "from here on, {0} steps only repeat these changes", "此后有 {0} 步只是重复这些修改";
+    OnlyMainSteps: "further steps are not shown", "其余步骤未显示";
     RequestLeftInNetwork: "the connection is reset, while this request is still on its way", "连接被重置，而此请求仍在途中";
     KeyDeleted: "the key of A is deleted", "A 的键被删除";
 

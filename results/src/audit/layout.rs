@@ -36,9 +36,7 @@ pub(crate) fn rows(steps: &[Step], lang: Lang) -> Vec<Row> {
             (Some(message), _) => message.text(lang),
             (None, Kind::Return) => answer(&step.text, lang),
             // Traffic stays as it was sent, unless only its size was recorded.
-            (None, Kind::Request | Kind::Reply) if !step.text.ends_with(" bytes)") => {
-                step.text.clone()
-            }
+            (None, Kind::Request | Kind::Reply) if !step.is_undecoded() => step.text.clone(),
             (None, _) => lang.show(&step.text),
         };
         Row {

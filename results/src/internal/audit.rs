@@ -29,7 +29,7 @@ pub fn set_baseline(run: &mut RunResult, baseline: Baseline) {
     let Some(mut settings) = AuditSettings::of(&run.scenario) else { return };
     settings.policy.baseline = Some(baseline);
     AuditSettings::set(&mut run.scenario, &settings);
-    run.attach_audit(run.audit());
+    run.attach_audit(run.assessed_audit());
 }
 
 /// Adds the `holds` that go with the timeline of `finding`.

@@ -34,13 +34,20 @@ impl RunResult {
     }
 
     pub(crate) fn as_baseline(&self) -> Baseline {
-        Baseline { run: self.run.clone(), results: self.audit().iter().map(Brief::of).collect() }
+        Baseline {
+            run: self.run.clone(),
+            results: self.assessed_audit().iter().map(Brief::of).collect(),
+        }
     }
 
     /// The findings, if this is a run of `lockbench audit`.
     pub fn audit(&self) -> Vec<Finding> {
-        let saved = AuditFindings::of(&self.environment).unwrap_or_default();
-        saved.into_iter().map(Finding::assessed).collect()
+        AuditFindings::of(&self.environment).unwrap_or_default()
+    }
+
+    /// The same, with consequences also if the run was saved without them.
+    pub(crate) fn assessed_audit(&self) -> Vec<Finding> {
+        self.audit().into_iter().map(Finding::assessed).collect()
     }
 
     /// If this is an audit, sets its findings to those of its checks, `findings`, and those that

@@ -1,10 +1,14 @@
 use std::io::{Read, Write};
 use std::net::{Shutdown, TcpListener, TcpStream};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use strategies::driver::secrets::Mask;
 use test_servers::internal::time_limit;
 
+use super::adapter::Adapter;
 use super::condition::{Condition, Door, Flow, Way};
+use super::tap::{Effect, Tap};
 use super::{Order, Proxy};
 
 const TIMEOUT: Duration = Duration::from_secs(10);
@@ -228,4 +232,38 @@ fn drop_closes_connections_and_the_port() {
     drop(proxy);
     assert!(matches!(client.read(&mut [0; 8]), Ok(0) | Err(_)));
     assert!(TcpStream::connect(("127.0.0.1", port)).is_err());
+}
+
+#[test]
+fn a_stranded_request_arrives_only_after_later_ones() {
+    let server = TcpListener::bind("127.0.0.1:0").unwrap();
+    let order = Order {
+        server: server.local_addr().unwrap().to_string(),
+        seed: 1,
+        condition: Condition::default(),
+    };
+    let tap = Tap::new("A", "", Arc::new(drop), Arc::new(Mask::new(&[])));
+    let proxy = Proxy::tapped(order, Adapter::default(), Some(Arc::clone(&tap))).unwrap();
+    let send = |request: &[u8]| {
+        let mut client = client(&proxy);
+        client.write_all(request).unwrap();
+        (client, server.accept().unwrap().0)
+    };
+    let receive = |mut server: &TcpStream, request: &[u8]| {
+        let mut received = vec![0; request.len()];
+        server.set_read_timeout(Some(TIMEOUT)).unwrap();
+        server.read_exact(&mut received).unwrap();
+        assert_eq!(received, request);
+    };
+    let [old, new] = [b"*1\r\n$3\r\nOLD\r\n", b"*1\r\n$3\r\nNEW\r\n"];
+    tap.arm(Effect::Strand, 1);
+    let (mut first, stranded) = send(old);
+    assert!(broken(&mut first));
+    let (_second, current) = send(new);
+    receive(&current, new);
+    stranded.set_nonblocking(true).unwrap();
+    assert_eq!(stranded.peek(&mut [0]).unwrap_err().kind(), std::io::ErrorKind::WouldBlock);
+    stranded.set_nonblocking(false).unwrap();
+    tap.disarm();
+    receive(&stranded, old);
 }

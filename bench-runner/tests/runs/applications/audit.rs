@@ -114,6 +114,18 @@ fn races_are_explained_by_single_requests() {
 }
 
 #[test]
+fn a_missing_lock_is_one_cause_that_a_scenario_can_accept() {
+    let mut scenario = scenario(Some("mysql"), &["local-lock"]);
+    scenario["accept"] = serde_json::json!({ "race.commit": "one instance only" });
+    let bench = Bench::new(&scenario.to_string());
+    let report = exits(&bench, &["audit"], 1);
+    assert_has(&report, &["1 defect found: unsafe", "takes no fault", "race.commit: accepted"]);
+    assert_eq!(report.matches("── ").count(), 2, "{report}");
+    let failed = findings(&bench, "local-lock").into_iter().filter(|it| it["result"] == "defect");
+    assert!(non_empty(failed).iter().all(|it| it["consequence"] == "unsafe"));
+}
+
+#[test]
 fn a_local_lock_for_each_user_admits_a_repeated_buyer() {
     let mistake = ("local-user-lock", "race.same-buyer", Some("no-lock-command"));
     assert_has(&assert_found("mysql", "race.same-buyer", &[mistake]).1, &["`duplicate-order`"]);

@@ -26,7 +26,7 @@ use test_servers::{eventually, free_port};
 use crate::support::{Bench, Ended, Running, files};
 
 const SHOP: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/runs/applications/shop");
-const PYTHON: &str = concat!(env!("CARGO_TARGET_TMPDIR"), "/../python-tools/bin/python");
+pub(super) const PYTHON: &str = concat!(env!("CARGO_TARGET_TMPDIR"), "/../python-tools/bin/python");
 
 /// The command of the shop, without its arguments.
 fn command() -> [String; 3] {

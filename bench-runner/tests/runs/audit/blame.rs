@@ -37,3 +37,24 @@ fn a_driver_that_exits_is_one_finding_and_the_other_checks_go_on() {
         assert!(detail.contains(shown), "{shown}: {detail}");
     }
 }
+
+#[test]
+fn a_mild_case_does_not_hide_two_holders() {
+    let bench = bench("deletes-by-clock", &json!({}));
+    let ended = audit(&bench, "lease.clock");
+    let found = finding(&bench, "lease.clock");
+    assert_eq!([&found["consequence"], &found["trigger"]], ["unsafe", "clock-step"], "{ended:?}");
+}
+
+#[test]
+fn a_lock_that_excludes_nobody_has_one_cause() {
+    let bench = bench("ignores-reply", &json!({}));
+    let ended = audit(&bench, "*");
+    assert_eq!(with_result(&bench, "defect"), ["exclusion.load", "exclusion.processes"]);
+    let printed = &ended.stdout;
+    assert!(
+        printed.contains("1 defect found: unsafe") && printed.lines().count() <= 60,
+        "{printed}"
+    );
+    assert_eq!(printed.matches("── ").count(), 2, "{printed}");
+}

@@ -46,6 +46,10 @@ fn external_server_keeps_its_data_and_its_password_is_not_saved() {
     let ended = audit(&bench, "*");
     assert_eq!(ended.code, Some(1), "{ended:?}");
     assert_eq!(with_result(&bench, "defect"), ["release.delayed", "release.late"]);
+    assert!(
+        ended.stdout.contains("1 defect found") && ended.stdout.lines().count() <= 60,
+        "{ended:?}"
+    );
     for property in ["servers.script-flush", "servers.restart", "servers.failover"] {
         assert_eq!(finding(&bench, property)["result"], "not-applicable");
     }
@@ -84,10 +88,22 @@ fn interrupt_leaves_no_key_and_clean_deletes_those_of_a_kill() {
 fn bad_input_is_rejected_with_a_remedy() {
     let limited = "name: x\nstrategies: [redis-lua]\nbackends:\n  redis: { address: \
         'redis://127.0.0.1:1', ceiling: { operations: 100/s, connections: 9 } }";
+    let accepting = |what| format!("name: x\nstrategies: [redis-lua]\naccept: {what}");
     for (scenario, arguments, remedy) in [
         ("", &["redis-luaa"][..], "did you mean `redis-lua`?"),
         ("", &["control-none"], "not a distributed lock"),
         ("", &["redis-lua", "--only", "leases.*"], "lease.crash"),
+        ("", &["redis-lua", "--only", "lease.*", "--only", "leases.*"], "matches `leases.*`"),
+        ("", &["redis-lua", "--fail-on", "severe"], "unsafe, blocked, contract"),
+        ("", &["redis-lua", "--baseline", "nowhere"], "--baseline: "),
+        (&accepting("[lease.ends]"), &["scenario.yaml"], "needs a reason"),
+        (&accepting("{ lease.end: known }"), &["scenario.yaml"], "did you mean `lease.ends`?"),
+        (&accepting("{ race.commit: known }"), &["scenario.yaml"], "no such property"),
+        (
+            &accepting("{ property: lease.ends, reason: a, strategy: b }"),
+            &["scenario.yaml"],
+            "`redis-lua`",
+        ),
         ("name: x\nstrategies: [redis-lua]\nbackend: {}", &["scenario.yaml"], "scenario.yaml:3:1"),
         ("name: x\nstrategies: [external: { command: [./run] }]", &["."], "--allow-exec"),
         (limited, &["scenario.yaml"], "remove the address"),

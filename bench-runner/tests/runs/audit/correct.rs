@@ -52,8 +52,16 @@ fn persistence_keeps_a_lock_through_a_restart() {
 }
 
 #[test]
+fn a_session_that_lasts_as_long_as_its_connection_is_a_limit_of_its_class() {
+    let bench = bench("mysql-get-lock", &json!({}));
+    let ended = audit(&bench, "lease.crash");
+    assert_eq!(with_result(&bench, "inherent"), ["lease.crash"], "{ended:?}");
+    assert!(ended.code == Some(0) && ended.stdout.contains("wait_timeout"), "{ended:?}");
+}
+
+#[test]
 fn every_correct_driver_passes() {
-    for lock in exactly(15, locks().into_iter().filter(|it| it["correct"] == true)) {
+    for lock in exactly(17, locks().into_iter().filter(|it| it["correct"] == true)) {
         passes(lock["name"].as_str().unwrap());
     }
 }

@@ -41,8 +41,22 @@ const COMBINED: Defects = &[
     ("cancels-by-name", "renewal.continues"),
 ];
 
-/// The locks of `blame.rs`.
+/// Mistakes that show after their client has moved on.
+const LINGERING: Defects = &[
+    ("thread-owner", "release.delayed"),
+    ("clean-up-in-two-steps", "acquire.delayed"),
+    ("one-loss-ends-all-renewals", "renewal.continues"),
+    ("hides-errors", "release.truthful"),
+];
+
+const ON_SERVICES: Defects =
+    &[("keep-alive-dies-on-error", "renewal.outage"), ("row-in-transaction", "lease.crash")];
+
+/// The locks of `blame.rs` and `gating.rs`.
 const BLAMED: Defects = &[
+    ("deletes-by-clock", "lease.clock"),
+    ("ignores-reply", "exclusion.processes"),
+    ("margin", "lease.ends"),
     ("no-attempt-at-zero", "acquire.timeout"),
     ("exits-on-error", "driver.survives"),
     ("fails-on-any-error", "quorum.minority"),
@@ -83,6 +97,7 @@ fn assert_found(defects: Defects) {
         let finding = finding(&bench, property);
         assert_eq!(finding["result"], "defect", "{lock}: {}", ended.stdout);
         assert_ne!(finding["timeline"].as_array().map_or(0, Vec::len), 0, "{lock}");
+        assert!(finding["consequence"].is_string() && finding["trigger"].is_string(), "{lock}");
     }
 }
 
@@ -104,6 +119,16 @@ fn mistakes_in_renewal_reentry_tokens_quorums_and_permits_are_found() {
 #[test]
 fn mistakes_that_need_a_combination_are_found() {
     assert_found(COMBINED);
+}
+
+#[test]
+fn mistakes_that_show_after_moving_on_are_found() {
+    assert_found(LINGERING);
+}
+
+#[test]
+fn a_silent_transaction_and_a_failed_keep_alive_are_found() {
+    assert_found(ON_SERVICES);
 }
 
 #[test]
@@ -141,8 +166,8 @@ fn further_mistakes_of_redlock_5_are_found() {
 
 #[test]
 fn every_broken_lock_is_tested() {
-    let tested = [PLAIN, RICHER, COMBINED, BLAMED, FURTHER].concat();
+    let tested = [PLAIN, RICHER, COMBINED, LINGERING, ON_SERVICES, BLAMED, FURTHER].concat();
     let broken: Vec<_> = locks().into_iter().filter(|it| it["correct"] == false).collect();
     let untested = broken.iter().filter(|lock| tested.iter().all(|it| lock["name"] != it.0));
-    assert_eq!((broken.len(), untested.count()), (40, 0));
+    assert_eq!((broken.len(), untested.count()), (49, 0));
 }

@@ -7,6 +7,7 @@ mod correct;
 mod defects;
 mod exploring;
 mod fidelity;
+mod gating;
 mod shapes;
 
 use std::process::Command;
@@ -14,6 +15,7 @@ use std::sync::LazyLock;
 
 use serde_json::{Value, json};
 
+use super::applications::PYTHON;
 use crate::support::lists::exactly;
 use crate::support::{Bench, Ended};
 
@@ -34,7 +36,8 @@ fn strategy(name: &str) -> Value {
     let Some(mut lock) = locks().into_iter().find(|it| it["name"] == name) else {
         return name.into();
     };
-    lock["options"]["command"] = json!(["python3", LOCKS, name]);
+    let python = if lock["options"]["backend"] == "mysql" { PYTHON } else { "python3" };
+    lock["options"]["command"] = json!([python, LOCKS, name]);
     json!({ "external": lock["options"] })
 }
 

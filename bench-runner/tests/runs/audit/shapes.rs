@@ -43,3 +43,16 @@ fn a_callback_that_cannot_report_its_release_gets_a_verdict() {
 fn an_asyncio_lock_is_released_by_its_task() {
     passes("asyncio", "exclusion.load");
 }
+
+#[test]
+fn a_lock_with_one_lease_for_all_clients_gets_no_other() {
+    passes("one-lease", "lease.ends");
+    passes("one-lease", "release.late");
+}
+
+#[test]
+fn a_name_that_is_rejected_cannot_collide() {
+    let bench = bench("rejects-long-names", &json!({}));
+    let ended = audit(&bench, "exclusion.keys");
+    assert!(ended.code == Some(0) && ended.stdout.contains("2 of 10 pairs"), "{ended:?}");
+}

@@ -21,8 +21,13 @@ fn root() -> PathBuf {
 }
 
 fn gate(bench: &Bench, arguments: &[&str]) -> Output {
+    gate_of("", bench, arguments)
+}
+
+fn gate_of(command: &str, bench: &Bench, arguments: &[&str]) -> Output {
     Command::new(root().join("scripts/gate.sh"))
         .env_remove("OUT")
+        .env("LOCKBENCH_COMMAND", command)
         .envs([crate::support::ENGLISH])
         .args(arguments)
         .current_dir(bench.folder.path())
@@ -46,6 +51,16 @@ fn gate_script_sets_the_exit_code_and_writes_every_report() {
         assert!(report("runs/report.html").contains("</html>"));
         assert_eq!(report("summary"), report("runs/report.md"));
     }
+}
+
+#[test]
+fn gate_script_runs_an_audit() {
+    let bench = Bench::new("name: ci\nstrategies: [redis-set-nx]");
+    assert_eq!(bench.command(&["audit", "scenario.yaml", "--needs"]).ends().stdout, "redis\n");
+    let ended = gate_of("audit", &bench, &["scenario.yaml", "--only", "release.late"]);
+    assert_eq!(ended.status.code(), Some(1), "{ended:?}");
+    let summary = fs::read_to_string(bench.folder.path().join("summary")).unwrap();
+    assert!(summary.contains("1 defect found: unsafe"), "{summary}");
 }
 
 /// Runs the step from the manual. `gh` is a script that records its arguments and lists `$IDS`.

@@ -1,4 +1,5 @@
-//! Tells from commands and replies which requests may have changed something. In doubt, one has.
+//! Tells from commands and replies which requests may have changed something. In doubt, one has, unless
+//! only its size is known.
 
 use std::collections::HashMap;
 
@@ -45,7 +46,7 @@ pub(crate) fn changes(steps: &[Step]) -> Vec<bool> {
     let (mut previous, mut has_written) = (HashMap::new(), HashMap::new());
     let is_change = |index: usize| {
         let step = &steps[index];
-        if step.kind != Kind::Request || is_read(step) {
+        if step.kind != Kind::Request || step.is_undecoded() || is_read(step) {
             return false;
         }
         let (link, reply) = ((&*step.client, &*step.server), reply_to(steps, index));
@@ -53,9 +54,7 @@ pub(crate) fn changes(steps: &[Step]) -> Vec<bool> {
         if step.is_one_of(&["COMMIT", "ROLLBACK"]) {
             return has_written.insert(link, false).unwrap_or(true);
         }
-        let is_opaque = step.is_one_of(SCRIPTS)
-            || step.is_one_of(&["SELECT"])
-            || step.text.ends_with(" bytes)");
+        let is_opaque = step.is_one_of(SCRIPTS) || step.is_one_of(&["SELECT"]);
         // A script that is repeated, and refused alike, is a poll. The first one stands for the others.
         let round = (opening(&step.text), reply.map(opening));
         let is_poll = is_opaque

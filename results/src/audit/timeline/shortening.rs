@@ -69,7 +69,33 @@ pub(crate) fn essentials(steps: &[Step], count: usize) -> Vec<(Step, bool)> {
     // Merging makes room for further steps.
     let fitting =
         (count..=steps.len()).map(with_room).take_while(|shown| shown.len() <= count).last();
-    fitting.unwrap_or_else(|| with_room(count))
+    let shown = fitting.unwrap_or_else(|| with_room(count));
+    if shown.len() > count + count / 3 { folded(&shown) } else { shown }
+}
+
+/// Counts a change instead of showing it if its client makes the same one before and afterwards, as when it polls.
+fn folded(steps: &[(Step, bool)]) -> Vec<(Step, bool)> {
+    let is_like = |one: &Step, (other, _): &(Step, bool)| shape(one) == shape(other);
+    let repeats = |index: usize| {
+        let (step, is_change) = &steps[index];
+        (*is_change || step.code() == Some(Code::RepeatedChanges))
+            && steps[..index].iter().filter(|other| is_like(step, other)).count() > 1
+            && steps[index + 1..].iter().any(|other| is_like(step, other))
+    };
+    let is_folded = (0..steps.len()).map(repeats).collect_vec();
+    let count = is_folded.iter().filter(|is_folded| **is_folded).count();
+    let first = is_folded.iter().position(|is_folded| *is_folded);
+    let remark = |index: usize| {
+        (Step::event(steps[index].0.at_us, "", Code::FoldedChanges.with([count])), false)
+    };
+    let row = |index: usize| {
+        if is_folded[index] {
+            (first == Some(index)).then(|| remark(index))
+        } else {
+            Some(steps[index].clone())
+        }
+    };
+    (0..steps.len()).filter_map(row).collect()
 }
 
 /// Joins the steps that differ only in their server, as far as no call or return lies between them.
@@ -213,15 +239,22 @@ mod tests {
     }
 
     #[test]
-    fn every_change_is_kept_however_short_the_timeline_is() {
-        for every in [3, 41, 67] {
+    fn every_change_is_saved_and_a_summary_shows_or_counts_it() {
+        for (every, shown_changes) in [(3, 3), (41, 4), (67, 2)] {
             let saved = irregular(every);
             let shown = essentials(&saved, 8).into_iter().map(|(step, _)| step).collect_vec();
-            for steps in [&saved, &shown] {
-                let kept = texts(steps).into_iter().filter(|text| text.starts_with("PEXPIRE"));
-                assert_eq!(kept.count(), 200 / every);
-            }
-            assert_eq!(shown.len(), 8.max(200 / every));
+            let count =
+                |steps| texts(steps).iter().filter(|text| text.starts_with("PEXPIRE")).count();
+            assert_eq!([count(&saved), count(&shown)], [200 / every, shown_changes]);
+            let folded = shown
+                .iter()
+                .flat_map(|step| &step.message)
+                .find(|remark| remark.code == Code::FoldedChanges);
+            assert_eq!(
+                folded.map_or(0, |remark| remark.values[0].parse().unwrap()),
+                200 / every - shown_changes
+            );
+            assert!(shown.len() <= 8, "{shown:?}");
         }
     }
 

@@ -80,6 +80,11 @@ impl Step {
         commands.iter().any(|command| command.eq_ignore_ascii_case(self.command()))
     }
 
+    /// Whether only the size of this request or reply was recorded.
+    pub(crate) fn is_undecoded(&self) -> bool {
+        self.text.ends_with(" bytes)")
+    }
+
     pub(crate) fn has_word(&self, wanted: &str) -> bool {
         self.text.split(' ').any(|word| word.eq_ignore_ascii_case(wanted))
     }

@@ -45,7 +45,7 @@ impl AuditComparison {
     /// `None` unless both runs are audits.
     pub fn new(base: &RunResult, candidate: &RunResult) -> Option<Self> {
         let pairs = (base.is_audit() && candidate.is_audit())
-            .then(|| base.as_baseline().pairs(&candidate.audit()))?;
+            .then(|| base.as_baseline().pairs(&candidate.assessed_audit()))?;
         let results = |pair: &Pair| {
             [&pair.base, &pair.candidate]
                 .map(|side| side.as_ref().map_or(Outcome::NotApplicable, |brief| brief.result))

@@ -98,7 +98,7 @@ fn counts(lock: &Lock, lang: Lang) -> String {
 
 /// What `accept`, `--baseline` and `--fail-on` make of the findings; nothing without them.
 pub(in crate::report) fn gate(run: &RunResult, lang: Lang) -> Vec<String> {
-    let (policy, findings) = (run.audit_policy(), run.audit());
+    let (policy, findings) = (run.audit_policy(), run.assessed_audit());
     if policy == Policy::default() {
         return Vec::new();
     }

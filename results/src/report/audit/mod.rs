@@ -41,7 +41,7 @@ pub(crate) fn locks(run: &RunResult, lang: Lang) -> Vec<Lock> {
     if !run.is_audit() {
         return Vec::new();
     }
-    let findings = run.audit();
+    let findings = run.assessed_audit();
     let planned = run.cells.iter().map(|cell| audit_label(&cell.head)).collect_vec();
     let labels = planned
         .iter()

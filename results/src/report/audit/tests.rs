@@ -1,7 +1,8 @@
 use serde_json::{Value, json};
 
+use super::changes::AuditComparison;
 use super::conclusion::conclusion;
-use crate::audit::message::Code;
+use crate::audit::message::{Code, Message};
 use crate::audit::timeline::{Kind, Step};
 use crate::audit::{Finding, Outcome};
 use crate::report::commands;
@@ -144,7 +145,7 @@ fn only_a_whole_and_decided_audit_concludes_that_there_is_no_defect() {
         "no verdict, because the run is untrusted (1 passed).",
         "no verdict, because not every check could decide (0 passed, 1 inconclusive).",
         "no verdict, because no check passed (0 passed, 1 not applicable).",
-        "1 defect found, and only release.* was tested (0 passed).",
+        "1 defect found: contract, and only release.* was tested (0 passed).",
     ];
     assert_eq!(all, expected);
 }
@@ -184,6 +185,9 @@ fn hostile(text: &str) -> RunResult {
     };
     let mut run = audit_with(super::OUTCOMES.map(finding).into());
     run.scenario["audit"]["only"] = text.into();
+    run.scenario["audit"]["accept"] =
+        json!([{ "property": format!("{text}.{text}"), "reason": text }]);
+    run.attach_audit(run.audit());
     run
 }
 
@@ -220,4 +224,69 @@ fn checks_that_one_defect_blocks_share_one_entry_in_the_summary() {
         assert_eq!(text.matches("because release.frees has a defect").count(), count, "{text}");
         assert!(text.contains("lease.crash") && text.contains("release.late"), "{text}");
     }
+}
+
+/// A missing lock, as the audit of an application reports it, and a worse and a milder defect of other causes.
+fn application() -> RunResult {
+    let found = |property, result, messages: &[Message]| {
+        Finding::new("redis-set-nx", property, result, messages.to_vec())
+    };
+    let oversold = [Code::Violated.with(["oversell", "2 orders"]), Code::NoLockCommand.into()];
+    let skipped = [Code::DependsOn.with(["race.commit"])];
+    audit_with(vec![
+        found("holder.crash", Outcome::Defect, &[Code::UnitsUnsold.with([5, 0, 1, 0])]),
+        found("race.interleaved", Outcome::Defect, &oversold),
+        found("race.commit", Outcome::Defect, &oversold),
+        found("holder.slow", Outcome::Inconclusive, &skipped),
+        found("lock-server.down", Outcome::Inconclusive, &skipped),
+    ])
+}
+
+#[test]
+fn the_conclusion_has_each_cause_once_and_the_worst_first() {
+    let text = render_as("text", &application(), SUMMARY);
+    insta::assert_snapshot!(text.split_once("\n── ").unwrap().0);
+    assert_eq!(text.matches("── DEFECT").count(), 2, "{text}");
+    assert!(!text.contains("── INCONCLUSIVE"), "{text}");
+}
+
+#[test]
+fn accepting_a_defect_does_not_accept_what_it_kept_from_being_tested() {
+    let fails = |accepted: &[&str]| {
+        let mut run = application();
+        let accept =
+            accepted.iter().map(|property| json!({ "property": property, "reason": "known" }));
+        run.scenario["audit"]["accept"] = accept.collect();
+        run.attach_audit(run.audit());
+        let junit = render_as("junit", &run, SUMMARY);
+        assert_eq!(junit.matches("<skipped message=\"[accepted: known]").count(), accepted.len());
+        run.audit().iter().any(Finding::fails)
+    };
+    let all =
+        ["holder.crash", "race.interleaved", "race.commit", "holder.slow", "lock-server.down"];
+    assert!(fails(&all[..3]) && !fails(&all));
+}
+
+#[test]
+fn a_finding_that_was_saved_without_its_consequence_gets_one() {
+    let mut saved: Value = render_as("json", &application(), SUMMARY).parse().unwrap();
+    saved["audit"][0]
+        .as_object_mut()
+        .unwrap()
+        .retain(|key, _| key != "consequence" && key != "trigger");
+    assert_eq!(
+        file::parse(saved.to_string().as_bytes()).unwrap().assessed_audit(),
+        application().audit()
+    );
+}
+
+#[test]
+fn a_comparison_passes_only_if_both_audits_tested_the_same() {
+    let of = |properties: &[&str]| {
+        audit_with(properties.iter().map(|id| finding(id, Outcome::Pass)).collect())
+    };
+    let passes =
+        |base, candidate| AuditComparison::new(&of(base), &of(candidate)).unwrap().passes();
+    let (one, both) = (&["lease.ends"][..], &["lease.ends", "release.late"][..]);
+    assert!(passes(one, both) && !passes(both, one) && !passes(&[], one));
 }
