@@ -1,6 +1,7 @@
 # The Lock of redis-py that used no scripts.
 # defect lease.crash: SETNX and PEXPIRE are separate requests.
 # defect acquire.after-error: a failed PEXPIRE leaves a key without a TTL.
+# defect acquire.delayed: a late PEXPIRE shortens the lease of the next holder.
 # defect acquire.lost-reply: the client resends SETNX, which fails on its own key.
 # defect release.delayed: DEL follows WATCH and GET without MULTI.
 name: redis-py-2.10.6

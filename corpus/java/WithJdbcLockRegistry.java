@@ -2,6 +2,7 @@ package lockbench;
 
 import com.zaxxer.hikari.HikariDataSource;
 import java.io.IOException;
+import java.sql.SQLException;
 import java.util.ConcurrentModificationException;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -9,7 +10,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Lock;
 import org.springframework.integration.jdbc.lock.DefaultLockRepository;
 import org.springframework.integration.jdbc.lock.JdbcLockRegistry;
-import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.support.JdbcTransactionManager;
 
 /** The lease is a setting of the repository, so a client has one registry for each lease. */
@@ -24,15 +24,8 @@ record WithJdbcLockRegistry(HikariDataSource pool, Map<Long, JdbcLockRegistry> r
         new Driver("Spring Integration JDBC", version, WithJdbcLockRegistry::open).serve();
     }
 
-    private static WithJdbcLockRegistry open(Driver.Open open) {
-        Driver.Server server = open.servers().get(0);
-        HikariDataSource pool = new HikariDataSource();
-        pool.setJdbcUrl("jdbc:mariadb://%s:%d/%s".formatted(server.host(), server.port(), open.path()));
-        pool.setUsername(server.username());
-        pool.setPassword(server.password());
-        pool.setMinimumIdle(0);
-        new JdbcTemplate(pool).execute(TABLE);
-        return new WithJdbcLockRegistry(pool, new ConcurrentHashMap<>());
+    private static WithJdbcLockRegistry open(Driver.Open open) throws SQLException {
+        return new WithJdbcLockRegistry(Hikari.connect(open, TABLE), new ConcurrentHashMap<>());
     }
 
     private JdbcLockRegistry newRegistry(long leaseMs) {

@@ -3,9 +3,7 @@ package lockbench;
 import com.zaxxer.hikari.HikariDataSource;
 import java.io.Closeable;
 import java.io.IOException;
-import java.sql.Connection;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.time.Duration;
 import java.time.Instant;
 import net.javacrumbs.shedlock.core.DefaultLockingTaskExecutor;
@@ -27,16 +25,7 @@ record WithShedLock(LockProvider provider, Closeable connections) implements Dri
     }
 
     private static WithShedLock onMySql(Driver.Open open) throws SQLException {
-        Driver.Server server = open.servers().get(0);
-        HikariDataSource pool = new HikariDataSource();
-        // Connector/J would send whole seconds to MariaDB, which shortens the lease.
-        pool.setJdbcUrl("jdbc:mariadb://%s:%d/%s".formatted(server.host(), server.port(), open.path()));
-        pool.setUsername(server.username());
-        pool.setPassword(server.password());
-        pool.setMinimumIdle(0);
-        try (Connection connection = pool.getConnection(); Statement statement = connection.createStatement()) {
-            statement.execute(TABLE);
-        }
+        HikariDataSource pool = Hikari.connect(open, TABLE);
         return new WithShedLock(new JdbcLockProvider(pool), pool);
     }
 

@@ -109,7 +109,7 @@ const SITUATIONS: &[(Trigger, &[Code])] = &[
     (Trigger::ClockStep, &[Code::ClockAhead, Code::ClockBehind, Code::SteppedAhead, Code::SteppedBack]),
     (Trigger::Crash, &[
         Code::CrashInAcquire, Code::CrashInHold, Code::CrashInRelease, Code::CrashInQueue,
-        Code::CrashAfterRenewals, Code::WentSilent, Code::NotReleased,
+        Code::CrashAfterRenewals, Code::WentSilent, Code::NotReleased, Code::ExpiresWhileWaiting,
     ]),
     (Trigger::FailedRequest, &[
         Code::RequestReset, Code::ReplyReset, Code::ReplyClosed, Code::RequestRefused, Code::ReplyOutage,
@@ -122,7 +122,7 @@ const SITUATIONS: &[(Trigger, &[Code])] = &[
         Code::ReleaseAfterSuccessor, Code::HolderPauses, Code::ReplyAfterLease, Code::ServersSilent,
         Code::MinoritySilent, Code::SlowerThanLease, Code::DelayedRenewal, Code::RenewalOfFreeKey,
         Code::RenewedAfterLoss, Code::DeniedWithoutReplicas, Code::AcquiredWithoutReplicas, Code::JustExpired,
-        Code::ExpiresWhileWaiting, Code::ShorterLeaseBeside, Code::LateForPermit,
+        Code::ShorterLeaseBeside, Code::LateForPermit,
     ]),
 ];
 
@@ -184,8 +184,8 @@ impl Consequence {
             Self::Unsafe => lang.pick("two holders, or damaged data", "出现两个持有者，或数据受损"),
             Self::Blocked => lang.pick("others wait beyond the lease", "其他客户端的等待超出租约"),
             Self::Contract => lang.pick(
-                "no overlap, and no wait beyond the lease",
-                "没有持有者重叠，等待也不超出租约",
+                "no overlap or wait beyond the lease was seen",
+                "未发现持有者重叠或超出租约的等待",
             ),
         }
     }

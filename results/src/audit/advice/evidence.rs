@@ -92,6 +92,14 @@ impl<'a> Evidence<'a> {
         })
     }
 
+    /// Whether the first fault hit one of these `commands`.
+    pub(super) fn fault_hit(&self, commands: &[&str]) -> bool {
+        let mut steps = self.0.timeline.iter().tuple_windows();
+        steps
+            .find(|(_, next)| next.is_fault())
+            .is_some_and(|(hit, _): (&Step, _)| hit.is_one_of(commands))
+    }
+
     /// Whether an old request of `A` arrived during a new hold of the same thread.
     pub(super) fn hit_own_hold(&self) -> bool {
         self.0.messages.iter().any(|message| {

@@ -31,16 +31,18 @@ pub(crate) fn of(finding: &Finding) -> Option<Advice> {
         return Some(Advice { cause: property.cause, fix: property.remedy.or(property.fix)? });
     }
     let mut all = SQL.iter().filter(|_| evidence.is_on_sql()).chain(SPECIFIC);
-    let specific = all.find(|it| it.properties.contains(&id) && (it.fits)(&evidence));
+    let origin = origin(id, &evidence);
+    let concerns = |properties: &[&str]| properties.contains(&id) || properties.contains(&origin);
+    let specific = all.find(|advice| concerns(advice.properties) && (advice.fits)(&evidence));
     if let Some(it) = specific {
         return Some(Advice { cause: Text(it.cause), fix: Text(it.fix) });
     }
-    let (_, usual) = find(origin(id, &evidence))?;
+    let (_, usual) = find(origin)?;
     let fix = usual.fix.or(usual.remedy).filter(|_| usual_fits(usual.id, &evidence))?;
     Some(Advice { cause: usual.cause, fix })
 }
 
-/// The property whose usual cause explains the defect in `id`.
+/// The property whose causes can also explain the defect in `id`.
 fn origin<'a>(id: &'a str, seen: &Evidence<'_>) -> &'a str {
     match id {
         // A plain delete is the same mistake, whenever it arrives.
@@ -50,6 +52,7 @@ fn origin<'a>(id: &'a str, seen: &Evidence<'_>) -> &'a str {
         {
             "exclusion.race"
         }
+        "acquire.lost-reply" if seen.has(&[Code::ReplyLate]) && !seen.resent() => "acquire.no-hold",
         _ => id,
     }
 }

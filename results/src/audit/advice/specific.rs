@@ -16,25 +16,29 @@ pub(super) struct Specific {
 pub(super) const SPECIFIC: &[Specific] = &[
     Specific {
         properties: &["lease.crash", "acquire.delayed", "acquire.after-error", "acquire.no-hold", "exclusion.race"],
-        fits: |seen| seen.is_on("redis") && seen.sets_without_ttl() && seen.sent(&["EXPIRE", "PEXPIRE"]),
+        fits: |seen| seen.is_on("redis") && seen.sets_without_ttl()
+            && (seen.sent(&["EXPIRE", "PEXPIRE"]) || seen.has_error() && seen.shows("(no TTL)")),
         cause: ["SETNX and EXPIRE are separate requests. Without the second, the key never expires; if it is late, it changes the lease of the next holder.", "SETNX 和 EXPIRE 是两个请求。缺少后者时键永不过期；后者迟到时，会修改下一个持有者的租约。"],
         fix: ["Write the key and its TTL in one step: SET key owner NX PX lease, or setIfAbsent(key, owner, lease) in Spring.", "原子地写入键和 TTL：SET key owner NX PX lease，在 Spring 中即 setIfAbsent(key, owner, lease)。"],
     },
     Specific {
         properties: &["lease.ends", "lease.crash"],
-        fits: |seen| seen.is_on("redis") && seen.sets_without_ttl() && !seen.sent(&["GET", "GETSET"]) && seen.shows("(no TTL)"),
+        fits: |seen| seen.is_on("redis") && seen.sets_without_ttl()
+            && !seen.sent(&["GET", "GETSET"]) && seen.shows("(no TTL)"),
         cause: ["The key has no TTL, so only its holder can remove it.", "键没有 TTL，只有持有者才能删除它。"],
         fix: ["Acquire with SET key owner NX PX lease.", "用 SET key owner NX PX lease 加锁。"],
     },
     Specific {
         properties: &["lease.ends", "lease.crash", "lease.lasts"],
-        fits: |seen| seen.is_on("redis") && !seen.sets_without_ttl() && seen.shows("(no TTL)") && !seen.shows("(TTL "),
+        fits: |seen| seen.is_on("redis") && !seen.sets_without_ttl()
+            && seen.shows("(no TTL)") && !seen.shows("(TTL "),
         cause: ["The lock has no TTL. Either nothing ends its lease, or each client judges its age by its own lease.", "锁没有 TTL：或者没有任何机制结束租约，或者各客户端用自己的租约判断它是否过期。"],
         fix: ["Set a TTL in the script that acquires. If all clients have the same lease, declare one-lease: true in the scenario.", "在加锁的脚本中设置 TTL。如果所有客户端的租约相同，请在场景中声明 one-lease: true。"],
     },
     Specific {
         properties: &["lease.ends"],
-        fits: |seen| seen.sets_with("PX") && seen.sent(&["EXPIRE", "PEXPIRE"]) && seen.has(&[Code::NotReleased]),
+        fits: |seen| seen.sets_with("PX") && seen.sent(&["EXPIRE", "PEXPIRE"])
+            && seen.has(&[Code::NotReleased]),
         cause: ["A client that was denied sets the TTL of the holder's key again.", "加锁被拒绝的客户端重新设置了持有者的键的 TTL。"],
         fix: ["Write nothing if the key is taken.", "键已被占用时不做任何写入。"],
     },
@@ -94,7 +98,8 @@ pub(super) const SPECIFIC: &[Specific] = &[
     },
     Specific {
         properties: &["release.late", "release.delayed", "acquire.denied", "acquire.delayed", "renewal.lost"],
-        fits: |seen| (seen.has_neighbour() || seen.hit_own_hold()) && !seen.sent(&["DEL", "EXPIRE", "PEXPIRE"]) && !seen.checks_then_sets(),
+        fits: |seen| (seen.has_neighbour() || seen.hit_own_hold())
+            && !seen.fault_hit(&["DEL", "EXPIRE", "PEXPIRE", "SET"]),
         cause: ["One owner value serves several acquisitions, of a thread or of a process, so the owner check cannot tell them apart.", "同一个持有者标识被同一线程或进程的多次加锁共用，校验持有者时无法区分它们。"],
         fix: ["Create a new random owner value for each acquisition, and keep it in the handle that the acquire returns.", "每次加锁生成新的随机持有者标识，并保存在加锁返回的句柄里。"],
     },
@@ -152,6 +157,12 @@ pub(super) const SPECIFIC: &[Specific] = &[
         fits: |seen| seen.has(&[Code::DeniedAlone]),
         cause: ["The client keeps state from the failed attempt, such as a local mutex or a note that the lock's row exists.", "客户端保留了失败尝试的状态，例如本地互斥锁，或“锁的记录已存在”的标记。"],
         fix: ["Reset local state after an error. Do not take every error for a sign that the lock is held.", "出错后重置本地状态。不要把所有错误都当作锁已被持有。"],
+    },
+    Specific {
+        properties: &["reentry.held"],
+        fits: |seen| !seen.is_on("redis"),
+        cause: ["The holder can acquire the lock again, but nothing counts its holds, so the first release frees it.", "持有者可以再次加锁，但没有任何地方记录持有次数，因此第一次释放就解除了锁。"],
+        fix: ["Count the holds of each thread in the client, and release on the server only at 0. Or reject a second acquire.", "在客户端按线程记录持有次数，归零时才在服务端释放；或者拒绝重复加锁。"],
     },
     Specific {
         properties: &["quorum.majority"],

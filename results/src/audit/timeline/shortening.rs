@@ -70,7 +70,7 @@ pub(crate) fn essentials(steps: &[Step], count: usize) -> Vec<(Step, bool)> {
     let fitting =
         (count..=steps.len()).map(with_room).take_while(|shown| shown.len() <= count).last();
     let shown = fitting.unwrap_or_else(|| with_room(count));
-    if shown.len() > count + count / 3 { folded(&shown) } else { shown }
+    if shown.len() > count + count / 5 { folded(&shown) } else { shown }
 }
 
 /// Counts a change instead of showing it if its client makes the same one before and afterwards, as when it polls.
@@ -119,7 +119,8 @@ fn merged(steps: impl Iterator<Item = (Step, bool)>) -> Vec<(Step, bool)> {
 }
 
 fn without_repetitions(steps: &[Step]) -> Vec<Step> {
-    let shapes = steps.iter().map(shape).zip(changes(steps)).collect_vec();
+    let shapes =
+        steps.iter().map(|step| (shape(step), &step.server)).zip(changes(steps)).collect_vec();
     let (mut kept, mut index) = (Vec::new(), 0);
     while index < steps.len() {
         let rest = &shapes[index..];

@@ -19,7 +19,7 @@ use crate::text::lang::{Lang, tr};
 /// The summary shows the timelines of this many causes, each with about this many steps. One cause then
 /// fits 60 lines.
 const TIMELINES_MAX: usize = 3;
-const STEPS: usize = 17;
+const STEPS: usize = 20;
 
 /// The conclusion for each of `locks` with its causes, and whether the audit passes.
 pub(in crate::report) fn conclusion(
