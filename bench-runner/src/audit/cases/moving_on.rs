@@ -42,11 +42,13 @@ impl Play<'_, '_> {
         let keeps_session = self.case.lock.on_sql && self.case.lock.expiry == Expiry::Session;
         let slack = if keeps_session { SETTLE } else { CRASH_SLACK };
         let (began, limit) = (Moment::now(), self.rig.outlives(self.own_ask().lock.lease) + slack);
-        let newcomer = self.c.poll(Ask::LONG.answered_within(limit), began + limit);
-        if tokio::try_join!(self.release(&self.peer), newcomer)?.1.is_ok() {
+        // The other thread of `C` may still hold a local mutex.
+        let newcomer = if self.case.follows_expiry() { &self.b } else { &self.c };
+        let polling = newcomer.poll(Ask::LONG.answered_within(limit), began + limit);
+        if tokio::try_join!(self.release(&self.peer), polling)?.1.is_ok() {
             return Ok(());
         }
-        let values = [self.c.name(), Moment::now().since(began).as_secs().to_string()];
+        let values = [newcomer.name(), Moment::now().since(began).as_secs().to_string()];
         let stop = if keeps_session {
             Stop::certain(Outcome::Inherent, Code::BlockedWhileConnected.with(values))
         } else {

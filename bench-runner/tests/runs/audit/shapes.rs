@@ -51,6 +51,11 @@ fn a_lock_with_one_lease_for_all_clients_gets_no_other() {
 }
 
 #[test]
+fn a_local_mutex_is_not_taken_for_what_a_silent_client_has_left() {
+    passes("local-mutex", "lease.crash");
+}
+
+#[test]
 fn a_name_that_is_rejected_cannot_collide() {
     let bench = bench("rejects-long-names", &json!({}));
     let ended = audit(&bench, "exclusion.keys");
