@@ -84,7 +84,7 @@ gate-quality: build ## Measure the accuracy of comparisons (docs/ci.md); takes a
 audit-quality: build ## Time the audit, and count its false findings (docs/audit.md); takes hours, needs python3
 	scripts/audit-quality
 
-audit-mutants: build ## Score the audit on broken locks that it was not tuned to (docs/audit.md); takes a quarter of an hour, needs python3
+audit-mutants: build ## Score the audit on broken locks that it was not tuned to (docs/audit.md); takes five minutes with JOBS=3, needs python3
 	scripts/audit-mutants scoring
 
 libraries: build ## Audit every supported library, and rewrite the table of docs/libraries.md; takes half an hour

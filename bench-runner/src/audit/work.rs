@@ -107,7 +107,7 @@ impl<'a, 't> Worker<'a, 't> {
             match ended {
                 Ok(Ok(())) => tally.passed(property, Vec::new()),
                 Ok(Err(own)) if own.outcome == Outcome::Pass => {
-                    tally.passed(property, own.messages)
+                    tally.passed(property, own.messages);
                 }
                 Ok(Err(own)) if own.property != SURVIVES => tally.record(&own),
                 Ok(Err(obstacle)) | Err(obstacle) => {

@@ -111,7 +111,7 @@ pub(crate) fn picture(
         };
         Some(Mark { left, class, label, title: rows[index].text.clone(), ..Mark::default() })
     };
-    let lane = |client: &&String| {
+    let lane_of = |client: &&String| {
         let own = |span: &&HoldSpan| span.client == **client;
         let calls =
             calls.iter().filter(own).map(|call| scale.bar("call", "", call.from_us, call.until_us));
@@ -127,7 +127,7 @@ pub(crate) fn picture(
         ..Mark::default()
     };
     Some(Picture {
-        lanes: clients.iter().map(lane).collect(),
+        lanes: clients.iter().map(lane_of).collect(),
         overlap: overlap
             .filter(|_| has_overlap)
             .map(|span| scale.bar("", label, span.from_us, span.until_us)),
@@ -147,10 +147,10 @@ fn bars(hold: &HoldSpan, scale: &Scale, lang: Lang) -> impl Iterator<Item = Mark
     } else {
         ("hold other", clipped(&hold.key, 20))
     };
-    let held =
+    let certain =
         scale.bar(class, &format!("{mode} {key}"), hold.from_us, lease_end.or(hold.until_us));
     let ended = lang.pick("lease ended", "租约已结束");
-    [held]
+    [certain]
         .into_iter()
         .chain(lease_end.map(|end| scale.bar("hold expired", ended, end, hold.until_us)))
 }

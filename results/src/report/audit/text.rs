@@ -38,7 +38,7 @@ pub(in crate::report) fn conclusion(
     for lock in locks {
         text += &paragraph(&sentence(run, lock, lang));
         for (number, cause) in (1..).zip(&lock.causes) {
-            text += &format!("\n{number}. {}\n{}", cause.title, facts(&cause.facts, width));
+            text.extend([format!("\n{number}. {}\n", cause.title), facts(&cause.facts, width)]);
         }
         text += if lock.causes.is_empty() { "" } else { "\n" };
     }
