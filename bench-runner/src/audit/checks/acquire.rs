@@ -7,8 +7,8 @@ use tokio::time::sleep;
 use traffic::proxy::tap::Effect;
 
 use crate::agent::directed::protocol::Answer;
-use crate::audit::checks::check::{Check, Need, Premise};
-use crate::audit::checks::steps::{ms, wakes};
+use crate::audit::checks::check::{Check, Need, Phase, Premise};
+use crate::audit::checks::steps::{each_request, ms, wakes};
 use crate::audit::rig::Rig;
 use crate::audit::rig::actor::Actor;
 use crate::audit::rig::ask::{Ask, Expiry};
@@ -16,6 +16,9 @@ use crate::audit::rig::stop::{Checked, Stop};
 
 pub(super) const CHECKS: &[Check] = &[
     Check::new("acquire.timeout", &[], |rig| Box::pin(timeout(rig))).slow().of_progress(),
+    Check::new("acquire.timeout", &[Need::Table], |rig| Box::pin(beside_transaction(rig)))
+        .during(Phase::Alone)
+        .of_progress(),
     Check::new("acquire.handoff", &[], |rig| Box::pin(handoff(rig)))
         .given(&[Premise::LeaseEnds])
         .of_progress(),
@@ -50,6 +53,23 @@ async fn timeout(rig: &Rig<'_>) -> Checked {
         Answer::Silent => Err(Stop::suspect(a.trouble(&reply, Code::WaiterDenied))),
         _ => Ok(()),
     }
+}
+
+/// Expects an attempt to return, although another client may have a transaction open on the lock's row. That
+/// takes several requests to begin.
+async fn beside_transaction(rig: &Rig<'_>) -> Checked {
+    each_request(8, async |nth| {
+        let [a, b] =
+            rig.case_with(vec![Code::Tried.into(), Code::WentSilent.with([nth])], &[]).await?;
+        let trying = b.acquire(Ask::LONG.answered_within(ms(5_000)));
+        match a.interrupted((Effect::HoldRequest, nth), a.acquire(Ask::FAULTED), trying).await? {
+            Some((_, reply)) if reply.answer == Answer::Silent => {
+                Err(Stop::suspect(b.trouble(&reply, Code::NoAnswer)))
+            }
+            replies => Ok(replies.is_some()),
+        }
+    })
+    .await
 }
 
 /// Passes the lock back and forth between two clients, the first of which holds it, while the

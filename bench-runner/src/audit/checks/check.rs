@@ -69,6 +69,8 @@ pub(crate) enum Need {
     Renewal,
     /// A lease, or a session that outlasts a connection.
     KeepAlive,
+    /// A lease in a table of a database.
+    Table,
     Tokens,
     Readers,
     Permits,
@@ -130,6 +132,7 @@ impl Need {
             Self::KeepAlive => {
                 (subject.expiry == Expiry::Lease || subject.keeps_session_alive(), Code::NoLease)
             }
+            Self::Table => (subject.expiry == Expiry::Lease && subject.is_on_sql(), Code::NoLease),
             Self::Tokens => (subject.has_tokens(), Code::NoTokens),
             Self::Readers => (strategy.modes().shared, Code::NoReaders),
             Self::Permits => (strategy.modes().permits, Code::NoPermits),

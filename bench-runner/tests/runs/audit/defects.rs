@@ -49,8 +49,11 @@ const LINGERING: Defects = &[
     ("hides-errors", "release.truthful"),
 ];
 
-const ON_SERVICES: Defects =
-    &[("keep-alive-dies-on-error", "renewal.outage"), ("row-in-transaction", "lease.crash")];
+const ON_SERVICES: Defects = &[
+    ("keep-alive-dies-on-error", "renewal.outage"),
+    ("row-in-transaction", "lease.crash"),
+    ("row-in-transaction", "acquire.timeout"),
+];
 
 /// The locks of `blame.rs` and `gating.rs`.
 const BLAMED: Defects = &[
