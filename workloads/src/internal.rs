@@ -5,7 +5,7 @@ pub use crate::http::HttpWorkload;
 pub use crate::http::briefing::Briefing;
 pub use crate::http::sender::{Answer, LoginFailure, Sender};
 pub use crate::http::statements::Statement;
-pub use crate::http::terms::Terms;
+pub use crate::http::terms::{Terms, nanos};
 pub use crate::http::users::{USER, UUID, UserSession, Users};
 use crate::session::recorder::Gauge;
 pub use crate::session::served::ServedCount;

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use strategies::clock::Moment;
+pub(crate) use workloads::internal::nanos;
 
 use crate::trial::monitor::Timetable;
 use crate::trial::spec::TrialSpec;
@@ -29,10 +30,6 @@ pub(crate) fn drain(job: &TrialSpec) -> Duration {
     }
     let patience = job.cell.lock.patience;
     patience.clamp(Duration::from_millis(200), Duration::from_secs(1)) + LAST_ANSWER
-}
-
-pub(crate) fn nanos(duration: Duration) -> u64 {
-    u64::try_from(duration.as_nanos()).unwrap_or(u64::MAX)
 }
 
 pub(crate) fn timetable(job: &TrialSpec) -> Timetable {

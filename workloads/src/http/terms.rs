@@ -103,6 +103,6 @@ impl Terms {
 }
 
 /// `time` as a record has it.
-pub(crate) fn nanos(time: Duration) -> u64 {
+pub fn nanos(time: Duration) -> u64 {
     time.as_nanos().try_into().unwrap_or(u64::MAX)
 }

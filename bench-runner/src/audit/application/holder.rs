@@ -151,7 +151,7 @@ impl Holder {
             && self
                 .locks
                 .iter()
-                .all(|lock| !lock.has_deadline && (stage.owns_redis || lock.ttl.is_none()))
+                .all(|lock| !lock.has_deadline() && (stage.owns_redis || lock.ttl.is_none()))
     }
 
     /// Renews the locks that it still has, and returns whether those are all.

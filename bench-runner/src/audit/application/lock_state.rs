@@ -32,16 +32,19 @@ pub(super) struct Held {
     /// When it was read, and its TTL then.
     seen: Moment,
     pub(super) ttl: Option<Duration>,
-    /// Whether its value is a time, by which clients may expire it themselves.
-    pub(super) has_deadline: bool,
     pub(super) is_string: bool,
     /// Its value, if that is a number.
     pub(super) number: Option<f64>,
 }
 
 impl Held {
-    pub(super) const fn has_lease(&self) -> bool {
-        self.ttl.is_some() || self.has_deadline
+    /// Whether its value is a time, by which clients may expire it themselves.
+    pub(super) fn has_deadline(&self) -> bool {
+        self.number > Some(TIMESTAMP_MIN)
+    }
+
+    pub(super) fn has_lease(&self) -> bool {
+        self.ttl.is_some() || self.has_deadline()
     }
 
     /// The share `part` of its TTL after it was read.
@@ -72,17 +75,8 @@ pub(super) async fn look(stage: &Stage<'_>, key: &Key) -> Result<Option<Held>> {
     let number = string
         .and_then(|bytes| String::from_utf8(bytes).ok())
         .and_then(|text| text.trim_matches('"').parse::<f64>().ok());
-    let (ttl, has_deadline) =
-        (ttl.try_into().ok().map(Duration::from_millis), number > Some(TIMESTAMP_MIN));
-    Ok(value.map(|value| Held {
-        key: key.clone(),
-        value,
-        seen,
-        ttl,
-        has_deadline,
-        is_string,
-        number,
-    }))
+    let ttl = ttl.try_into().ok().map(Duration::from_millis);
+    Ok(value.map(|value| Held { key: key.clone(), value, seen, ttl, is_string, number }))
 }
 
 /// The Redis keys of the command `sent` that exist.
@@ -123,6 +117,12 @@ pub(super) async fn expire(stage: &Stage<'_>, key: &Key, ttl: Duration) -> Resul
         .arg(u64::try_from(ttl.as_millis())?)
         .query_async(&mut connection(stage, key).await?)
         .await?)
+}
+
+/// Lets `key` expire now, and says so in the timeline.
+pub(super) async fn expire_now(stage: &Stage<'_>, key: &Key) -> Result<()> {
+    stage.note(None, Code::KeyExpiresNow.with([shown(stage, key)]));
+    expire(stage, key, Duration::ZERO).await
 }
 
 /// Ends the lease of each lock that requests have taken with one of these `shapes` and left behind. Returns

@@ -19,7 +19,7 @@ use crate::application::process::routes::name;
 use crate::audit::application::check::Check;
 use crate::audit::application::ending::{Ending, Events, Failure, Need};
 use crate::audit::application::holder::{Hold, Holder, WAITING, hold_back, patience};
-use crate::audit::application::lock_state::{Held, expire, keys_of, shown};
+use crate::audit::application::lock_state::{Held, expire_now, keys_of, shown};
 use crate::audit::application::profile::{Profile, confirmed};
 use crate::audit::application::stage::{Case, Stage};
 use crate::audit::application::trace::Trace;
@@ -134,8 +134,7 @@ impl<'a, 'b> Item<'a, 'b> {
             .as_ref()
             .filter(|entry| allowed > WAIT_MAX && entry.ttl.is_some_and(|ttl| ttl <= allowed));
         if let Some(entry) = expires.filter(|_| stage.owns_redis) {
-            stage.note(None, Code::KeyExpiresNow.with([shown(stage, &entry.key)]));
-            expire(stage, &entry.key, Duration::ZERO).await?;
+            expire_now(stage, &entry.key).await?;
             behind = self.watch(Duration::ZERO).await;
         }
         let (events, updates) = (

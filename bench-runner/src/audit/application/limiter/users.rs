@@ -16,7 +16,7 @@ use workloads::internal::USER;
 use crate::application::commands::Verb;
 use crate::application::wire::Sent;
 use crate::audit::application::ending::{Ending, Events, Failure, Need};
-use crate::audit::application::lock_state::{Held, expire, keys_of, shown};
+use crate::audit::application::lock_state::{Held, expire_now, keys_of, shown};
 use crate::audit::application::measurement::{Counter, Measurement, Repeated};
 use crate::audit::application::stage::{Case, Stage};
 
@@ -160,8 +160,7 @@ impl<'a, 'b> Limiter<'a, 'b> {
 
     pub(super) async fn expire(&self, keys: &[Held]) -> Result<()> {
         for held in keys {
-            self.stage.note(None, Code::KeyExpiresNow.with([shown(self.stage, &held.key)]));
-            expire(self.stage, &held.key, Duration::ZERO).await?;
+            expire_now(self.stage, &held.key).await?;
         }
         Ok(())
     }
