@@ -3,9 +3,10 @@
 use crate::catalog::{OVER_HTTP, WORKLOADS};
 pub use crate::http::HttpWorkload;
 pub use crate::http::briefing::Briefing;
-pub use crate::http::sender::{Answer, LoginFailure, Sender};
+pub use crate::http::invariant::{Invariant, count_variables};
+pub use crate::http::sender::{Answer, LoginFailure, Prepared, Sender};
 pub use crate::http::statements::Statement;
-pub use crate::http::terms::{Terms, nanos};
+pub use crate::http::terms::{Mix, Terms, nanos};
 pub use crate::http::users::{USER, UUID, UserSession, Users};
 use crate::session::recorder::Gauge;
 pub use crate::session::served::ServedCount;

@@ -3,6 +3,7 @@
 use std::cell::Cell;
 use std::collections::HashMap;
 use std::net::Ipv4Addr;
+use std::ops::Range;
 use std::path::PathBuf;
 use std::sync::LazyLock;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -15,8 +16,9 @@ use results::history::event::Outcome;
 use results::internal::http::{HttpRecord, HttpRequest, Log, Updates};
 use strategies::clock::Moment;
 use strategies::internal::application::{Failure, Request};
-use workloads::internal::{Answer, Briefing, HttpWorkload, Sender, Terms, USER, UUID};
+use workloads::internal::{Answer, Briefing, HttpWorkload, Prepared, Sender, Terms, USER, UUID};
 
+use crate::application::never::Watch;
 use crate::application::process::launch::scrub_logs;
 use crate::application::running::Running;
 use crate::application::stores::Stores;
@@ -24,8 +26,13 @@ use crate::application::wire::Wire;
 
 /// No item is used twice, so that neither a late request nor a cache of the application meets a new
 /// stock. The start is random for the same reason, and leaves room below 2^31.
-static NEXT_ITEM: LazyLock<AtomicU64> =
-    LazyLock::new(|| rand::random_range(100_000..900_000_000).into());
+static FIRST_ITEM: LazyLock<u64> = LazyLock::new(|| rand::random_range(10_000_000..900_000_000));
+static NEXT_ITEM: LazyLock<AtomicU64> = LazyLock::new(|| (*FIRST_ITEM).into());
+
+/// The numbers of all items so far.
+pub(super) fn issued_items() -> Range<u64> {
+    *FIRST_ITEM..NEXT_ITEM.load(Ordering::Relaxed)
+}
 
 /// How much longer than `timeout` the controller waits, for a cold instance or a held request.
 const LENIENCE: Duration = Duration::from_secs(70);
@@ -40,6 +47,7 @@ pub(crate) struct AppClient<'a> {
     pub(crate) stores: Stores,
     pub(crate) briefing: Briefing,
     pub(crate) wire: Wire,
+    pub(crate) watch: Watch,
     sender: Sender,
     /// Whether each instance knows only the sessions that it has created.
     pub(crate) has_local_sessions: bool,
@@ -77,6 +85,8 @@ impl<'a> AppClient<'a> {
             // With a limit for each user, every unit of a hot item needs another buyer.
             let pool = if is_hot && per_user.is_some() { 100 * LOGGED_IN } else { LOGGED_IN };
             briefing.users.pool = Some(pool.max(buyers.into()));
+        } else if workload.terms.mix().is_some() && workload.has_login() {
+            briefing.users.pool = Some(LOGGED_IN);
         }
         let sender = workload
             .sender(&briefing, workload.timeout() + LENIENCE)
@@ -89,6 +99,7 @@ impl<'a> AppClient<'a> {
             stores,
             briefing,
             wire,
+            watch: Watch::default(),
             sender,
             has_local_sessions: running.has_local_sessions,
             logs,
@@ -108,6 +119,9 @@ impl<'a> AppClient<'a> {
         self.stores.run(of("each-user"), &buyers, |buyer, name| all.value(*buyer, name)).await?;
         let logins = buyers.into_iter().filter(|_| self.workload.has_login());
         self.briefing.users.sessions = logins.map(|buyer| (buyer, Vec::new())).collect();
+        if let Some(mix) = self.workload.terms.mix() {
+            self.watch = Watch::new(&self.stores, mix).await?;
+        }
         Ok(first)
     }
 
@@ -177,21 +191,57 @@ impl<'a> AppClient<'a> {
 
     /// The request that [`Self::ask`] sends, without secrets.
     pub(crate) fn show(&self, record: &HttpRecord, wanted: &HttpRequest) -> String {
-        self.shown(self.request(record, wanted).as_ref())
+        self.shown(self.request(record, wanted, &Prepared::default()).as_ref())
     }
 
     fn shown(&self, request: Result<&Request, &Failure>) -> String {
         request.map_or_else(Failure::to_string, |request| self.sender.show_request(request))
     }
 
-    fn request(&self, record: &HttpRecord, wanted: &HttpRequest) -> Result<Request, Failure> {
+    fn request(
+        &self,
+        record: &HttpRecord,
+        wanted: &HttpRequest,
+        prepared: &Prepared,
+    ) -> Result<Request, Failure> {
         let item = record.first_item + u64::from(wanted.item);
-        self.sender.request(item, &self.briefing.users, wanted)
+        self.sender.request(item, &self.briefing.users, wanted, prepared)
     }
 
     /// Sends the `wanted` request for an item of `record`.
     pub(crate) async fn ask(&self, record: &HttpRecord, wanted: HttpRequest) -> Asked {
-        self.send(wanted, self.request(record, &wanted)).await
+        self.ask_after(record, wanted, &self.prepare(record, &wanted).await, |_| ()).await
+    }
+
+    /// Sends the steps that precede the `wanted` request.
+    pub(crate) async fn prepare(&self, record: &HttpRecord, wanted: &HttpRequest) -> Prepared {
+        let item = record.first_item + u64::from(wanted.item);
+        let prepared = Box::pin(self.sender.prepare(item, &self.briefing.users, wanted)).await;
+        self.sender.keep_secret(&prepared, &self.stores.mask);
+        prepared
+    }
+
+    /// Like [`Self::ask`], without the steps. First passes the request to `announce`.
+    pub(crate) async fn ask_after(
+        &self,
+        record: &HttpRecord,
+        wanted: HttpRequest,
+        prepared: &Prepared,
+        announce: impl FnOnce(&str),
+    ) -> Asked {
+        let Some((call, answer)) = prepared.stop.clone() else {
+            return self.send(wanted, self.request(record, &wanted, prepared), announce).await;
+        };
+        announce(&call);
+        let Moment(now) = Moment::now();
+        let request = HttpRequest {
+            sent: now,
+            ended: now,
+            outcome: answer.outcome,
+            ended_in_steps: true,
+            ..wanted
+        };
+        Asked { request, call, reply: self.sender.show(&answer), answer }
     }
 
     /// Writes the next of the `updates` of `item`, as the `wanted` user. `None` without such a request.
@@ -207,18 +257,24 @@ impl<'a> AppClient<'a> {
             wanted,
             updates.begin(Moment::now().0),
         )?;
-        let mut asked = self.send(*wanted, request).await;
+        let mut asked = self.send(*wanted, request, |_| ()).await;
         let is_acknowledged = self.sender.acknowledges(&asked.answer);
         asked.request.outcome = if is_acknowledged { Outcome::Granted } else { Outcome::Unknown };
         updates.all.last_mut()?.acknowledged = is_acknowledged.then_some(asked.request.ended);
         Some(asked)
     }
 
-    async fn send(&self, wanted: HttpRequest, request: Result<Request, Failure>) -> Asked {
+    async fn send(
+        &self,
+        wanted: HttpRequest,
+        request: Result<Request, Failure>,
+        announce: impl FnOnce(&str),
+    ) -> Asked {
         let (call, admission) = (self.shown(request.as_ref()), self.sender.admit().await);
+        announce(&call);
         let sent = Moment::now().0;
         let answer @ Answer { outcome, version, .. } =
-            self.sender.send(admission, wanted.instance, request).await;
+            self.sender.send(admission, &wanted, request).await;
         let request = HttpRequest { sent, ended: Moment::now().0, outcome, version, ..wanted };
         Asked { request, call, reply: self.sender.show(&answer), answer }
     }

@@ -64,7 +64,7 @@ pub(crate) struct Key {
 
 impl Key {
     /// Its words without digits, which ids and times do not change.
-    pub(super) fn stem(&self) -> Vec<u8> {
+    pub(crate) fn stem(&self) -> Vec<u8> {
         let is_id = |word: &[u8]| {
             word.iter().any(u8::is_ascii_digit) || word.iter().all(u8::is_ascii_hexdigit)
         };
@@ -172,7 +172,11 @@ impl Shape {
     /// Whether it is the work that a lock must protect: a write of stock or orders, or a rebuild.
     pub(crate) fn is_critical(&self) -> bool {
         self.topics.rebuild
-            || self.is_data() && matches!(self.verb, Verb::Write | Verb::Script | Verb::SetIfAbsent)
+            || self.is_data()
+                && matches!(
+                    self.verb,
+                    Verb::Write | Verb::Script | Verb::SetIfAbsent | Verb::Delete
+                )
     }
 
     /// Whether another request can see its effect.

@@ -1,7 +1,6 @@
 //! Which tables, keys and statements hold what a workload tests.
 
 use itertools::Itertools as _;
-use strategies::internal::sql::Lexer;
 use traffic::internal::tap::Execution;
 use workloads::internal::Statement;
 
@@ -10,6 +9,7 @@ use crate::application::sql::Sql;
 /// What a command accesses.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash)]
 pub(crate) struct Topics {
+    /// The state of an item: its stock, or what invariants read and `each-item` creates.
     pub(crate) stock: bool,
     pub(crate) orders: bool,
     pub(crate) rebuild: bool,
@@ -19,27 +19,31 @@ pub(crate) struct Topics {
 #[derive(Debug, Clone, Default)]
 pub(super) struct Source {
     tables: Vec<String>,
-    /// A Redis key, split at its item.
-    key: Vec<String>,
+    /// Redis keys, each split at its item.
+    keys: Vec<Vec<String>>,
 }
 
 impl Source {
-    pub(super) fn of(query: &Statement) -> Self {
-        if let Some(key) = query.words.get(1) {
-            return Self {
-                key: key.split("{{item}}").map(str::to_owned).collect(),
-                ..Self::default()
-            };
+    pub(super) fn of<'a>(statements: impl IntoIterator<Item = &'a Statement>) -> Self {
+        let mut source = Self::default();
+        for Statement { text, words, .. } in statements {
+            let keys = words.iter().enumerate().filter(|(index, word)| {
+                *index == 1 || word.contains("{{item}}") && *word != "{{item}}"
+            });
+            source
+                .keys
+                .extend(keys.map(|(_, key)| key.split("{{item}}").map(str::to_owned).collect()));
+            if words.is_empty() {
+                source.tables.extend(
+                    Sql::in_any_dialect(text).iter().flat_map(Sql::tables).map(str::to_owned),
+                );
+            }
         }
-        let readings = [Lexer::MySql, Lexer::Postgres].map(|lexer| Sql::split(lexer, &query.text));
-        Self {
-            tables: readings.iter().flatten().flat_map(Sql::tables).map(str::to_owned).collect(),
-            ..Self::default()
-        }
+        source
     }
 
     fn has_key(&self, word: &[u8]) -> bool {
-        match &self.key[..] {
+        self.keys.iter().any(|key| match &key[..] {
             [whole] => word == whole.as_bytes(),
             [before, after] => {
                 let item = word.strip_prefix(before.as_bytes());
@@ -47,7 +51,7 @@ impl Source {
                 item.is_some_and(|rest| rest.iter().all(u8::is_ascii_digit))
             }
             _ => false,
-        }
+        })
     }
 }
 
@@ -90,7 +94,7 @@ impl Pattern {
     }
 }
 
-/// Where the stock and the orders of a sale are, or what rebuilds a cache.
+/// Where the state of items and their orders are, or what rebuilds a cache.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Data {
     pub(super) stock: Source,
@@ -108,7 +112,7 @@ impl Data {
     /// Those of a Redis command with these `words`; `None` if it may use any key.
     pub(super) fn of_keys(&self, words: Option<&[&[u8]]>) -> Topics {
         self.topics(|source| {
-            !source.key.is_empty()
+            !source.keys.is_empty()
                 && words.is_none_or(|words| words.iter().any(|word| source.has_key(word)))
         })
     }

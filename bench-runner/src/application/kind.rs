@@ -1,4 +1,4 @@
-//! What differs between a sale, a rate limiter and a cache, for the controller.
+//! What differs between the workloads of an application, for the controller.
 
 use anyhow::Result;
 use async_trait::async_trait;
@@ -25,6 +25,13 @@ pub(crate) struct Demand {
     pub(crate) requests: f64,
     pub(crate) is_open_loop: bool,
     pub(crate) threads: u32,
+}
+
+impl Demand {
+    /// Random arrivals exceed their mean.
+    pub(super) fn most_requests(self) -> f64 {
+        self.requests + 6.0 * self.requests.sqrt()
+    }
 }
 
 /// Prepares, probes and observes one kind of workload. `results` judges the record.

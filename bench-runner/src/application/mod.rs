@@ -10,6 +10,7 @@ pub(crate) mod files;
 pub(crate) mod kind;
 pub(crate) mod kinds;
 mod migrations;
+mod never;
 pub(crate) mod probe;
 pub(crate) mod process;
 #[cfg(test)]

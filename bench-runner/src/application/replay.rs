@@ -12,12 +12,12 @@ use crate::application::wire::{Recording, Wire};
 /// The wire of a sale of item 700, with its stock in `goods` and its orders in `orders`.
 pub(crate) fn wire() -> Wire {
     let source = |table| {
-        Source::of(&Statement {
+        Source::of([&Statement {
             option: "",
             backend: None,
             text: format!("SELECT a, b FROM {table}"),
             words: Vec::new(),
-        })
+        }])
     };
     let wire = Wire::default();
     wire.reset(Data { stock: source("goods"), orders: source("orders"), rebuild: None, item: 700 });

@@ -65,6 +65,17 @@ impl Sql {
             .collect()
     }
 
+    pub(super) fn in_any_dialect(text: &str) -> Vec<Self> {
+        [Lexer::MySql, Lexer::Postgres]
+            .into_iter()
+            .flat_map(|lexer| Self::split(lexer, text))
+            .collect()
+    }
+
+    pub(super) fn mentions(&self, name: &str) -> bool {
+        self.words().map(|word| word.trim_start_matches(QUOTED)).contains(&*name.to_lowercase())
+    }
+
     fn words(&self) -> impl Iterator<Item = &str> + Clone {
         self.0.iter().map(String::as_str)
     }

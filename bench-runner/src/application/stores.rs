@@ -111,20 +111,31 @@ impl Stores {
         value: impl Fn(&T, &str) -> Cow<'v, str>,
     ) -> Result<()> {
         let session = self.session(statement.backend).await?;
-        let escapes = session.dialect() == Dialect::MySql;
-        let syntax = if escapes { Syntax::SqlWithEscapes } else { Syntax::Sql };
         // One commit for all is faster, but some statements cannot run in a transaction.
         if subjects.len() > 1 {
             session.begin().await?;
         }
+        self.query_each(&session, statement, subjects, value).await?;
+        Ok(session.finish().await?)
+    }
+
+    async fn query_each<'v, T>(
+        &self,
+        session: &SqlSession,
+        statement: &Statement,
+        subjects: &[T],
+        value: impl Fn(&T, &str) -> Cow<'v, str>,
+    ) -> Result<Table> {
+        let (escapes, mut rows) = (session.dialect() == Dialect::MySql, Table::new());
+        let syntax = if escapes { Syntax::SqlWithEscapes } else { Syntax::Sql };
         for batch in subjects.chunks(batch_size(self.address(statement.backend)?, BATCH)) {
             let mut all = batch
                 .iter()
                 .map(|subject| fill(&statement.text, syntax, |name| value(subject, name)));
             // A statement may end in a comment.
-            session.query(&all.join("\n;")).await?;
+            rows.extend(session.query(&all.join("\n;")).await?.rows);
         }
-        Ok(session.finish().await?)
+        Ok(rows)
     }
 
     async fn run_redis<'v, T>(
@@ -152,42 +163,60 @@ impl Stores {
         Ok(replies)
     }
 
-    /// The rows of `queries`, read in this order. Those in one database share a snapshot.
+    pub(crate) const fn snapshot(&self) -> Snapshot<'_> {
+        Snapshot { stores: self, sessions: Vec::new() }
+    }
+}
+
+/// Reads each database as it was at its first query.
+pub(crate) struct Snapshot<'a> {
+    stores: &'a Stores,
+    sessions: Vec<SqlSession>,
+}
+
+impl Snapshot<'_> {
+    /// The rows of `query`. If it has the variable `item`, it runs for each of `items`, which has the
+    /// `number` for each other variable.
     pub(crate) async fn read(
-        &self,
-        queries: impl Iterator<Item = &Statement>,
+        &mut self,
+        query: &Statement,
         items: &[u64],
-    ) -> Result<[Table; 2]> {
-        let (mut tables, mut open) = (<[Table; 2]>::default(), None);
-        for (query, table) in queries.zip(&mut tables) {
-            let rows = if query.words.is_empty() {
-                self.select(query, &mut open).await
-            } else {
-                self.list(query, items).await
-            };
-            *table = self.blame(query, rows)?;
-        }
-        Ok(tables)
-    }
-
-    async fn select(&self, query: &Statement, open: &mut Option<SqlSession>) -> Result<Table> {
-        let dialect = Dialect::of(self.address(query.backend)?);
-        let session = match open.take().filter(|session| Some(session.dialect()) == dialect) {
-            Some(session) => open.insert(session),
-            None => open.insert(self.session(query.backend).await?),
+        number: impl Fn(u64, &str) -> u64,
+    ) -> Result<Table> {
+        let value = |item: &u64, name: &str| {
+            if name == "item" { *item } else { number(*item, name) }.to_string().into()
         };
-        session.set_isolation(Some(Isolation::RepeatableRead));
-        session.begin().await?;
-        Ok(session.query(&query.text).await?.rows)
+        let rows = async {
+            if !query.words.is_empty() {
+                return Self::list(items, self.stores.run_redis(query, items, value).await?);
+            }
+            let (stores, items) = (self.stores, if query.uses("item") { items } else { &[0] });
+            stores.query_each(self.session(query.backend).await?, query, items, value).await
+        }
+        .await;
+        self.stores.blame(query, rows)
     }
 
-    async fn list(&self, query: &Statement, items: &[u64]) -> Result<Table> {
-        let replies = self.run_redis(query, items, |item, _| item.to_string().into()).await?;
+    pub(super) async fn session(&mut self, backend: Option<BackendKind>) -> Result<&SqlSession> {
+        let dialect = Dialect::of(self.stores.address(backend)?);
+        let index =
+            self.sessions.iter().take_while(|session| Some(session.dialect()) != dialect).count();
+        if index == self.sessions.len() {
+            let session = self.stores.session(backend).await?;
+            session.set_isolation(Some(Isolation::RepeatableRead));
+            session.begin().await?;
+            self.sessions.push(session);
+        }
+        Ok(&self.sessions[index])
+    }
+
+    fn list(items: &[u64], replies: Vec<Value>) -> Result<Table> {
         let mut rows = Table::new();
         for (item, reply) in items.iter().zip(replies) {
             let values: Vec<Vec<u8>> = match reply {
                 Value::Nil => Vec::new(),
                 Value::Int(number) => vec![number.to_string().into()],
+                Value::Double(number) => vec![number.to_string().into()],
                 Value::BulkString(value) => vec![value],
                 list => redis::from_redis_value(list)?,
             };

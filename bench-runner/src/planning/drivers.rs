@@ -54,7 +54,7 @@ pub(crate) fn errors(
         all.flat_map(|it| repeat(it).zip(it.strategies.iter().chain(&it.workloads)))
     {
         let option = |name| wanted.options.as_ref()?.get(name).filter(|it| !it.is_empty());
-        for node in ["request", "json", "form", "login", "update", "database"]
+        for node in ["request", "requests", "json", "form", "login", "update", "database"]
             .into_iter()
             .filter_map(option)
         {
@@ -62,7 +62,8 @@ pub(crate) fn errors(
         }
         match (wanted.name, option("env").or_else(|| option("headers")), option("config")) {
             (
-                "external" | "app" | "http-sale" | "http-rate-limit" | "http-cache",
+                "external" | "app" | "http-sale" | "http-rate-limit" | "http-cache"
+                | "http-invariant",
                 Some(Node { shape: Shape::Map(pairs), .. }),
                 _,
             ) => {

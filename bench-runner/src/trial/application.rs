@@ -132,7 +132,7 @@ impl<'a> ApplicationTrial<'a> {
                 .is_some_and(|limit| count * u64::from(limit) < wanted);
             return Ok(Vec::from_iter(are_few.then(|| text!("app-users-ran-out", count))));
         }
-        let ran_out = self.record.sale().is_some()
+        let ran_out = (self.record.sale().is_some() || self.record.invariants().is_some())
             && requests.last().is_some_and(|last| last.item + 1 == self.supply.items);
         Ok(Vec::from_iter(ran_out.then(|| text!("app-items-ran-out", count = self.supply.items))))
     }

@@ -144,3 +144,24 @@ app-probe-update-failed = the reply to `update` is an error, or does not match i
 app-probe-no-version = `update` wrote version { $count } before the first read of an item, and `value` does not find it in the reply; correct one of them
 trace-reply-rejected = the application rejects the request
 limit-none-admitted = no request was admitted; check the rules `admitted` and `limited`, or clear the quota in `reset`
+
+## Invariants
+
+# Also a literal in the code.
+requirement-broken-invariant = The queries of `never` must return no row
+invariant-broken = `{ $name }` returns { $rows } for item { $count_item } (done: { $done })
+invariant-broken-in-doubt = `{ $name }` returns { $rows } for item { $count_item } (done: { $done }; outcome unknown: { $unknown })
+invariant-no-race = `{ $name }` and `{ $other }` never overlapped on two instances while one of them changed their item; raise the load or `measure`, or use `lockbench audit`
+invariant-one-instance = only one instance had a request that was done; check the replies, `clients.agents` and `urls`
+invariant-unsettled = the data that `never` reads kept changing after the last request; lower the load, raise `settle`, or stop the job that writes it
+invariant-no-item = `{ $name }` returned the row { $rows }, which does not begin with its item; select the item as the first column
+invariant-no-number = `{ $name }` must read a number, and read { $rows }; correct its command
+invariant-probe-new-item = an invariant fails for a new item, before any request; correct its query or `each-item`: { $what }
+invariant-probe-in-sequence = an invariant fails although the requests came one after another, so this is a mistake in the query or a plain bug, and no race: { $what }
+invariant-probe-unwritten = `{ $name }` reads nothing that the requests write, so it cannot fail; correct its tables, columns or key, or raise `settle` if the writes are queued
+invariant-probe-reply = a reply to `{ $name }` must match exactly one of `done`, `refused` and `busy`, and matches { $count }
+invariant-probe-never-done = no reply to `{ $name }` matched `done`, in any order of the requests; correct the request, its rules or `each-item`
+invariant-probe-no-limit = no request was refused, and an item still changed after { $count } of them, so its limit would not be tested; give it less in `each-item`, raise `per-item`, or remove `refused` if there is no limit
+invariant-step-failed = step { $count } of `{ $name }` failed: { $why }
+invariant-only-steps-write = no request wrote what `never` reads, except in its `steps`; make the step that writes the `request`
+invariant-database-lock = a lock in the database

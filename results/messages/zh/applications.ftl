@@ -140,3 +140,23 @@ app-probe-update-failed = `update` 的响应是错误，或不匹配其 `expect`
 app-probe-no-version = `update` 在首次读取之前写入了版本 { $count }，但 `value` 在响应中找不到它；请修正其中之一
 trace-reply-rejected = 应用拒绝了该请求
 limit-none-admitted = 没有任何请求被放行；请检查 `admitted` 和 `limited` 规则，或在 `reset` 中清除已用的限额
+
+## Invariants
+
+requirement-broken-invariant = `never` 中的查询不得返回任何行
+invariant-broken = `{ $name }` 对条目 { $count_item } 返回 { $rows }（已完成：{ $done }）
+invariant-broken-in-doubt = `{ $name }` 对条目 { $count_item } 返回 { $rows }（已完成：{ $done }；结果未知：{ $unknown }）
+invariant-no-race = `{ $name }` 和 `{ $other }` 从未在其中之一修改条目时于两个实例上并发；请提高负载或 `measure`，或使用 `lockbench audit`
+invariant-one-instance = 只有一个实例完成过请求；请检查响应、`clients.agents` 和 `urls`
+invariant-unsettled = 最后一个请求之后，`never` 读取的数据仍在变化；请降低负载、调大 `settle`，或停止写入这些数据的任务
+invariant-no-item = `{ $name }` 返回的行 { $rows } 不以所属条目开头；请把条目作为第一列
+invariant-no-number = `{ $name }` 必须读到数字，实际读到 { $rows }；请修正其命令
+invariant-probe-new-item = 新条目尚未收到请求就违反了不变式；请修正其查询或 `each-item`：{ $what }
+invariant-probe-in-sequence = 请求依次到来时不变式就不成立，因此这是查询有误或普通缺陷，而不是并发问题：{ $what }
+invariant-probe-unwritten = `{ $name }` 读取的数据都不会被请求写入，因此不可能失败；请修正其表、列或键，若写入是排队进行的则调大 `settle`
+invariant-probe-reply = `{ $name }` 的响应必须恰好匹配 `done`、`refused` 和 `busy` 之一，实际匹配 { $count } 个
+invariant-probe-never-done = 无论请求顺序如何，`{ $name }` 的响应都不匹配 `done`；请修正该请求、其规则或 `each-item`
+invariant-probe-no-limit = 没有请求被拒绝，且条目在 { $count } 个请求之后仍在变化，因此其上限得不到测试；请在 `each-item` 中减少额度、调大 `per-item`，若没有上限则删除 `refused`
+invariant-step-failed = `{ $name }` 的第 { $count } 个步骤失败：{ $why }
+invariant-only-steps-write = 除 `steps` 之外，没有请求写入 `never` 读取的数据；请把执行写入的步骤设为 `request`
+invariant-database-lock = 数据库中的锁

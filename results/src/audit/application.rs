@@ -11,6 +11,10 @@ const LOCK_OR_UPDATE: Pair = [
     "Hold one lock for the item from before the transaction until after its commit, or subtract with UPDATE … WHERE stock > 0 and check the affected rows.",
     "用该商品的同一把锁包住整个事务（从开始之前到提交之后），或用 UPDATE … WHERE stock > 0 扣减并检查受影响的行数。",
 ];
+pub(super) const SAME_LOCK: Pair = [
+    "Let every request that changes these rows take the same lock, named after the item and not after the action or the user.",
+    "让所有修改这些数据的请求获取同一把锁，并按条目命名，而不是按操作或用户命名。",
+];
 const FAILS_OPEN: Pair = [
     "The code catches the error of the acquire, and continues without the lock.",
     "代码捕获了加锁时的异常，随后在没有锁的情况下继续执行。",
@@ -85,7 +89,7 @@ const SECOND_LOOK: Pair = [
 pub const APPLICATION_PROPERTIES: &[Property] = &[
     required(
         "race.interleaved",
-        ["A second buyer on another instance causes no violation, whichever step the first has reached.", "无论第一个买家进行到哪一步，另一实例上的第二个买家都不会造成违规。"],
+        ["A second request on another instance causes no violation, whichever step the first has reached.", "无论第一个请求进行到哪一步，另一实例上的第二个请求都不会造成违规。"],
         RACE, LOCK_OR_UPDATE,
     ),
     required(
@@ -95,52 +99,52 @@ pub const APPLICATION_PROPERTIES: &[Property] = &[
     ),
     required(
         "race.same-buyer",
-        ["One buyer on two instances at once gets no more orders than are allowed.", "同一买家同时请求两个实例，订单数不超过限购数。"],
+        ["One user on two instances at once causes no violation, such as a duplicate order.", "同一用户同时请求两个实例，不会造成重复下单之类的违规。"],
         RACE,
         ["Check for an earlier order under a lock that all instances share, and add a unique key on item and user.", "在所有实例共用的锁内检查是否已下单，并在商品和用户上建唯一键。"],
     ),
     required(
         "race.contention",
-        ["Many buyers at once cause no violation.", "大量买家同时购买不会造成违规。"],
+        ["Many requests at once cause no violation.", "大量请求同时到来不会造成违规。"],
         RACE, LOCK_OR_UPDATE,
     ),
     required(
         "holder.slow",
-        ["A buyer whose wait for the lock times out does not write.", "等锁超时的买家不会写入。"],
+        ["A request whose wait for the lock times out does not write.", "等锁超时的请求不会写入。"],
         IGNORES_TIMEOUT, CHECK_ACQUIRE,
     ),
     inherent(
         "holder.overrun",
         ["A write that is held back past the lease causes no violation.", "写入被延迟到租约过期之后，也不会造成违规。"],
-        ["The next buyer gets the lock, and the late write is based on an old read.", "下一个买家获得了锁，而迟到的写入基于过时的读取结果。"],
+        ["The next request gets the lock, and the late write is based on an old read.", "下一个请求获得了锁，而迟到的写入基于过时的读取结果。"],
         PROTECT_ROWS,
     ),
     required(
         "holder.lost-commit",
-        ["A lost reply to a COMMIT or a write causes no violation, also when the buyer tries again.", "COMMIT 或写入的响应丢失不会造成违规，即使买家随后重试。"],
+        ["A lost reply to a COMMIT or a write causes no violation, also when the user tries again.", "COMMIT 或写入的响应丢失不会造成违规，即使用户随后重试。"],
         ["The code takes the error for a rollback, and repeats the write or returns the unit to the stock.", "代码把该错误当作回滚，于是重复写入或把这一件退回库存。"],
         ["Look for the order before a retry or a compensation, and add a unique key on item and user.", "重试或补偿之前先查询订单，并在商品和用户上建唯一键。"],
     ),
     required(
         "holder.crash",
-        ["After an instance is killed during a purchase, every unit can be sold and no confirmed order is lost.", "实例在购买途中被杀死后，库存仍能全部售出，已确认的订单不丢失。"],
+        ["After an instance is killed during a request, there is no violation, and the item can still be used or sold out.", "实例在请求途中被杀死后没有违规，条目仍可使用或全部售出。"],
         ["A confirmed order is only in the memory of the instance for a time.", "已确认的订单有一段时间只存在于实例的内存中。"],
         ["Keep a queued order in Redis or a broker until it is stored.", "排队的订单在保存之前应留在 Redis 或消息队列中。"],
     ),
     required(
         "lock-server.slow",
-        ["While the lock's server does not answer there is no violation, and the sale continues afterwards.", "锁服务器无响应期间没有违规，恢复后秒杀继续。"],
+        ["While the lock's server does not answer there is no violation, and requests succeed again afterwards.", "锁服务器无响应期间没有违规，恢复后请求重新成功。"],
         FAILS_OPEN, FAIL_CLOSED,
     ),
     required(
         "lock-server.down",
-        ["While the lock's server is down there is no violation, and the sale continues afterwards.", "锁服务器宕机期间没有违规，恢复后秒杀继续。"],
+        ["While the lock's server is down there is no violation, and requests succeed again afterwards.", "锁服务器宕机期间没有违规，恢复后请求重新成功。"],
         FAILS_OPEN, FAIL_CLOSED,
     ),
     inherent(
         "lock-server.failover",
         ["A failover that loses the last writes of Redis causes no violation.", "故障转移丢失 Redis 最近的写入，也不会造成违规。"],
-        ["Redis replicates asynchronously, so a promoted replica can lack a lock or a deduction.", "Redis 的复制是异步的，被提升的从节点可能缺少锁或扣减记录。"],
+        ["Redis replicates asynchronously, so a promoted replica can lack a lock or a write.", "Redis 的复制是异步的，被提升的从节点可能缺少锁或某次写入。"],
         PROTECT_ROWS,
     ),
     required(
@@ -253,6 +257,16 @@ pub(super) const CAUSES: &[(Code, Pair, Pair)] = &[
         Code::ReadBeforeAcquire,
         ["A value from before the lock is used, or the first read has fixed the snapshot of the transaction.", "使用了加锁之前读到的值，或第一次读取已经固定了事务的快照。"],
         ["Acquire first. Then begin the transaction, and read again.", "先加锁，再开始事务并重新读取。"],
+    ),
+    (
+        Code::LocksDiffer,
+        ["Two endpoints guard the same rows with different locks, so they do not exclude each other.", "两个接口用不同的锁保护同一批数据，因此互不排斥。"],
+        SAME_LOCK,
+    ),
+    (
+        Code::OnlyOneLocks,
+        ["Two endpoints use the same rows, and only one of them locks.", "两个接口使用同一批数据，却只有一个加锁。"],
+        SAME_LOCK,
     ),
     (Code::WroteAfterTimeout, IGNORES_TIMEOUT, CHECK_ACQUIRE),
     (Code::WroteAfterError, FAILS_OPEN, FAIL_CLOSED),

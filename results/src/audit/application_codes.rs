@@ -3,15 +3,15 @@
 /// Calls `with_later_codes!` with these after the `others`.
 macro_rules! with_application_codes { ($($others:tt)+) => { with_later_codes! { $($others)+
     // The situation of a case in an application.
-    BuyersAtOnce: "buyers asked all instances for an item at once", "多个买家同时向所有实例购买同一商品";
-    SameBuyerAtOnce: "one buyer asked two instances at once", "同一买家同时请求两个实例";
-    RivalBuys: "a second buyer asked another instance while a command of the first was held back", "第一个买家的一条命令被扣住期间，第二个买家请求另一实例";
-    RivalBuysAtCommit: "a second buyer asked another instance while the COMMIT of the first was held back", "第一个买家的 COMMIT 被扣住期间，第二个买家请求另一实例";
-    SameBuyerBuys: "a buyer asked another instance while a command of their first request was held back", "买家第一个请求的一条命令被扣住期间，同一买家请求另一实例";
-    RivalWaits: "a second buyer waited while the write of the first was held back, within its lease", "第一个买家的写入在租约内被扣住，第二个买家在此期间等待";
-    RivalBuysAfterLease: "a second buyer came while the write of the first was held back past its lease", "第一个买家的写入被扣住至租约过期，随后第二个买家到来";
-    RivalBuysAfterFailover: "a second buyer came after a failover had lost what the first had written to Redis", "故障转移丢失了第一个买家写入 Redis 的内容，随后第二个买家到来";
-    CommitReplyLost: "the reply to a purchase's COMMIT or write was lost, and the sale went on", "一次购买的 COMMIT 或写入的响应丢失，随后秒杀继续";
+    BuyersAtOnce: "requests for one item went to all instances at once", "针对同一条目的多个请求同时发往所有实例";
+    SameBuyerAtOnce: "one user asked two instances at once", "同一用户同时请求两个实例";
+    RivalBuys: "a second request went to another instance while a command of the first was held back", "第一个请求的一条命令被扣住期间，第二个请求发往另一实例";
+    RivalBuysAtCommit: "a second request went to another instance while the COMMIT of the first was held back", "第一个请求的 COMMIT 被扣住期间，第二个请求发往另一实例";
+    SameBuyerBuys: "a user asked another instance while a command of their first request was held back", "用户第一个请求的一条命令被扣住期间，同一用户请求另一实例";
+    RivalWaits: "a second request waited while the write of the first was held back, within its lease", "第一个请求的写入在租约内被扣住，第二个请求在此期间等待";
+    RivalBuysAfterLease: "a second request came while the write of the first was held back past its lease", "第一个请求的写入被扣住至租约过期，随后第二个请求到来";
+    RivalBuysAfterFailover: "a second request came after a failover had lost what the first had written to Redis", "故障转移丢失了第一个请求写入 Redis 的内容，随后第二个请求到来";
+    CommitReplyLost: "the reply to a COMMIT or a write was lost, and further requests followed", "COMMIT 或写入的响应丢失，随后又有请求到来";
     KilledAtWrite: "instance {0} was killed before its last write, and started again", "实例 {0} 在最后一次写入之前被杀死，随后重新启动";
     ServerStalls: "{0} does not answer", "{0} 无响应";
     ServerResets: "{0} is down", "{0} 宕机";
@@ -35,8 +35,8 @@ macro_rules! with_application_codes { ($($others:tt)+) => { with_later_codes! { 
     // Why it was not decided, or does not apply.
     LeaseMayHaveEnded: "a lease may have ended meanwhile; state it in `lock.lease`, and repeat the check", "租约可能已在此期间过期；请用 `lock.lease` 说明租约时长后重新检查";
     LeaseMayBeLonger: "the lease may be longer than `lock.lease` states", "实际租约可能比 `lock.lease` 更长";
-    NeverContended: "no item was sold while its requests overlapped on two instances; raise the `ceiling`, if there is one", "没有商品在两个实例并发处理其请求时售出；如设置了 `ceiling`，请调高";
-    NoWriteSeen: "no write to the tables or keys of `remaining` and `orders` was seen; let these queries name the tables that a request writes, not views", "未看到对 `remaining` 和 `orders` 的表或键的写入；请让这两个查询使用请求实际写入的表，而不是视图";
+    NeverContended: "no item was changed while its requests overlapped on two instances; raise the `ceiling`, if there is one", "没有条目在两个实例并发处理其请求时被修改；如设置了 `ceiling`，请调高";
+    NoWriteSeen: "no write to the tables or keys of `remaining`, `orders` or `never` was seen; let these queries name the tables that a request writes, not views", "未看到对 `remaining`、`orders` 或 `never` 的表或键的写入；请让这些查询使用请求实际写入的表，而不是视图";
     StepNotReached: "the request did not send the command that was to be held back; see its reply and the logs, and repeat the check", "请求没有发送预定要扣住的命令；请查看其响应和日志后重新检查";
     NeedsCommand: "it needs the processes and proxies of a `command`", "该检查需要 `command` 启动的进程及其代理";
     NeedsManagedRedis: "it needs a managed Redis", "该检查需要托管的 Redis";
@@ -74,9 +74,9 @@ macro_rules! with_application_codes { ($($others:tt)+) => { with_later_codes! { 
     NotRebuilt: "no other instance rebuilt the entry within {0} s", "{0} 秒内没有其他实例重建该缓存项";
 
     // Further situations of a sale.
-    SameBuyerAfterLease: "a buyer asked again while their write was held back past its lease", "买家的写入被扣住至租约过期，随后同一买家再次请求";
-    SameBuyerAfterFailover: "a buyer asked again after a failover had lost what their request had written to Redis", "故障转移丢失了买家的请求写入 Redis 的内容，随后同一买家再次请求";
-    KilledInPurchase: "an instance was killed between the commands of a purchase, and started again", "实例在一次购买的两条命令之间被杀死，随后重新启动";
+    SameBuyerAfterLease: "a user asked again while their write was held back past its lease", "用户的写入被扣住至租约过期，随后同一用户再次请求";
+    SameBuyerAfterFailover: "a user asked again after a failover had lost what their request had written to Redis", "故障转移丢失了用户的请求写入 Redis 的内容，随后同一用户再次请求";
+    KilledInPurchase: "an instance was killed between the commands of a request, and started again", "实例在一个请求的两条命令之间被杀死，随后重新启动";
     OneAfterAnother: "the requests came one after another, without any overlap or fault", "请求依次到来，没有任何并发或故障";
 
     // What shows that a situation occurred.
@@ -89,7 +89,7 @@ macro_rules! with_application_codes { ($($others:tt)+) => { with_later_codes! { 
     RequestsWaited: "both requests waited for {0} ms, without a write", "两个请求都等待了 {0} 毫秒，没有写入";
     RequestsWrote: "the requests got as far as their writes within {0} ms", "请求在 {0} 毫秒内执行到了写入";
     SoldOut: "the item then sold out", "随后该商品售罄";
-    ItemsContended: "items that were sold while their requests overlapped on two instances: {0}", "{0} 个商品在两个实例并发处理其请求时售出";
+    ItemsContended: "items that were changed while their requests overlapped on two instances: {0}", "{0} 个条目在两个实例并发处理其请求时被修改";
     AdmittedAndLimited: "of one user's requests, {0} were admitted and {1} limited", "同一用户的请求中，{0} 个被放行，{1} 个被限流";
     AdmittedAgain: "the user was admitted in a later window", "该用户在之后的窗口中被放行";
     RebuiltWithinLimit: "rebuilds for that expiry: {0}", "该次过期引起 {0} 次重建";

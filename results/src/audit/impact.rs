@@ -72,6 +72,7 @@ const BLOCKED: &[Code] = &[
     Code::FreeKeyDenied,
     Code::DriverExited,
     Code::ItemStuck,
+    Code::ItemBlocked,
     Code::InstanceStuck,
     Code::LockWithoutTtl,
     Code::UnitsUnsold,

@@ -35,6 +35,17 @@ macro_rules! with_later_codes { ($($others:tt)+) => { codes! { $($others)+
         "释放操作报告锁未被持有，但锁仍被占用，{0} 被拒绝";
     NamesRejected: "{0} of {1} pairs of unusual names were rejected with an error, so they cannot collide: {2}",
         "{1} 对特殊名称中有 {0} 对被报错拒绝，因此不会冲突：{2}";
+
+    // Named requests of an application, and their invariants.
+    PairOnNewItem: "the requests were `{0}` and `{1}`, for a new item", "这两个请求是针对新条目的 `{0}` 和 `{1}`";
+    PairAfter: "the requests were `{0}` and `{1}`, for an item that had had {2}", "这两个请求是 `{0}` 和 `{1}`，条目此前已处理 {2}";
+    LocksDiffer: "`{0}` takes {1}, but `{2}` takes {3}", "`{0}` 获取 {1}，而 `{2}` 获取 {3}";
+    OnlyOneLocks: "`{0}` takes {1}, but `{2}` sends no lock command", "`{0}` 获取 {1}，而 `{2}` 没有发送加锁命令";
+    ItemAnswers: "later requests for the item were done or refused", "之后对该条目的请求均正常完成或被拒绝";
+    ItemBlocked: "later requests could not use the item for {0} s", "之后的请求在 {0} 秒内都无法使用该条目";
+    NamesNoUser: "the requests name no user", "请求不区分用户";
+    RejectedInSteps: "the second request is already rejected in its `steps`; to test that step, make it a `request`",
+        "第二个请求在 `steps` 中就被拒绝；若要测试该步骤，请把它设为 `request`";
 } }; }
 
 pub(super) use with_later_codes;

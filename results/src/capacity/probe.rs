@@ -94,7 +94,11 @@ fn load_one(
     let sale = record.as_ref().and_then(HttpRecord::sale);
     let (unloaded, is_behind) = (
         sale.and_then(|sale| sale.unloaded.as_ref()),
-        sale.is_some_and(|sale| fell_behind(sale, metrics.window_ns)),
+        sale.is_some_and(|sale| fell_behind(sale, metrics.window_ns))
+            || record
+                .iter()
+                .filter_map(HttpRecord::invariants)
+                .any(|log| log.lag_us > Some(log.settle_us)),
     );
     let backlog_grew = is_behind || service.is_some_and(|it| it.backlog_grew);
     let met =

@@ -15,7 +15,7 @@ use crate::http::request::{HttpRequest, on_two_instances};
 use crate::text::message::text;
 
 /// The most requests in the evidence of a violation.
-const SHOWN: usize = 6;
+pub(super) const SHOWN: usize = 6;
 
 pub(crate) fn check(mut tally: Tally, history: &History, anomaly: Anomaly) -> Finding {
     let Some(sale) = history.http_trial() else {

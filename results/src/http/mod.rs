@@ -1,10 +1,11 @@
-//! An application's sale, rate limiter or cache, as its replies and the controller's records show it.
+//! An application's trial, as its replies and the controller's records show it.
 //!
 //! Nothing is known about its locks, so there are no holds. See
 //! `docs/decisions/0023-applications.md`.
 
 pub(crate) mod balance;
 pub(crate) mod hold;
+pub(crate) mod invariants;
 pub(crate) mod limiter;
 pub(crate) mod rebuilds;
 pub(crate) mod record;

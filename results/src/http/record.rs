@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::fs::regular_file;
 use crate::http::hold::TracedHold;
+use crate::http::invariants::InvariantLog;
 use crate::http::limiter::quota::Quota;
 use crate::http::rebuilds::CacheLog;
 use crate::http::request::HttpRequest;
@@ -41,6 +42,8 @@ pub enum Log {
     Limiter(Quota),
     /// Of `http-cache`.
     Cache(CacheLog),
+    /// Of `http-invariant`.
+    Invariants(InvariantLog),
 }
 
 /// The terms and the rows of a sale.
@@ -110,6 +113,18 @@ impl HttpRecord {
         if let Log::Sale(log) = &self.log { Some(log) } else { None }
     }
 
+    /// Its log, if it is that of `http-invariant`.
+    pub const fn invariants(&self) -> Option<&InvariantLog> {
+        if let Log::Invariants(log) = &self.log { Some(log) } else { None }
+    }
+
+    /// The first item that breaks an invariant after `requests`, with a description.
+    pub fn broken_invariant(&self, requests: &[HttpRequest]) -> Option<(u32, String)> {
+        let log = self.invariants()?;
+        let (result, item) = log.broken().next()?;
+        Some((item, log.describe(result, self.first_item, item, requests)))
+    }
+
     /// The quota, if it is that of a rate limiter.
     pub const fn quota(&self) -> Option<&Quota> {
         if let Log::Limiter(quota) = &self.log { Some(quota) } else { None }
@@ -126,7 +141,7 @@ impl HttpRecord {
     }
 }
 
-/// The released format. It is a sale unless it has a `quota` or a `cache`.
+/// The released format. It is a sale unless it has a `quota`, a `cache` or `invariants`.
 #[derive(Default, Serialize, Deserialize)]
 struct Saved {
     first_item: u64,
@@ -139,6 +154,8 @@ struct Saved {
     quota: Option<Quota>,
     cache: Option<CacheLog>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    invariants: Option<InvariantLog>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
     lag_us: Option<u64>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     unloaded: Option<Unloaded>,
@@ -149,7 +166,11 @@ struct Saved {
 impl From<Saved> for HttpRecord {
     fn from(saved: Saved) -> Self {
         let Saved { stock, per_user, rows, unchanged_ms, lag_us, unloaded, .. } = saved;
-        let other = saved.quota.map(Log::Limiter).or(saved.cache.map(Log::Cache));
+        let other = saved
+            .quota
+            .map(Log::Limiter)
+            .or(saved.cache.map(Log::Cache))
+            .or(saved.invariants.map(Log::Invariants));
         let log = other.unwrap_or(Log::Sale(SaleLog {
             stock,
             per_user,
@@ -171,6 +192,7 @@ impl From<HttpRecord> for Saved {
                 Self { stock, per_user, rows, unchanged_ms, lag_us, unloaded, ..common }
             }
             Log::Limiter(quota) => Self { quota: Some(quota), ..common },
+            Log::Invariants(log) => Self { invariants: Some(log), ..common },
             Log::Cache(log) => Self { cache: Some(log), ..common },
         }
     }

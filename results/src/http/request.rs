@@ -39,6 +39,19 @@ pub struct HttpRequest {
     /// The version in the reply of a cache. 1 stands for any value that no update can have written.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub version: Option<NonZeroU32>,
+    /// Its position among the `requests` of a workload that has several.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub call: u8,
+    /// Whether one of its earlier steps failed or was rejected, so that it was not sent itself.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub ended_in_steps: bool,
+    /// For one of `requests`: the time from its scheduled start to `sent`.
+    #[serde(skip)]
+    pub lead_us: u32,
+}
+
+fn is_default<T: Default + PartialEq>(value: &T) -> bool {
+    *value == T::default()
 }
 
 impl HttpRequest {
@@ -53,6 +66,9 @@ impl HttpRequest {
             ended: sent,
             outcome: Outcome::Unknown,
             version: None,
+            call: 0,
+            ended_in_steps: false,
+            lead_us: 0,
         }
     }
 
@@ -65,6 +81,30 @@ impl HttpRequest {
     pub(crate) const fn of_event(&Event { arg: argument, op, at: sent, .. }: &Event) -> Self {
         let (item, instance) = ((argument >> 32) as u32 % ITEMS_MAX, (argument >> 56) as u8);
         Self { op, ..Self::new(item, argument as u32, instance, sent) }
+    }
+
+    /// The `arg` of the `Read` event that follows that event for one of `requests`. It exceeds every version.
+    pub fn call_argument(&self) -> u64 {
+        1 << 63
+            | u64::from(self.ended_in_steps) << 40
+            | u64::from(self.call) << 32
+            | u64::from(self.lead_us)
+    }
+
+    /// Adds what the `argument` of its `Read` event says.
+    #[expect(clippy::cast_possible_truncation, reason = "the casts select the fields")]
+    pub(crate) fn complete(&mut self, argument: u64) {
+        if let Ok(version) = argument.try_into() {
+            self.version = NonZeroU32::new(version);
+        } else {
+            (self.call, self.lead_us) = ((argument >> 32) as u8, argument as u32);
+            self.ended_in_steps = argument >> 40 & 1 == 1;
+        }
+    }
+
+    /// Whether it may have had an effect that no reply has confirmed.
+    pub const fn is_in_doubt(&self) -> bool {
+        !self.ended_in_steps && matches!(self.outcome, Outcome::Unknown | Outcome::Cancelled)
     }
 
     /// The event that precedes it.
@@ -96,8 +136,7 @@ pub(crate) fn read(
                 open.insert(event.op, HttpRequest::of_event(&event));
             }
             EventKind::Read => {
-                let version = event.arg.try_into().ok().and_then(NonZeroU32::new);
-                open.entry(event.op).and_modify(|request| request.version = version);
+                open.entry(event.op).and_modify(|request| request.complete(event.arg));
             }
             EventKind::Finish => {
                 let outcome = Outcome::from_code(event.arg).unwrap_or(Outcome::Unknown);

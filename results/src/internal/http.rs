@@ -2,6 +2,9 @@
 
 pub use crate::http::balance::{Anomaly, Balance, overlap};
 pub use crate::http::hold::{TracedCommand, TracedHold};
+pub use crate::http::invariants::{
+    BROKEN_INVARIANT, InvariantLog, QueryResult, races, rows_in_line,
+};
 pub use crate::http::limiter::excess::{Bound, Excess};
 pub use crate::http::limiter::quota::{Limiting, Quota, Scope};
 pub use crate::http::limiter::refill::{Edges, Refill};

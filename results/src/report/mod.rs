@@ -23,6 +23,7 @@ pub(crate) mod ranking;
 pub(crate) mod remarks;
 pub mod reporter;
 pub mod reporters;
+mod requests;
 mod side_columns;
 mod value;
 mod warnings;

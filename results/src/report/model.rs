@@ -19,7 +19,7 @@ use crate::report::group::{self, Group};
 use crate::report::hosts;
 use crate::report::remarks::remarks;
 pub(crate) use crate::report::value::Note;
-use crate::report::{environment, warnings};
+use crate::report::{environment, requests, warnings};
 use crate::run::decision::Decision;
 use crate::run::finding_summary::Place;
 use crate::run::{CellResult, RunResult};
@@ -193,6 +193,12 @@ impl<'r> Report<'r> {
                 Some(table) => table.groups.push(part),
                 None => tables.push(Table { head, outcomes: outcomes.len(), groups: vec![part] }),
             }
+        }
+        let named =
+            self.groups.iter().map(|group| (&*group.title, requests::rows(&group.cells, lang)));
+        let groups = named.filter(|(_, rows)| !rows.is_empty()).collect_vec();
+        if !groups.is_empty() {
+            tables.push(Table { head: requests::head(lang).into(), outcomes: 0, groups });
         }
         tables
     }

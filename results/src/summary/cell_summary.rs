@@ -106,6 +106,11 @@ impl<'a> CellSummary<'a> {
             let value = value.filter(|_| self.head.applicable);
             self.per_trial.entry(name.to_owned()).or_default().push(value);
         }
+        for (name, value) in
+            self.head.request_names().flat_map(|name| serving::of_request(&name, &trial.result))
+        {
+            self.per_trial.entry(name).or_default().push(value);
+        }
         self.latencies.merge(&latencies);
         self.trials.push(trial);
     }

@@ -7,8 +7,9 @@ use crate::metrics::deadlocks::Deadlocks;
 use crate::run::cell::CellHead;
 use crate::run::extension::serving::{
     DEADLOCK_MEDIAN_US, DEADLOCKED_SHARE, DEADLOCKS, EXPIRIES, FENCED_OFF, ORDERS, PEAK_STATEMENTS,
-    REJECTED_ORDERS, RELEASES, RELEASES_NOT_HELD, REQUESTS, SERVED, SERVER_UTILISATION,
-    SLO_ATTAINMENT, STALE_US, UNORDERED, UPDATES, WORKER_UTILISATION,
+    REJECTED_ORDERS, RELEASES, RELEASES_NOT_HELD, REQUEST_LATENCIES, REQUEST_RATES, REQUESTS,
+    SERVED, SERVER_UTILISATION, SLO_ATTAINMENT, STALE_US, UNORDERED, UPDATES, WORKER_UTILISATION,
+    request_key,
 };
 
 /// The entries of one trial for `CellResult::per_trial`. Rates and utilisations need the whole
@@ -63,4 +64,26 @@ pub(super) fn of_application(
     let names =
         [UNORDERED, REJECTED_ORDERS, EXPIRIES, PEAK_STATEMENTS, UPDATES, STALE_US].into_iter();
     names.filter(|_| head.is_application()).map(|name| (name, count(name))).collect()
+}
+
+/// The entries of one trial for the request with this `name`.
+pub(super) fn of_request(
+    name: &str,
+    result: &TrialResult,
+) -> impl Iterator<Item = (String, Option<f64>)> + use<> {
+    let figures = &result.figures;
+    let rates = REQUEST_RATES.map(|(metric, outcome)| {
+        let activity = figures.activity.as_ref().filter(|_| result.partial.is_none());
+        let count =
+            activity.and_then(|activity| activity.counts.get(&request_key(name, outcome.name())));
+        (
+            request_key(name, metric),
+            count.map(|count| *count as f64 * 1e9 / figures.window_ns.max(1) as f64),
+        )
+    });
+    let response = figures.latencies.get(&request_key(name, "response"));
+    let latencies = REQUEST_LATENCIES.map(|(metric, percentile)| {
+        (request_key(name, metric), response.and_then(|all| all.at(percentile)))
+    });
+    rates.into_iter().chain(latencies)
 }

@@ -15,10 +15,11 @@ use crate::trace::moment::{Moment, Sign};
 
 /// The timeline of `lanes` that are requests to an application.
 pub(super) fn moments(lanes: &[Lane], record: &HttpRecord, lang: Lang) -> Vec<Moment> {
-    let moment = |lane, event: &Event| {
+    let moment = |lane: usize, event: &Event| {
         let (sign, label, words) = match event.kind {
             EventKind::Write => {
-                let HttpRequest { buyer: count, instance, .. } = HttpRequest::of_event(event);
+                let mut request @ HttpRequest { buyer: count, instance, .. } =
+                    HttpRequest::of_event(event);
                 let count_instance = u32::from(instance) + 1;
                 let words = match record.users.get(&count) {
                     Some(name) => {
@@ -26,7 +27,15 @@ pub(super) fn moments(lanes: &[Lane], record: &HttpRecord, lang: Lang) -> Vec<Mo
                     }
                     None => text!(lang, "trace-buyer-asks", count, count_instance),
                 };
-                (Sign::Asked, lang.pick("request", "请求"), words)
+                let is_own = |other: &&Event| other.op == event.op && other.kind == EventKind::Read;
+                match record.invariants().zip(lanes[lane].events.iter().find(is_own)) {
+                    Some((log, read)) => {
+                        request.complete(read.arg);
+                        let name = log.name(request.call);
+                        (Sign::Asked, name, [plain(name), words].join(lang.colon()))
+                    }
+                    None => (Sign::Asked, lang.pick("request", "请求"), words),
+                }
             }
             EventKind::Finish if event.arg == Outcome::Granted as u64 => {
                 (Sign::Write, lang.pick("succeeded", "成功"), text!(lang, "trace-reply-sold"))
@@ -41,7 +50,7 @@ pub(super) fn moments(lanes: &[Lane], record: &HttpRecord, lang: Lang) -> Vec<Mo
             }
             _ => return None,
         };
-        Some(Moment { at: event.at, lane, key: 0, sign, words, label: label.into(), weight: 10 })
+        Some(Moment { at: event.at, lane, key: 0, sign, words, label: plain(label), weight: 10 })
     };
     let events = lanes.iter().enumerate().flat_map(|(index, it)| repeat(index).zip(&it.events));
     events.filter_map(|(lane, event)| moment(lane, event)).sorted_by_key(|it| it.at).collect()

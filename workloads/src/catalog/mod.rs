@@ -6,6 +6,7 @@ use crate::workload::Entry;
 mod cache_rebuild;
 mod concurrency_limit;
 mod http_cache;
+mod http_invariant;
 mod http_rate_limit;
 mod http_sale;
 mod lock_only;
@@ -20,7 +21,7 @@ mod transfer;
 
 /// The workloads of an application.
 pub(crate) static OVER_HTTP: &[&Entry] =
-    &[&http_sale::ENTRY, &http_rate_limit::ENTRY, &http_cache::ENTRY];
+    &[&http_sale::ENTRY, &http_rate_limit::ENTRY, &http_cache::ENTRY, &http_invariant::ENTRY];
 
 /// Every workload of a lock, in display order.
 pub static WORKLOADS: &[&Entry] = &[

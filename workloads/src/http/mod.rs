@@ -2,7 +2,9 @@
 //! and statements for the controller.
 
 pub(crate) mod briefing;
+pub(crate) mod call;
 mod field;
+pub(crate) mod invariant;
 mod request;
 pub(crate) mod rules;
 pub(crate) mod sender;
@@ -22,10 +24,11 @@ use std::time::Duration;
 use async_trait::async_trait;
 use results::history::event::Outcome;
 use results::history::trial::Check;
-use results::internal::http::{Anomaly, LOCK_OUT, STALE_READ};
+use results::internal::http::{Anomaly, BROKEN_INVARIANT, LOCK_OUT, STALE_READ};
 use serde::Serialize;
 use serde_json::Value;
-use strategies::internal::application::{Admission, variables};
+use strategies::clock::Moment;
+use strategies::internal::application::{Admission, mask, variables};
 use strategies::options;
 use strategies::strategy::OptionError;
 
@@ -36,6 +39,7 @@ use crate::register::{RegisterError, RegisterSetup};
 use crate::session::Session;
 use crate::workload::Workload;
 use briefing::Briefing;
+use call::Call;
 use request::Template;
 use rules::Rules;
 use sender::{Requests, Sender};
@@ -57,9 +61,8 @@ pub struct HttpWorkload {
     filled: Value,
     /// What the application promises.
     pub terms: Terms,
-    template: Template,
+    calls: Vec<Call>,
     login: Vec<Step>,
-    rules: Rules,
     /// What the controller runs, in order.
     pub statements: Vec<Statement>,
     tickets: Tickets,
@@ -72,10 +75,22 @@ pub struct HttpWorkload {
 impl HttpWorkload {
     /// The workload with the `common` options and its `own`, which have the other parts.
     pub(crate) fn build(
-        mut common: Common,
+        common: Common,
         own: &impl Serialize,
         terms: Terms,
         rules: Rules,
+        statements: Vec<Statement>,
+    ) -> Result<Box<dyn Workload>, OptionError> {
+        let calls = vec![Call::single(&common, rules)?];
+        Self::with_calls(common, own, terms, calls, statements)
+    }
+
+    /// Like [`Self::build`], with `calls` in place of the common `request`.
+    pub(crate) fn with_calls(
+        mut common: Common,
+        own: &impl Serialize,
+        terms: Terms,
+        calls: Vec<Call>,
         statements: Vec<Statement>,
     ) -> Result<Box<dyn Workload>, OptionError> {
         if common.timeout.0.is_zero() {
@@ -83,22 +98,23 @@ impl HttpWorkload {
         }
         let (briefing, parts) =
             (common.briefing.take(), [options::filled(&common), options::filled(own)]);
-        let filled =
-            parts.iter().filter_map(Value::as_object).flatten().filter(|it| !it.1.is_null());
+        let filled = parts.iter().filter_map(Value::as_object).flatten().filter(|(name, value)| {
+            !value.is_null() && (*name != "request" || terms.mix().is_none())
+        });
         let reset = Statement::list("reset", &common.reset, Some(&[]))?;
         let mut workload = Self {
             filled: filled.map(|(name, value)| (name, value.clone())).collect(),
-            template: Template::new(&common.main_step())?,
             login: Step::list("login", common.login.as_deref().unwrap_or_default())?,
             statements: [reset, Statement::list("each-user", &common.each_user, None)?, statements]
                 .concat(),
             tickets: Tickets::new(
                 &terms,
+                &calls,
                 briefing.as_ref().and_then(|briefing| briefing.hot_buyers),
             ),
             common,
             terms,
-            rules,
+            calls,
             trial: None,
             admission: Cell::new(None),
         };
@@ -116,12 +132,20 @@ impl HttpWorkload {
         }
         if let Some(name) = self.columns().find(|it| *it != USER && self.users().is_none()) {
             let remedy = "use item, user and uuid, capture it in `login`, or add `users`, a CSV file with that column";
-            return invalid("request", format!("`{name}` is not a variable; {remedy}"));
+            let call = self.calls.iter().find(|call| call.variables().any(|own| own == name));
+            return invalid(
+                &call.unwrap_or(&self.calls[0]).path(),
+                format!("`{name}` is not a variable; {remedy}"),
+            );
         }
         let problem = match (&self.terms, self.names_item(), self.names_user()) {
-            (Terms::Sale { .. } | Terms::Cache { versioning: Some(_), .. }, false, _) => {
-                "the request must name the item; put {{item}} in it"
-            }
+            (
+                Terms::Sale { .. }
+                | Terms::Invariants(_)
+                | Terms::Cache { versioning: Some(_), .. },
+                false,
+                _,
+            ) => "the request must name the item; put {{item}} in it",
             (Terms::Limit { .. }, true, _) => "a rate limiter has no {{item}}; write a constant",
             (Terms::Limit { quota, .. }, _, false) if !quota.is_shared() => {
                 "the request names no user; put {{user}} in it, or set `per` to address or everyone"
@@ -131,20 +155,31 @@ impl HttpWorkload {
             }
             _ => return Ok(()),
         };
-        invalid("request", problem)
+        invalid(&self.call_without_item().unwrap_or(&self.calls[0]).path(), problem)
+    }
+
+    fn call_without_item(&self) -> Option<&Call> {
+        self.calls.iter().find(|call| call.variables().all(|name| name != "item"))
+    }
+
+    /// Whether a request has earlier steps.
+    pub fn has_steps(&self) -> bool {
+        self.calls.iter().any(|call| !call.steps.is_empty())
     }
 
     /// Whether its request has the variable `item`.
     pub fn names_item(&self) -> bool {
-        self.template.variables().any(|name| name == "item")
+        self.call_without_item().is_none()
     }
 
     /// Whether its request differs between users.
     pub fn names_user(&self) -> bool {
         self.has_login()
+            || self.has_steps()
             || self
-                .template
-                .variables()
+                .calls
+                .iter()
+                .flat_map(Call::variables)
                 .any(|name| name != "item" && (name != UUID || self.users().is_some()))
     }
 
@@ -156,7 +191,11 @@ impl HttpWorkload {
     /// Its requests in the order of sending.
     fn templates(&self) -> impl Iterator<Item = &Template> {
         let update = self.terms.versioning().map(|versioning| &versioning.update.template);
-        self.login.iter().map(|step| &step.template).chain([&self.template]).chain(update)
+        self.login
+            .iter()
+            .map(|step| &step.template)
+            .chain(self.calls.iter().flat_map(Call::templates))
+            .chain(update)
     }
 
     /// The statements of `option`.
@@ -167,21 +206,25 @@ impl HttpWorkload {
     /// The variables of a user that it uses, with repetitions.
     pub fn columns(&self) -> impl Iterator<Item = &str> {
         let statements = self.statements_of("each-user").flat_map(|it| variables(&it.text));
-        let uncaptured = self.templates().enumerate().flat_map(move |(index, template)| {
-            template
-                .variables()
-                .filter(move |name| index <= self.login.len() || *name != VERSION)
-                .filter(move |name| !self.login.iter().take(index).any(|step| step.captures(name)))
-        });
+        let update = self
+            .terms
+            .versioning()
+            .into_iter()
+            .flat_map(|versioning| versioning.update.template.variables());
+        let later = self
+            .calls
+            .iter()
+            .flat_map(Call::variables)
+            .chain(update.filter(|name| *name != VERSION));
+        let uncaptured = Step::open_variables(&self.login, later);
         uncaptured.chain(statements).filter(|name| !["item", UUID].contains(name))
     }
 
     /// A client for the instances in `briefing`.
     pub fn sender(&self, briefing: &Briefing, timeout: Duration) -> Result<Sender, String> {
         let requests = Requests {
-            template: self.template.clone(),
+            calls: self.calls.clone(),
             login: self.login.clone(),
-            rules: self.rules.clone(),
             versioning: self.terms.versioning().cloned(),
         };
         Sender::new(requests, briefing, timeout)
@@ -206,13 +249,16 @@ impl HttpWorkload {
 
     /// The option whose rules give `outcome`, if it has any.
     pub fn rule_for(&self, outcome: Outcome) -> Option<&'static str> {
-        self.rules.option_for(outcome)
+        self.calls.iter().find_map(|call| call.rules.option_for(outcome))
     }
 
     /// The requests that each arrival causes on average.
     pub fn requests_per_arrival(&self) -> f64 {
         let repeated = (0..self.terms.users()).filter(|it| self.tickets.repeats((*it).into()));
-        1.0 + repeated.count() as f64 / f64::from(self.terms.users())
+        let weights = self.calls.iter().map(|call| f64::from(call.weight));
+        let steps = self.calls.iter().map(|call| f64::from(call.weight) * call.steps.len() as f64);
+        1.0 + steps.sum::<f64>() / weights.sum::<f64>()
+            + repeated.count() as f64 / f64::from(self.terms.users())
     }
 
     /// Whether a ceiling can delay its requests.
@@ -269,21 +315,37 @@ impl Workload for HttpWorkload {
 
     async fn operate(&self, op: &Op, session: &mut Session) -> Outcome {
         let Some((briefing, sender)) = &self.trial else { return Outcome::Error };
-        let admission = match self.admission.take() {
+        // A connection that was reserved for this request could be the one that its steps need.
+        let paced = self.admission.take().filter(|_| !self.has_steps());
+        let mut purchase = self.tickets.purchase(op, briefing);
+        let item = briefing.first_item + u64::from(purchase.item);
+        let mut prepared = sender.prepare(item, &briefing.users, &purchase).await;
+        let admission = match paced {
             Some(admission) => admission,
             None => sender.admit().await,
         };
-        let purchase = self.tickets.purchase(op, briefing);
-        let item = briefing.first_item + u64::from(purchase.item);
-        let request = sender.request(item, &briefing.users, &purchase);
+        let request = sender.request(item, &briefing.users, &purchase, &prepared);
+        purchase.sent = Moment::now().0;
         session.record_request(op, &purchase);
-        let answer = sender.send(admission, purchase.instance, request).await;
+        if self.terms.mix().is_some() {
+            purchase.ended_in_steps = prepared.stop.is_some();
+            purchase.lead_us =
+                (purchase.sent.saturating_sub(op.intended) / 1_000).try_into().unwrap_or(u32::MAX);
+            session.record_detail(op, purchase.call_argument());
+        }
+        let mut answer = match prepared.stop.take() {
+            Some((_, answer)) => answer,
+            None => sender.send(admission, &purchase, request).await,
+        };
         if matches!(answer.outcome, Outcome::Error | Outcome::Unknown) {
+            answer.hide(&mask(&[], prepared.tokens()));
             let shown = sender.show(&answer).replace(&item.to_string(), "{{item}}");
+            let shown =
+                answer.failed_step.iter().fold(shown, |reply, step| format!("{step}: {reply}"));
             session.record_failed_request(answer.reply.as_ref().map(|it| it.status), &shown);
         }
         if let Some(version) = answer.version {
-            session.record_version(op, version);
+            session.record_detail(op, version.get().into());
         }
         match answer.outcome {
             Outcome::Granted => session.count_successful_request(),
@@ -305,7 +367,7 @@ impl Workload for HttpWorkload {
         match self.terms {
             Terms::Sale { .. } => vec![Check::Oversell, Check::LostUpdate],
             Terms::Limit { .. } => vec![Check::OverAdmission],
-            Terms::Cache { rebuild: None, .. } => Vec::new(),
+            Terms::Cache { rebuild: None, .. } | Terms::Invariants(_) => Vec::new(),
             Terms::Cache { .. } => vec![Check::DuplicateRebuild],
         }
     }
@@ -316,6 +378,7 @@ impl Workload for HttpWorkload {
             self.terms.per_user().map(|_| Anomaly::DuplicateOrder.name()),
             self.terms.quota().map(|_| LOCK_OUT),
             self.terms.stale_for().map(|_| STALE_READ),
+            self.terms.mix().map(|_| BROKEN_INVARIANT),
         ];
         names.into_iter().flatten().map(|name| (name.to_owned(), Value::Null)).collect()
     }

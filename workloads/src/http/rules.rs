@@ -2,7 +2,7 @@
 
 use results::history::event::Outcome;
 use serde_json::{Map, Value};
-use strategies::internal::application::{Reply, Several};
+use strategies::internal::application::{HeaderName, Reply, Several};
 use strategies::strategy::OptionError;
 
 use super::field::field;
@@ -14,6 +14,8 @@ use crate::range::invalid;
 enum Condition {
     Status(Vec<u64>),
     Contains(Vec<String>),
+    /// A header, and texts that it may contain.
+    Header(HeaderName, Vec<String>),
     /// The steps of a path, and its values as text.
     Field(Vec<String>, Vec<String>),
 }
@@ -57,6 +59,11 @@ impl Rules {
         let mut last_read = None;
         let mut holds = |condition: &'a Condition| match condition {
             Condition::Status(codes) => codes.contains(&reply.status.into()),
+            Condition::Header(name, words) => reply
+                .headers
+                .get_all(name)
+                .iter()
+                .any(|value| has(&String::from_utf8_lossy(value.as_bytes()), words)),
             // JSON may escape any character.
             Condition::Contains(words) => {
                 has(&String::from_utf8_lossy(&reply.body), words)
@@ -97,6 +104,9 @@ fn condition(key: &str, value: &Value) -> Result<Condition, String> {
         return Err(format!("`{key}` takes a value, or a list of values"));
     }
     let texts = values.iter().map(as_text);
+    if let Some(Ok(name)) = key.strip_prefix("header.").map(str::parse) {
+        return Ok(Condition::Header(name, texts.collect()));
+    }
     match key {
         "status" => {
             let codes = texts.map(|it| it.parse().ok().filter(|code| (100..600).contains(code)));

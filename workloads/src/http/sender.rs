@@ -15,8 +15,8 @@ use strategies::internal::application::{
 };
 
 use super::briefing::Briefing;
+use super::call::Call;
 use super::request::Template;
-use super::rules::Rules;
 use super::steps::{Step, possible_tokens};
 use super::users::{USER, UserSession, Users};
 use super::versioning::{VERSION, Versioning};
@@ -32,18 +32,16 @@ const VOLATILE: [&str; 6] = ["timestamp", "time", "path", "trace", "traceId", "r
 pub struct Sender {
     client: Client,
     limiter: Option<Limiter>,
-    template: Template,
+    calls: Vec<Call>,
     login: Vec<Step>,
-    rules: Rules,
     versioning: Option<Versioning>,
     mask: Mask,
 }
 
 /// The requests of a workload, and the rules for their replies.
 pub(super) struct Requests {
-    pub(super) template: Template,
+    pub(super) calls: Vec<Call>,
     pub(super) login: Vec<Step>,
-    pub(super) rules: Rules,
     pub(super) versioning: Option<Versioning>,
 }
 
@@ -58,6 +56,17 @@ pub struct Answer {
     pub outcome: Outcome,
     /// The version that a cache has served.
     pub version: Option<NonZeroU32>,
+    /// Says which earlier step has failed, if the reply is that of a step.
+    pub failed_step: Option<String>,
+}
+
+/// What the steps of a request have left.
+#[derive(Clone, Default)]
+pub struct Prepared {
+    /// `None` if there are no steps.
+    pub session: Option<UserSession>,
+    /// The step that failed or was rejected, without secrets, and the result that it gives the request.
+    pub stop: Option<(String, Answer)>,
 }
 
 /// Why a user could not log in, without secrets.
@@ -81,7 +90,28 @@ fn filled(
     })
 }
 
+impl Prepared {
+    pub(super) fn tokens(&self) -> impl Iterator<Item = String> {
+        self.session.iter().flat_map(UserSession::tokens).map(str::to_owned)
+    }
+}
+
 impl Answer {
+    fn absorb_into(&self, step: &Step, session: &mut UserSession) -> Result<(), String> {
+        step.absorb(self.reply.as_ref().map_err(|_| text!("app-probe-no-reply"))?, session)
+    }
+
+    fn possible_tokens(&self) -> impl Iterator<Item = String> {
+        self.reply.iter().filter(|reply| reply.status < 400).flat_map(possible_tokens)
+    }
+
+    /// Removes the secrets of `mask` from its reply.
+    pub(super) fn hide(&mut self, mask: &Mask) {
+        if let Ok(reply) = &mut self.reply {
+            reply.body = mask.apply(&String::from_utf8_lossy(&reply.body)).into();
+        }
+    }
+
     /// Whether an instance that is still starting could have caused it.
     pub fn is_unavailable(&self) -> bool {
         self.reply.as_ref().map_or_else(Failure::may_pass, |reply| reply.status >= 500)
@@ -90,12 +120,15 @@ impl Answer {
 
 impl Sender {
     pub(super) fn new(
-        Requests { mut template, mut login, rules, mut versioning }: Requests,
+        Requests { mut calls, mut login, mut versioning }: Requests,
         briefing: &Briefing,
         timeout: Duration,
     ) -> Result<Self, String> {
         let Briefing { urls, ca, ceiling, expanded, secrets, users, .. } = briefing;
-        template.expand(expanded);
+        for call in &mut calls {
+            call.template.expand(expanded);
+            call.steps.iter_mut().for_each(|step| step.template.expand(expanded));
+        }
         for step in
             login.iter_mut().chain(versioning.as_mut().map(|versioning| &mut versioning.update))
         {
@@ -104,15 +137,40 @@ impl Sender {
         let client = Client::new(urls, ca.as_deref(), timeout)?;
         let limiter =
             ceiling.map(|ceiling| Limiter::new(ceiling, urls.len(), !briefing.is_open_loop));
-        Ok(Self {
-            client,
-            limiter,
-            template,
-            login,
-            rules,
-            versioning,
-            mask: mask(secrets, users.secrets()),
-        })
+        Ok(Self { client, limiter, calls, login, versioning, mask: mask(secrets, users.secrets()) })
+    }
+
+    fn call(&self, wanted: &HttpRequest) -> &Call {
+        &self.calls[usize::from(wanted.call)]
+    }
+
+    /// Sends the steps of the `wanted` request.
+    pub async fn prepare(&self, item: u64, users: &Users, wanted: &HttpRequest) -> Prepared {
+        let (Call { name, steps, .. }, mut prepared) = (self.call(wanted), Prepared::default());
+        for (count, step) in (1..).zip(steps) {
+            let session = prepared.session.get_or_insert_with(|| {
+                users.session(wanted.buyer, wanted.instance).cloned().unwrap_or_default()
+            });
+            let request = filled(&step.template, item, users, wanted.buyer, session);
+            let mut answer = self.send(self.admit().await, wanted, request.clone()).await;
+            let Err(why) = answer.absorb_into(step, session) else { continue };
+            let own = mask(&[], prepared.tokens().chain(answer.possible_tokens()));
+            answer.hide(&own);
+            if !matches!(answer.outcome, Outcome::Refused | Outcome::Denied) {
+                answer.failed_step = Some(text!("invariant-step-failed", count, name, why));
+                answer.outcome = Outcome::Error;
+            }
+            let sent = request.map(|request| {
+                self.show_request(&Request {
+                    target: own.apply(&request.target),
+                    body: own.apply(&request.body),
+                    ..request
+                })
+            });
+            prepared.stop = Some((sent.unwrap_or_default(), answer));
+            break;
+        }
+        prepared
     }
 
     /// The `wanted` request of one of `users`, for the item with this number.
@@ -121,15 +179,24 @@ impl Sender {
         item: u64,
         users: &Users,
         wanted: &HttpRequest,
+        prepared: &Prepared,
     ) -> Result<Request, Failure> {
-        let none = UserSession::default();
+        let session =
+            prepared.session.as_ref().or_else(|| users.session(wanted.buyer, wanted.instance));
         filled(
-            &self.template,
+            &self.call(wanted).template,
             item,
             users,
             wanted.buyer,
-            users.session(wanted.buyer, wanted.instance).unwrap_or(&none),
+            session.unwrap_or(&UserSession::default()),
         )
+    }
+
+    /// Adds the tokens that are `prepared` to its own mask and to the `shared` one.
+    pub fn keep_secret(&self, prepared: &Prepared, shared: &Mask) {
+        for mask in [&self.mask, shared].into_iter().filter(|_| prepared.session.is_some()) {
+            add_tokens(mask, prepared.tokens());
+        }
     }
 
     /// Like [`Self::request`], for the `update` that writes `version`; `None` if there is none.
@@ -175,18 +242,13 @@ impl Sender {
         let mut session = UserSession::default();
         for (count, step) in (1..).zip(&self.login) {
             let request = filled(&step.template, 0, users, buyer, &session);
-            let answer = self.send(self.admit().await, instance, request.clone()).await;
-            let absorbed = answer
-                .reply
-                .as_ref()
-                .map_err(|_| text!("app-probe-no-reply"))
-                .and_then(|reply| step.absorb(reply, &mut session));
+            let answer = self
+                .send(self.admit().await, &HttpRequest::new(0, buyer, instance, 0), request.clone())
+                .await;
+            let absorbed = answer.absorb_into(step, &mut session);
             for mask in [&self.mask, shared] {
-                let doubtful = answer
-                    .reply
-                    .iter()
-                    .filter(|reply| absorbed.is_err() && reply.status < 400)
-                    .flat_map(possible_tokens);
+                let doubtful =
+                    absorbed.is_err().then(|| answer.possible_tokens()).into_iter().flatten();
                 add_tokens(mask, session.secrets().map(str::to_owned).chain(doubtful));
             }
             if let Err(why) = absorbed {
@@ -210,18 +272,19 @@ impl Sender {
         }
     }
 
-    /// Sends `request` to the instance with this index.
+    /// Sends `request` as the `wanted` one.
     pub async fn send(
         &self,
         _admission: Admission,
-        instance: u8,
+        wanted: &HttpRequest,
         request: Result<Request, Failure>,
     ) -> Answer {
         let reply = match request {
-            Ok(request) => self.client.send(instance.into(), request).await,
+            Ok(request) => self.client.send(wanted.instance.into(), request).await,
             Err(failure) => Err(failure),
         };
-        let matched = reply.as_ref().map(|it| self.rules.matching(it)).unwrap_or_default();
+        let matched =
+            reply.as_ref().map(|reply| self.call(wanted).rules.matching(reply)).unwrap_or_default();
         let outcome = match (&reply, &matched[..]) {
             (Err(Failure::NotSent(_)), _) => Outcome::Error,
             (_, [(_, outcome)]) => *outcome,
@@ -233,7 +296,13 @@ impl Sender {
             .zip(reply.as_ref().ok())
             .filter(|_| outcome == Outcome::Granted);
         let version = served.and_then(|(versioning, reply)| versioning.version(reply));
-        Answer { reply, matched: matched.into_iter().map(|it| it.0).collect(), outcome, version }
+        Answer {
+            reply,
+            matched: matched.into_iter().map(|it| it.0).collect(),
+            outcome,
+            version,
+            failed_step: None,
+        }
     }
 
     /// `request` in one line, without headers and secrets.
@@ -243,7 +312,7 @@ impl Sender {
 
     /// The status and the start of the body, or the failure, without secrets.
     pub fn show(&self, answer: &Answer) -> String {
-        let Reply { status, body, .. } = match &answer.reply {
+        let Reply { status, body, headers } = match &answer.reply {
             Ok(reply) => reply,
             Err(failure) => return self.mask.apply(&failure.to_string()),
         };
@@ -252,6 +321,12 @@ impl Sender {
                 fields.retain(|name, _| !VOLATILE.contains(&name.as_str()));
                 Value::Object(fields).to_string().into()
             }
+            // The query of a redirect may have a token.
+            _ if body.is_empty() => headers
+                .get("location")
+                .and_then(|target| target.to_str().ok()?.split(['?', '#', ';']).next())
+                .unwrap_or_default()
+                .into(),
             _ => String::from_utf8_lossy(body),
         };
         format!("{status} {}", self.excerpt(&text)).trim().to_owned()

@@ -80,6 +80,15 @@ impl From<&str> for WrittenStep {
 }
 
 impl Common {
+    /// `step` with these headers, unless it has its own of the same name.
+    pub(super) fn add_headers(&self, step: WrittenStep) -> WrittenStep {
+        let headers = self.headers.clone().into_iter().chain(step.headers);
+        WrittenStep {
+            headers: headers.map(|(name, value)| (name.to_lowercase(), value)).collect(),
+            ..step
+        }
+    }
+
     /// The request that is measured.
     pub(super) fn main_step(&self) -> WrittenStep {
         let Self { request, headers, json, form, .. } = self.clone();

@@ -60,7 +60,7 @@ impl Statement {
     }
 
     /// `allowed` are the variables that it may use; `None` for those of a user.
-    fn new(
+    pub(super) fn new(
         option: &'static str,
         written: &Written,
         allowed: Option<&[&str]>,
@@ -95,7 +95,8 @@ impl Statement {
         }
     }
 
-    pub(crate) fn uses(&self, name: &str) -> bool {
+    /// Whether it has the variable `name`.
+    pub fn uses(&self, name: &str) -> bool {
         variables(&self.text).any(|it| it == name)
     }
 }

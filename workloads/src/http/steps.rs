@@ -73,8 +73,18 @@ impl Step {
         Ok(Self { template: Template::new(written)?, expect, captures })
     }
 
-    pub(super) fn captures(&self, variable: &str) -> bool {
-        self.captures.iter().any(|(name, _)| name == variable)
+    /// The variables of `steps` and the `later` ones, without those that an earlier step captures.
+    pub(super) fn open_variables<'a>(
+        steps: &'a [Self],
+        later: impl Iterator<Item = &'a str>,
+    ) -> impl Iterator<Item = &'a str> {
+        let is_open = move |count: usize, variable: &str| {
+            steps[..count].iter().flat_map(|step| &step.captures).all(|(name, _)| name != variable)
+        };
+        let own = steps.iter().enumerate().flat_map(move |(index, step)| {
+            step.template.variables().filter(move |name| is_open(index, name))
+        });
+        own.chain(later.filter(move |name| is_open(steps.len(), name)))
     }
 
     /// Adds the cookies and values of `reply` to `session`, or says why the step has failed.

@@ -2,8 +2,9 @@
 
 use std::time::Duration;
 
-use results::internal::http::{CacheLog, Log, Quota, SaleLog, Updates};
+use results::internal::http::{CacheLog, InvariantLog, Log, Quota, SaleLog, Updates};
 
+use super::invariant::Invariant;
 use super::versioning::Versioning;
 
 /// An audit needs this many users of a rate limiter, because it uses each once.
@@ -43,6 +44,35 @@ pub enum Terms {
         /// How its value is changed and read.
         versioning: Option<Box<Versioning>>,
     },
+    /// `http-invariant`.
+    Invariants(Mix),
+}
+
+/// Named requests, and what they must never cause.
+#[derive(Clone)]
+pub struct Mix {
+    /// The name of each call.
+    pub names: Vec<String>,
+    /// The invariants.
+    pub never: Vec<Invariant>,
+    /// The most requests for one item.
+    pub per_item: u32,
+    /// How long the data must stay unchanged before it is checked.
+    pub settle: Duration,
+}
+
+impl Mix {
+    /// The numbers of its calls.
+    pub fn calls(&self) -> impl Iterator<Item = u8> + Clone + use<> {
+        (0..=u8::MAX).take(self.names.len())
+    }
+
+    /// The requests for successive items under load. The first item reaches its limit. The others
+    /// get few, because many races need a new item.
+    pub fn batch(&self) -> [u32; 5] {
+        let few = self.per_item.min(3);
+        [self.per_item, few, few, few, few]
+    }
 }
 
 impl Terms {
@@ -53,6 +83,7 @@ impl Terms {
             Self::Limit { users, quota } if quota.is_shared() => users,
             Self::Limit { users, .. } => users.max(FRESH_USERS),
             Self::Cache { .. } => 1,
+            Self::Invariants(ref mix) => mix.per_item,
         }
     }
 
@@ -64,6 +95,11 @@ impl Terms {
     /// The units of each item of a sale.
     pub const fn stock(&self) -> Option<u32> {
         if let Self::Sale { stock, .. } = self { Some(*stock) } else { None }
+    }
+
+    /// Those of `http-invariant`.
+    pub const fn mix(&self) -> Option<&Mix> {
+        if let Self::Invariants(mix) = self { Some(mix) } else { None }
     }
 
     /// The quota of a rate limiter.
@@ -82,7 +118,11 @@ impl Terms {
 
     /// How long the effect of a request may follow its reply.
     pub const fn settle(&self) -> Duration {
-        if let Self::Sale { settle, .. } = self { *settle } else { Duration::from_secs(2) }
+        if let Self::Sale { settle, .. } | Self::Invariants(Mix { settle, .. }) = self {
+            *settle
+        } else {
+            Duration::from_secs(2)
+        }
     }
 
     /// The log of a trial, before anything has happened.
@@ -92,6 +132,11 @@ impl Terms {
                 Log::Sale(SaleLog { stock, per_user, ..SaleLog::default() })
             }
             Self::Limit { quota, .. } => Log::Limiter(quota),
+            Self::Invariants(ref mix) => Log::Invariants(InvariantLog {
+                requests: mix.names.clone(),
+                settle_us: nanos(mix.settle) / 1_000,
+                ..InvariantLog::default()
+            }),
             Self::Cache { allowed, .. } => {
                 let updates = self
                     .stale_for()

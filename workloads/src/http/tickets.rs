@@ -5,11 +5,14 @@
 
 use std::cell::Cell;
 
+use rand::SeedableRng as _;
+use rand::seq::IndexedRandom as _;
+use rand_xoshiro::SplitMix64;
 use results::internal::http::{HttpRequest, Scope};
-use strategies::clock::Moment;
 
 use super::briefing::Briefing;
-use super::terms::Terms;
+use super::call::Call;
+use super::terms::{Mix, Terms};
 use crate::op::{Attempt, Op};
 
 /// With `per-user`, one in this many buyers submits once too often.
@@ -18,9 +21,13 @@ const REPEATING: u64 = 5;
 /// The tickets of one thread.
 #[derive(Debug)]
 pub(super) struct Tickets {
-    /// The requests for each item of a sale.
+    /// The requests for each item of a sale, or for each batch of items.
     buyers: Option<u64>,
     per_user: Option<u64>,
+    /// For each ticket of a batch, its item within the batch.
+    batch: Vec<u64>,
+    /// Each call as often as its weight says.
+    calls: Vec<u8>,
     /// Who has one quota of a rate limiter.
     scope: Scope,
     /// Under closed-loop load: how many were drawn, and one that is to be submitted again.
@@ -29,10 +36,18 @@ pub(super) struct Tickets {
 }
 
 impl Tickets {
-    pub(super) fn new(terms: &Terms, hot_buyers: Option<u64>) -> Self {
+    pub(super) fn new(terms: &Terms, calls: &[Call], hot_buyers: Option<u64>) -> Self {
+        let sizes = (0..).zip(terms.mix().into_iter().flat_map(Mix::batch));
+        let batch: Vec<_> = sizes.flat_map(|(item, size)| (0..size).map(move |_| item)).collect();
         Self {
             buyers: matches!(terms, Terms::Sale { .. })
-                .then(|| hot_buyers.unwrap_or(terms.users().into())),
+                .then(|| hot_buyers.unwrap_or(terms.users().into()))
+                .or(terms.mix().map(|_| batch.len() as u64)),
+            batch,
+            calls: (0..)
+                .zip(calls)
+                .flat_map(|(number, call)| (0..call.weight).map(move |_| number))
+                .collect(),
             per_user: terms.per_user().map(u64::from),
             scope: terms.quota().map(|quota| quota.per).unwrap_or_default(),
             drawn: Cell::new(0),
@@ -71,6 +86,12 @@ impl Tickets {
         let (ticket, again) = self.draw(op, briefing.closed);
         let (urls, items) = (briefing.urls.len() as u64, u64::from(briefing.items));
         let (item, user) = match self.buyers {
+            Some(size) if !self.batch.is_empty() => {
+                let count = self.batch[self.batch.len() - 1] + 1;
+                let item = ticket / size * count + self.batch[(ticket % size) as usize];
+                // Every other item has one user, who races with themselves.
+                (item % items, if item.is_multiple_of(2) { item } else { ticket })
+            }
             Some(buyers) => {
                 let (item, slot) = (ticket / buyers, ticket % buyers);
                 (item % items, item * buyers + slot / self.per_user.unwrap_or(1))
@@ -81,6 +102,8 @@ impl Tickets {
         };
         let buyer = briefing.users.buyer(briefing.first_user + user);
         let instance = (ticket + u64::from(again)) % urls;
-        HttpRequest::new(item as u32, buyer, instance as u8, Moment::now().0)
+        let call =
+            self.calls.choose(&mut SplitMix64::seed_from_u64(ticket)).copied().unwrap_or_default();
+        HttpRequest { call, ..HttpRequest::new(item as u32, buyer, instance as u8, 0) }
     }
 }

@@ -31,6 +31,12 @@ impl UserSession {
         values.flat_map(|value| [value, value.rsplit(' ').next().unwrap_or_default()])
     }
 
+    /// Those that look like tokens. A step may also capture an id or an amount.
+    pub fn tokens(&self) -> impl Iterator<Item = &str> {
+        self.secrets()
+            .filter(|value| value.len() >= SECRET_COOKIE_MIN && value.contains(char::is_alphabetic))
+    }
+
     /// The value of the header `Cookie`.
     pub(super) fn cookie_header(&self) -> String {
         self.cookies

@@ -25,7 +25,7 @@ pub struct Versioning {
 impl Versioning {
     /// The `update` also gets the headers in `common`.
     pub(crate) fn new(
-        mut update: WrittenStep,
+        update: WrittenStep,
         common: &Common,
         value: Option<&str>,
         stale_for: Duration,
@@ -39,9 +39,8 @@ impl Versioning {
         if !update.capture.is_empty() {
             return invalid("update.capture", "only a login can capture values; remove it");
         }
-        let headers = common.headers.clone().into_iter().chain(update.headers);
-        update.headers = headers.map(|(name, value)| (name.to_lowercase(), value)).collect();
-        let update = Step::at("update", &WrittenStep { is_update: true, ..update })?;
+        let update =
+            Step::at("update", &WrittenStep { is_update: true, ..common.add_headers(update) })?;
         if !["item", VERSION]
             .iter()
             .all(|wanted| update.template.variables().any(|name| name == *wanted))

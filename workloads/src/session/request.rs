@@ -1,7 +1,5 @@
 //! A client's requests to an application, which has its own locks.
 
-use std::num::NonZeroU32;
-
 use results::history::event::{EventKind, StepOutcome};
 use results::internal::http::HttpRequest;
 use strategies::clock::Moment;
@@ -18,14 +16,14 @@ impl Session {
         self.record_at(Moment(purchase.sent), &unlocked, step, (purchase.argument(), 0));
     }
 
-    /// Records the `version` in the reply of a cache.
-    pub(crate) fn record_version(&self, op: &Op, version: NonZeroU32) {
+    /// Records the version in the reply of a cache, or which of several requests is sent.
+    pub(crate) fn record_detail(&self, op: &Op, argument: u64) {
         let unlocked = Held { op: op.id, key: op.key, flags: 0 };
         self.record_at(
             Moment::now(),
             &unlocked,
             (EventKind::Read, StepOutcome::Info, 0),
-            (version.get().into(), 0),
+            (argument, 0),
         );
     }
 

@@ -1,24 +1,16 @@
 //! Reads the stock and the orders of a sale.
 
 use std::collections::{BTreeMap, HashMap};
-use std::time::Duration;
 
 use anyhow::{Context as _, Result, bail};
 use itertools::Itertools as _;
-use results::internal::http::{Balance, HttpRecord, HttpRequest, Log, Rows};
+use results::internal::http::{Balance, HttpRecord, HttpRequest, Log, Rows, rows_in_line};
 use results::text::message::text;
-use strategies::clock::Moment;
-use tokio::time::sleep;
 use traffic::proxy::tap::shortened;
 
 use crate::application::client::AppClient;
+use crate::application::kinds::settling::{self, Reading, Settled};
 use crate::application::stores::Table;
-
-/// The pause between two readings.
-pub(crate) const POLL: Duration = Duration::from_millis(100);
-
-/// Rows that keep changing are waited for ten times `settle`, and at least for this long.
-const SETTLING_MIN: Duration = Duration::from_mins(1);
 
 /// The most rows that are shown of a query.
 const SHOWN_MAX: usize = 3;
@@ -29,7 +21,11 @@ async fn tables(client: &AppClient<'_>, items: &[u64]) -> Result<[Table; 2]> {
     let queries = ["orders", "remaining"]
         .into_iter()
         .flat_map(|option| client.workload.statements_of(option));
-    client.stores.read(queries, items).await
+    let (mut tables, mut snapshot) = (<[Table; 2]>::default(), client.stores.snapshot());
+    for (query, table) in queries.zip(&mut tables) {
+        *table = snapshot.read(query, items, |_, _| 0).await?;
+    }
+    Ok(tables)
 }
 
 /// The rows of the `items`, which count from `first_item`.
@@ -89,26 +85,20 @@ pub(super) async fn settle(
     requests: &[HttpRequest],
 ) -> Result<()> {
     let items = requests.iter().map(|request| request.item).dedup().collect_vec();
-    let (settle, began) = (client.workload.terms.settle(), Moment::now());
-    let (mut changed, mut previous) = (began, None);
-    let replied = Moment(requests.iter().map(|request| request.ended).max().unwrap_or(0));
-    while changed.since(began) <= settle.saturating_mul(10).max(SETTLING_MIN) {
-        let asked = Moment::now();
-        if refresh(client, record, &items).await? {
-            changed = Moment::now();
-            if let (Some(stale), Log::Sale(log)) = (previous, &mut record.log) {
-                log.lag_us = Some(Moment::since(stale, replied).as_micros().try_into()?);
-            }
-        } else if !record.balances(requests).iter().any(Balance::is_incomplete) {
-            break;
-        } else if asked.since(changed) >= settle
-            && let Log::Sale(log) = &mut record.log
-        {
+    let settle = client.workload.terms.settle();
+    let read = async || {
+        let has_changed = refresh(client, record, &items).await?;
+        Ok(Reading {
+            has_changed,
+            is_final: !has_changed && !record.balances(requests).iter().any(Balance::is_incomplete),
+        })
+    };
+    let Settled { lag_us, has_waited } = settling::wait(settle, requests, read).await?;
+    if let Log::Sale(log) = &mut record.log {
+        log.lag_us = lag_us.or(log.lag_us);
+        if has_waited == Some(true) {
             log.unchanged_ms = Some(settle.as_millis().try_into()?);
-            break;
         }
-        previous = Some(asked);
-        sleep(POLL).await;
     }
     Ok(())
 }
@@ -119,9 +109,7 @@ pub(super) async fn shown(client: &AppClient<'_>, item: u64) -> Result<Vec<Strin
         let (own, other): (Table, Table) =
             table.into_iter().partition(|row| row.contains(&item.to_string()));
         let rows = own.iter().chain(other.iter().filter(|_| own.is_empty())).take(SHOWN_MAX);
-        let mut rows = rows
-            .map(|row| format!("({})", row.iter().map(|value| value.escape_debug()).join(", ")));
-        format!("{option}: [{}]", shortened(&client.stores.mask.apply(&rows.join(", ")), 200))
+        format!("{option}: [{}]", shortened(&client.stores.mask.apply(&rows_in_line(rows)), 200))
     };
     let [orders, remaining] = tables(client, &[item]).await?;
     Ok(vec![line("remaining", remaining), line("orders", orders)])

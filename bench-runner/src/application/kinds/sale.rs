@@ -1,21 +1,17 @@
 //! A sale, whose rows are compared with its replies.
 
-use std::time::Duration;
-
 use anyhow::Result;
 use async_trait::async_trait;
 use itertools::Itertools as _;
 use results::history::event::Outcome;
 use results::internal::http::{HttpRecord, HttpRequest, ITEMS_MAX, Rows};
 use results::text::message::text;
-use strategies::clock::Moment;
-use tokio::time::sleep;
 use workloads::internal::HttpWorkload;
 
 use crate::application::client::AppClient;
 use crate::application::data::{Data, Source};
 use crate::application::kind::{Demand, Kind, Supply};
-use crate::application::kinds::rows;
+use crate::application::kinds::{contender, rows};
 use crate::application::visit::{USERS, Visit};
 
 /// How often an instance is probed, if it stores the order and its reply matches no rule.
@@ -23,8 +19,6 @@ const ATTEMPTS: u64 = USERS - 1;
 
 /// The buyers who find a hot item sold out.
 const HOT_SURPLUS: u64 = 3;
-
-const CONTENDER_PAUSE: Duration = Duration::from_millis(50);
 
 pub(super) struct Sale<'a> {
     pub(super) workload: &'a HttpWorkload,
@@ -40,9 +34,8 @@ impl Kind for Sale<'_> {
         clippy::cast_sign_loss,
         reason = "the cast saturates"
     )]
-    fn supply(&self, Demand { requests: mean, is_open_loop, threads }: Demand) -> Supply {
-        // Random arrivals exceed their mean.
-        let requests = mean + 6.0 * mean.sqrt();
+    fn supply(&self, demand @ Demand { requests: mean, is_open_loop, threads }: Demand) -> Supply {
+        let requests = demand.most_requests();
         if self.is_hot && is_open_loop {
             // Only an item that sells out can be oversold, so another takes over near the end.
             let stock = ((mean * 0.8) as u32).max(self.stock);
@@ -74,8 +67,7 @@ impl Kind for Sale<'_> {
     }
 
     fn data(&self) -> Data {
-        let source =
-            |option| self.workload.statements_of(option).next().map(Source::of).unwrap_or_default();
+        let source = |option| Source::of(self.workload.statements_of(option));
         Data { stock: source("remaining"), orders: source("orders"), ..Data::default() }
     }
 
@@ -85,30 +77,14 @@ impl Kind for Sale<'_> {
         Ok(problem)
     }
 
-    /// While a fault holds back the write of an item, buys it from the next instance. Its own buyers
-    /// give up before a lease ends, and the load moves on to other items.
     async fn accompany(
         &self,
         client: &AppClient<'_>,
         record: &mut HttpRecord,
         supply: Supply,
     ) -> Result<()> {
-        let range = record.first_item..record.first_item + u64::from(supply.items);
-        loop {
-            sleep(CONTENDER_PAUSE).await;
-            let Some((holder, item)) = client.wire.caught_item(&range) else { continue };
-            let (item, count) = (item - range.start, record.contenders.len());
-            let user = ((item + 1) * supply.hot_buyers.unwrap_or(self.buyers.into())
-                + count as u64)
-                % supply.users;
-            let instance = (holder + 1) % client.briefing.urls.len();
-            let buyer = client.briefing.users.buyer(user);
-            let wanted =
-                HttpRequest::new(item.try_into()?, buyer, instance.try_into()?, Moment::now().0);
-            // Its outcome stays unknown if the load ends meanwhile.
-            record.contenders.push(wanted);
-            record.contenders[count] = client.ask(record, wanted).await.request;
-        }
+        let buyers = supply.hot_buyers.unwrap_or(self.buyers.into());
+        contender::run(client, record, supply, |item, count| (item + 1) * buyers + count).await
     }
 
     async fn observe(

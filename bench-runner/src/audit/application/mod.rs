@@ -10,7 +10,7 @@ mod limiter;
 mod lock_state;
 mod measurement;
 mod profile;
-mod sale;
+mod races;
 mod stage;
 mod staleness;
 mod trace;
@@ -47,7 +47,7 @@ const OWN_CHECK: [Code; 3] =
 
 fn checks(terms: &Terms) -> impl Iterator<Item = &'static Check> + use<> {
     let tables: &[&[Check]] = match terms {
-        Terms::Sale { .. } => &[sale::CHECKS],
+        Terms::Sale { .. } | Terms::Invariants(_) => &[races::CHECKS],
         Terms::Limit { .. } => &[limiter::CHECKS],
         Terms::Cache { .. } => &[staleness::CHECKS, cache::CHECKS],
     };
@@ -146,7 +146,12 @@ pub(crate) async fn audit(
             selected.reverse();
         }
         let mut traced = None;
-        if let Some(profile) = Profile::trace(&stage).await? {
+        let profile = match stage.client.workload.terms.mix() {
+            _ if stage.instances().is_empty() => None,
+            Some(mix) => Some(races::pairs::profile(&stage, mix).await?),
+            None => Profile::trace(&stage).await?,
+        };
+        if let Some(profile) = profile {
             let baseline = Baseline::take(&mut stage, &profile).await?;
             traced = Some((profile, baseline));
         }

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result};
 use itertools::Itertools as _;
-use results::audit::message::Code;
+use results::audit::message::{Code, Message};
 use strategies::strategy::BackendKind;
 use tokio::time::sleep;
 use traffic::internal::tap::Obstacle;
@@ -14,13 +14,27 @@ use crate::application::wire::Recording;
 use crate::audit::application::ending::Ending;
 use crate::audit::application::lock_state::{look, shown};
 use crate::audit::application::stage::Stage;
-use crate::audit::application::trace::{Step, Trace};
+use crate::audit::application::trace::Trace;
 
 /// How long the application is watched for the commands of its background jobs.
 const IDLE: Duration = Duration::from_millis(2_200);
 
 const TRACES: u32 = 3;
 
+/// Two named requests, and the state of their item.
+#[derive(Clone)]
+pub(super) struct Pairing {
+    /// The one that is disturbed, and its rival.
+    pub(super) calls: [u8; 2],
+    pub(super) names: [String; 2],
+    /// The calls that the item has had before.
+    pub(super) earlier: Vec<u8>,
+    pub(super) is_one_user: bool,
+    /// Says all this in a finding.
+    pub(super) description: Message,
+}
+
+#[derive(Clone)]
 pub(super) struct Profile {
     /// The first buyer of an item.
     pub(super) first: Trace,
@@ -31,6 +45,10 @@ pub(super) struct Profile {
     pub(super) idle: Recording,
     /// How long a request takes.
     pub(super) latency: Duration,
+    /// The named requests that `first` and `next` are.
+    pub(super) pairing: Option<Pairing>,
+    /// In the profile of a whole workload with named requests: that of each pairing.
+    pub(super) pairs: Vec<Self>,
 }
 
 /// The trace of `recording`, without the keys that Redis shows to be no locks.
@@ -47,6 +65,15 @@ pub(super) async fn confirmed(stage: &Stage<'_>, recording: Recording, item: u64
     Ok(trace)
 }
 
+/// Records the background jobs, and leaves them out of later recordings.
+pub(super) async fn background(stage: &Stage<'_>) -> Recording {
+    stage.wire.start_recording();
+    sleep(IDLE).await;
+    let idle = stage.wire.end_recording();
+    stage.wire.ignore(&idle);
+    idle
+}
+
 impl Profile {
     /// `None` for an application without proxies.
     pub(super) async fn trace(stage: &Stage<'_>) -> Result<Option<Self>> {
@@ -55,9 +82,7 @@ impl Profile {
         }
         let stock = stage.client.workload.terms.stock().unwrap_or(TRACES).min(TRACES);
         let (mut case, buyer) = (stage.offer(1, stock).await?, stage.buyer());
-        sleep(IDLE).await;
-        let idle = stage.wire.end_recording();
-        stage.wire.ignore(&idle);
+        let idle = background(stage).await;
         let (mut traces, mut latency) = (Vec::new(), Duration::MAX);
         for (instance, buyer) in
             [(0, buyer), (stage.other(0), stage.buyer()), (stage.other(0), buyer)]
@@ -74,7 +99,26 @@ impl Profile {
         }
         let (first, next, again) =
             traces.into_iter().collect_tuple().context("a trace is missing")?;
-        Ok(Some(Self { first, next, again, idle, latency }))
+        Ok(Some(Self { first, next, again, idle, latency, pairing: None, pairs: Vec::new() }))
+    }
+
+    /// Those of its pairs, or else itself.
+    pub(super) fn parts(&self) -> &[Self] {
+        if self.pairs.is_empty() { std::slice::from_ref(self) } else { &self.pairs }
+    }
+
+    /// The request that is disturbed, and its rival.
+    pub(super) fn calls(&self) -> [u8; 2] {
+        self.pairing.as_ref().map_or([0, 0], |pairing| pairing.calls)
+    }
+
+    pub(super) fn is_mixed(&self) -> bool {
+        self.calls()[0] != self.calls()[1]
+    }
+
+    /// The usual commands of those two.
+    pub(super) const fn parties(&self) -> [&Trace; 2] {
+        [if self.pairing.is_some() { &self.first } else { &self.next }, &self.next]
     }
 
     /// The result of a check that needs the critical commands, if none was seen.
@@ -106,15 +150,17 @@ impl Profile {
 
     /// The commands that acquire its locks.
     pub(super) fn acquires(&self) -> Vec<Shape> {
-        self.next
-            .locks
-            .iter()
-            .map(|lock| self.next.recording.sent[lock.acquired].shape.clone())
+        let traces = self.parts().iter().flat_map(Self::parties);
+        traces
+            .flat_map(|trace| {
+                trace.locks.iter().map(|lock| trace.recording.sent[lock.acquired].shape.clone())
+            })
+            .unique()
             .collect()
     }
 
     pub(super) fn has_no_lock(&self) -> bool {
-        self.next.locks.is_empty() && !self.next.may_hide_lock()
+        self.parties()[0].has_no_lock()
     }
 
     /// Whether two buyers of one item take different locks.
@@ -131,14 +177,6 @@ impl Profile {
             .shapes()
             .find(|shape| !shape.is_sql() && shape.verb != Verb::Poll)
             .map(|shape| shape.backend)
-    }
-
-    /// The command with which a request takes its lock in Redis, or else changes its stock there.
-    pub(super) fn redis_acquire(&self) -> Option<Step> {
-        self.next.steps().find(|Step { shape, .. }| {
-            shape.backend == BackendKind::Redis
-                && (shape.is_critical() || matches!(shape.verb, Verb::Script | Verb::SetIfAbsent))
-        })
     }
 
     /// The keys that consumers and background jobs use.

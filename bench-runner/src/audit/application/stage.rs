@@ -9,6 +9,7 @@ use anyhow::{Context as _, Result};
 use nix::sys::signal::Signal;
 use results::audit::message::{Code, Message};
 use results::audit::timeline::{Kind, Step};
+use results::history::event::Outcome;
 use results::internal::http::{HttpRecord, HttpRequest};
 use strategies::clock::Moment;
 use strategies::strategy::BackendKind;
@@ -16,7 +17,7 @@ use tokio::sync::Mutex;
 use tokio::time::{sleep, timeout};
 use traffic::proxy::condition::{Condition, Door};
 use traffic::proxy::tap::now_us;
-use workloads::internal::HttpWorkload;
+use workloads::internal::{HttpWorkload, Prepared};
 
 use crate::application::client::{AppClient, Asked, LOGGED_IN};
 use crate::application::commands::Key;
@@ -71,6 +72,33 @@ pub(super) struct Stage<'a> {
 pub(super) struct Case {
     pub(super) record: HttpRecord,
     pub(super) requests: RefCell<Vec<HttpRequest>>,
+    /// The request that [`Stage::ask`] sends.
+    pub(super) call: u8,
+    /// The requests whose steps were sent ahead, so that no trap catches those.
+    pub(super) prepared: Vec<(HttpRequest, Prepared)>,
+}
+
+impl Case {
+    /// Lets later requests send their own steps. If the same steps were followed by several requests, the
+    /// application may have taken them for one, so only the first counts as done.
+    pub(super) fn end_preparation(&mut self) {
+        for (prepared, _) in self.prepared.drain(..) {
+            let copies = self.requests.get_mut().iter_mut().filter(|request| {
+                request.succeeded()
+                    && request.sent >= prepared.sent
+                    && (request.buyer, request.call) == (prepared.buyer, prepared.call)
+            });
+            copies.skip(1).for_each(|copy| copy.outcome = Outcome::Unknown);
+        }
+    }
+}
+
+/// The request `call` of `buyer` to `instance`, for the first item of a case.
+pub(super) fn wanted(call: u8, instance: usize, buyer: u32) -> HttpRequest {
+    HttpRequest {
+        call,
+        ..HttpRequest::new(0, buyer, instance.try_into().unwrap_or(u8::MAX), Moment::now().0)
+    }
 }
 
 /// The condition of a proxy that resets every connection.
@@ -165,30 +193,67 @@ impl<'a> Stage<'a> {
     pub(super) async fn offer(&self, items: u32, stock: u32) -> Result<Case> {
         let record = self.client.offer(items, stock).await?;
         self.wire.start_recording();
-        Ok(Case { record, requests: RefCell::default() })
+        Ok(Case { record, requests: RefCell::default(), call: 0, prepared: Vec::new() })
     }
 
     /// Lets `buyer` ask `instance` for the first item of `case`.
     pub(super) async fn ask(&self, case: &Case, instance: usize, buyer: u32) -> Asked {
-        self.ask_for(case, 0, instance, buyer).await
+        self.ask_for(case, wanted(case.call, instance, buyer)).await
     }
 
-    pub(super) async fn ask_for(
+    /// Sends the steps of the `wanted` request, unless its user has sent them ahead.
+    pub(super) async fn prepare(&self, case: &Case, wanted: &HttpRequest) -> Prepared {
+        let session = |request: &HttpRequest| {
+            (
+                request.buyer,
+                request.call,
+                self.client.has_local_sessions.then_some(request.instance),
+            )
+        };
+        match case.prepared.iter().find(|(other, _)| session(other) == session(wanted)) {
+            Some((_, prepared)) => prepared.clone(),
+            None => self.client.prepare(&case.record, wanted).await,
+        }
+    }
+
+    /// Sends the steps of `requests` now, and starts to record anew.
+    pub(super) async fn prepare_ahead(&self, case: &mut Case, requests: &[HttpRequest]) {
+        for request in requests.iter().filter(|_| self.client.workload.has_steps()) {
+            let prepared = self.prepare(case, request).await;
+            case.prepared.push((*request, prepared));
+        }
+        self.wire.start_recording();
+    }
+
+    /// A new item that has had these `calls` one after another, from one `user` or else from new ones.
+    pub(super) async fn item_after(
         &self,
-        case: &Case,
-        item: u32,
-        instance: usize,
-        buyer: u32,
-    ) -> Asked {
-        let wanted =
-            HttpRequest::new(item, buyer, instance.try_into().unwrap_or(u8::MAX), Moment::now().0);
-        let step = |kind, text| self.wire.add(Step::new(now_us(), kind, &name(instance), text));
-        step(Kind::Call, self.client.show(&case.record, &wanted));
+        stock: u32,
+        calls: &[u8],
+        user: Option<u32>,
+    ) -> Result<Case> {
+        let case = self.offer(1, stock).await?;
+        for call in calls {
+            self.ask_for(&case, wanted(*call, 0, user.unwrap_or_else(|| self.buyer()))).await;
+            if case.record.invariants().is_none() || self.client.watch.is_queued.get() {
+                self.settle(&mut case.clone()).await?;
+            }
+        }
+        Ok(case)
+    }
+
+    pub(super) async fn ask_for(&self, case: &Case, wanted: HttpRequest) -> Asked {
+        let (prepared, instance) =
+            (self.prepare(case, &wanted).await, name(wanted.instance.into()));
+        let step = |kind, text| self.wire.add(Step::new(now_us(), kind, &instance, text));
         // Its outcome stays unknown if it is abandoned.
         let index = case.requests.borrow().len();
         case.requests.borrow_mut().push(wanted);
-        let asked = self.client.ask(&case.record, wanted).await;
-        self.replied.borrow_mut().insert(buyer, Moment::now());
+        let asked = self
+            .client
+            .ask_after(&case.record, wanted, &prepared, |call| step(Kind::Call, call.to_owned()))
+            .await;
+        self.replied.borrow_mut().insert(wanted.buyer, Moment::now());
         step(Kind::Return, asked.reply.clone());
         case.requests.borrow_mut()[index] = asked.request;
         asked

@@ -10,7 +10,7 @@ use crate::application::commands::{Key, Shape, Verb};
 use crate::application::wire::{Recording, Sent, Target};
 
 /// A lock in a trace, with the positions of its commands.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub(super) struct Lock {
     pub(super) key: Key,
     /// Its key with `{{item}}` for the item, and the same without secrets.
@@ -20,6 +20,7 @@ pub(super) struct Lock {
     pub(super) released: Option<usize>,
 }
 
+#[derive(Clone)]
 pub(super) struct Trace {
     pub(super) recording: Recording,
     pub(super) locks: Vec<Lock>,
@@ -112,6 +113,13 @@ impl Trace {
         steps
     }
 
+    /// The first write that needs the lock.
+    pub(super) fn guarded_write(&self) -> Target {
+        self.changes()
+            .find(|step| step.is_under_lock && step.shape.is_critical())
+            .map_or(Target::Critical, |step| step.target)
+    }
+
     /// Its first lock, if it reads nothing from Redis between that and its write.
     pub(super) fn lock_without_second_look(&self) -> Option<&str> {
         let lock = self.locks.first()?;
@@ -122,21 +130,42 @@ impl Trace {
             .then_some(&lock.name)
     }
 
+    /// The command with which a request takes its lock in Redis, or else changes its stock there.
+    pub(super) fn redis_acquire(&self) -> Option<Step> {
+        self.steps().find(|Step { shape, .. }| {
+            shape.backend == BackendKind::Redis
+                && (shape.is_critical() || matches!(shape.verb, Verb::Script | Verb::SetIfAbsent))
+        })
+    }
+
+    pub(super) fn has_no_lock(&self) -> bool {
+        self.locks.is_empty() && !self.may_hide_lock()
+    }
+
+    /// Whether all its locks are those of a transaction or a session.
+    pub(super) fn has_only_guards(&self) -> bool {
+        self.locks.is_empty() && self.possible_locks().all_equal_value().ok() == Some(Verb::Guard)
+    }
+
     /// Whether a command that is not understood could be a lock.
     pub(super) fn may_hide_lock(&self) -> bool {
+        self.possible_locks().next().is_some()
+    }
+
+    fn possible_locks(&self) -> impl Iterator<Item = Verb> {
         let is_decoded =
             |backend| self.shapes().any(|shape| shape.backend == backend && shape.is_understood());
         let is_lock = |sent: &Sent| self.locks.iter().any(|lock| lock.key == sent.key);
-        let mut before_write =
-            self.recording.sent.iter().take_while(|sent| !sent.shape.is_critical());
-        before_write.any(|sent| match sent.shape.verb {
+        let before_write = self.recording.sent.iter().take_while(|sent| !sent.shape.is_critical());
+        let possible = before_write.filter(move |sent| match sent.shape.verb {
             Verb::Script => !is_lock(sent),
             Verb::Guard => true,
             Verb::SetIfAbsent => sent.shape.backend != BackendKind::Redis,
             Verb::Write => sent.shape.is_sql(),
             Verb::Foreign | Verb::Unreadable(_) => !is_decoded(sent.shape.backend),
             _ => false,
-        })
+        });
+        possible.map(|sent| sent.shape.verb)
     }
 
     /// The position from which other requests see the last write that is `relevant`.

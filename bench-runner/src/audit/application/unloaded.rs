@@ -8,7 +8,7 @@ use traffic::proxy::tap::shortened;
 use workloads::internal::Terms;
 
 use crate::application::commands::{Shape, Verb};
-use crate::application::kinds::rows;
+use crate::application::kinds::settling;
 use crate::audit::application::profile::{Profile, confirmed};
 use crate::audit::application::stage::Stage;
 use crate::audit::application::trace::Trace;
@@ -50,7 +50,7 @@ pub(crate) async fn measure(
     stage.leave();
     holds.sort_by_key(|hold| hold.hold_us);
     // A lag is seen only to within the pause between two readings.
-    let lag_us = lag_us.unwrap_or(0) + u64::try_from(rows::POLL.as_micros())?;
+    let lag_us = lag_us.unwrap_or(0) + u64::try_from(settling::POLL.as_micros())?;
     Ok(Unloaded {
         hold: holds.get(holds.len() / 2).cloned(),
         lag_us,

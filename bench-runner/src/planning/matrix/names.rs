@@ -1,5 +1,6 @@
 //! Names of runs and cells that are safe as file names.
 
+use itertools::Itertools as _;
 use results::internal::http::endpoint;
 
 use crate::scenario::syntax::yaml::{Node, Shape};
@@ -92,9 +93,22 @@ pub fn labels(values: &[(&str, Option<&Node>)]) -> Vec<String> {
 
 /// The endpoint of an HTTP workload, which names it better than its many options.
 fn endpoint_word(block: Option<&Node>) -> Option<String> {
-    const OPTION: &str = "request";
-    let Shape::Scalar(request) = &block?.get(OPTION)?.shape else { return None };
-    Some(word(&endpoint(&request.text)))
+    const OPTIONS: [&str; 2] = ["request", "requests"];
+    let of = |block: &Node| match &block.get(OPTIONS[0])?.shape {
+        Shape::Scalar(request) => Some(endpoint(&request.text)),
+        _ => None,
+    };
+    let Some(Node { shape: Shape::Map(named), .. }) = block?.get(OPTIONS[1]) else {
+        return of(block?).as_deref().map(word);
+    };
+    Some(word(
+        &named
+            .iter()
+            .sorted_by_key(|pair| &pair.key)
+            .filter_map(|pair| of(&pair.value))
+            .unique()
+            .join(" "),
+    ))
 }
 
 fn suffix<'p>(words: impl Iterator<Item = &'p String>) -> String {

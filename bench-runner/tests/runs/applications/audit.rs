@@ -25,6 +25,8 @@ const CAUSES: &[&str] = &[
     "one-after-another",
     "no-lock-command",
     "keys-differ",
+    "locks-differ",
+    "only-one-locks",
     "released-before-commit",
     "read-before-acquire",
     "wrote-after-timeout",

@@ -8,14 +8,14 @@ use crate::support::Bench;
 use crate::support::faulted::{count, proved};
 
 /// Enough workers without pauses for every race to occur.
-fn crowded(mut scenario: Value) -> Value {
+pub(super) fn crowded(mut scenario: Value) -> Value {
     scenario["load"] = json!([{ "closed": { "think": "20ms" } }]);
     (scenario["clients"], scenario["measure"]) =
         (json!({ "instances": 2, "workers": 4 }), "3s".into());
     scenario
 }
 
-fn open_count(cell: &Value, kind: &str) -> u64 {
+pub(super) fn open_count(cell: &Value, kind: &str) -> u64 {
     let found = cell["open_violations"].as_array().unwrap().iter().find(|it| it["kind"] == kind);
     found.and_then(|it| it["count"].as_u64()).unwrap_or_else(|| panic!("{kind}: {cell}"))
 }

@@ -6,6 +6,7 @@ mod capacity;
 mod cases;
 mod corpus;
 mod init;
+pub(super) mod invariants;
 mod limiters;
 mod load;
 mod logins;

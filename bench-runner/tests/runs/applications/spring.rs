@@ -57,6 +57,27 @@ mod slow {
         assert_defect(&bench, "cache/no-second-look", "cache.second-look", Some("no-second-look"));
     }
 
+    fn assert_wallets(bench: &Bench) {
+        assert_correct(bench, "right/withdraw", &[]);
+        assert_defect(bench, "wrong/withdraw", "race.interleaved", Some("no-lock-command"));
+    }
+
+    #[test]
+    fn invariants() {
+        let bench = audited("invariants");
+        assert_wallets(&bench);
+        for design in ["right/callback", "right/cancel"] {
+            assert_correct(&bench, design, &["holder.overrun", "lock-server.failover"]);
+        }
+        assert_defect(&bench, "wrong/callback", "race.commit", Some("released-before-commit"));
+        assert_defect(&bench, "wrong/cancel", "race.interleaved", Some("locks-differ"));
+    }
+
+    #[test]
+    fn invariants_on_postgres() {
+        assert_wallets(&audited("postgres"));
+    }
+
     #[test]
     fn sales() {
         let bench = audited("");

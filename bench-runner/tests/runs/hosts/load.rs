@@ -12,6 +12,7 @@ use serde_json::Value;
 use test_servers::{EtcdCluster, PostgresServer, RedisServer, ZooKeeperEnsemble};
 
 use super::rig::{Rig, exits};
+use crate::runs::applications::invariants::counter;
 use crate::runs::applications::{Instance, sale};
 use crate::support::lists::exactly;
 use crate::support::{files, json, single};
@@ -271,13 +272,13 @@ fn hosts_send_requests_to_a_running_application() {
     let instances = [(); 2].map(|()| Instance::start(&redis.url(), None));
     let cells = rig.cells(&[
         &format!("strategies: [app: {{ urls: {:?} }}]", instances.each_ref().map(|it| &it.url)),
-        &format!("workloads: [{}]", sale("script")),
+        &format!("workloads: [{}, http-invariant: {}]", sale("script"), counter("count")),
         &format!("backends: {{ redis: {{ address: {:?}, disposable: true }} }}", redis.url()),
         "operations: 200",
         "load: [closed: { think: 10ms }]",
         "clients: { instances: 2, workers: 4 }",
     ]);
-    assert_valid(&exactly(1, cells)[0]);
+    exactly(2, cells).iter().for_each(assert_valid);
 }
 
 #[test]

@@ -109,3 +109,13 @@ usage-update-needs-variables = an update must write {"{{"}version{"}}"} to {"{{"
 usage-value-needs-update = `value` and `stale-for` need an `update` request; add one
 usage-expected-update = expected a request as text, or `request` with `headers`, `json`, `form` and `expect`
 usage-limiter-needs-user = the request names no user; put {"{{"}user{"}}"} in it, or set `per` to address or everyone
+usage-request-name = a name may have only letters, digits, spaces, - and _; rename the request
+usage-invariant-keys = write one backend, and besides it only `below`, `above` or `differs-from`
+usage-invariant-variable = `{ $name }` is not a variable of an invariant; use one of { $known }
+usage-bounds-need-redis = only a Redis command takes bounds; put the condition in the query
+usage-counts-need-item = a query with counts runs for each item; add a condition such as id = {"{{"}item{"}}"}
+usage-needs-bounds = say which values are forbidden, with `below`, `above` or `differs-from`
+usage-bound-syntax = a bound has numbers, counts, +, - and *, as in 500 - 100 * {"{{"}withdraw.done{"}}"}
+usage-option-of-request = this belongs to one request; move it under a name in `requests`
+usage-needs-requests = name one to eight requests, each with `request` and `done`
+usage-needs-never = name a query that must return no row, with the item as its first column

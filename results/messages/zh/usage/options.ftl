@@ -107,3 +107,13 @@ usage-update-needs-variables = 更新请求必须把 {"{{"}version{"}}"} 写入 
 usage-value-needs-update = `value` 和 `stale-for` 需要 `update` 请求；请添加
 usage-expected-update = 应为文本形式的请求，或 `request` 加上 `headers`、`json`、`form` 和 `expect`
 usage-limiter-needs-user = 请求没有指明用户；请加入 {"{{"}user{"}}"}，或把 `per` 设为 address 或 everyone
+usage-request-name = 名称只能包含字母、数字、空格、- 和 _；请重命名该请求
+usage-invariant-keys = 请只写一个后端，此外只能有 `below`、`above` 或 `differs-from`
+usage-invariant-variable = `{ $name }` 不是不变式的变量；可用的有 { $known }
+usage-bounds-need-redis = 只有 Redis 命令可以设置界限；请把条件写入查询
+usage-counts-need-item = 使用计数的查询对每个条目各执行一次；请添加 id = {"{{"}item{"}}"} 之类的条件
+usage-needs-bounds = 请用 `below`、`above` 或 `differs-from` 说明哪些值不允许出现
+usage-bound-syntax = 界限由数字、计数、+、- 和 * 组成，如 500 - 100 * {"{{"}withdraw.done{"}}"}
+usage-option-of-request = 该选项属于单个请求；请把它移到 `requests` 的某个名称之下
+usage-needs-requests = 请列出一到八个具名请求，每个都包含 `request` 和 `done`
+usage-needs-never = 请列出一个不得返回任何行的具名查询，其第一列为条目

@@ -1,10 +1,11 @@
 //! Chooses the cause and the fix for an application, by its violation and by what its requests already do.
 
-use crate::audit::application::{CAUSES, RACE};
+use crate::audit::application::{CAUSES, RACE, SAME_LOCK};
 use crate::audit::message::Code;
 use crate::audit::property::{Pair, Property};
 use crate::audit::{Finding, Outcome};
 use crate::http::balance::Anomaly;
+use crate::http::invariants::BROKEN_INVARIANT;
 
 const UNIQUE_KEY: Pair = [
     "Enforce the limit where the orders are stored, as a unique key on item and user does.",
@@ -38,6 +39,34 @@ const NO_CHECK: Pair = [
     "The stock is not checked and updated where all instances see it, so this is no race.",
     "库存的检查和更新没有在所有实例共用的位置进行，因此这不是并发问题。",
 ];
+const GUARD_ROWS: Pair = [
+    "Check and write in one transaction that begins with SELECT … FOR UPDATE, or repeat the check in the WHERE of the UPDATE and test the affected rows. In Redis, use one script.",
+    "在以 SELECT … FOR UPDATE 开始的同一个事务中检查并写入，或把检查条件写入 UPDATE 的 WHERE 并判断受影响的行数；在 Redis 中则使用一个脚本。",
+];
+const HALF_DONE: [Pair; 2] = [
+    [
+        "A request that is interrupted leaves a part of its changes, or a retry repeats them.",
+        "被中断的请求只留下了部分修改，或重试重复了这些修改。",
+    ],
+    [
+        "Store all its changes in one transaction, together with a unique mark that it is done.",
+        "在同一个事务中保存它的全部修改，以及表示已完成的唯一标记。",
+    ],
+];
+const PLAIN_BUG: [Pair; 2] = [
+    [
+        "This is a mistake in the query or a plain bug, and no race.",
+        "这是查询有误或普通缺陷，而不是并发问题。",
+    ],
+    [
+        "Correct the query, or check the condition where all instances see it.",
+        "修正查询，或在所有实例共用的位置检查该条件。",
+    ],
+];
+const STORE_FIRST: Pair = [
+    "Let a database decide and store the change before the reply, with SELECT … FOR UPDATE, a condition in the UPDATE or a unique key.",
+    "在响应之前由数据库判定并保存修改：使用 SELECT … FOR UPDATE、带条件的 UPDATE 或唯一键。",
+];
 
 /// The causes as they appear on a JVM.
 #[rustfmt::skip]
@@ -59,11 +88,14 @@ pub(super) fn of(finding: &Finding, property: &Property) -> Option<[Pair; 2]> {
         .find(|anomaly| violation.is_some_and(|name| name == anomaly.name()));
     let (is_duplicate, is_conditional) =
         (anomaly == Some(Anomaly::DuplicateOrder), has(Code::DeductsConditionally));
+    let is_invariant = violation.is_some_and(|name| name == BROKEN_INVARIANT);
     if let Some(&(code, cause, fix)) = CAUSES.iter().find(|(code, ..)| has(*code)) {
         let on_jvm = ON_JVM
             .iter()
             .find(|(other, _)| *other == code && finding.runtime.as_deref() == Some("jvm"));
         let fix = match code {
+            Code::NoLockCommand if is_invariant => GUARD_ROWS,
+            Code::KeysDiffer if is_invariant => SAME_LOCK,
             Code::NoLockCommand if is_duplicate => USER_LOCK,
             Code::NoLockCommand if is_conditional => AFFECTED_ROWS,
             Code::ReadsThenCounts
@@ -74,6 +106,15 @@ pub(super) fn of(finding: &Finding, property: &Property) -> Option<[Pair; 2]> {
             _ => fix,
         };
         return Some([on_jvm.map_or(cause, |(_, cause)| *cause), fix]);
+    }
+    if is_invariant {
+        return match property.id {
+            _ if has(Code::OneAfterAnother) => Some(PLAIN_BUG),
+            "holder.crash" | "holder.lost-commit" => Some(HALF_DONE),
+            "holder.overrun" => Some([property.cause.0, GUARD_ROWS]),
+            "lock-server.failover" => Some([property.cause.0, STORE_FIRST]),
+            id => id.starts_with("race.").then_some([RACE, GUARD_ROWS]),
+        };
     }
     let usual = property.remedy.or(property.fix).map(|fix| [property.cause.0, fix.0]);
     let protection = match anomaly {

@@ -11,9 +11,10 @@ use crate::history::trial::TrialFacts;
 use crate::http::HttpTrial;
 use crate::http::balance::{Anomaly, Balance};
 use crate::http::record::HttpRecord;
-use crate::http::request::CONTROLLER;
+use crate::http::request::{CONTROLLER, HttpRequest};
+use crate::metrics::latency::Latencies;
 use crate::run::extension::serving::{
-    EXPIRIES, PEAK_STATEMENTS, REJECTED_ORDERS, STALE_US, UNORDERED, UPDATES,
+    EXPIRIES, PEAK_STATEMENTS, REJECTED_ORDERS, STALE_US, UNORDERED, UPDATES, request_key,
 };
 use crate::workload::sale::Sale;
 
@@ -41,6 +42,15 @@ pub(super) fn measure(trial: &HttpTrial, facts: &TrialFacts, figures: &mut Trial
     (figures.commands, figures.bytes, figures.server_cpu_us) = (None, None, None);
     (figures.syncs, figures.sync_us, figures.watches) = (None, None, None);
     (figures.agent_cpu_us, figures.server_requests) = (None, None);
+    for (call, name) in
+        (0..=u8::MAX).zip(trial.record.invariants().iter().flat_map(|log| &log.requests))
+    {
+        let own = trial
+            .requests
+            .iter()
+            .filter(|request| request.call == call && request.op != CONTROLLER);
+        measure_request(name, own, window, figures);
+    }
     let mut count = |name: &str, count| {
         figures.activity.get_or_insert_default().counts.insert(name.to_owned(), count);
     };
@@ -68,4 +78,24 @@ pub(super) fn measure(trial: &HttpTrial, facts: &TrialFacts, figures: &mut Trial
         duplicates: trial.total(|it| it.count(Anomaly::DuplicateOrder)),
         ..Sale::default()
     });
+}
+
+/// Adds the outcomes and the response time of the `requests` with this `name`.
+fn measure_request<'a>(
+    name: &str,
+    requests: impl Iterator<Item = &'a HttpRequest>,
+    window: Window<'_>,
+    figures: &mut TrialMetrics,
+) {
+    let (mut counts, mut latencies) = ([0; Outcome::ALL.len()], Latencies::new());
+    for request in requests {
+        counts[request.outcome as usize] += u64::from(window.holds(request.ended));
+        let scheduled = request.sent.saturating_sub(u64::from(request.lead_us) * 1_000);
+        if request.succeeded() && window.holds(scheduled) {
+            latencies.record(request.ended.saturating_sub(scheduled));
+        }
+    }
+    let keys = Outcome::ALL.map(|outcome| request_key(name, outcome.name()));
+    figures.activity.get_or_insert_default().counts.extend(keys.into_iter().zip(counts));
+    figures.latencies.insert(request_key(name, "response"), latencies.percentiles());
 }

@@ -3,6 +3,7 @@
 use crate::checkers::open::entry::Entry;
 use crate::history::verdict::kind::Kind;
 
+mod broken_invariant;
 mod duplicate_order;
 pub(crate) mod entry;
 mod lock_out;
@@ -16,6 +17,7 @@ pub(crate) static OPEN_CHECKERS: &[&Entry] = &[
     &lost_order::ENTRY,
     &lock_out::ENTRY,
     &stale_read::ENTRY,
+    &broken_invariant::ENTRY,
     #[cfg(test)]
     &order_limit::ENTRY,
 ];

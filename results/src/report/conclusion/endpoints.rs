@@ -1,5 +1,6 @@
-//! Sentences about what the users of an application's rate limiter or cache suffered.
+//! Sentences about what the users of an application suffered.
 
+use crate::http::invariants::BROKEN_INVARIANT;
 use crate::http::limiter::shortfall::LOCK_OUT;
 use crate::http::staleness::STALE_READ;
 use crate::report::conclusion::names::first_few;
@@ -33,6 +34,11 @@ fn sentence(group: &Group<'_>, cell: &CellResult, lang: Lang) -> Option<String> 
                 lang,
                 "{name}: the cache was stale after {count} of its updates: {example}.",
                 "{name} 在 {count} 次更新之后返回了旧值：{example}。"
+            )),
+            BROKEN_INVARIANT => Some(tr!(
+                lang,
+                "{name}: broken invariants ({count}), such as: {example}. `lockbench audit` names the cause.",
+                "{name} 有 {count} 处违反不变式，例如：{example}。`lockbench audit` 可指出原因。"
             )),
             _ => None,
         }

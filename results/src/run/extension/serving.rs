@@ -1,8 +1,10 @@
 //! Requests served and SLO attainment.
 
+use crate::history::event::Outcome;
 use crate::metrics::service::Releases;
 use crate::run::{CellResult, Spread};
 use crate::stats::median::median;
+use crate::stats::percentiles::Percentile;
 use crate::stats::ratios::Ratios;
 
 /// Keys of `per_trial`.
@@ -32,6 +34,20 @@ pub(crate) const DEADLOCKS: [&str; 4] =
     ["deadlocks.detected", "deadlocks.timed-out", "deadlocks.expired", "deadlocks.other"];
 pub(crate) const DEADLOCK_MEDIAN_US: &str = "deadlocks.median-us";
 pub(crate) const DEADLOCKED_SHARE: &str = "deadlocks.share";
+/// For each of an application's `requests`: its rate by outcome, and the response time of those that were done.
+pub(crate) const REQUEST_RATES: [(&str, Outcome); 4] = [
+    ("done", Outcome::Granted),
+    ("refused", Outcome::Refused),
+    ("busy", Outcome::Denied),
+    ("unknown", Outcome::Unknown),
+];
+pub(crate) const REQUEST_LATENCIES: [(&str, Percentile); 2] =
+    [("p50-us", Percentile::P50), ("p99-us", Percentile::P99)];
+
+/// The key of a `metric` of the request with this `name`.
+pub(crate) fn request_key(name: &str, metric: &str) -> String {
+    format!("request.{name}.{metric}")
+}
 
 impl CellResult {
     /// The sum of the per-trial count `name`; `None` if no trial has it.

@@ -1,5 +1,7 @@
 //! The options of workloads that change how results are read.
 
+use std::collections::BTreeMap;
+
 use itertools::Itertools as _;
 use serde::{Deserialize, Serialize};
 
@@ -25,6 +27,16 @@ struct Request;
 impl Extension for Request {
     const KEY: &str = "request";
     type Data = String;
+}
+
+#[derive(Serialize, Deserialize)]
+struct NamedRequest {
+    request: String,
+}
+
+impl Extension for NamedRequest {
+    const KEY: &str = "requests";
+    type Data = BTreeMap<String, Self>;
 }
 
 struct HotItem;
@@ -70,14 +82,14 @@ pub fn endpoint(request: &str) -> String {
 
 /// What an audit calls the cell `head`: the endpoint of an application, or else its strategy.
 pub fn audit_label(head: &CellHead) -> String {
-    let (strategy, request) = (head.strategy_label(), head.workload_option::<Request>());
+    let (strategy, request) = (head.strategy_label(), head.endpoints());
     let Some(request) = request else { return strategy.to_owned() };
     // The label of a workload has its endpoint, unless another one has the same.
     let method = request.split(' ').next().unwrap_or_default().to_lowercase();
     let workload = head.workload_label();
     let options = workload.split_once('+').map(|it| it.1).filter(|it| !it.starts_with(&method));
     let others = Some(strategy).filter(|it| *it != head.strategy).into_iter().chain(options);
-    match (endpoint(&request), others.format(", ").to_string()) {
+    match (request, others.format(", ").to_string()) {
         (endpoint, others) if others.is_empty() => endpoint,
         (endpoint, others) => format!("{endpoint} ({others})"),
     }
@@ -95,7 +107,26 @@ impl CellHead {
 
     /// Whether it tests a whole application, whose locks are not recorded.
     pub(crate) fn is_application(&self) -> bool {
-        self.workload_option::<Request>().is_some()
+        self.endpoints().is_some()
+    }
+
+    /// The endpoints of its application.
+    fn endpoints(&self) -> Option<String> {
+        let several = || {
+            Some(
+                self.workload_option::<NamedRequest>()?
+                    .values()
+                    .map(|named| endpoint(&named.request))
+                    .unique()
+                    .join(" + "),
+            )
+        };
+        self.workload_option::<Request>().as_deref().map(endpoint).or_else(several)
+    }
+
+    /// The names in the `requests` of its application.
+    pub(crate) fn request_names(&self) -> impl Iterator<Item = String> + use<> {
+        self.workload_option::<NamedRequest>().unwrap_or_default().into_keys()
     }
 
     /// Whether the load of its application asks for one item.

@@ -187,6 +187,11 @@ impl Findings {
     }
 }
 
+/// Whether `value` has requests by name. Such a name is no sign of a secret.
+fn is_mix(key: &str, value: &Node) -> bool {
+    matches!((key, &value.shape), ("requests", Shape::Map(pairs)) if pairs.iter().all(|pair| matches!(pair.value.shape, Shape::Map(_))))
+}
+
 /// The zone of the value of `pair`, and whether its key makes it a secret.
 fn zone_of_value(zone: Zone, Pair { key, value, .. }: &Pair) -> (Zone, bool) {
     let is = |key: &str, names: &str| spelling::name(key, names.split(' ')).is_some();
@@ -196,7 +201,9 @@ fn zone_of_value(zone: Zone, Pair { key, value, .. }: &Pair) -> (Zone, bool) {
         Zone::Scenario if is(key, "variants") => (Zone::Variants, false),
         Zone::Scenario if is(key, "backends backend") => (Zone::Backends, false),
         Zone::Application if is(key, "capture redirect") => (Zone::Public, false),
-        Zone::Application if is(key, "processes") => (Zone::Processes, false),
+        Zone::Application if is(key, "processes never") || is_mix(key, value) => {
+            (Zone::Processes, false)
+        }
         Zone::Processes => (Zone::Application, false),
         Zone::Variants => (Zone::Scenario, false),
         Zone::Backends => {
@@ -217,7 +224,9 @@ fn zone_of_value(zone: Zone, Pair { key, value, .. }: &Pair) -> (Zone, bool) {
             (Zone::Driver, is_secret_name(key))
         }
         _ if zone == Zone::Application
-            || key.split('.').any(|it| is(it, "app http-sale http-rate-limit http-cache")) =>
+            || key
+                .split('.')
+                .any(|it| is(it, "app http-sale http-rate-limit http-cache http-invariant")) =>
         {
             (Zone::Application, is_secret_name(key))
         }

@@ -18,6 +18,7 @@ import sessions
 import startup  # noqa: F401
 import traps  # noqa: F401
 import updates  # noqa: F401
+import wallets
 from designs import DESIGNS
 
 
@@ -34,6 +35,8 @@ class Handler(BaseHTTPRequestHandler):
         try:
             if url.path in sessions.STEPS:
                 return self.answer(*sessions.STEPS[url.path](fields, self.headers))
+            if url.path in wallets.PAGES:
+                return self.answer(*wallets.PAGES[url.path](fields, self.headers))
             user = sessions.user_of(self.headers) if "Cookie" in self.headers else token.removeprefix("Bearer hush-") or str(fields["user"])
             if user is None:
                 return self.answer(401, {})

@@ -23,6 +23,10 @@ public class Locks {
         return redisson.getLock("lock:user:" + user);
     }
 
+    RLock named(String name) {
+        return redisson.getLock("lock:" + name);
+    }
+
     static boolean acquire(RLock lock) {
         try {
             return lock.tryLock(2, 10, TimeUnit.SECONDS);

@@ -1,21 +1,63 @@
 //! Finds in single requests what can explain a violation. These are explanations and never verdicts: an
 //! early release is harmless around an atomic update.
 
-use itertools::Itertools as _;
+use itertools::{Itertools as _, iproduct};
 use results::audit::message::{Code, Message};
 use results::internal::http::Anomaly;
+use results::text::message::text;
 
 use crate::application::commands::Shape;
 use crate::audit::application::profile::Profile;
-use crate::audit::application::trace::Lock;
+use crate::audit::application::trace::{Lock, Trace};
 
-/// What single requests show that explains `anomaly`.
-pub(super) fn explain(profile: &Profile, anomaly: Anomaly) -> Vec<Message> {
-    let (trace, other) = match anomaly {
-        Anomaly::LostOrder => return Vec::new(),
-        Anomaly::DuplicateOrder => (&profile.first, &profile.again),
-        Anomaly::Oversell | Anomaly::LostUpdate => (&profile.next, &profile.first),
-    };
+/// What single requests show that explains `anomaly`, or else a broken invariant.
+pub(super) fn explain(profile: &Profile, anomaly: Option<Anomaly>) -> Vec<Message> {
+    let (Profile { first, next, again, .. }, state) = (profile, |shape: &Shape| shape.topics.stock);
+    match anomaly {
+        Some(Anomaly::LostOrder) => Vec::new(),
+        Some(Anomaly::DuplicateOrder) => mistakes(first, again, |shape| shape.topics.orders),
+        Some(Anomaly::Oversell | Anomaly::LostUpdate) => mistakes(next, first, state),
+        None => unequal_locks(profile).map_or_else(
+            || {
+                [mistakes(first, next, state), mistakes(next, first, state)]
+                    .concat()
+                    .into_iter()
+                    .unique_by(|message| message.code as usize)
+                    .collect()
+            },
+            |cause| vec![cause],
+        ),
+    }
+}
+
+/// Says how two different requests fail to take the same lock.
+fn unequal_locks(profile: &Profile) -> Option<Message> {
+    let [name, rival] = &profile.pairing.as_ref().filter(|_| profile.is_mixed())?.names;
+    let traces @ [first, next] = profile.parties();
+    let locks = traces.map(|trace| match trace.locks.first() {
+        Some(lock) => Some(lock.name.clone()),
+        None => trace.has_only_guards().then(|| text!("invariant-database-lock")),
+    });
+    // Keys that differ only in an id are one design with the wrong id.
+    let are_alike = first.may_hide_lock() && next.may_hide_lock()
+        || iproduct!(&first.locks, &next.locks)
+            .any(|(one, other)| one.key.stem() == other.key.stem());
+    match &locks {
+        [Some(one), Some(other)] if !are_alike => {
+            Some(Code::LocksDiffer.with([name, one, rival, other]))
+        }
+        [Some(lock), None] if next.has_no_lock() => {
+            Some(Code::OnlyOneLocks.with([name, lock, rival]))
+        }
+        [None, Some(lock)] if first.has_no_lock() => {
+            Some(Code::OnlyOneLocks.with([rival, lock, name]))
+        }
+        _ => None,
+    }
+}
+
+/// Why the locks of `trace` do not keep the `other` request from the `relevant` data.
+fn mistakes(trace: &Trace, other: &Trace, relevant: fn(&Shape) -> bool) -> Vec<Message> {
     if trace.may_hide_lock() {
         return Vec::new();
     }
@@ -27,9 +69,6 @@ pub(super) fn explain(profile: &Profile, anomaly: Anomaly) -> Vec<Message> {
     let shared = trace.locks.iter().filter(is_shared).collect_vec();
     let Some(outer) = shared.first() else {
         return vec![Code::KeysDiffer.with([&other.locks[0].name, &any.name])];
-    };
-    let relevant = |shape: &Shape| {
-        if anomaly == Anomaly::DuplicateOrder { shape.topics.orders } else { shape.topics.stock }
     };
     let durable = trace.durable(relevant).or_else(|| trace.durable(|_| true));
     let released_early =
@@ -46,8 +85,8 @@ pub(super) fn explain(profile: &Profile, anomaly: Anomaly) -> Vec<Message> {
 }
 
 /// What the application already does against `anomaly`, so that it is not recommended.
-pub(super) fn existing_guard(profile: &Profile, anomaly: Anomaly) -> Option<Message> {
-    let concerns_stock = matches!(anomaly, Anomaly::Oversell | Anomaly::LostUpdate);
+pub(super) fn existing_guard(profile: &Profile, anomaly: Option<Anomaly>) -> Option<Message> {
+    let concerns_stock = matches!(anomaly, Some(Anomaly::Oversell | Anomaly::LostUpdate));
     (concerns_stock && profile.next.shapes().any(|shape| shape.is_conditional))
         .then(|| Code::DeductsConditionally.into())
 }
@@ -59,7 +98,6 @@ mod tests {
     use super::*;
     use crate::application::replay::{replay, wire};
     use crate::application::wire::Recording;
-    use crate::audit::application::trace::Trace;
 
     /// As Hibernate and Redisson send it, with the lock inside the transaction.
     const HIBERNATE: [&str; 8] = [
@@ -89,11 +127,18 @@ mod tests {
             let own = lines.join("\0").replace("USER", user);
             Trace::new(replay(&wire(), &own.split('\0').collect_vec()), 700, |_| "***".to_owned())
         });
-        let profile =
-            Profile { first, next, again, idle: Recording::default(), latency: Duration::ZERO };
-        explain(&profile, anomaly)
+        let profile = Profile {
+            first,
+            next,
+            again,
+            idle: Recording::default(),
+            latency: Duration::ZERO,
+            pairing: None,
+            pairs: Vec::new(),
+        };
+        explain(&profile, Some(anomaly))
             .into_iter()
-            .chain(existing_guard(&profile, anomaly))
+            .chain(existing_guard(&profile, Some(anomaly)))
             .map(|message| message.code)
             .collect()
     }

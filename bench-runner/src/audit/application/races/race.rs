@@ -8,18 +8,19 @@ use anyhow::Result;
 use futures_util::future::join;
 use results::audit::message::{Code, Message};
 use results::history::event::Outcome as Reply;
+use results::internal::http::HttpRequest;
 use strategies::clock::Moment;
 use tokio::time::sleep;
 use traffic::proxy::tap::{Effect, now_us};
 
 use crate::application::commands::{Shape, Verb};
 use crate::application::process::routes::name;
-use crate::application::wire::{Sent, Target};
+use crate::application::wire::Sent;
 use crate::audit::application::holder::{Hold, Holder, TIMEOUT_MAX, patience};
 use crate::audit::application::lock_state::{Held, is_unchanged, shown};
 use crate::audit::application::profile::Profile;
-use crate::audit::application::sale::cases::{Disturbance, Occurrence, Played, SaleCase};
-use crate::audit::application::stage::{Case, PAUSE, Stage, until};
+use crate::audit::application::races::cases::{Disturbance, Occurrence, Played, RaceCase};
+use crate::audit::application::stage::{Case, PAUSE, Stage, until, wanted};
 
 const POLL: Duration = Duration::from_millis(50);
 
@@ -27,7 +28,7 @@ const POLL: Duration = Duration::from_millis(50);
 pub(super) struct Scene<'a, 'b> {
     pub(super) stage: &'a Stage<'b>,
     pub(super) profile: &'a Profile,
-    pub(super) spec: &'a SaleCase,
+    pub(super) spec: &'a RaceCase,
     pub(super) case: &'a Case,
     pub(super) buyer: u32,
 }
@@ -100,21 +101,23 @@ impl Rival {
 }
 
 impl Scene<'_, '_> {
-    pub(super) fn rival(&self) -> u32 {
-        if self.spec.buyers.are_same { self.buyer } else { self.stage.buyer() }
+    /// The request of a rival to `instance`.
+    pub(super) fn rival(&self, instance: usize) -> HttpRequest {
+        let user = match self.case.prepared.last() {
+            Some((rival, _)) => rival.buyer,
+            None if self.spec.buyers.are_same => self.buyer,
+            None => self.stage.buyer(),
+        };
+        wanted(self.profile.calls()[1], instance, user)
+    }
+
+    /// The event that ends a case whose item can still be used.
+    pub(super) const fn finale(&self) -> Code {
+        if self.profile.pairing.is_some() { Code::ItemAnswers } else { Code::SoldOut }
     }
 
     pub(super) fn hold(&self) -> Hold<'_> {
         Hold { case: self.case, user: self.buyer, step: self.spec.target() }
-    }
-
-    /// The first write that needs the lock.
-    pub(super) fn guarded_write(&self) -> Target {
-        self.profile
-            .next
-            .changes()
-            .find(|step| step.is_under_lock && step.shape.is_critical())
-            .map_or(Target::Critical, |step| step.target)
     }
 
     /// Plays the case. `meanwhile` precedes the rival.
@@ -150,13 +153,13 @@ impl Scene<'_, '_> {
 
     /// Sends rivals, and releases `holder`, whose request `began` then, when they have finished or are waiting.
     async fn send_rivals(&self, holder: &Holder, began: Moment) -> Result<Played> {
-        let Self { stage, spec: SaleCase { disturbance, .. }, .. } = *self;
+        let Self { stage, spec: RaceCase { disturbance, .. }, .. } = *self;
         let (instance, reply, is_over) =
             (stage.other(holder.instance), Cell::new(None), Cell::new(false));
-        stage.wire.set_trap(Some(instance), self.guarded_write(), Effect::HoldRequest);
+        stage.wire.set_trap(Some(instance), self.profile.next.guarded_write(), Effect::HoldRequest);
         let buying = async {
             for attempt in 0.. {
-                let outcome = stage.ask(self.case, instance, self.rival()).await.request.outcome;
+                let outcome = stage.ask_for(self.case, self.rival(instance)).await.request.outcome;
                 let tries_again = match disturbance {
                     Disturbance::SlowHolder => false,
                     _ if disturbance.takes_lock() => attempt == 0 || outcome != Reply::Refused,

@@ -1,17 +1,18 @@
-//! The checks of a sale. All but the first play generated cases.
+//! The checks of a sale, and of named requests with invariants. All but the first play generated cases.
 
 mod cases;
 mod causes;
 mod crowd;
 mod faults;
+pub(super) mod pairs;
 mod play;
 mod race;
 mod sell_out;
 mod verdict;
 
 use crate::audit::application::check::Check;
-use crate::audit::application::sale::cases::Disturbance;
-use crate::audit::application::sale::play::check;
+use crate::audit::application::races::cases::Disturbance;
+use crate::audit::application::races::play::check;
 
 const RACES: &[&str] = &["race.interleaved", "race.commit", "race.same-buyer"];
 

@@ -1,4 +1,4 @@
-//! The cases in which a server, a connection or an instance fails during a purchase.
+//! The cases in which a server, a connection or an instance fails during a request.
 
 use std::cell::Cell;
 use std::time::Duration;
@@ -9,15 +9,15 @@ use results::audit::message::Code;
 use results::text::message::text;
 use strategies::clock::Moment;
 use strategies::strategy::BackendKind;
-use tokio::time::sleep;
+use tokio::time::{sleep, timeout};
 use traffic::proxy::condition::Condition;
 use traffic::proxy::tap::Effect;
 
 use crate::application::wire::Sent;
 use crate::audit::application::holder::{Holder, TIMEOUT_MAX};
-use crate::audit::application::sale::cases::{Disturbance, Occurrence, Played};
-use crate::audit::application::sale::race::Scene;
-use crate::audit::application::stage::{PAUSE, reset, until};
+use crate::audit::application::races::cases::{Disturbance, Occurrence, Played};
+use crate::audit::application::races::race::Scene;
+use crate::audit::application::stage::{PAUSE, reset, until, wanted};
 use crate::audit::application::trace::Step;
 use crate::backends::redis::replicated::settled;
 use crate::faults::server::outage::Outage;
@@ -48,7 +48,7 @@ impl Scene<'_, '_> {
         self.race(replace).await
     }
 
-    /// Loses the reply to the step. A buyer who is not told of a sale tries again.
+    /// Loses the reply to the step. Unless the request succeeds, its rival follows, which may be a retry.
     pub(super) async fn lose_reply(&self) -> Played {
         let stage = self.stage;
         stage.wire.set_trap(None, self.spec.target(), Effect::LoseReply);
@@ -60,9 +60,10 @@ impl Scene<'_, '_> {
         sleep(PAUSE).await;
         stage.release();
         if !is_sold {
-            stage.ask_in_time(self.case, stage.other(0), self.buyer).await;
+            let again = stage.ask_for(self.case, self.rival(stage.other(0)));
+            timeout(stage.client.workload.timeout(), again).await.ok();
         }
-        Occurrence::Shown(Code::SoldOut.into()).into()
+        Occurrence::Shown(self.finale().into()).into()
     }
 
     /// Two requests come while no instance reaches the lock's server.
@@ -71,24 +72,32 @@ impl Scene<'_, '_> {
         let server = profile.lock_server().context("a request uses no server")?;
         let (stalls, began) = (self.spec.disturbance == Disturbance::Stall, Moment::now());
         // A client that queues its commands until it has reconnected shows no error, so it is given one.
-        let acquire = profile.redis_acquire().filter(|_| !stalls);
+        let acquire = profile.next.redis_acquire().filter(|_| !stalls);
         stage.note(None, self.spec.situation(profile));
 
-        let (both, replies) = ([(0, self.buyer), (stage.other(0), self.rival())], Cell::new(0));
-        let reject = |acquire: &Step| {
-            for (instance, _) in both {
-                stage.wire.set_trap(Some(instance), acquire.target.clone(), Effect::Reject);
+        let ([first, next], replies) = (profile.parties(), Cell::new(0));
+        let both =
+            [(wanted(self.case.call, 0, self.buyer), first), (self.rival(stage.other(0)), next)];
+        let reject = || {
+            for (request, trace) in both {
+                if let Some(Step { target, .. }) = trace.redis_acquire() {
+                    stage.wire.set_trap(Some(request.instance.into()), target, Effect::Reject);
+                }
             }
         };
         match &self.spec.step {
-            Some(acquire) => reject(acquire),
+            Some(_) => reject(),
             None => {
                 stage.set(server, &if stalls { Condition::default().silenced() } else { reset() });
             }
         }
-        let buying = both.map(async |(instance, buyer)| {
-            stage.wire.set_trap(Some(instance), self.guarded_write(), Effect::HoldRequest);
-            stage.ask(self.case, instance, buyer).await;
+        let buying = both.map(async |(request, trace)| {
+            stage.wire.set_trap(
+                Some(request.instance.into()),
+                trace.guarded_write(),
+                Effect::HoldRequest,
+            );
+            stage.ask_for(self.case, request).await;
             replies.set(replies.get() + 1);
         });
         let healing = async {
@@ -100,7 +109,7 @@ impl Scene<'_, '_> {
                 && let Some(acquire) = &acquire
             {
                 if rejected.replace(acquire).is_none() {
-                    reject(acquire);
+                    reject();
                 }
                 stage.set(server, &Condition::default());
                 until(TIMEOUT_MAX, have_reacted).await;
@@ -130,7 +139,8 @@ impl Scene<'_, '_> {
         // A client that repeats its acquire may hold the lock.
         let has_retried = rejected.is_some_and(|step| {
             let count = |all: &[Sent]| all.iter().filter(|sent| sent.shape == step.shape).count();
-            count(&self.stage.wire.sent()) > 2 * count(&self.profile.next.recording.sent)
+            count(&self.stage.wire.sent())
+                > self.profile.parties().iter().map(|trace| count(&trace.recording.sent)).sum()
         });
         let deed = match (writes, replies) {
             (0, 0) => {
@@ -144,7 +154,7 @@ impl Scene<'_, '_> {
         .with([passed.as_millis()]);
         self.stage.note(None, deed.clone());
         Played {
-            cause: (writes > 1 && !has_retried && !self.profile.has_no_lock())
+            cause: (writes > 1 && !has_retried && !self.profile.next.has_no_lock())
                 .then(|| Code::WroteAfterError.with([server.backend_name()])),
             is_enough: writes == 0 && self.spec.step.is_none(),
             ..Occurrence::Shown(deed).into()

@@ -1,4 +1,4 @@
-//! Generates the cases of a sale: a disturbance at a step, with a rival and a stock.
+//! Generates the cases: a disturbance at a step, with a rival and a state of the item.
 
 use itertools::{Itertools as _, iproduct};
 use results::audit::message::{Code, Message};
@@ -7,7 +7,7 @@ use workloads::internal::Terms;
 
 use crate::application::commands::Verb;
 use crate::application::wire::Target;
-use crate::audit::application::profile::Profile;
+use crate::audit::application::profile::{Pairing, Profile};
 use crate::audit::application::trace::Step;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -77,7 +77,7 @@ impl Buyers {
 }
 
 #[derive(Clone)]
-pub(super) struct SaleCase {
+pub(super) struct RaceCase {
     pub(super) disturbance: Disturbance,
     pub(super) buyers: Buyers,
     /// `None` if the disturbance comes before or after the whole request.
@@ -111,7 +111,7 @@ impl From<Occurrence> for Played {
     }
 }
 
-impl SaleCase {
+impl RaceCase {
     pub(super) fn target(&self) -> Target {
         self.step.as_ref().map_or(Target::Critical, |step| step.target.clone())
     }
@@ -191,6 +191,7 @@ fn steps(
                 .shapes()
                 .find(|shape| shape.backend == server && shape.verb != Verb::Poll);
             let acquire = profile
+                .next
                 .redis_acquire()
                 .filter(|step| disturbance == Disturbance::Outage && Some(&step.shape) != first);
             return Ok(acquire.map(Some).into_iter().chain([None]).collect());
@@ -199,26 +200,63 @@ fn steps(
     if steps.is_empty() { Err(Code::NoCommit) } else { Ok(steps.into_iter().map(Some).collect()) }
 }
 
+/// Who plays the named requests of `pairing`; nobody if other pairs cover `disturbance`.
+fn users_of(
+    disturbance: Disturbance,
+    profile: &Profile,
+    pairing: &Pairing,
+) -> Result<Vec<Buyers>, Code> {
+    let applies = match disturbance {
+        Disturbance::LateCommand | Disturbance::LateCommit => !pairing.is_one_user,
+        Disturbance::Resubmission if !pairing.is_one_user => return Err(Code::NamesNoUser),
+        Disturbance::Overrun if profile.first.has_only_guards() => {
+            return Err(Code::LockHasNoLease);
+        }
+        // A single commit leaves nothing half done for another request to meet.
+        Disturbance::Crash => {
+            !profile.is_mixed()
+                || profile
+                    .first
+                    .changes()
+                    .filter(|step| step.is_durable && !step.is_of_lock)
+                    .count()
+                    > 1
+        }
+        _ => true,
+    };
+    Ok(Vec::from_iter(applies.then_some(Buyers {
+        are_same: pairing.is_one_user,
+        earlier: 0,
+        stock: 0,
+    })))
+}
+
 /// The cases for `disturbance`, or why it does not apply.
 pub(super) fn generate(
     disturbance: Disturbance,
     terms: &Terms,
     profile: &Profile,
     ends_leases: bool,
-) -> Result<Vec<SaleCase>, Code> {
+) -> Result<Vec<RaceCase>, Code> {
     let (last_unit, several, same) =
         (Buyers::two(terms, 1), Buyers::two(terms, 2), Buyers::same(terms));
     let has_limit = terms.per_user().is_some();
-    let mut buyers = match disturbance {
-        Disturbance::LateCommand | Disturbance::LateCommit => vec![last_unit, several],
-        Disturbance::Resubmission if !has_limit => return Err(Code::NoLimitPerUser),
-        Disturbance::Resubmission | Disturbance::LostReply | Disturbance::Crash => vec![same],
-        _ if profile.locks_each_user() => vec![same, last_unit, several],
-        _ if has_limit => vec![last_unit, several, same],
-        _ => vec![last_unit, several],
+    let of_sale = || {
+        Ok(match disturbance {
+            Disturbance::LateCommand | Disturbance::LateCommit => vec![last_unit, several],
+            Disturbance::Resubmission if !has_limit => return Err(Code::NoLimitPerUser),
+            Disturbance::Resubmission | Disturbance::LostReply | Disturbance::Crash => vec![same],
+            _ if profile.locks_each_user() => vec![same, last_unit, several],
+            _ if has_limit => vec![last_unit, several, same],
+            _ => vec![last_unit, several],
+        })
     };
+    let mut buyers = profile
+        .pairing
+        .as_ref()
+        .map_or_else(of_sale, |pairing| users_of(disturbance, profile, pairing))?;
     buyers.dedup();
     Ok(iproduct!(buyers, steps(disturbance, profile, ends_leases)?)
-        .map(|(buyers, step)| SaleCase { disturbance, buyers, step })
+        .map(|(buyers, step)| RaceCase { disturbance, buyers, step })
         .collect())
 }

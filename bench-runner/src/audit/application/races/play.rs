@@ -1,8 +1,10 @@
 //! Plays the generated cases of a property, and judges each.
 
 use std::cmp::Reverse;
+use std::iter::repeat;
 
 use anyhow::Result;
+use itertools::Itertools as _;
 use results::audit::Outcome;
 use results::audit::message::{Code, Message};
 use results::history::event::Outcome as Reply;
@@ -13,12 +15,14 @@ use crate::audit::application::ending::{Ending, Events, Failure, Need};
 use crate::audit::application::health::{damage, pending_entry};
 use crate::audit::application::lock_state::{age_leftovers, delete_leftovers};
 use crate::audit::application::profile::Profile;
-use crate::audit::application::sale::cases::{Disturbance, Occurrence, Played, SaleCase, generate};
-use crate::audit::application::sale::causes::{existing_guard, explain};
-use crate::audit::application::sale::race::Scene;
-use crate::audit::application::sale::sell_out::Blockage;
-use crate::audit::application::sale::verdict::{imbalance, violation, without_race};
-use crate::audit::application::stage::{Case, PAUSE, Stage};
+use crate::audit::application::races::cases::{
+    Disturbance, Occurrence, Played, RaceCase, generate,
+};
+use crate::audit::application::races::causes::{existing_guard, explain};
+use crate::audit::application::races::race::Scene;
+use crate::audit::application::races::sell_out::Blockage;
+use crate::audit::application::races::verdict::{imbalance, violation, without_race};
+use crate::audit::application::stage::{Case, PAUSE, Stage, wanted};
 
 /// The worst finding among the cases of `disturbance`. A pass needs the proof of every case that can occur.
 pub(super) async fn check(
@@ -26,16 +30,30 @@ pub(super) async fn check(
     profile: &Profile,
     disturbance: Disturbance,
 ) -> Result<Ending> {
-    if let Some(ending) = profile.untraceable() {
+    if let Some(ending) = profile.parts().iter().find_map(Profile::untraceable) {
         return Ok(ending);
     }
-    let specs = match generate(disturbance, &stage.client.workload.terms, profile, stage.owns_redis)
-    {
-        Ok(specs) => specs,
-        Err(reason) => return Ok(Ending::not_applicable(reason)),
-    };
-    let (mut endings, mut cases) = (Vec::new(), 0);
-    for spec in &specs {
+    // How a request reacts to a fault shows best against itself.
+    let parts =
+        profile.parts().iter().sorted_by_key(|part| disturbance.is_fault() && part.is_mixed());
+    let generated = parts.map(|part| {
+        Ok::<_, Code>(repeat(part).zip(generate(
+            disturbance,
+            &stage.client.workload.terms,
+            part,
+            stage.owns_redis,
+        )?))
+    });
+    let (specs, reasons): (Vec<_>, Vec<_>) = generated.flatten_ok().partition_result();
+    if let ([], [reason, ..]) = (&specs[..], &reasons[..]) {
+        return Ok(Ending::not_applicable(*reason));
+    }
+    let (mut endings, mut cases, mut known_rivals) = (Vec::new(), 0, Vec::new());
+    for (profile, spec) in &specs {
+        let [_, rival] = profile.calls();
+        if known_rivals.contains(&rival) {
+            continue;
+        }
         let (mut ending, mut is_enough) = Box::pin(play(stage, profile, spec)).await?;
         if ending.says(&[Code::NoRival]) {
             (ending, is_enough) = Box::pin(play(stage, profile, spec)).await?;
@@ -44,11 +62,12 @@ pub(super) async fn check(
             continue;
         }
         cases += u32::from(ending.outcome() != Outcome::NotApplicable);
-        is_enough |= !matches!(ending.outcome(), Outcome::Pass | Outcome::NotApplicable)
+        known_rivals.extend(is_enough.then_some(rival));
+        let is_decided = !matches!(ending.outcome(), Outcome::Pass | Outcome::NotApplicable)
             && !ending.says(&[Code::StepNotReached])
             && (!ending.is_mild_defect() || stage.is_spoiled.get());
         endings.push(ending);
-        if is_enough {
+        if is_decided {
             break;
         }
     }
@@ -75,7 +94,7 @@ pub(super) async fn check(
 async fn disturb(
     stage: &mut Stage<'_>,
     profile: &Profile,
-    spec: &SaleCase,
+    spec: &RaceCase,
     case: &Case,
     buyer: u32,
 ) -> Result<Played> {
@@ -86,6 +105,7 @@ async fn disturb(
         Disturbance::LostReply => Ok(scene.lose_reply().await),
         Disturbance::Stall | Disturbance::Outage => scene.lose_server().await,
         Disturbance::Crash => {
+            let finale = scene.finale();
             let Some(holder) = scene.hold().kill(scene.stage, profile).await? else {
                 return Ok(Occurrence::Missed(Code::StepNotReached).into());
             };
@@ -94,23 +114,42 @@ async fn disturb(
             }
             // It may take up its queued orders again.
             stage.restart(holder.instance).await?;
-            Ok(Occurrence::Shown(Code::SoldOut.into()).into())
+            Ok(Occurrence::Shown(finale.into()).into())
         }
         _ => scene.race(async |_| Ok(())).await,
     }
 }
 
-/// The result of one case, and whether the others would add nothing.
-async fn play(stage: &mut Stage<'_>, profile: &Profile, spec: &SaleCase) -> Result<(Ending, bool)> {
-    let (mut case, buyer, is_fault) =
-        (stage.offer(1, spec.buyers.stock).await?, stage.buyer(), spec.disturbance.is_fault());
-    for _ in 0..spec.buyers.earlier {
-        stage.ask(&case, 0, buyer).await;
-        stage.settle(&mut case.clone()).await?;
+/// The result of one case, and whether others with the same rival would add nothing.
+async fn play(stage: &mut Stage<'_>, profile: &Profile, spec: &RaceCase) -> Result<(Ending, bool)> {
+    let (buyer, is_fault) = (stage.buyer(), spec.disturbance.is_fault());
+    let earlier = profile
+        .pairing
+        .as_ref()
+        .map_or_else(|| vec![0; spec.buyers.earlier as usize], |pairing| pairing.earlier.clone());
+    let mut case = stage
+        .item_after(spec.buyers.stock, &earlier, spec.buyers.are_same.then_some(buyer))
+        .await?;
+    [case.call, _] = profile.calls();
+    let both = [
+        wanted(case.call, 0, buyer),
+        Scene { stage, profile, spec, case: &case, buyer }.rival(stage.other(0)),
+    ];
+    stage.prepare_ahead(&mut case, &both).await;
+    if let Some((_, answer)) = case.prepared.iter().find_map(|(_, prepared)| prepared.stop.as_ref())
+    {
+        let failed = answer
+            .failed_step
+            .as_ref()
+            .map(|why| Ending::inconclusive(Code::CheckFailed.with([why])));
+        return Ok((
+            failed.unwrap_or_else(|| Ending::not_applicable(Code::RejectedInSteps)),
+            false,
+        ));
     }
-    stage.wire.start_recording();
     let played = Box::pin(disturb(stage, profile, spec, &case, buyer)).await?;
     stage.release();
+    case.end_preparation();
     // An application may reject a request whose command timed out, and took effect.
     for request in
         case.requests.get_mut().iter_mut().filter(|request| {
@@ -126,10 +165,7 @@ async fn play(stage: &mut Stage<'_>, profile: &Profile, spec: &SaleCase) -> Resu
     let damage = if is_fault { damage(stage, profile).await? } else { Vec::new() };
     stage.wire.start_recording();
     let scene = Scene { stage, profile, spec, case: &case, buyer };
-    let (balance, _) = scene.glance().await?;
-    let is_decided =
-        !damage.is_empty() || Anomaly::ALL.into_iter().any(|anomaly| balance.proves(anomaly));
-    let blockage = if is_decided { None } else { scene.sell_out().await? };
+    let blockage = if damage.is_empty() { scene.use_up().await? } else { None };
     let Events { requests, recording: selling } = stage.close(&mut case).await?;
     recording.steps.extend(selling.without_traffic().steps);
     delete_leftovers(stage).await?;
@@ -146,12 +182,16 @@ impl Scene<'_, '_> {
         damage: Vec<Message>,
     ) -> Result<Ending> {
         let (disturbance, situation) = (self.spec.disturbance, self.spec.situation(self.profile));
+        let pairing = self.profile.pairing.as_ref().map(|pairing| pairing.description.clone());
         let fail = |failure, messages: Vec<Message>| {
             let is_inherent = failure == Failure::Defect && disturbance.takes_lock();
-            events.fail(
-                if is_inherent { Failure::Inherent } else { failure },
-                [vec![situation.clone()], messages].concat(),
-            )
+            events
+                .fail(
+                    if is_inherent { Failure::Inherent } else { failure },
+                    vec![situation.clone()],
+                )
+                .and(pairing.clone())
+                .and(messages)
         };
         let violation = violation(self.case, events);
         if !damage.is_empty() {
@@ -161,8 +201,8 @@ impl Scene<'_, '_> {
         let pending = pending_entry(self.stage, self.profile).await?;
         self.stage.is_spoiled.set(self.stage.is_spoiled.get() || pending.is_some());
         if let Some((anomaly, what)) = violation {
-            if let Some(plain) = without_race(self.stage, anomaly).await? {
-                let premise = if anomaly == Anomaly::DuplicateOrder {
+            if let Some(plain) = without_race(self.stage, anomaly, events).await? {
+                let premise = if anomaly == Some(Anomaly::DuplicateOrder) {
                     "race.same-buyer"
                 } else {
                     "race.interleaved"
@@ -173,8 +213,11 @@ impl Scene<'_, '_> {
                     plain
                 });
             }
-            let mut causes =
-                Vec::from_iter(if anomaly == Anomaly::LostOrder { pending } else { played.cause });
+            let mut causes = Vec::from_iter(if anomaly == Some(Anomaly::LostOrder) {
+                pending
+            } else {
+                played.cause
+            });
             if causes.is_empty() && !disturbance.is_fault() {
                 causes = explain(self.profile, anomaly);
             }
@@ -195,7 +238,7 @@ impl Scene<'_, '_> {
                 fail(failure, messages.into_iter().chain(pending).collect())
             }
             // Every request may have its order there, so one has several.
-            (_, Some(what), _) if disturbance == Disturbance::LostReply => {
+            (_, Some(what), _) if disturbance == Disturbance::LostReply && pairing.is_none() => {
                 fail(Failure::Defect, vec![what])
             }
             (_, Some(what), _) => fail(Failure::Inconclusive, vec![what]),
@@ -206,6 +249,7 @@ impl Scene<'_, '_> {
             (.., Occurrence::Shown(deed)) => {
                 let needs = [disturbance.event(), deed.code].map(Need::Event);
                 Ending::pass_or(events.prove([situation, deed], needs), Code::StepNotReached)
+                    .and(pairing)
             }
         })
     }

@@ -1,0 +1,219 @@
+//! Named requests, after which some queries must return no row.
+
+use std::iter::repeat_n;
+
+use anyhow::Result;
+use async_trait::async_trait;
+use itertools::{Itertools as _, iproduct};
+use results::history::event::Outcome;
+use results::internal::http::{HttpRecord, HttpRequest, ITEMS_MAX, Log};
+use results::text::message::text;
+use workloads::internal::{HttpWorkload, Invariant, Mix};
+
+use crate::application::client::{AppClient, Asked, issued_items};
+use crate::application::data::{Data, Source};
+use crate::application::kind::{Demand, Kind, Supply};
+use crate::application::kinds::contender;
+use crate::application::kinds::settling::{self, Reading, Settled};
+use crate::application::never::{Digests, Inspection};
+use crate::application::visit::{USERS, Visit};
+
+/// More requests than this are tried only with each pair at the front.
+const PERMUTED_MAX: usize = 4;
+
+pub(super) struct Invariants<'a> {
+    pub(super) workload: &'a HttpWorkload,
+    pub(super) mix: &'a Mix,
+}
+
+/// Sequences of calls for one item each: every order twice, and every call up to the limit before the others.
+pub(crate) fn sequences(mix: &Mix) -> impl Iterator<Item = Vec<u8>> {
+    let completed = |start: Vec<u8>| {
+        start.iter().copied().chain(mix.calls().filter(|call| !start.contains(call))).collect_vec()
+    };
+    let permuted = if mix.names.len() > PERMUTED_MAX { 2 } else { mix.names.len() };
+    let orders = mix.calls().permutations(permuted).map(move |start| completed(start).repeat(2));
+    orders.chain(
+        mix.calls().map(move |call| completed(repeat_n(call, mix.per_item as usize).collect())),
+    )
+}
+
+/// Whether all requests for an item come from one user: no, and yes if that makes a difference.
+pub(crate) fn user_modes(workload: &HttpWorkload) -> &'static [bool] {
+    if workload.names_user() { &[false, true] } else { &[false] }
+}
+
+#[async_trait(?Send)]
+impl Kind for Invariants<'_> {
+    #[expect(
+        clippy::cast_possible_truncation,
+        clippy::cast_sign_loss,
+        reason = "the cast saturates"
+    )]
+    fn supply(&self, demand: Demand) -> Supply {
+        let batch = self.mix.batch();
+        let (items, requests) = (batch.len() as u32, batch.iter().sum::<u32>());
+        let batches = (demand.most_requests() / f64::from(requests)) as u32;
+        let batches = batches.saturating_add(demand.threads + 1).min(ITEMS_MAX / items);
+        Supply {
+            items: batches * items,
+            stock: 0,
+            users: u64::from(batches) * u64::from(requests),
+            hot_buyers: None,
+        }
+    }
+
+    fn data(&self) -> Data {
+        let statements = ["never", "each-item"]
+            .into_iter()
+            .flat_map(|option| self.workload.statements_of(option));
+        Data { stock: Source::of(statements), ..Data::default() }
+    }
+
+    /// All sequences advance together, so that the data must settle only once in each round.
+    async fn probe(&self, visit: &mut Visit<'_>) -> Result<Option<String>> {
+        let (client, plans) =
+            (visit.client, iproduct!(sequences(self.mix), user_modes(self.workload)).collect_vec());
+        visit.record = client.offer(plans.len().try_into()?, 0).await?;
+        let unsent =
+            |item| HttpRequest { outcome: Outcome::Error, ..HttpRequest::new(item, 1, 0, 0) };
+        let mut requests = (0..).take(plans.len()).map(unsent).collect_vec();
+        let mut digests = vec![self.settle(client, &mut visit.record, &requests).await?];
+        if let Some((_, what)) = visit.record.broken_invariant(&requests) {
+            return Ok(Some(text!("invariant-probe-new-item", what)));
+        }
+        for round in 0..plans.iter().map(|(calls, _)| calls.len()).max().unwrap_or(0) {
+            for (item, (calls, is_one_user)) in (0..).zip(&plans) {
+                let Some(&call) = calls.get(round) else { continue };
+                let user = client
+                    .briefing
+                    .users
+                    .buyer(visit.first_user + if **is_one_user { 0 } else { round as u64 % USERS });
+                let asked = client
+                    .ask(
+                        &visit.record,
+                        HttpRequest { call, ..HttpRequest::new(item, user, visit.instance, 0) },
+                    )
+                    .await;
+                let problem = self.mismatch(&asked);
+                requests.push(asked.request);
+                visit.asked.push(asked);
+                if problem.is_some() {
+                    visit.asked.retain(|asked| asked.request.item == item);
+                    return Ok(problem);
+                }
+            }
+            requests.sort_by_key(|request| request.item);
+            digests.push(self.settle(client, &mut visit.record, &requests).await?);
+            if let Some((item, what)) = visit.record.broken_invariant(&requests) {
+                visit.asked.retain(|asked| asked.request.item == item);
+                return Ok(Some(text!("invariant-probe-in-sequence", what)));
+            }
+            if visit.record.error.is_some() {
+                break;
+            }
+        }
+        visit.asked.retain(|asked| asked.request.item == 0);
+        Ok(visit.record.error.clone().or_else(|| self.cannot_fail(&requests, &digests)))
+    }
+
+    async fn accompany(
+        &self,
+        client: &AppClient<'_>,
+        record: &mut HttpRecord,
+        supply: Supply,
+    ) -> Result<()> {
+        // That is the user of an item that has only one.
+        contender::run(client, record, supply, |item, _| item).await
+    }
+
+    async fn observe(
+        &self,
+        client: &AppClient<'_>,
+        record: &mut HttpRecord,
+        requests: &[HttpRequest],
+    ) -> Result<()> {
+        self.settle(client, record, requests).await.map(drop)
+    }
+}
+
+impl Invariants<'_> {
+    fn mismatch(&self, Asked { request, answer, .. }: &Asked) -> Option<String> {
+        let (name, count) = (&self.mix.names[usize::from(request.call)], answer.matched.len());
+        match &answer.failed_step {
+            Some(problem) => Some(problem.clone()),
+            None if answer.reply.is_err() => Some(text!("app-probe-no-reply")),
+            None => (count != 1).then(|| text!("invariant-probe-reply", name, count)),
+        }
+    }
+
+    /// Why a pass would mean nothing, after the `requests` of a probe and the `digests` of its rounds.
+    fn cannot_fail(&self, requests: &[HttpRequest], digests: &[Digests]) -> Option<String> {
+        let Mix { names, never, per_item: count, .. } = self.mix;
+        let was_done =
+            |call| requests.iter().any(|request| request.call == call && request.succeeded());
+        if let Some((_, name)) = self.mix.calls().zip(names).find(|(call, _)| !was_done(*call)) {
+            return Some(text!("invariant-probe-never-done", name));
+        }
+        let is_constant = |index: &usize| digests.iter().map(|all| &all[*index]).all_equal();
+        if let Some(index) = (0..never.len()).find(is_constant) {
+            return Some(text!("invariant-probe-unwritten", name = never[index].name));
+        }
+        let misses_limit = self.workload.rule_for(Outcome::Refused).is_some()
+            && requests.iter().all(|request| request.outcome != Outcome::Refused)
+            && digests[*count as usize - 1] != digests[*count as usize];
+        (misses_limit && !never.iter().all(Invariant::uses_counts))
+            .then(|| text!("invariant-probe-no-limit", count))
+    }
+
+    /// Runs the queries in a snapshot whose data has settled, and returns its digests. Unless they return
+    /// rows, it does not wait after calls that were seen to write before they reply.
+    async fn settle(
+        &self,
+        client: &AppClient<'_>,
+        record: &mut HttpRecord,
+        requests: &[HttpRequest],
+    ) -> Result<Digests> {
+        let (mix, watch, first_item) = (self.mix, &client.watch, record.first_item);
+        let by_item = requests.chunk_by(|one, next| one.item == next.item);
+        let inspection = Inspection {
+            mix,
+            watch,
+            mask: &client.stores.mask,
+            first_item,
+            requests: by_item.map(|own| (first_item + u64::from(own[0].item), own)).collect(),
+            issued: issued_items(),
+        };
+        let effective =
+            requests.iter().filter(|request| request.succeeded() || request.is_in_doubt());
+        let new_calls =
+            effective.filter(|request| watch.watched.borrow_mut().insert(request.call)).count();
+        let (items, mut digests, mut results) =
+            (inspection.requests.keys().copied().collect_vec(), Digests::new(), Vec::new());
+        let read = async || {
+            let mut snapshot = client.stores.snapshot();
+            let latest = watch.digests(&mut snapshot, &items).await?;
+            if latest != digests {
+                (digests, results) = (latest, Vec::new());
+                return Ok(Reading { has_changed: true, is_final: false });
+            }
+            for invariant in &mix.never[results.len()..] {
+                results.push(inspection.result(&mut snapshot, invariant).await?);
+            }
+            let is_prompt = new_calls == 0 && !watch.is_queued.get();
+            Ok(Reading {
+                has_changed: false,
+                is_final: is_prompt && results.iter().all(|result| result.rows.is_empty()),
+            })
+        };
+        let Settled { lag_us, has_waited } = settling::wait(mix.settle, requests, read).await?;
+        watch.is_queued.set(watch.is_queued.get() || new_calls > 0 && lag_us.is_some());
+        if let Log::Invariants(log) = &mut record.log {
+            (log.results, log.lag_us) = (has_waited.map(|_| results), lag_us);
+        }
+        if has_waited.is_none() {
+            record.error = Some(text!("invariant-unsettled"));
+        }
+        Ok(digests)
+    }
+}

@@ -1,0 +1,165 @@
+//! The rows that must never exist, and the races that could have left them.
+
+use std::collections::{BTreeMap, HashSet};
+
+use itertools::Itertools as _;
+use serde::{Deserialize, Serialize};
+
+use crate::history::event::Outcome;
+use crate::http::request::HttpRequest;
+use crate::text::message::text;
+
+/// The name of the violation.
+pub const BROKEN_INVARIANT: &str = "broken-invariant";
+
+/// The requests of `http-invariant`, and what its queries returned.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct InvariantLog {
+    /// The name of each [`HttpRequest::call`].
+    pub requests: Vec<String>,
+    /// `None` if the data was not read, or kept changing.
+    pub results: Option<Vec<QueryResult>>,
+    /// For how long the data had to stay unchanged.
+    pub settle_us: u64,
+    /// For how long after the last reply it was still being written, at least; `None` if it was not.
+    pub lag_us: Option<u64>,
+}
+
+/// What one query of `never` returned.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct QueryResult {
+    /// The name of its invariant.
+    pub name: String,
+    /// Whether it depends on the numbers of requests.
+    pub uses_counts: bool,
+    /// The first rows for each item that has any, by its index.
+    pub rows: BTreeMap<u32, Vec<Vec<String>>>,
+}
+
+/// The requests for one `item` among `requests`, which are sorted by item.
+pub(crate) fn requests_for(requests: &[HttpRequest], item: u32) -> &[HttpRequest] {
+    let rest = &requests[requests.partition_point(|request| request.item < item)..];
+    &rest[..rest.partition_point(|request| request.item == item)]
+}
+
+/// `rows` on one line.
+pub fn rows_in_line<'a>(rows: impl IntoIterator<Item = &'a Vec<String>>) -> String {
+    let line = |row: &Vec<String>| row.iter().map(|value| value.escape_debug()).join(", ");
+    rows.into_iter().map(|row| format!("({})", line(row))).join(", ")
+}
+
+/// The calls of the pairs among the `requests` for one item that ran at once on two instances.
+///
+/// One of a pair must have decided something: it is the first of its name that was done, or the
+/// last before a refusal. Later copies of a request that is idempotent cannot race.
+pub fn races(requests: &[HttpRequest]) -> impl Iterator<Item = [u8; 2]> {
+    let done = requests.iter().filter(|request| request.succeeded());
+    let was_refused = |last: &&HttpRequest| {
+        requests.iter().any(|other| other.call == last.call && other.outcome == Outcome::Refused)
+    };
+    let last = done.clone().rev().unique_by(|request| request.call).filter(was_refused);
+    done.unique_by(|request| request.call).chain(last).flat_map(|one| {
+        let overlaps = |other: &&HttpRequest| {
+            !other.ended_in_steps
+                && other.instance != one.instance
+                && other.sent < one.ended
+                && one.sent < other.ended
+        };
+        requests
+            .iter()
+            .filter(overlaps)
+            .map(|other| [one.call.min(other.call), one.call.max(other.call)])
+    })
+}
+
+impl InvariantLog {
+    /// Each invariant that is broken, with each of its items.
+    pub(crate) fn broken(&self) -> impl Iterator<Item = (&QueryResult, u32)> {
+        self.results
+            .iter()
+            .flatten()
+            .flat_map(|result| result.rows.keys().map(move |item| (result, *item)))
+    }
+
+    /// The name of `call`.
+    pub(crate) fn name(&self, call: u8) -> &str {
+        self.requests.get(usize::from(call)).map_or("?", String::as_str)
+    }
+
+    /// Describes the rows of `result` for `item`, which counts from `first_item`. `requests` are sorted by item.
+    pub(crate) fn describe(
+        &self,
+        result: &QueryResult,
+        first_item: u64,
+        item: u32,
+        requests: &[HttpRequest],
+    ) -> String {
+        let list = |counts: fn(&HttpRequest) -> bool| {
+            let own = requests_for(requests, item).iter().filter(|request| counts(request));
+            let calls = own.map(|request| request.call).sorted().dedup_with_count();
+            Some(calls.map(|(count, call)| format!("{count} × {}", self.name(call))).join(", "))
+                .filter(|list| !list.is_empty())
+        };
+        let (name, count_item) = (&result.name, first_item.saturating_add(item.into()));
+        let rows = rows_in_line(result.rows.get(&item).into_iter().flatten());
+        let done = list(HttpRequest::succeeded).unwrap_or_else(|| "0".to_owned());
+        match list(HttpRequest::is_in_doubt) {
+            Some(unknown) => {
+                text!("invariant-broken-in-doubt", name, rows, count_item, done, unknown)
+            }
+            None => text!("invariant-broken", name, rows, count_item, done),
+        }
+    }
+
+    /// Names two requests that are not among those that `raced`. Only a single one must race with itself.
+    pub(crate) fn missing_race(&self, raced: &HashSet<[u8; 2]>) -> Option<String> {
+        let different = (0..=u8::MAX).take(self.requests.len()).array_combinations();
+        let mut wanted = different.chain((self.requests.len() < 2).then_some([0, 0]));
+        let [name, other] = wanted.find(|pair| !raced.contains(pair))?.map(|call| self.name(call));
+        Some(text!("invariant-no-race", name, other))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::http::record::HttpRecord;
+    use Outcome::{Granted, Refused, Unknown};
+
+    /// It takes 10 ns.
+    fn request(call: u8, instance: u8, sent: u64, outcome: Outcome) -> HttpRequest {
+        HttpRequest { call, outcome, ended: sent + 10, ..HttpRequest::new(3, 1, instance, sent) }
+    }
+
+    #[test]
+    fn only_an_overlap_with_a_deciding_request_on_another_instance_is_a_race() {
+        let first = request(1, 0, 0, Granted);
+        let after = |others: &[HttpRequest]| races(&[&[first], others].concat()).next();
+        assert_eq!(after(&[request(0, 1, 5, Refused)]), Some([0, 1]));
+        assert_eq!(after(&[request(0, 0, 5, Refused), request(0, 1, 10, Refused)]), None);
+        assert_eq!(
+            after(&[HttpRequest { ended_in_steps: true, ..request(0, 1, 5, Refused) }]),
+            None
+        );
+        assert_eq!(after(&[request(1, 0, 20, Granted), request(1, 1, 25, Granted)]), None);
+        assert_eq!(after(&[request(1, 0, 20, Granted), request(1, 1, 25, Refused)]), Some([1, 1]));
+    }
+
+    #[test]
+    fn a_saved_record_gives_the_rows_the_requests_and_the_missing_race() {
+        let saved = r#"{"first_item":700,"stock":0,"contenders":[],"invariants":{
+            "requests":["cancel","pay"],"settle_us":2000000,"lag_us":null,
+            "results":[{"name":"both","uses_counts":false,"rows":{"3":[["703","a\nb"]]}}]}}"#;
+        let record: HttpRecord = serde_json::from_str(saved).unwrap();
+        let log = record.invariants().unwrap();
+        let (result, item) = log.broken().exactly_one().ok().unwrap();
+        let requests =
+            [request(1, 0, 0, Granted), request(0, 1, 1, Unknown), request(1, 0, 2, Refused)];
+        assert_eq!(
+            log.describe(result, record.first_item, item, &requests),
+            r"`both` returns (703, a\nb) for item 703 (done: 1 × pay; outcome unknown: 1 × cancel)"
+        );
+        assert!(log.missing_race(&[[0, 0], [1, 1]].into()).unwrap().contains("`cancel` and `pay`"));
+        assert_eq!(log.missing_race(&[[0, 1]].into()), None);
+    }
+}
