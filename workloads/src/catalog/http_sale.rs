@@ -25,7 +25,7 @@ pub(super) static ENTRY: Entry = Entry {
 const PAGE: &str = "\
 Each operation is one HTTP request of a buyer for one unit. Items go on sale one after another, and their buyers \
 alternate between the instances. With `per-user`, a fifth of the buyers submit once more, at the same time on the next \
-instance. It applies only to an application. See [Testing an application](applications.md).
+instance. It applies only to an application. See [Testing a sale](sales.md).
 
 A reply that matches `sold` is **granted**, one that matches `refused` is **refused**, and one that matches `busy` is \
 **denied**. A request that was not sent is an **error**. Anything else is **unknown**.

@@ -185,13 +185,8 @@ impl Scene<'_, '_> {
         let pairing = self.profile.pairing.as_ref().map(|pairing| pairing.description.clone());
         let fail = |failure, messages: Vec<Message>| {
             let is_inherent = failure == Failure::Defect && disturbance.takes_lock();
-            events
-                .fail(
-                    if is_inherent { Failure::Inherent } else { failure },
-                    vec![situation.clone()],
-                )
-                .and(pairing.clone())
-                .and(messages)
+            let failure = if is_inherent { Failure::Inherent } else { failure };
+            events.fail(failure, vec![situation.clone()]).and(pairing.clone()).and(messages)
         };
         let violation = violation(self.case, events);
         if !damage.is_empty() {
