@@ -135,6 +135,19 @@ impl Shape {
         names.skip(1).map(|name| Key { database: seen.database, name: name.to_vec() }).collect()
     }
 
+    /// The table whose rows the request `seen` locks, or the first argument of its lock function.
+    pub(super) fn sql_lock(&self, seen: Observed<'_>) -> Option<Key> {
+        let (Verb::Guard, Content::Sql([.., Execution { text, values }])) =
+            (self.verb, seen.content)
+        else {
+            return None;
+        };
+        let readings = Sql::in_any_dialect(text);
+        let argument = || text.split('\'').nth(1).or(values.first().map(String::as_str));
+        let name = readings.iter().flat_map(Sql::tables).next().or_else(argument).unwrap_or(text);
+        Some(Key { database: 0, name: name.trim_matches('\'').into() })
+    }
+
     fn read_sql(&mut self, executed: &[Execution], in_transaction: bool, data: &Data) {
         let lexer =
             if self.backend == Dialect::MySql.backend() { Lexer::MySql } else { Lexer::Postgres };

@@ -87,7 +87,8 @@ async fn checksums(snapshot: &mut Snapshot<'_>, query: &Statement) -> Result<Vec
     let is_named = |name: &str| readings.iter().any(|sql| sql.mentions(name));
     let quoted = |name: &str| format!("{quote}{}{quote}", name.replace(quote, &quote.repeat(2)));
     let mut columns = session.query(&catalogue).await?.rows;
-    columns.retain(|row| matches!(&row[..], [schema, _, _, is_current] if is_current == "1" || is_named(schema)));
+    columns
+        .retain(|row| row.get(3).is_some_and(|is_current| is_current == "1" || is_named(&row[0])));
     let checksum = |columns: &[Vec<String>]| {
         let read = columns.iter().map(|row| &row[2]).filter(|column| is_named(column));
         let sums = read.map(|column| format!(", SUM({hash}({}{cast}))", quoted(column))).join("");

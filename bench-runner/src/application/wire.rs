@@ -32,6 +32,8 @@ pub(crate) struct Sent {
     pub(crate) key: Key,
     /// The keys of a script after its first.
     pub(crate) further_keys: Vec<Key>,
+    /// The table or the name that it locks in a database.
+    pub(crate) sql_lock: Option<Key>,
     /// Whether it names the item that was created last.
     pub(crate) names_item: bool,
 }
@@ -260,6 +262,7 @@ impl State {
                 connection,
                 in_transaction,
                 further_keys: shape.further_keys(seen),
+                sql_lock: shape.sql_lock(seen),
                 shape,
                 key,
                 names_item,

@@ -164,4 +164,5 @@ invariant-probe-never-done = no reply to `{ $name }` matched `done`, in any orde
 invariant-probe-no-limit = no request was refused, and an item still changed after { $count } of them, so its limit would not be tested; give it less in `each-item`, raise `per-item`, or remove `refused` if there is no limit
 invariant-step-failed = step { $count } of `{ $name }` failed: { $why }
 invariant-only-steps-write = no request wrote what `never` reads, except in its `steps`; make the step that writes the `request`
-invariant-database-lock = a lock in the database
+invariant-database-lock = a database lock on { $name }
+invariant-limit-untested = no requests overlapped on two instances while an item reached its limit; raise the load or `measure`, or use `lockbench audit`

@@ -159,4 +159,5 @@ invariant-probe-never-done = 无论请求顺序如何，`{ $name }` 的响应都
 invariant-probe-no-limit = 没有请求被拒绝，且条目在 { $count } 个请求之后仍在变化，因此其上限得不到测试；请在 `each-item` 中减少额度、调大 `per-item`，若没有上限则删除 `refused`
 invariant-step-failed = `{ $name }` 的第 { $count } 个步骤失败：{ $why }
 invariant-only-steps-write = 除 `steps` 之外，没有请求写入 `never` 读取的数据；请把执行写入的步骤设为 `request`
-invariant-database-lock = 数据库中的锁
+invariant-database-lock = { $name } 上的数据库锁
+invariant-limit-untested = 条目达到上限时，没有请求在两个实例上并发；请提高负载或 `measure`，或使用 `lockbench audit`

@@ -48,28 +48,50 @@ pub fn rows_in_line<'a>(rows: impl IntoIterator<Item = &'a Vec<String>>) -> Stri
     rows.into_iter().map(|row| format!("({})", line(row))).join(", ")
 }
 
+/// Among the `requests` for one item, those that ran on another instance at the same time as `one`.
+fn rivals<'a>(
+    one: &HttpRequest,
+    requests: &'a [HttpRequest],
+) -> impl Iterator<Item = &'a HttpRequest> {
+    requests.iter().filter(|other| {
+        !other.ended_in_steps
+            && other.instance != one.instance
+            && other.sent < one.ended
+            && one.sent < other.ended
+    })
+}
+
+/// For each call that was done several times for an item and also refused, the last that was done.
+fn at_limit(requests: &[HttpRequest]) -> impl Iterator<Item = &HttpRequest> {
+    let count = |call, outcome| {
+        requests.iter().filter(|other| (other.call, other.outcome) == (call, outcome)).count()
+    };
+    let last = requests
+        .iter()
+        .rev()
+        .filter(|request| request.succeeded())
+        .unique_by(|request| request.call);
+    last.filter(move |last| {
+        count(last.call, Outcome::Granted) > 1 && count(last.call, Outcome::Refused) > 0
+    })
+}
+
 /// The calls of the pairs among the `requests` for one item that ran at once on two instances.
 ///
 /// One of a pair must have decided something: it is the first of its name that was done, or the
 /// last before a refusal. Later copies of a request that is idempotent cannot race.
 pub fn races(requests: &[HttpRequest]) -> impl Iterator<Item = [u8; 2]> {
-    let done = requests.iter().filter(|request| request.succeeded());
-    let was_refused = |last: &&HttpRequest| {
-        requests.iter().any(|other| other.call == last.call && other.outcome == Outcome::Refused)
-    };
-    let last = done.clone().rev().unique_by(|request| request.call).filter(was_refused);
-    done.unique_by(|request| request.call).chain(last).flat_map(|one| {
-        let overlaps = |other: &&HttpRequest| {
-            !other.ended_in_steps
-                && other.instance != one.instance
-                && other.sent < one.ended
-                && one.sent < other.ended
-        };
-        requests
-            .iter()
-            .filter(overlaps)
-            .map(|other| [one.call.min(other.call), one.call.max(other.call)])
+    let first =
+        requests.iter().filter(|request| request.succeeded()).unique_by(|request| request.call);
+    first.chain(at_limit(requests)).flat_map(|one| {
+        rivals(one, requests).map(|other| [one.call.min(other.call), one.call.max(other.call)])
     })
+}
+
+/// Whether some of the `items` reached a limit, and none did so in a race.
+pub(crate) fn limit_is_untested<'a>(items: impl Iterator<Item = &'a [HttpRequest]>) -> bool {
+    items.flat_map(|all| at_limit(all).map(|last| rivals(last, all).next().is_some())).max()
+        == Some(false)
 }
 
 impl InvariantLog {
@@ -143,6 +165,17 @@ mod tests {
         );
         assert_eq!(after(&[request(1, 0, 20, Granted), request(1, 1, 25, Granted)]), None);
         assert_eq!(after(&[request(1, 0, 20, Granted), request(1, 1, 25, Refused)]), Some([1, 1]));
+    }
+
+    #[test]
+    fn a_race_on_a_full_wallet_does_not_test_its_limit() {
+        let is_untested = |refused_at| {
+            let done = [0, 5, 20].map(|sent| request(0, u8::from(sent == 5), sent, Granted));
+            limit_is_untested(
+                [&*[&done[..], &[request(0, 1, refused_at, Refused)]].concat()].into_iter(),
+            )
+        };
+        assert_eq!([40, 25].map(is_untested), [true, false]);
     }
 
     #[test]

@@ -11,7 +11,8 @@ use workloads::internal::HttpWorkload;
 use crate::application::client::AppClient;
 use crate::application::data::{Data, Source};
 use crate::application::kind::{Demand, Kind, Supply};
-use crate::application::kinds::{contender, rows};
+use crate::application::kinds::contender;
+use crate::application::kinds::rows;
 use crate::application::visit::{USERS, Visit};
 
 /// How often an instance is probed, if it stores the order and its reply matches no rule.

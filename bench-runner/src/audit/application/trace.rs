@@ -24,6 +24,8 @@ pub(super) struct Lock {
 pub(super) struct Trace {
     pub(super) recording: Recording,
     pub(super) locks: Vec<Lock>,
+    /// Its locks in a database, whose release is not followed.
+    pub(super) sql_locks: Vec<Lock>,
 }
 
 /// A command that can be disturbed.
@@ -51,7 +53,7 @@ impl Trace {
                 && !sent.shape.is_data()
         };
         let lock = |acquired: usize| {
-            let key = all[acquired].key.clone();
+            let key = all[acquired].sql_lock.as_ref().unwrap_or(&all[acquired].key).clone();
             let is_release = |sent: &Sent| {
                 sent.key == key && matches!(sent.shape.verb, Verb::Delete | Verb::Script)
             };
@@ -66,7 +68,9 @@ impl Trace {
             .unique_by(|index| &all[*index].key)
             .map(lock)
             .collect();
-        Self { recording, locks }
+        let sql_locks =
+            all[..last_write].iter().positions(|sent| sent.sql_lock.is_some()).map(lock).collect();
+        Self { recording, locks, sql_locks }
     }
 
     pub(super) fn shapes(&self) -> impl DoubleEndedIterator<Item = &Shape> {
@@ -142,9 +146,22 @@ impl Trace {
         self.locks.is_empty() && !self.may_hide_lock()
     }
 
-    /// Whether all its locks are those of a transaction or a session.
-    pub(super) fn has_only_guards(&self) -> bool {
-        self.locks.is_empty() && self.possible_locks().all_equal_value().ok() == Some(Verb::Guard)
+    /// Whether it has a lock that may end by itself, unlike those of a session or of its open transaction.
+    pub(super) fn may_have_lease(&self) -> bool {
+        let write = self.recording.sent.iter().position(|sent| sent.shape.is_critical());
+        let is_uncommitted = |index: usize, sent: &Sent| {
+            write.is_some_and(|write| {
+                let mut between = self.recording.sent[index + 1..=write]
+                    .iter()
+                    .filter(|later| later.connection == sent.connection);
+                sent.connection == self.recording.sent[write].connection
+                    && between.all(|later| later.in_transaction)
+            })
+        };
+        !self.locks.is_empty()
+            || self
+                .possible_locks()
+                .any(|(index, sent)| sent.shape.verb != Verb::Guard && !is_uncommitted(index, sent))
     }
 
     /// Whether a command that is not understood could be a lock.
@@ -152,20 +169,19 @@ impl Trace {
         self.possible_locks().next().is_some()
     }
 
-    fn possible_locks(&self) -> impl Iterator<Item = Verb> {
+    fn possible_locks(&self) -> impl Iterator<Item = (usize, &Sent)> {
         let is_decoded =
             |backend| self.shapes().any(|shape| shape.backend == backend && shape.is_understood());
         let is_lock = |sent: &Sent| self.locks.iter().any(|lock| lock.key == sent.key);
         let before_write = self.recording.sent.iter().take_while(|sent| !sent.shape.is_critical());
-        let possible = before_write.filter(move |sent| match sent.shape.verb {
+        before_write.enumerate().filter(move |(_, sent)| match sent.shape.verb {
             Verb::Script => !is_lock(sent),
             Verb::Guard => true,
             Verb::SetIfAbsent => sent.shape.backend != BackendKind::Redis,
             Verb::Write => sent.shape.is_sql(),
             Verb::Foreign | Verb::Unreadable(_) => !is_decoded(sent.shape.backend),
             _ => false,
-        });
-        possible.map(|sent| sent.shape.verb)
+        })
     }
 
     /// The position from which other requests see the last write that is `relevant`.
@@ -193,5 +209,21 @@ impl Trace {
         let mut same_transaction =
             own.take_while(|sent| !matches!(sent.shape.verb, Verb::Commit | Verb::End));
         again.in_transaction && same_transaction.any(|sent| sent.shape.verb == Verb::Read)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::application::replay::{replay, wire};
+
+    #[test]
+    fn only_a_committed_row_can_be_a_lease() {
+        let of = |lines: &[&str]| {
+            Trace::new(replay(&wire(), lines), 700, |_| String::new()).may_have_lease()
+        };
+        let (row, write) = ("UPDATE baskets SET a = 1", "| UPDATE goods SET stock = 0");
+        assert!(!of(&[row, "| SELECT a FROM vouchers FOR UPDATE", write]));
+        assert!(of(&[row, "| COMMIT", "BEGIN", write]));
     }
 }

@@ -73,10 +73,9 @@ pub fn labels(values: &[(&str, Option<&Node>)]) -> Vec<String> {
         let alone = same.clone().count() == 1;
         let differing = own.iter().filter(|part| !same.clone().all(|(_, all)| all.contains(part)));
         let is_unique = |own: &String| {
-            same.clone().filter(|((_, it), _)| endpoint_word(*it).as_ref() == Some(own)).count()
-                == 1
+            same.clone().filter(|((_, other), _)| http_words(*other).contains(own)).count() == 1
         };
-        let label = match endpoint_word(*block).filter(is_unique) {
+        let label = match http_words(*block).into_iter().find(is_unique) {
             _ if alone => (*name).to_owned(),
             Some(endpoint) => format!("{name}+{endpoint}"),
             None => format!("{name}{}", suffix(differing)),
@@ -91,24 +90,29 @@ pub fn labels(values: &[(&str, Option<&Node>)]) -> Vec<String> {
     labels
 }
 
-/// The endpoint of an HTTP workload, which names it better than its many options.
-fn endpoint_word(block: Option<&Node>) -> Option<String> {
-    const OPTIONS: [&str; 2] = ["request", "requests"];
-    let of = |block: &Node| match &block.get(OPTIONS[0])?.shape {
+/// What names an HTTP workload better than its many options: its endpoints, or else the names of its
+/// requests or of its invariants.
+fn http_words(block: Option<&Node>) -> Vec<String> {
+    const OPTION: &str = "request";
+    let [requests, never] =
+        ["requests", "never"].map(|option| match block.and_then(|block| block.get(option)) {
+            Some(Node { shape: Shape::Map(named), .. }) => {
+                named.iter().sorted_by_key(|pair| &pair.key).collect()
+            }
+            _ => Vec::new(),
+        });
+    let all = block.into_iter().chain(requests.iter().map(|pair| &pair.value));
+    let endpoints = all.filter_map(|block| match &block.get(OPTION)?.shape {
         Shape::Scalar(request) => Some(endpoint(&request.text)),
         _ => None,
-    };
-    let Some(Node { shape: Shape::Map(named), .. }) = block?.get(OPTIONS[1]) else {
-        return of(block?).as_deref().map(word);
-    };
-    Some(word(
-        &named
-            .iter()
-            .sorted_by_key(|pair| &pair.key)
-            .filter_map(|pair| of(&pair.value))
-            .unique()
-            .join(" "),
-    ))
+    });
+    let names = [&requests, &never].map(|named| named.iter().map(|pair| &pair.key).join(" "));
+    [endpoints.unique().join(" ")]
+        .iter()
+        .chain(&names)
+        .map(|text| word(text))
+        .filter(|word| !word.is_empty())
+        .collect()
 }
 
 fn suffix<'p>(words: impl Iterator<Item = &'p String>) -> String {

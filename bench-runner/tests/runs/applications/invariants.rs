@@ -195,9 +195,10 @@ mod slow {
         let mut all = with_mixes(Some("postgres"), &mixes);
         let pause = json!({ "point": "before-write", "for": "1.5x lease", "at": "2s" });
         (all["faults"], all["measure"]) = (json!([{ "pause-client": pause }]), "25s".into());
+        all["gates"] = json!([]);
         let bench = Bench::new(&all.to_string());
-        let report = bench.run(&["--allow-exec"]).ends();
+        let report = exits(&bench, &["run"], 0);
         let verdicts: Vec<_> = bench.cells(2).iter().map(|cell| cell["verdict"].clone()).collect();
-        assert_eq!(verdicts, ["violated", "valid"], "{report:?}");
+        assert_eq!(verdicts, ["violated", "valid"], "{report}");
     }
 }

@@ -40,8 +40,8 @@ const NO_CHECK: Pair = [
     "库存的检查和更新没有在所有实例共用的位置进行，因此这不是并发问题。",
 ];
 const GUARD_ROWS: Pair = [
-    "Check and write in one transaction that begins with SELECT … FOR UPDATE, or repeat the check in the WHERE of the UPDATE and test the affected rows. In Redis, use one script.",
-    "在以 SELECT … FOR UPDATE 开始的同一个事务中检查并写入，或把检查条件写入 UPDATE 的 WHERE 并判断受影响的行数；在 Redis 中则使用一个脚本。",
+    "Check and write in one transaction that begins with SELECT … FOR UPDATE, or repeat the check in the WHERE of the UPDATE and test the affected rows. Use a unique key for a row that does not exist yet, and one script in Redis.",
+    "在以 SELECT … FOR UPDATE 开始的同一个事务中检查并写入，或把检查条件写入 UPDATE 的 WHERE 并判断受影响的行数。尚不存在的行用唯一键保护，在 Redis 中则使用一个脚本。",
 ];
 const HALF_DONE: [Pair; 2] = [
     [

@@ -183,6 +183,8 @@ fn weights(steps: &[Step]) -> Vec<Weight> {
             (Kind::Request, _) if is_hit => Weight::Frame,
             (Kind::Reply, _) if is_late => Weight::Frame,
             (Kind::Call, _) if step.text.starts_with("release") => Weight::Frame,
+            // The requests to an application may differ.
+            (Kind::Call, _) if is_first && step.text.contains(" /") => Weight::Frame,
             (Kind::Event, Some(code)) if code != Code::NoObjects => Weight::Frame,
             (Kind::Request | Kind::Return, _) if is_first => Weight::First,
             (Kind::Call, _) if is_first => Weight::Reply,

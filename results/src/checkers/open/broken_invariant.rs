@@ -11,7 +11,7 @@ use crate::analysis::tally::Tally;
 use crate::checkers::http::{SHOWN, conclude};
 use crate::history::verdict::kind::OpenKind;
 use crate::history::verdict::{Finding, Proof, ViolationKind};
-use crate::http::invariants::{BROKEN_INVARIANT, races, requests_for};
+use crate::http::invariants::{BROKEN_INVARIANT, limit_is_untested, races, requests_for};
 use crate::http::request::HttpRequest;
 use crate::text::message::text;
 
@@ -60,6 +60,9 @@ fn check(mut tally: Tally, history: &History) -> Finding {
     match log.missing_race(&raced) {
         Some(reason) => tally.undecided(history, &reason),
         None if trial.sellers() < 2 => tally.undecided(history, &text!("invariant-one-instance")),
+        None if limit_is_untested(trial.groups()) => {
+            tally.undecided(history, &text!("invariant-limit-untested"))
+        }
         None => conclude(tally, history, trial, ""),
     }
 }

@@ -209,7 +209,7 @@ fn users_of(
     let applies = match disturbance {
         Disturbance::LateCommand | Disturbance::LateCommit => !pairing.is_one_user,
         Disturbance::Resubmission if !pairing.is_one_user => return Err(Code::NamesNoUser),
-        Disturbance::Overrun if profile.first.has_only_guards() => {
+        Disturbance::Overrun if !profile.has_no_lock() && !profile.first.may_have_lease() => {
             return Err(Code::LockHasNoLease);
         }
         // A single commit leaves nothing half done for another request to meet.

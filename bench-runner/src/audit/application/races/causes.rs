@@ -36,12 +36,14 @@ fn unequal_locks(profile: &Profile) -> Option<Message> {
     let traces @ [first, next] = profile.parties();
     let locks = traces.map(|trace| match trace.locks.first() {
         Some(lock) => Some(lock.name.clone()),
-        None => trace.has_only_guards().then(|| text!("invariant-database-lock")),
+        None => {
+            trace.sql_locks.first().map(|lock| text!("invariant-database-lock", name = lock.name))
+        }
     });
     // Keys that differ only in an id are one design with the wrong id.
-    let are_alike = first.may_hide_lock() && next.may_hide_lock()
-        || iproduct!(&first.locks, &next.locks)
-            .any(|(one, other)| one.key.stem() == other.key.stem());
+    let mut pairs =
+        iproduct!(&first.locks, &next.locks).chain(iproduct!(&first.sql_locks, &next.sql_locks));
+    let are_alike = pairs.any(|(one, other)| one.key.stem() == other.key.stem());
     match &locks {
         [Some(one), Some(other)] if !are_alike => {
             Some(Code::LocksDiffer.with([name, one, rival, other]))
@@ -98,6 +100,7 @@ mod tests {
     use super::*;
     use crate::application::replay::{replay, wire};
     use crate::application::wire::Recording;
+    use crate::audit::application::profile::Pairing;
 
     /// As Hibernate and Redisson send it, with the lock inside the transaction.
     const HIBERNATE: [&str; 8] = [
@@ -152,6 +155,38 @@ mod tests {
         assert_eq!(of(&[1, 2, 3, 5, 6, 4]), []);
         assert_eq!(of(&[2, 1, 3, 5, 6, 4]), [Code::ReadBeforeAcquire]);
         assert_eq!(of(&[2, 3, 5, 6]), [Code::NoLockCommand]);
+    }
+
+    #[test]
+    fn two_requests_must_lock_the_same_table_or_name() {
+        let of = |locks: [&str; 2]| {
+            let [first, next] = locks.map(|lock| {
+                Trace::new(replay(&wire(), &[lock, HIBERNATE[5]]), 700, |_| String::new())
+            });
+            let pairing = Some(Pairing {
+                calls: [0, 1],
+                names: Default::default(),
+                earlier: Vec::new(),
+                is_one_user: false,
+                description: Code::PairOnNewItem.into(),
+            });
+            let profile = Profile {
+                first,
+                again: next.clone(),
+                next,
+                idle: Recording::default(),
+                latency: Duration::ZERO,
+                pairing,
+                pairs: Vec::new(),
+            };
+            explain(&profile, None).pop().map(|cause| cause.code)
+        };
+        let (row, named) = ("SELECT a FROM goods FOR UPDATE", "SELECT GET_LOCK('pay:700', 2)");
+        assert_eq!(of([row, "SELECT b FROM goods FOR UPDATE"]), None);
+        assert_eq!(of([row, "SELECT a FROM users FOR UPDATE"]), Some(Code::LocksDiffer));
+        assert_eq!(of([named, "SELECT GET_LOCK('ship:700', 2)"]), Some(Code::LocksDiffer));
+        assert_eq!(of([HIBERNATE[1], row]), Some(Code::LocksDiffer));
+        assert_eq!(of([HIBERNATE[2], named]), Some(Code::OnlyOneLocks));
     }
 
     #[test]

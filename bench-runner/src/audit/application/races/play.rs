@@ -36,6 +36,15 @@ pub(super) async fn check(
     // How a request reacts to a fault shows best against itself.
     let parts =
         profile.parts().iter().sorted_by_key(|part| disturbance.is_fault() && part.is_mixed());
+    // A crash costs a restart, so the same commands get it in only one state.
+    let parts = parts.unique_by(|part| {
+        let pairing = part.pairing.as_ref().filter(|_| disturbance != Disturbance::Crash);
+        (
+            part.calls(),
+            part.first.changes().map(|step| step.shape).collect_vec(),
+            pairing.map(|pairing| (&pairing.earlier, pairing.is_one_user)),
+        )
+    });
     let generated = parts.map(|part| {
         Ok::<_, Code>(repeat(part).zip(generate(
             disturbance,

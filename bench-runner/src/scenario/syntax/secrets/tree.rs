@@ -189,7 +189,8 @@ impl Findings {
 
 /// Whether `value` has requests by name. Such a name is no sign of a secret.
 fn is_mix(key: &str, value: &Node) -> bool {
-    matches!((key, &value.shape), ("requests", Shape::Map(pairs)) if pairs.iter().all(|pair| matches!(pair.value.shape, Shape::Map(_))))
+    let ("requests", Shape::Map(pairs)) = (key, &value.shape) else { return false };
+    pairs.iter().all(|pair| matches!(pair.value.shape, Shape::Map(_)))
 }
 
 /// The zone of the value of `pair`, and whether its key makes it a secret.
