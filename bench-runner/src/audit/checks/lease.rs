@@ -66,7 +66,13 @@ async fn lasts(rig: &Rig<'_>) -> Checked {
 /// Expects `other` to be denied shortly before `hold` can end.
 async fn lasts_until(rig: &Rig<'_>, hold: &Hold, other: &Actor) -> Checked {
     let Moment(end) = hold.certain_until.unwrap_or(Moment::BEGINNING);
-    sleep(Moment(end).since(Moment::now() + ms(250) * rig.scale)).await;
+    // In a repetition, allow for the time that a denial takes. A client may try several times in one call.
+    let began = Moment::now();
+    if rig.scale > 1 {
+        other.is_denied(hold).await?;
+    }
+    let lead = ms(250) * rig.scale + Moment::now().since(began);
+    sleep(Moment(end).since(Moment::now() + lead)).await;
     let certain_until =
         Some(Moment::BEGINNING + Duration::from_nanos(end).saturating_sub(LEASE_MARGIN));
     other.is_denied(&Hold { certain_until, ..hold.clone() }).await

@@ -135,9 +135,9 @@ async fn late_rollback(rig: &Rig<'_>) -> Checked {
         b.take(Ask::FAULTED).await?;
         let succeeding = async {
             b.release().await?;
-            b.reconnect();
             on_majority(&c);
-            rig.succeed(&a, &c, Ask::FAULTED).await
+            // Any earlier, a retry of its old acquire could take the nodes that it did not reach.
+            rig.succeed(&a, &c, Ask::FAULTED).await.inspect(|_| b.reconnect())
         };
         let acquiring = a.acquire(Ask::lease(rig.short()).answered_within(Ask::FAULTED.grace));
         match a.interrupted((Effect::HoldRequest, nth), acquiring, succeeding).await? {
