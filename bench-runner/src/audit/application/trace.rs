@@ -86,10 +86,21 @@ impl Trace {
             let holds = |lock: &Lock| {
                 lock.acquired < index && lock.released.is_none_or(|released| index <= released)
             };
+            // Redisson then deletes a latch, which is named like another key of its release script.
+            let cleans_up = |lock: &Lock| {
+                sent.shape.verb == Verb::Delete
+                    && !sent.shape.is_data()
+                    && lock.released.is_some_and(|at| {
+                        self.recording.sent[at]
+                            .further_keys
+                            .iter()
+                            .any(|key| key.stem() == sent.key.stem())
+                    })
+            };
             Step {
                 shape: sent.shape.clone(),
                 target: Target::Like(sent.shape.clone(), before),
-                is_of_lock: self.locks.iter().any(|lock| lock.key == sent.key),
+                is_of_lock: self.locks.iter().any(|lock| lock.key == sent.key || cleans_up(lock)),
                 is_under_lock: self.locks.iter().any(holds),
                 is_durable: sent.shape.verb == Verb::Commit
                     || next.is_none_or(|next| !next.in_transaction),
@@ -216,6 +227,22 @@ impl Trace {
 mod tests {
     use super::*;
     use crate::application::replay::{replay, wire};
+
+    #[test]
+    fn the_latch_of_a_release_belongs_to_its_lock() {
+        let lines = [
+            "> EVAL a 1 lock",
+            "UPDATE goods SET a = 0",
+            "> EVAL r 2 lock latch:31d4",
+            "> DEL latch:626f-35",
+            "> DEL entry",
+        ];
+        let trace = Trace::new(replay(&wire(), &lines), 700, |_| String::new());
+        assert_eq!(
+            trace.steps().map(|step| step.is_of_lock).collect_vec(),
+            [true, false, true, true, false]
+        );
+    }
 
     #[test]
     fn only_a_committed_row_can_be_a_lease() {

@@ -197,6 +197,14 @@ fn steps(
             return Ok(acquire.map(Some).into_iter().chain([None]).collect());
         }
     };
+    // Pairs multiply the cases. At an acquire that begins a request, or a release that ends it, the
+    // request has done nothing or everything.
+    let all = profile.first.steps().collect_vec();
+    let ends = all.iter().take(1).chain(all.iter().rev().take_while(|step| step.is_of_lock));
+    let is_at_end =
+        |step: &Step| step.is_of_lock && ends.clone().any(|end| end.target == step.target);
+    let steps =
+        steps.into_iter().min_set_by_key(|step| profile.pairing.is_some() && is_at_end(step));
     if steps.is_empty() { Err(Code::NoCommit) } else { Ok(steps.into_iter().map(Some).collect()) }
 }
 
