@@ -9,6 +9,7 @@ mod holder;
 mod limiter;
 mod lock_state;
 mod measurement;
+mod pairs;
 mod profile;
 mod races;
 mod stage;
@@ -148,7 +149,7 @@ pub(crate) async fn audit(
         let mut traced = None;
         let profile = match stage.client.workload.terms.mix() {
             _ if stage.instances().is_empty() => None,
-            Some(mix) => Some(races::pairs::profile(&stage, mix).await?),
+            Some(mix) => Some(pairs::profile(&stage, mix).await?),
             None => Profile::trace(&stage).await?,
         };
         if let Some(profile) = profile {

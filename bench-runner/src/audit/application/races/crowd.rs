@@ -9,10 +9,10 @@ use results::history::event::Outcome as Reply;
 use results::internal::http::{Anomaly, HttpRequest, races};
 
 use crate::audit::application::ending::{Ending, Failure, Need};
+use crate::audit::application::pairs;
 use crate::audit::application::profile::Profile;
 use crate::audit::application::races::cases::Buyers;
 use crate::audit::application::races::causes::{existing_guard, explain};
-use crate::audit::application::races::pairs;
 use crate::audit::application::races::verdict::{imbalance, violation, without_race};
 use crate::audit::application::stage::{Case, Stage, wanted};
 

@@ -4,7 +4,6 @@ mod cases;
 mod causes;
 mod crowd;
 mod faults;
-pub(super) mod pairs;
 mod play;
 mod race;
 mod sell_out;

@@ -179,10 +179,7 @@ pub(super) async fn find(stage: &Stage<'_>, mix: &Mix, is_one_user: bool) -> Res
 }
 
 /// The profile of the whole workload.
-pub(in crate::audit::application) async fn profile(
-    stage: &Stage<'_>,
-    mix: &Mix,
-) -> Result<Profile> {
+pub(super) async fn profile(stage: &Stage<'_>, mix: &Mix) -> Result<Profile> {
     let (idle, mut pairs) = (background(stage).await, Vec::new());
     for is_one_user in user_modes(stage.client.workload) {
         let found = find(stage, mix, *is_one_user).await?;
