@@ -50,24 +50,23 @@ fn f11_client_clock_jump_does_not_affect_a_lock_without_wall_time() {
     assert!(confirmed.all(|it| it["target"].as_str().unwrap().starts_with("clock of agent")));
 }
 
-/// Two clients with added latency, whose clocks are repeatedly set back, and which periodically pause for two leases.
-fn redlock(strategy: &str, lease: &str) -> String {
-    let fault = "- clock-jump: { of: client, way: backward, at: 100ms, every: 25ms }
-    - pause-client: { point: after-grant, at: 400ms, for: 2x lease, every: 2.5x lease }";
-    scenario(strategy, "5ms", fault)
-        .replace("lock-only: { keys: 1, hold: 5ms }", "seckill: { stock: 100000, work: 50ms }")
+/// Two clients that hold the lock for three leases. They share an agent, so that every jump sets
+/// both back, and an acquire spans ten jumps.
+fn overrunning(strategy: &str) -> Value {
+    let fault = "clock-jump: { of: client, way: backward, at: 0ms, every: 25ms }";
+    let text = scenario(&format!("{strategy}: {{ node-timeout: 1500ms }}"), "6s", fault)
+        .replace("agents: 2", "agents: 1")
         .replace("workers: 2", "workers: 1")
-        .replace("lease: 400ms", &format!("lease: {lease}"))
-        .replace("measure: 2500ms", "measure: 6s")
-        .replace("gates: []", "network: { rtt: 40ms }\ncallers: [deadline]\ngates: []")
+        .replace("lease: 400ms, patience: 3s", "lease: 2s, patience: 1m, allow-short-lease: true")
+        .replace("measure: 2500ms", "measure: 10s\nnetwork: { rtt: 250ms }");
+    measured(&text).1
 }
 
 #[test]
 fn wall_clock_client_trusts_expired_leases() {
-    let (_bench, wall) = measured(&redlock("redlock-wall-clock", "300ms"));
-    assert!(overlapped(&wall), "{wall}");
-    let (_bench, monotonic) = measured(&redlock("redlock", "2s"));
-    assert!(proved(&monotonic).1 > 0, "{}", monotonic["injections"]);
+    let [wall, monotonic] = ["redlock-wall-clock", "redlock"].map(overrunning);
+    assert!(overlapped(&wall) && overlaps_within_lease(&wall) > 0, "{wall}");
+    assert!(overlapped(&monotonic), "{monotonic}");
     assert_eq!(overlaps_within_lease(&monotonic), 0, "{monotonic}");
 }
 
