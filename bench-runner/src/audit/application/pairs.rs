@@ -57,7 +57,7 @@ impl Explorer<'_, '_> {
         stage.prepare_ahead(case, &[request]).await;
         let before = digests().await?;
         let (request, replied) = (stage.ask_for(case, request).await.request, now_us());
-        case.end_preparation();
+        stage.end_preparation(case);
         let mut trace = confirmed(stage, stage.close(case).await?.recording, item).await?;
         // A key that stays marks the request as done, so the audit must not let it expire.
         trace.locks.retain(|lock| lock.released.is_some());
@@ -112,9 +112,34 @@ impl Explorer<'_, '_> {
         Ok(None)
     }
 
+    /// Repeats `call` after the same steps, without a race. If an invariant fails when both count,
+    /// the application takes them for one.
+    async fn try_repeat(&self, state: &[u8], call: u8) -> Result<()> {
+        let stage = self.stage;
+        let Some(user) = self.user.filter(|_| stage.client.workload.has_steps()) else {
+            return Ok(());
+        };
+        let mut case = stage.item_after(0, state, self.user).await?;
+        stage.prepare_ahead(&mut case, &[wanted(call, 0, user)]).await;
+        let mut requests = Vec::new();
+        for _ in 0..2 {
+            stage.ask_for(&case, wanted(call, 0, user)).await;
+            requests = stage.settle(&mut case).await?;
+        }
+        if case.record.broken_invariant(&requests).is_some() {
+            stage.merged_calls.borrow_mut().insert(call);
+        }
+        Ok(())
+    }
+
     async fn pairs(&self) -> Result<Vec<Profile>> {
         let (states, mut pairs, mut known) = (self.states().await?, Vec::new(), Vec::new());
         let own = |call: u8| &states[usize::from(call)];
+        for call in self.mix.calls() {
+            if let Some(state) = own(call).first() {
+                self.try_repeat(state, call).await?;
+            }
+        }
         let successors =
             self.mix.calls().filter_map(|call| Some([own(call).first()?, &[call][..]].concat()));
         for state in states.iter().flatten().cloned().chain(successors).unique() {

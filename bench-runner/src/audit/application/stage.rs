@@ -6,6 +6,7 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result};
+use itertools::Itertools as _;
 use nix::sys::signal::Signal;
 use results::audit::message::{Code, Message};
 use results::audit::timeline::{Kind, Step};
@@ -54,6 +55,9 @@ pub(super) struct Stage<'a> {
     pub(super) all_store_orders: bool,
     /// The locks that requests have asked for, and may have left behind.
     pub(super) locks: RefCell<HashSet<Key>>,
+    /// The calls that the application carries out only once after the same steps, although it
+    /// answers a repeat as done.
+    pub(super) merged_calls: RefCell<HashSet<u8>>,
     pub(super) client: AppClient<'a>,
     pub(super) wire: Wire,
     /// The lease that the scenario states, until a lock was seen on its server.
@@ -76,21 +80,6 @@ pub(super) struct Case {
     pub(super) call: u8,
     /// The requests whose steps were sent ahead, so that no trap catches those.
     pub(super) prepared: Vec<(HttpRequest, Prepared)>,
-}
-
-impl Case {
-    /// Lets later requests send their own steps. If the same steps were followed by several requests, the
-    /// application may have taken them for one, so only the first counts as done.
-    pub(super) fn end_preparation(&mut self) {
-        for (prepared, _) in self.prepared.drain(..) {
-            let copies = self.requests.get_mut().iter_mut().filter(|request| {
-                request.succeeded()
-                    && request.sent >= prepared.sent
-                    && (request.buyer, request.call) == (prepared.buyer, prepared.call)
-            });
-            copies.skip(1).for_each(|copy| copy.outcome = Outcome::Unknown);
-        }
-    }
 }
 
 /// The request `call` of `buyer` to `instance`, for the first item of a case.
@@ -137,6 +126,7 @@ impl<'a> Stage<'a> {
             is_spoiled: Cell::new(false),
             all_store_orders: false,
             locks: RefCell::default(),
+            merged_calls: RefCell::default(),
             client,
             wire: running.launch.wire.clone(),
             running,
@@ -201,16 +191,14 @@ impl<'a> Stage<'a> {
         self.ask_for(case, wanted(case.call, instance, buyer)).await
     }
 
+    fn share_steps(&self, one: &HttpRequest, other: &HttpRequest) -> bool {
+        (one.buyer, one.call) == (other.buyer, other.call)
+            && (one.instance == other.instance || !self.client.has_local_sessions)
+    }
+
     /// Sends the steps of the `wanted` request, unless its user has sent them ahead.
     pub(super) async fn prepare(&self, case: &Case, wanted: &HttpRequest) -> Prepared {
-        let session = |request: &HttpRequest| {
-            (
-                request.buyer,
-                request.call,
-                self.client.has_local_sessions.then_some(request.instance),
-            )
-        };
-        match case.prepared.iter().find(|(other, _)| session(other) == session(wanted)) {
+        match case.prepared.iter().find(|(other, _)| self.share_steps(other, wanted)) {
             Some((_, prepared)) => prepared.clone(),
             None => self.client.prepare(&case.record, wanted).await,
         }
@@ -223,6 +211,23 @@ impl<'a> Stage<'a> {
             case.prepared.push((*request, prepared));
         }
         self.wire.start_recording();
+    }
+
+    /// Lets later requests send their own steps. Of the requests that the application takes for
+    /// one, only one still counts.
+    pub(super) fn end_preparation(&self, case: &mut Case) {
+        let merged = self.merged_calls.borrow();
+        for (prepared, _) in case.prepared.drain(..) {
+            let copies = case.requests.get_mut().iter_mut().filter(|request| {
+                merged.contains(&request.call)
+                    && (request.succeeded() || request.is_in_doubt())
+                    && request.sent >= prepared.sent
+                    && self.share_steps(request, &prepared)
+            });
+            for copy in copies.sorted_by_key(|copy| !copy.succeeded()).skip(1) {
+                copy.outcome = Outcome::Refused;
+            }
+        }
     }
 
     /// A new item that has had these `calls` one after another, from one `user` or else from new ones.

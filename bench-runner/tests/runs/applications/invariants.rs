@@ -158,14 +158,29 @@ fn an_unknown_request_may_have_been_done_and_a_mark_is_no_lock() {
     assert_eq!(findings(&bench, "spend-once")[0]["result"], "pass", "{report}");
 }
 
-#[test]
-fn steps_pass_on_their_cookies_and_values_and_those_stay_secret() {
-    let mut options = counter("checkout");
-    options["requests"]["checkout"] = json!({
+/// A [`counter`] whose request follows a step.
+fn after_basket(design: &str) -> Value {
+    let mut options = counter(design);
+    options["requests"][design] = json!({
         "steps": [{ "request": "POST /basket?item={{item}}", "capture": { "token": "$.token" } }],
-        "request": "POST /checkout?token={{token}}",
+        "request": format!("POST /{design}?token={{{{token}}}}"),
         "done": { "header.location": "thanks" },
     });
+    options
+}
+
+#[test]
+fn a_double_click_must_count_as_it_does_without_a_race() {
+    let designs = ["checkout", "confirm", "confirm-racily"];
+    let bench = Bench::new(&with_mixes(None, &designs.map(after_basket)).to_string());
+    let report = exits(&bench, &["audit", "--only", "race.same-buyer"], 1);
+    let results = designs.map(|design| findings(&bench, design)[0]["result"].clone());
+    assert_eq!(results, ["defect", "pass", "defect"], "{report}");
+}
+
+#[test]
+fn steps_pass_on_their_cookies_and_values_and_those_stay_secret() {
+    let mut options = after_basket("checkout");
     let bench = Bench::new(&with_mixes(None, &[options.clone()]).to_string());
     for command in [&["run"][..], &["audit", "--only", "race.interleaved"]] {
         assert_has(&exits(&bench, command, 1), &["× checkout"]);

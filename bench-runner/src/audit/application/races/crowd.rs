@@ -91,7 +91,7 @@ async fn in_pairs(stage: &Stage<'_>, pairs: &[Profile], is_one_user: bool) -> Re
             let requests = (0..AT_ONCE).map(request).collect_vec();
             stage.prepare_ahead(&mut case, &requests).await;
             join_all(requests.iter().map(|request| stage.ask_for(&case, *request))).await;
-            case.end_preparation();
+            stage.end_preparation(&mut case);
             let ending = judge(stage, Some(pair), case, Anomaly::Oversell, situation).await?;
             match ending.outcome() {
                 Outcome::Pass => passes.push((pairing.calls, ending)),

@@ -158,7 +158,6 @@ async fn play(stage: &mut Stage<'_>, profile: &Profile, spec: &RaceCase) -> Resu
     }
     let played = Box::pin(disturb(stage, profile, spec, &case, buyer)).await?;
     stage.release();
-    case.end_preparation();
     // An application may reject a request whose command timed out, and took effect.
     for request in
         case.requests.get_mut().iter_mut().filter(|request| {
@@ -167,6 +166,7 @@ async fn play(stage: &mut Stage<'_>, profile: &Profile, spec: &RaceCase) -> Resu
     {
         request.outcome = Reply::Unknown;
     }
+    stage.end_preparation(&mut case);
     // A consumer goes on after the replies.
     sleep(PAUSE / 2).await;
     age_leftovers(stage, &profile.acquires()).await?;

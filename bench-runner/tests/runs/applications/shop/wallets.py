@@ -7,6 +7,8 @@ import uuid
 from designs import SOLD, SOLD_OUT, deduct, design, has_ordered, lock_of, order, stock_of, under
 from stores import cache, transaction
 
+THANKS = 302, {}, [("Location", "/thanks")]
+
 
 @design
 def spend(item, user):
@@ -79,12 +81,32 @@ def basket(fields, headers):
     return 200, {"token": token}, [("Set-Cookie", f"basket={session}")]
 
 
+def basket_key(fields, headers):
+    return headers["Cookie"] + " " + fields["token"]
+
+
 def checkout(fields, headers):
-    key = f"count:{int(cache.get(headers['Cookie'] + ' ' + fields['token']))}"
+    key = f"count:{int(cache.get(basket_key(fields, headers)))}"
     value = int(cache.get(key) or 0)
     time.sleep(0.02)
     cache.set(key, value + 1)
-    return 302, {}, [("Location", "/thanks")]
+    return THANKS
 
 
-PAGES = {"/basket": basket, "/checkout": checkout}
+def confirm(fields, headers):
+    """Counts each basket once, and thanks for every repeat."""
+    key = basket_key(fields, headers)
+    if cache.sadd("confirmed", key):
+        count(int(cache.get(key)), None)
+    return THANKS
+
+
+def confirm_racily(fields, headers):
+    key = basket_key(fields, headers)
+    if not cache.sismember("confirmed", key):
+        count(int(cache.get(key)), None)
+        cache.sadd("confirmed", key)
+    return THANKS
+
+
+PAGES = {"/basket": basket, "/checkout": checkout, "/confirm": confirm, "/confirm-racily": confirm_racily}
