@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use anyhow::{Context as _, Result};
 use itertools::Itertools as _;
+use results::history::injection::property::Property;
 use results::text::message::text;
 use strategies::clock::Moment;
 use strategies::driver::secrets::Mask;
@@ -57,7 +58,10 @@ impl Testbed {
             probed = self.start_and_probe(cell, workload).await;
         }
         let mut warnings = probed?;
-        if cell.faults.iter().any(|fault| fault.point.is_some() || fault.name.ends_with("-client"))
+        if cell
+            .faults
+            .iter()
+            .any(|fault| fault.point.is_some() || fault.has(Property::SignalsClient))
         {
             self.application()?.instances.iter().try_for_each(Instance::ensure_in_group)?;
         }

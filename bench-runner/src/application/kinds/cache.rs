@@ -19,6 +19,7 @@ use crate::application::client::{AppClient, Asked};
 use crate::application::data::{Data, Pattern};
 use crate::application::kind::{Demand, Kind, Supply};
 use crate::application::visit::Visit;
+use crate::application::wire::Sent;
 
 /// No further command is expected after so long without one.
 const QUIET: Duration = Duration::from_millis(200);
@@ -167,15 +168,16 @@ pub(crate) async fn rebuilds(client: &AppClient<'_>, expected: bool) -> Vec<usiz
     let (deadline, mut seen) = (Moment::now() + client.workload.terms.settle(), usize::MAX);
     loop {
         let sent = client.wire.sent();
-        let rebuilds = sent
-            .iter()
-            .filter(|sent| sent.shape.topics.rebuild)
-            .map(|sent| sent.instance)
-            .collect_vec();
+        let rebuilds = rebuilders(&sent);
         let is_quiet = std::mem::replace(&mut seen, sent.len()) == sent.len();
         if is_quiet && !(expected && rebuilds.is_empty()) || Moment::now() > deadline {
             return rebuilds;
         }
         sleep(QUIET).await;
     }
+}
+
+/// The instance of each rebuild among the commands that were `sent`.
+pub(crate) fn rebuilders(sent: &[Sent]) -> Vec<usize> {
+    sent.iter().filter(|sent| sent.shape.topics.rebuild).map(|sent| sent.instance).collect()
 }

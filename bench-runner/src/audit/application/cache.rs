@@ -8,8 +8,9 @@ use results::audit::message::{Code, Message};
 use results::history::verdict::ViolationKind;
 use strategies::clock::Moment;
 use tokio::time::sleep;
+use workloads::internal::Terms;
 
-use crate::application::kinds::cache::rebuilds;
+use crate::application::kinds::cache::{rebuilders, rebuilds};
 use crate::application::process::routes::name;
 use crate::application::wire::Target;
 use crate::audit::application::check::Check;
@@ -22,13 +23,22 @@ use crate::audit::application::stage::{Case, PAUSE, Stage};
 pub(super) const CHECKS: &[Check] = &[
     Check::new("cache.slow-rebuild", |stage, profile| {
         Box::pin(slow_rebuild(stage, profile, false))
-    }),
-    Check::new("cache.second-look", |stage, profile| Box::pin(second_look(stage, profile))),
-    Check::new("cache.contention", |stage, profile| Box::pin(contention(stage, profile))),
+    })
+    .unless(lacks_rebuild),
+    Check::new("cache.second-look", |stage, profile| Box::pin(second_look(stage, profile)))
+        .unless(lacks_rebuild),
+    Check::new("cache.contention", |stage, profile| Box::pin(contention(stage, profile)))
+        .unless(lacks_rebuild),
     Check::new("cache.overrun", |stage, profile| Box::pin(slow_rebuild(stage, profile, true)))
-        .after(&["cache.slow-rebuild"]),
-    Check::new("cache.crash", |stage, profile| Box::pin(crash(stage, profile))),
+        .after(&["cache.slow-rebuild"])
+        .unless(lacks_rebuild),
+    Check::new("cache.crash", |stage, profile| Box::pin(crash(stage, profile)))
+        .unless(lacks_rebuild),
 ];
+
+fn lacks_rebuild(terms: &Terms) -> Option<&'static str> {
+    matches!(terms, Terms::Cache { rebuild: None, .. }).then_some("rebuild")
+}
 
 const ROUNDS: usize = 5;
 
@@ -72,9 +82,9 @@ async fn judge(
     failure: Failure,
     situation: Code,
 ) -> Result<Ending> {
-    let (instances, log) =
-        (rebuilds(&stage.client, true).await, case.record.cache().cloned().unwrap_or_default());
     let events = stage.close(&mut case).await?;
+    let (instances, log) =
+        (rebuilders(&events.recording.sent), case.record.cache().cloned().unwrap_or_default());
     if instances.len() <= log.allowed as usize {
         let readers = if situation == Code::ReadersAtOnce {
             Need::Overlap

@@ -55,16 +55,6 @@ fn checks(terms: &Terms) -> impl Iterator<Item = &'static Check> + use<> {
     tables.iter().copied().flatten()
 }
 
-/// The option that `check` needs, if `terms` lack it.
-fn missing_option(terms: &Terms, check: &Check) -> Option<&'static str> {
-    let (option, table) = match terms {
-        Terms::Cache { rebuild: None, .. } => ("rebuild", cache::CHECKS),
-        Terms::Cache { versioning: None, .. } => ("update", staleness::CHECKS),
-        _ => return None,
-    };
-    table.iter().any(|other| other.id == check.id).then_some(option)
-}
-
 struct Auditor<'a> {
     stage: Stage<'a>,
     /// `None` for an application at `urls`.
@@ -75,7 +65,7 @@ struct Auditor<'a> {
 impl Auditor<'_> {
     /// The result of `check`. Its premises run first, also if they are not selected.
     async fn ending(&mut self, check: &Check) -> Result<Ending> {
-        if let Some(option) = missing_option(&self.stage.client.workload.terms, check) {
+        if let Some(option) = (check.missing_option)(&self.stage.client.workload.terms) {
             return Ok(Ending::not_applicable(Code::OptionMissing.with([option])));
         }
         let all = checks(&self.stage.client.workload.terms);
@@ -147,12 +137,7 @@ pub(crate) async fn audit(
             selected.reverse();
         }
         let mut traced = None;
-        let profile = match stage.client.workload.terms.mix() {
-            _ if stage.instances().is_empty() => None,
-            Some(mix) => Some(pairs::profile(&stage, mix).await?),
-            None => Profile::trace(&stage).await?,
-        };
-        if let Some(profile) = profile {
+        if let Some(profile) = pairs::profile(&stage).await? {
             let baseline = Baseline::take(&mut stage, &profile).await?;
             traced = Some((profile, baseline));
         }

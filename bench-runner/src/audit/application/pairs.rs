@@ -7,7 +7,6 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result};
 use itertools::Itertools as _;
-use results::audit::message::Code;
 use results::text::message::text;
 use traffic::proxy::tap::now_us;
 use workloads::internal::Mix;
@@ -114,12 +113,12 @@ impl Explorer<'_, '_> {
 
     /// Repeats `call` after the same steps, without a race. If an invariant fails when both count,
     /// the application takes them for one.
-    async fn try_repeat(&self, state: &[u8], call: u8) -> Result<()> {
+    async fn try_repeat(&self, earlier: &[u8], call: u8) -> Result<()> {
         let stage = self.stage;
         let Some(user) = self.user.filter(|_| stage.client.workload.has_steps()) else {
             return Ok(());
         };
-        let mut case = stage.item_after(0, state, self.user).await?;
+        let mut case = stage.item_after(0, earlier, self.user).await?;
         stage.prepare_ahead(&mut case, &[wanted(call, 0, user)]).await;
         let mut requests = Vec::new();
         for _ in 0..2 {
@@ -162,35 +161,18 @@ impl Explorer<'_, '_> {
                         next: next.trace,
                         idle: Recording::default(),
                         latency: next.latency,
-                        pairing: Some(self.pairing([call, rival], &state)),
+                        pairing: Some(Pairing {
+                            calls: [call, rival],
+                            names: self.mix.names.clone(),
+                            earlier: state.clone(),
+                            is_one_user: self.user.is_some(),
+                        }),
                         pairs: Vec::new(),
                     });
                 }
             }
         }
         Ok(pairs)
-    }
-
-    fn pairing(&self, calls: [u8; 2], earlier: &[u8]) -> Pairing {
-        let name = |call: u8| self.mix.names[usize::from(call)].clone();
-        let history = earlier
-            .iter()
-            .dedup_with_count()
-            .map(|(count, call)| format!("{count} × {}", name(*call)))
-            .join(", ");
-        let names = calls.map(name);
-        let description = if earlier.is_empty() {
-            Code::PairOnNewItem.with(&names)
-        } else {
-            Code::PairAfter.with(names.iter().chain([&history]))
-        };
-        Pairing {
-            calls,
-            names,
-            earlier: earlier.to_vec(),
-            is_one_user: self.user.is_some(),
-            description,
-        }
     }
 }
 
@@ -203,13 +185,19 @@ pub(super) async fn find(stage: &Stage<'_>, mix: &Mix, is_one_user: bool) -> Res
     Ok(pairs)
 }
 
-/// The profile of the whole workload.
-pub(super) async fn profile(stage: &Stage<'_>, mix: &Mix) -> Result<Profile> {
+/// The profile of the whole workload, with its pairs if it names requests. `None` without proxies.
+pub(super) async fn profile(stage: &Stage<'_>) -> Result<Option<Profile>> {
+    if stage.instances().is_empty() {
+        return Ok(None);
+    }
+    let Some(mix) = stage.client.workload.terms.mix() else {
+        return Profile::trace(stage).await.map(Some);
+    };
     let (idle, mut pairs) = (background(stage).await, Vec::new());
     for is_one_user in user_modes(stage.client.workload) {
         let found = find(stage, mix, *is_one_user).await?;
         pairs.extend(found.into_iter().map(|pair| Profile { idle: idle.clone(), ..pair }));
     }
     let first = pairs.first().with_context(|| text!("invariant-only-steps-write"))?.clone();
-    Ok(Profile { pairs, ..first })
+    Ok(Some(Profile { pairs, ..first }))
 }

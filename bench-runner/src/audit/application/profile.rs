@@ -26,12 +26,28 @@ const TRACES: u32 = 3;
 pub(super) struct Pairing {
     /// The one that is disturbed, and its rival.
     pub(super) calls: [u8; 2],
-    pub(super) names: [String; 2],
+    /// The name of every call.
+    pub(super) names: Vec<String>,
     /// The calls that the item has had before.
     pub(super) earlier: Vec<u8>,
     pub(super) is_one_user: bool,
-    /// Says all this in a finding.
-    pub(super) description: Message,
+}
+
+impl Pairing {
+    pub(super) fn name(&self, call: u8) -> &String {
+        &self.names[usize::from(call)]
+    }
+
+    pub(super) fn description(&self) -> Message {
+        let names = self.calls.map(|call| self.name(call));
+        if self.earlier.is_empty() {
+            return Code::PairOnNewItem.with(names);
+        }
+        let runs = self.earlier.iter().dedup_with_count();
+        let history =
+            runs.map(|(count, call)| format!("{count} × {}", self.name(*call))).join(", ");
+        Code::PairAfter.with(names.into_iter().chain([&history]))
+    }
 }
 
 #[derive(Clone)]
@@ -75,11 +91,7 @@ pub(super) async fn background(stage: &Stage<'_>) -> Recording {
 }
 
 impl Profile {
-    /// `None` for an application without proxies.
-    pub(super) async fn trace(stage: &Stage<'_>) -> Result<Option<Self>> {
-        if stage.instances().is_empty() {
-            return Ok(None);
-        }
+    pub(super) async fn trace(stage: &Stage<'_>) -> Result<Self> {
         let stock = stage.client.workload.terms.stock().unwrap_or(TRACES).min(TRACES);
         let (mut case, buyer) = (stage.offer(1, stock).await?, stage.buyer());
         let idle = background(stage).await;
@@ -99,7 +111,7 @@ impl Profile {
         }
         let (first, next, again) =
             traces.into_iter().collect_tuple().context("a trace is missing")?;
-        Ok(Some(Self { first, next, again, idle, latency, pairing: None, pairs: Vec::new() }))
+        Ok(Self { first, next, again, idle, latency, pairing: None, pairs: Vec::new() })
     }
 
     /// Those of its pairs, or else itself.

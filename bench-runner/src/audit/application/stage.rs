@@ -29,6 +29,7 @@ use crate::application::running::Running;
 use crate::application::wire::Wire;
 use crate::audit::application::ending::Events;
 use crate::audit::application::measurement::Measurement;
+use crate::audit::application::trace::Trace;
 use crate::plan::Plan;
 use crate::plan::resolved::ResolvedCell;
 use crate::testbed::Testbed;
@@ -64,6 +65,8 @@ pub(super) struct Stage<'a> {
     pub(super) lease: Cell<Duration>,
     /// That of a rate limiter, once a check has needed it.
     pub(super) measurement: OnceCell<Rc<Measurement>>,
+    /// The commands of a cache's update, once a check has needed them.
+    pub(super) update: OnceCell<Trace>,
     began: Moment,
     /// When each user last got a reply.
     replied: RefCell<HashMap<u32, Moment>>,
@@ -132,6 +135,7 @@ impl<'a> Stage<'a> {
             running,
             lease: cell.lock.lease.into(),
             measurement: OnceCell::new(),
+            update: OnceCell::new(),
             began: Moment::now(),
             replied: RefCell::default(),
             first_buyer,

@@ -12,6 +12,7 @@ use results::internal::http::{HttpRequest, STALE_READ, Updates, rounded};
 use strategies::clock::Moment;
 use tokio::time::sleep;
 use traffic::proxy::tap::now_us;
+use workloads::internal::Terms;
 
 use crate::application::commands::{Shape, Verb};
 use crate::application::kinds::cache::rebuilds;
@@ -25,12 +26,18 @@ use crate::audit::application::stage::{Case, Stage};
 use crate::audit::application::trace::Trace;
 
 pub(super) const CHECKS: &[Check] = &[
-    Check::new("cache.update", |stage, _| Box::pin(alone(stage))),
+    Check::new("cache.update", |stage, _| Box::pin(alone(stage))).unless(lacks_update),
     Check::new("cache.slow-commit", |stage, profile| Box::pin(slow_commit(stage, profile)))
-        .after(&["cache.update"]),
+        .after(&["cache.update"])
+        .unless(lacks_update),
     Check::new("cache.late-write", |stage, profile| Box::pin(late_write(stage, profile)))
-        .after(&["cache.update"]),
+        .after(&["cache.update"])
+        .unless(lacks_update),
 ];
+
+fn lacks_update(terms: &Terms) -> Option<&'static str> {
+    matches!(terms, Terms::Cache { versioning: None, .. }).then_some("update")
+}
 
 /// The longest `stale-for` that is waited for.
 const WAIT_MAX: Duration = Duration::from_mins(1);
@@ -185,11 +192,15 @@ impl<'a, 'b> Item<'a, 'b> {
 }
 
 /// The commands of an update that runs alone, with those that follow its reply.
-async fn traced(stage: &Stage<'_>) -> Result<Trace> {
+async fn traced<'a>(stage: &'a Stage<'_>) -> Result<&'a Trace> {
+    if let Some(trace) = stage.update.get() {
+        return Ok(trace);
+    }
     let item = Item::cached(stage).await?;
     item.update(0).await;
     sleep(stage.client.workload.terms.settle()).await;
-    confirmed(stage, stage.wire.end_recording(), item.case.record.first_item).await
+    let trace = confirmed(stage, stage.wire.end_recording(), item.case.record.first_item).await?;
+    Ok(stage.update.get_or_init(|| trace))
 }
 
 /// The positions of the commands in `trace` that change the cache.
@@ -239,7 +250,7 @@ async fn slow_commit(stage: &Stage<'_>, profile: &Profile) -> Result<Ending> {
         if hold_back(stage, profile, step.target, item.update(0), reading).await?.is_none() {
             return Ok(Ending::unreached());
         }
-        let early = cache_writes(&trace).last().filter(|eviction| *eviction < position);
+        let early = cache_writes(trace).last().filter(|eviction| *eviction < position);
         let cause = early.map(|_| Code::EvictsBeforeCommit.into());
         ending = item.judge(Code::CommitHeld, Failure::Defect, cause).await?;
         if ending.outcome() != Outcome::Pass {

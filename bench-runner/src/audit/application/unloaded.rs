@@ -9,6 +9,7 @@ use workloads::internal::Terms;
 
 use crate::application::commands::{Shape, Verb};
 use crate::application::kinds::settling;
+use crate::audit::application::pairs;
 use crate::audit::application::profile::{Profile, confirmed};
 use crate::audit::application::stage::Stage;
 use crate::audit::application::trace::Trace;
@@ -33,7 +34,7 @@ pub(crate) async fn measure(
         return Ok(Unloaded::default());
     };
     let stage = Stage::new(testbed, plan, cell).await?;
-    let profile = Profile::trace(&stage).await?;
+    let profile = pairs::profile(&stage).await?;
     let (mut case, mut holds, mut lag_us) = (stage.offer(1, SAMPLES).await?, Vec::new(), None);
     for _ in 0..SAMPLES {
         stage.wire.start_recording();

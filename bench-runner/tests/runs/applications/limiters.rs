@@ -1,5 +1,6 @@
 //! Rate limiters under load and in an audit.
 
+use regex::Regex;
 use serde_json::{Value, json};
 
 use super::audit::{assert_correct, assert_defect};
@@ -64,7 +65,12 @@ fn a_local_limiter_exceeds_its_quota_and_a_shared_one_does_not() {
         "{report}"
     );
     assert!(count(&cells[1], "over-admission") > 0, "{report}");
-    assert_has(&report, &["where the quota allows"]);
+    let text = report.split_whitespace().collect::<Vec<_>>().join(" ");
+    let excess =
+        r"(\d+) requests of user \d+ were admitted within \d+ ms, where the quota allows (\d+)";
+    let figures = Regex::new(excess).unwrap().captures(&text).expect(&report);
+    let [admitted, allowed] = figures.extract().1.map(|figure| figure.parse::<u32>().unwrap());
+    assert!(admitted > allowed && allowed > 0 && allowed % 5 == 0, "{report}");
 }
 
 #[test]

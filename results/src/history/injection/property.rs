@@ -42,15 +42,17 @@ pub enum Property {
     DropsNotifications,
     /// A reply that it delayed can arrive after it has ended.
     DelaysReplies,
+    /// It sends signals to a load process.
+    SignalsClient,
 }
 
 /// One row for each fault. A test of the runner fails if a fault of its catalogue has none.
 const TABLE: &[(&str, &[Property])] = {
     use Property as P;
     &[
-        ("pause-client", &[P::AcceptsPoint, P::PausesClient]),
-        ("slow-client", &[]),
-        ("kill-client", &[P::AcceptsPoint, P::KillsClient]),
+        ("pause-client", &[P::AcceptsPoint, P::PausesClient, P::SignalsClient]),
+        ("slow-client", &[P::SignalsClient]),
+        ("kill-client", &[P::AcceptsPoint, P::KillsClient, P::SignalsClient]),
         ("pause-server", &[]),
         ("restart-server", &[P::RestartsServer, P::DropsLocks]),
         ("kill-server", &[P::RestartsServer, P::LastsUntilEnd]),

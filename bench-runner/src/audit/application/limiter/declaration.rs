@@ -11,7 +11,7 @@ use results::internal::http::{
 
 use crate::application::commands::Shape;
 use crate::audit::application::ending::{Ending, Events, Failure, Need};
-use crate::audit::application::limiter::lock_outs::comes_back;
+use crate::audit::application::limiter::lock_outs::{comes_back, readmission};
 use crate::audit::application::limiter::measuring::measured;
 use crate::audit::application::limiter::races::crowd;
 use crate::audit::application::limiter::users::{Limiter, WINDOW_MAX, too_long};
@@ -170,10 +170,7 @@ pub(super) async fn new_user(stage: &Stage<'_>) -> Result<Ending> {
 /// A pass, if one of these `users` was admitted after being limited.
 fn readmitted<'a>(mut users: impl Iterator<Item = &'a Events>, situation: Code) -> Option<Ending> {
     let events = users.find(|events| readmissions(&events.requests) > 0)?;
-    let proof = events.prove(
-        [situation, Code::AdmittedAgain].map(Message::from),
-        [Reply::Refused, Reply::Granted].map(Need::Reply),
-    );
+    let proof = readmission(events, situation);
     Some(Ending::pass_or(proof, Code::NeverLimited))
 }
 

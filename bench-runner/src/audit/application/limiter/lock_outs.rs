@@ -8,7 +8,7 @@ use strategies::strategy::BackendKind;
 use tokio::time::sleep;
 
 use crate::application::commands::Verb;
-use crate::audit::application::ending::{Ending, Failure, Need};
+use crate::audit::application::ending::{Ending, Events, Failure, Need, Proof};
 use crate::audit::application::holder::{Hold, Holder};
 use crate::audit::application::limiter::measuring::measured;
 use crate::audit::application::limiter::outage::unlimited;
@@ -18,6 +18,14 @@ use crate::audit::application::measurement::Measurement;
 use crate::audit::application::profile::Profile;
 use crate::audit::application::stage::{Case, Stage};
 use crate::audit::application::trace::Step;
+
+/// The proof that a user was limited in this `situation`, and admitted again.
+pub(super) fn readmission(events: &Events, situation: Code) -> Option<Proof> {
+    events.prove(
+        [situation, Code::AdmittedAgain].map(Message::from),
+        [Reply::Refused, Reply::Granted].map(Need::Reply),
+    )
+}
 
 /// Lets `user` use up their quota in this `situation`, and ask again when it is due. A counter with its
 /// usual TTL expires at once, if it may be changed.
@@ -48,10 +56,7 @@ pub(super) async fn comes_back(
     }
     let events = stage.close(&mut case).await?;
     if reply != Reply::Refused {
-        let proof = events.prove(
-            [situation, Code::AdmittedAgain].map(Message::from),
-            [Reply::Refused, Reply::Granted].map(Need::Reply),
-        );
+        let proof = readmission(&events, situation);
         return Ok(Ending::pass_or(proof.filter(|_| reply == Reply::Granted), Code::NoRival));
     }
     if limiter.can_reset {

@@ -8,6 +8,7 @@ use workloads::internal::Terms;
 use crate::application::commands::Verb;
 use crate::application::wire::Target;
 use crate::audit::application::profile::{Pairing, Profile};
+use crate::audit::application::stage::Stage;
 use crate::audit::application::trace::Step;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -55,24 +56,29 @@ impl Disturbance {
     }
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Buyers {
     /// Whether the rival is the same buyer.
     pub(super) are_same: bool,
-    /// The units that the buyer has bought before.
-    pub(super) earlier: u32,
+    /// The calls that the item has had before; in a sale, the purchases of the buyer.
+    pub(super) earlier: Vec<u8>,
     pub(super) stock: u32,
 }
 
 impl Buyers {
     pub(super) fn two(terms: &Terms, stock: u32) -> Self {
-        Self { are_same: false, earlier: 0, stock: stock.min(terms.stock().unwrap_or(1)) }
+        Self { are_same: false, earlier: Vec::new(), stock: stock.min(terms.stock().unwrap_or(1)) }
+    }
+
+    /// The rival of `buyer`.
+    pub(super) fn rival(&self, stage: &Stage<'_>, buyer: u32) -> u32 {
+        if self.are_same { buyer } else { stage.buyer() }
     }
 
     /// One who may buy one more unit.
     pub(super) fn same(terms: &Terms) -> Self {
         let limit = terms.per_user().unwrap_or(1);
-        Self { are_same: true, earlier: limit - 1, ..Self::two(terms, limit + 1) }
+        Self { are_same: true, earlier: vec![0; limit as usize - 1], ..Self::two(terms, limit + 1) }
     }
 }
 
@@ -220,23 +226,31 @@ fn users_of(
         Disturbance::Overrun if !profile.has_no_lock() && !profile.first.may_have_lease() => {
             return Err(Code::LockHasNoLease);
         }
-        // A single commit leaves nothing half done for another request to meet.
-        Disturbance::Crash => {
-            !profile.is_mixed()
-                || profile
-                    .first
-                    .changes()
-                    .filter(|step| step.is_durable && !step.is_of_lock)
-                    .count()
-                    > 1
-        }
         _ => true,
     };
-    Ok(Vec::from_iter(applies.then_some(Buyers {
+    Ok(Vec::from_iter(applies.then(|| Buyers {
         are_same: pairing.is_one_user,
-        earlier: 0,
+        earlier: pairing.earlier.clone(),
         stock: 0,
     })))
+}
+
+/// The parts of `profile` that get `disturbance`, in order.
+pub(super) fn parts(disturbance: Disturbance, profile: &Profile) -> Vec<&Profile> {
+    // How a request reacts to a fault shows best against itself.
+    let all =
+        profile.parts().iter().sorted_by_key(|part| disturbance.is_fault() && part.is_mixed());
+    if disturbance != Disturbance::Crash {
+        return all.collect();
+    }
+    // A crash costs a restart, so the same commands get it in only one state. A single commit leaves
+    // nothing half done for another request to meet.
+    let commits = |part: &Profile| {
+        part.first.changes().filter(|step| step.is_durable && !step.is_of_lock).count()
+    };
+    all.filter(|part| !part.is_mixed() || commits(part) > 1)
+        .unique_by(|part| (part.calls(), part.first.changes().map(|step| step.shape).collect_vec()))
+        .collect()
 }
 
 /// The cases for `disturbance`, or why it does not apply.

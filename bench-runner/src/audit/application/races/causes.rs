@@ -32,7 +32,8 @@ pub(super) fn explain(profile: &Profile, anomaly: Option<Anomaly>) -> Vec<Messag
 
 /// Says how two different requests fail to take the same lock.
 fn unequal_locks(profile: &Profile) -> Option<Message> {
-    let [name, rival] = &profile.pairing.as_ref().filter(|_| profile.is_mixed())?.names;
+    let pairing = profile.pairing.as_ref().filter(|_| profile.is_mixed())?;
+    let [name, rival] = pairing.calls.map(|call| pairing.name(call));
     let traces @ [first, next] = profile.parties();
     let locks = traces.map(|trace| match trace.locks.first() {
         Some(lock) => Some(lock.name.clone()),
@@ -165,10 +166,9 @@ mod tests {
             });
             let pairing = Some(Pairing {
                 calls: [0, 1],
-                names: Default::default(),
+                names: vec![String::new(); 2],
                 earlier: Vec::new(),
                 is_one_user: false,
-                description: Code::PairOnNewItem.into(),
             });
             let profile = Profile {
                 first,

@@ -23,12 +23,13 @@ const AT_ONCE: usize = 8;
 /// The most rounds of buyers for one item. A lock that does not wait sells one unit in each.
 const ROUNDS: u32 = 5;
 
-/// The result of a `case` in which buyers simply came at once, and could have caused the `sought` anomaly.
+/// The result of a `case` in which buyers simply came at once.
+/// `contended` gives the items that could have shown a violation.
 async fn judge(
     stage: &Stage<'_>,
     profile: Option<&Profile>,
     mut case: Case,
-    sought: Anomaly,
+    contended: impl FnOnce(&Case, &[HttpRequest]) -> usize,
     situation: Code,
 ) -> Result<Ending> {
     let mut events = stage.close(&mut case).await?;
@@ -41,8 +42,7 @@ async fn judge(
                 explain(profile, anomaly).into_iter().chain(existing_guard(profile, anomaly))
             });
         let single = profile.map(|profile| profile.next.recording.clone()).unwrap_or_default();
-        let pairing =
-            profile.and_then(|profile| Some(profile.pairing.as_ref()?.description.clone()));
+        let pairing = profile.and_then(|profile| Some(profile.pairing.as_ref()?.description()));
         let raced = events
             .fail(Failure::Defect, vec![situation.into()])
             .and(pairing)
@@ -55,20 +55,20 @@ async fn judge(
     if let Some(what) = imbalance(&case, &events) {
         return Ok(events.fail(Failure::Inconclusive, vec![situation.into(), what]));
     }
-    let tested = case
-        .record
-        .balances(&events.requests)
-        .iter()
-        .filter(|balance| balance.opportunities(sought) > 0)
-        .count()
-        + usize::from(
-            case.record.invariants().is_some() && races(&events.requests).next().is_some(),
-        );
+    let tested = contended(&case, &events.requests);
     let proof = events.prove(
         [situation.into(), Code::ItemsContended.with([tested])],
         [Need::Overlap, Need::Reply(Reply::Granted)],
     );
     Ok(Ending::pass_or(proof.filter(|_| tested > 0), Code::NeverContended))
+}
+
+/// Counts the items of a sale that could have shown the `sought` anomaly.
+fn exposed_to(sought: Anomaly) -> impl FnOnce(&Case, &[HttpRequest]) -> usize {
+    move |case, requests| {
+        let balances = case.record.balances(requests);
+        balances.iter().filter(|balance| balance.opportunities(sought) > 0).count()
+    }
 }
 
 /// Sends both requests of each of `pairs` several times at once. Each pair must race on some item.
@@ -92,7 +92,10 @@ async fn in_pairs(stage: &Stage<'_>, pairs: &[Profile], is_one_user: bool) -> Re
             stage.prepare_ahead(&mut case, &requests).await;
             join_all(requests.iter().map(|request| stage.ask_for(&case, *request))).await;
             stage.end_preparation(&mut case);
-            let ending = judge(stage, Some(pair), case, Anomaly::Oversell, situation).await?;
+            let so_far = |_: &Case, requests: &[HttpRequest]| {
+                races(requests).next().map_or(0, |_| passes.len() + 1)
+            };
+            let ending = judge(stage, Some(pair), case, so_far, situation).await?;
             match ending.outcome() {
                 Outcome::Pass => passes.push((pairing.calls, ending)),
                 _ if ending.says(&[Code::NeverContended]) => {}
@@ -100,15 +103,12 @@ async fn in_pairs(stage: &Stage<'_>, pairs: &[Profile], is_one_user: bool) -> Re
             }
         }
     }
-    let (count, have_all) = (
-        passes.len(),
-        own.iter().all(|(_, pairing)| passes.iter().any(|(calls, _)| *calls == pairing.calls)),
-    );
-    let Some((_, mut pass)) = passes.pop().filter(|_| have_all) else {
-        return Ok(Ending::inconclusive(Code::NeverContended));
-    };
-    pass.messages = vec![situation.into(), Code::ItemsContended.with([count])];
-    Ok(pass)
+    let have_all =
+        own.iter().all(|(_, pairing)| passes.iter().any(|(calls, _)| *calls == pairing.calls));
+    Ok(passes
+        .pop()
+        .filter(|_| have_all)
+        .map_or_else(|| Ending::inconclusive(Code::NeverContended), |(_, pass)| pass))
 }
 
 pub(super) async fn contention(stage: &Stage<'_>, profile: Option<&Profile>) -> Result<Ending> {
@@ -140,7 +140,7 @@ pub(super) async fn contention(stage: &Stage<'_>, profile: Option<&Profile>) -> 
             }
         }
     }
-    judge(stage, profile, case, Anomaly::Oversell, Code::BuyersAtOnce).await
+    judge(stage, profile, case, exposed_to(Anomaly::Oversell), Code::BuyersAtOnce).await
 }
 
 /// For an application whose commands cannot be held back.
@@ -164,5 +164,5 @@ pub(super) async fn repeated_buyers(stage: &Stage<'_>) -> Result<Ending> {
         };
         join_all((0..=limit as usize).map(buy)).await;
     }
-    judge(stage, None, case, Anomaly::DuplicateOrder, Code::SameBuyerAtOnce).await
+    judge(stage, None, case, exposed_to(Anomaly::DuplicateOrder), Code::SameBuyerAtOnce).await
 }

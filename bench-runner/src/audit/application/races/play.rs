@@ -14,9 +14,9 @@ use tokio::time::sleep;
 use crate::audit::application::ending::{Ending, Events, Failure, Need};
 use crate::audit::application::health::{damage, pending_entry};
 use crate::audit::application::lock_state::{age_leftovers, delete_leftovers};
-use crate::audit::application::profile::Profile;
+use crate::audit::application::profile::{Pairing, Profile};
 use crate::audit::application::races::cases::{
-    Disturbance, Occurrence, Played, RaceCase, generate,
+    Disturbance, Occurrence, Played, RaceCase, generate, parts,
 };
 use crate::audit::application::races::causes::{existing_guard, explain};
 use crate::audit::application::races::race::Scene;
@@ -33,19 +33,7 @@ pub(super) async fn check(
     if let Some(ending) = profile.parts().iter().find_map(Profile::untraceable) {
         return Ok(ending);
     }
-    // How a request reacts to a fault shows best against itself.
-    let parts =
-        profile.parts().iter().sorted_by_key(|part| disturbance.is_fault() && part.is_mixed());
-    // A crash costs a restart, so the same commands get it in only one state.
-    let parts = parts.unique_by(|part| {
-        let pairing = part.pairing.as_ref().filter(|_| disturbance != Disturbance::Crash);
-        (
-            part.calls(),
-            part.first.changes().map(|step| step.shape).collect_vec(),
-            pairing.map(|pairing| (&pairing.earlier, pairing.is_one_user)),
-        )
-    });
-    let generated = parts.map(|part| {
+    let generated = parts(disturbance, profile).into_iter().map(|part| {
         Ok::<_, Code>(repeat(part).zip(generate(
             disturbance,
             &stage.client.workload.terms,
@@ -132,18 +120,13 @@ async fn disturb(
 /// The result of one case, and whether others with the same rival would add nothing.
 async fn play(stage: &mut Stage<'_>, profile: &Profile, spec: &RaceCase) -> Result<(Ending, bool)> {
     let (buyer, is_fault) = (stage.buyer(), spec.disturbance.is_fault());
-    let earlier = profile
-        .pairing
-        .as_ref()
-        .map_or_else(|| vec![0; spec.buyers.earlier as usize], |pairing| pairing.earlier.clone());
     let mut case = stage
-        .item_after(spec.buyers.stock, &earlier, spec.buyers.are_same.then_some(buyer))
+        .item_after(spec.buyers.stock, &spec.buyers.earlier, spec.buyers.are_same.then_some(buyer))
         .await?;
-    [case.call, _] = profile.calls();
-    let both = [
-        wanted(case.call, 0, buyer),
-        Scene { stage, profile, spec, case: &case, buyer }.rival(stage.other(0)),
-    ];
+    let [call, rival] = profile.calls();
+    case.call = call;
+    let both =
+        [wanted(call, 0, buyer), wanted(rival, stage.other(0), spec.buyers.rival(stage, buyer))];
     stage.prepare_ahead(&mut case, &both).await;
     if let Some((_, answer)) = case.prepared.iter().find_map(|(_, prepared)| prepared.stop.as_ref())
     {
@@ -191,7 +174,7 @@ impl Scene<'_, '_> {
         damage: Vec<Message>,
     ) -> Result<Ending> {
         let (disturbance, situation) = (self.spec.disturbance, self.spec.situation(self.profile));
-        let pairing = self.profile.pairing.as_ref().map(|pairing| pairing.description.clone());
+        let pairing = self.profile.pairing.as_ref().map(Pairing::description);
         let fail = |failure, messages: Vec<Message>| {
             let is_inherent = failure == Failure::Defect && disturbance.takes_lock();
             let failure = if is_inherent { Failure::Inherent } else { failure };

@@ -105,8 +105,7 @@ impl Scene<'_, '_> {
     pub(super) fn rival(&self, instance: usize) -> HttpRequest {
         let user = match self.case.prepared.last() {
             Some((rival, _)) => rival.buyer,
-            None if self.spec.buyers.are_same => self.buyer,
-            None => self.stage.buyer(),
+            None => self.spec.buyers.rival(self.stage, self.buyer),
         };
         wanted(self.profile.calls()[1], instance, user)
     }

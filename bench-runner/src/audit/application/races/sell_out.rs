@@ -87,7 +87,7 @@ impl Scene<'_, '_> {
         let (balance, bought) = self.glance().await?;
         Ok(match goal {
             _ if balance.unsold() == 0 => None,
-            Goal::OwnUnit => (bought <= self.spec.buyers.earlier as usize).then(|| {
+            Goal::OwnUnit => (bought <= self.spec.buyers.earlier.len()).then(|| {
                 Code::BuyerLockedOut.with([
                     &*self.stage.client.briefing.users.value(self.buyer, USER),
                     &seconds.to_string(),

@@ -55,13 +55,13 @@ pub(super) async fn without_race(
         Buyers::two(terms, 2)
     };
     let (mut case, same) = (stage.offer(1, buyers.stock).await?, stage.buyer());
-    let count = if buyers.are_same { buyers.earlier + 2 } else { buyers.stock + 1 };
+    let count = if buyers.are_same { buyers.earlier.len() + 2 } else { buyers.stock as usize + 1 };
     let purchase =
         |instance| wanted(0, instance, if buyers.are_same { same } else { stage.buyer() });
     let again =
         |request: &HttpRequest| wanted(request.call, request.instance.into(), request.buyer);
     let requests: Vec<_> = match anomaly {
-        Some(_) => (0..stage.count()).cycle().take(count as usize).map(purchase).collect(),
+        Some(_) => (0..stage.count()).cycle().take(count).map(purchase).collect(),
         None => raced.requests.iter().map(again).collect(),
     };
     for request in requests {
