@@ -5,7 +5,7 @@ import org.redisson.Redisson;
 import org.redisson.api.RedissonClient;
 import org.redisson.config.Config;
 
-/** Redisson clients with the default settings, which are shut down together. */
+/** Redisson clients that are shut down together. Only {@link #open} departs from the default settings. */
 final class Clients implements AutoCloseable {
     private final List<RedissonClient> opened = new ArrayList<>();
 
@@ -34,7 +34,7 @@ final class Clients implements AutoCloseable {
         return open(config);
     }
 
-    private RedissonClient open(Config config) {
+    RedissonClient open(Config config) {
         RedissonClient client = Redisson.create(config);
         opened.add(client);
         return client;
