@@ -5,6 +5,7 @@ use std::path::Path;
 use results::gate::weakness::weakness;
 use results::internal::audit::{set_baseline, verdict};
 use results::internal::gates::listing;
+use results::internal::extension::{Budget, Extension as _};
 use results::run::RunResult;
 use results::text::escape::plain;
 use serde_json::Value;
@@ -74,7 +75,15 @@ fn ensure_same_run(run: &SavedRun, result: &RunResult) -> Result<(), Misuse> {
     let is_recorded = |scenario: &&Value| scenario.as_object().is_some_and(|keys| !keys.is_empty());
     let planned = run.plan().get("effective").filter(is_recorded);
     let measured = Some(&result.scenario).filter(is_recorded);
-    if planned.zip(measured).is_none_or(|(planned, measured)| planned == measured) {
+
+    // A run may be resumed with another budget than it was planned with.
+    let without_budget = |scenario: &Value| {
+        let mut scenario = scenario.clone();
+        Budget::take(&mut scenario);
+        scenario
+    };
+    let scenarios = planned.map(without_budget).zip(measured.map(without_budget));
+    if scenarios.is_none_or(|(planned, measured)| planned == measured) {
         return Ok(());
     }
     Err(Misuse(format!(

@@ -307,3 +307,43 @@ fn a_run_of_40a7f20c_resumes() {
         assert_eq!(cell["trials"], 5);
     }
 }
+
+/// `finished` with the invariants of an application, the `audit` of a lock, and `gate` and `interrupted`
+/// with two variants in slices, saved by commit fad06df1.
+fn fifth_release() -> Bench {
+    unpacked("run-format-1-fad06df1")
+}
+
+#[test]
+fn runs_of_fad06df1_open_whole_and_are_checked_again_with_the_same_results() {
+    let bench = fifth_release();
+    for (run, lock, cells, code) in [
+        ("finished", "app", 1, 0),
+        ("audit", "redis-owner-check", 0, 1),
+        ("gate", "redis-lua", 2, 0),
+        ("interrupted", "redis-lua", 2, 4),
+    ] {
+        assert_opens_whole(&bench, run, lock);
+        let [before, after] = checked_again(&bench, run, cells, code);
+        for part in ["audit", "changes", "gates"] {
+            assert_kept(&before[part], &after[part], part);
+        }
+    }
+    assert!(output(&bench, &["gate", "gate"], 0).contains("served -90% versus variant base"));
+}
+
+#[test]
+fn a_run_of_fad06df1_resumes_with_a_new_budget_and_is_gated() {
+    let bench = fifth_release();
+    let path = bench.folder.path().join("scenario.yaml");
+    fs::write(&path, fs::read_to_string(&path).unwrap() + "\nbudget: 1s\n").unwrap();
+
+    let ended = bench.command(&["run", "scenario.yaml", "--resume", "interrupted"]).ends();
+    assert!(ended.stdout.contains("started by lockbench 0.4.0 and resumed by"), "{ended:?}");
+    let run = json(&bench.folder.path().join("interrupted/run.json"));
+    assert_eq!(run["partial"], false);
+    assert_eq!(run["scenario"]["budget"], "1s");
+
+    let verdict = output(&bench, &["gate", "interrupted"], ended.code.unwrap());
+    assert!(verdict.contains("served -90% versus variant base"), "{verdict}");
+}
