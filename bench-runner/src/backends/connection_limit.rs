@@ -4,13 +4,40 @@ use results::text::message::text;
 use strategies::strategy::BackendKind;
 
 use crate::backends::refusal::Refusal;
-use crate::plan::Plan;
+use crate::plan::blocks::{Peers, peers};
 use crate::plan::resolved::ResolvedCell;
+use crate::plan::{Cell, Plan};
 
-/// The largest `count` among the cells of `plan` (its combinations of strategy, workload and fault)
-/// that use this kind of server.
-pub(super) fn largest(plan: &Plan, kind: BackendKind, count: impl Fn(&ResolvedCell) -> u64) -> u64 {
-    plan.resolved().filter(|it| it.uses(kind)).map(|it| count(&it)).max().unwrap_or(0)
+/// The most connections that a run has open to one server.
+#[derive(Clone, Copy)]
+pub(super) struct Demand {
+    pub(super) count: u64,
+    /// Whether it is that high because compared cells take turns, and all stay connected.
+    is_of_slices: bool,
+}
+
+impl Demand {
+    /// That of `plan`, in which each cell opens `count` connections.
+    pub(super) fn of(plan: &Plan, count: impl Fn(&ResolvedCell) -> u64) -> Self {
+        let alone = plan.resolved().map(|cell| count(&cell)).max().unwrap_or(0);
+        let sum = |peers: Peers<'_>| -> u64 {
+            peers.cells.into_iter().flat_map(Cell::resolve).map(|cell| count(&cell)).sum()
+        };
+        let sliced = peers(plan).into_iter().filter(|peers| peers.is_sliced);
+        let together = sliced.map(sum).max().unwrap_or(0);
+
+        Self { count: alone.max(together), is_of_slices: together > alone }
+    }
+
+    /// Like [`Self::of`], for the cells that use this `kind` of server.
+    pub(super) fn on(plan: &Plan, kind: BackendKind, count: impl Fn(&ResolvedCell) -> u64) -> Self {
+        Self::of(plan, |cell| if cell.uses(kind) { count(cell) } else { 0 })
+    }
+
+    /// The message `why` that it does not fit, with a further remedy if slices cause it.
+    pub(super) fn explain(self, why: String) -> String {
+        if self.is_of_slices { text!("server-connections-of-slices", why) } else { why }
+    }
 }
 
 /// A limit as a server reports it.
@@ -24,15 +51,18 @@ pub(super) struct Limit<'a> {
 impl Limit<'_> {
     /// Checks a run that opens between `least` and `most` connections. Fails if `least` would not
     /// fit even on an idle server, and returns a warning if `most` does not fit now.
-    pub(super) fn admits(&self, least: u64, most: u64) -> Result<Option<String>, Refusal> {
+    pub(super) fn admits(&self, least: Demand, most: Demand) -> Result<Option<String>, Refusal> {
         let Self { setting: what, value: count_allowed, used } = *self;
-        if least >= count_allowed {
-            let count = least + 1;
-            return Err(text!("server-connections-exceeded", count, what, count_allowed).into());
+        if least.count >= count_allowed {
+            let count = least.count + 1;
+            let problem = text!("server-connections-exceeded", count, what, count_allowed);
+            return Err(least.explain(problem).into());
         }
+
+        let count = most.count;
         let count_free = count_allowed.saturating_sub(used);
-        Ok((most > count_free).then(|| {
-            text!("server-connections-scarce", count = most, what, count_free, count_allowed)
+        Ok((count > count_free).then(|| {
+            most.explain(text!("server-connections-scarce", count, what, count_free, count_allowed))
         }))
     }
 }

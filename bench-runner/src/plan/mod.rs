@@ -6,6 +6,7 @@
 
 pub(crate) mod backend_spec;
 mod backends;
+pub(crate) mod blocks;
 pub(crate) mod checks;
 pub mod demand;
 pub(crate) mod neighbour;

@@ -6,7 +6,6 @@
 
 pub(crate) mod application;
 pub(crate) mod base;
-pub(crate) mod blocks;
 pub(crate) mod ceilings;
 pub(crate) mod cleanup_time;
 pub mod clocks;

@@ -16,7 +16,7 @@ use crate::failure::Misuse;
 use crate::os::terminal;
 use crate::plan::backend_spec::BackendSpec;
 use crate::plan::{Cell, Plan};
-use crate::planning::blocks::{Peers, peers};
+use crate::plan::blocks::{Peers, peers};
 use crate::planning::ceilings::{describe_excess, uses};
 use crate::scenario::backends::addresses::place_of_terms;
 use crate::scenario::syntax::diagnostic::{Source, ValidationError};

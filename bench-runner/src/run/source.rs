@@ -13,7 +13,7 @@ use strategies::clock::Moment;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::plan::{Cell, Plan};
-use crate::planning::blocks::peers;
+use crate::plan::blocks::peers;
 use crate::run::capacity::probes;
 use crate::run::judging::Ledger;
 use crate::scenario::syntax::values::show;

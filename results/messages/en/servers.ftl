@@ -20,6 +20,7 @@ server-port-without-tls = if this port does not use TLS, remove TLS from the add
 server-limit-open-files = open files
 server-connections-exceeded = this run needs { $count } connections, but { $what } allows { $count_allowed }; raise the limit, or lower `clients`
 server-connections-scarce = this run may open { $count } connections, but { $what } leaves { $count_free } of { $count_allowed } free; raise the limit, or lower `clients`
+server-connections-of-slices = { $why }. The compared cells take turns and stay connected; with `slices: false`, only one is connected at a time
 # Also a literal in the code.
 postgres-limit-of-user = the CONNECTION LIMIT of the user
 # Also a literal in the code.

@@ -16,6 +16,7 @@ server-port-without-tls = 如果该端口不使用 TLS，请去掉地址中的 T
 server-limit-open-files = 打开文件数
 server-connections-exceeded = 本次运行需要 { $count } 个连接，但 { $what } 只允许 { $count_allowed } 个；请提高上限，或减少 `clients`
 server-connections-scarce = 本次运行可能打开 { $count } 个连接，但 { $what } 允许的 { $count_allowed } 个中只剩 { $count_free } 个；请提高上限，或减少 `clients`
+server-connections-of-slices = { $why }。参与对比的单元轮流运行并同时保持连接；设置 `slices: false` 后，同一时间只有一个单元连接
 postgres-limit-of-user = 该用户的 CONNECTION LIMIT
 postgres-limit-of-database = 该数据库的 CONNECTION LIMIT
 server-fsync-unchecked = { $name }：无法确认服务器是否在应答前对每次写入执行 fsync

@@ -14,7 +14,7 @@ use strategies::strategy::{BackendKind, ServerAddress};
 use strategies::units::Period;
 use tokio::time::timeout;
 
-use crate::backends::connection_limit::{Limit, largest};
+use crate::backends::connection_limit::{Demand, Limit};
 use crate::backends::refusal::{Expected, Refusal};
 use crate::backends::server_info::ServerInfo;
 use crate::backends::sql_settings::SqlSettings;
@@ -114,7 +114,7 @@ pub(super) async fn check_connection_limit(
     let Some(&[[all, own_limit], [own, _]]) = limits.as_deref() else { return Ok(Vec::new()) };
     let status = session.query("SHOW GLOBAL STATUS LIKE 'Threads_connected'").await.ok();
     let used = status.and_then(|it| it.rows.first()?.get(1)?.parse().ok()).unwrap_or(own);
-    let needed = largest(plan, BackendKind::MYSQL, |it| it.connections_to(BackendKind::MYSQL));
+    let needed = Demand::on(plan, BackendKind::MYSQL, |it| it.connections_to(BackendKind::MYSQL));
     let mut warnings = Vec::new();
     for (setting, value, used) in
         [("max_connections", all, used), ("max_user_connections", own_limit, own)]

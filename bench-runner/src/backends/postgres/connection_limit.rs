@@ -3,7 +3,7 @@
 use strategies::strategy::BackendKind;
 use tokio_postgres::Row;
 
-use crate::backends::connection_limit::{Limit, largest};
+use crate::backends::connection_limit::{Demand, Limit};
 use crate::backends::refusal::Refusal;
 use crate::plan::Plan;
 
@@ -22,10 +22,11 @@ pub(super) const QUERY: &str = "WITH me AS (SELECT * FROM pg_roles WHERE rolname
 
 /// Compares `plan` with the rows of [`QUERY`], and returns the warnings.
 pub(super) fn check(limits: &[Row], plan: &Plan) -> Result<Vec<String>, Refusal> {
-    let most = largest(plan, BackendKind::Postgres, |it| it.connections_to(BackendKind::Postgres));
+    let most =
+        Demand::on(plan, BackendKind::Postgres, |it| it.connections_to(BackendKind::Postgres));
     // A pooler may share the connections of transaction-level locks, but not those of session-level
     // ones. So only session-level locks are certain to need one connection per worker.
-    let least = largest(plan, BackendKind::Postgres, |cell| {
+    let least = Demand::on(plan, BackendKind::Postgres, |cell| {
         if cell.strategy.options()["level"] == "session" { cell.clients.total().into() } else { 0 }
     });
     let mut warnings = Vec::new();

@@ -5,7 +5,7 @@ use strategies::clock::Moment;
 use strategies::strategy::BackendKind;
 use strategies::strategy::ServerAddress;
 
-use crate::backends::connection_limit::{Limit, largest};
+use crate::backends::connection_limit::{Demand, Limit};
 use crate::backends::provider::Setup;
 use crate::backends::redis::managed::{self as managed_redis, ManagedRedis};
 use crate::backends::redis::permissions::Permissions;
@@ -137,14 +137,15 @@ async fn check_connection_limit(server: &mut RedisServer, plan: &Plan) -> Result
         return Ok(());
     };
     let workers = |cell: &ResolvedCell| u64::from(cell.clients.total());
-    let least = largest(plan, server.kind, |cell| {
+    let least = Demand::on(plan, server.kind, |cell| {
         if cell.strategy.options()["connections"] == "per-worker" { workers(cell) } else { 0 }
     });
-    let resource_cells =
-        plan.resolved().filter(|it| server.kind == it.store() && it.workload.register());
-    let most = resource_cells
-        .map(|it| workers(&it))
-        .fold(largest(plan, server.kind, ResolvedCell::connections), u64::max);
+    let most = Demand::of(plan, |cell| {
+        let has_resource = server.kind == cell.store() && cell.workload.register();
+        let for_resource = if has_resource { workers(cell) } else { 0 };
+        let for_lock = if cell.uses(server.kind) { cell.connections() } else { 0 };
+        for_lock.max(for_resource)
+    });
     let admitted = Limit { setting: "maxclients", value, used }.admits(least, most);
     let warning = admitted.map_err(|it| it.at(&server.name, &server.address))?;
     server.info.warnings.extend(warning.map(|it| format!("{}: {it}", server.name)));

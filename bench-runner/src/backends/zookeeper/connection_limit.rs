@@ -9,7 +9,7 @@ use strategies::strategy::{BackendKind, ServerAddress};
 use tokio::net::TcpStream;
 use tokio::time::timeout;
 
-use crate::backends::connection_limit::largest;
+use crate::backends::connection_limit::Demand;
 use crate::backends::refusal::Refusal;
 use crate::backends::zookeeper::four_letter_words::{PATIENCE, ask};
 use crate::plan::Plan;
@@ -26,10 +26,11 @@ pub(super) async fn check<'a>(
     if address.is_encrypted() || plan.hosts().is_some() {
         return Ok(());
     }
-    let needed = largest(plan, BackendKind::ZooKeeper, |cell| {
+    let demand = Demand::on(plan, BackendKind::ZooKeeper, |cell| {
         let own = cell.strategy.driver().is_some_and(|it| it.command().is_some());
         if own { 0 } else { cell.clients.instances.into() }
     });
+    let needed = demand.count;
     let mut admitted = 0;
     for server in servers {
         // The timeout is shorter than the 10 s after which a server closes a connection without a
@@ -39,7 +40,7 @@ pub(super) async fn check<'a>(
             _ => return Ok(()),
         }
     }
-    Err(text!("zookeeper-connection-limit", count = needed).into())
+    Err(demand.explain(text!("zookeeper-connection-limit", count = needed)).into())
 }
 
 /// How many of `wanted` idle connections `server` keeps open; `None` if that is unknown.

@@ -26,7 +26,7 @@ use crate::plan::Plan;
 use crate::plan::backend_spec::BackendSpec;
 use crate::plan::load::{Leg, Load};
 use crate::planning::base::has_pending_baseline;
-use crate::planning::blocks::peers;
+use crate::plan::blocks::peers;
 use crate::planning::loads::load_value;
 use crate::run::disk;
 use crate::run::distribute::distribute;

@@ -5,7 +5,7 @@ use std::time::Duration;
 use itertools::Itertools as _;
 
 use crate::plan::Cell;
-use crate::planning::blocks::{SLICE_PER_SETTLING, settling_time};
+use crate::plan::blocks::{SLICE_PER_SETTLING, settling_time};
 
 pub(crate) struct Rhythm {
     settling: Duration,

@@ -185,3 +185,24 @@ fn cluster_with_unknown_endpoints_works_and_missing_hostnames_are_diagnosed() {
     prefer("hostname");
     diagnosed(&bench, 3, "cluster-announce-hostname");
 }
+
+#[test]
+fn the_clients_of_cells_that_take_turns_count_together() {
+    let redis = RedisServer::start(&["--maxclients", "26"]);
+    let scenario = format!(
+        "name: slices
+strategies: [redis-lua]
+workloads: [lock-only: {{ keys: 4, hold: 2ms }}]
+clients: {{ instances: 2, workers: 8 }}
+variants: {{ base: {{}}, candidate: {{ lock: {{ lease: 3s }} }} }}
+backends: {{ redis: '{}' }}
+measure: 600ms
+controls: false
+",
+        redis.url()
+    );
+    let sliced = crate::support::Bench::new(&scenario);
+    diagnosed(&sliced, 3, "needs 33 connections, but maxclients allows 26");
+    diagnosed(&sliced, 3, "with `slices: false`");
+    diagnosed(&crate::support::Bench::new(&(scenario + "slices: false")), 0, "redis");
+}
