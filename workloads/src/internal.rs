@@ -3,6 +3,7 @@
 use crate::catalog::{OVER_HTTP, WORKLOADS};
 pub use crate::http::HttpWorkload;
 pub use crate::http::briefing::Briefing;
+pub use crate::http::cookies::secrets_in_cookies;
 pub use crate::http::invariant::{Invariant, count_variables};
 pub use crate::http::sender::{Answer, LoginFailure, Prepared, Sender};
 pub use crate::http::statements::Statement;

@@ -11,6 +11,7 @@ use results::fs::regular_file;
 use serde_json::Value;
 use strategies::net::address::ServerAddress;
 use strategies::strategy::BackendKind;
+use workloads::internal::secrets_in_cookies;
 
 use crate::drivers::inputs::DriverInputs;
 use crate::plan::Plan;
@@ -186,11 +187,25 @@ pub(crate) fn inputs(plan: &Plan, environment: Environment<'_>) -> Result<Driver
             inputs.configs.insert(path, text);
         }
     }
+    let cookie_headers = cookie_headers(plan, &inputs);
     for value in used_values.take() {
+        if cookie_headers.iter().any(|header| header.contains(&value)) {
+            inputs.secrets.extend(secrets_in_cookies(&value));
+        }
         inputs.secrets.extend(ServerAddress::new(&value).secrets());
         inputs.secrets.push(value);
     }
     inputs.secrets.sort();
     inputs.secrets.dedup();
     Ok(inputs)
+}
+
+/// The `Cookie` headers of the requests of `plan`, with their variables expanded.
+fn cookie_headers(plan: &Plan, inputs: &DriverInputs) -> Vec<String> {
+    let mut headers = Vec::new();
+    for cell in plan.resolved() {
+        let Some((_, workload)) = cell.application() else { continue };
+        headers.extend(workload.cookie_headers().filter_map(|written| inputs.values.get(written)).cloned());
+    }
+    headers
 }

@@ -10,7 +10,7 @@ use strategies::clock::Moment;
 use strategies::driver::secrets::Mask;
 use strategies::internal::application::{Application, mask};
 use strategies::strategy::BackendKind;
-use workloads::internal::{Briefing, HttpWorkload, Users};
+use workloads::internal::{Briefing, HttpWorkload, Users, secrets_in_cookies};
 
 use crate::application::client::AppClient;
 use crate::application::kinds;
@@ -149,8 +149,11 @@ impl Testbed {
         let mut expanded = inputs.values.clone();
         expanded.retain(|written, _| workload.expandable().contains(written));
         // A reply can quote whatever the application was given.
+        let of_cookies = expanded.values().flat_map(|header| secrets_in_cookies(header)).collect_vec();
         let is_known = |secret: &String| {
-            application.is_started() || expanded.values().any(|header| header.contains(secret))
+            application.is_started()
+                || of_cookies.contains(secret)
+                || expanded.values().any(|header| header.contains(secret))
         };
         let briefing = Briefing {
             urls: running.urls(),

@@ -100,6 +100,11 @@ impl BaseUrl {
         self.0.host().unwrap_or_default().trim_matches(['[', ']'])
     }
 
+    /// What precedes the path of each request.
+    fn path(&self) -> &str {
+        self.0.path().trim_end_matches('/')
+    }
+
     /// Whether it is on this machine.
     pub fn is_loopback(&self) -> bool {
         is_loopback(self.host())
@@ -154,6 +159,12 @@ impl Client {
         }
     }
 
+    /// The path that the instance with this index sees in `request`.
+    pub fn path(&self, instance: usize, request: &Request) -> String {
+        let own = request.target.split('?').next().unwrap_or_default();
+        format!("{}{own}", self.instances[instance].url.path())
+    }
+
     /// Sends `request` to the instance with this index. Dropping the future closes the connection.
     pub async fn send(&self, instance: usize, request: Request) -> Result<Reply, Failure> {
         let (instance, now) = (&self.instances[instance], Instant::now());
@@ -182,7 +193,7 @@ impl Instance {
     fn address(&self, request: Request) -> Result<hyper::Request<Full<Bytes>>, Cause> {
         let Request { method, mut target, mut headers, body } = request;
         headers.entry(HOST).or_insert_with(|| self.host.clone());
-        target.insert_str(0, self.url.0.path().trim_end_matches('/'));
+        target.insert_str(0, self.url.path());
         let mut request = hyper::Request::new(body.into());
         *request.method_mut() = method;
         *request.uri_mut() = target.try_into()?;

@@ -3,6 +3,7 @@
 
 pub(crate) mod briefing;
 pub(crate) mod call;
+pub(crate) mod cookies;
 mod field;
 pub(crate) mod invariant;
 mod request;
@@ -240,6 +241,11 @@ impl HttpWorkload {
     /// The texts in its requests that may have environment variables.
     pub fn expandable(&self) -> impl Iterator<Item = String> {
         self.templates().flat_map(Template::expandable)
+    }
+
+    /// The values of the `Cookie` headers of its requests, as they are written.
+    pub fn cookie_headers(&self) -> impl Iterator<Item = &str> {
+        self.templates().flat_map(Template::cookie_headers)
     }
 
     /// The path of its users file.

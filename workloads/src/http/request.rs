@@ -58,6 +58,11 @@ impl Template {
         self.headers.iter().map(|(_, value)| value.clone()).chain(names)
     }
 
+    /// The values of its `Cookie` headers, as they are written.
+    pub(super) fn cookie_headers(&self) -> impl Iterator<Item = &str> {
+        self.headers.iter().filter(|(name, _)| name == COOKIE).map(|(_, value)| &**value)
+    }
+
     /// Replaces each header value that is a key of `expanded`.
     pub(super) fn expand(&mut self, expanded: &BTreeMap<String, String>) {
         self.environment.clone_from(expanded);
@@ -75,11 +80,10 @@ impl Template {
             .filter(|name| !name.starts_with('$'))
     }
 
-    /// The request for `item` of a user, who has these `cookies`, and the `value` of each other variable.
+    /// The request for `item` of a user, with the `value` of each other variable.
     pub(super) fn fill<'v>(
         &'v self,
         item: u64,
-        cookies: &str,
         value: impl Fn(&str) -> Cow<'v, str>,
     ) -> Result<Request, Failure> {
         let uuid = OnceCell::new();
@@ -90,23 +94,9 @@ impl Template {
                 .and_then(|written| self.environment.get(&written))
                 .map_or_else(|| value(name), Cow::from),
         };
-        let header = |name: &HeaderName, bytes: Vec<u8>| {
-            HeaderValue::try_from(bytes)
-                .map_err(|_| Failure::NotSent(text!("sale-bad-header", name)))
-        };
         let mut headers = HeaderMap::with_capacity(self.headers.len() + 1);
         for (name, text) in &self.headers {
-            headers.insert(name, header(name, fill(text, Syntax::Plain, value).into())?);
-        }
-        if !cookies.is_empty() {
-            let all = headers
-                .get(COOKIE)
-                .map(HeaderValue::as_bytes)
-                .into_iter()
-                .chain([cookies.as_bytes()])
-                .collect::<Vec<_>>()
-                .join(&b"; "[..]);
-            headers.insert(COOKIE, header(&COOKIE, all)?);
+            headers.insert(name, header_value(name, fill(text, Syntax::Plain, value).into())?);
         }
         Ok(Request {
             method: self.method.clone(),
@@ -115,6 +105,23 @@ impl Template {
             body: fill(&self.body.0, self.body.1, value),
         })
     }
+}
+
+fn header_value(name: &HeaderName, bytes: Vec<u8>) -> Result<HeaderValue, Failure> {
+    HeaderValue::try_from(bytes).map_err(|_| Failure::NotSent(text!("sale-bad-header", name)))
+}
+
+/// Adds `cookies` to those that `request` has from its template.
+pub(super) fn add_cookies(request: &mut Request, cookies: &str) -> Result<(), Failure> {
+    if cookies.is_empty() {
+        return Ok(());
+    }
+    let all = match request.headers.get(COOKIE) {
+        Some(own) => [own.as_bytes(), b"; ", cookies.as_bytes()].concat(),
+        None => cookies.into(),
+    };
+    request.headers.insert(COOKIE, header_value(&COOKIE, all)?);
+    Ok(())
 }
 
 /// The `${NAME}` that the `variable` stands for, if any.
@@ -200,7 +207,7 @@ mod tests {
     fn request(block: &Value, user: &str) -> Result<Request, String> {
         let mut template = Template::new(&strategies::options::read(block).unwrap()).unwrap();
         template.expand(&[("${KEY}".into(), "\"&".into())].into());
-        template.fill(7, "", |_| user.into()).map_err(|error| error.to_string())
+        template.fill(7, |_| user.into()).map_err(|error| error.to_string())
     }
 
     #[test]

@@ -16,7 +16,8 @@ use strategies::internal::application::{
 
 use super::briefing::Briefing;
 use super::call::Call;
-use super::request::Template;
+use super::cookies;
+use super::request::{Template, add_cookies};
 use super::steps::{Step, possible_tokens};
 use super::users::{USER, UserSession, Users};
 use super::versioning::{VERSION, Versioning};
@@ -69,6 +70,21 @@ pub struct Prepared {
     pub stop: Option<(String, Answer)>,
 }
 
+/// The one of `users` who sends the `wanted` request.
+#[derive(Clone, Copy)]
+struct Buyer<'a> {
+    users: &'a Users,
+    wanted: &'a HttpRequest,
+}
+
+/// A step that was sent.
+struct Taken {
+    request: Result<Request, Failure>,
+    answer: Answer,
+    /// Why it has failed, if it has.
+    problem: Option<String>,
+}
+
 /// Why a user could not log in, without secrets.
 #[derive(Debug, thiserror::Error)]
 #[error("{description}")]
@@ -78,29 +94,13 @@ pub struct LoginFailure {
     pub is_unavailable: bool,
 }
 
-fn filled(
-    template: &Template,
-    item: u64,
-    users: &Users,
-    buyer: u32,
-    session: &UserSession,
-) -> Result<Request, Failure> {
-    template.fill(item, &session.cookie_header(), |name| {
-        session.captured.get(name).map_or_else(|| users.value(buyer, name), Cow::from)
-    })
-}
-
 impl Prepared {
     pub(super) fn tokens(&self) -> impl Iterator<Item = String> {
-        self.session.iter().flat_map(UserSession::tokens).map(str::to_owned)
+        self.session.iter().flat_map(UserSession::tokens)
     }
 }
 
 impl Answer {
-    fn absorb_into(&self, step: &Step, session: &mut UserSession) -> Result<(), String> {
-        step.absorb(self.reply.as_ref().map_err(|_| text!("app-probe-no-reply"))?, session)
-    }
-
     fn possible_tokens(&self) -> impl Iterator<Item = String> {
         self.reply.iter().filter(|reply| reply.status < 400).flat_map(possible_tokens)
     }
@@ -144,6 +144,46 @@ impl Sender {
         &self.calls[usize::from(wanted.call)]
     }
 
+    /// `template` for `item`, from a `buyer` who has this `session`.
+    fn filled(
+        &self,
+        template: &Template,
+        item: u64,
+        buyer: Buyer<'_>,
+        session: &UserSession,
+    ) -> Result<Request, Failure> {
+        let Buyer { users, wanted } = buyer;
+        let mut request = template.fill(item, |name| {
+            session.captured.get(name).map_or_else(|| users.value(wanted.buyer, name), Cow::from)
+        })?;
+        if !session.cookies.is_empty() {
+            let path = self.client.path(wanted.instance.into(), &request);
+            add_cookies(&mut request, &session.cookies.header(&path, cookies::now()))?;
+        }
+        Ok(request)
+    }
+
+    /// Sends `step`, and adds what its reply leaves to `session`.
+    async fn take_step(
+        &self,
+        step: &Step,
+        item: u64,
+        buyer: Buyer<'_>,
+        session: &mut UserSession,
+    ) -> Taken {
+        let wanted = buyer.wanted;
+        let request = self.filled(&step.template, item, buyer, session);
+        let answer = self.send(self.admit().await, wanted, request.clone()).await;
+        let problem = match (&request, &answer.reply) {
+            (Ok(request), Ok(reply)) => {
+                let path = self.client.path(wanted.instance.into(), request);
+                step.absorb(reply, &path, session).err()
+            }
+            _ => Some(text!("app-probe-no-reply")),
+        };
+        Taken { request, answer, problem }
+    }
+
     /// Sends the steps of the `wanted` request.
     pub async fn prepare(&self, item: u64, users: &Users, wanted: &HttpRequest) -> Prepared {
         let (Call { name, steps, .. }, mut prepared) = (self.call(wanted), Prepared::default());
@@ -151,9 +191,9 @@ impl Sender {
             let session = prepared.session.get_or_insert_with(|| {
                 users.session(wanted.buyer, wanted.instance).cloned().unwrap_or_default()
             });
-            let request = filled(&step.template, item, users, wanted.buyer, session);
-            let mut answer = self.send(self.admit().await, wanted, request.clone()).await;
-            let Err(why) = answer.absorb_into(step, session) else { continue };
+            let Taken { request, mut answer, problem } =
+                self.take_step(step, item, Buyer { users, wanted }, session).await;
+            let Some(why) = problem else { continue };
             let own = mask(&[], prepared.tokens().chain(answer.possible_tokens()));
             answer.hide(&own);
             if !matches!(answer.outcome, Outcome::Refused | Outcome::Denied) {
@@ -183,11 +223,11 @@ impl Sender {
     ) -> Result<Request, Failure> {
         let session =
             prepared.session.as_ref().or_else(|| users.session(wanted.buyer, wanted.instance));
-        filled(
-            &self.call(wanted).template,
+        let template = &self.call(wanted).template;
+        self.filled(
+            template,
             item,
-            users,
-            wanted.buyer,
+            Buyer { users, wanted },
             session.unwrap_or(&UserSession::default()),
         )
     }
@@ -209,13 +249,8 @@ impl Sender {
     ) -> Option<Result<Request, Failure>> {
         let mut session = users.session(wanted.buyer, wanted.instance).cloned().unwrap_or_default();
         session.captured.insert(VERSION.to_owned(), version.to_string());
-        Some(filled(
-            &self.versioning.as_ref()?.update.template,
-            item,
-            users,
-            wanted.buyer,
-            &session,
-        ))
+        let template = &self.versioning.as_ref()?.update.template;
+        Some(self.filled(template, item, Buyer { users, wanted }, &session))
     }
 
     /// Whether `answer` confirms an update.
@@ -240,18 +275,15 @@ impl Sender {
         shared: &Mask,
     ) -> Result<UserSession, LoginFailure> {
         let mut session = UserSession::default();
+        let wanted = &HttpRequest::new(0, buyer, instance, 0);
         for (count, step) in (1..).zip(&self.login) {
-            let request = filled(&step.template, 0, users, buyer, &session);
-            let answer = self
-                .send(self.admit().await, &HttpRequest::new(0, buyer, instance, 0), request.clone())
-                .await;
-            let absorbed = answer.absorb_into(step, &mut session);
+            let Taken { request, answer, problem } =
+                self.take_step(step, 0, Buyer { users, wanted }, &mut session).await;
             for mask in [&self.mask, shared] {
-                let doubtful =
-                    absorbed.is_err().then(|| answer.possible_tokens()).into_iter().flatten();
-                add_tokens(mask, session.secrets().map(str::to_owned).chain(doubtful));
+                let doubtful = problem.iter().flat_map(|_| answer.possible_tokens());
+                add_tokens(mask, session.secrets().chain(doubtful));
             }
-            if let Err(why) = absorbed {
+            if let Some(why) = problem {
                 let problem =
                     text!("app-login-failed", count, name = users.value(buyer, USER), why);
                 let sent = request.map(|request| self.show_request(&request)).unwrap_or_default();

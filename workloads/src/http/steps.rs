@@ -5,6 +5,7 @@ use results::text::message::text;
 use strategies::internal::application::{HeaderName, Reply, SET_COOKIE};
 use strategies::strategy::OptionError;
 
+use super::cookies;
 use super::field::field;
 use super::request::Template;
 use super::rules::{Rules, as_text, steps};
@@ -87,19 +88,19 @@ impl Step {
         own.chain(later.filter(move |name| is_open(steps.len(), name)))
     }
 
-    /// Adds the cookies and values of `reply` to `session`, or says why the step has failed.
-    pub(super) fn absorb(&self, reply: &Reply, session: &mut UserSession) -> Result<(), String> {
+    /// Adds the cookies and values of the `reply` for `path` to `session`, or says why the step has failed.
+    pub(super) fn absorb(
+        &self,
+        reply: &Reply,
+        path: &str,
+        session: &mut UserSession,
+    ) -> Result<(), String> {
         for header in reply.headers.get_all(SET_COOKIE) {
-            let header = String::from_utf8_lossy(header.as_bytes());
-            let mut parts = header.split(';').map(str::trim);
-            let Some((name, value)) = parts.next().and_then(|pair| pair.split_once('=')) else {
-                continue;
-            };
-            if value.is_empty() || parts.any(|part| part.eq_ignore_ascii_case("max-age=0")) {
-                session.cookies.remove(name);
-            } else {
-                session.cookies.insert(name.to_owned(), value.to_owned());
-            }
+            session.cookies.store(
+                &String::from_utf8_lossy(header.as_bytes()),
+                path,
+                cookies::now(),
+            );
         }
         if !self.accepts(reply) {
             return Err(text!("app-step-rejected"));
@@ -111,7 +112,7 @@ impl Step {
                     .headers
                     .get(header)
                     .map(|value| String::from_utf8_lossy(value.as_bytes()).into()),
-                Source::Cookie(cookie) => session.cookies.get(cookie).cloned(),
+                Source::Cookie(cookie) => session.cookies.value(cookie).map(str::to_owned),
             };
             session.captured.insert(
                 name.clone(),

@@ -5,45 +5,34 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
+use super::cookies::{Jar, SECRET_MIN, secrets_in_cookies};
+
 /// The variable, and the column, by which the application and its orders know a user.
 pub const USER: &str = "user";
 
 /// The variable that has a new random value in each request, unless it is a column.
 pub const UUID: &str = "uuid";
 
-/// A shorter cookie is a setting, such as a language.
-const SECRET_COOKIE_MIN: usize = 8;
-
 /// What the login of a user has left.
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub struct UserSession {
     pub(super) captured: BTreeMap<String, String>,
-    pub(super) cookies: BTreeMap<String, String>,
+    pub(super) cookies: Jar,
 }
 
 impl UserSession {
     /// Its secret values. Of one such as `Bearer TOKEN`, the last word is also a secret by itself.
-    pub fn secrets(&self) -> impl Iterator<Item = &str> {
-        let values = self
-            .captured
-            .values()
-            .chain(self.cookies.values().filter(|value| value.len() >= SECRET_COOKIE_MIN));
-        values.flat_map(|value| [value, value.rsplit(' ').next().unwrap_or_default()])
+    pub fn secrets(&self) -> impl Iterator<Item = String> {
+        let captured = self.captured.values();
+        let words =
+            captured.flat_map(|value| [value, value.rsplit(' ').next().unwrap_or_default()]);
+        words.map(str::to_owned).chain(self.cookies.secrets())
     }
 
     /// Those that look like tokens. A step may also capture an id or an amount.
-    pub fn tokens(&self) -> impl Iterator<Item = &str> {
+    pub fn tokens(&self) -> impl Iterator<Item = String> {
         self.secrets()
-            .filter(|value| value.len() >= SECRET_COOKIE_MIN && value.contains(char::is_alphabetic))
-    }
-
-    /// The value of the header `Cookie`.
-    pub(super) fn cookie_header(&self) -> String {
-        self.cookies
-            .iter()
-            .map(|(name, value)| format!("{name}={value}"))
-            .collect::<Vec<_>>()
-            .join("; ")
+            .filter(|value| value.len() >= SECRET_MIN && value.contains(char::is_alphabetic))
     }
 }
 
@@ -116,11 +105,12 @@ impl Users {
     /// The secret values of all users.
     pub fn secrets(&self) -> impl Iterator<Item = String> {
         let cells = self.rows.iter().flat_map(|row| self.columns.iter().zip(row));
-        let sessions = self.sessions.values().flatten().flat_map(UserSession::secrets);
-        cells
-            .filter(|(column, _)| *column != USER)
-            .map(|(_, value)| &**value)
-            .chain(sessions)
-            .map(str::to_owned)
+        let values = cells.filter(|(column, _)| *column != USER).map(|(_, value)| value);
+        let of_rows = values.flat_map(|value| {
+            // A cell may be a whole `Cookie` header.
+            let cookies = if value.contains('=') { secrets_in_cookies(value) } else { Vec::new() };
+            cookies.into_iter().chain([value.clone()])
+        });
+        of_rows.chain(self.sessions.values().flatten().flat_map(UserSession::secrets))
     }
 }

@@ -2,6 +2,7 @@
 
 use serde_json::{Value, json};
 
+use super::invariants::counter;
 use super::{app, assert_has, assert_no_saved_secret, options, scenario, write};
 use crate::support::{Bench, files, lockbench};
 
@@ -91,4 +92,25 @@ fn an_unset_variable_is_a_validation_error() {
         &super::exits(&Bench::new(&scenario.to_string()), &["run"], 2),
         &["scenario.yaml:1", "`UNSET_IN_TESTS` is not set"],
     );
+}
+
+#[test]
+fn each_cookie_of_a_header_is_masked() {
+    let mut counter = counter("count");
+    counter["headers"] = json!({ "Cookie": "${COOKIE}", "X-Token": "t", "X-Request": "{{uuid}}" });
+    let mut scenario = scenario(None, &[]);
+    scenario["workloads"] = json!([{ "http-invariant": counter }]);
+    scenario["gates"] = json!([]);
+    let create_session = r#"redis-cli -u "$REDIS_URL" SET "${COOKIE##*=} t" 1"#;
+    app(&mut scenario)["schema"] = json!({ "command": ["sh", "-c", create_session] });
+    let bench = Bench::new(&scenario.to_string());
+
+    let mut command = lockbench();
+    command.env("COOKIE", "sid=hush-ExampleValue91");
+    let ended = bench.start(&mut command, &["--allow-exec", "--trace-wire"]).ends();
+    assert!(!format!("{ended:?}").contains("hush"), "{ended:?}");
+    assert_no_saved_secret(&bench);
+
+    let wire = files(&bench.latest()).into_iter().find(|file| file.ends_with("wire.jsonl"));
+    assert!(std::fs::read_to_string(wire.unwrap()).unwrap().contains("*** t"));
 }

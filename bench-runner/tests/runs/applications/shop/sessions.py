@@ -8,6 +8,15 @@ from stores import cache
 
 store = {} if "LOCAL_SESSIONS" in os.environ else cache
 
+# After these, `sid` is the only cookie of a request.
+NOT_SENT = [
+    "csrf=x; Max-Age=0",
+    "old=x; Expires=Thu, 01 Jan 1970 00:00:00 GMT",
+    "negative=x; Max-Age=-1",
+    "elsewhere=x; Path=/admin",
+    "sid=; Path=/admin; Max-Age=0",
+]
+
 
 def secret():
     value = f"hush{uuid.uuid4().hex}"
@@ -25,7 +34,7 @@ def login(fields, headers):
         return 403, {"error": "wrong password"}
     sid, token = secret(), secret()
     store[f"{sid} {token}"] = str(fields["user"]).encode()
-    return 200, {"data": {"token": token}}, [("Set-Cookie", f"sid={sid}; HttpOnly"), ("Set-Cookie", "csrf=x; Max-Age=0")]
+    return 200, {"data": {"token": token}}, [("Set-Cookie", cookie) for cookie in [f"sid={sid}; HttpOnly", *NOT_SENT]]
 
 
 def user_of(headers):
