@@ -3,6 +3,8 @@
 //!
 //! - `LOCKBENCH_REDIRECTS`: words of the form `HOST,PORT,TARGET-PORT`. A client may resolve a name by
 //!   itself, so a name matches its port on every host.
+//! - `LOCKBENCH_REDIRECTED_SOCKETS`: lines of the form `TARGET-PORT,ENDING`, for the Unix sockets whose
+//!   paths end like that.
 //! - `LOCKBENCH_HOSTS_FILE`: replaces `/etc/hosts` for clients that read it themselves, as Netty does.
 //! - `LOCKBENCH_DIALLED`: a file that gets the first other address for each port, and unknown names.
 #![no_std]
@@ -19,6 +21,7 @@ const AT_FDCWD: c_long = -100;
 /// `O_WRONLY | O_APPEND | O_CLOEXEC`
 const APPEND: c_int = 0o2_002_001;
 const RTLD_NEXT: isize = -1;
+const AF_UNIX: u16 = 1;
 const AF_INET: u16 = 2;
 const AF_INET6: u16 = 10;
 const SOL_SOCKET: c_int = 1;
@@ -26,6 +29,12 @@ const SO_TYPE: c_int = 3;
 const SOCK_STREAM: c_int = 1;
 const IPPROTO_IPV6: c_int = 41;
 const IPV6_V6ONLY: c_int = 26;
+const IPPROTO_TCP: c_int = 6;
+const TCP_NODELAY: c_int = 1;
+const SOCK_CLOEXEC: c_int = 0o2_000_000;
+const F_GETFD: c_int = 1;
+const F_GETFL: c_int = 3;
+const F_SETFL: c_int = 4;
 const AI_NUMERICHOST: c_int = 4;
 
 /// What redirected names resolve to. The kernel rejects a TCP connection to a multicast address, so
@@ -41,6 +50,10 @@ unsafe extern "C" {
     fn strdup(text: *const c_char) -> *mut c_char;
     fn dprintf(file: c_int, format: *const c_char, ...) -> c_int;
     fn close(file: c_int) -> c_int;
+    #[link_name = "socket"]
+    fn open_socket(family: c_int, kind: c_int, protocol: c_int) -> c_int;
+    fn fcntl(file: c_int, command: c_int, ...) -> c_int;
+    fn dup3(from: c_int, to: c_int, flags: c_int) -> c_int;
     fn inet_ntop(family: c_int, address: *const u8, text: *mut c_char, size: u32) -> *const c_char;
     fn getsockopt(
         socket: c_int,
@@ -53,6 +66,7 @@ unsafe extern "C" {
 }
 
 static REDIRECTS: AtomicPtr<c_char> = AtomicPtr::new(null_mut());
+static SOCKETS: AtomicPtr<c_char> = AtomicPtr::new(null_mut());
 static HOSTS_FILE: AtomicPtr<c_char> = AtomicPtr::new(null_mut());
 static DIALLED: AtomicPtr<c_char> = AtomicPtr::new(null_mut());
 /// The ports that were listed. Port 0 stands for a name.
@@ -66,6 +80,7 @@ static AT_START: extern "C" fn() = copy_variables;
 extern "C" fn copy_variables() {
     for (name, copy) in [
         (c"LOCKBENCH_REDIRECTS", &REDIRECTS),
+        (c"LOCKBENCH_REDIRECTED_SOCKETS", &SOCKETS),
         (c"LOCKBENCH_HOSTS_FILE", &HOSTS_FILE),
         (c"LOCKBENCH_DIALLED", &DIALLED),
     ] {
@@ -131,6 +146,49 @@ unsafe fn list(host: *const c_char, port: u16) {
     }
 }
 
+type Connect = unsafe extern "C" fn(c_int, *const u8, u32) -> c_int;
+
+/// The port that takes the place of the Unix socket in this `sockaddr_un`.
+fn target_of_socket(address: &[u8]) -> Option<u16> {
+    let path = address.get(2..)?.split(|byte| *byte == 0).next()?;
+    // SAFETY: the copy is never freed.
+    let mut entries = unsafe { text(SOCKETS.load(Relaxed)) }.split('\n');
+    entries.find_map(|entry| {
+        let (target, ending) = entry.split_once(',')?;
+        if path.ends_with(ending.as_bytes()) { target.parse().ok() } else { None }
+    })
+}
+
+/// Puts a TCP connection to `port` on 127.0.0.1 in the place of the Unix socket `unix`.
+///
+/// # Safety
+///
+/// `next` must be the `connect` of the C library.
+unsafe fn replace_socket(unix: c_int, port: u16, next: Connect) -> c_int {
+    let mut address = [0_u8; 16];
+    address[..2].copy_from_slice(&AF_INET.to_ne_bytes());
+    address[2..4].copy_from_slice(&port.to_be_bytes());
+    address[4..8].copy_from_slice(&Ipv4Addr::LOCALHOST.octets());
+
+    // SAFETY: the address has the given length, and the other calls take only descriptors and flags.
+    unsafe {
+        let tcp = open_socket(AF_INET.into(), SOCK_STREAM | SOCK_CLOEXEC, 0);
+        if tcp < 0 {
+            return -1;
+        }
+        // It still blocks, so it is connected on return, as a Unix socket would be.
+        let mut result = next(tcp, address.as_ptr(), 16);
+        if result == 0 {
+            setsockopt(tcp, IPPROTO_TCP, TCP_NODELAY, &1, 4);
+            fcntl(tcp, F_SETFL, fcntl(unix, F_GETFL));
+            let flags = if fcntl(unix, F_GETFD) == 0 { 0 } else { SOCK_CLOEXEC };
+            result = dup3(tcp, unix, flags).min(0);
+        }
+        close(tcp);
+        result
+    }
+}
+
 /// # Safety
 ///
 /// As for the libc function.
@@ -138,8 +196,7 @@ unsafe fn list(host: *const c_char, port: u16) {
 pub unsafe extern "C" fn connect(socket: c_int, address: *const u8, length: u32) -> c_int {
     // SAFETY: `address` has `length` bytes, and the next `connect` has this signature.
     unsafe {
-        let next: unsafe extern "C" fn(c_int, *const u8, u32) -> c_int =
-            transmute(dlsym(RTLD_NEXT, c"connect".as_ptr()));
+        let next: Connect = transmute(dlsym(RTLD_NEXT, c"connect".as_ptr()));
         let (mut copy, mut kind) = ([0_u8; 28], 0);
         getsockopt(socket, SOL_SOCKET, SO_TYPE, &mut kind, &mut 4);
         if kind == SOCK_STREAM && !address.is_null() {
@@ -147,6 +204,11 @@ pub unsafe extern "C" fn connect(socket: c_int, address: *const u8, length: u32)
         }
         let (family, port) =
             (u16::from_ne_bytes([copy[0], copy[1]]), u16::from_be_bytes([copy[2], copy[3]]));
+        if family == AF_UNIX
+            && let Some(target) = target_of_socket(core::slice::from_raw_parts(address, length as usize))
+        {
+            return replace_socket(socket, target, next);
+        }
         // An IPv4 address is the end of its IPv6 form.
         let (place, skipped) = match family {
             AF_INET => (4..8, 12),

@@ -1,13 +1,25 @@
 //! The database that an application uses, and its account on a managed server.
 
-use anyhow::Result;
-use strategies::internal::application::{Database, Syntax, fill};
+use std::collections::BTreeSet;
+use std::path::Path;
+
+use anyhow::{Result, anyhow};
+use results::text::message::text;
+use strategies::internal::application::{Application, Database, Syntax, fill};
 use strategies::net::address::encode;
 use strategies::sql::dialect::Dialect;
 use strategies::sql::session::SqlSession;
 use strategies::strategy::ServerAddress;
 
-use crate::application::process::launch::{Launch, MANAGED_PASSWORD};
+use crate::application::process::launch::{Launch, MANAGED_PASSWORD, has_logged};
+
+const CREATE_USER: &str = "CREATE USER IF NOT EXISTS '{{user}}'@'{{host}}'; \
+    ALTER USER '{{user}}'@'{{host}}' IDENTIFIED BY '{{password}}'; \
+    GRANT ALL ON *.* TO '{{user}}'@'{{host}}' WITH GRANT OPTION";
+
+/// Only MariaDB, from 10.4, has alternative logins. MySQL has a second password, which cannot be empty.
+const ACCEPT_NO_PASSWORD: &str = "ALTER USER '{{user}}'@'{{host}}' \
+    IDENTIFIED VIA mysql_native_password USING PASSWORD('{{password}}') OR mysql_native_password USING ''";
 
 /// What differs from the address of a server. It has a secret.
 #[derive(Clone, Default)]
@@ -20,6 +32,42 @@ pub(crate) struct Account {
 struct Login {
     user: String,
     password: String,
+    /// Whether a client may also log in without it, because lockbench has chosen it for `root`.
+    is_optional: bool,
+}
+
+fn asks_for_password(application: &Application, dialect: Dialect) -> bool {
+    let variable = format!("{}.password", dialect.backend().backend_name());
+    application.variables().any(|name| name == variable)
+}
+
+/// Whether `root` on a managed MySQL has a password only because a variable of `application` asks for one.
+fn has_chosen_root_password(application: &Application) -> bool {
+    let Database { user, password, .. } = application.database.clone().unwrap_or_default();
+    asks_for_password(application, Dialect::MySql)
+        && password.is_none()
+        && user.is_none_or(|name| name == "root")
+}
+
+/// Adds the remedy to the `error` of a start, if a managed MySQL has rejected a client for lack of that password.
+/// The message of the server is in the error or in the `logs`.
+pub(crate) fn with_password_remedy(
+    error: anyhow::Error,
+    application: &Application,
+    logs: &Path,
+) -> anyhow::Error {
+    const REJECTED: &str = "(using password: NO)";
+    let described = format!("{error:#}");
+    if !has_chosen_root_password(application)
+        || !described.contains(REJECTED) && !has_logged(logs, REJECTED)
+    {
+        return error;
+    }
+    let line = r#"database: { password: "" }"#;
+    anyhow!(
+        "{described}\n{}",
+        text!("app-root-needs-password", variable = "{{mysql.password}}", line)
+    )
 }
 
 impl Account {
@@ -27,13 +75,10 @@ impl Account {
     pub(super) fn new(launch: &Launch, dialect: Dialect, database: Option<String>) -> Self {
         let Database { name, user, password } =
             launch.application.database.clone().unwrap_or_default();
-        let variable = format!("{}.password", dialect.backend().backend_name());
-        let chosen = if launch.application.variables().any(|name| name == variable) {
-            MANAGED_PASSWORD
-        } else {
-            ""
-        };
+        let chosen =
+            if asks_for_password(&launch.application, dialect) { MANAGED_PASSWORD } else { "" };
         let login = Login {
+            is_optional: dialect == Dialect::MySql && has_chosen_root_password(&launch.application),
             user: user.unwrap_or_else(|| {
                 if dialect == Dialect::MySql { "root" } else { "lockbench" }.to_owned()
             }),
@@ -66,9 +111,13 @@ impl Account {
             .unwrap_or(address)
     }
 
-    /// Creates it, if the server of `session` is managed.
-    pub(super) async fn create(&self, session: &SqlSession) -> Result<()> {
-        let Some(Login { user, password }) = &self.login else { return Ok(()) };
+    /// Creates it, if the server of `session` is managed. The schema creates its `own_users` by itself.
+    pub(super) async fn create(
+        &self,
+        session: &SqlSession,
+        own_users: &BTreeSet<String>,
+    ) -> Result<()> {
+        let Some(Login { user, password, is_optional }) = &self.login else { return Ok(()) };
         let is_mysql = session.dialect() == Dialect::MySql;
         let run = async |statement: &str, name: &str| {
             let syntax = if is_mysql { Syntax::SqlWithEscapes } else { Syntax::Sql };
@@ -79,13 +128,21 @@ impl Account {
             };
             session.query(&fill(statement, syntax, value)).await
         };
+
         if is_mysql {
-            for host in ["localhost", "127.0.0.1"] {
-                run("CREATE USER IF NOT EXISTS '{{user}}'@'{{host}}'; ALTER USER '{{user}}'@'{{host}}' IDENTIFIED BY '{{password}}'; GRANT ALL ON *.* TO '{{user}}'@'{{host}}' WITH GRANT OPTION", host).await?;
+            // The user of a container has the host `%`, which its migrations may name.
+            let any_host = (!own_users.contains(user)).then_some("%");
+            for host in ["localhost", "127.0.0.1"].into_iter().chain(any_host) {
+                run(CREATE_USER, host).await?;
+                if *is_optional {
+                    // If the server cannot, `with_password_remedy` explains the failed login.
+                    let _ = run(ACCEPT_NO_PASSWORD, host).await;
+                }
             }
         } else {
             create_role(session, &format!("\"{user}\"")).await?;
         }
+
         let Some(name) = &self.database else { return Ok(()) };
         if is_mysql {
             run("CREATE DATABASE IF NOT EXISTS `{{name}}`", name).await?;

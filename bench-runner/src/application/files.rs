@@ -1,23 +1,22 @@
-//! Reads the files that an application's scenario names: its users and its schema.
+//! Reads the users of an application, and any other file that its scenario names.
 
 use std::collections::{BTreeMap, HashSet};
 use std::path::Path;
 
 use anyhow::{Context as _, Result, anyhow, bail, ensure};
+use bytesize::ByteSize;
 use encoding_rs::{Encoding, GB18030, UTF_8, WINDOWS_1252};
 use itertools::Itertools as _;
 use results::fs::regular_file;
 use results::text::message::text;
-use strategies::internal::application::SchemaStep;
 use workloads::internal::{HttpWorkload, USER, Users};
 
-use crate::application::migrations;
 use crate::plan::Plan;
 
 const BYTES_MAX: u64 = 64 << 20;
 const SEPARATORS: [char; 3] = [',', ';', '\t'];
 
-/// The users, by the path of their file. A schema may be large, and is read when it is needed.
+/// The users, by the path of their file.
 #[derive(Clone, Default)]
 pub(crate) struct Files {
     pub(crate) users: BTreeMap<String, Users>,
@@ -27,12 +26,7 @@ impl Files {
     pub(crate) fn read(plan: &Plan) -> Result<Self> {
         let mut files = Self::default();
         for cell in plan.resolved() {
-            let Some((application, workload)) = cell.application() else { continue };
-            for step in application.schema() {
-                if let SchemaStep::Path(path) = step {
-                    migrations::files(path)?;
-                }
-            }
+            let Some((_, workload)) = cell.application() else { continue };
             let Some(path) = workload.users() else { continue };
             if !files.users.contains_key(path) {
                 let users = parse(&decode(&read(path, "users", BYTES_MAX)?))
@@ -45,11 +39,21 @@ impl Files {
     }
 }
 
+/// Fails if there is a file at `path` with more than `limit` bytes.
+pub(super) fn check_size(path: &str, limit: u64) -> Result<()> {
+    let size = std::fs::metadata(path).map_or(0, |file| file.len());
+    let shown = |bytes| ByteSize(bytes).display().iec();
+    ensure!(
+        size <= limit,
+        text!("app-file-too-long", path, size = shown(size), limit = shown(limit))
+    );
+    Ok(())
+}
+
 pub(super) fn read(path: &str, option: &str, limit: u64) -> Result<Vec<u8>> {
-    let bytes = regular_file::read(Path::new(path), limit + 1)
-        .map_err(|error| anyhow!(text!("app-file-unreadable", option, path, error)))?;
-    ensure!(bytes.len() as u64 <= limit, text!("app-file-too-long", path, count = limit));
-    Ok(bytes)
+    check_size(path, limit)?;
+    regular_file::read(Path::new(path), limit)
+        .map_err(|error| anyhow!(text!("app-file-unreadable", option, path, error)))
 }
 
 /// Without a byte order mark, a spreadsheet saves in the encoding of its locale.

@@ -7,16 +7,18 @@ pub(crate) mod client;
 pub(crate) mod commands;
 mod data;
 pub(crate) mod files;
+pub(crate) mod isolation;
 pub(crate) mod kind;
 pub(crate) mod kinds;
-mod migrations;
 mod never;
+pub(crate) mod preflight;
 pub(crate) mod probe;
 pub(crate) mod process;
 #[cfg(test)]
 pub(crate) mod replay;
 pub(crate) mod running;
 pub(crate) mod schema;
+pub(crate) mod scope;
 mod sql;
 pub(crate) mod stores;
 

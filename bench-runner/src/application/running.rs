@@ -20,6 +20,7 @@ use crate::application::files::Files;
 use crate::application::process::instance::Instance;
 use crate::application::process::launch::{Launch, scrub_logs};
 use crate::application::process::routes::Routes;
+use crate::application::schema::loaded::Loaded;
 use crate::application::stores::Stores;
 use crate::ceilings::guard::Guard;
 use crate::plan::Plan;
@@ -34,8 +35,7 @@ pub(crate) struct Applications {
     pub(crate) recording: Option<Arc<Recording>>,
     /// In a capacity search, what single requests have shown of each cell.
     pub(crate) unloaded: BTreeMap<String, Unloaded>,
-    /// The checksums of the schemas that were created.
-    pub(crate) schemas: BTreeSet<u32>,
+    pub(crate) schemas: Loaded,
     /// The backends that lockbench has started.
     pub(crate) managed: Vec<BackendKind>,
     /// The applications of the plan, each with the options of a workload that was not yet probed.

@@ -10,6 +10,8 @@ use results::report::commands::resume;
 use serde_json::Value;
 use strategies::internal::address::notes;
 
+use crate::application::preflight;
+use crate::application::scope::{ScenarioFile, Written};
 pub use crate::failure::Misuse;
 use crate::os::terminal;
 use crate::plan::Plan;
@@ -87,6 +89,13 @@ fn resumable(run: &SavedRun, trace_wire: bool) -> Result<(), Misuse> {
         return Ok(());
     };
     Err(Misuse(format!("cannot resume {}: {obstacle}", run.path().display())))
+}
+
+/// Rejects `plan`, which was read from `source`, if a schema is too large or a statement would leave its
+/// database. Returns the databases that it writes to on external servers.
+pub(super) fn check_statements(plan: &Plan, source: &Source) -> Result<Vec<Written>, Misuse> {
+    let scenario = ScenarioFile { path: &source.file, text: &source.text };
+    preflight::check_statements(plan, scenario).map_err(|error| Misuse(format!("{error:#}")))
 }
 
 /// The results of the audit that `--baseline` names.

@@ -55,10 +55,7 @@ pub(crate) fn errors(
         all.flat_map(|it| repeat(it).zip(it.strategies.iter().chain(&it.workloads)))
     {
         let option = |name| wanted.options.as_ref()?.get(name).filter(|it| !it.is_empty());
-        for node in ["request", "requests", "json", "form", "login", "update", "database"]
-            .into_iter()
-            .filter_map(option)
-        {
+        for node in ["requests", "login", "update", "database"].into_iter().filter_map(option) {
             check_references(node, environment, &mut errors);
         }
         match (wanted.name, option("env").or_else(|| option("headers")), option("config")) {
@@ -90,7 +87,7 @@ pub(crate) fn errors(
     errors
 }
 
-/// Reports each `${NAME}` in and below `node` that is not set. Any other `${` is text in a request.
+/// Reports each `${NAME}` in and below `node` that is not set. In a path or a body, it is text then.
 fn check_references(node: &Node, environment: Environment<'_>, errors: &mut Vec<ValidationError>) {
     match &node.shape {
         Shape::Scalar(scalar) => {
@@ -106,7 +103,12 @@ fn check_references(node: &Node, environment: Environment<'_>, errors: &mut Vec<
             }
         }
         Shape::Map(pairs) => {
-            for pair in pairs {
+            // A named request may be called `form` too, and has a `request` of its own then.
+            let is_request = pairs
+                .iter()
+                .any(|pair| pair.key == "request" && matches!(pair.value.shape, Shape::Scalar(_)));
+            let is_text = |key: &str| is_request && ["request", "json", "form"].contains(&key);
+            for pair in pairs.iter().filter(|pair| !is_text(&pair.key)) {
                 check_references(&pair.value, environment, errors);
             }
         }
@@ -161,8 +163,13 @@ pub(crate) fn inputs(plan: &Plan, environment: Environment<'_>) -> Result<Driver
     for cell in plan.resolved() {
         let driver = cell.strategy.driver();
         let of_application = cell.application().into_iter();
-        let of_application = of_application
-            .flat_map(|(own, workload)| own.expandable().cloned().chain(workload.expandable()));
+        let of_application = of_application.flat_map(|(own, workload)| {
+            let unset = workload.environment_names().filter(|name| environment(name).is_none());
+            let as_text = unset.map(|name| format!("${{{name}}}")).collect_vec();
+            let of_requests =
+                workload.expandable().filter(move |written| !as_text.contains(written));
+            own.expandable().cloned().chain(of_requests)
+        });
         for written in
             driver.into_iter().flat_map(|it| it.env.values().cloned()).chain(of_application)
         {
@@ -205,7 +212,9 @@ fn cookie_headers(plan: &Plan, inputs: &DriverInputs) -> Vec<String> {
     let mut headers = Vec::new();
     for cell in plan.resolved() {
         let Some((_, workload)) = cell.application() else { continue };
-        headers.extend(workload.cookie_headers().filter_map(|written| inputs.values.get(written)).cloned());
+        headers.extend(
+            workload.cookie_headers().filter_map(|written| inputs.values.get(written)).cloned(),
+        );
     }
     headers
 }

@@ -10,6 +10,7 @@ use results::report::model::View;
 use results::text::message::text;
 use serde_json::Value;
 
+use crate::application::preflight;
 use crate::ceilings;
 use crate::exit::Exit;
 use crate::failure::{Failure, Misuse};
@@ -92,10 +93,11 @@ async fn execute_on(
     let mut display =
         Display::new(order.loudness, source::planned(order.plan).len(), order.plan.duration());
     let _metrics = serve_metrics(&order, &display).await?;
+    preflight::check_isolation(order.plan).map_err(Failure::environment)?;
     let directory = open(&order)?;
     let mut plan = ceilings::metered(&directory.with_saved_rules(order.plan)?)?;
     links::renew_warning(order.plan, &mut plan);
-    let warnings = ceilings::warnings(&plan);
+    let warnings = [ceilings::warnings(&plan), preflight::warnings(&plan)].concat();
     display.warn_once(warnings.clone());
     plan.warnings.extend(warnings);
     let order = Order { plan: &plan, ..order };

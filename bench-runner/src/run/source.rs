@@ -12,8 +12,8 @@ use strategies::clock::Moment;
 
 use crate::exit::Exit;
 use crate::failure::Failure;
-use crate::plan::{Cell, Plan};
 use crate::plan::blocks::peers;
+use crate::plan::{Cell, Plan};
 use crate::run::capacity::probes;
 use crate::run::judging::Ledger;
 use crate::scenario::syntax::values::show;

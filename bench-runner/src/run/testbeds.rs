@@ -8,6 +8,7 @@ use anyhow::Context as _;
 use results::internal::extension::{AuditSettings, Extension as _};
 
 use crate::application::files::Files;
+use crate::application::schema::loaded::LOADED_FILE;
 use crate::audit::runner::CONNECTIONS;
 use crate::backends::provider::Setup;
 use crate::failure::Failure;
@@ -66,6 +67,7 @@ impl Testbeds {
             .await?;
             testbed.drivers.inputs = inputs.clone();
             testbed.applications.files = Files::read(&plan)?;
+            testbed.applications.schemas.file = Some(directory.path().join(LOADED_FILE));
             all.push(Servers { prefix, plan, processes: testbed.pids().clone(), testbed });
         }
         footprint::unmark(&marker)?;

@@ -12,7 +12,9 @@ use strategies::internal::application::{Application, mask};
 use strategies::strategy::BackendKind;
 use workloads::internal::{Briefing, HttpWorkload, Users, secrets_in_cookies};
 
+use crate::application::account::with_password_remedy;
 use crate::application::client::AppClient;
+use crate::application::isolation::Boundary;
 use crate::application::kinds;
 use crate::application::probe::probe;
 use crate::application::process::instance::Instance;
@@ -29,6 +31,18 @@ impl Testbed {
     /// Ensures that the application of `cell` runs and has passed the probe, and that no other one
     /// runs. Returns warnings.
     pub(crate) async fn start_application(&mut self, cell: &ResolvedCell) -> Result<Vec<String>> {
+        let started = self.ensure_application(cell).await;
+        match cell.application() {
+            Some((application, _)) if self.applications.managed.contains(&BackendKind::MYSQL) => {
+                started.map_err(|error| {
+                    with_password_remedy(error, application, &self.applications.logs)
+                })
+            }
+            _ => started,
+        }
+    }
+
+    async fn ensure_application(&mut self, cell: &ResolvedCell) -> Result<Vec<String>> {
         let Some((application, workload)) = cell.application() else {
             self.applications.running = None;
             return Ok(Vec::new());
@@ -47,15 +61,16 @@ impl Testbed {
         for instance in &mut self.application_mut()?.instances {
             instance.ready_by = Moment::now();
         }
-        let mut probed = self.start_and_probe(cell, workload).await;
+        let launch = self.application()?.launch.clone();
+        let mut probed = launch.watch(Box::pin(self.start_and_probe(cell, workload))).await;
         let running = self.application_mut()?;
         // An earlier fault may have left broken connections in the pools, or the application requires TLS.
-        if probed.is_err() && (was_used || running.offer_tls()) {
+        if probed.is_err() && launch.denials().is_none() && (was_used || running.offer_tls()) {
             running.instances.iter_mut().for_each(Instance::kill);
             if was_used {
                 schema::restore_redis(application, &self.client(cell, workload)?.stores).await?;
             }
-            probed = self.start_and_probe(cell, workload).await;
+            probed = launch.watch(Box::pin(self.start_and_probe(cell, workload))).await;
         }
         let mut warnings = probed?;
         if cell
@@ -65,8 +80,9 @@ impl Testbed {
         {
             self.application()?.instances.iter().try_for_each(Instance::ensure_in_group)?;
         }
-        warnings
-            .extend((self.applications.schemas.len() > 1).then(|| text!("app-shared-database")));
+        warnings.extend(
+            (self.applications.schemas.checksums.len() > 1).then(|| text!("app-shared-database")),
+        );
         warnings.extend((application.urls.len() == 1).then(|| text!("app-one-url")));
         Ok(warnings)
     }
@@ -116,10 +132,11 @@ impl Testbed {
             managed: self.applications.managed.clone(),
             folder: self.link.folder().to_owned(),
             logs: self.applications.logs.clone(),
+            boundary: Boundary::new(application)?.map(Arc::new),
         };
         let stores = self.stores(cell, Arc::clone(&launch.mask));
-        let accounts =
-            Box::pin(schema::prepare(&launch, &stores, &mut self.applications.schemas)).await?;
+        let preparing = schema::prepare(&launch, &stores, &mut self.applications.schemas);
+        let accounts = launch.watch(Box::pin(preparing)).await?;
         if launch.hides_tls && accounts.contains_key(&BackendKind::MYSQL) {
             // MySQL 8 accepts a password without TLS or an RSA key only after one login has had either.
             stores.with(&accounts).session(Some(BackendKind::MYSQL)).await?;
@@ -149,7 +166,8 @@ impl Testbed {
         let mut expanded = inputs.values.clone();
         expanded.retain(|written, _| workload.expandable().contains(written));
         // A reply can quote whatever the application was given.
-        let of_cookies = expanded.values().flat_map(|header| secrets_in_cookies(header)).collect_vec();
+        let of_cookies =
+            expanded.values().flat_map(|header| secrets_in_cookies(header)).collect_vec();
         let is_known = |secret: &String| {
             application.is_started()
                 || of_cookies.contains(secret)

@@ -138,11 +138,14 @@ impl<'a> ApplicationTrial<'a> {
     }
 }
 
-/// Ends what a fault has left of its effect on the application, and says why an instance has exited
-/// that no fault killed.
+/// Ends what a fault has left of its effect on the application, and says why the run cannot go on: a
+/// connection was denied, or an instance has exited that no fault killed.
 pub(super) async fn unexpected_exit(testbed: &Testbed, agents: &[AgentFacts]) -> Option<String> {
     let running = testbed.application().ok()?;
     running.release();
+    if let Some(denials) = running.launch.denials() {
+        return Some(denials.replace('\n', "; "));
+    }
     let mut spared =
         running.instances.iter().zip(agents).filter(|(_, agent)| agent.obituary.is_none());
     let (instance, exit) = spared.find_map(|(instance, _)| Some((instance, instance.exit()?)))?;

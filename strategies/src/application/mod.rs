@@ -11,6 +11,7 @@ use std::collections::BTreeMap;
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use wildmatch::WildMatch;
 
 use crate::application::ceiling::Ceiling;
 use crate::application::setup::{Database, SchemaStep, Several};
@@ -31,12 +32,21 @@ pub struct Application {
     /// Addresses in the application's source, each with the backend that takes its place, as in `{ "localhost:6379": redis }`. Default: none.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub redirect: BTreeMap<String, String>,
+    /// Whether its processes may connect only to the servers of the run, to each other, and to `allow`. Default: false.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub isolate: bool,
+    /// What an isolated application may also reach: `host:port`, or the path of a Unix socket. Default: none.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub allow: Vec<String>,
     /// What runs before the first instance starts: a SQL file, a directory of migrations, `{ command: [..] }`, `{ redis: COMMAND }`, or a list of these. Default: none.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub schema: Option<Several<SchemaStep>>,
     /// The `name`, `user` and `password` that a managed database must have, if the application has them in its source. Default: none.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub database: Option<Database>,
+    /// The databases of an external server, besides that of its address, which the schema and the statements may select or change. A `*` matches any text. Default: none.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub other_databases: Vec<String>,
     /// Commands by name that run once beside the instances, such as the consumer of a queue. Default: none.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub processes: BTreeMap<String, Vec<String>>,
@@ -59,8 +69,11 @@ impl Default for Application {
             command: Vec::new(),
             env: BTreeMap::new(),
             redirect: BTreeMap::new(),
+            isolate: false,
+            allow: Vec::new(),
             schema: None,
             database: None,
+            other_databases: Vec::new(),
             processes: BTreeMap::new(),
             start_timeout: Period::millis(180_000),
             urls: Vec::new(),
@@ -85,6 +98,11 @@ impl Application {
     /// The entries of `schema`.
     pub fn schema(&self) -> &[SchemaStep] {
         Several::of(self.schema.as_ref())
+    }
+
+    /// Whether `other-databases` has the database `name`.
+    pub fn may_write(&self, name: &str) -> bool {
+        self.other_databases.iter().any(|pattern| WildMatch::new(pattern).matches(name))
     }
 
     /// All its commands, each with the option that it is in.

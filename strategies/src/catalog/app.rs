@@ -74,6 +74,7 @@ fn build(block: &Value) -> Result<Box<dyn Strategy>, OptionError> {
     check_variables(&application)?;
     check_setup(&application)?;
     check_redirects(&application)?;
+    check_isolation(&application)?;
     Ok(Box::new(App { application, unlocked: super::no_lock::build(&Value::Null)? }))
 }
 
@@ -111,14 +112,36 @@ fn check_setup(application: &Application) -> Result<(), OptionError> {
     Ok(())
 }
 
+/// The port of `address`, if that has the form `host:port`.
+fn port_of(address: &str) -> Option<u16> {
+    let (host, port) = split_host(address);
+    let is_name = !host.is_empty()
+        && host.chars().all(|sign| sign.is_ascii_alphanumeric() || ".-_".contains(sign));
+    let is_host = is_name || host.parse::<Ipv6Addr>().is_ok();
+    port.filter(|port| is_host && *port > 0)
+}
+
+fn check_isolation(application: &Application) -> Result<(), OptionError> {
+    if application.isolate && application.commands().next().is_none() {
+        return invalid("isolate", "`isolate` needs `command`; remove it");
+    }
+    if !application.isolate && !application.allow.is_empty() {
+        return invalid("allow", "`allow` has no effect without `isolate: true`; add that");
+    }
+    let is_valid = |entry: &String| entry.starts_with(['/', '@']) || port_of(entry).is_some();
+    if !application.allow.iter().all(is_valid) {
+        return invalid(
+            "allow",
+            "write each entry as host:port, or as the absolute path of a Unix socket",
+        );
+    }
+    Ok(())
+}
+
 fn check_redirects(application: &Application) -> Result<(), OptionError> {
     let mut backends = BTreeMap::new();
     for (address, backend) in &application.redirect {
-        let (host, port) = split_host(address);
-        let is_name = !host.is_empty()
-            && host.chars().all(|sign| sign.is_ascii_alphanumeric() || ".-_".contains(sign));
-        let is_host = is_name || host.trim_matches(['[', ']']).parse::<Ipv6Addr>().is_ok();
-        let Some(port) = port.filter(|port| is_host && *port > 0) else {
+        let Some(port) = port_of(address) else {
             return invalid(
                 "redirect",
                 "write each address as host:port, as in { \"localhost:6379\": redis }",

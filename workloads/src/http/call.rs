@@ -5,12 +5,12 @@ use std::collections::BTreeMap;
 use results::history::event::Outcome;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use serde_json::{Map, Value};
+use serde_json::Value;
 use strategies::strategy::OptionError;
 
 use super::request::Template;
 use super::rules::Rules;
-use super::settings::{Common, WrittenRules, WrittenStep};
+use super::settings::{Common, Form, WrittenRules, WrittenStep};
 use super::steps::Step;
 use crate::range::{invalid, within};
 
@@ -25,8 +25,8 @@ pub(crate) struct WrittenCall {
     headers: BTreeMap<String, String>,
     /// A JSON body, as a value or as text.
     json: Option<Value>,
-    /// The fields of a form body.
-    form: Option<Map<String, Value>>,
+    /// A form body, as its fields or as URL-encoded text.
+    form: Option<Form>,
     /// The replies which say that it was carried out. Required.
     done: WrittenRules,
     /// The replies which say that the state of the item does not allow it.

@@ -243,6 +243,11 @@ impl HttpWorkload {
         self.templates().flat_map(Template::expandable)
     }
 
+    /// The environment variables in its paths and bodies, which need not be set.
+    pub fn environment_names(&self) -> impl Iterator<Item = &str> {
+        self.templates().flat_map(Template::environment_names)
+    }
+
     /// The values of the `Cookie` headers of its requests, as they are written.
     pub fn cookie_headers(&self) -> impl Iterator<Item = &str> {
         self.templates().flat_map(Template::cookie_headers)

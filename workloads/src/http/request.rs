@@ -14,9 +14,11 @@ use strategies::net::address::encode;
 use strategies::strategy::OptionError;
 
 use super::rules::as_text;
-use super::settings::WrittenStep;
+use super::settings::{Form, WrittenStep};
 use super::users::UUID;
 use crate::range::invalid;
+
+const FORM: &str = "application/x-www-form-urlencoded";
 
 const EXAMPLE: &str = "write the method and the path, as in POST /buy?item={{item}}&user={{user}}";
 
@@ -54,8 +56,14 @@ impl Template {
 
     /// The texts whose environment variables the controller expands.
     pub(super) fn expandable(&self) -> impl Iterator<Item = String> {
-        let names = variables(&self.target).chain(variables(&self.body.0)).filter_map(reference);
+        let names = self.environment_names().map(|name| format!("${{{name}}}"));
         self.headers.iter().map(|(_, value)| value.clone()).chain(names)
+    }
+
+    /// The environment variables in its target and its body. One that is not set stays there as text.
+    pub(super) fn environment_names(&self) -> impl Iterator<Item = &str> {
+        let all = variables(&self.target).chain(variables(&self.body.0));
+        all.filter_map(|variable| variable.strip_prefix('$'))
     }
 
     /// The values of its `Cookie` headers, as they are written.
@@ -90,9 +98,10 @@ impl Template {
         let value = |name: &str| match name {
             "item" => item.to_string().into(),
             UUID => uuid.get_or_init(|| value(name)).clone(),
-            _ => reference(name)
-                .and_then(|written| self.environment.get(&written))
-                .map_or_else(|| value(name), Cow::from),
+            _ => match reference(name) {
+                Some(written) => self.environment.get(&written).map_or(written.into(), Cow::from),
+                None => value(name),
+            },
         };
         let mut headers = HeaderMap::with_capacity(self.headers.len() + 1);
         for (name, text) in &self.headers {
@@ -129,7 +138,7 @@ fn reference(variable: &str) -> Option<String> {
     variable.strip_prefix('$').map(|name| format!("${{{name}}}"))
 }
 
-/// `text` with each `${NAME}` as a variable, so that its value is escaped.
+/// `text` with each `${NAME}` as a variable, so that its value is escaped. `$${NAME}` is the text `${NAME}`.
 fn with_references(text: &str) -> String {
     let mut pieces = text.split("${");
     let mut all = pieces.next().unwrap_or_default().to_owned();
@@ -138,6 +147,8 @@ fn with_references(text: &str) -> String {
     };
     for piece in pieces {
         match piece.split_once('}').filter(|(name, _)| is_name(name)) {
+            // The first dollar sign stays.
+            Some(_) if all.ends_with('$') => all.extend(["{", piece]),
             Some((name, rest)) => all.extend(["{{$", name, "}}", rest]),
             None => all.extend(["${", piece]),
         }
@@ -168,12 +179,13 @@ fn body(options: &WrittenStep) -> Result<((String, Syntax), Option<&'static str>
     Ok(match (&options.json, &options.form) {
         (None, None) => ((String::new(), Syntax::Plain), None),
         (Some(_), Some(_)) => return invalid("form", "set either `json` or `form`"),
-        (None, Some(fields)) => {
+        (None, Some(Form::Text(text))) => ((with_references(text), Syntax::Url), Some(FORM)),
+        (None, Some(Form::Fields(fields))) => {
             let field = |(name, value): (&String, &Value)| {
                 format!("{}={}", encode(name), around_variables(&as_text(value), encode))
             };
             let form = fields.iter().map(field).collect::<Vec<_>>().join("&");
-            ((form, Syntax::Url), Some("application/x-www-form-urlencoded"))
+            ((form, Syntax::Url), Some(FORM))
         }
         (Some(json), None) => {
             let text = json
@@ -234,9 +246,20 @@ mod tests {
     }
 
     #[test]
+    fn a_reference_is_text_if_it_is_escaped_or_has_no_variable() {
+        let json = json!({ "unset": "${OTHER}", "escaped": "$${KEY}", "price": "${{item}}" });
+        let sent =
+            request(&json!({ "request": "POST /${OTHER}/$${KEY}", "json": json }), "").unwrap();
+        assert_eq!(strategies::net::address::decode(&sent.target), "/${OTHER}/${KEY}");
+        assert_eq!(sent.body, r#"{"unset":"${OTHER}","escaped":"${KEY}","price":"$7"}"#);
+    }
+
+    #[test]
     fn a_form_and_json_text_are_bodies_too() {
         let form = json!({ "request": "POST /", "form": { "a b": "{{user}}&", "n": 1 } });
         assert_eq!(request(&form, "=").unwrap().body, "a%20b=%3D%26&n=1");
+        let repeated = json!({ "request": "POST /", "form": "a=%B0&a={{user}}" });
+        assert_eq!(request(&repeated, "&").unwrap().body, "a=%B0&a=%26");
         let text = json!({ "request": "POST /", "json": r#"{"id": "{{item}}"}"# });
         assert_eq!(request(&text, "").unwrap().body, r#"{"id": "7"}"#);
     }

@@ -21,6 +21,14 @@ pub(crate) enum Written {
     On(BTreeMap<String, String>),
 }
 
+#[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
+#[serde(untagged, expecting = "expected the fields of a form, or its URL-encoded text")]
+#[schemars(inline)]
+pub(crate) enum Form {
+    Fields(Map<String, Value>),
+    Text(String),
+}
+
 pub(crate) type WrittenRules = Option<Several<Map<String, Value>>>;
 pub(crate) type WrittenStatements = Option<Several<Written>>;
 
@@ -33,8 +41,8 @@ pub(crate) struct Common {
     pub(super) headers: BTreeMap<String, String>,
     /// A JSON body, as a value or as text.
     pub(super) json: Option<Value>,
-    /// The fields of a form body.
-    pub(super) form: Option<Map<String, Value>>,
+    /// A form body, as its fields or as URL-encoded text.
+    pub(super) form: Option<Form>,
     /// A CSV file with a header row and the column `user`. Each column is a variable.
     pub(super) users: Option<String>,
     /// Statements that run before each trial.
@@ -62,8 +70,8 @@ pub(crate) struct WrittenStep {
     pub(super) headers: BTreeMap<String, String>,
     /// A JSON body, as a value or as text.
     pub(super) json: Option<Value>,
-    /// The fields of a form body.
-    pub(super) form: Option<Map<String, Value>>,
+    /// A form body, as its fields or as URL-encoded text.
+    pub(super) form: Option<Form>,
     /// The rule for its reply. Default: a status below 400.
     pub(super) expect: WrittenRules,
     /// New variables, each from a JSON field such as `$.data.token`, from `header.NAME` or from `cookie.NAME`.

@@ -7,10 +7,12 @@ use std::os::unix::fs::FileExt as _;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use anyhow::{Result, anyhow, bail};
 use strategies::driver::secrets::Mask;
 use strategies::internal::application::{Application, secret_places};
 use strategies::strategy::BackendKind;
 
+use crate::application::isolation::Boundary;
 use crate::application::wire::Wire;
 
 /// The password of a managed server, for an application that asks for one.
@@ -30,21 +32,59 @@ pub(crate) struct Launch {
     /// A private folder, and that of the logs.
     pub(crate) folder: PathBuf,
     pub(crate) logs: PathBuf,
+    pub(crate) boundary: Option<Arc<Boundary>>,
 }
 
 impl Launch {
     pub(crate) fn expand<'a>(&'a self, written: &'a str) -> &'a str {
         self.expanded.get(written).map_or(written, String::as_str)
     }
+
+    /// Describes the connections that were denied so far, with their remedy.
+    pub(crate) fn denials(&self) -> Option<String> {
+        self.boundary.as_ref()?.denials()
+    }
+
+    pub(crate) fn ensure_no_denial(&self) -> Result<()> {
+        self.denials().map_or(Ok(()), |denials| Err(anyhow!(denials)))
+    }
+
+    /// Waits for the `start` of some processes, and fails if a connection of theirs is denied. An application
+    /// may ignore that, or retry for minutes.
+    pub(crate) async fn watch<T>(&self, start: impl Future<Output = Result<T>>) -> Result<T> {
+        let Some(boundary) = &self.boundary else { return start.await };
+        let outcome = tokio::select! {
+            biased;
+            denials = boundary.wait_for_denial() => bail!(denials),
+            outcome = start => outcome,
+        };
+
+        let Some(denials) = boundary.denials() else { return outcome };
+        match outcome {
+            // The failure may have another cause, so it is shown too.
+            Err(error) if error.to_string() != denials => bail!("{error:#}\n{denials}"),
+            _ => bail!(denials),
+        }
+    }
+}
+
+/// The logs of the processes of an application, in the folder `logs`.
+fn log_files(logs: &Path) -> io::Result<impl Iterator<Item = PathBuf>> {
+    let entries = fs::read_dir(logs)?.flatten();
+    let own = entries.filter(|entry| entry.file_name().as_encoded_bytes().starts_with(b"app-"));
+    Ok(own.map(|entry| entry.path()))
+}
+
+/// Whether a process has written `text` to its log in `logs`.
+pub(crate) fn has_logged(logs: &Path, text: &str) -> bool {
+    let mut contents = log_files(logs).into_iter().flatten().flat_map(fs::read);
+    contents.any(|log| String::from_utf8_lossy(&log).contains(text))
 }
 
 /// Overwrites the secrets in the `logs` of an application, which may have logged a session before lockbench
 /// knew it. No length changes, because the files are still being written.
 pub(crate) fn scrub_logs(logs: &Path, mask: &Mask) -> io::Result<()> {
-    let entries = fs::read_dir(logs)?
-        .flatten()
-        .filter(|entry| entry.file_name().as_encoded_bytes().starts_with(b"app-"));
-    for path in entries.map(|entry| entry.path()) {
+    for path in log_files(logs)? {
         let log = File::options().write(true).open(&path)?;
         for place in secret_places(mask, &String::from_utf8_lossy(&fs::read(&path)?)) {
             log.write_all_at("*".repeat(place.len()).as_bytes(), place.start as u64)?;

@@ -15,8 +15,10 @@ use nix::sys::memfd::{MFdFlags, memfd_create};
 use results::fs::regular_file;
 use results::text::message::text;
 use server_setup::program;
+use strategies::internal::application::Application;
 use strategies::net::address::split_host;
 
+use crate::application::isolation::sockets;
 use crate::drivers::process::short_path;
 
 /// The name of the library among the mappings of a process.
@@ -35,8 +37,10 @@ pub(super) struct Interposer {
 /// An address that a process has tried to reach.
 pub(super) struct Dialled {
     pub(super) host: String,
-    /// `None` for a name that could not be resolved.
+    /// `None` for a name that was looked up without one.
     pub(super) port: Option<u16>,
+    /// Whether it is a name that could not be resolved, so that no connection was tried.
+    pub(super) is_unresolved: bool,
 }
 
 fn in_memory(name: &str, contents: &[u8]) -> Result<File> {
@@ -70,21 +74,27 @@ impl Interposer {
         }))
     }
 
-    /// The variables that send each address of `targets` to its port on 127.0.0.1. The libraries that are
-    /// `preloaded` already stay.
+    /// The variables that send each address of `targets` to its port on 127.0.0.1. So they do with the
+    /// Unix sockets that stand for it. The libraries that are `preloaded` already stay.
     pub(super) fn environment(
         &self,
+        application: &Application,
         targets: &BTreeMap<&str, u16>,
         preloaded: Option<OsString>,
-    ) -> [(&'static str, OsString); 4] {
+    ) -> [(&'static str, OsString); 5] {
         let mut rules = targets.iter().map(|(address, target)| {
             format!("{},{},{target}", host_of(address), split_host(address).1.unwrap_or(0))
         });
+        let sockets = sockets::redirected(application);
+        let mut socket_rules = sockets
+            .iter()
+            .map(|(address, socket)| format!("{},{}", targets[address], socket.ending));
         let mut libraries = preloaded.unwrap_or_default();
         libraries.extend([" ".as_ref(), short_path(&self.library).as_os_str()]);
         [
             ("LD_PRELOAD", libraries),
             ("LOCKBENCH_REDIRECTS", rules.join(" ").into()),
+            ("LOCKBENCH_REDIRECTED_SOCKETS", socket_rules.join("\n").into()),
             ("LOCKBENCH_HOSTS_FILE", short_path(&self.hosts).into()),
             ("LOCKBENCH_DIALLED", short_path(&self.dialled).into()),
         ]
@@ -102,6 +112,8 @@ impl Interposer {
                     other => other.to_owned(),
                 },
                 port: port.parse().ok().filter(|port| *port > 0),
+                // The library lists every IP address in the form of IPv6.
+                is_unresolved: !host.contains(':'),
             })
             .collect()
     }

@@ -52,6 +52,7 @@ pub(crate) struct Routes {
     servers: Vec<(BackendKind, ServerAddress)>,
     tapped: Vec<Route>,
     interposer: Option<Interposer>,
+    is_isolated: bool,
 }
 
 impl Routes {
@@ -73,6 +74,7 @@ impl Routes {
             servers,
             tapped,
             interposer: Interposer::new(&launch.application.redirect)?,
+            is_isolated: launch.application.isolate,
         })
     }
 
@@ -109,12 +111,38 @@ impl Routes {
         };
         let filled = |text: &str| fill(text, Syntax::Plain, |variable| value(variable).into());
         let command = command.iter().map(|word| filled(word)).collect_vec();
-        let mut env: BTreeMap<_, OsString> = launch
+        let mut env: BTreeMap<String, OsString> = launch
             .application
             .env
             .iter()
-            .map(|(name, text)| (&**name, filled(launch.expand(text)).into()))
+            .map(|(name, text)| (name.clone(), filled(launch.expand(text)).into()))
             .collect();
+
+        let targets = self.redirect_targets(launch)?;
+        if !targets.is_empty() {
+            check_command(&command)?;
+        }
+        if let Some(interposer) = &self.interposer {
+            let preloaded = env.remove("LD_PRELOAD").or_else(|| std::env::var_os("LD_PRELOAD"));
+            let variables = interposer.environment(&launch.application, &targets, preloaded);
+            env.extend(variables.map(|(name, value)| (name.to_owned(), value)));
+        }
+
+        let log = launch.logs.join(format!("app-{log}.log"));
+        let folder = launch.folder.clone();
+        let mask = Arc::clone(&launch.mask);
+        let start = move || {
+            let env = env.iter().map(|(name, value)| (&**name, value.clone())).collect();
+            DriverProcess::spawn(&command, env, &folder, log, mask)
+        };
+        match &launch.boundary {
+            Some(boundary) => boundary.start(&self.given(), port, start),
+            None => start(),
+        }
+    }
+
+    /// The port on 127.0.0.1 that takes the place of each address in `redirect`.
+    fn redirect_targets<'a>(&self, launch: &'a Launch) -> Result<BTreeMap<&'a str, u16>> {
         let mut targets = BTreeMap::new();
         for (address, name) in &launch.application.redirect {
             let target = self
@@ -123,21 +151,12 @@ impl Routes {
             targets
                 .insert(&**address, target.with_context(|| text!("app-redirect-no-proxy", name))?);
         }
-        if !targets.is_empty() {
-            check_command(&command)?;
-        }
-        if let Some(interposer) = &self.interposer {
-            let preloaded = env.remove("LD_PRELOAD").or_else(|| std::env::var_os("LD_PRELOAD"));
-            env.extend(interposer.environment(&targets, preloaded));
-        }
-        let log = launch.logs.join(format!("app-{log}.log"));
-        DriverProcess::spawn(
-            &command,
-            env.into_iter().collect(),
-            &launch.folder,
-            log,
-            Arc::clone(&launch.mask),
-        )
+        Ok(targets)
+    }
+
+    /// The addresses that a process is given for all backends.
+    fn given(&self) -> Vec<ServerAddress> {
+        self.servers.iter().filter_map(|(kind, _)| self.address(kind.backend_name())).collect()
     }
 
     /// Ends all faults before a start.
@@ -180,11 +199,7 @@ impl Routes {
     /// Says which `redirect` is missing, if a process has gone past the proxies to what seems to be a backend.
     /// It is still `connected` to these ports.
     pub(super) fn bypass(&self, connected: &[u16], suspects: Suspects) -> Option<String> {
-        let given = self
-            .servers
-            .iter()
-            .filter_map(|(kind, _)| self.address(kind.backend_name()))
-            .collect_vec();
+        let given = self.given();
         let own = given
             .iter()
             .flat_map(|address| {
@@ -192,13 +207,16 @@ impl Routes {
             })
             .collect_vec();
         let silent = self.silent_backends().next().map(BackendKind::backend_name);
-        let dialled = self.interposer.iter().flat_map(Interposer::dialled).chain(
-            connected.iter().map(|&port| Dialled { host: "HOST".to_owned(), port: Some(port) }),
-        );
+        let dialled =
+            self.interposer.iter().flat_map(Interposer::dialled).chain(connected.iter().map(
+                |&port| Dialled { host: "HOST".to_owned(), port: Some(port), is_unresolved: false },
+            ));
+        // Under `isolate`, any connection that was tried is in `allow` or has a denial of its own.
         let foreign = dialled
+            .filter(|dialled| dialled.is_unresolved || !self.is_isolated)
             .unique_by(|dialled| dialled.port)
             .filter(|dialled| dialled.port.is_none_or(|port| !own.contains(&port)));
-        let entries = foreign.filter_map(|Dialled { host, port }| {
+        let entries = foreign.filter_map(|Dialled { host, port, .. }| {
             // Further servers of a product usually have the neighbouring ports.
             let usual = PROTOCOLS.iter().find(|protocol| {
                 port.is_some_and(|port| port.abs_diff(protocol.default_port) < 10)

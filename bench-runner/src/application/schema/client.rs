@@ -15,6 +15,7 @@ use tokio::process::Command;
 use traffic::proxy::tap::shortened;
 
 use crate::application::process::variables::of_backend;
+use crate::application::schema::script::Script;
 
 /// Older servers accept a date of zeros as a default, and Navicat does not save that mode.
 const ZERO_DATES: &str = "--init-command=SET sql_mode = REPLACE(REPLACE(@@sql_mode, 'NO_ZERO_DATE', ''), 'NO_ZERO_IN_DATE', '')";
@@ -74,8 +75,8 @@ pub(super) fn find(address: &ServerAddress) -> Option<Command> {
     Some(client)
 }
 
-/// Passes `sql`, which is the file at `path`, to `client`.
-pub(super) async fn load(mut client: Command, path: &str, sql: &[u8], mask: &Mask) -> Result<()> {
+/// Passes `script` to `client`.
+pub(super) async fn load(mut client: Command, script: &Script<'_>, mask: &Mask) -> Result<()> {
     let mut child = client
         .stdin(Stdio::piped())
         .stdout(Stdio::null())
@@ -85,7 +86,7 @@ pub(super) async fn load(mut client: Command, path: &str, sql: &[u8], mask: &Mas
     let input = child.stdin.take();
     // It stops reading at its first error.
     let (_, output) =
-        tokio::join!(async { input?.write_all(sql).await.ok() }, child.wait_with_output());
+        tokio::join!(async { input?.write_all(&script.sql).await.ok() }, child.wait_with_output());
     let output = output?;
     if output.status.success() {
         return Ok(());
@@ -94,9 +95,10 @@ pub(super) async fn load(mut client: Command, path: &str, sql: &[u8], mask: &Mas
     let located = Regex::new(r"(?m)^(?:ERROR.*? at line |psql:<stdin>:)(\d+): (.*)")?
         .captures_iter(&printed)
         .last();
-    let (path, error) = located.as_ref().map_or((path.to_owned(), &*printed), |groups| {
-        (format!("{path}:{}", &groups[1]), &groups[2])
-    });
+    let (path, error) = match &located {
+        Some(groups) => (script.place(groups[1].parse()?), &groups[2]),
+        None => (script.paths(), &*printed),
+    };
     bail!(text!(
         "app-schema-failed",
         path,

@@ -1,16 +1,19 @@
 //! A SQL file, and what it assumes of the server that it was dumped from. Rows and line numbers never change.
 
+use std::borrow::Cow;
 use std::collections::BTreeSet;
 use std::io::BufRead as _;
 use std::ops::Range;
 use std::path::Path;
 
 use anyhow::Result;
+use encoding_rs::{Encoding, UTF_8};
 use regex::bytes::{Captures, Regex};
 use strategies::net::protocol::MYSQL;
 use strategies::sql::dialect::Dialect;
 
-use crate::application::files::{decode, read};
+use crate::application::files::{check_size, decode, read};
+use crate::application::schema::sections::remove_down_sections;
 
 const BYTES_MAX: u64 = 2 << 30;
 
@@ -24,8 +27,8 @@ const MYSQL_ORIGIN: &str = r"^/\*M?!999999\\-.*\*/|^SET @@GLOBAL.GTID_PURGED[^;]
 const POSTGRES_ORIGIN: &str =
     r"^\\(un)?restrict .*|^SET (transaction_timeout|default_table_access_method) .*";
 
-pub(super) struct Dump {
-    pub(super) path: String,
+pub(crate) struct Dump {
+    pub(crate) path: String,
     pub(super) bytes: Vec<u8>,
     /// The runs of lines that have no rows.
     definitions: Vec<Range<usize>>,
@@ -36,7 +39,12 @@ fn pattern(text: &str) -> Regex {
 }
 
 impl Dump {
-    pub(super) fn read(path: &Path) -> Result<Self> {
+    /// Fails if the file at `path` is too large, without reading it.
+    pub(crate) fn check_size(path: &Path) -> Result<()> {
+        check_size(&path.display().to_string(), BYTES_MAX)
+    }
+
+    pub(crate) fn read(path: &Path) -> Result<Self> {
         let path = path.display().to_string();
         Ok(Self::new(read(&path, "schema", BYTES_MAX)?, path))
     }
@@ -50,13 +58,12 @@ impl Dump {
         {
             bytes = decode(&bytes).into();
         }
-        let (mut definitions, mut rest, mut is_copying) =
-            (Vec::<Range<usize>>::new(), &bytes[..], false);
-        // goose and dbmate keep the way back in the same file.
-        while !rest.is_empty()
-            && !rest.starts_with(b"-- +goose Down")
-            && !rest.starts_with(b"-- migrate:down")
-        {
+        remove_down_sections(&mut bytes);
+
+        let mut definitions = Vec::<Range<usize>>::new();
+        let mut rest = &bytes[..];
+        let mut is_copying = false;
+        while !rest.is_empty() {
             let start = bytes.len() - rest.len();
             let end = start + rest.skip_until(b'\n').unwrap_or_default();
             let line = bytes[start..end].trim_ascii();
@@ -72,7 +79,6 @@ impl Dump {
                 definitions.push(start..end);
             }
         }
-        bytes.truncate(bytes.len() - rest.len());
         Self { path, bytes, definitions }
     }
 
@@ -108,6 +114,24 @@ impl Dump {
 
     pub(super) fn created_roles(&self) -> Vec<String> {
         self.find(r#"\bCREATE (?:ROLE|USER) ("[^"]+"|\w+)"#)
+    }
+
+    /// The MySQL users that it creates, without their hosts.
+    pub(super) fn created_users(&self) -> Vec<String> {
+        self.find(r#"\bCREATE USER\s+['"`]?([\w-]+)"#)
+    }
+
+    /// Its text, in which no byte of a character can be taken for a quote or a backslash, as one of GBK can.
+    pub(crate) fn readable(&self) -> Cow<'_, [u8]> {
+        let declared = pattern(r"SET (?:NAMES|client_encoding =) '?(\w+)")
+            .captures(&self.bytes[..HEADER.min(self.bytes.len())])
+            .and_then(|groups| Encoding::for_label(&groups[1]));
+        match declared {
+            Some(encoding) if encoding != UTF_8 && !encoding.is_single_byte() => {
+                encoding.decode_without_bom_handling(&self.bytes).0.into_owned().into_bytes().into()
+            }
+            _ => Cow::from(&self.bytes),
+        }
     }
 
     /// Whether it has a MySQL routine without `DELIMITER`, which a server accepts and its client would cut up.
@@ -194,7 +218,7 @@ mod tests {
         );
         assert_eq!(
             String::from_utf8(adapted).unwrap(),
-            format!("\n\n\nutf8mb4_bin utf8mb4_general_ci utf8_unicode_ci\n{rows}")
+            format!("\n\n\nutf8mb4_bin utf8mb4_general_ci utf8_unicode_ci\n{rows}\n")
         );
     }
 }

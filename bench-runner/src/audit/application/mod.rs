@@ -128,6 +128,7 @@ pub(crate) async fn audit(
     let checking = async {
         context.display.status(text!("audit-starting", lock = label));
         let warnings = context.testbed.start_application(cell).await?;
+        let launch = context.testbed.application()?.launch.clone();
         let mut stage = Stage::new(context.testbed, plan, cell).await?;
         let runtime = stage.instances().iter().any(Instance::is_on_jvm).then(|| "jvm".to_owned());
         let mut selected = checks(&stage.client.workload.terms)
@@ -149,7 +150,9 @@ pub(crate) async fn audit(
                 done,
                 all = selected.len()
             ));
-            let mut finding = auditor.ending(check).await?.into_finding(&label, check.id);
+            // A denied connection would be taken for a defect of the application.
+            let ending = launch.watch(Box::pin(auditor.ending(check))).await?;
+            let mut finding = ending.into_finding(&label, check.id);
             finding.runtime.clone_from(&runtime);
             found(finding);
         }

@@ -4,8 +4,8 @@ use std::path::Path;
 
 use results::gate::weakness::weakness;
 use results::internal::audit::{set_baseline, verdict};
-use results::internal::gates::listing;
 use results::internal::extension::{Budget, Extension as _};
+use results::internal::gates::listing;
 use results::run::RunResult;
 use results::text::escape::plain;
 use serde_json::Value;

@@ -13,20 +13,21 @@ use std::fmt::Write as _;
 use std::time::Duration;
 use strategies::internal::application::SchemaStep;
 
-use crate::application::files::Files;
+use crate::application::preflight;
+use crate::application::scope::Written;
 use crate::backends::catalog;
 use crate::ceilings;
 use crate::cli::arguments::{PlanArgs, PlanFormat};
-use crate::cli::usage::read;
+use crate::cli::usage::{check_statements, read};
 use crate::drivers::recipe::Recipe;
 use crate::exit::Exit;
 use crate::os::language::{lang, show_usage};
 use crate::os::terminal::{note, print, warn};
 use crate::plan::Plan;
 use crate::plan::backend_spec::BackendSpec;
+use crate::plan::blocks::peers;
 use crate::plan::load::{Leg, Load};
 use crate::planning::base::has_pending_baseline;
-use crate::plan::blocks::peers;
 use crate::planning::loads::load_value;
 use crate::run::disk;
 use crate::run::distribute::distribute;
@@ -51,15 +52,20 @@ pub(crate) fn run_with(args: &PlanArgs, hosts: Option<u32>) -> anyhow::Result<Ex
         return plan.parts().iter().try_fold(Exit::Pass, |_, (_, part)| acl(part));
     }
     respect_ceilings(&plan, &source)?;
+    let written = check_statements(&plan, &source)?;
     // Warnings about weak pass/fail rules are added here, not during planning: reports generate
     // them in their own language, so a saved plan must not contain them.
     let lang = if args.format == PlanFormat::Text { lang() } else { Lang::En };
     let weak = plan.gates.iter().filter_map(|rule| weakness(rule, &plan.effective, lang));
     plan.warnings.extend(weak);
     plan.warnings.extend(ceilings::warnings(&plan));
-    plan.warnings.extend(Files::read(&plan).err().map(|error| format!("{error:#}")));
+    plan.warnings.extend(preflight::warnings(&plan));
+    // The run may take place later, or on another machine.
+    for checked in [preflight::check_files(&plan), preflight::check_isolation(&plan)] {
+        plan.warnings.extend(checked.err().map(|error| format!("{error:#}")));
+    }
     let text = match args.format {
-        PlanFormat::Text => text(&plan),
+        PlanFormat::Text => text(&plan, &written),
         PlanFormat::Needs => listed_needs(&plan),
         PlanFormat::Json => escape::json(&serde_json::to_string_pretty(&plan)?) + "\n",
     };
@@ -121,7 +127,7 @@ fn comparisons(plan: &Plan) -> impl Iterator<Item = String> {
     }))
 }
 
-fn text(plan: &Plan) -> String {
+fn text(plan: &Plan, written: &[Written]) -> String {
     let run = plan.cells.iter().filter(|cell| cell.head.applicable).count();
     let totals = format!(
         "applicable cells: {run} of {}, {} each{}; {}\nabout {}, {} of it under load; about {} of histories\n",
@@ -170,7 +176,7 @@ fn text(plan: &Plan) -> String {
         ));
     }
     plan.executes().into_iter().for_each(|what| line(format!("needs --allow-exec: {what}")));
-    for words in statements(plan).into_iter().chain(loads(plan)) {
+    for words in [statements(plan), databases(plan, written), loads(plan)].concat() {
         line(words);
     }
     for gate in &plan.gates {
@@ -215,6 +221,29 @@ fn statements(plan: &Plan) -> Vec<String> {
             let backend = it.backend.map(|kind| format!(" on {}", kind.backend_name()));
             format!("runs {}{}: {}", it.option, backend.unwrap_or_default(), it.text)
         }));
+    }
+    lines.into_iter().unique().collect()
+}
+
+/// The databases that are `written` on external servers, and the managed servers of applications.
+fn databases(plan: &Plan, written: &[Written]) -> Vec<String> {
+    let mut lines = Vec::new();
+    for Written { backend, address, databases } in written {
+        let backend = backend.backend_name();
+        lines.extend(
+            databases
+                .iter()
+                .map(|name| format!("writes to the database {name} of {backend} at {address}")),
+        );
+    }
+    for cell in plan.resolved().filter(|cell| cell.application().is_some()) {
+        let managed = plan
+            .backends_of(&cell)
+            .specs()
+            .filter(|(kind, spec)| cell.uses(*kind) && spec.external().is_empty());
+        for backend in managed.map(|(kind, _)| kind.backend_name()) {
+            lines.push(format!("writes to the managed {backend}, which is deleted after the run"));
+        }
     }
     lines.into_iter().unique().collect()
 }

@@ -6,10 +6,10 @@ use results::report::model::View;
 use tokio::runtime::Builder;
 use tokio::task::JoinSet;
 
-use crate::application::files::Files;
+use crate::application::preflight;
 use crate::cli::arguments::RunArgs;
 use crate::cli::flags::{Launch, RunFlags};
-use crate::cli::usage::{Misuse, read_traced, variable};
+use crate::cli::usage::{Misuse, check_statements, read_traced, variable};
 use crate::cli::worktree::{BASE, Worktree};
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -110,7 +110,8 @@ pub(super) fn start(
         distribute(&mut plan, hosts)?;
     }
     respect_ceilings(&plan, source)?;
-    Files::read(&plan).map_err(|error| Misuse(format!("{error:#}")))?;
+    preflight::check_files(&plan).map_err(|error| Misuse(format!("{error:#}")))?;
+    check_statements(&plan, source)?;
     plan.server_warmup = args.server_warmup.map_or(plan.server_warmup, Into::into);
     let scenario = secrets::removed(&source.text);
     let original = args.scenario.to_str().filter(|it| *it != "-" && scenario != source.text);

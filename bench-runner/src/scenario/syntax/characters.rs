@@ -64,13 +64,20 @@ fn suspicious_characters(text: &str) -> Vec<ValidationError> {
     let (mut found, mut offset, mut depth) = (Vec::new(), 0, 0_u32);
     for line in secrets::covered(text).split_inclusive('\n') {
         let (mut quote, mut before, mut first) = (None, ' ', None);
+        let mut is_escaped = false;
         for (at, sign) in line.char_indices().take_while(|_| !line.starts_with("name: ")) {
             let place = Place { start: offset + at, end: offset + at + sign.len_utf8() };
             let begins = " [{,:".contains(before);
             match sign {
+                _ if is_escaped => is_escaped = false,
+                '\\' if quote == Some('"') => is_escaped = true,
                 _ if quote.is_some() => quote = quote.filter(|it| *it != sign),
+                // Two single quotes stand for one.
+                '\'' if before == '\'' => quote = Some(sign),
                 '#' if before.is_ascii_whitespace() => break,
                 '"' | '\'' if begins => quote = Some(sign),
+                // A masked secret may hide the opening quote.
+                '{' if line[..at].ends_with("*$") => depth += 1,
                 '{' if before == '$' && depth > 0 => {
                     depth += 1;
                     first = first.or_else(|| {

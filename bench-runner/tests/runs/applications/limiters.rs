@@ -65,7 +65,7 @@ fn a_local_limiter_exceeds_its_quota_and_a_shared_one_does_not() {
         "{report}"
     );
     assert!(count(&cells[1], "over-admission") > 0, "{report}");
-    let text = report.split_whitespace().collect::<Vec<_>>().join(" ");
+    let text = super::unwrapped(&report);
     let excess =
         r"(\d+) requests of user \d+ were admitted within \d+ ms, where the quota allows (\d+)";
     let figures = Regex::new(excess).unwrap().captures(&text).expect(&report);

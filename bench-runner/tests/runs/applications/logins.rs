@@ -85,9 +85,9 @@ fn a_failed_login_shows_its_step_and_no_token() {
 }
 
 #[test]
-fn an_unset_variable_is_a_validation_error() {
+fn an_unset_variable_in_a_header_is_a_validation_error() {
     let mut scenario = with_login();
-    options(&mut scenario)["login"][1]["form"]["password"] = "${UNSET_IN_TESTS}".into();
+    options(&mut scenario)["login"][1]["headers"] = json!({ "X-Key": "${UNSET_IN_TESTS}" });
     assert_has(
         &super::exits(&Bench::new(&scenario.to_string()), &["run"], 2),
         &["scenario.yaml:1", "`UNSET_IN_TESTS` is not set"],
@@ -95,22 +95,41 @@ fn an_unset_variable_is_a_validation_error() {
 }
 
 #[test]
+fn an_unset_variable_in_a_path_or_a_body_is_text_with_a_warning() {
+    let mut scenario = scenario(None, &["script"]);
+    let sale = options(&mut scenario);
+    sale["request"] = "POST /script?item={{item}}&a=${UNSET_IN_TESTS}&b=$${PATH}".into();
+    sale["json"] = json!({ "user": "{{user}}", "note": "${UNSET_IN_TESTS}" });
+    // The probe shows a request whose reply matches no rule.
+    sale["sold"] = json!({ "status": 299 });
+    assert_has(
+        &super::exits(&Bench::new(&scenario.to_string()), &["run"], 3),
+        &[
+            "UNSET_IN_TESTS is not set",
+            "write $${UNSET_IN_TESTS}",
+            "&b=$%7BPATH%7D",
+            r#""note":"${UNSET_IN_TESTS}""#,
+        ],
+    );
+}
+
+#[test]
 fn each_cookie_of_a_header_is_masked() {
     let mut counter = counter("count");
-    counter["headers"] = json!({ "Cookie": "${COOKIE}", "X-Token": "t", "X-Request": "{{uuid}}" });
+    counter["headers"] = json!({ "Cookie": "${SENT}", "X-Token": "none", "X-Request": "{{uuid}}" });
     let mut scenario = scenario(None, &[]);
     scenario["workloads"] = json!([{ "http-invariant": counter }]);
     scenario["gates"] = json!([]);
-    let create_session = r#"redis-cli -u "$REDIS_URL" SET "${COOKIE##*=} t" 1"#;
+    let create_session = r#"redis-cli -u "$REDIS_URL" SET "${SENT##*=} none" 1"#;
     app(&mut scenario)["schema"] = json!({ "command": ["sh", "-c", create_session] });
     let bench = Bench::new(&scenario.to_string());
 
     let mut command = lockbench();
-    command.env("COOKIE", "sid=hush-ExampleValue91");
+    command.env("SENT", "sid=hush-ExampleValue91");
     let ended = bench.start(&mut command, &["--allow-exec", "--trace-wire"]).ends();
-    assert!(!format!("{ended:?}").contains("hush"), "{ended:?}");
+    assert!(ended.code == Some(0) && !format!("{ended:?}").contains("hush"), "{ended:?}");
     assert_no_saved_secret(&bench);
 
     let wire = files(&bench.latest()).into_iter().find(|file| file.ends_with("wire.jsonl"));
-    assert!(std::fs::read_to_string(wire.unwrap()).unwrap().contains("*** t"));
+    assert!(std::fs::read_to_string(wire.unwrap()).unwrap().contains("*** none"));
 }

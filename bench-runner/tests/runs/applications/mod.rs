@@ -5,8 +5,10 @@ mod caches;
 mod capacity;
 mod cases;
 mod corpus;
+mod databases;
 mod init;
 pub(super) mod invariants;
+mod isolation;
 mod limiters;
 mod load;
 mod logins;
@@ -95,6 +97,12 @@ fn app(scenario: &mut Value) -> &mut Value {
     &mut scenario["strategies"][0]["app"]
 }
 
+/// Runs the shell commands `before` in each instance of `scenario`.
+fn prepend(scenario: &mut Value, before: &str) {
+    let words = ["sh", "-ec", &format!("{before}; exec \"$@\""), "sh"].map(Value::from);
+    app(scenario)["command"].as_array_mut().unwrap().splice(..0, words);
+}
+
 /// Asserts that the application of `bench` sells to a crowd without a violation, and returns all output.
 #[track_caller]
 fn sells(bench: &Bench) -> String {
@@ -142,10 +150,15 @@ fn exits(bench: &Bench, subcommand: &[&str], code: i32) -> String {
     stdout + &stderr
 }
 
+/// `output` on one line.
+fn unwrapped(output: &str) -> String {
+    output.split_whitespace().collect::<Vec<_>>().join(" ")
+}
+
 /// Asserts that `output` has each of `parts`, wherever its lines are wrapped.
 #[track_caller]
 fn assert_has(output: &str, parts: &[&str]) {
-    let unwrapped = output.split_whitespace().collect::<Vec<_>>().join(" ");
+    let unwrapped = unwrapped(output);
     for part in parts {
         assert!(unwrapped.contains(part), "`{part}` is missing:\n{output}");
     }

@@ -3,17 +3,11 @@
 use std::net::TcpListener;
 use std::process::Command;
 
-use serde_json::{Value, json};
+use serde_json::json;
 use test_servers::{RedisServer, free_port};
 
-use super::{app, assert_has, exits, scenario, sells, write};
+use super::{app, assert_has, exits, prepend, scenario, sells, write};
 use crate::support::Bench;
-
-/// Runs the shell commands `before` in each instance of `scenario`.
-fn prepend(scenario: &mut Value, before: &str) {
-    let words = ["sh", "-ec", &format!("{before}; exec \"$@\""), "sh"].map(Value::from);
-    app(scenario)["command"].as_array_mut().unwrap().splice(..0, words);
-}
 
 #[test]
 fn names_and_numbers_reach_the_backends_and_not_the_real_address() {

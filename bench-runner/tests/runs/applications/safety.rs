@@ -170,3 +170,27 @@ fn a_header_of_variables_is_no_secret_unless_it_has_one() {
         json!({ "Cookie": "lang=zh; sid=s-{{user}}", "authorization": "t{{user}}" });
     exits(&Bench::new(&scenario.to_string()), &["plan"], 0);
 }
+
+#[test]
+fn a_body_as_text_may_have_variables_under_secret_names_and_nothing_else() {
+    for (option, accepted, rejected) in [
+        (
+            "json",
+            r#"{"token":{"a":"${A}","b":[${B}]},"n":1}"#,
+            r#"{"token":{"a":"${A}","b":["hush"]},"n":1}"#,
+        ),
+        (
+            "json",
+            r#"{"password": "${A}", "n": 1}"#,
+            r#"{"n":1,"token":"${A}","password":"${A}hush"}"#,
+        ),
+        ("form", "password=${A}&n=1&n=2", "password=${A}&hush"),
+    ] {
+        let mut scenario = scenario(None, &["script"]);
+        options(&mut scenario)[option] = accepted.into();
+        exits(&Bench::new(&scenario.to_string()), &["plan"], 0);
+
+        let error = rejection(|scenario| options(scenario)[option] = rejected.into());
+        assert!(error.contains("looks like a secret") && !error.contains("hush"), "{error}");
+    }
+}

@@ -81,3 +81,29 @@ fn a_command_has_the_environment_and_its_failure_shows_its_log() {
         &["the `schema` command `sh` exited with code 1", "\"missing\" does not exist"],
     );
 }
+
+#[test]
+fn down_sections_baselines_and_callbacks_follow_their_tools() {
+    let ran = "(SELECT GROUP_CONCAT(step ORDER BY id) FROM steps) = 'baseline,up of each,after'";
+    let bench = bench("mysql", json!([format!("{SHOP}/schema.sql"), "db"]), ran);
+    let step = |value: &str| format!("INSERT INTO steps (step) VALUES ({value});\n");
+    for (name, sql) in [
+        ("beforeMigrate", "CREATE TABLE steps (id SERIAL, step TEXT)".to_owned()),
+        ("beforeEachMigrate", "SET @on = 'each' -- on the connection of the migration".to_owned()),
+        ("V1__old", step("'old'")),
+        ("B1__all", step("'baseline'")),
+        (
+            "V2__new",
+            format!(
+                "-- +goose up\n{}-- +goose down\n{}",
+                step("CONCAT('up of ', @on)"),
+                step("'down'")
+            ),
+        ),
+        ("afterMigrate", step("'after'")),
+        ("afterClean", step("'clean'")),
+    ] {
+        write(&bench, &format!("db/{name}.sql"), sql);
+    }
+    sells(&bench);
+}

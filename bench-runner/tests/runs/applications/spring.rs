@@ -1,6 +1,9 @@
 //! `examples/shop`: Spring Boot with Redisson, JPA and MySQL.
 
 mod slow {
+    use std::path::Path;
+    use std::process::Command;
+
     use super::super::audit::{assert_correct, assert_defect};
     use crate::support::Bench;
 
@@ -76,6 +79,25 @@ mod slow {
     #[test]
     fn invariants_on_postgres() {
         assert_wallets(&audited("postgres"));
+    }
+
+    #[test]
+    fn the_shop_runs_isolated() {
+        // Its first start downloads Spring, which an isolated one may not.
+        let built =
+            Command::new(format!("{EXAMPLE}/run")).arg("--spring.main.sources=missing").output();
+        assert!(Path::new(EXAMPLE).join("target/built").exists(), "{built:?}");
+
+        test_servers::reserve_jvm_slot();
+        let scenario = std::fs::read_to_string(format!("{EXAMPLE}/scenario.yaml"))
+            .unwrap()
+            .replace("./run", &format!("{EXAMPLE}/run"))
+            .replace(
+                "schema: schema.sql",
+                &format!("isolate: true\n      schema: {EXAMPLE}/schema.sql"),
+            );
+        let bench = Bench::new(&scenario[..scenario.find("  - http-sale: { <<").unwrap()]);
+        super::super::sells(&bench);
     }
 
     #[test]

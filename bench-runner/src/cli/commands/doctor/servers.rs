@@ -9,11 +9,12 @@ use itertools::Itertools;
 use results::text::message::text;
 use tokio::runtime::Builder;
 
+use crate::application::preflight;
 use crate::backends::catalog;
 use crate::backends::provider::{Provision, Setup};
 use crate::ceilings;
 use crate::cli::commands::doctor::{State, line};
-use crate::cli::usage::{address_notes, read};
+use crate::cli::usage::{address_notes, check_statements, read};
 use crate::exit::Exit;
 use crate::os::language::lang;
 use crate::os::terminal::print;
@@ -29,11 +30,18 @@ pub(crate) fn run(path: &Path, hosts: Option<u32>) -> Result<Exit> {
         distribute(&mut plan, hosts)?;
     }
     respect_ceilings(&plan, &source)?;
-    for note in [address_notes(&plan), crate::planning::base::warnings(&plan)].concat() {
+    check_statements(&plan, &source)?;
+    let notes =
+        [address_notes(&plan), crate::planning::base::warnings(&plan), preflight::warnings(&plan)];
+    for note in notes.concat() {
         print(&line(State::Warning, &printable(&lang().show(&note))))?;
     }
     let runtime = Builder::new_current_thread().enable_all().build()?;
     let mut usable = true;
+    if let Err(error) = preflight::check_isolation(&plan) {
+        usable = false;
+        print(&line(State::Failed, &printable(&lang().show(&error.to_string()))))?;
+    }
     for (variant, part) in ceilings::metered(&plan)?.parts() {
         usable &= runtime.block_on(check(&variant, &part))?;
     }

@@ -2,8 +2,10 @@
 
 use std::iter::once;
 use std::ops::Range;
+use std::sync::LazyLock;
 
 use itertools::Itertools;
+use regex::Regex;
 use results::stats::intervals::union;
 use strategies::internal::application::variables;
 use strategies::net::protocol::{Login, PROTOCOLS, Protocol};
@@ -232,6 +234,41 @@ fn password(text: &str, login: Range<usize>) -> Option<Vec<Range<usize>>> {
     Some(if !secret.is_empty() && all.first() == Some(&login) { all } else { secret })
 }
 
+fn pattern(text: &str) -> Regex {
+    Regex::new(text).expect("the patterns are constants")
+}
+
+/// Whether `text` begins with the value of a field that has nothing but variables. The field is one of a form,
+/// unless it `is_json`.
+fn is_field_of_variables(text: &str, is_json: bool) -> bool {
+    const VARIABLE: &str = r"(?:Bearer |Basic )?(?:\$\{\w+\}|\{\{\w+\}\})";
+    static OF_FORM: LazyLock<Regex> = LazyLock::new(|| pattern(&format!(r"^{VARIABLE}&[^\s&=]+=")));
+    /// The name of an inner field, a value that is no secret, or a sign.
+    static JSON_TOKEN: LazyLock<Regex> = LazyLock::new(|| {
+        pattern(&format!(
+            r#"^\s*("[^"]*"\s*:|"{VARIABLE}"|{VARIABLE}|""|true|false|null|[\[\]{{}},])"#
+        ))
+    });
+
+    if !is_json {
+        return OF_FORM.is_match(text);
+    }
+    let mut rest = text;
+    let mut depth = 0;
+    while let Some(found) = JSON_TOKEN.captures(rest) {
+        match &found[1] {
+            "{" | "[" => depth += 1,
+            "}" | "]" => depth -= 1,
+            _ => {}
+        }
+        rest = &rest[found[0].len()..];
+        if depth <= 0 {
+            return rest.trim_start().starts_with([',', '}']);
+        }
+    }
+    false
+}
+
 /// The ranges of the values assigned to secret names, as in `password=x`, `--password x` and
 /// `"password": "x"`.
 fn assigned(text: &str, colon: bool) -> Vec<Range<usize>> {
@@ -251,6 +288,9 @@ fn assigned(text: &str, colon: bool) -> Vec<Range<usize>> {
         let flag = name.starts_with('-') && behind.starts_with(' ') && !rest.starts_with('-');
         let value = rest.strip_prefix('=').or(rest.strip_prefix([':', '：']).filter(|_| colon));
         let Some(value) = value.or(flag.then_some(behind)).map(str::trim_start) else { continue };
+        if is_field_of_variables(value, behind.starts_with('"')) {
+            continue;
+        }
         let word = value.split_whitespace().next().unwrap_or_default();
         let length = if before.ends_with(['?', '&']) {
             value.find('&').unwrap_or(value.len())

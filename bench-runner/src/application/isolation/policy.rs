@@ -1,0 +1,213 @@
+//! Decides which connections of an application are permitted, and keeps those that were not.
+
+use std::collections::{BTreeSet, HashSet};
+use std::net::{IpAddr, Ipv4Addr, SocketAddr, ToSocketAddrs as _};
+use std::path::Path;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+use strategies::internal::application::Application;
+use strategies::net::address::split_host;
+use strategies::strategy::ServerAddress;
+
+use super::denial::{Denial, server_at};
+use super::sockets;
+use crate::os::connect_filter::{Call, Destination, Judge};
+use crate::os::listeners::{self, canonical};
+
+/// Where the C library asks for users and hosts, and sends its log.
+const SYSTEM_SOCKETS: [&str; 7] = [
+    "/dev/log",
+    "/run/avahi-daemon",
+    "/run/dbus",
+    "/run/nscd",
+    "/run/nslcd",
+    "/run/systemd",
+    "/var/lib/sss/pipes",
+];
+
+/// An error names no more destinations.
+const DENIALS_MAX: usize = 8;
+
+pub(super) struct Policy {
+    application: Application,
+    state: Mutex<State>,
+}
+
+#[derive(Default)]
+struct State {
+    /// The entries of `allow`, and the servers of the run in the same form.
+    permitted: BTreeSet<String>,
+    /// What was permitted before. An application may connect for every request.
+    known: HashSet<Destination>,
+    /// The inodes of the sockets on which the application listens.
+    own_listeners: HashSet<u64>,
+    denials: Vec<Denial>,
+}
+
+/// Whether `entry`, which is `host:port`, is `address`. A name is resolved anew, because its addresses may change.
+fn names(entry: &str, address: SocketAddr) -> bool {
+    let (host, port) = split_host(entry);
+    port == Some(address.port())
+        && (host, 0)
+            .to_socket_addrs()
+            .is_ok_and(|mut all| all.any(|own| canonical(own.ip()) == canonical(address.ip())))
+}
+
+/// The inodes of the sockets that listen at `destination`; `None` if it is on another host.
+fn listeners_at(destination: &Destination) -> Option<Vec<u64>> {
+    match destination {
+        Destination::Tcp(address) => {
+            listeners::is_local(address.ip()).then(|| listeners::at_address(*address))
+        }
+        Destination::Unix(path) => Some(listeners::at_path(path)),
+    }
+}
+
+impl State {
+    fn is_permitted(&self, destination: &Destination) -> bool {
+        match destination {
+            Destination::Tcp(address) => self.permitted.iter().any(|entry| names(entry, *address)),
+            Destination::Unix(path) => {
+                let real = |path: &Path| path.canonicalize().unwrap_or_else(|_| path.to_owned());
+                let own = real(path);
+                self.permitted.iter().any(|entry| real(entry.as_ref()) == own)
+                    || SYSTEM_SOCKETS.iter().any(|system| own.starts_with(system))
+            }
+        }
+    }
+
+    /// Whether these `listeners` exist, and all belong to the application.
+    fn are_own(&self, listeners: &[u64]) -> bool {
+        !listeners.is_empty() && listeners.iter().all(|inode| self.own_listeners.contains(inode))
+    }
+
+    fn deny(&mut self, denial: Denial) {
+        let is_new = self.denials.iter().all(|earlier| earlier.destination != denial.destination);
+        if is_new && self.denials.len() < DENIALS_MAX {
+            self.denials.push(denial);
+        }
+    }
+}
+
+impl Policy {
+    pub(super) fn new(application: &Application) -> Self {
+        let state =
+            State { permitted: application.allow.iter().cloned().collect(), ..State::default() };
+        Self { application: application.clone(), state: Mutex::new(state) }
+    }
+
+    pub(super) const fn application(&self) -> &Application {
+        &self.application
+    }
+
+    fn state(&self) -> MutexGuard<'_, State> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Permits connections to `servers`, and to the `port` that a process is told to listen on.
+    pub(super) fn give(&self, servers: &[ServerAddress], port: u16) {
+        let mut state = self.state();
+        state.permitted.insert(format!("{}:{port}", Ipv4Addr::LOCALHOST));
+        for server in servers {
+            state.permitted.extend(server.socket());
+            for (host, port) in server.hosts().map(split_host) {
+                state
+                    .permitted
+                    .insert(format!("[{host}]:{}", port.unwrap_or(server.default_port())));
+            }
+        }
+    }
+
+    /// Those so far, without the ones whose destination the application has opened since.
+    pub(super) fn denials(&self) -> Vec<Denial> {
+        let mut state = self.state();
+        let mut denials = std::mem::take(&mut state.denials);
+        denials.retain(|denial| {
+            let listeners = denial
+                .destination
+                .as_ref()
+                .filter(|_| denial.may_become_own)
+                .and_then(listeners_at);
+            !listeners.is_some_and(|listeners| state.are_own(&listeners))
+        });
+        state.denials.clone_from(&denials);
+        denials
+    }
+
+    /// Whether `redirect` should have replaced `destination`.
+    fn is_redirected(&self, destination: &Destination) -> bool {
+        match destination {
+            Destination::Tcp(address) => self.application.redirect.keys().any(|entry| {
+                let (host, port) = split_host(entry);
+                // As in the preloaded library, a name matches its port on every host.
+                let ip = if host.eq_ignore_ascii_case("localhost") {
+                    Some(Ipv4Addr::LOCALHOST.into())
+                } else {
+                    host.parse::<IpAddr>().ok()
+                };
+                port == Some(address.port())
+                    && ip.is_none_or(|ip| canonical(ip) == canonical(address.ip()))
+            }),
+            Destination::Unix(path) => {
+                sockets::redirected(&self.application).iter().any(|(_, socket)| socket.is_at(path))
+            }
+        }
+    }
+
+    fn permits_connection(&self, pid: u32, destination: Destination) -> bool {
+        let mut state = self.state();
+        if state.known.contains(&destination) {
+            return true;
+        }
+        let is_redirected = self.is_redirected(&destination);
+        if !self.application.isolate && !is_redirected || state.is_permitted(&destination) {
+            state.known.insert(destination);
+            return true;
+        }
+
+        let is_of_server = is_redirected || server_at(&self.application, &destination).is_some();
+        let leads_nowhere = match &destination {
+            // Redirected names resolve to such an address.
+            Destination::Tcp(address) => address.ip().is_multicast(),
+            // Libraries try the sockets of many optional services.
+            Destination::Unix(path) => path.is_absolute() && !path.exists(),
+        };
+        if leads_nowhere && !is_of_server {
+            return true;
+        }
+
+        let listeners = listeners_at(&destination);
+        if listeners.as_ref().is_some_and(|listeners| state.are_own(listeners)) {
+            state.denials.retain(|denial| denial.destination.as_ref() != Some(&destination));
+            state.known.insert(destination);
+            return true;
+        }
+
+        let may_become_own =
+            !is_of_server && listeners.is_some_and(|listeners| listeners.is_empty());
+        state.deny(Denial {
+            destination: Some(destination),
+            is_redirected,
+            may_become_own,
+            ..Denial::of(pid)
+        });
+        false
+    }
+}
+
+impl Judge for Policy {
+    fn permits(&self, pid: u32, call: Call) -> bool {
+        match call {
+            Call::Connect(destination) => self.permits_connection(pid, destination),
+            Call::Listen(inode) => {
+                self.state().own_listeners.insert(inode);
+                true
+            }
+            Call::Unreadable if self.application.isolate => {
+                self.state().deny(Denial::of(pid));
+                false
+            }
+            Call::Unreadable | Call::Other => true,
+        }
+    }
+}

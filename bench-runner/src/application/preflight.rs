@@ -1,0 +1,94 @@
+//! What is checked for the applications of a plan before any server or process starts.
+
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+
+use anyhow::Result;
+use itertools::Itertools as _;
+use results::text::message::text;
+use strategies::internal::application::{Application, SchemaStep};
+use strategies::net::address::{is_loopback, split_host};
+
+use crate::application::files::Files;
+use crate::application::isolation;
+use crate::application::schema::dump::Dump;
+use crate::application::schema::migrations;
+use crate::application::scope::{self, ScenarioFile, Written};
+use crate::os::listeners;
+use crate::plan::Plan;
+
+fn applications(plan: &Plan) -> Vec<Application> {
+    plan.resolved().filter_map(|cell| cell.strategy.application().cloned()).dedup().collect()
+}
+
+/// The files and directories in the schemas of `plan`.
+fn schema_paths(plan: &Plan) -> Vec<String> {
+    let applications = applications(plan);
+    let steps = applications.iter().flat_map(Application::schema);
+    let paths =
+        steps.filter_map(|step| if let SchemaStep::Path(path) = step { Some(path) } else { None });
+    paths.unique().cloned().collect()
+}
+
+/// Fails if a file of `plan` is missing or malformed. It may not have been written yet when a plan is only shown.
+pub(crate) fn check_files(plan: &Plan) -> Result<()> {
+    for path in schema_paths(plan) {
+        migrations::units(&path)?;
+    }
+    Files::read(plan).map(drop)
+}
+
+/// Fails if a schema of `plan` is too large, or if a statement would leave its database. Returns the databases
+/// that it writes to on external servers.
+pub(crate) fn check_statements(plan: &Plan, scenario: ScenarioFile<'_>) -> Result<Vec<Written>> {
+    for path in schema_paths(plan) {
+        for file in migrations::units(&path).unwrap_or_default().concat() {
+            Dump::check_size(&file)?;
+        }
+    }
+    scope::check(plan, scenario)
+}
+
+/// Fails if an application of `plan` is to be isolated, and this machine cannot do that.
+pub(crate) fn check_isolation(plan: &Plan) -> Result<()> {
+    if applications(plan).iter().any(|application| application.isolate) {
+        isolation::check_support()?;
+    }
+    Ok(())
+}
+
+/// Warnings that depend on this machine and its environment.
+pub(crate) fn warnings(plan: &Plan) -> Vec<String> {
+    let mut warnings = Vec::new();
+    for cell in plan.resolved() {
+        let Some((application, workload)) = cell.application() else { continue };
+        for name in workload.environment_names().filter(|name| std::env::var(name).is_err()) {
+            let written = format!("${{{name}}}");
+            warnings.push(text!(
+                "app-variable-is-text",
+                name,
+                written,
+                escaped = format!("${written}")
+            ));
+        }
+
+        let exposed = application.redirect.keys().filter(|_| !application.isolate);
+        for address in exposed.filter(|address| has_real_server(plan, address)) {
+            warnings.push(text!("app-real-server", address));
+        }
+    }
+    warnings.into_iter().unique().collect()
+}
+
+/// Whether something listens at the redirected `address`, other than a server that `plan` names itself.
+fn has_real_server(plan: &Plan, address: &str) -> bool {
+    let (host, Some(port)) = split_host(address) else { return false };
+    let is_backend = plan.addresses().iter().any(|server| {
+        let mut ports =
+            server.hosts().map(|own| split_host(own).1.unwrap_or(server.default_port()));
+        server.is_local() && ports.contains(&port)
+    });
+    let ip = host.parse::<IpAddr>().unwrap_or(Ipv4Addr::LOCALHOST.into());
+    is_loopback(&host.to_lowercase())
+        && !is_backend
+        && !listeners::at_address(SocketAddr::new(ip, port)).is_empty()
+}

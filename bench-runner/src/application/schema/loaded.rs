@@ -1,0 +1,53 @@
+//! Remembers which parts of a schema a run has loaded into external servers. These keep their tables, so a
+//! resumed run, or another variant, must not create them again.
+
+use std::collections::BTreeSet;
+use std::path::PathBuf;
+
+use anyhow::Result;
+use serde::{Deserialize, Serialize};
+
+use crate::store::run_directory::{read_json, write_json};
+
+/// Its name in the run directory.
+pub(crate) const LOADED_FILE: &str = "schemas.json";
+
+/// A unit of files, or a command.
+#[derive(PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub(super) struct Part {
+    /// The addresses of the external servers, without their logins.
+    pub(super) servers: Vec<String>,
+    /// That of the whole schema.
+    pub(super) checksum: u32,
+    /// Its position in the schema, from 0.
+    pub(super) index: usize,
+}
+
+/// The schemas that a testbed has created.
+#[derive(Default)]
+pub(crate) struct Loaded {
+    /// Their checksums.
+    pub(crate) checksums: BTreeSet<u32>,
+    /// Where the parts on external servers are listed; `None` outside a run.
+    pub(crate) file: Option<PathBuf>,
+}
+
+impl Loaded {
+    fn parts(&self) -> Result<BTreeSet<Part>> {
+        match &self.file {
+            Some(file) if file.exists() => read_json(file),
+            _ => Ok(BTreeSet::new()),
+        }
+    }
+
+    pub(super) fn has(&self, part: &Part) -> Result<bool> {
+        Ok(self.parts()?.contains(part))
+    }
+
+    pub(super) fn add(&self, part: Part) -> Result<()> {
+        let Some(file) = &self.file else { return Ok(()) };
+        let mut parts = self.parts()?;
+        parts.insert(part);
+        write_json(file, &parts)
+    }
+}

@@ -1,0 +1,133 @@
+//! Loads the files of a schema, and runs its commands.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use anyhow::{Result, anyhow, bail};
+use regex::Regex;
+use results::text::message::text;
+use server_setup::port::free_port;
+use strategies::clock::Moment;
+use strategies::internal::sql::Lexer;
+use strategies::sql::dialect::Dialect;
+use strategies::strategy::BackendKind;
+use tokio::time::sleep;
+
+use crate::application::account::Account;
+use crate::application::process::launch::Launch;
+use crate::application::process::routes::Routes;
+use crate::application::schema::client;
+use crate::application::schema::dump::Dump;
+use crate::application::schema::script::Script;
+use crate::application::stores::Stores;
+use crate::drivers::process::DriverExit;
+
+/// Loads `dumps` on one connection, and returns the backend that they have reached.
+pub(super) async fn load(
+    launch: &Launch,
+    stores: &Stores,
+    dumps: &[Dump],
+    accounts: &BTreeMap<BackendKind, Account>,
+) -> Result<BackendKind> {
+    let (backend, account) =
+        accounts.first_key_value().ok_or_else(|| anyhow!("there is no SQL server"))?;
+    let managed = launch.managed.contains(backend).then_some(account);
+    match send(launch, stores, dumps, managed).await {
+        Ok(()) => Ok(*backend),
+        Err(error) if managed.is_some() => Err(with_missing_database(error)),
+        Err(error) => Err(error),
+    }
+}
+
+/// Adds the remedy to an `error` about a database that a file names and does not create.
+fn with_missing_database(error: anyhow::Error) -> anyhow::Error {
+    let unknown = Regex::new(r"Unknown database '([\w-]+)'").expect("the pattern is a constant");
+    let why = error.to_string();
+    match unknown.captures(&why) {
+        Some(groups) => {
+            let line = format!("database: {{ name: {} }}", &groups[1]);
+            anyhow!(text!("app-schema-needs-database", why, line))
+        }
+        None => error,
+    }
+}
+
+/// Sends `dumps` to the database of the `managed` account if there is one, or else to that of the address.
+async fn send(
+    launch: &Launch,
+    stores: &Stores,
+    dumps: &[Dump],
+    managed: Option<&Account>,
+) -> Result<()> {
+    let address = managed.unwrap_or(&Account::default()).in_database(stores.address(None)?);
+    let session = Stores::open(&address).await?;
+    let is_mysql = session.dialect() == Dialect::MySql;
+
+    let mut collations = BTreeSet::new();
+    if is_mysql {
+        let known =
+            session.query("SELECT collation_name FROM information_schema.collations").await?;
+        collations.extend(known.rows.concat());
+    }
+    let lexer = if is_mysql { Lexer::MySql } else { Lexer::Postgres };
+    let created = managed.and_then(|account| account.database.as_deref());
+    let mut script = Script::default();
+    for dump in dumps {
+        script.push(lexer, &dump.path, dump.adapted(session.dialect(), &collations, created));
+    }
+
+    // A file can make psql run programs, which only a scenario with a command is allowed to.
+    let suits_client = if is_mysql {
+        !dumps.iter().any(Dump::has_bare_routine)
+    } else {
+        launch.application.commands().next().is_some()
+    };
+    let Some(client) = client::find(&address).filter(|_| suits_client) else {
+        let sent = async { anyhow::Ok(session.query(str::from_utf8(&script.sql)?).await?) }.await;
+        return sent.map(drop).map_err(|error| {
+            anyhow!(text!(
+                "app-schema-without-client",
+                path = script.paths(),
+                error = stores.shown(&error)
+            ))
+        });
+    };
+
+    // A dump with one INSERT for each row would wait for as many log syncs.
+    let set_syncs = async |level: u8| {
+        if is_mysql && managed.is_some() {
+            session.query(&format!("SET GLOBAL innodb_flush_log_at_trx_commit = {level}")).await?;
+        }
+        anyhow::Ok(())
+    };
+    set_syncs(0).await?;
+    client::load(client, &script, &launch.mask).await.and(set_syncs(1).await)
+}
+
+/// Runs `command` to its end, and returns the backends whose proxies it has connected to.
+pub(super) async fn run(
+    launch: &Launch,
+    stores: Stores,
+    command: &[String],
+) -> Result<Vec<BackendKind>> {
+    let routes = Routes::open(0, launch, stores.addresses)?;
+    let process = routes.spawn(launch, command, free_port()?, "schema")?;
+    let deadline = Moment::now() + launch.application.start_timeout.0;
+    while process.ended().is_none() && Moment::now() < deadline {
+        sleep(Duration::from_millis(20)).await;
+    }
+
+    let name = &command[0];
+    let path = process.log.display();
+    let problem = match process.ended() {
+        Some(DriverExit::Code(0)) => {
+            // It may have ignored a denial, and must not count as done then.
+            launch.ensure_no_denial()?;
+            let silent: Vec<_> = routes.silent_backends().collect();
+            return Ok(routes.backends().filter(|backend| !silent.contains(backend)).collect());
+        }
+        Some(what) => text!("app-schema-command-failed", name, what, path),
+        None => text!("app-schema-command-late", name, path),
+    };
+    bail!(problem + &process.logged_errors().await)
+}

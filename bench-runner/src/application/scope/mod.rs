@@ -1,0 +1,210 @@
+//! Keeps the statements of a scenario in the databases that it was given.
+//!
+//! Before anything starts, `mysql`, `postgres` and `redis` list the databases that the files and statements
+//! for an external server select or change. One that is neither in its address nor in `other-databases` is
+//! rejected. This guards against accidents: a name that is computed on the server is not seen.
+
+mod mysql;
+mod postgres;
+mod reach;
+mod reader;
+mod redis;
+#[cfg(test)]
+mod tests;
+
+use std::collections::BTreeSet;
+use std::path::Path;
+
+use anyhow::{Result, bail, ensure};
+use itertools::Itertools as _;
+use results::text::message::text;
+use strategies::internal::application::{Application, SchemaStep, Syntax, fill};
+use strategies::net::address::decode;
+use strategies::sql::dialect::Dialect;
+use strategies::strategy::{BackendKind, ServerAddress};
+use workloads::internal::Statement;
+
+use self::reach::{Reach, Target};
+use crate::application::schema::dump::Dump;
+use crate::application::schema::{migrations, redis_statement};
+use crate::plan::Plan;
+use crate::plan::resolved::ResolvedCell;
+
+/// psql includes files to this depth at most, unless they include each other.
+const INCLUDES_MAX: usize = 16;
+
+/// An external server, and its databases that a run writes to.
+#[derive(PartialEq, Eq)]
+pub(crate) struct Written {
+    pub(crate) backend: BackendKind,
+    pub(crate) address: ServerAddress,
+    pub(crate) databases: BTreeSet<String>,
+}
+
+/// The file that a plan was read from.
+#[derive(Clone, Copy)]
+pub(crate) struct ScenarioFile<'a> {
+    pub(crate) path: &'a str,
+    pub(crate) text: &'a str,
+}
+
+impl ScenarioFile<'_> {
+    /// Where the `line` of `statement` is written. YAML may have escaped or folded it, and then only its option is known.
+    fn place(self, statement: &Statement, line: usize) -> String {
+        let wanted = statement.text.lines().nth(line - 1).unwrap_or_default().trim();
+        let found = self
+            .text
+            .lines()
+            .position(|written| !written.trim_start().starts_with('#') && written.contains(wanted));
+        let number = found.map(|index| format!(":{}", index + 1)).unwrap_or_default();
+        format!("{}{number} (`{}`)", self.path, statement.option)
+    }
+}
+
+/// Follows the statements of one application on one external server.
+struct Scope<'a> {
+    application: &'a Application,
+    written: &'a mut Written,
+}
+
+/// The database in `address`, or else the default of its product.
+fn own_database(address: &ServerAddress) -> String {
+    let named = if address.socket().is_some() && Dialect::of(address).is_none() {
+        address.option("db").unwrap_or_default()
+    } else {
+        decode(address.path())
+    };
+    match Dialect::of(address) {
+        None if named.is_empty() => "0".to_owned(),
+        Some(Dialect::Postgres) if named.is_empty() => address.login().0.unwrap_or_default(),
+        _ => named,
+    }
+}
+
+/// The databases on external servers that `plan` writes to. Fails if one was not given to it.
+pub(crate) fn check(plan: &Plan, scenario: ScenarioFile<'_>) -> Result<Vec<Written>> {
+    let mut all: Vec<Written> = Vec::new();
+    let mut checked_schemas = Vec::new();
+    for cell in plan.resolved() {
+        for (backend, address) in external_servers(plan, &cell) {
+            let known =
+                all.iter().position(|other| other.backend == backend && other.address == address);
+            let index = known.unwrap_or(all.len());
+            if known.is_none() {
+                let databases = [own_database(&address)].into();
+                all.push(Written { backend, address, databases });
+            }
+
+            let Some((application, workload)) = cell.application() else { continue };
+            let mut scope = Scope { application, written: &mut all[index] };
+            // Many cells share a schema, which may be large.
+            if !checked_schemas.contains(&(index, application.clone())) {
+                scope.schema(scenario)?;
+                checked_schemas.push((index, application.clone()));
+            }
+            for statement in &workload.statements {
+                scope.statement(statement, scenario)?;
+            }
+        }
+    }
+    Ok(all)
+}
+
+/// The external servers on which `cell` writes to a database: those of an application, and those with its tables.
+fn external_servers(plan: &Plan, cell: &ResolvedCell) -> Vec<(BackendKind, ServerAddress)> {
+    let mut servers = Vec::new();
+    for (kind, spec) in plan.backends_of(cell).specs() {
+        let Some(server) = spec.external().first() else { continue };
+        let has_databases = kind == BackendKind::Redis || Dialect::of(&server.address).is_some();
+        let is_of_application = cell.application().is_some() && cell.uses(kind);
+        if has_databases && (is_of_application || cell.has_tables_on(kind)) {
+            servers.push((kind, server.address.clone()));
+        }
+    }
+    servers
+}
+
+impl Scope<'_> {
+    fn schema(&mut self, scenario: ScenarioFile<'_>) -> Result<()> {
+        for step in self.application.schema() {
+            match step {
+                // A missing file is reported elsewhere.
+                SchemaStep::Path(path) if self.written.backend != BackendKind::Redis => {
+                    for file in migrations::units(path).unwrap_or_default().concat().iter().unique()
+                    {
+                        self.file(file, 0)?;
+                    }
+                }
+                SchemaStep::Redis { redis } => self.statement(&redis_statement(redis), scenario)?,
+                _ => {}
+            }
+        }
+        Ok(())
+    }
+
+    /// The file at `path`, which is included at this `depth`.
+    fn file(&mut self, path: &Path, depth: usize) -> Result<()> {
+        ensure!(depth < INCLUDES_MAX, text!("app-schema-includes-itself", path = path.display()));
+        let dump = Dump::read(path)?;
+        for Reach { line, target } in self.reaches(&dump.readable()) {
+            match target {
+                Target::Database(name) => self.admit(name, || format!("{}:{line}", dump.path))?,
+                Target::File { path: included, is_relative } => {
+                    // The first file is passed on standard input, so its directory is the current one.
+                    let directory = path.parent().filter(|_| is_relative && depth > 0);
+                    self.file(&directory.unwrap_or(Path::new("")).join(included), depth + 1)?;
+                }
+            }
+        }
+        Ok(())
+    }
+
+    fn statement(&mut self, statement: &Statement, scenario: ScenarioFile<'_>) -> Result<()> {
+        let backend = self.written.backend;
+        let is_for_it =
+            statement.backend.map_or(backend != BackendKind::Redis, |own| own == backend);
+        if !is_for_it {
+            return Ok(());
+        }
+
+        let reaches = if backend == BackendKind::Redis {
+            redis::reaches(&statement.words)
+        } else {
+            self.reaches(fill(&statement.text, Syntax::Plain, |_| "N".into()).as_bytes())
+        };
+        for Reach { line, target } in reaches {
+            if let Target::Database(name) = target {
+                self.admit(name, || scenario.place(statement, line))?;
+            }
+        }
+        Ok(())
+    }
+
+    fn reaches(&self, sql: &[u8]) -> Vec<Reach> {
+        if self.written.backend == BackendKind::MYSQL {
+            mysql::reaches(sql)
+        } else {
+            postgres::reaches(sql)
+        }
+    }
+
+    /// Notes that a statement at `place` reaches the database `name`, or fails if it may not.
+    fn admit(&mut self, name: String, place: impl Fn() -> String) -> Result<()> {
+        let Written { backend, address, databases } = &mut *self.written;
+        let own = own_database(address);
+        if name == own || self.application.may_write(&name) {
+            databases.insert(name);
+            return Ok(());
+        }
+
+        let allowed = self.application.other_databases.iter().chain([&name]);
+        let line =
+            format!("other-databases: [{}]", allowed.map(|name| format!("{name:?}")).join(", "));
+        let place = place();
+        let backend = backend.backend_name();
+        if name == "*" {
+            bail!(text!("app-any-database", place, backend, address, own, line));
+        }
+        bail!(text!("app-other-database", place, name, backend, address, own, line))
+    }
+}
