@@ -34,9 +34,23 @@ explore-trouble = exploring { $lock }, { $what }
 init-wrote = wrote { $path }; try: lockbench plan { $path }
 init-read-project = filled in `app` from this project; the replies, tables and columns in `http-sale` are examples to replace
 init-build-first = { $path } does not exist yet; build it with `{ $command }`
-init-set-variables = the secrets of the request were not saved; set these environment variables to their values: { $names }
+init-set-variables = the secrets of the request were not saved; set these environment variables to their values, without URL encoding, and in Base64 after `Basic`: { $names }
 init-name-the-item = the item was not recognised in the request; write { $variable } in its place
 init-one-user = the request is that of one user; for many users and for `per-user`, add `login`, `each-user` or `users`
+init-replaced-values = these values of the request became variables: { $names }
+init-headers-left-out = these headers of the browser were left out; add them to `headers` if the application checks them: { $names }
+init-ignored-options = these options of curl were ignored: { $names }
+init-url-range = curl takes the brackets or braces in this URL for several URLs; they were kept as text
+init-shell-variable = the command has a variable of the shell, which was kept as text; check the request
+init-no-project = there is no Maven or Gradle project in this directory, so `command`, `env` and `schema` are examples to replace
+init-other-project = { $path } belongs to a { $kind } project, and init reads only Maven and Gradle; `command`, `env` and `schema` are examples to replace
+init-not-spring = this project does not seem to use Spring Boot, whose options `command` and `env` have; pass the port and the addresses as your framework expects them
+init-several-modules = the application in { $path } was chosen; for another, run init in its directory: { $names }
+init-jar-unknown = the build computes the name of its jar, so { $path } is a guess; build it with `{ $command }`, and correct `command`
+init-file-unread = could not read { $path }, so its settings were not replaced; correct the file, or add them to `env`
+init-profile-unknown = the active profile is chosen by the build or the environment, so the settings of these profiles were not read; check them against `env`: { $names }
+init-settings-kept = these settings were not replaced, so the application may try to reach their servers, which `isolate` denies. Turn them off or replace them in `env`, or list their servers in `allow`: { $names }
+init-database-replaced = { $name } is for another database, and was replaced by { $product } with its driver; check the settings that depend on it, such as the dialect
 clean-done = aborted: { $count ->
     [one] { $count } trial
    *[other] { $count } trials

@@ -2,6 +2,8 @@
 
 mod application;
 mod curl;
+mod doubts;
+mod jar;
 mod project;
 mod spring;
 
@@ -12,11 +14,12 @@ use anyhow::Context as _;
 use results::text::escape::shell;
 use results::text::message::text;
 
+use self::application::Remarks;
 use crate::cli::arguments::InitArgs;
 use crate::cli::flags::InitFlags;
 use crate::cli::usage::Misuse;
 use crate::exit::Exit;
-use crate::os::terminal::tell;
+use crate::os::terminal::{tell, warn};
 use crate::scenario::builtin;
 
 /// The default starter scenario, which documents every key in comments.
@@ -37,14 +40,14 @@ pub(crate) fn run_with(
 ) -> anyhow::Result<Exit> {
     let from = args.from.as_deref().or(curl.as_ref().map(|_| APPLICATION));
     let mut text = from.map_or(Ok(FIRST), builtin::find)?.to_owned();
-    let notes = match (from, curl) {
+    let Remarks { notes, warnings } = match (from, curl) {
         (Some(APPLICATION), _) => application::fill_in(&mut text, curl.as_deref())?,
         (_, Some(_)) => {
             return Err(
                 Misuse("--curl is for an application; use it with --from app".into()).into()
             );
         }
-        _ => Vec::new(),
+        _ => Remarks::default(),
     };
     let path = shell(args.path.display());
     let mut file = match OpenOptions::new().write(true).create_new(true).open(&args.path) {
@@ -55,6 +58,9 @@ pub(crate) fn run_with(
         Err(error) => return Err(Misuse(format!("could not create {path}: {error}")).into()),
     };
     file.write_all(text.as_bytes()).with_context(|| format!("could not write {path}"))?;
+    for warning in &warnings {
+        warn(warning);
+    }
     if !quiet {
         for note in &notes {
             tell(note);

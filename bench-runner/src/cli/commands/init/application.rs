@@ -6,47 +6,62 @@ use results::text::message::text;
 use serde_json::{Map, Value};
 
 use super::curl::Copied;
+use super::doubts;
+use super::jar::Jar;
 use super::project::{Project, pattern};
 use super::spring;
 
-/// Edits `scenario`, and returns what the user has to do next.
-pub(super) fn fill_in(scenario: &mut String, curl: Option<&str>) -> Result<Vec<String>> {
-    let mut notes = Vec::new();
-    if let Some(project) = Project::read() {
-        replace_options(scenario, "- app:\n", &spring::options(&project))?;
-        if let Some(prefix) = project
-            .properties
-            .get("server.servlet.context-path")
-            .filter(|path| pattern(r"^[\w/-]+$").is_match(path))
-        {
-            *scenario =
-                scenario.replace("POST /", &format!("POST {}/", prefix.trim_end_matches('/')));
-        }
-        let (command, jar) = project.jar();
-        notes.push(text!("init-read-project"));
-        notes.extend(
-            (!jar.is_file()).then(|| text!("init-build-first", path = jar.display(), command)),
-        );
+/// What `init` has to say about a scenario.
+#[derive(Default)]
+pub(super) struct Remarks {
+    /// What the user has to do next.
+    pub(super) notes: Vec<String>,
+    /// What was not understood, or was changed.
+    pub(super) warnings: Vec<String>,
+}
+
+/// Edits `scenario`.
+pub(super) fn fill_in(scenario: &mut String, curl: Option<&str>) -> Result<Remarks> {
+    let mut remarks = Remarks::default();
+    match Project::read() {
+        Some(project) => take_project(scenario, &project, &mut remarks)?,
+        None => remarks.warnings.push(doubts::other_project()),
     }
-    if let Some(command) = curl {
-        let command = if command == "-" {
-            std::io::read_to_string(std::io::stdin())?
-        } else {
-            command.to_owned()
-        };
-        let Copied { options, secrets, names_item } = Copied::parse(&command)?;
-        replace_options(scenario, "- http-sale:\n", &options)?;
-        notes.extend(
-            (!secrets.is_empty())
-                .then(|| text!("init-set-variables", names = secrets.iter().join(", "))),
-        );
-        notes.extend((!names_item).then(|| text!("init-name-the-item", variable = "{{item}}")));
-        if !Value::from(options).to_string().contains("{{user}}") {
-            *scenario = scenario.replace("per-user: 1  ", "# per-user: 1");
-            notes.push(text!("init-one-user"));
-        }
+
+    let command = match curl {
+        None => return Ok(remarks),
+        Some("-") => std::io::read_to_string(std::io::stdin())?,
+        Some(command) => command.to_owned(),
+    };
+    let Copied { options, warnings } = Copied::parse(&command)?;
+    replace_options(scenario, "- http-sale:\n", &options)?;
+    remarks.warnings.extend(warnings);
+    if !Value::from(options).to_string().contains("{{user}}") {
+        *scenario = scenario.replace("per-user: 1  ", "# per-user: 1");
+        remarks.notes.push(text!("init-one-user"));
     }
-    Ok(notes)
+    Ok(remarks)
+}
+
+fn take_project(scenario: &mut String, project: &Project, remarks: &mut Remarks) -> Result<()> {
+    let jar = Jar::of(project);
+    let options = spring::options(project, &jar.path);
+    replace_options(scenario, "- app:\n", &options)?;
+
+    let context_path = project.properties.get("server.servlet.context-path");
+    if let Some(prefix) = context_path.filter(|path| pattern(r"^[\w/-]+$").is_match(path)) {
+        *scenario = scenario.replace("POST /", &format!("POST {}/", prefix.trim_end_matches('/')));
+    }
+
+    remarks.notes.push(text!("init-read-project"));
+    let path = jar.path.display();
+    if jar.is_guessed {
+        remarks.warnings.push(text!("init-jar-unknown", path, command = jar.command));
+    } else if !jar.path.is_file() {
+        remarks.notes.push(text!("init-build-first", path, command = jar.command));
+    }
+    remarks.warnings.extend(doubts::of(project, &options));
+    Ok(())
 }
 
 /// Puts `options` in the place of the lines from `heading` to the next empty one.
@@ -83,6 +98,10 @@ fn flow(value: &Value) -> String {
     match value {
         Value::Object(fields) => format!("{{ {} }}", entries(fields).join(", ")),
         Value::Array(items) => format!("[{}]", items.iter().map(flow).join(", ")),
+        // JSON as text is easier to read without escapes.
+        Value::String(text) if text.contains('"') && !text.contains(char::is_control) => {
+            format!("'{}'", text.replace('\'', "''"))
+        }
         scalar => scalar.to_string(),
     }
 }

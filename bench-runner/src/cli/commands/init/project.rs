@@ -16,15 +16,21 @@ const SKIPPED: [&str; 6] = ["target", "build", "test", "node_modules", "runs", "
 const EXTENSIONS: [&str; 11] =
     ["xml", "gradle", "kts", "toml", "java", "kt", "yml", "yaml", "properties", "json", "sql"];
 
+/// The names of the files of Spring properties, without a profile. The later takes precedence.
+const STEMS: [&str; 2] = ["bootstrap", "application"];
+
 /// How much is read of each file.
 const BYTES_MAX: u64 = 1 << 18;
 
 pub(super) struct Project {
-    files: BTreeMap<PathBuf, String>,
+    /// Their texts, without comments.
+    pub(super) files: BTreeMap<PathBuf, String>,
     /// The directory of the module with the main class.
-    module: PathBuf,
+    pub(super) module: PathBuf,
     /// Its Spring properties, with those of its active profiles.
     pub(super) properties: BTreeMap<String, String>,
+    /// The files with such properties that could not be parsed.
+    pub(super) unread: Vec<PathBuf>,
 }
 
 pub(super) fn pattern(text: &str) -> Regex {
@@ -32,16 +38,31 @@ pub(super) fn pattern(text: &str) -> Regex {
 }
 
 /// The first group of the first match of `regex` in `text`.
-fn find<'a>(regex: &str, text: &'a str) -> Option<&'a str> {
+pub(super) fn find<'a>(regex: &str, text: &'a str) -> Option<&'a str> {
     Some(pattern(regex).captures(text)?.get(1)?.as_str())
 }
 
-fn name_of(path: &Path) -> &str {
+pub(super) fn name_of(path: &Path) -> &str {
     path.file_name().and_then(|name| name.to_str()).unwrap_or_default()
 }
 
-fn has_extension(path: &Path, extensions: &[&str]) -> bool {
+pub(super) fn has_extension(path: &Path, extensions: &[&str]) -> bool {
     path.extension().is_some_and(|own| extensions.iter().any(|other| own == *other))
+}
+
+/// The directories of the modules among `files` that have a main class.
+pub(super) fn modules(files: &BTreeMap<PathBuf, String>) -> Vec<PathBuf> {
+    let mains = files.iter().filter(|(_, text)| text.contains("@SpringBootApplication"));
+    mains
+        .map(|(path, _)| path.iter().take_while(|part| *part != "src").collect())
+        .unique()
+        .collect()
+}
+
+/// Whether Spring reads properties from the file at `path`.
+fn is_of_spring(path: &Path) -> bool {
+    has_extension(path, &["yml", "yaml", "properties"])
+        && STEMS.iter().any(|stem| name_of(path).starts_with(stem))
 }
 
 impl Project {
@@ -70,37 +91,82 @@ impl Project {
                 ))
             })
             .collect();
-        let main = files.iter().find(|(_, text)| text.contains("@SpringBootApplication"));
-        let module = main
-            .into_iter()
-            .flat_map(|(path, _)| path.iter().take_while(|part| *part != "src"))
-            .collect();
-        let mut project = Self { files, module, properties: BTreeMap::new() };
-        project.read_properties("application");
+        let module = modules(&files).into_iter().next().unwrap_or_default();
+
+        let mut project = Self { files, module, properties: BTreeMap::new(), unread: Vec::new() };
+        for stem in STEMS {
+            project.read_properties(stem);
+        }
         for profile in project.profiles() {
-            project.read_properties(&format!("application-{profile}"));
+            for stem in STEMS {
+                project.read_properties(&format!("{stem}-{profile}"));
+            }
         }
         Some(project)
     }
 
-    fn profiles(&self) -> Vec<String> {
-        let active = self.properties.get("spring.profiles.active").map_or("", String::as_str);
-        // A placeholder counts with its default.
-        active.split([',', ' ', ':', '}']).map(str::to_owned).collect()
+    /// The values of the property `name`, which may be a list. A placeholder counts with its default.
+    fn listed(&self, name: &str) -> Vec<String> {
+        let own = self.properties.iter().filter(|(own, _)| own.split('[').next() == Some(name));
+        let placeholder = pattern(r"\$\{[^:}]*:([^}]*)\}");
+        let values = own.map(|(_, value)| placeholder.replace_all(value, "$1")).join(",");
+        values.split([',', ' ']).filter(|value| !value.is_empty()).map(str::to_owned).collect()
+    }
+
+    /// The active profiles, with the one that takes precedence last.
+    pub(super) fn profiles(&self) -> Vec<String> {
+        let mut chosen =
+            [self.listed("spring.profiles.include"), self.listed("spring.profiles.active")]
+                .concat();
+        if chosen.is_empty() {
+            chosen = self.listed("spring.profiles.default");
+        }
+        if chosen.is_empty() {
+            chosen.push("default".to_owned());
+        }
+
+        let mut profiles = Vec::new();
+        while !chosen.is_empty() {
+            let profile = chosen.remove(0);
+            if !profiles.contains(&profile) {
+                chosen.splice(..0, self.listed(&format!("spring.profiles.group.{profile}")));
+                profiles.push(profile);
+            }
+        }
+        profiles
+    }
+
+    /// Its files of Spring properties, each with its name before the extension.
+    pub(super) fn settings_files(&self) -> impl Iterator<Item = (&Path, &str)> {
+        let own =
+            self.files.keys().filter(|path| path.starts_with(&self.module) && is_of_spring(path));
+        own.filter_map(|path| Some((&**path, path.file_stem()?.to_str()?)))
     }
 
     fn read_properties(&mut self, stem: &str) {
-        let own = self.files.iter().filter(|(path, _)| {
-            path.starts_with(&self.module) && path.file_stem().is_some_and(|own| own == stem)
-        });
-        for document in
-            own.flat_map(|(path, text)| spring_properties(name_of(path), text)).collect_vec()
-        {
-            let profile = document
-                .get("spring.config.activate.on-profile")
-                .or(document.get("spring.profiles"));
-            if profile.is_none_or(|name| self.profiles().contains(name)) {
-                self.properties.extend(document);
+        let own =
+            self.settings_files().filter(|(_, own)| *own == stem).map(|(path, _)| path.to_owned());
+        for path in own.collect_vec() {
+            // YAML reserves the sign with which Maven marks what it fills in.
+            let text =
+                pattern(r"(?m)(:\s+)(@[\w.-]+@)\s*$").replace_all(&self.files[&path], "$1'$2'");
+            let documents = spring_properties(name_of(&path), &text).collect_vec();
+            if documents.is_empty() && !text.trim().is_empty() {
+                self.unread.push(path);
+            }
+
+            for document in documents {
+                let condition = document
+                    .get("spring.config.activate.on-profile")
+                    .or(document.get("spring.profiles"));
+                let is_active = |names: &String| {
+                    names
+                        .split([',', '|', ' '])
+                        .any(|name| self.profiles().iter().any(|own| own == name))
+                };
+                if condition.is_none_or(is_active) {
+                    self.properties.extend(document);
+                }
             }
         }
     }
@@ -120,44 +186,8 @@ impl Project {
         find(regex, &self.build())?.parse().ok()
     }
 
-    /// The command that builds it, and the path of its jar: the largest that exists, or else the declared one.
-    pub(super) fn jar(&self) -> (&'static str, PathBuf) {
-        let pom = self.files.get(&self.module.join("pom.xml"));
-        let (command, folder) = if pom.is_some() {
-            ("mvn package", "target")
-        } else {
-            ("gradle bootJar", "build/libs")
-        };
-        let folder = self.module.join(folder);
-        let jars = std::fs::read_dir(&folder)
-            .into_iter()
-            .flatten()
-            .flatten()
-            .map(|entry| entry.path())
-            .filter(|path| has_extension(path, &["jar", "war"]));
-        let built = jars.max_by_key(|path| path.metadata().map_or(0, |file| file.len()));
-        (
-            command,
-            built.unwrap_or_else(|| {
-                folder.join(pom.map_or_else(|| self.gradle_name(), |pom| maven_name(pom)) + ".jar")
-            }),
-        )
-    }
-
-    fn gradle_name(&self) -> String {
-        let (build, directory) =
-            (self.build(), std::env::current_dir().unwrap_or_default().join(&self.module));
-        let settings = self.files.iter().find(|(path, _)| {
-            name_of(path).starts_with("settings.gradle") && self.module.as_os_str().is_empty()
-        });
-        let name = settings
-            .and_then(|(_, text)| find(r#"rootProject.name\s*=\s*['"]([^'"]+)"#, text))
-            .unwrap_or(name_of(&directory));
-        [name].into_iter().chain(find(r#"(?m)^\s*version[\s=]+['"]?([\w.-]+)"#, &build)).join("-")
-    }
-
-    /// The SQL files and directories of migrations that create its tables; none if it runs them itself.
-    pub(super) fn schema(&self) -> Vec<&Path> {
+    /// The SQL files and directories of migrations that create its tables in `product`; none if it runs them itself.
+    pub(super) fn schema(&self, product: &str) -> Vec<&Path> {
         let is_set = |name: &str, value| {
             self.properties.get(name).is_some_and(|own| own.eq_ignore_ascii_case(value))
         };
@@ -173,12 +203,20 @@ impl Project {
         {
             return Vec::new();
         }
-        let (table, migration) =
-            (pattern(r"(?i)CREATE TABLE (?:IF NOT EXISTS )?\W?([\w.]+)"), pattern(r"^V?\d+[._-]"));
+
+        let table = pattern(r"(?i)CREATE TABLE (?:IF NOT EXISTS )?\W?([\w.]+)");
+        let migration = pattern(r"^[VB]?\d+[._-]");
+        // A project may have its schema for several products, each in a file or directory with that name.
+        let names_product =
+            pattern(r"(?i)(?:^|[^a-z])(h2|hsqldb|oracle|sqlite|sqlserver|mysql|postgres)");
+        let is_for_other = |path: &Path| {
+            let path = path.to_string_lossy().to_lowercase();
+            names_product.is_match(&path) && !path.contains(product)
+        };
         let scripts = self
             .files
             .iter()
-            .filter(|(path, _)| has_extension(path, &["sql"]) && !name_of(path).contains("h2"));
+            .filter(|(path, _)| has_extension(path, &["sql"]) && !is_for_other(path));
         // A project often has several copies of its dump.
         let creating = scripts
             .filter_map(|(path, text)| Some((path, table.captures(text)?.get(1)?.as_str())))
@@ -195,23 +233,20 @@ impl Project {
 
     /// The texts that no Spring property overrides: its code, and the files of its libraries.
     pub(super) fn sources(&self) -> impl Iterator<Item = &str> {
+        self.source_files().map(|(_, text)| text)
+    }
+
+    /// Like [`Self::sources`], with their paths.
+    pub(super) fn source_files(&self) -> impl Iterator<Item = (&Path, &str)> {
         let is_source = |path: &Path| {
             path.iter().any(|part| part == "src")
                 && !name_of(path).starts_with("application")
+                && !is_of_spring(path)
                 && !name_of(path).contains("enerator")
         };
-        self.files.iter().filter(move |(path, _)| is_source(path)).map(|(_, text)| &**text)
+        self.files
+            .iter()
+            .filter(move |(path, _)| is_source(path))
+            .map(|(path, text)| (&**path, &**text))
     }
-}
-
-fn maven_name(pom: &str) -> String {
-    let own =
-        pattern(r"(?s)<parent>.*</parent>|<dependencies>.*?</dependencies>|<plugins>.*?</plugins>")
-            .replace_all(pom, "");
-    let element =
-        |name| [&own, pom].into_iter().find_map(|text| find(&format!("<{name}>([^<]+)"), text));
-    let name = element("finalName").unwrap_or("${project.artifactId}-${project.version}");
-    ["artifactId", "version", "name"].into_iter().fold(name.to_owned(), |name, part| {
-        name.replace(&format!("${{project.{part}}}"), element(part).unwrap_or_default())
-    })
 }

@@ -1,6 +1,7 @@
 //! The options of `app` for a Spring Boot project. No password is copied from it.
 
 use std::collections::BTreeMap;
+use std::path::Path;
 
 use itertools::Itertools as _;
 use serde_json::{Map, Value, json};
@@ -15,26 +16,48 @@ fn product_of(scheme: &str) -> &'static Protocol {
     if scheme.starts_with(POSTGRES.product) { &POSTGRES } else { &MYSQL }
 }
 
-pub(super) fn options(project: &Project) -> Map<String, Value> {
-    let properties = database_properties(project).into_iter().chain(redis_properties(project));
-    // Spring also finds a property under its name in upper case.
-    let env: Map<_, _> = properties
-        .map(|(name, value)| (name.to_uppercase().replace(['.', '-'], "_"), value.into()))
-        .collect();
+/// The property of the main database.
+pub(super) const DEFAULT_URL: &str = "spring.datasource.url";
+
+/// Whether a managed server can take the place of the one in this JDBC `url`.
+pub(super) fn is_replaceable_url(url: &str) -> bool {
+    pattern(JDBC).is_match(url)
+}
+
+/// The environment variable under which Spring also finds the property `name`.
+pub(super) fn variable_of(name: &str) -> String {
+    name.to_uppercase().replace(['.', '-'], "_")
+}
+
+/// The product whose variables are in `env`, or else that of the template.
+pub(super) fn database_in(env: &Value) -> &'static str {
+    let is_postgres = env.to_string().contains(&format!("{{{{{}.", POSTGRES.product));
+    if is_postgres { POSTGRES.product } else { MYSQL.product }
+}
+
+pub(super) fn options(project: &Project, jar: &Path) -> Map<String, Value> {
+    let properties =
+        [database_properties(project), reactive_properties(project), redis_properties(project)];
+    let env: Value =
+        properties.concat().into_iter().map(|(name, value)| (variable_of(&name), value)).collect();
     let all = [
         (
             "command",
             json!([
                 "java",
                 "-jar",
-                project.jar().1.to_string_lossy(),
+                jar.to_string_lossy(),
                 "--server.address=127.0.0.1",
                 "--server.port={{port}}"
             ]),
         ),
-        ("env", env.into()),
+        ("env", env.clone()),
+        ("isolate", true.into()),
         ("redirect", json!(redirects(project))),
-        ("schema", project.schema().iter().map(|path| path.to_string_lossy()).collect()),
+        (
+            "schema",
+            project.schema(database_in(&env)).iter().map(|path| path.to_string_lossy()).collect(),
+        ),
     ];
     all.into_iter()
         .filter(|(_, value)| *value != json!({}) && *value != json!([]))
@@ -49,13 +72,15 @@ fn database_properties(project: &Project) -> Vec<(String, String)> {
         .iter()
         .filter_map(|(name, value)| Some((&**name, url.captures(value)?.extract().1)))
         .collect_vec();
+    let mut properties = Vec::new();
     if sources.is_empty() {
         let driver = ["mysql", "mariadb", "postgresql"]
             .into_iter()
             .find(|name| project.build().contains(name));
-        sources.extend(driver.map(|scheme| ("spring.datasource.url", [scheme, ""])));
+        sources.extend(driver.map(|scheme| (DEFAULT_URL, [scheme, ""])));
+        properties.extend(driver.and_then(|scheme| driver_property(project, scheme)));
     }
-    let mut properties = Vec::new();
+
     for (name, [scheme, query]) in sources {
         let variable = |part| format!("{{{{{}.{part}}}}}", product_of(scheme).product);
         let is_replaced = |option: &str| {
@@ -80,6 +105,43 @@ fn database_properties(project: &Project) -> Vec<(String, String)> {
         let prefix = name.rsplit_once('.').unwrap_or_default().0;
         properties.extend([
             (name.to_owned(), [&*start].into_iter().chain(kept).join("&")),
+            (format!("{prefix}.username"), variable("user")),
+            (format!("{prefix}.password"), variable("password")),
+        ]);
+    }
+    properties
+}
+
+/// Replaces the driver that `project` has configured, which may be that of an embedded database.
+fn driver_property(project: &Project, scheme: &str) -> Option<(String, String)> {
+    let configured = pattern(r"(?i)^spring\.datasource\.driver-?class-?name$");
+    project.properties.keys().find(|name| configured.is_match(name))?;
+
+    let class = if *product_of(scheme) == POSTGRES {
+        "org.postgresql.Driver"
+    } else if scheme.starts_with("maria") {
+        "org.mariadb.jdbc.Driver"
+    } else if pattern(r"mysql-connector-java\D{1,40}5\.").is_match(&project.build()) {
+        "com.mysql.jdbc.Driver"
+    } else {
+        "com.mysql.cj.jdbc.Driver"
+    };
+    Some(("spring.datasource.driver-class-name".to_owned(), class.to_owned()))
+}
+
+/// Those of R2DBC.
+fn reactive_properties(project: &Project) -> Vec<(String, String)> {
+    let url = pattern("(r2dbc:(?:pool:)?(mysql|mariadb|postgres(?:ql)?))://");
+    let mut properties = Vec::new();
+    for (name, value) in &project.properties {
+        let Some(groups) = url.captures(value) else { continue };
+        let variable = |part| format!("{{{{{}.{part}}}}}", product_of(&groups[2]).product);
+        let prefix = name.rsplit_once('.').unwrap_or_default().0;
+        properties.extend([
+            (
+                name.clone(),
+                format!("{}://{}/{}", &groups[1], variable("address"), variable("database")),
+            ),
             (format!("{prefix}.username"), variable("user")),
             (format!("{prefix}.password"), variable("password")),
         ]);
@@ -114,6 +176,10 @@ fn redis_properties(project: &Project) -> Vec<(String, String)> {
         if project.properties.get(&database).is_some_and(|number| number != "0") {
             properties.push((database, "0".to_owned()));
         }
+        // A managed Redis has no TLS.
+        let switches = ["ssl", "ssl.enabled"].map(|part| format!("{prefix}.{part}"));
+        let set = switches.into_iter().filter(|name| project.properties.contains_key(name));
+        properties.extend(set.map(|name| (name, "false".to_owned())));
     }
     properties
 }

@@ -1,0 +1,109 @@
+//! Chooses the values of a copied request that become variables: the item, the user, ids of requests, and secrets.
+
+use std::collections::BTreeSet;
+
+use itertools::Itertools as _;
+use regex::Regex;
+
+use crate::cli::commands::init::project::pattern;
+use crate::scenario::syntax::secrets::is_secret_name;
+
+const ITEM: &str =
+    "(?i)^(item|goods?|product|sku|voucher|coupon|seckill|ticket|activity)[-_]?(id|no)?$";
+const USER: &str = "(?i)^(x-)?((user|member|customer|buyer|person)[-_]?(id)?|uid)$";
+const SECRET: &str = "(?i)auth|token|session|[cx]srf|sign(ature)?$|key$|ticket$|^sid$|jwt";
+const UUID: &str = "(?i)idempoten|request[-_]?id|nonce";
+
+pub(super) struct Variables {
+    /// The value that stands for the item. Another id, such as that of a coupon, stays as it is.
+    item: Option<String>,
+    /// The fields that now have a variable of lockbench, as `NAME → VARIABLE`.
+    pub(super) replaced: Vec<String>,
+    /// The environment variables that have taken the place of secrets.
+    pub(super) secrets: BTreeSet<String>,
+    names: Names,
+}
+
+struct Names {
+    item: Regex,
+    user: Regex,
+    secret: Regex,
+    uuid: Regex,
+    /// A long word, which is a secret if it has digits too.
+    opaque: Regex,
+    /// What would be taken for an environment variable.
+    reference: Regex,
+}
+
+impl Variables {
+    pub(super) fn new() -> Self {
+        let names = Names {
+            item: pattern(ITEM),
+            user: pattern(USER),
+            secret: pattern(SECRET),
+            uuid: pattern(UUID),
+            opaque: pattern("[[:word:]+=-]{20,}"),
+            reference: pattern(r"\$\{[[:word:]]+\}"),
+        };
+        Self { item: None, replaced: Vec::new(), secrets: BTreeSet::new(), names }
+    }
+
+    pub(super) const fn has_item(&self) -> bool {
+        self.item.is_some()
+    }
+
+    /// `text` of a path or a body, in which nothing is an environment variable.
+    pub(super) fn literal(&self, text: &str) -> String {
+        self.names.reference.replace_all(text, "$$$0").into_owned()
+    }
+
+    /// The variable that takes the place of `value`, if any. `path` has the name of its field, after those of
+    /// the fields around it.
+    pub(super) fn choose(&mut self, path: &[&str], value: &str) -> Option<String> {
+        if value.is_empty() {
+            return None;
+        }
+        let name = path.last().copied().unwrap_or("body");
+        // 0 means that there is none.
+        let is_id = value.parse::<u64>().is_ok_and(|number| number > 0);
+
+        let variable = if is_id && self.names.item.is_match(name) {
+            if self.item.get_or_insert_with(|| value.to_owned()) != value {
+                return None;
+            }
+            "{{item}}"
+        } else if self.names.user.is_match(name) {
+            "{{user}}"
+        } else if self.names.uuid.is_match(name) {
+            "{{uuid}}"
+        } else {
+            return self.secret(path, value);
+        };
+        self.replaced.push(format!("{name} → {variable}"));
+        Some(variable.to_owned())
+    }
+
+    fn secret(&mut self, path: &[&str], value: &str) -> Option<String> {
+        let names_secret = |name: &&str| is_secret_name(name) || self.names.secret.is_match(name);
+        let has_digits =
+            |word: regex::Match<'_>| word.as_str().matches(char::is_numeric).count() > 2;
+        // Everything within a field such as `token` is a secret too.
+        let first = match path.iter().position(names_secret) {
+            Some(first) => first,
+            None if self.names.opaque.find_iter(value).any(has_digits) => {
+                path.len().saturating_sub(1)
+            }
+            None => return None,
+        };
+
+        let words = ["APP"].iter().chain(&path[first..]).join("_").to_uppercase();
+        let mut variable = words.replace(|sign: char| !sign.is_ascii_alphanumeric(), "_");
+        if self.secrets.contains(&variable) {
+            variable = format!("{variable}_{}", self.secrets.len());
+        }
+        let scheme = ["Bearer ", "Basic "].into_iter().find(|scheme| value.starts_with(scheme));
+        let reference = format!("{}${{{variable}}}", scheme.unwrap_or_default());
+        self.secrets.insert(variable);
+        Some(reference)
+    }
+}
