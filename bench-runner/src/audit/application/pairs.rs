@@ -120,12 +120,15 @@ impl Explorer<'_, '_> {
         };
         let mut case = stage.item_after(0, earlier, self.user).await?;
         stage.prepare_ahead(&mut case, &[wanted(call, 0, user)]).await;
-        let mut requests = Vec::new();
         for _ in 0..2 {
             stage.ask_for(&case, wanted(call, 0, user)).await;
-            requests = stage.settle(&mut case).await?;
+            stage.settle(&mut case).await?;
         }
-        if case.record.broken_invariant(&requests).is_some() {
+
+        // Only an invariant on counts can show that two requests were taken for one.
+        let mut results =
+            case.record.invariants().into_iter().flat_map(|log| log.results.iter().flatten());
+        if results.any(|result| result.uses_counts && !result.rows.is_empty()) {
             stage.merged_calls.borrow_mut().insert(call);
         }
         Ok(())

@@ -66,7 +66,7 @@ pub(super) struct Stage<'a> {
     /// That of a rate limiter, once a check has needed it.
     pub(super) measurement: OnceCell<Rc<Measurement>>,
     /// The commands of a cache's update, once a check has needed them.
-    pub(super) update: OnceCell<Trace>,
+    pub(super) update: tokio::sync::OnceCell<Trace>,
     began: Moment,
     /// When each user last got a reply.
     replied: RefCell<HashMap<u32, Moment>>,
@@ -135,7 +135,7 @@ impl<'a> Stage<'a> {
             running,
             lease: cell.lock.lease.into(),
             measurement: OnceCell::new(),
-            update: OnceCell::new(),
+            update: tokio::sync::OnceCell::new(),
             began: Moment::now(),
             replied: RefCell::default(),
             first_buyer,

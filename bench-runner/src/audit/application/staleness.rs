@@ -193,14 +193,13 @@ impl<'a, 'b> Item<'a, 'b> {
 
 /// The commands of an update that runs alone, with those that follow its reply.
 async fn traced<'a>(stage: &'a Stage<'_>) -> Result<&'a Trace> {
-    if let Some(trace) = stage.update.get() {
-        return Ok(trace);
-    }
-    let item = Item::cached(stage).await?;
-    item.update(0).await;
-    sleep(stage.client.workload.terms.settle()).await;
-    let trace = confirmed(stage, stage.wire.end_recording(), item.case.record.first_item).await?;
-    Ok(stage.update.get_or_init(|| trace))
+    let record = async || {
+        let item = Item::cached(stage).await?;
+        item.update(0).await;
+        sleep(stage.client.workload.terms.settle()).await;
+        confirmed(stage, stage.wire.end_recording(), item.case.record.first_item).await
+    };
+    stage.update.get_or_try_init(record).await
 }
 
 /// The positions of the commands in `trace` that change the cache.
