@@ -4,7 +4,7 @@ use regex::{Captures, Regex};
 
 use super::tree::{File, expect_none, files, lines_with_word, without_tests};
 
-/// Longest file, tests not counted.
+/// Longest file, in lines of code. Blank lines, comments and tests are not counted.
 const LINES_MAX: usize = 400;
 
 /// Longest line, strings and comments not counted. It exceeds the width of rustfmt, which does not
@@ -31,13 +31,14 @@ const MACHINE_PATHS: [&str; 3] =
     [concat!("/wo", "rk/"), concat!("/ro", "ot/"), concat!("/tm", "p/wt")];
 
 fn too_long(file: &File) -> Option<String> {
-    let lines = without_tests(&file.text).lines().count();
-    (lines > LINES_MAX).then(|| {
-        format!(
-            "{}: {lines} lines, at most {LINES_MAX} (tests not counted): split it by nouns",
-            file.path
-        )
-    })
+    let is_code = |line: &&str| !line.is_empty() && !line.starts_with("//");
+    let lines = without_tests(&file.text).lines().map(str::trim).filter(is_code).count();
+    if lines <= LINES_MAX {
+        return None;
+    }
+
+    let remedy = "move one of its jobs to a file of its own, and do not compress the code";
+    Some(format!("{}: {lines} lines of code, at most {LINES_MAX}: {remedy}", file.path))
 }
 
 fn too_wide(file: &File, not_code: &Regex) -> Vec<String> {
@@ -100,7 +101,8 @@ fn files_stay_short() {
 
 #[test]
 fn code_lines_stay_narrow() {
-    let (files, not_code) = (files(), Regex::new(NOT_CODE).unwrap());
+    let files = files();
+    let not_code = Regex::new(NOT_CODE).unwrap();
     // The lists of released items have one line per item, and are never edited.
     let sources =
         files.iter().filter(|it| it.has_extension(&["rs"]) && !it.path.contains("/released_"));
@@ -132,7 +134,7 @@ fn file(path: &str, text: impl Into<String>) -> File {
 
 #[test]
 fn length_counts_code_only() {
-    let code = "x\n".repeat(400);
+    let code = "/// Documented.\nx\n\n    // Explained.\n".repeat(400);
     assert_eq!(
         too_long(&file("a.rs", format!("{code}#[cfg(test)]\nmod tests {{\n{code}}}"))),
         None
