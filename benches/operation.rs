@@ -74,8 +74,13 @@ async fn time_operations(operations: u64) -> Duration {
     let begin = Moment::now();
     for sequence in 0..operations {
         let Moment(now) = Moment::now();
-        let (id, attempt) = (OpId::new(0, sequence), Attempt::First);
-        let (arrival, key, intended, released, taken) = (sequence, 0, now, now, now);
+        let id = OpId::new(0, sequence);
+        let attempt = Attempt::First;
+        let arrival = sequence;
+        let key = 0;
+        let intended = now;
+        let released = now;
+        let taken = now;
         let op = Op { id, arrival, attempt, key, intended, released, taken };
         perform(&*workload, &op, &mut session, Cancel { stop: &stop, slot: 0 }).await;
     }

@@ -76,7 +76,8 @@ impl links::Links {
         plan: &crate::plan::Plan,
         servers: Vec<(String, strategies::strategy::ServerAddress)>,
     ) -> anyhow::Result<Self> {
-        let (mut all, ping) = (Self::default(), crate::backends::catalog::ping);
+        let mut all = Self::default();
+        let ping = crate::backends::catalog::ping;
         let upstreams = links::Upstreams { servers: &servers, redirect: false, ping };
         all.add(supervisor, &links::LinkPlan::of(plan), upstreams).await?;
         Ok(all)

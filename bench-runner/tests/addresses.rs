@@ -33,7 +33,8 @@ fn errors((backend, strategy): (&str, &str), address: &str) -> Option<String> {
 
 /// Plans a scenario that has `address` in its text. The error is what the user sees.
 fn plan((backend, strategy): (&str, &str), address: &str, has_tls: bool) -> Result<Plan, String> {
-    let (address, tls) = (json!(address), if has_tls { "tls: {}" } else { "" });
+    let address = json!(address);
+    let tls = if has_tls { "tls: {}" } else { "" };
     let text = format!(
         "name: a\nstrategies: [{strategy}]\nworkloads: [lock-only]\nbackends:\n  {backend}:\n    \
          address: {address}\n    ceiling: {{ operations: 9000/s, connections: 99 }}\n    {tls}\n"

@@ -31,7 +31,8 @@ fn strategy(fault: &Entry) -> &'static str {
 
 /// Asserts that `fault` can be planned with these `options`.
 fn assert_accepted<'a>(fault: &Entry, options: impl Iterator<Item = &'a str>, advice: &str) {
-    let (mut block, mut measure) = (BTreeMap::new(), "measure: 30s");
+    let mut block = BTreeMap::new();
+    let mut measure = "measure: 30s";
     for option in options {
         match option.split_once(": ").unwrap_or((option, "")) {
             ("measure", _) => measure = "measure: 60s",

@@ -42,7 +42,8 @@ fn a_release_is_used_only_if_it_exists_is_intact_and_runs() {
     let folder = tempfile::tempdir().unwrap();
     let folder = folder.path();
     let version = env!("CARGO_PKG_VERSION");
-    let (tag, major) = (format!("v{version}"), concat!("v", env!("CARGO_PKG_VERSION_MAJOR")));
+    let tag = format!("v{version}");
+    let major = concat!("v", env!("CARGO_PKG_VERSION_MAJOR"));
     let name = format!("lockbench-{version}-{}-unknown-linux-gnu", env::consts::ARCH);
     let archive = format!("releases/download/{tag}/{name}.tar.gz");
     let publish = |body| {

@@ -113,8 +113,9 @@ fn rules() -> impl Iterator<Item = Rule> {
     // SAFETY: the copy is never freed.
     unsafe { text(REDIRECTS.load(Relaxed)) }.split(' ').filter_map(|word| {
         let mut parts = word.split(',');
-        let (host, port, target) =
-            (parts.next()?, parts.next()?.parse().ok()?, parts.next()?.parse().ok()?);
+        let host = parts.next()?;
+        let port = parts.next()?.parse().ok()?;
+        let target = parts.next()?.parse().ok()?;
         Some(Rule { host, ip: host.parse().ok().map(canonical), port, target })
     })
 }
@@ -197,13 +198,14 @@ pub unsafe extern "C" fn connect(socket: c_int, address: *const u8, length: u32)
     // SAFETY: `address` has `length` bytes, and the next `connect` has this signature.
     unsafe {
         let next: Connect = transmute(dlsym(RTLD_NEXT, c"connect".as_ptr()));
-        let (mut copy, mut kind) = ([0_u8; 28], 0);
+        let mut copy = [0_u8; 28];
+        let mut kind = 0;
         getsockopt(socket, SOL_SOCKET, SO_TYPE, &mut kind, &mut 4);
         if kind == SOCK_STREAM && !address.is_null() {
             address.copy_to(copy.as_mut_ptr(), copy.len().min(length as usize));
         }
-        let (family, port) =
-            (u16::from_ne_bytes([copy[0], copy[1]]), u16::from_be_bytes([copy[2], copy[3]]));
+        let family = u16::from_ne_bytes([copy[0], copy[1]]);
+        let port = u16::from_be_bytes([copy[2], copy[3]]);
         if family == AF_UNIX
             && let Some(target) = target_of_socket(core::slice::from_raw_parts(address, length as usize))
         {

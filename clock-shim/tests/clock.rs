@@ -56,8 +56,10 @@ impl Drop for TimeReporter {
 fn clock_shift_affects_only_its_own_process() {
     let folder = tempfile::tempdir().unwrap();
     let shim = Shim::unpack(folder.path()).unwrap();
-    let (clock, other) = (shim.clock("one").unwrap(), shim.clock("other").unwrap());
-    let (mut shifted, mut unshifted) = (TimeReporter::start(&clock), TimeReporter::start(&other));
+    let clock = shim.clock("one").unwrap();
+    let other = shim.clock("other").unwrap();
+    let mut shifted = TimeReporter::start(&clock);
+    let mut unshifted = TimeReporter::start(&other);
     assert!(shifted.ahead().abs() <= 60);
     for days in [1, -3, 0] {
         clock.set(days * DAY * SECOND).unwrap();

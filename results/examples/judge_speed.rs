@@ -46,15 +46,18 @@ fn main() -> Result<()> {
         return check(Path::new(directory));
     }
     let number = |at: usize, default| arguments.get(at).map_or(Ok(default), |it| it.parse::<u32>());
-    let (operations, keys) = (u64::from(number(0, 30_000_000)?), number(1, 1)?);
-    let (hosts, rounds) = (number(2, 0)?.min(FILES), number(3, 3)?);
+    let operations = u64::from(number(0, 30_000_000)?);
+    let keys = number(1, 1)?;
+    let hosts = number(2, 0)?.min(FILES);
+    let rounds = number(3, 3)?;
     let workload = arguments.get(4).map_or("lock-only", String::as_str);
     let trials = [tempfile::tempdir()?, tempfile::tempdir()?];
     for (directory, length) in trials.iter().zip([operations / 10, operations]) {
         write(directory.path(), (length, keys, hosts), workload, operations > UNCOMPRESSED_MAX)?;
     }
     for _ in 0..rounds {
-        let (short, long) = (measure(trials[0].path())?, measure(trials[1].path())?);
+        let short = measure(trials[0].path())?;
+        let long = measure(trials[1].path())?;
         println!("time {:.2}x, memory {:.2}x", long.0 / short.0, long.1 / short.1);
     }
     Ok(())
@@ -184,7 +187,8 @@ fn pool(key: u32, takings: &[OpId]) -> Pool {
 fn record(writer: &mut HistoryWriter, op: OpId, key: u32, logged: bool) {
     let number = number(op);
     let at = BEGIN + number * STEP;
-    let (called, released) = (at - 3 * STEP, at + STEP / 2);
+    let called = at - 3 * STEP;
+    let released = at + STEP / 2;
     let mut push = |at, kind, outcome, (arg, seq)| {
         writer.push(Event { at, op, key, kind, outcome, flags: 0, arg, seq });
     };

@@ -161,8 +161,8 @@ fn any_event() -> impl Strategy<Value = Event> {
     let number = || prop_oneof![0..6_u64, 0..4_000_u64, any::<u64>()];
     let fields = (at, 0..4_u32, prop::sample::select(kinds), 0..3_u8, flags, number(), number());
     fields.prop_map(|(at, op, kind, outcome, flags, arg, seq)| {
-        let (op, outcome) =
-            (OpId::new(op % 2, op.into()), StepOutcome::from_code(outcome).unwrap());
+        let op = OpId::new(op % 2, op.into());
+        let outcome = StepOutcome::from_code(outcome).unwrap();
         Event { at, op, key: 0, kind, outcome, flags, arg, seq }
     })
 }

@@ -69,7 +69,8 @@ fn the_tools_of_hdr_histogram_read_the_same_percentiles() {
     for (quantile, computed) in
         [(0.5, computed.p50), (0.9, computed.p90), (0.99, computed.p99), (1.0, computed.max)]
     {
-        let (from_tools, computed) = (value(&distribution, quantile), computed.unwrap());
+        let from_tools = value(&distribution, quantile);
+        let computed = computed.unwrap();
         assert!(
             (from_tools / computed - 1.0).abs() < 2e-3,
             "{quantile}: {from_tools} beside {computed}"

@@ -74,7 +74,8 @@ fn linearizable(
         return true;
     }
     (0..turns.len()).any(|place| {
-        let (bit, [called, granted, released, answered]) = (1 << place, turns[place].1);
+        let bit = 1 << place;
+        let [called, granted, released, answered] = turns[place].1;
         // Taking effect as early as possible never rules out a valid order.
         if taken & bit == 0 {
             let inside: Vec<Turn> = (0..turns.len())

@@ -177,7 +177,8 @@ fn an_older_history_whose_blocks_follow_its_header_is_readable() {
 #[test]
 fn every_prefix_of_a_history_is_readable() {
     let directory = tempfile::tempdir().unwrap();
-    let (whole, part) = (directory.path().join("h.lbh"), directory.path().join("p.lbh"));
+    let whole = directory.path().join("h.lbh");
+    let part = directory.path().join("p.lbh");
     written(&whole, 2 * BLOCK_RECORDS as u64 + 10);
     let bytes = std::fs::read(&whole).unwrap();
     let mut before = 0;
@@ -312,7 +313,8 @@ fn compression_keeps_every_event_and_damage_is_never_read_as_events() {
     for count in [0, 1, 8192, 20_000] {
         let path = folder.path().join(format!("{count}.lbh"));
         written(&path, count);
-        let (before, raw) = (read(&path), std::fs::read(&path).unwrap());
+        let before = read(&path);
+        let raw = std::fs::read(&path).unwrap();
         compress(&path).unwrap();
         compress(&path).unwrap();
         let packed = std::fs::read(&path).unwrap();

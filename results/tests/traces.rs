@@ -167,7 +167,8 @@ fn fault_that_had_ended_appears_in_text_and_svg() {
     )
     .unwrap();
     traced_with(name, &checked(name).1[0], &[ended], |trace| {
-        let (text, picture) = (trace_text::text(trace), swim_lanes::svg(trace));
+        let text = trace_text::text(trace);
+        let picture = swim_lanes::svg(trace);
         assert!(text.contains("The last fault before it was jump-clock on redis."), "{text}");
         assert!(text.contains("jump-clock ends") && picture.contains("jump-clock: redis, from"));
     });
@@ -189,7 +190,8 @@ fn hostile_names_are_escaped() {
     let mut violation = checked(name).1.remove(0);
     violation.what = HOSTILE.to_owned();
     let lanes = lanes(&directory(), &facts::of(&[name], 2), &violation).unwrap();
-    let (run, cell) = (HOSTILE, HOSTILE);
+    let run = HOSTILE;
+    let cell = HOSTILE;
     let subject = Subject {
         run,
         cell,
@@ -201,7 +203,8 @@ fn hostile_names_are_escaped() {
         replay: Some(HOSTILE),
     };
     let trace = Trace::of(subject, lanes, &[]);
-    let (text, picture) = (trace_text::text(&trace), swim_lanes::svg(&trace));
+    let text = trace_text::text(&trace);
+    let picture = swim_lanes::svg(&trace);
     for shown in [&text, &picture, &trace_text::headline(&violation)] {
         assert!(!shown.contains(['\u{2028}', '\u{202e}', '\u{1b}']), "{shown}");
         assert!(shown.contains("u{202e}"), "what was taken out is still told: {shown}");

@@ -70,7 +70,8 @@ pub fn free_port() -> io::Result<u16> {
 }
 
 fn exhausted() -> io::Error {
-    let (first, last) = (PORTS.start, PORTS.end - 1);
+    let first = PORTS.start;
+    let last = PORTS.end - 1;
     io::Error::other(format!(
         "no port from {first} to {last} is free on loopback; stop the programs that use them"
     ))
@@ -100,7 +101,8 @@ mod tests {
 
     #[test]
     fn error_names_the_ports_that_are_tried() {
-        let (first, last) = (blocks().next().unwrap(), blocks().next_back().unwrap() + BLOCK - 1);
+        let first = blocks().next().unwrap();
+        let last = blocks().next_back().unwrap() + BLOCK - 1;
         let message = exhausted().to_string();
         assert!(message.contains(&format!("from {first} to {last} ")), "{message}");
     }

@@ -117,7 +117,8 @@ impl Config {
             let role = if number + self.observers > size { "observer" } else { "participant" };
             format!("server.{number}=127.0.0.1:{quorum}:{election}:{role}\n")
         };
-        let (tick, lines) = (self.tick.as_millis(), &self.lines);
+        let tick = self.tick.as_millis();
+        let lines = &self.lines;
         let server = |(number, folder): (usize, &Path)| {
             let port = free_port()?;
             let peers: String =

@@ -132,7 +132,8 @@ fn round(original: &mut UpstreamProcess, kind: &str, keys: &[String]) -> Vec<Hol
 
 /// Runs rounds until the throughput stops improving.
 fn warm_up(mut round: impl FnMut() -> Vec<Hold>) {
-    let (mut best, mut slower) = (0.0, 0);
+    let mut best = 0.0;
+    let mut slower = 0;
     while slower < STEADY {
         let rate = rate(&round());
         slower = if rate > best * MIN_SPEEDUP { 0 } else { slower + 1 };
@@ -145,7 +146,8 @@ fn compare(pair: &Pair<'_>, what: &str, clients: usize, keys: &[String], rounds:
     let load = Load::start(pair.strategy, &pair.endpoints, clients, keys);
     warm_up(|| round(&mut original, pair.kind, keys));
     load.round(ROUND);
-    let (mut native, mut upstream) = (Side::default(), Side::default());
+    let mut native = Side::default();
+    let mut upstream = Side::default();
     for _ in 0..rounds {
         native.measure(pair, std::process::id(), || load.round(ROUND));
         upstream.measure(pair, original.pid(), || round(&mut original, pair.kind, keys));

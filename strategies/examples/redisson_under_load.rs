@@ -82,7 +82,8 @@ async fn waiting(server: &RedisServer) {
     let holders = instance(server, &heard).await;
     let mut holder = holders.client(0).await.unwrap();
     let lease = take(&mut *holder, &request("waited-for", 0, MINUTE)).await.unwrap();
-    let (mut waiters, mut instances) = (JoinSet::new(), Vec::new());
+    let mut waiters = JoinSet::new();
+    let mut instances = Vec::new();
     for number in 0..4 {
         let waiting = instance(server, &heard).await;
         for worker in 0..WAITERS / 4 {
@@ -112,14 +113,17 @@ async fn waiting(server: &RedisServer) {
 /// waiter, and no handoff would occur.
 async fn hand_overs(server: &RedisServer, count: u64) {
     const LOCKS: u32 = 20;
-    let (heard, began) = (Rc::new(WakeUps::default()), Instant::now());
-    let (mut workers, mut instances) = (JoinSet::new(), Vec::new());
+    let heard = Rc::new(WakeUps::default());
+    let began = Instant::now();
+    let mut workers = JoinSet::new();
+    let mut instances = Vec::new();
     let waits = Rc::new(RefCell::new(Vec::new()));
     for _ in 0..4 {
         let callers = instance(server, &heard).await;
         for worker in 0..LOCKS * 3 {
             let mut client = callers.client(worker).await.unwrap();
-            let (heard, waits) = (Rc::clone(&heard), Rc::clone(&waits));
+            let heard = Rc::clone(&heard);
+            let waits = Rc::clone(&waits);
             workers.spawn_local(async move {
                 let wanted = request(&format!("busy-{}", worker % LOCKS), 300, MINUTE);
                 while heard.message.get() + heard.lease_end.get() < count {
@@ -157,7 +161,8 @@ async fn watchdog(server: &RedisServer) {
         let wanted = request(&format!("held-{number}"), 0, lease);
         leases.push(take(&mut *client, &wanted).await.unwrap());
     }
-    let (began, mut shortest) = (Instant::now(), i64::MAX);
+    let began = Instant::now();
+    let mut shortest = i64::MAX;
     while began.elapsed() < Duration::from_secs(90) {
         let place = rand::random_range(0..LOCKS);
         shortest = shortest.min(server.ask::<i64>(&["PTTL", &format!("held-{place}")]));
@@ -178,7 +183,8 @@ async fn watchdog(server: &RedisServer) {
 async fn names(server: &RedisServer) {
     const NAMES: u32 = 300;
     let heard = Rc::new(WakeUps::default());
-    let (holders, waiting) = (instance(server, &heard).await, instance(server, &heard).await);
+    let holders = instance(server, &heard).await;
+    let waiting = instance(server, &heard).await;
     let mut holder = holders.client(0).await.unwrap();
     for round in 0..2 {
         let mut leases = Vec::new();

@@ -185,7 +185,8 @@ mod tests {
     fn readers_share_and_a_writer_that_waits_goes_before_newcomers() {
         runtime().block_on(async {
             let read = || super::lock("readers", Mode::Shared, Duration::ZERO);
-            let (one, two) = (read().await.unwrap(), read().await.unwrap());
+            let one = read().await.unwrap();
+            let two = read().await.unwrap();
             let mut writer = Box::pin(lock("readers", LONG));
             assert!(poll_once(writer.as_mut()).await.is_none());
             assert!(read().await.is_none(), "a reader barged in");
@@ -216,7 +217,8 @@ mod tests {
         runtime().block_on(async {
             let of = NonZeroU32::new(2).unwrap();
             let take = || super::lock("permits", Mode::Permit { of }, Duration::ZERO);
-            let (one, two) = (take().await.unwrap(), take().await.unwrap());
+            let one = take().await.unwrap();
+            let two = take().await.unwrap();
             assert!(take().await.is_none());
             drop(one);
             assert!(take().await.is_some());

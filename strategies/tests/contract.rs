@@ -143,7 +143,8 @@ async fn acquire_and_release_leave_nothing_behind() {
 async fn held_lock_is_denied_and_other_keys_are_free() {
     let world = World::new();
     for entry in sound() {
-        let (mut holder, mut other) = (world.client(entry).await, world.client(entry).await);
+        let mut holder = world.client(entry).await;
+        let mut other = world.client(entry).await;
         let lease = granted(holder.acquire(&request("taken", 0, 60_000)).await);
         let answer = other.acquire(&request("taken", 0, 60_000)).await;
         assert_eq!(is_denied(&answer), entry.claims.mutual_exclusion, "{}", entry.name);
@@ -158,7 +159,8 @@ async fn held_lock_is_denied_and_other_keys_are_free() {
 async fn waiter_acquires_after_release() {
     let world = World::new();
     for entry in locks() {
-        let (mut holder, mut waiter) = (world.client(entry).await, world.client(entry).await);
+        let mut holder = world.client(entry).await;
+        let mut waiter = world.client(entry).await;
         let lease = granted(holder.acquire(&request("waited-for", 0, 60_000)).await);
         let asked = request("waited-for", 60_000, 60_000);
         let mut waiting = waiter.acquire(&asked);
@@ -175,7 +177,8 @@ async fn waiter_acquires_after_release() {
 async fn acquire_timeout_bounds_the_wait() {
     let world = World::new();
     for entry in locks() {
-        let (mut holder, mut waiter) = (world.client(entry).await, world.client(entry).await);
+        let mut holder = world.client(entry).await;
+        let mut waiter = world.client(entry).await;
         let lease = granted(holder.acquire(&request("patience", 0, 60_000)).await);
         let began = Instant::now();
         assert!(is_denied(&waiter.acquire(&request("patience", 600, 60_000)).await));
@@ -203,9 +206,11 @@ async fn zero_timeout_makes_one_attempt() {
         per_server.collect()
     };
     for entry in locks() {
-        let (mut holder, mut other) = (world.client(entry).await, world.client(entry).await);
+        let mut holder = world.client(entry).await;
+        let mut other = world.client(entry).await;
         let lease = granted(holder.acquire(&request("once", 0, 60_000)).await);
-        let (mut sent, mut shortest) = (Vec::new(), Duration::MAX);
+        let mut sent = Vec::new();
+        let mut shortest = Duration::MAX;
         for _ in 0..5 {
             commands(entry);
             let began = Instant::now();
@@ -307,10 +312,12 @@ async fn control_flock_excludes_other_processes() {
 
 /// Three threads with one instance each, four workers per instance, all on one key. Returns the overlaps seen.
 fn overlaps(entry: &'static Entry, endpoints: &Endpoints) -> u32 {
-    let (inside, overlaps) = (Arc::new(AtomicU32::new(0)), Arc::new(AtomicU32::new(0)));
+    let inside = Arc::new(AtomicU32::new(0));
+    let overlaps = Arc::new(AtomicU32::new(0));
     std::thread::scope(|scope| {
         for instance in 0..3_u32 {
-            let (inside, overlaps) = (Arc::clone(&inside), Arc::clone(&overlaps));
+            let inside = Arc::clone(&inside);
+            let overlaps = Arc::clone(&overlaps);
             scope.spawn(move || {
                 let work = contend(entry, endpoints, instance, &inside, &overlaps);
                 block_on(tokio::task::LocalSet::new().run_until(work));
@@ -334,7 +341,8 @@ async fn contend(
     let mut tasks = tokio::task::JoinSet::new();
     for worker in 0..4 {
         let mut client = instance.client(number * 4 + worker).await.unwrap();
-        let (inside, overlaps) = (Arc::clone(inside), Arc::clone(overlaps));
+        let inside = Arc::clone(inside);
+        let overlaps = Arc::clone(overlaps);
         tasks.spawn_local(async move {
             for _ in 0..15 {
                 let lease = granted(client.acquire(&request("crowd", 60_000, 60_000)).await);
@@ -380,7 +388,8 @@ fn mutants_are_separate_and_name_their_violation() {
 async fn an_acquire_that_times_out_as_the_lock_is_released_holds_nothing() {
     let world = World::new();
     for entry in locks() {
-        let (mut holder, mut waiter) = (world.client(entry).await, world.client(entry).await);
+        let mut holder = world.client(entry).await;
+        let mut waiter = world.client(entry).await;
         // The release sweeps across the deadline. A timeout inside the server has the narrowest window.
         let in_server = ["postgres-advisory-lock", "mysql-get-lock"].contains(&entry.name);
         let rounds = if in_server { 600 } else { 20 };

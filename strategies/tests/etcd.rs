@@ -75,8 +75,8 @@ fn lease_of(cluster: &EtcdCluster, other: Option<i64>) -> i64 {
 #[tokio::test(flavor = "local")]
 async fn a_free_lock_costs_two_requests_and_a_contended_one_four_more() {
     let cluster = EtcdCluster::start(1);
-    let ((_one, mut holder), (_two, mut waiter)) =
-        (single_client(&cluster).await, single_client(&cluster).await);
+    let (_one, mut holder) = single_client(&cluster).await;
+    let (_two, mut waiter) = single_client(&cluster).await;
     let free = asked(&cluster, async || {
         let lease = granted(holder.acquire(&request("k", 0, 1)).await);
         assert_eq!(holder.release(lease).await.unwrap(), Release::Removed);
@@ -107,13 +107,15 @@ async fn waiters_are_served_in_order_and_one_release_wakes_one() {
     let cluster = EtcdCluster::start(1);
     let (_instance, mut holder) = single_client(&cluster).await;
     let lease = granted(holder.acquire(&request("order", 0, 1)).await);
-    let (queued, served) = (Rc::new(Queued::default()), Rc::new(RefCell::new(Vec::new())));
+    let queued = Rc::new(Queued::default());
+    let served = Rc::new(RefCell::new(Vec::new()));
     let mut waiting = JoinSet::new();
     let go = Rc::new(Cell::new(0));
     for number in 0..20_u32 {
         let instance = open(&cluster, Value::Null, Rc::clone(&queued) as Rc<dyn Probe>).await;
         let mut client = instance.client(number).await.unwrap();
-        let (served, go) = (Rc::clone(&served), Rc::clone(&go));
+        let served = Rc::clone(&served);
+        let go = Rc::clone(&go);
         waiting.spawn_local(async move {
             let lease = granted(client.acquire(&request("order", 60_000, 1)).await);
             served.borrow_mut().push((number, lease.token.unwrap()));
@@ -145,8 +147,8 @@ async fn waiters_are_served_in_order_and_one_release_wakes_one() {
 #[tokio::test(flavor = "local")]
 async fn a_waiter_whose_session_ended_is_not_granted_the_lock() {
     let cluster = EtcdCluster::start(1);
-    let ((_one, mut holder), (_two, mut waiter)) =
-        (single_client(&cluster).await, single_client(&cluster).await);
+    let (_one, mut holder) = single_client(&cluster).await;
+    let (_two, mut waiter) = single_client(&cluster).await;
     let lease = granted(holder.acquire(&request("k", 0, 1)).await);
     let held = lease_of(&cluster, None);
     let asked = request("k", 60_000, 1);
@@ -213,8 +215,8 @@ async fn partitioned_holder_is_notified_and_recovers() {
 #[tokio::test(flavor = "local")]
 async fn first_release_frees_a_nested_lock() {
     let cluster = EtcdCluster::start(1);
-    let ((_one, mut holder), (_two, mut next)) =
-        (single_client(&cluster).await, single_client(&cluster).await);
+    let (_one, mut holder) = single_client(&cluster).await;
+    let (_two, mut next) = single_client(&cluster).await;
     let outer = granted(holder.acquire(&request("k", 0, 1)).await);
     let inner = granted(holder.acquire(&request("k", 0, 1)).await);
     assert_eq!(cluster.keys().len(), 1);
@@ -258,8 +260,8 @@ async fn callers_that_share_a_session_share_the_lock() {
 #[tokio::test(flavor = "local")]
 async fn cancelled_acquire_leaves_the_queue() {
     let cluster = EtcdCluster::start(1);
-    let ((_one, mut holder), (_two, mut waiter)) =
-        (single_client(&cluster).await, single_client(&cluster).await);
+    let (_one, mut holder) = single_client(&cluster).await;
+    let (_two, mut waiter) = single_client(&cluster).await;
     let lease = granted(holder.acquire(&request("k", 0, 1)).await);
     let asked = request("k", 60_000, 1);
     let cut = tokio::time::timeout(Duration::from_millis(50), waiter.acquire(&asked)).await;

@@ -33,7 +33,8 @@ fn wanted(key: &str, mode: Mode, patience: u64) -> AcquireRequest {
 async fn three_clients(world: &World, entry: &Entry) -> [Box<dyn LockClient>; 3] {
     let instance =
         world.instance(entry, &support::generous_options(entry), std::rc::Rc::new(Silent)).await;
-    let (one, two) = (instance.client(1).await.unwrap(), instance.client(2).await.unwrap());
+    let one = instance.client(1).await.unwrap();
+    let two = instance.client(2).await.unwrap();
     [one, two, world.client(entry).await]
 }
 

@@ -34,7 +34,8 @@ async fn redirect_to_an_unknown_endpoint_reuses_the_current_host() {
 }
 
 async fn follows_a_key(cluster: &ClusteredRedis) {
-    let (first, second) = (&cluster.first, &cluster.second);
+    let first = &cluster.first;
+    let second = &cluster.second;
     let link = open(&cluster.url()).await;
     let get = command(&["GET", KEY]);
     link.query::<()>(&command(&["SET", KEY, "owner"])).await.unwrap();
@@ -61,7 +62,8 @@ async fn script_runs_on_the_node_of_its_key() {
     let link = open(&cluster.url()).await;
     let script = Script::new("return redis.call('INCR', KEYS[1])");
     link.load(&script).await.unwrap();
-    let (mut counted, mut loaded) = (Vec::new(), 0);
+    let mut counted = Vec::new();
+    let mut loaded = 0;
     let steps: [&dyn Fn(); 3] =
         [&|| {}, &|| cluster.begin_to_move(KEY), &|| cluster.end_to_move(KEY)];
     for step in steps {

@@ -279,7 +279,8 @@ async fn instance_on_a_closed_port_is_unreachable() {
 #[tokio::test]
 async fn certificates_are_verified_unless_disabled() {
     let folder = tempfile::tempdir().unwrap();
-    let (key, certificate) = (folder.path().join("key.pem"), folder.path().join("cert.pem"));
+    let key = folder.path().join("key.pem");
+    let certificate = folder.path().join("cert.pem");
     let made = std::process::Command::new("openssl")
         .args(["req", "-x509", "-newkey", "rsa:2048", "-nodes", "-days", "2"])
         .args(["-subj", "/CN=localhost", "-addext", "subjectAltName=IP:127.0.0.1", "-keyout"])
@@ -290,7 +291,8 @@ async fn certificates_are_verified_unless_disabled() {
         .expect("openssl not found: apt-get install openssl");
     assert!(made.status.success(), "{}", String::from_utf8_lossy(&made.stderr));
     let port = free_port();
-    let (key, certificate) = (key.to_str().unwrap(), certificate.to_str().unwrap());
+    let key = key.to_str().unwrap();
+    let certificate = certificate.to_str().unwrap();
     let _server = RedisServer::start(&[
         "--tls-port",
         &port.to_string(),

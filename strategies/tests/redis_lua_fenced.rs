@@ -15,7 +15,8 @@ async fn token(client: &mut dyn LockClient, key: &str) -> u64 {
 async fn tokens_increase_across_clients() {
     let world = World::new();
     let fenced = entry("redis-lua-fenced");
-    let (mut one, mut other) = (world.client(fenced).await, world.client(fenced).await);
+    let mut one = world.client(fenced).await;
+    let mut other = world.client(fenced).await;
     let mut drawn = Vec::new();
     for _ in 0..3 {
         drawn.push(token(&mut *one, "k").await);
@@ -29,7 +30,8 @@ async fn tokens_increase_across_clients() {
 async fn denied_acquire_consumes_no_token() {
     let world = World::new();
     let fenced = entry("redis-lua-fenced");
-    let (mut holder, mut other) = (world.client(fenced).await, world.client(fenced).await);
+    let mut holder = world.client(fenced).await;
+    let mut other = world.client(fenced).await;
     let held = granted(holder.acquire(&request("k", 0, 60_000)).await);
     assert!(is_denied(&other.acquire(&request("k", 20, 60_000)).await));
     assert_eq!(world.server.ask::<u64>(&["GET", "k:token"]), 1);
@@ -40,7 +42,8 @@ async fn denied_acquire_consumes_no_token() {
 async fn expired_holder_has_the_lower_token() {
     let world = World::new();
     let fenced = entry("redis-lua-fenced");
-    let (mut late, mut next) = (world.client(fenced).await, world.client(fenced).await);
+    let mut late = world.client(fenced).await;
+    let mut next = world.client(fenced).await;
     let expired = granted(late.acquire(&request("k", 0, 30)).await);
     until("the lease has run out", || !world.server.exists("k")).await;
     let held = granted(next.acquire(&request("k", 0, 60_000)).await);

@@ -373,7 +373,8 @@ async fn pool_wait_is_reported() {
     let instance = world.instance(entry("redis-setnx-expire"), &options, probe).await;
     let mut first = instance.client(1).await.unwrap();
     let mut second = instance.client(2).await.unwrap();
-    let (asked, other) = (request("a", 0, 60_000), request("b", 0, 60_000));
+    let asked = request("a", 0, 60_000);
+    let other = request("b", 0, 60_000);
     let waited = Duration::from_millis(20);
     let start = std::time::Instant::now();
     let (first_answer, second_answer, ()) =

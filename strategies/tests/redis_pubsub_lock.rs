@@ -26,7 +26,8 @@ fn patterns(world: &World) -> u64 {
 
 #[tokio::test(flavor = "local")]
 async fn only_one_worker_per_instance_contacts_the_server() {
-    let (world, recorded) = (World::new(), Rc::new(RecordingProbe::default()));
+    let world = World::new();
+    let recorded = Rc::new(RecordingProbe::default());
     let instance = instance(&world, &recorded).await;
     let mut holder = instance.client(0).await.unwrap();
     let lease = granted(holder.acquire(&request("local", 0, 60_000)).await);
@@ -51,7 +52,8 @@ async fn only_one_worker_per_instance_contacts_the_server() {
 
 #[tokio::test(flavor = "local")]
 async fn waiter_wakes_only_for_its_own_lock() {
-    let (world, recorded) = (World::new(), Rc::new(RecordingProbe::default()));
+    let world = World::new();
+    let recorded = Rc::new(RecordingProbe::default());
     let mut holder = world.client(lock()).await;
     let mut waiter = instance(&world, &recorded).await.client(0).await.unwrap();
     let lease = granted(holder.acquire(&request("told", 0, 60_000)).await);
@@ -75,7 +77,8 @@ async fn waiter_wakes_only_for_its_own_lock() {
 
 #[tokio::test(flavor = "local")]
 async fn waiter_retries_after_a_lease_without_a_message() {
-    let (world, recorded) = (World::new(), Rc::new(RecordingProbe::default()));
+    let world = World::new();
+    let recorded = Rc::new(RecordingProbe::default());
     drop(granted(world.client(lock()).await.acquire(&request("died", 0, 60_000)).await));
     let mut waiter = instance(&world, &recorded).await.client(0).await.unwrap();
     let wanted = request("died", 60_000, 2_000);
@@ -94,7 +97,8 @@ async fn waiter_retries_after_a_lease_without_a_message() {
 #[tokio::test(flavor = "local")]
 async fn expired_lock_is_not_held_and_can_be_reacquired() {
     let world = World::new();
-    let (mut late, mut next) = (world.client(lock()).await, world.client(lock()).await);
+    let mut late = world.client(lock()).await;
+    let mut next = world.client(lock()).await;
     let lease = granted(late.acquire(&request("expired", 0, 50)).await);
     until("it expired", || !world.server.exists("expired")).await;
     let others = granted(next.acquire(&request("expired", 0, 60_000)).await);
@@ -107,7 +111,8 @@ async fn expired_lock_is_not_held_and_can_be_reacquired() {
 
 #[tokio::test(flavor = "local")]
 async fn renewal_continues_until_the_last_release() {
-    let (world, recorded) = (World::new(), Rc::new(RecordingProbe::default()));
+    let world = World::new();
+    let recorded = Rc::new(RecordingProbe::default());
     let mut holder = instance(&world, &recorded).await.client(0).await.unwrap();
     let outer = granted(holder.acquire(&renewed("renewed", 0, 4_000)).await);
     let inner = granted(holder.acquire(&renewed("renewed", 0, 4_000)).await);

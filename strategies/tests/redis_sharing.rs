@@ -79,7 +79,8 @@ async fn cancelling_the_reading_task_does_not_stall_others() {
     let server = RedisServer::start(&[]);
     let link = Rc::new(open(&server).await);
     let local = LocalSet::new();
-    let (first, second) = (Rc::clone(&link), Rc::clone(&link));
+    let first = Rc::clone(&link);
+    let second = Rc::clone(&link);
     let waits = local.spawn_local(async move { first.query::<Value>(&pop("list")).await.unwrap() });
     // The socket wakes the task that polled it last.
     let leaves = local.spawn_local(async move { second.query::<Value>(&echo("")).await });
@@ -127,7 +128,8 @@ async fn each_command_has_its_own_timeout() {
     let transport = Transport { response_timeout: patience, ..Transport::default() };
     let link = RedisLink::open(&address(&server), transport).await.unwrap();
     server.signal(Signal::SIGSTOP);
-    let (one, other) = (echo("one"), echo("other"));
+    let one = echo("one");
+    let other = echo("other");
     let (one, (other, took)) = tokio::join!(link.query::<String>(&one), async {
         tokio::time::sleep(Duration::from_millis(100)).await;
         let asked = tokio::time::Instant::now();
@@ -145,7 +147,8 @@ async fn each_command_has_its_own_timeout() {
 async fn callers_get_their_replies_while_others_cancel_at_any_poll() {
     let server = RedisServer::start(&[]);
     let link = Rc::new(open(&server).await);
-    let (local, mut callers) = (LocalSet::new(), JoinSet::new());
+    let local = LocalSet::new();
+    let mut callers = JoinSet::new();
     for caller in 0..8_usize {
         let link = Rc::clone(&link);
         let calls = async move {

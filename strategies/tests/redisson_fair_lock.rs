@@ -32,7 +32,8 @@ async fn queued<T: 'static>(
     tasks: &mut JoinSet<T>,
     then: impl AsyncFnOnce(Box<dyn LockClient>, strategies::lock::Lease) -> T + 'static,
 ) {
-    let (key, before) = (Rc::clone(&wanted.key), queue(world, &wanted.key).len());
+    let key = Rc::clone(&wanted.key);
+    let before = queue(world, &wanted.key).len();
     tasks.spawn_local(async move {
         let lease = granted(client.acquire(&wanted).await);
         then(client, lease).await
@@ -54,7 +55,8 @@ async fn waiters_are_served_in_fifo_order() {
     let served = Rc::new(RefCell::new(Vec::new()));
     let mut tasks = JoinSet::new();
     for number in 0..8 {
-        let (client, served) = (fair(&world).await, Rc::clone(&served));
+        let client = fair(&world).await;
+        let served = Rc::clone(&served);
         let wanted = request("in-order", 60_000, 60_000);
         queued(&world, wanted, client, &mut tasks, async move |mut client, lease| {
             served.borrow_mut().push(number);
@@ -79,7 +81,8 @@ async fn order_is_kept_when_leases_expire() {
     let served = Rc::new(RefCell::new(Vec::new()));
     let mut tasks = JoinSet::new();
     for number in 0..4 {
-        let (client, served) = (fair(&world).await, Rc::clone(&served));
+        let client = fair(&world).await;
+        let served = Rc::clone(&served);
         let wanted = request("lapsing", 30_000, 500);
         queued(&world, wanted, client, &mut tasks, async move |client, _lapses| {
             served.borrow_mut().push(number);
@@ -127,7 +130,8 @@ async fn repeated_timeouts_do_not_extend_deadlines() {
     let world = World::new();
     let mut holder = fair(&world).await;
     let lease = granted(holder.acquire(&request("pushed", 0, 60_000)).await);
-    let (mut patient, mut short_waiters) = (JoinSet::new(), JoinSet::new());
+    let mut patient = JoinSet::new();
+    let mut short_waiters = JoinSet::new();
     let wanted = request("pushed", 50_000, 60_000);
     queued(&world, wanted, fair(&world).await, &mut patient, async |mut client, lease| {
         client.release(lease).await.unwrap();
@@ -164,7 +168,8 @@ async fn repeated_timeouts_do_not_extend_deadlines() {
 #[tokio::test(flavor = "local")]
 async fn crashed_head_blocks_the_queue_until_its_deadline() {
     let world = World::new();
-    let (mut holder, mut head) = (fair(&world).await, fair(&world).await);
+    let mut holder = fair(&world).await;
+    let mut head = fair(&world).await;
     let lease = granted(holder.acquire(&request("dead-head", 0, 2_000)).await);
     let began = Instant::now();
     let dying = tokio::task::spawn_local(async move {
@@ -193,7 +198,8 @@ async fn crashed_head_blocks_the_queue_until_its_deadline() {
 async fn waiters_behind_a_crashed_head_spin_only_with_hot_spin() {
     for (options, spins) in [(Value::Null, false), (json!({ "hot-spin": true }), true)] {
         let world = World::new();
-        let (mut holder, mut head) = (fair(&world).await, fair(&world).await);
+        let mut holder = fair(&world).await;
+        let mut head = fair(&world).await;
         let lease = granted(holder.acquire(&request("spun", 0, 60_000)).await);
         let dying = tokio::task::spawn_local(async move {
             let _ = head.acquire(&request("spun", 300_000, 60_000)).await;
@@ -223,7 +229,8 @@ async fn no_starvation_under_contention_with_renewed_leases() {
     const WORKERS: u32 = 60;
     let world = World::new();
     let grants = Rc::new(RefCell::new(Vec::new()));
-    let (mut instances, mut tasks) = (Vec::new(), JoinSet::new());
+    let mut instances = Vec::new();
+    let mut tasks = JoinSet::new();
     for number in 0..3 {
         let name = entry("redisson-fair-lock");
         let instance = world.instance(name, &Value::Null, Rc::new(Silent)).await;
@@ -268,8 +275,8 @@ async fn failed_waiter_leaves_the_queue() {
     });
     let name = entry("redisson-fair-lock");
     let instance = world.instance(name, &options, Rc::new(Silent)).await;
-    let (first, mut second) =
-        (instance.client(0).await.unwrap(), instance.client(1).await.unwrap());
+    let first = instance.client(0).await.unwrap();
+    let mut second = instance.client(1).await.unwrap();
     let mut tasks = JoinSet::new();
     let wanted = request("unheard", 60_000, 60_000);
     queued(&world, wanted.clone(), first, &mut tasks, async |mut client, lease| {
@@ -287,7 +294,8 @@ async fn failed_waiter_leaves_the_queue() {
 #[tokio::test(flavor = "local")]
 async fn releasing_an_expired_lock_reports_not_held() {
     let world = World::new();
-    let (mut late, mut next) = (fair(&world).await, fair(&world).await);
+    let mut late = fair(&world).await;
+    let mut next = fair(&world).await;
     let mut stale = Vec::new();
     for _ in 0..3 {
         stale.push(granted(late.acquire(&request("expired", 0, 100)).await));

@@ -14,7 +14,8 @@ use crate::support::{DEADLINE, World, entry, granted, is_denied, request, until}
 async fn a_spin_lock_neither_publishes_nor_subscribes() {
     let world = World::new();
     let spin = entry("redisson-spin-lock");
-    let (mut holder, mut waiter) = (world.client(spin).await, world.client(spin).await);
+    let mut holder = world.client(spin).await;
+    let mut waiter = world.client(spin).await;
     let lease = granted(holder.acquire(&request("spun", 0, 60_000)).await);
     let waiting = tokio::task::spawn_local(async move {
         let lease = granted(waiter.acquire(&request("spun", 60_000, 60_000)).await);
@@ -34,7 +35,8 @@ async fn a_spin_lock_neither_publishes_nor_subscribes() {
 async fn spin_lock_times_out_at_most_one_delay_late() {
     let world = World::new();
     let spin = entry("redisson-spin-lock");
-    let (mut holder, mut waiter) = (world.client(spin).await, world.client(spin).await);
+    let mut holder = world.client(spin).await;
+    let mut waiter = world.client(spin).await;
     let lease = granted(holder.acquire(&request("late", 0, 60_000)).await);
     let mut shortest = Duration::MAX;
     for _ in 0..5 {
@@ -54,8 +56,8 @@ async fn fenced_lock_tokens_increase_on_every_acquire_and_reentry() {
     let world = World::new();
     let fenced = entry("redisson-fenced-lock");
     let instance = world.instance(fenced, &Value::Null, Rc::new(Silent)).await;
-    let (mut one, mut other) =
-        (instance.client(0).await.unwrap(), instance.client(1).await.unwrap());
+    let mut one = instance.client(0).await.unwrap();
+    let mut other = instance.client(1).await.unwrap();
     let mut tokens = Vec::new();
     for _ in 0..3 {
         let outer = granted(one.acquire(&request("fenced", 0, 60_000)).await);

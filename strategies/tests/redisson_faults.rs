@@ -27,8 +27,8 @@ async fn lost_release_stops_renewal_and_the_lock_expires() {
     let world = World::new();
     // The connection breaks, or it drops traffic and the worker cancels the release.
     for cut in [Cut::Request, Cut::Silent] {
-        let (cable, recorded) =
-            (Cable::to(world.server.port()), Rc::new(RecordingProbe::default()));
+        let cable = Cable::to(world.server.port());
+        let recorded = Rc::new(RecordingProbe::default());
         let url = format!("redis://{}", cable.address());
         let mut client = client("redisson-lock", url, &recorded).await;
         let lease = granted(client.acquire(&renewed("cut-off", 0, 5_000)).await);
@@ -47,7 +47,8 @@ async fn lost_release_stops_renewal_and_the_lock_expires() {
 
 #[tokio::test(flavor = "local")]
 async fn fair_lock_waiter_leaves_the_queue_after_a_lost_reply() {
-    let (world, recorded) = (World::new(), Rc::new(RecordingProbe::default()));
+    let world = World::new();
+    let recorded = Rc::new(RecordingProbe::default());
     let cable = Cable::to(world.server.port());
     let fair = "redisson-fair-lock";
     let mut holder = client(fair, world.server.url(), &recorded).await;
@@ -68,7 +69,8 @@ async fn fair_lock_waiter_leaves_the_queue_after_a_lost_reply() {
 
 #[tokio::test(flavor = "local")]
 async fn holder_is_notified_after_a_lease_without_renewal() {
-    let (world, recorded) = (World::new(), Rc::new(RecordingProbe::default()));
+    let world = World::new();
+    let recorded = Rc::new(RecordingProbe::default());
     let mut client = client("redisson-lock", world.server.url(), &recorded).await;
     let lease = granted(client.acquire(&renewed("unanswered", 0, 5_000)).await);
     until("it was renewed", || recorded.renewed.get() >= 1).await;
@@ -87,7 +89,8 @@ async fn holder_is_notified_after_a_lease_without_renewal() {
 async fn key_of_the_wrong_type_does_not_block_other_renewals() {
     let kinds = [("redisson-lock", Mode::Exclusive), ("redisson-read-write-lock", Mode::Shared)];
     for (strategy, mode) in kinds {
-        let (world, recorded) = (World::new(), Rc::new(RecordingProbe::default()));
+        let world = World::new();
+        let recorded = Rc::new(RecordingProbe::default());
         let mut client = client(strategy, world.server.url(), &recorded).await;
         let mut leases = Vec::new();
         // They are renewed in this order.
@@ -108,7 +111,8 @@ async fn key_of_the_wrong_type_does_not_block_other_renewals() {
 
 #[tokio::test(flavor = "local")]
 async fn failing_master_does_not_block_renewal_of_other_slots() {
-    let (cluster, recorded) = (ClusteredRedis::start(), Rc::new(RecordingProbe::default()));
+    let cluster = ClusteredRedis::start();
+    let recorded = Rc::new(RecordingProbe::default());
     let mut keys = ["one", "two", "three"];
     // Slots are renewed in ascending order.
     keys.sort_by_key(|key| cluster.first.ask::<u16>(&["CLUSTER", "KEYSLOT", key]));
@@ -133,7 +137,8 @@ async fn failing_master_does_not_block_renewal_of_other_slots() {
 
 #[tokio::test(flavor = "local")]
 async fn a_release_is_retried_while_its_slot_migrates() {
-    let (cluster, recorded) = (ClusteredRedis::start(), Rc::new(RecordingProbe::default()));
+    let cluster = ClusteredRedis::start();
+    let recorded = Rc::new(RecordingProbe::default());
     let mut client = client("redisson-lock", cluster.url(), &recorded).await;
     let lease = granted(client.acquire(&request("moving", 0, 60_000)).await);
     cluster.begin_to_move("moving");
@@ -155,7 +160,8 @@ async fn only_retryable_replies_are_retried_and_only_as_often_as_configured() {
         (&["CONFIG", "SET", "min-replicas-to-write", "1"], "NOREPLICAS", 2),
         (&["CONFIG", "SET", "maxmemory", "1"], "OOM", 0),
     ] {
-        let (world, recorded) = (World::new(), Rc::new(RecordingProbe::default()));
+        let world = World::new();
+        let recorded = Rc::new(RecordingProbe::default());
         let mut client =
             world.client_with(entry("redisson-lock"), &options, recorded.clone()).await;
         world.server.ask::<()>(setup);
@@ -168,7 +174,8 @@ async fn only_retryable_replies_are_retried_and_only_as_often_as_configured() {
 #[tokio::test(flavor = "local")]
 async fn behind_a_sharding_proxy_locks_are_renewed_slot_by_slot() {
     // To a standalone client, a node that owns every slot behaves like such a proxy.
-    let (cluster, recorded) = (ClusteredRedis::start(), Rc::new(RecordingProbe::default()));
+    let cluster = ClusteredRedis::start();
+    let recorded = Rc::new(RecordingProbe::default());
     let mut client = client("redisson-lock", cluster.first.url(), &recorded).await;
     let one = granted(client.acquire(&renewed("one", 0, 2_000)).await);
     let two = granted(client.acquire(&renewed("two", 0, 2_000)).await);
@@ -182,7 +189,8 @@ async fn behind_a_sharding_proxy_locks_are_renewed_slot_by_slot() {
 #[tokio::test(flavor = "local")]
 async fn rejected_renewals_are_reported() {
     for name in ["redisson-lock", "redis-pubsub-lock"] {
-        let (world, recorded) = (World::new(), Rc::new(RecordingProbe::default()));
+        let world = World::new();
+        let recorded = Rc::new(RecordingProbe::default());
         let mut client = client(name, world.server.url(), &recorded).await;
         let _lease = granted(client.acquire(&renewed("rejected", 0, 1_500)).await);
         world.server.ask::<()>(&["ACL", "SETUSER", "default", "resetkeys"]);
@@ -202,7 +210,8 @@ async fn a_release_reports_a_leftover_hold() {
         "multi-lock",
         "red-lock",
     ] {
-        let (name, recorded) = (format!("redisson-{kind}"), Rc::new(RecordingProbe::default()));
+        let name = format!("redisson-{kind}");
+        let recorded = Rc::new(RecordingProbe::default());
         let mut client = world.client_with(entry(&name), &Value::Null, recorded.clone()).await;
         let leftover = granted(client.acquire(&request(kind, 0, 60_000)).await);
         let reentry = granted(client.acquire(&request(kind, 0, 60_000)).await);

@@ -134,8 +134,8 @@ async fn renewed_leases_of_two_lengths_are_refused() {
 async fn reentry_needs_one_release_per_acquire() {
     let world = World::new();
     let instance = instance(&world, Rc::new(Silent)).await;
-    let (mut holder, mut other) =
-        (instance.client(0).await.unwrap(), instance.client(1).await.unwrap());
+    let mut holder = instance.client(0).await.unwrap();
+    let mut other = instance.client(1).await.unwrap();
     let outer = granted(holder.acquire(&request("nested", 0, 60_000)).await);
     let inner = granted(holder.acquire(&request("nested", 0, 60_000)).await);
     let holds: Vec<u32> = world.server.ask(&["HVALS", "nested"]);
@@ -152,8 +152,8 @@ async fn reentry_needs_one_release_per_acquire() {
 async fn expired_holder_cannot_release_another_workers_lock() {
     let world = World::new();
     let instance = instance(&world, Rc::new(Silent)).await;
-    let (mut late, mut holder) =
-        (instance.client(0).await.unwrap(), instance.client(1).await.unwrap());
+    let mut late = instance.client(0).await.unwrap();
+    let mut holder = instance.client(1).await.unwrap();
     let stale = granted(late.acquire(&request("foreign", 0, 100)).await);
     until("the lease has ended", || !world.server.exists("foreign")).await;
     let lease = granted(holder.acquire(&request("foreign", 0, 60_000)).await);
@@ -205,7 +205,8 @@ async fn sleeping_waiters_send_no_commands() {
     world.server.forget_calls();
     let began = Instant::now();
     tokio::time::sleep(Duration::from_secs(2)).await;
-    let (evals, seconds) = (world.server.calls_of("evalsha"), began.elapsed().as_secs());
+    let evals = world.server.calls_of("evalsha");
+    let seconds = began.elapsed().as_secs();
     assert!(evals <= 100 * seconds, "{evals} scripts in {seconds}s: {}", world.server.calls());
     assert_eq!(evals, 0, "{}", world.server.calls());
     holder.release(lease).await.unwrap();
@@ -294,7 +295,8 @@ async fn subscription_is_restored_after_a_reconnect() {
 
 #[tokio::test(flavor = "local")]
 async fn waiter_without_a_slot_does_not_block_resubscription() {
-    let (world, recorded) = (World::new(), Rc::new(RecordingProbe::default()));
+    let world = World::new();
+    let recorded = Rc::new(RecordingProbe::default());
     let mut holder = world.client(lock()).await;
     let heard_lock = granted(holder.acquire(&request("heard", 0, 60_000)).await);
     let unheard_lock = granted(holder.acquire(&request("unheard", 0, 60_000)).await);
@@ -304,8 +306,8 @@ async fn waiter_without_a_slot_does_not_block_resubscription() {
         "subscription-timeout": "60s",
     });
     let instance = world.instance(lock(), &options, Rc::clone(&recorded) as _).await;
-    let (first, mut second) =
-        (instance.client(0).await.unwrap(), instance.client(1).await.unwrap());
+    let first = instance.client(0).await.unwrap();
+    let mut second = instance.client(1).await.unwrap();
     let first = waiting(&world, first, request("heard", 60_000, 60_000)).await;
     let second = tokio::task::spawn_local(async move {
         drop(granted(second.acquire(&request("unheard", 60_000, 60_000)).await));

@@ -87,7 +87,8 @@ async fn held_majority_blocks_both_locks() {
 #[tokio::test(flavor = "local")]
 async fn a_dead_node_blocks_the_multi_lock_and_two_also_block_the_red_lock() {
     let mut nodes = RedisServer::start_several(3);
-    let (mut all, mut most) = (client(MULTI, &nodes).await, client(RED, &nodes).await);
+    let mut all = client(MULTI, &nodes).await;
+    let mut most = client(RED, &nodes).await;
     nodes[0].stop();
     // The first request may be sent before the client notices the broken connection.
     let _ = all.acquire(&request("dead", 0, 60_000)).await.unwrap_err();
@@ -167,7 +168,8 @@ async fn holder_is_notified_after_losing_too_many_nodes() {
 async fn waiter_acquires_after_release() {
     let nodes = RedisServer::start_several(3);
     for name in [MULTI, RED] {
-        let (mut holder, mut waiter) = (client(name, &nodes).await, client(name, &nodes).await);
+        let mut holder = client(name, &nodes).await;
+        let mut waiter = client(name, &nodes).await;
         let lease = granted(holder.acquire(&request("next", 0, 60_000)).await);
         let wanted = AcquireRequest { ..request("next", 15_000, 60_000) };
         let waiting = tokio::task::spawn_local(async move {

@@ -97,8 +97,8 @@ async fn downgrade_wakes_waiting_readers() {
 async fn silent_downgrade_does_not_wake_readers() {
     let world = World::new();
     for (silent, woken_by) in [(false, WakeUp::Message), (true, WakeUp::LeaseEnd)] {
-        let (name, options) =
-            (entry("redisson-read-write-lock"), json!({ "silent-downgrade": silent }));
+        let name = entry("redisson-read-write-lock");
+        let options = json!({ "silent-downgrade": silent });
         let mut writer = world.client_with(name, &options, Rc::new(Silent)).await;
         // The waiters observe a short lease.
         let written = granted(writer.acquire(&request("silent", 0, 5_000)).await);
@@ -118,8 +118,10 @@ async fn silent_downgrade_does_not_wake_readers() {
 #[tokio::test(flavor = "local")]
 async fn crashed_reader_is_not_renewed_by_another_reader() {
     let world = World::new();
-    let (recorded, died) = (Rc::new(RecordingProbe::default()), client(&world).await);
-    let (mut died, mut next) = (died, client(&world).await);
+    let recorded = Rc::new(RecordingProbe::default());
+    let died = client(&world).await;
+    let mut died = died;
+    let mut next = client(&world).await;
     drop(granted(died.acquire(&reading(renewed("zombie", 0, 4_000))).await));
     drop(died);
     let mut reader = instance(&world, Rc::clone(&recorded) as _).await.client(0).await.unwrap();
@@ -134,7 +136,8 @@ async fn crashed_reader_is_not_renewed_by_another_reader() {
 
 #[tokio::test(flavor = "local")]
 async fn reader_renewal_stops_at_its_last_release() {
-    let (world, recorded) = (World::new(), Rc::new(RecordingProbe::default()));
+    let world = World::new();
+    let recorded = Rc::new(RecordingProbe::default());
     let mut reader = instance(&world, Rc::clone(&recorded) as _).await.client(0).await.unwrap();
     let mut leases = Vec::new();
     for _ in 0..3 {
@@ -153,7 +156,8 @@ async fn reader_renewal_stops_at_its_last_release() {
 
 #[tokio::test(flavor = "local")]
 async fn writer_stays_renewed_after_its_read_release() {
-    let (world, recorded) = (World::new(), Rc::new(RecordingProbe::default()));
+    let world = World::new();
+    let recorded = Rc::new(RecordingProbe::default());
     let mut writer = instance(&world, Rc::clone(&recorded) as _).await.client(0).await.unwrap();
     let written = granted(writer.acquire(&renewed("nested", 0, 4_000)).await);
     let reads = granted(writer.acquire(&reading(renewed("nested", 0, 4_000))).await);
@@ -167,7 +171,8 @@ async fn writer_stays_renewed_after_its_read_release() {
 #[tokio::test(flavor = "local")]
 async fn second_reader_keeps_the_ttl_and_write_reentry_extends_it() {
     let world = World::new();
-    let (mut long, mut short) = (client(&world).await, client(&world).await);
+    let mut long = client(&world).await;
+    let mut short = client(&world).await;
     let minute = granted(long.acquire(&reading(request("leases", 0, 60_000))).await);
     let second = granted(short.acquire(&reading(request("leases", 0, 3_000))).await);
     assert!(ttl(&world, "leases") > 30_000);

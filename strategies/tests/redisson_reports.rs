@@ -37,7 +37,8 @@ async fn churn(mut client: Box<dyn LockClient>, lease: u64, stop: Rc<Cell<bool>>
 
 #[tokio::test(flavor = "local")]
 async fn releasing_an_inner_hold_keeps_the_outer_one_renewed() {
-    let (world, recorded) = (World::new(), Rc::new(RecordingProbe::default()));
+    let world = World::new();
+    let recorded = Rc::new(RecordingProbe::default());
     let instance = instance(&world, &recorded).await;
     let mut holder = instance.client(0).await.unwrap();
     let outer = granted(holder.acquire(&renewed("nested", 0, 4_000)).await);
@@ -51,11 +52,13 @@ async fn releasing_an_inner_hold_keeps_the_outer_one_renewed() {
 
 #[tokio::test(flavor = "local")]
 async fn churn_on_other_keys_does_not_stop_renewal() {
-    let (world, recorded) = (World::new(), Rc::new(RecordingProbe::default()));
+    let world = World::new();
+    let recorded = Rc::new(RecordingProbe::default());
     let instance = instance(&world, &recorded).await;
     let mut holder = instance.client(0).await.unwrap();
     let lease = granted(holder.acquire(&renewed("long", 0, 4_000)).await);
-    let (mut churning, stop) = (JoinSet::new(), Rc::new(Cell::new(false)));
+    let mut churning = JoinSet::new();
+    let stop = Rc::new(Cell::new(false));
     for worker in 1..3 {
         let client = instance.client(worker).await.unwrap();
         churning.spawn_local(churn(client, 4_000, Rc::clone(&stop)));
@@ -75,7 +78,8 @@ async fn churn_on_other_keys_does_not_stop_renewal() {
 
 #[tokio::test(flavor = "local")]
 async fn cancelled_acquire_leaves_no_renewed_lock() {
-    let (world, recorded) = (World::new(), Rc::new(RecordingProbe::default()));
+    let world = World::new();
+    let recorded = Rc::new(RecordingProbe::default());
     let instance = instance(&world, &recorded).await;
     let mut client = instance.client(0).await.unwrap();
     // Load the script, so that the next acquire is a single request.
@@ -95,12 +99,13 @@ async fn cancelled_acquire_leaves_no_renewed_lock() {
 
 #[tokio::test(flavor = "local")]
 async fn cancelled_waiter_holds_nothing_and_consumes_no_wake_up() {
-    let (world, recorded) = (World::new(), Rc::new(RecordingProbe::default()));
+    let world = World::new();
+    let recorded = Rc::new(RecordingProbe::default());
     let mut holder = world.client(lock()).await;
     let lease = granted(holder.acquire(&request("slept", 0, 60_000)).await);
     let instance = instance(&world, &recorded).await;
-    let (mut first, mut second) =
-        (instance.client(0).await.unwrap(), instance.client(1).await.unwrap());
+    let mut first = instance.client(0).await.unwrap();
+    let mut second = instance.client(1).await.unwrap();
     // Each makes one attempt before subscribing and one after.
     let cancelled = tokio::task::spawn_local(async move {
         let _ = first.acquire(&request("slept", 60_000, 60_000)).await;
@@ -122,7 +127,8 @@ async fn cancelled_waiter_holds_nothing_and_consumes_no_wake_up() {
 
 #[tokio::test(flavor = "local")]
 async fn one_tick_renews_many_locks_in_batches_and_loses_none() {
-    let (world, recorded) = (World::new(), Rc::new(RecordingProbe::default()));
+    let world = World::new();
+    let recorded = Rc::new(RecordingProbe::default());
     let options = json!({ "watchdog-batch-size": 100 });
     let instance = world.instance(lock(), &options, Rc::clone(&recorded) as _).await;
     let mut client = instance.client(0).await.unwrap();
@@ -144,7 +150,8 @@ async fn one_tick_renews_many_locks_in_batches_and_loses_none() {
 
 #[tokio::test(flavor = "local")]
 async fn lock_of_a_crashed_worker_is_renewed_while_its_process_lives() {
-    let (world, recorded) = (World::new(), Rc::new(RecordingProbe::default()));
+    let world = World::new();
+    let recorded = Rc::new(RecordingProbe::default());
     let instance = instance(&world, &recorded).await;
     let mut client = instance.client(0).await.unwrap();
     let worker = tokio::task::spawn_local(async move {
@@ -160,7 +167,8 @@ async fn lock_of_a_crashed_worker_is_renewed_while_its_process_lives() {
 
 #[tokio::test(flavor = "local")]
 async fn a_lock_that_was_deleted_and_taken_again_is_renewed_again() {
-    let (world, recorded) = (World::new(), Rc::new(RecordingProbe::default()));
+    let world = World::new();
+    let recorded = Rc::new(RecordingProbe::default());
     let mut client = instance(&world, &recorded).await.client(0).await.unwrap();
     let first = granted(client.acquire(&renewed("taken-again", 0, 4_000)).await);
     world.server.ask::<()>(&["DEL", "taken-again"]);
@@ -186,7 +194,8 @@ async fn unreleased_renewed_lock_outlives_its_lease() {
 
 #[tokio::test(flavor = "local")]
 async fn handoff_under_contention_never_waits_for_expiry() {
-    let (world, recorded) = (World::new(), Rc::new(RecordingProbe::default()));
+    let world = World::new();
+    let recorded = Rc::new(RecordingProbe::default());
     let mut workers = JoinSet::new();
     let mut instances = Vec::new();
     for _ in 0..3 {
@@ -240,7 +249,8 @@ async fn held_subscriptions(server: String, resume: Rc<Notify>) -> ServerAddress
 
 #[tokio::test(flavor = "local")]
 async fn a_release_before_the_subscription_is_live_is_not_missed() {
-    let (world, recorded) = (World::new(), Rc::new(RecordingProbe::default()));
+    let world = World::new();
+    let recorded = Rc::new(RecordingProbe::default());
     let mut holder = world.client(lock()).await;
     let server = format!("127.0.0.1:{}", world.server.port());
     let may_subscribe = Rc::new(Notify::new());
@@ -261,7 +271,8 @@ async fn a_release_before_the_subscription_is_live_is_not_missed() {
 
 #[tokio::test(flavor = "local")]
 async fn exhausted_subscription_slots_time_out_and_are_reused() {
-    let (world, recorded) = (World::new(), Rc::new(RecordingProbe::default()));
+    let world = World::new();
+    let recorded = Rc::new(RecordingProbe::default());
     let options = json!({
         "subscriptions-per-connection": 1,
         "subscription-connection-pool-size": 2,
@@ -271,7 +282,8 @@ async fn exhausted_subscription_slots_time_out_and_are_reused() {
     let mut holder = world.client(lock()).await;
     let channels = || world.server.ask::<Vec<String>>(&["PUBSUB", "CHANNELS"]).len();
     for _ in 0..2 {
-        let (mut leases, mut waiting) = (Vec::new(), JoinSet::new());
+        let mut leases = Vec::new();
+        let mut waiting = JoinSet::new();
         for number in 0..4 {
             let wanted = request(&format!("name-{number}"), 60_000, 60_000);
             leases.push(granted(holder.acquire(&wanted).await));
@@ -301,8 +313,8 @@ async fn exhausted_subscription_slots_time_out_and_are_reused() {
 async fn another_worker_cannot_release_the_lock() {
     let world = World::new();
     let instance = world.instance(lock(), &Value::Null, Rc::new(Silent)).await;
-    let (mut one, mut other) =
-        (instance.client(0).await.unwrap(), instance.client(1).await.unwrap());
+    let mut one = instance.client(0).await.unwrap();
+    let mut other = instance.client(1).await.unwrap();
     let mut lease = granted(one.acquire(&request("own", 0, 60_000)).await);
     let owner = Rc::clone(&lease.owner);
     lease.owner = owner.replace(":0", ":1").into();

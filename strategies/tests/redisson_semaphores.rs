@@ -33,13 +33,15 @@ fn free(world: &World, key: &str) -> u32 {
 async fn holders_never_exceed_the_permits() {
     let world = World::new();
     for name in BOTH {
-        let (inside, most) = (Rc::new(Cell::new(0)), Rc::new(Cell::new(0)));
+        let inside = Rc::new(Cell::new(0));
+        let most = Rc::new(Cell::new(0));
         let mut workers = JoinSet::new();
         for _ in 0..3 {
             let instance = world.instance(entry(name), &Value::Null, Rc::new(Silent)).await;
             for worker in 0..4 {
                 let mut client = instance.client(worker).await.unwrap();
-                let (inside, most) = (Rc::clone(&inside), Rc::clone(&most));
+                let inside = Rc::clone(&inside);
+                let most = Rc::clone(&most);
                 workers.spawn_local(async move {
                     for _ in 0..25 {
                         let lease = granted(client.acquire(&permit(3, name, 60_000, 60_000)).await);
@@ -82,7 +84,8 @@ async fn a_dead_holder_keeps_its_permit_forever_unless_permits_expire() {
 
 #[tokio::test(flavor = "local")]
 async fn waiter_wakes_when_the_permit_of_a_dead_holder_expires() {
-    let (world, recorded) = (World::new(), Rc::new(RecordingProbe::default()));
+    let world = World::new();
+    let recorded = Rc::new(RecordingProbe::default());
     let name = "redisson-permit-semaphore";
     let mut waiter = world.client_with(entry(name), &Value::Null, Rc::clone(&recorded) as _).await;
     let mut dying = client(&world, name).await;
@@ -99,7 +102,8 @@ async fn waiter_wakes_when_the_permit_of_a_dead_holder_expires() {
 async fn expired_permit_is_not_released_twice() {
     let world = World::new();
     let name = "redisson-permit-semaphore";
-    let (mut late, mut next) = (client(&world, name).await, client(&world, name).await);
+    let mut late = client(&world, name).await;
+    let mut next = client(&world, name).await;
     let lease = granted(late.acquire(&permit(1, "late", 0, 50)).await);
     let lent = granted(next.acquire(&permit(1, "late", 20_000, 60_000)).await);
     assert_eq!(late.release(lease).await.unwrap(), Release::NotHeld);

@@ -195,7 +195,8 @@ async fn restarted_node_is_used_again() {
 /// A proxy to `server` that delays every reply by `delay`.
 async fn delaying_proxy(server: &RedisServer, delay: Duration) -> SocketAddr {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-    let (address, server) = (listener.local_addr().unwrap(), ("127.0.0.1", server.port()));
+    let address = listener.local_addr().unwrap();
+    let server = ("127.0.0.1", server.port());
     tokio::task::spawn_local(async move {
         while let Ok((client, _)) = listener.accept().await {
             let server = TcpStream::connect(server).await.unwrap();
@@ -391,7 +392,8 @@ async fn expired_and_succeeded(
 #[tokio::test]
 async fn expired_release_reports_not_held_at_once_and_spares_the_successor() {
     let five = FiveNodes::start();
-    let (mut holder, mut successor) = (five.client("redlock").await, five.client("redlock").await);
+    let mut holder = five.client("redlock").await;
+    let mut successor = five.client("redlock").await;
     let (expired, current) = expired_and_succeeded(&five, &mut *holder, &mut *successor).await;
     five.forget_calls();
     assert_eq!(holder.release(expired).await.unwrap(), Release::NotHeld);
@@ -581,7 +583,8 @@ async fn cancelled_acquire_leaves_only_expiring_keys() {
 #[tokio::test]
 async fn data_loss_in_a_bare_majority_admits_a_second_holder() {
     let mut five = FiveNodes::start();
-    let (mut first, mut second) = (five.client("redlock").await, five.client("redlock").await);
+    let mut first = five.client("redlock").await;
+    let mut second = five.client("redlock").await;
     five.kill(&[3, 4]);
     let held = granted(first.acquire(&request("k", 0, 60_000)).await);
     assert!(is_denied_or_undecided(&mut *second).await);
@@ -598,7 +601,8 @@ async fn data_loss_in_a_bare_majority_admits_a_second_holder() {
 #[tokio::test]
 async fn delayed_restart_prevents_a_second_holder() {
     let mut five = FiveNodes::start();
-    let (mut first, mut second) = (five.client("redlock").await, five.client("redlock").await);
+    let mut first = five.client("redlock").await;
+    let mut second = five.client("redlock").await;
     five.kill(&[3, 4]);
     let held = granted(first.acquire(&request("k", 0, 5_000)).await);
     five.kill(&[2]);
@@ -659,7 +663,8 @@ async fn clients_make_progress_despite_split_votes() {
     let grants: usize = asking.join_all().await.into_iter().sum();
     let of_all = |command| five.nodes.iter().map(|node| node.calls_of(command)).sum::<u64>();
     // Every key that was set is deleted by its owner, with or without a majority.
-    let (tries, taken) = (of_all("set") / 5, of_all("del"));
+    let tries = of_all("set") / 5;
+    let taken = of_all("del");
     eprintln!("{grants} of {} asked for, {tries} tries, {taken} keys taken", CALLERS * ROUNDS);
     assert!(grants >= CALLERS * ROUNDS / 2, "too many were turned away: {grants}");
     assert!(taken > 5 * grants as u64, "nobody had a part of the nodes in vain: {taken}");
@@ -676,10 +681,8 @@ async fn is_denied_or_undecided(client: &mut dyn LockClient) -> bool {
 #[tokio::test]
 async fn sketch_keys_expire_before_the_lease() {
     let five = FiveNodes::start();
-    let (mut first, mut second) = (
-        five.client_with("redlock-sketch", &node_timeout_options()).await,
-        five.client("redlock-sketch").await,
-    );
+    let mut first = five.client_with("redlock-sketch", &node_timeout_options()).await;
+    let mut second = five.client("redlock-sketch").await;
     let held = granted(first.acquire(&request("k", 0, 60_000)).await);
     let left: i64 = five.nodes[0].ask(&["PTTL", "k"]);
     assert!(left <= 2_000, "the key lives as long as the time-out of a node: {left} ms");
@@ -694,7 +697,8 @@ async fn sketch_keys_expire_before_the_lease() {
 async fn plain_del_rollback_deletes_the_holders_lock() {
     let five = FiveNodes::start();
     let name = "redlock-plain-del";
-    let (mut winner, mut loser) = (five.client(name).await, five.client(name).await);
+    let mut winner = five.client(name).await;
+    let mut loser = five.client(name).await;
     let held = granted(winner.acquire(&request("k", 0, 60_000)).await);
     assert!(is_denied(&loser.acquire(&request("k", 0, 60_000)).await));
     five.assert_empty(&ALL);

@@ -43,7 +43,8 @@ int clock_gettime(clockid_t clock, struct timespec *time) {
 "#;
 
 fn settable_clock(folder: &Path) -> PathBuf {
-    let (source, library) = (folder.join("clock.c"), folder.join("clock.so"));
+    let source = folder.join("clock.c");
+    let library = folder.join("clock.so");
     std::fs::write(&source, SETTABLE_CLOCK).unwrap();
     let mut compiler = Command::new("cc");
     compiler.args(["-shared", "-fPIC", "-o"]).arg(&library).arg(&source);

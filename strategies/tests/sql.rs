@@ -17,10 +17,11 @@ const ROW_LOCKS: [&str; 2] = ["mysql-row-lock", "postgres-row-lock"];
 
 #[tokio::test(flavor = "local")]
 async fn local_mutex_excludes_only_the_workers_of_one_instance() {
-    let (world, entry) = (World::new(), entry("local-mutex"));
+    let world = World::new();
+    let entry = entry("local-mutex");
     let instance = world.instance(entry, &Value::Null, Rc::new(Silent)).await;
-    let (mut holder, mut peer) =
-        (instance.client(0).await.unwrap(), instance.client(1).await.unwrap());
+    let mut holder = instance.client(0).await.unwrap();
+    let mut peer = instance.client(1).await.unwrap();
     let _lease = granted(holder.acquire(&request("local", 0, 60_000)).await);
     assert!(is_denied(&peer.acquire(&request("local", 0, 60_000)).await));
     let _other = granted(world.client(entry).await.acquire(&request("local", 0, 60_000)).await);
@@ -30,7 +31,8 @@ async fn local_mutex_excludes_only_the_workers_of_one_instance() {
 async fn a_failed_second_acquire_keeps_the_first_lock() {
     let world = World::new();
     for entry in [ROW_LOCKS[0], ROW_LOCKS[1], "mysql-get-lock"].map(entry) {
-        let (mut one, mut other) = (world.client(entry).await, world.client(entry).await);
+        let mut one = world.client(entry).await;
+        let mut other = world.client(entry).await;
         let first = granted(one.acquire(&request("pair:a", 0, 60_000)).await);
         let second = granted(other.acquire(&request("pair:b", 0, 60_000)).await);
         for timeout in [0, 30] {
@@ -154,8 +156,10 @@ async fn a_session_knows_whether_a_timeout_has_rolled_back_its_transaction() {
 
 #[tokio::test(flavor = "local")]
 async fn a_lease_outlives_its_connection_and_expires_by_the_servers_clock() {
-    let (world, entry) = (World::new(), entry("mysql-lease-table"));
-    let (mut late, mut next) = (world.client(entry).await, world.client(entry).await);
+    let world = World::new();
+    let entry = entry("mysql-lease-table");
+    let mut late = world.client(entry).await;
+    let mut next = world.client(entry).await;
     let mut expired = granted(late.acquire(&request("lease", 0, 200)).await);
     let mut lease = granted(next.acquire(&request("lease", 40_000, 60_000)).await);
     assert!(strategies::clock::Moment::now() >= expired.valid_until);

@@ -74,13 +74,15 @@ async fn waiters_are_served_in_fifo_order() {
         let key = format!("order-{name}");
         let (_instance, mut holder) = alone(ensemble, name).await;
         let lease = granted(holder.acquire(&request(&key, 0, 1)).await);
-        let (queued, served) = (Rc::new(Queued::default()), Rc::new(RefCell::new(Vec::new())));
+        let queued = Rc::new(Queued::default());
+        let served = Rc::new(RefCell::new(Vec::new()));
         let mut waiting = JoinSet::new();
         for number in 0..20 {
             let probe = Rc::clone(&queued) as Rc<dyn Probe>;
             let instance = open(ensemble, name, Value::Null, probe).await;
             let mut client = instance.client(number).await.unwrap();
-            let (key, served) = (key.clone(), Rc::clone(&served));
+            let key = key.clone();
+            let served = Rc::clone(&served);
             waiting.spawn_local(async move {
                 let lease = granted(client.acquire(&request(&key, 60_000, 1)).await);
                 served.borrow_mut().push((number, lease.token.unwrap()));
@@ -349,10 +351,12 @@ fn in_mode(key: &str, mode: Mode, patience: u64) -> AcquireRequest {
 async fn readers_share_and_writers_do_not() {
     let ensemble = ZooKeeperEnsemble::shared();
     let (instance, mut writer) = alone(ensemble, "zookeeper-read-write-lock").await;
-    let (mut one, mut two) = (instance.client(1).await.unwrap(), instance.client(2).await.unwrap());
+    let mut one = instance.client(1).await.unwrap();
+    let mut two = instance.client(2).await.unwrap();
     let read = in_mode("shared", Mode::Shared, 0);
     let write = in_mode("shared", Mode::Exclusive, 0);
-    let (first, second) = (granted(one.acquire(&read).await), granted(two.acquire(&read).await));
+    let first = granted(one.acquire(&read).await);
+    let second = granted(two.acquire(&read).await);
     assert!(is_denied(&writer.acquire(&write).await), "readers are there");
     one.release(first).await.unwrap();
     assert!(is_denied(&writer.acquire(&write).await), "one reader is there");

@@ -48,8 +48,8 @@ async fn excludes_and_wakes_curator() {
     let mut curator = UpstreamProcess::curator(&ensemble.connect_string());
     for (kind, name) in KINDS {
         let (_instance, mut client) = native(ensemble, name).await;
-        let (take, give) =
-            (format!("try-lock {kind} both-{kind}"), format!("unlock {kind} both-{kind}"));
+        let take = format!("try-lock {kind} both-{kind}");
+        let give = format!("unlock {kind} both-{kind}");
         let key = format!("both-{kind}");
         let lease = granted(client.acquire(&request(&key, 0, 1)).await);
         assert_eq!(curator.ask(1, &format!("{take} 0")), "denied", "{kind}");
@@ -214,12 +214,10 @@ async fn request_counts_match_curator() {
             })
             .await
         };
-        let (first_upstream, first_native) =
-            (upstream(&format!("t-{kind}"), 1).await, native(&format!("o-{kind}"), 1).await);
-        let (upstream, native) = (
-            upstream(&format!("t-{kind}"), CYCLES).await,
-            native(&format!("o-{kind}"), CYCLES).await,
-        );
+        let first_upstream = upstream(&format!("t-{kind}"), 1).await;
+        let first_native = native(&format!("o-{kind}"), 1).await;
+        let upstream = upstream(&format!("t-{kind}"), CYCLES).await;
+        let native = native(&format!("o-{kind}"), CYCLES).await;
         eprintln!(
             "{kind}: first cycle {first_upstream} and {first_native}, {CYCLES} cycles {upstream} and {native}"
         );

@@ -14,7 +14,8 @@ use crate::support;
 use crate::support::{entry, granted, is_denied, request, until};
 
 async fn open(at: &str, options: Value) -> (Box<dyn LockInstance>, Box<dyn LockClient>) {
-    let (entry, endpoints) = (entry("zookeeper-mutex"), support::zookeeper(at));
+    let entry = entry("zookeeper-mutex");
+    let endpoints = support::zookeeper(at);
     let opened = support::open(entry, &options, endpoints, "i", Rc::new(Silent)).await;
     let instance = opened.unwrap();
     let client = instance.client(0).await.unwrap();

@@ -34,7 +34,8 @@ async fn open(
 async fn partitioned_holder_is_notified_in_time_unless_it_waits_for_session_expiry() {
     let ensemble = ZooKeeperEnsemble::start(1, Duration::from_millis(100));
     let cable = Cable::to(ensemble.first().port());
-    let (mut holders, mut waiting) = (Vec::new(), tokio::task::JoinSet::new());
+    let mut holders = Vec::new();
+    let mut waiting = tokio::task::JoinSet::new();
     for (key, policy, percent) in
         [("wary", "suspended", 100), ("early", "lost", 5), ("late", "lost", 100)]
     {

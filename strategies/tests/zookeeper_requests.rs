@@ -48,7 +48,8 @@ impl Server {
             i64::from_str_radix(line.trim_start_matches("0x"), radix).unwrap()
         };
         let reads = self.reads.replace(self.reads.get() + 1);
-        let (requests, sent) = (counter("Received: ", 10), counter("Sent: ", 10));
+        let requests = counter("Received: ", 10);
+        let sent = counter("Sent: ", 10);
         Counted {
             requests: requests - reads * self.read_cost.requests,
             writes: counter("Zxid: ", 16),
@@ -160,7 +161,8 @@ const TIMES: usize = 3;
 /// The costs of [`OPERATIONS`] for `caller`, with another client contending on the same server.
 async fn measure(server: &Server, caller: &mut Caller, who: &str) -> Vec<Counted> {
     let mut other = Caller::native(server, "zookeeper-mutex").await;
-    let (known, no_op) = (format!("known-{who}"), async || ());
+    let known = format!("known-{who}");
+    let no_op = async || ();
     // The first acquire creates the parent.
     assert!(caller.acquire(&known, 0, no_op).await);
     caller.release(&known).await;

@@ -21,7 +21,8 @@ impl ClusteredRedis {
         all.first.ask::<()>(&["CLUSTER", "SET-CONFIG-EPOCH", "1"]);
         all.second.ask::<()>(&["CLUSTER", "SET-CONFIG-EPOCH", "2"]);
         all.first.ask::<()>(&["CLUSTER", "ADDSLOTSRANGE", "0", "16383"]);
-        let (port, others) = (all.second.port().to_string(), all.second.bus_port());
+        let port = all.second.port().to_string();
+        let others = all.second.bus_port();
         all.first.ask::<()>(&["CLUSTER", "MEET", "127.0.0.1", &port, &others]);
         for node in [&all.first, &all.second] {
             eventually("the Cluster serves", || {
@@ -40,7 +41,8 @@ impl ClusteredRedis {
     /// Starts migrating the slot of `key` to the second master, and moves the key if it exists.
     pub fn begin_to_move(&self, key: &str) {
         let slot = self.first.ask::<u16>(&["CLUSTER", "KEYSLOT", key]).to_string();
-        let (from, to) = (self.first.node(), self.second.node());
+        let from = self.first.node();
+        let to = self.second.node();
         self.second.ask::<()>(&["CLUSTER", "SETSLOT", &slot, "IMPORTING", &from]);
         self.first.ask::<()>(&["CLUSTER", "SETSLOT", &slot, "MIGRATING", &to]);
         let port = self.second.port().to_string();

@@ -22,7 +22,8 @@ impl Daemon {
     /// Runs `command` in a directory with a file named `config`, and waits until it listens. The
     /// file contains `config`. `PORT` is replaced with a free port in both `command` and `config`.
     pub fn start(command: &str, config: &str) -> Self {
-        let (folder, port) = (new_folder(), server_setup::port::free_port().unwrap());
+        let folder = new_folder();
+        let port = server_setup::port::free_port().unwrap();
         let [command, config] = [command, config].map(|it| it.replace("PORT", &port.to_string()));
         std::fs::write(folder.path().join("config"), config).unwrap();
         let (name, arguments) = command.split_once(' ').unwrap();

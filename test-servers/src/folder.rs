@@ -43,7 +43,8 @@ mod tests {
         program.wait().unwrap();
         let left = std::env::temp_dir().join(format!("{NAME}{}-x", program.id()));
         fs::create_dir_all(left.join("data")).unwrap();
-        let (first, another) = (new_folder(), new_folder());
+        let first = new_folder();
+        let another = new_folder();
         assert!(!left.exists());
         assert!(first.path().exists() && another.path().exists());
     }

@@ -40,7 +40,9 @@ impl MySqlServer {
     }
 
     fn with(settings: &[&str], add_files: impl FnOnce(&Path)) -> Self {
-        let (folder, port, server) = (new_folder(), free_port(), mysql::find().unwrap());
+        let folder = new_folder();
+        let port = free_port();
+        let server = mysql::find().unwrap();
         chown_to_server(folder.path());
         let mut initializer = as_server(mysql::initializer(&server).unwrap(), folder.path());
         let output = initializer.output().unwrap();

@@ -75,7 +75,8 @@ impl ZooKeeperEnsemble {
         // ZooKeeper expects the key and the certificate in one file.
         let both = certificates.join("server.pem");
         fs::write(&both, [key, certificate].concat()).unwrap();
-        let (port, file) = (free_port(), both.display());
+        let port = free_port();
+        let file = both.display();
         let lines = format!(
             "secureClientPort={port}\nsecureClientPortAddress=127.0.0.1\n\
              serverCnxnFactory=org.apache.zookeeper.server.NettyServerCnxnFactory\n\

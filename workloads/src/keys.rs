@@ -75,7 +75,8 @@ impl KeyPicker {
             }
         };
         let Some(first_keys) = &self.first_keys else { return choice };
-        let (first, next) = (first_keys[choice as usize], first_keys[choice as usize + 1]);
+        let first = first_keys[choice as usize];
+        let next = first_keys[choice as usize + 1];
         first + scale(mix(self.seed ^ SEGMENT_SALT, arrival), next - first)
     }
 }
@@ -185,8 +186,8 @@ mod tests {
 
     #[test]
     fn same_seed_and_arrival_give_the_same_key() {
-        let (one, two) =
-            (KeyPicker::new(Pick::Uniform, 100, 7), KeyPicker::new(Pick::Uniform, 100, 7));
+        let one = KeyPicker::new(Pick::Uniform, 100, 7);
+        let two = KeyPicker::new(Pick::Uniform, 100, 7);
         assert!((0..1000).all(|n| one.pick(n, 1) == two.pick(n, 2)));
         let other = KeyPicker::new(Pick::Uniform, 100, 8);
         assert!((0..1000).any(|n| one.pick(n, 1) != other.pick(n, 1)));

@@ -101,7 +101,9 @@ impl<'a> FinishGuard<'a> {
     }
 
     fn record(&self, at: u64, kind: EventKind, (arg, seq): (u64, u64)) {
-        let (op, key, outcome) = (self.op.id, self.op.key, StepOutcome::Ok);
+        let op = self.op.id;
+        let key = self.op.key;
+        let outcome = StepOutcome::Ok;
         let attempt = match self.op.attempt {
             Attempt::First => 0,
             Attempt::Retry(_) => flags::RETRY,

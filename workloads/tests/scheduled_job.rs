@@ -55,11 +55,13 @@ fn without_the_marker_a_short_job_runs_on_each_node_in_turn() {
 fn a_lock_that_is_kept_beyond_the_skew_runs_each_tick_once() {
     let options =
         json!({ "every": "1s", "skew": "20ms", "marker": false, "lock-at-least-for": "900ms" });
-    let (length, lease) = (Duration::from_millis(3500), Duration::from_secs(10));
+    let length = Duration::from_millis(3500);
+    let lease = Duration::from_secs(10);
     let outcomes =
         run(&Trial { lease, length, ..Trial::of("redis-lua", "scheduled-job", options) });
     assert_all_valid(&outcomes);
-    let (ran, skipped) = (outcomes.of(Outcome::Granted), outcomes.of(Outcome::Refused));
+    let ran = outcomes.of(Outcome::Granted);
+    let skipped = outcomes.of(Outcome::Refused);
     assert!((1..=5).contains(&ran) && skipped >= 7, "{:?}", outcomes.tally);
 }
 

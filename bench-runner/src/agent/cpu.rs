@@ -64,6 +64,7 @@ impl CpuWindow {
 pub(super) fn cpu_us() -> Result<u64> {
     let usage = getrusage(UsageWho::RUSAGE_SELF)?;
     let time = usage.user_time() + usage.system_time();
-    let (seconds, micros) = (time.tv_sec().unsigned_abs(), time.tv_usec().unsigned_abs());
+    let seconds = time.tv_sec().unsigned_abs();
+    let micros = time.tv_usec().unsigned_abs();
     Ok(seconds * 1_000_000 + micros)
 }

@@ -135,7 +135,8 @@ impl Agents {
     /// An empty pool, for a controller whose load runs on other hosts. [`Agents::news_until`] then
     /// waits until its deadline.
     pub(crate) fn none() -> Self {
-        let ((sender, news), mut readers) = (unbounded_channel(), JoinSet::new());
+        let (sender, news) = unbounded_channel();
+        let mut readers = JoinSet::new();
         readers.spawn(async move { sender.closed().await });
         Self::of(Vec::new(), news, readers)
     }

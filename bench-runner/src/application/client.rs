@@ -78,7 +78,8 @@ impl<'a> AppClient<'a> {
         mut briefing: Briefing,
         running: &Running,
     ) -> Result<Self> {
-        let (wire, logs) = (running.launch.wire.clone(), running.launch.logs.clone());
+        let wire = running.launch.wire.clone();
+        let logs = running.launch.logs.clone();
         if let Terms::Sale { buyers, is_hot, per_user, .. } = workload.terms
             && workload.has_login()
         {
@@ -110,7 +111,8 @@ impl<'a> AppClient<'a> {
     /// Runs `reset`, creates `count` users for [`Self::log_in`], and returns the index of the first. If they `are_new`, no
     /// earlier call has had them.
     pub(crate) async fn reset(&mut self, count: u64, are_new: bool) -> Result<u64> {
-        let (of, all) = (|option| self.workload.statements_of(option), &self.briefing.users);
+        let of = |option| self.workload.statements_of(option);
+        let all = &self.briefing.users;
         self.stores.run(of("reset"), &[()], |(), _| "".into()).await?;
         let first = if are_new { NEXT_ITEM.fetch_add(count, Ordering::Relaxed) } else { 0 };
         let is_needed = self.workload.has_login() || of("each-user").count() > 0;
@@ -127,7 +129,8 @@ impl<'a> AppClient<'a> {
 
     /// Gives the users of the last reset new sessions.
     pub(crate) async fn log_in(&mut self) -> Result<()> {
-        let (users, mask) = (&self.briefing.users, &*self.stores.mask);
+        let users = &self.briefing.users;
+        let mask = &*self.stores.mask;
         if users.sessions.is_empty() {
             return Ok(());
         }
@@ -270,7 +273,8 @@ impl<'a> AppClient<'a> {
         request: Result<Request, Failure>,
         announce: impl FnOnce(&str),
     ) -> Asked {
-        let (call, admission) = (self.shown(request.as_ref()), self.sender.admit().await);
+        let call = self.shown(request.as_ref());
+        let admission = self.sender.admit().await;
         announce(&call);
         let sent = Moment::now().0;
         let answer @ Answer { outcome, version, .. } =

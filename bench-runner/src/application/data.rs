@@ -80,8 +80,8 @@ impl Pattern {
     }
 
     fn matches(&self, statement: &str) -> bool {
-        let (text, is_in_name) =
-            (normalised(statement), |sign: char| sign.is_alphanumeric() || sign == '_');
+        let text = normalised(statement);
+        let is_in_name = |sign: char| sign.is_alphanumeric() || sign == '_';
         let splits_word =
             |at: usize| text[..at].ends_with(is_in_name) && text[at..].starts_with(is_in_name);
         let end_of = |from: usize, (index, part): (usize, &String)| {

@@ -120,7 +120,8 @@ fn fit(users: &Users, workload: &HttpWorkload) -> Result<()> {
             bail!(text!("app-users-bad-value", name, count = index + 1));
         }
     }
-    let (count, count_buyers) = (users.rows.len(), workload.terms.users());
+    let count = users.rows.len();
+    let count_buyers = workload.terms.users();
     ensure!(count >= count_buyers as usize, text!("app-users-too-few", count, count_buyers));
     Ok(())
 }

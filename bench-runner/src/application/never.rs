@@ -39,7 +39,8 @@ pub(crate) struct Watch {
 
 impl Watch {
     pub(super) async fn new(stores: &Stores, mix: &Mix) -> Result<Self> {
-        let (mut watch, mut snapshot) = (Self::default(), stores.snapshot());
+        let mut watch = Self::default();
+        let mut snapshot = stores.snapshot();
         for invariant @ Invariant { query, .. } in &mix.never {
             watch.old_rows.extend(snapshot.read(query, &[], |_, _| 0).await?);
             watch.digests.push(if invariant.has_bounds() {
@@ -144,7 +145,8 @@ impl Inspection<'_> {
             .requests
             .iter()
             .map(|(item, requests)| (*item, possible_counts(invariant, self.mix, requests)));
-        let (mut suspects, mut rows) = (counted.collect::<BTreeMap<_, _>>(), BTreeMap::new());
+        let mut suspects = counted.collect::<BTreeMap<_, _>>();
+        let mut rows = BTreeMap::new();
         while !suspects.is_empty() {
             let counts =
                 suspects.iter_mut().filter_map(|(item, left)| Some((*item, left.pop()?))).collect();
@@ -169,7 +171,8 @@ impl Inspection<'_> {
         let shown = |row: &Vec<String>| {
             row.iter().map(|value| shortened(&self.mask.apply(value), VALUE_MAX)).collect_vec()
         };
-        let (name, items) = (&invariant.name, counts.keys().copied().collect_vec());
+        let name = &invariant.name;
+        let items = counts.keys().copied().collect_vec();
         let mut table = snapshot.read(&invariant.query, &items, number).await?;
         if invariant.has_bounds() {
             let present: HashSet<_> = table.iter().map(|row| row[0].clone()).collect();

@@ -43,7 +43,8 @@ pub(crate) async fn probe(
     is_last: bool,
 ) -> Result<Vec<String>> {
     for number in 0..client.briefing.urls.len() {
-        let (instance, mut notice) = (running.instances.get(number), Moment::now() + NOTICE_AFTER);
+        let instance = running.instances.get(number);
+        let mut notice = Moment::now() + NOTICE_AFTER;
         while let Some(misfit) = visit(&mut client, number).await? {
             // An instance may not know a session that the first has created. Only a failure both ways counts.
             if number > 0 && client.workload.has_login() && !running.has_local_sessions {

@@ -154,8 +154,10 @@ impl Sql {
     /// The tables that it names. Of an `INSERT`, that is only its target.
     pub(super) fn tables(&self) -> Vec<&str> {
         let inserts = is_among(&self.0[0], "insert replace");
-        let (mut tables, mut outer) = (Vec::new(), Vec::new());
-        let (mut is_due, mut is_in_list) = (false, false);
+        let mut tables = Vec::new();
+        let mut outer = Vec::new();
+        let mut is_due = false;
+        let mut is_in_list = false;
         for (before, word, after) in
             [""].into_iter().chain(self.words()).chain([""]).tuple_windows()
         {

@@ -73,7 +73,8 @@ impl Stores {
     /// `result`, with the option and the text of `statement` in its error.
     fn blame<T>(&self, statement: &Statement, result: Result<T>) -> Result<T> {
         result.map_err(|error| {
-            let (option, error) = (statement.option, self.shown(&error));
+            let option = statement.option;
+            let error = self.shown(&error);
             let written = shortened(&statement.text.split_whitespace().join(" "), 200);
             anyhow!("{}\n  {written}", text!("app-statement-failed", option, error))
         })
@@ -126,7 +127,8 @@ impl Stores {
         subjects: &[T],
         value: impl Fn(&T, &str) -> Cow<'v, str>,
     ) -> Result<Table> {
-        let (escapes, mut rows) = (session.dialect() == Dialect::MySql, Table::new());
+        let escapes = session.dialect() == Dialect::MySql;
+        let mut rows = Table::new();
         let syntax = if escapes { Syntax::SqlWithEscapes } else { Syntax::Sql };
         for batch in subjects.chunks(batch_size(self.address(statement.backend)?, BATCH)) {
             let mut all = batch
@@ -144,7 +146,8 @@ impl Stores {
         subjects: &[T],
         value: impl Fn(&T, &str) -> Cow<'v, str>,
     ) -> Result<Vec<Value>> {
-        let (address, mut replies) = (self.address(statement.backend)?, Vec::new());
+        let address = self.address(statement.backend)?;
+        let mut replies = Vec::new();
         let mut connection = connect(address).await.map_err(|error| anyhow!("{error}"))?;
         let syntaxes = statement.words.iter().map(|word| word_syntax(word)).collect_vec();
         for batch in subjects.chunks(batch_size(address, BATCH)) {
@@ -190,7 +193,8 @@ impl Snapshot<'_> {
             if !query.words.is_empty() {
                 return Self::list(items, self.stores.run_redis(query, items, value).await?);
             }
-            let (stores, items) = (self.stores, if query.uses("item") { items } else { &[0] });
+            let stores = self.stores;
+            let items = if query.uses("item") { items } else { &[0] };
             stores.query_each(self.session(query.backend).await?, query, items, value).await
         }
         .await;

@@ -234,7 +234,8 @@ impl State {
         {
             return Attention::Ignore;
         }
-        let ((mut shape, key), numbers) = (Shape::of(backend, seen, &self.data), numbers(content));
+        let (mut shape, key) = Shape::of(backend, seen, &self.data);
+        let numbers = numbers(content);
         self.count(instance, &shape);
         let names_item = numbers.contains(&self.data.item);
         if !is_watched || !names_item && self.background.contains(&(shape.clone(), key.stem())) {
@@ -294,7 +295,8 @@ impl State {
 
     fn count(&mut self, instance: usize, shape: &Shape) {
         let Some(log) = self.cache.as_mut().filter(|_| shape.is_statement()) else { return };
-        let (at, instance) = (Moment::now().0, instance.try_into().unwrap_or(u8::MAX));
+        let at = Moment::now().0;
+        let instance = instance.try_into().unwrap_or(u8::MAX);
         log.rebuilds.extend(shape.topics.rebuild.then_some(Rebuild { at, instance }));
         let slice = at / (1_000_000_000 / SLICES);
         self.slice = (slice, if self.slice.0 == slice { self.slice.1 + 1 } else { 1 });

@@ -66,7 +66,9 @@ impl<'t> Attempts<'t> {
         script: impl AsyncFn(&Rig<'t>) -> Checked<T>,
         is_known: impl Fn(&Verdict) -> bool,
     ) -> Result<T, Verdict> {
-        let (mut scale, mut passes, mut suspected) = (1, 0, None::<Verdict>);
+        let mut scale = 1;
+        let mut passes = 0;
+        let mut suspected = None::<Verdict>;
         let mut left = ATTEMPTS_MAX;
         loop {
             left -= 1;
@@ -114,7 +116,8 @@ impl<'t> Attempts<'t> {
         loop {
             let spare = shares_clients.then(|| self.spare.borrow_mut().pop()).flatten();
             let rig = spare.unwrap_or_else(|| Rig::new(Rc::clone(&self.subject), scale));
-            let (ended, death) = (script(&rig).await, rig.death().await);
+            let ended = script(&rig).await;
+            let death = rig.death().await;
             let (mut verdict, timed) = match (ended, death) {
                 (Ok(result), None) if shares_clients => {
                     self.spare.borrow_mut().push(rig);

@@ -43,8 +43,9 @@ pub(crate) async fn audit(
     }
     let resolve = || cell.resolve().map_err(|failure| failure.error);
     let mut signals = context.signals.clone();
-    let (lock, tally, mut library) =
-        (cell.head.strategy_label(), RefCell::<Tally>::default(), None);
+    let lock = cell.head.strategy_label();
+    let tally = RefCell::<Tally>::default();
+    let mut library = None;
     let checking = async {
         context.display.status(text!("audit-starting", lock));
         let subject = Subject::start(

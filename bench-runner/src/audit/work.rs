@@ -99,7 +99,8 @@ impl<'a, 't> Worker<'a, 't> {
     }
 
     pub(super) async fn run(&self, work: Work) {
-        let (property, risks) = (work.property(), work.risks());
+        let property = work.property();
+        let risks = work.risks();
         if self.tally.borrow().wants(&risks) {
             let ended = Box::pin(self.test(work)).await;
             tracing::debug!(property, passed = matches!(ended, Ok(Ok(()))), "check ended");
@@ -164,7 +165,8 @@ impl<'a, 't> Worker<'a, 't> {
     async fn series(&self, case: Case) -> Tested {
         let terms = Terms { property: case.property(), generated: true };
         let is_known = |verdict: &Verdict| self.tally.borrow().knows(verdict);
-        let (played, mut worst) = (Cell::new(Played::More), None::<Verdict>);
+        let played = Cell::new(Played::More);
+        let mut worst = None::<Verdict>;
         for nth in 1.. {
             let playing = async |rig: &_| play(rig, case, nth, &played).await;
             let failed = Box::pin(self.attempts.decide(terms, playing, is_known)).await.err();

@@ -62,8 +62,10 @@ pub(crate) async fn run_to_end(
     manners: crate::supervisor::protocol::Manners,
     timeout: Duration,
 ) -> Result<()> {
-    let (program, log) = (command.program.clone(), command.log.clone());
-    let (name, log) = (program.file_name().unwrap_or_default().display(), log.display());
+    let program = command.program.clone();
+    let log = command.log.clone();
+    let name = program.file_name().unwrap_or_default().display();
+    let log = log.display();
     let pid = link.start_with(command, manners).await?;
     let deadline = Instant::now() + timeout;
     loop {

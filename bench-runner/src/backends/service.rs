@@ -156,7 +156,8 @@ pub(crate) async fn check_each<T>(
     address: &ServerAddress,
     check: impl AsyncFn(usize, &str) -> Result<T, Failure>,
 ) -> Result<(Vec<T>, Vec<Failure>), Failure> {
-    let (mut passed, mut failures) = (Vec::new(), Vec::new());
+    let mut passed = Vec::new();
+    let mut failures = Vec::new();
     for (index, host) in address.hosts().enumerate() {
         match check(index, host).await {
             Ok(server) => passed.push(server),

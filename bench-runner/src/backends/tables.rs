@@ -84,7 +84,8 @@ impl Tables {
 
     /// The leases that have not expired, and a table in which a row is still locked.
     async fn held(&self) -> Result<Vec<Leftover>> {
-        let (mut held, now) = (Vec::new(), self.session.dialect().now());
+        let mut held = Vec::new();
+        let now = self.session.dialect().now();
         for table in &self.names {
             if kind_of_table(table) == Some(LEASES) {
                 let statement = format!(
@@ -121,10 +122,8 @@ pub(super) async fn check_writes(
         return Ok(());
     }
     let table = names::table(&uuid::Uuid::new_v4().to_string(), "preflight");
-    let (removal, update) = (
-        format!("DROP TABLE IF EXISTS {table}"),
-        format!("UPDATE {table} SET m = m + 1 WHERE n = 1"),
-    );
+    let removal = format!("DROP TABLE IF EXISTS {table}");
+    let update = format!("UPDATE {table} SET m = m + 1 WHERE n = 1");
     // Try to drop it first, so that a user who may only create tables leaves none. One request
     // does the rest, so that an interrupt leaves none either.
     let mut statements = vec![

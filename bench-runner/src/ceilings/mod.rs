@@ -64,7 +64,8 @@ pub(crate) fn warnings(plan: &Plan) -> Vec<String> {
         for (kind, spec) in specs {
             for External { address, .. } in spec.external().iter().filter(|it| it.ceiling.is_some())
             {
-                let (name, lock) = (kind.backend_name(), &cell.saved.strategy.name);
+                let name = kind.backend_name();
+                let lock = &cell.saved.strategy.name;
                 let driver = cell.strategy.driver().is_some() && cell.needs.contains(&kind);
                 warnings.extend(match why_uncountable(address, driver) {
                     Some(why) => Some(text!("ceiling-uncountable", name, address, lock, why)),

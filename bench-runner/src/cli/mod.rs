@@ -56,7 +56,8 @@ pub fn run(arguments: impl IntoIterator<Item = OsString>) -> Exit {
 
 fn dispatch(command: AnyCommand, global: &Global, matches: &ArgMatches) -> anyhow::Result<Exit> {
     let (name, own) = matches.subcommand().expect("a command was parsed");
-    let (quiet, mut view) = (matches.get_flag("quiet"), View::default());
+    let quiet = matches.get_flag("quiet");
+    let mut view = View::default();
     view.lang = global.lang.unwrap_or_else(|| language::of_locale(usage::variable));
     // Agents (load processes) and the supervisor inherit `LOCKBENCH_LOG`, but logging there would
     // distort the measurements. Their parent reads their output, and logs what they do.
@@ -81,7 +82,8 @@ fn released(command: Command, own: &ArgMatches, quiet: bool, view: View) -> anyh
     };
     match command {
         Command::Run(args) => {
-            let (launch, flags) = (Launch::with_broker(own)?, RunFlags::from_arg_matches(own)?);
+            let launch = Launch::with_broker(own)?;
+            let flags = RunFlags::from_arg_matches(own)?;
             commands::run::run_with(&RunArgs { quiet, ..args }, detailed()?, &launch, &flags)
         }
         Command::Capacity(args) => {

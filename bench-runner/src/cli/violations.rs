@@ -116,18 +116,21 @@ fn list(args: &HistoryArgs, trials: &[&SavedResult], lang: Lang) -> String {
                 format!("{}{}{}{aside}", finding.count, lang.pick(" ", " 次 "), plain(kind.name()))
             })
             .collect();
-        let (trial, counts) = (saved.result.trial, counts.join(lang.pick(", ", "，")));
+        let trial = saved.result.trial;
+        let counts = counts.join(lang.pick(", ", "，"));
         match lang {
             Lang::En => push(&mut text, format_args!("trial {trial}: {counts}\n")),
             Lang::Zh => push(&mut text, format_args!("第 {trial} 轮：{counts}\n")),
         }
         for found in violations_of(&saved.result) {
-            let (number, words) = (found.number, headline(found, lang));
+            let number = found.number;
+            let words = headline(found, lang);
             push(&mut text, format_args!("  --violation {number:<2}  {words}\n"));
         }
     }
     let trial = if trials.len() > 1 { " --trial T" } else { "" };
-    let (run, cell) = (shell(args.run.display()), shell(&args.cell));
+    let run = shell(args.run.display());
+    let cell = shell(&args.cell);
     let command = format!("lockbench history {run} {cell}{trial} --violation N");
     text + &text!(lang, "violations-trace-one", command) + "\n"
 }

@@ -54,7 +54,8 @@ pub(crate) async fn command(
         Some(usual) => usual,
         None => cache::substitute()?.join(folder),
     };
-    let (began, mut ticks) = (Moment::now(), interval(Duration::from_secs(1)));
+    let began = Moment::now();
+    let mut ticks = interval(Duration::from_secs(1));
     let mut building = std::pin::pin!(cached(library, version, &directory));
     let name = format!("{} {version}", library.name());
     let what = format!("the driver for {name}");
@@ -94,7 +95,8 @@ async fn cached(library: Package, version: &str, directory: &Path) -> Result<Vec
 }
 
 async fn compile(library: Package, version: &str, directory: &Path) -> Result<()> {
-    let (toolchain, name) = (Recipe::of(library).toolchain, library.name());
+    let toolchain = Recipe::of(library).toolchain;
+    let name = library.name();
     // No word contains a space: a version is validated.
     let run = async |line: &str, last: Option<String>| {
         let words: Vec<_> = line.split(' ').chain(last.as_deref()).collect();
@@ -164,8 +166,8 @@ fn launch_command(library: Package, directory: &Path) -> Option<Vec<String>> {
         let jars = fs::read_to_string(file("target/classpath")?)
             .ok()
             .filter(|jars| jars.split(':').all(|jar| Path::new(jar).exists()))?;
-        let (java, path) =
-            (server_setup::zookeeper::java().ok()?, format!("{}:{jars}", file("target/classes")?));
+        let java = server_setup::zookeeper::java().ok()?;
+        let path = format!("{}:{jars}", file("target/classes")?);
         Some(
             [
                 java.to_str()?,
@@ -199,7 +201,8 @@ async fn step(directory: &Path, toolchain: &str, words: &[&str]) -> Result<()> {
         "No matching distribution",
         "No matching version",
     ];
-    let (program, path) = (words[0], directory.join("build.log"));
+    let program = words[0];
+    let path = directory.join("build.log");
     let log = File::options().create(true).append(true).open(&path)?;
     info!("running `{}`", words.join(" "));
     let mut command = Command::new(program);

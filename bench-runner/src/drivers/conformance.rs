@@ -74,7 +74,8 @@ impl Check {
             strategy.open(&setup, Rc::new(Silent)).await
         };
         let checking = async {
-            let (one, other) = (open("a").await?, open("b").await?);
+            let one = open("a").await?;
+            let other = open("b").await?;
             let clients = [one.client(0).await?, one.client(1).await?, other.client(2).await?];
             self.exercise(
                 clients.map(|client| Worker { client, key: format!("lockbench:{self:?}").into() }),

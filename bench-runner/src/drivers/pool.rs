@@ -140,7 +140,8 @@ impl Drivers {
         env.extend(further);
         let log = self.logs.join(name + ".log");
         let secrets = self.secrets();
-        let (listed, mask) = (list_secrets(&secrets, &directory)?, Mask::new(&secrets).into());
+        let listed = list_secrets(&secrets, &directory)?;
+        let mask = Mask::new(&secrets).into();
         let mut process = DriverProcess::spawn(&command, env, &directory, log, mask)?;
         process.secrets = Some(listed);
         Ok(process)

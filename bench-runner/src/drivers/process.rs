@@ -78,7 +78,8 @@ impl DriverProcess {
         log: PathBuf,
         mask: Arc<Mask>,
     ) -> Result<Self> {
-        let (directory, (output, input)) = (File::open(directory)?, io::pipe()?);
+        let directory = File::open(directory)?;
+        let (output, input) = io::pipe()?;
         let file = File::options().create(true).append(true).open(&log)?;
         let logging = std::thread::spawn(move || copy_log(output, file, &mask));
         let mut process = Command::new(&command[0]);
@@ -226,8 +227,8 @@ pub(super) fn list_secrets(secrets: &[String], directory: &Path) -> Result<File>
 }
 
 fn copy_log(output: PipeReader, mut log: File, mask: &Mask) -> io::Result<()> {
-    let (mut limited, mut lines) =
-        (BufReader::with_capacity(1 << 16, output.take(LOG_MAX)), Vec::new());
+    let mut limited = BufReader::with_capacity(1 << 16, output.take(LOG_MAX));
+    let mut lines = Vec::new();
     while limited.read_until(b'\n', &mut lines)? > 0 {
         // All whole lines that have arrived are taken at once, or the process would wait for its log.
         let whole =

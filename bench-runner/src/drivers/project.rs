@@ -107,7 +107,8 @@ impl Pom {
 
     /// The text of each element called `name`, outside of the configuration of plugins.
     fn values(&self, name: &str) -> Vec<&str> {
-        let (start, end) = (format!("<{name}>"), format!("</{name}>"));
+        let start = format!("<{name}>");
+        let end = format!("</{name}>");
         let parts = self.0.split("</plugins>").filter_map(|it| it.split("<plugins>").next());
         let elements = parts.flat_map(|it| it.split(&start).skip(1));
         elements.filter_map(|it| Some(it.split_once(&end)?.0.trim())).collect()

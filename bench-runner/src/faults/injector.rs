@@ -194,7 +194,8 @@ impl Injector {
     /// Begins the next injection.
     async fn inject(&mut self, agents: &mut Agents, testbed: &mut Testbed) {
         let Some(planned) = self.due.pop_front() else { return };
-        let (mut injection, awaiting_point) = (self.blank(planned), self.plan.point.is_some());
+        let mut injection = self.blank(planned);
+        let awaiting_point = self.plan.point.is_some();
         let late = Moment::now().since(planned);
         debug!(fault = %self.plan.name, point = self.plan.point, ?late, "injecting");
         if awaiting_point {
@@ -226,7 +227,8 @@ impl Injector {
         else {
             return;
         };
-        let (asked, connecting) = (Moment::now(), self.fault.is_connecting());
+        let asked = Moment::now();
+        let connecting = self.fault.is_connecting();
         let mut scene = Scene { agents, testbed, random: &mut self.random, plan: &self.plan };
         let proof = self.fault.proof(&mut scene).await;
         let seen = Moment::now();

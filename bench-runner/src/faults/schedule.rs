@@ -87,7 +87,8 @@ impl FaultSchedule {
     pub(crate) fn first_overlap<'a>(&self, faults: &'a [Fault]) -> Option<Overlap<'a>> {
         let mut last_start = vec![None; faults.len()];
         self.iter().find_map(|injection| {
-            let (second, at) = (&faults[injection.fault], injection.at());
+            let second = &faults[injection.fault];
+            let at = injection.at();
             let overlap = faults.iter().enumerate().find_map(|(index, first)| {
                 let start: Duration = last_start[index].filter(|_| index != injection.fault)?;
                 let is_active = at == start || at < start + first.lasts;

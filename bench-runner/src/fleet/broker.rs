@@ -183,7 +183,8 @@ impl BrokerArgs {
                 std::future::ready(())
             }))
         };
-        let (began, mut noted) = (Moment::now(), false);
+        let began = Moment::now();
+        let mut noted = false;
         let control = loop {
             let error = match Box::pin(options("control")?.connect(&servers)).await {
                 Ok(client) => break client,
@@ -243,7 +244,8 @@ impl Broker {
     pub(crate) async fn connect(args: &BrokerArgs) -> Result<Self> {
         strategies::cryptography::choose();
         let runtime = Builder::new_current_thread().enable_all().build()?;
-        let (thread, (stop, stopped)) = (runtime.handle().clone(), oneshot::channel());
+        let thread = runtime.handle().clone();
+        let (stop, stopped) = oneshot::channel();
         std::thread::Builder::new().name("nats".into()).spawn(move || runtime.block_on(stopped))?;
         let (sender, denials) = watch::channel(String::new());
         let [control, bulk] = thread.spawn(args.clone().connect(sender)).await??;

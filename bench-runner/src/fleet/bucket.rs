@@ -71,7 +71,8 @@ pub(super) async fn choose(broker: &Broker, need: u64) -> Result<String> {
     };
     let (bucket, size) = Box::pin(with_retries(broker, is_cluster(broker), first_online)).await?;
     if (1..need).contains(&size) {
-        let (size, need) = (ByteSize(size), ByteSize(need));
+        let size = ByteSize(size);
+        let need = ByteSize(need);
         terminal::warn(&text!("host-store-too-small", bucket, size, need));
     }
     Ok(bucket)
@@ -134,7 +135,8 @@ async fn with_retries<T>(
     let attempts = async {
         let mut deadline = None;
         loop {
-            let (result, now) = (Box::pin(attempt()).await, Moment::now());
+            let result = Box::pin(attempt()).await;
+            let now = Moment::now();
             if result.is_ok() || !repeat || now >= *deadline.get_or_insert(now + RETRY_TIMEOUT) {
                 return result;
             }
@@ -177,7 +179,8 @@ pub(crate) async fn download(broker: &Broker, object: &str, path: &Path) -> Resu
     };
     let (info, store) = with_retries(broker, true, open).await?;
     let subject = format!("$O.{bucket}.C.{}", info.nuid);
-    let (mut next, mut size) = (1, 0);
+    let mut next = 1;
+    let mut size = 0;
     for _ in 0..info.chunks {
         let get = async || Ok(stream.direct_get_next_for_subject(&subject, Some(next)).await?);
         let chunk = with_retries(broker, true, get).await?;

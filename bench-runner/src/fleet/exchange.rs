@@ -78,7 +78,8 @@ mod tests {
 
     #[test]
     fn the_first_claim_wins_and_rounds_go_to_all_others() {
-        let (mut states, standing) = (HostStates(vec![Default::default(); 2]), Standing::default());
+        let mut states = HostStates(vec![Default::default(); 2]);
+        let standing = Standing::default();
         states.note(1, Outbox { rounds: [0, 1], reached: 1, standing });
         states.note(0, Outbox { rounds: [0, 0], reached: 1, standing });
         let controller = Outbox { rounds: [2, 0], reached: 0, standing };

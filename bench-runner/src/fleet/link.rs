@@ -122,7 +122,8 @@ impl HostLink {
             controller: controller.to_owned(),
             state: watch::Sender::default(),
         });
-        let (mut heartbeats, own) = (JoinSet::new(), Arc::clone(&channel));
+        let mut heartbeats = JoinSet::new();
+        let own = Arc::clone(&channel);
         let host = identity.name.clone();
         info!(%host, machine = identity.machine, "claiming a host");
         let task = async move {
@@ -155,7 +156,8 @@ impl HostLink {
     /// heartbeats.
     pub(crate) async fn order<T: DeserializeOwned>(&self, command: Command) -> Result<T> {
         let number = self.orders.replace(self.orders.get() + 1) + 1;
-        let (host, order) = (&self.identity.name, command.name());
+        let host = &self.identity.name;
+        let order = command.name();
         info!(%host, %order, number, "sending an order");
         let result = async {
             self.until(|state| state.probes.len() >= RECENT_PROBES).await;

@@ -50,7 +50,8 @@ impl Fleet {
         tracing::info!(wanted = plan.hosts(), %bucket, "looking for hosts");
         let found = discover(&broker, args, plan.hosts().unwrap_or(1) as usize);
         let found = broker.permitted(found).await?;
-        let (addresses, here) = (plan.addresses(), protocol::loopback()?);
+        let addresses = plan.addresses();
+        let here = protocol::loopback()?;
         // A loopback address would give each host its own server, so all hosts could hold the same
         // lock at once.
         if let Some(address) = addresses.iter().find(|it| it.is_local())
@@ -128,14 +129,16 @@ impl Fleet {
 async fn discover(broker: &Broker, args: &BrokerArgs, wanted: usize) -> Result<Vec<Identity>> {
     let inbox = broker.control.new_inbox();
     let mut replies = broker.control.subscribe(inbox.clone()).await?;
-    let (began, mut noted) = (Moment::now(), false);
+    let began = Moment::now();
+    let mut noted = false;
     loop {
         broker.control.publish_with_reply(broker.everyone(), inbox.clone(), "".into()).await?;
         let mut found = BTreeMap::new();
         while let Ok(Some(reply)) = timeout(QUIET, replies.next()).await {
             let host = serde_json::from_slice::<Identity>(&reply.payload).ok();
             let Some(host) = host.filter(|it| broker::name(&it.name).is_ok()) else { continue };
-            let (name, version) = (&host.name, host.version.escape_debug());
+            let name = &host.name;
+            let version = host.version.escape_debug();
             ensure!(
                 host.version == VERSION,
                 "host {name} runs lockbench {version}, and this is {VERSION}; install the same version on both"
@@ -154,7 +157,8 @@ async fn discover(broker: &Broker, args: &BrokerArgs, wanted: usize) -> Result<V
             .values()
             .map(|it| if it.busy { text!("host-busy", name = it.name) } else { it.name.clone() })
             .join(", ");
-        let (count_wanted, group) = (wanted, &args.group);
+        let count_wanted = wanted;
+        let group = &args.group;
         let state = if names.is_empty() {
             text!("host-none-found", count_wanted, group)
         } else {

@@ -65,7 +65,8 @@ pub(crate) fn run(args: &HostArgs, quiet: bool) -> Result<Exit> {
 async fn serve(args: &HostArgs, quiet: bool) -> Result<Exit> {
     let broker = Broker::connect(&args.broker).await?;
     let identity = identity(args)?;
-    let (name, client) = (identity.name.clone(), &broker.control);
+    let name = identity.name.clone();
+    let client = &broker.control;
     let twin = async { Ok(client.request(broker.subject(&name), "".into()).await?) };
     if broker.permitted(twin).await.is_ok_and(|reply| {
         serde_json::from_slice(&reply.payload).is_ok_and(|it: Identity| it.name == name)
@@ -82,7 +83,8 @@ async fn serve(args: &HostArgs, quiet: bool) -> Result<Exit> {
     client.flush().await?;
 
     let mut display = Display::new(Loudness::Quiet, 0, std::time::Duration::ZERO);
-    let ((sender, mut claims), mut tasks) = (unbounded_channel(), JoinSet::new());
+    let (sender, mut claims) = unbounded_channel();
+    let mut tasks = JoinSet::new();
     tasks.spawn_on(
         Responder::new(client.clone(), identity, display.outlook(), sender).serve(requests),
         &broker.thread,

@@ -132,7 +132,8 @@ impl Responder {
             if !matches!(request, Request::Claim) {
                 return Some(Err(text!("host-restarted")));
             }
-            let ((sender, jobs), (wish, signals)) = (unbounded_channel(), Signals::channel());
+            let (sender, jobs) = unbounded_channel();
+            let (wish, signals) = Signals::channel();
             let relay = Relay::default();
             self.claims.send(Claim { jobs, signals, relay: relay.clone() }).ok()?;
             info!(controller = %id, "claimed by a controller");

@@ -79,7 +79,9 @@ impl Site {
         .await?;
         testbed.drivers.inputs = order.drivers.clone();
         let folder = |name| testbed.folder(name).map_err(|it| it.error);
-        let (logs, tls, trial) = (folder("logs")?, folder("tls")?, folder("trial")?);
+        let logs = folder("logs")?;
+        let tls = folder("tls")?;
+        let trial = folder("trial")?;
         for (number, text) in order.files.values().enumerate() {
             fs::write(tls.join(number.to_string()), text)?;
         }

@@ -175,7 +175,8 @@ mod tests {
     #[test]
     fn cpu_time_of_an_exited_child_is_still_counted() {
         let script = "sleep 100 & echo $!; wait; read line";
-        let (input, output) = (Stdio::piped(), Stdio::piped());
+        let input = Stdio::piped();
+        let output = Stdio::piped();
         let mut parent =
             Command::new("sh").args(["-c", script]).stdin(input).stdout(output).spawn();
         let parent = parent.as_mut().expect("there is a shell");

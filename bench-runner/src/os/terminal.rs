@@ -68,7 +68,8 @@ fn styled_note(text: &str) {
 /// Writes an error and its causes to standard error.
 pub fn error(error: &anyhow::Error) {
     let message = for_terminal(&show_usage(&format!("{error:#}")));
-    let (label, colon) = (lang().pick("error", "错误"), lang().colon());
+    let label = lang().pick("error", "错误");
+    let colon = lang().colon();
     // `anstream` strips the colour codes if colour is disabled.
     styled_note(&format!("\u{1b}[1;31m{label}\u{1b}[0m{colon}{message}\n"));
 }

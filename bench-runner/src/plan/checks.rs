@@ -25,7 +25,8 @@ const WAKE_SLACK: Duration = Duration::from_millis(250);
 
 /// All checks to run on the histories of `cell`.
 pub(crate) fn checks(cell: &ResolvedCell) -> Vec<Check> {
-    let (entry, workload) = (&cell.entry.refined(&*cell.strategy), &*cell.workload);
+    let entry = &cell.entry.refined(&*cell.strategy);
+    let workload = &*cell.workload;
     if cell.application().is_some() {
         return workload.checks();
     }

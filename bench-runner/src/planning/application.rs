@@ -88,7 +88,8 @@ impl Subject<'_> {
         let database = needs.iter().copied().find(|it| is_sql(*it));
         let stores = self.stores().filter_map(|(kind, place)| Some((kind.or(database)?, place)));
         let errors = stores.unique_by(|(kind, _)| *kind).filter_map(|(kind, place)| {
-            let (name, spec) = (kind.backend_name(), backends.spec(kind)?);
+            let name = kind.backend_name();
+            let spec = backends.spec(kind)?;
             let (problem, remedy) = match spec.external().first() {
                 Some(server) if !server.disposable => (
                     format!(
@@ -133,7 +134,8 @@ impl Subject<'_> {
     }
 
     fn too_many_connections(&self, scenario: &Scenario) -> Option<ValidationError> {
-        let (limit, threads) = (self.application.ceiling?.connections, scenario.clients.instances);
+        let limit = self.application.ceiling?.connections;
+        let threads = scenario.clients.instances;
         let needed = threads as usize * self.application.instance_urls().count();
         (needed > limit as usize).then(|| {
             let problem = format!("{needed} connections are needed, but the ceiling is {limit}");

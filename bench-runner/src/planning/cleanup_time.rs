@@ -42,7 +42,8 @@ fn seconds(cell: &ResolvedCell, backends: &Backends) -> f64 {
     };
     let mut seconds = 0.0;
     if cell.workload.register() && cell.workload.database().is_none() {
-        let (reads, names) = (keys * RESOURCE.0, keys * RESOURCE.1);
+        let reads = keys * RESOURCE.0;
+        let names = keys * RESOURCE.1;
         let unlimited = (reads + names) / NAMES_PER_SECOND;
         seconds += within(BackendKind::Witness, reads + names / batch, unlimited);
     }

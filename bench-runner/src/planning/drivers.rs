@@ -157,7 +157,8 @@ pub(crate) fn public_config(path: &str) -> Option<String> {
 
 /// Reads the files of the drivers of `plan`, and expands their variables.
 pub(crate) fn inputs(plan: &Plan, environment: Environment<'_>) -> Result<DriverInputs> {
-    let (mut inputs, used_values) = (DriverInputs::default(), RefCell::new(Vec::new()));
+    let mut inputs = DriverInputs::default();
+    let used_values = RefCell::new(Vec::new());
     let recorded =
         |name: &str| environment(name).inspect(|it| used_values.borrow_mut().push(it.clone()));
     for cell in plan.resolved() {

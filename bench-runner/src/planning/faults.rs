@@ -77,7 +77,9 @@ fn schedule_errors(
     schedule: &FaultSchedule,
 ) -> Vec<ValidationError> {
     let overlap = schedule.first_overlap(faults).map(|Overlap { first, second, target, at }| {
-        let (first, second, at) = (&first.name, &second.name, show(at));
+        let first = &first.name;
+        let second = &second.name;
+        let at = show(at);
         let problem = format!(
             "{first} and {second} both target {target} at {at}: one would mask or undo the other"
         );
@@ -91,7 +93,8 @@ fn schedule_errors(
     let agents = scenario.clients.agents;
     // A single agent is reported by `too_few_agents`.
     let all_killed = (agents > 1 && kills.len() >= agents as usize).then(|| {
-        let (name, all) = (&kills[0].name, quantity(agents, "agent"));
+        let name = &kills[0].name;
+        let all = quantity(agents, "agent");
         ValidationError::at(place, format!("{name} would kill {} of {all}", kills.len()))
             .remedy("at least one must survive: add agents, or increase `every`")
     });
@@ -296,7 +299,8 @@ fn timing_problems(scenario: &Scenario, fault: &Fault, times: usize) -> Vec<(Str
 /// The problem and its remedy, if the scenario has too few agents for the fault.
 fn too_few_agents(scenario: &Scenario, wanted: &WantedFault) -> Option<(String, String)> {
     const REMEDY: &str = "set clients: { agents: 2 } or more, with as many instances";
-    let (name, agents) = (wanted.entry.name, scenario.clients.agents);
+    let name = wanted.entry.name;
+    let agents = scenario.clients.agents;
     match wanted.entry.target {
         Target::Client | Target::Session if agents < 2 => Some((
             format!("{name} affects the only agent, leaving none to contend with it"),
@@ -321,7 +325,8 @@ fn unsuitable_servers(
     wanted: &WantedFault,
     pair: &Pair,
 ) -> Option<(String, String)> {
-    let (entry, name) = (wanted.entry, wanted.entry.name);
+    let entry = wanted.entry;
+    let name = wanted.entry.name;
     let with = |capability| backend_with(scenario, pair, capability);
     let replicated = with(Capability::Replication).is_some();
     let external = with(Capability::Processes)

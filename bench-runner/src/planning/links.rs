@@ -100,7 +100,8 @@ pub fn complaints(
     let has_peer_latency = network.and_then(|it| it.peer_rtt).is_some_and(|rtt| !rtt.is_zero());
     let backends = scenario.backends.resolve(|kind| matrix.needs.contains(&kind));
     let direct = backends.specs().filter_map(|(kind, spec)| {
-        let (name, external) = (kind.backend_name(), spec.external());
+        let name = kind.backend_name();
+        let external = spec.external();
         let can = |capability| supports(kind, capability);
         if backends.services.contains_key(&kind)
             && external.iter().any(|it| it.address.is_encrypted())
@@ -204,7 +205,8 @@ pub fn warning(plan: &Plan) -> Option<String> {
 
 /// Corrects that warning in `resumed`, whose saved networks may differ from the `planned` ones.
 pub(crate) fn renew_warning(planned: &Plan, resumed: &mut Plan) {
-    let (before, after) = (warning(planned), warning(resumed));
+    let before = warning(planned);
+    let after = warning(resumed);
     if before != after {
         resumed.warnings.retain(|warning| Some(warning) != before.as_ref());
         resumed.warnings.extend(after);
@@ -219,7 +221,8 @@ pub fn too_far(plan: &Plan) -> BTreeSet<String> {
         if let Some((patience, network)) = cell.strategy.node_patience().zip(cell.network)
             && patience <= network.rtt
         {
-            let (patience, rtt) = (show(patience), show(network.rtt));
+            let patience = show(patience);
+            let rtt = show(network.rtt);
             found.insert(text!("plan-node-timeout-too-short", name, patience, rtt));
         }
     }

@@ -316,7 +316,8 @@ fn stores_left_out(scenario: &Scenario, pairs: &[Vec<Option<Pair>>]) -> Vec<Vali
 }
 
 fn check_ceilings(scenario: &Scenario, errors: &mut Vec<ValidationError>) {
-    let (rate, callers) = (loads::highest_rate(scenario), scenario.clients.total());
+    let rate = loads::highest_rate(scenario);
+    let callers = scenario.clients.total();
     let redis = scenario.backends.redis_servers().map(|redis| (redis.value.ceiling(), redis.place));
     let services = scenario.backends.services.values();
     let services = services.map(|service| (service.value.ceiling(), service.place));

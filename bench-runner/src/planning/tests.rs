@@ -535,7 +535,8 @@ fn validation_time_is_linear_in_the_number_of_errors() {
     };
     let kinds: [&dyn Fn(usize) -> String; 3] = [&same, &many, &unknown];
     for text in kinds {
-        let (few, all) = (validation_time(&text(1_000)), validation_time(&text(10_000)));
+        let few = validation_time(&text(1_000));
+        let all = validation_time(&text(10_000));
         // Quadratic growth would take a hundred times as long.
         assert!(all < few * 40, "{few:?} and {all:?}");
     }
@@ -859,7 +860,8 @@ fn ensemble_faults_apply_only_to_locks_on_an_ensemble() {
     let plan = plan(text).expect("it is a scenario");
     let reasons: Vec<&str> =
         plan.cells.iter().map(|cell| cell.head.reason.as_deref().unwrap_or_default()).collect();
-    let (leader, session) = ("its backend has no leader election", "it does not use sessions");
+    let leader = "its backend has no leader election";
+    let session = "it does not use sessions";
     let minority = "a single server has no minority";
     let none = "this fault is not supported for its backend yet";
     assert_eq!(reasons[..4], [leader, session, minority, ""]);

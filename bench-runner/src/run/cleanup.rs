@@ -59,7 +59,8 @@ pub struct Cleaned {
 /// Deletes what the run in `directory` may have left on external servers, in any phase.
 pub async fn clean(directory: &RunDirectory, plan: &Plan) -> Result<Cleaned> {
     let plan = &ceilings::metered(plan)?;
-    let (mut cleaned, mut failed) = (Cleaned::default(), Ok(()));
+    let mut cleaned = Cleaned::default();
+    let mut failed = Ok(());
     // An aborted probe (a trial of a capacity search) may have used more keys than its planned
     // cell, and may have saved nothing yet. So work out which probe was running.
     let probe = Settings::of(&plan.effective).map(|it| probes::next(plan, &it, directory.path()));
@@ -83,7 +84,9 @@ pub async fn clean(directory: &RunDirectory, plan: &Plan) -> Result<Cleaned> {
         for trial in uncleaned_trials(&directory.path().join("cells").join(&cell.head.id)) {
             let probe = probe.as_ref().filter(|it| it.tag == tag && it.trial == trial);
             let cell = probe.map_or(cell, |it| &it.cell.saved);
-            let (warmup, measure, tag) = (plan.warmup, plan.measure, tag.clone());
+            let warmup = plan.warmup;
+            let measure = plan.measure;
+            let tag = tag.clone();
             let job = Job { cell, control: false, trial, tag, warmup, measure, seed: 0 };
             let deleted = clean_trial(directory, &job, plan.backends_of(cell)).await;
             cleaned.locks += deleted.as_ref().unwrap_or(&0);
@@ -150,7 +153,8 @@ pub(super) async fn after_interrupt(directory: &RunDirectory, plan: &Plan, signa
 /// Deletes the key on which the preflight tries Redis commands. The preflight leaves nothing
 /// permanent on other kinds of server.
 async fn clean_preflight(directory: &RunDirectory, plan: &Plan) -> Result<()> {
-    let (marker, prefix) = (directory.path().join(PREFLIGHT), &directory.journal().prefix);
+    let marker = directory.path().join(PREFLIGHT);
+    let prefix = &directory.journal().prefix;
     if !marker.exists() {
         return Ok(());
     }

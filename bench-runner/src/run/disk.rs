@@ -133,7 +133,8 @@ mod tests {
         assert_eq!(shortage(&all, needed), None);
         let message = shortage(&all, needed - 1).expect("one byte is missing");
         assert!(message.contains("keep: violations"), "{message}");
-        let (violations, one) = (plan("violations"), uncompressed_peak(&all));
+        let violations = plan("violations");
+        let one = uncompressed_peak(&all);
         assert_eq!(shortage(&violations, one), None, "one trial fits");
         assert!(shortage(&violations, one - 1).is_some());
     }

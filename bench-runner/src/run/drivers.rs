@@ -83,7 +83,8 @@ pub(super) async fn prepare(
     let limit =
         plan.server_warmup / if are_renewed(plan, cell) { RENEWED_WARMUP_DIVISOR } else { 1 };
     tracing::info!(strategy = %cell.head.strategy, ?limit, "warming up drivers");
-    let (began, mut idle) = (Moment::now(), 0);
+    let began = Moment::now();
+    let mut idle = 0;
     while idle < IDLE_ROUNDS && Moment::now().since(began) < limit {
         context.display.status(text!(
             "progress-warming-jvms",
@@ -197,7 +198,8 @@ async fn round(
     prefix: &str,
 ) -> Result<bool> {
     let endpoints = Endpoints { folder: Some(process.directory()), ..endpoints.clone() };
-    let (before, began) = (jit::compile_time(process.pid), Moment::now());
+    let before = jit::compile_time(process.pid);
+    let began = Moment::now();
     let done = timeout(
         ROUND_TIMEOUT,
         warmup::load::round(&*cell.strategy, prefix, endpoints, CLIENTS, JVM_ROUND),

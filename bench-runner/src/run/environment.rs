@@ -84,10 +84,12 @@ impl Environment {
     /// Inspects the machine and the servers of `testbed` on another thread, so that signals are
     /// still handled.
     pub async fn of(testbed: &Testbed) -> Result<Self> {
-        let (servers, processes) = (testbed.server_infos(), testbed.pids().clone());
+        let servers = testbed.server_infos();
+        let processes = testbed.pids().clone();
         let observing = tokio::task::spawn_blocking(|| Self::observe(servers));
         let environment = observing.await.context("could not inspect this machine")?;
-        let (transport, networks) = (Transport::of(testbed), testbed.networks());
+        let transport = Transport::of(testbed);
+        let networks = testbed.networks();
         let mut warnings = environment.warnings;
         warnings.extend(networks.iter().flat_map(NetworkFacts::warnings));
         Ok(Self { transport, networks, processes, warnings, ..environment })

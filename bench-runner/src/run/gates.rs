@@ -77,7 +77,8 @@ impl Gates {
     /// a baseline.
     pub fn against(self, baseline: &str) -> anyhow::Result<Self> {
         let saved = |gate: &Gate| matches!(gate.base(), Some(Base::Baseline(_)));
-        let (mut rules, run) = (self.rules, self::baseline(baseline));
+        let mut rules = self.rules;
+        let run = self::baseline(baseline);
         if !rules.iter().any(saved) {
             // Add the `served` rule only if the baseline has that metric; version 0.1.0 did not
             // measure it.

@@ -49,7 +49,8 @@ mod tests {
 
     #[tokio::test]
     async fn only_a_running_compiler_uses_up_the_allowance() {
-        let ((started, start), (order, orders)) = (channel(), channel());
+        let (started, start) = channel();
+        let (order, orders) = channel();
         let compile = move || {
             started.send(()).unwrap();
             while orders.try_recv().is_err() {}
@@ -58,7 +59,8 @@ mod tests {
         Builder::new().name("C2 CompilerThre".into()).spawn(compile).unwrap();
         start.recv().unwrap();
         let compilers = Compilers::of([std::process::id()]);
-        let (mut short, mut long) = (POLL, Duration::from_mins(5));
+        let mut short = POLL;
+        let mut long = Duration::from_mins(5);
         compilers.wait(&mut short).await;
         order.send(()).unwrap();
         compilers.wait(&mut long).await;

@@ -37,7 +37,8 @@ pub(crate) fn present(
     let summary = without_cause.as_ref().map(|run| Report::new(run, view));
     REPORTERS[0].reporter.render_report(summary.as_ref().unwrap_or(&report), &mut text)?;
 
-    let (page, quoted) = (folder.join("report.html"), shell(folder.display()));
+    let page = folder.join("report.html");
+    let quoted = shell(folder.display());
     let mut steps = Vec::new();
     let mut step =
         |en, zh, what: String| steps.push(format!("{}{}\n", view.lang.pick(en, zh), plain(&what)));
@@ -46,7 +47,8 @@ pub(crate) fn present(
         // The report can be regenerated from the saved results, so this error does not change the
         // exit code.
         Err(error) => {
-            let (path, why) = (page.display(), format!("{error:#}"));
+            let path = page.display();
+            let why = format!("{error:#}");
             terminal::note(&(text!(view.lang, "report-not-written", path, why) + "\n"));
         }
     }

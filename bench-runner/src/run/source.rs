@@ -42,7 +42,8 @@ pub(crate) struct Batch {
 impl Batch {
     /// Resolves each cell once for all its trials.
     fn of(jobs: Vec<Job<'_>>) -> Result<Option<Self>, Failure> {
-        let (mut cells, mut trials) = (BTreeMap::new(), Vec::new());
+        let mut cells = BTreeMap::new();
+        let mut trials = Vec::new();
         for job in jobs {
             let id = &job.cell.head.id;
             if !cells.contains_key(id) {
@@ -138,7 +139,8 @@ impl TrialSource for Undecided<'_> {
     fn next(&mut self, done: &Ledger<'_>) -> Result<Option<Batch>, Failure> {
         let is_saved =
             |cell: &Cell| self.directory.trial(&cell.head.id, done.last_trial(cell) + 1).exists();
-        let (now, budget) = (Moment::now(), self.plan.second_look());
+        let now = Moment::now();
+        let budget = self.plan.second_look();
         // The budget begins after the trials that a resumed run already has.
         let begins = self.deadline.is_none() && !self.plan.cells.iter().any(is_saved);
         if begins {

@@ -46,8 +46,8 @@ impl Testbeds {
         logs: &str,
     ) -> Result<Self, Failure> {
         let for_checks = if AuditSettings::is_in(&whole.effective) { CONNECTIONS } else { 0 };
-        let (mut all, connections) =
-            (Vec::new(), limits::most_connections(&widest(whole)).max(for_checks));
+        let mut all = Vec::new();
+        let connections = limits::most_connections(&widest(whole)).max(for_checks);
         tracing::info!(directory = %directory.path().display(), "starting the servers of the run");
         let inputs = inputs(whole, &|name| std::env::var(name).ok())?;
         let marker = directory.path().join(cleanup::PREFLIGHT);

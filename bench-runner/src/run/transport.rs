@@ -61,7 +61,8 @@ impl RegisterLink {
     /// The settings that every instance uses.
     pub fn usual() -> Self {
         let Connection { nodelay, response_timeout, connect_timeout } = Register::transport();
-        let (response_timeout, connect_timeout) = (show(response_timeout), show(connect_timeout));
+        let response_timeout = show(response_timeout);
+        let connect_timeout = show(connect_timeout);
         Self { nodelay, response_timeout, connect_timeout }
     }
 }

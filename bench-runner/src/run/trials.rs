@@ -80,13 +80,16 @@ impl Trials<'_> {
         settings: &AuditSettings,
         ledger: &mut Ledger<'_>,
     ) -> Result<(), Failure> {
-        let (plan, run_file) = (self.plan, self.directory.path().join(RUN_FILE));
+        let plan = self.plan;
+        let run_file = self.directory.path().join(RUN_FILE);
         for (number, cell) in plan.cells.iter().enumerate() {
             if self.signals.exit().is_some() {
                 break;
             }
-            let ((mut context, _), tag) = (self.context(cell, None), number.to_string());
-            let (resolved, found) = (cell.resolve()?, &mut |it| ledger.found(it));
+            let (mut context, _) = self.context(cell, None);
+            let tag = number.to_string();
+            let resolved = cell.resolve()?;
+            let found = &mut |it| ledger.found(it);
             if resolved.application().is_some() {
                 let warnings =
                     application::audit(&mut context, plan, settings, &resolved, found).await?;
@@ -154,14 +157,16 @@ impl Trials<'_> {
 
     async fn run_whole(&mut self, job: &TrialSpec, ledger: &mut Ledger<'_>) -> Result<(), Failure> {
         self.prepare(job, ledger).await?;
-        let (fleet, (mut context, _)) = (self.fleet, self.context(&job.cell, None));
+        let fleet = self.fleet;
+        let (mut context, _) = self.context(&job.cell, None);
         let taken = trial::run_spec(&mut context, job, fleet).await?;
         self.check(job, taken, ledger).await
     }
 
     /// Starts and warms up the application or the drivers of `job`.
     async fn prepare(&mut self, job: &TrialSpec, ledger: &mut Ledger<'_>) -> Result<(), Failure> {
-        let (plan, fleet) = (self.plan, self.fleet);
+        let plan = self.plan;
+        let fleet = self.fleet;
         let context = &mut self.context(&job.cell, None).0;
         ledger.warn(Box::pin(warmup::application::prepare(context, plan, job)).await?);
         ledger.warn(context.testbed.company().await);
@@ -184,7 +189,8 @@ impl Trials<'_> {
         Taken { facts, hopeless, warnings }: Taken,
         ledger: &mut Ledger<'_>,
     ) -> Result<(), Failure> {
-        let (plan, (context, processes)) = (self.plan, self.context(&job.cell, None));
+        let plan = self.plan;
+        let (context, processes) = self.context(&job.cell, None);
         let folder = context.directory.trial(&job.cell.head.id, job.trial);
         if drivers::are_renewed(plan, &job.cell) {
             context.testbed.drivers.active.clear();

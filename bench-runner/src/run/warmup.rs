@@ -112,14 +112,16 @@ async fn rounds(
     let mut strategies = BTreeSet::new();
     let cells = plan.cells.iter().filter(|cell| cell.head.applicable && cell.needs.contains(&kind));
     let cells: Vec<&Cell> = cells.filter(|cell| strategies.insert(&cell.strategy.name)).collect();
-    let (began, mut idle) = (Moment::now(), 0);
+    let began = Moment::now();
+    let mut idle = 0;
     for cell in cells.iter().cycle() {
         let left = plan.server_warmup.saturating_sub(Moment::now().since(began));
         if left.is_zero() || warmup.warm {
             break;
         }
         let (length, clients) = round_settings(kind, cell);
-        let (length, compiled) = (length.min(left), compile_seconds(testbed, kind));
+        let length = length.min(left);
+        let compiled = compile_seconds(testbed, kind);
         let endpoints = testbed.endpoints(&[kind], Reach::Direct);
         let strategy = builtin_strategy(cell, kind)?;
         let round = load::round(&*strategy, "warmup", endpoints, clients, length);

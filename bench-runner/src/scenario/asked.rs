@@ -79,7 +79,8 @@ fn take(fields: &mut Fields<'_>, errors: &mut Vec<ValidationError>) -> Overrides
     let lease = fields
         .take(lease_key)
         .and_then(|node| lease(node, errors).map(|value| Placed { value, place: node.place }));
-    let (alias, patience) = (fields.take_pair(ACQUIRE_TIMEOUT), fields.take_pair(timeout_key));
+    let alias = fields.take_pair(ACQUIRE_TIMEOUT);
+    let patience = fields.take_pair(timeout_key);
     if let Some(both) = alias.and(patience) {
         errors.push(
             ValidationError::at(

@@ -27,7 +27,8 @@ pub(crate) fn warnings(json: &Value) -> impl Iterator<Item = String> {
     json["numbers"].as_array().into_iter().flatten().filter_map(|pointer| {
         let pointer = pointer.as_str()?;
         let text = json["options"].pointer(pointer)?.as_str()?;
-        let (name, number) = (pointer.get(1..)?, text.parse::<f64>().ok()?);
+        let name = pointer.get(1..)?;
+        let number = text.parse::<f64>().ok()?;
         Some(text!("driver-option-loses-digits", name, text, number))
     })
 }

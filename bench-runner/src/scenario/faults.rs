@@ -139,7 +139,9 @@ fn fault_at(node: &Node, errors: &mut Vec<ValidationError>) -> Option<FaultAt> {
     if item.name == NONE && item.block.is_none() {
         return Some(FaultAt::none(item.place));
     }
-    let (name, place, written) = (item.name.to_owned(), item.place, item.block.cloned());
+    let name = item.name.to_owned();
+    let place = item.place;
+    let written = item.block.cloned();
     let wanted = wanted(&item, errors)?;
     Some(FaultAt { name, wanted: vec![wanted], place, written })
 }

@@ -81,7 +81,8 @@ pub fn loads(node: &Node, errors: &mut Vec<ValidationError>) -> Vec<LoadAt> {
                 None
             }
         };
-        let (place, written) = (item.place, item.block.cloned());
+        let place = item.place;
+        let written = item.block.cloned();
         all.extend(load.map(|value| LoadAt { value, place, written }));
     }
     all

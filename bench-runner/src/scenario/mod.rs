@@ -167,7 +167,8 @@ impl Scenario {
     /// Reads the scenario in `text`; `file` is its name in validation errors.
     pub fn parse(file: &str, text: &str, environment: Environment<'_>) -> Self {
         let text = text.strip_prefix('\u{feff}').unwrap_or(text);
-        let (mut scenario, mut errors) = (Self::empty(file, text), Vec::new());
+        let mut scenario = Self::empty(file, text);
+        let mut errors = Vec::new();
         match yaml::read(text, &mut errors) {
             Ok(root) if root.is_empty() => errors.push(
                 ValidationError::of_file("the file contains no scenario")

@@ -78,7 +78,8 @@ struct Dimension {
 pub fn versions(root: &Node, errors: &mut Vec<ValidationError>) -> Vec<Tree> {
     let Shape::Map(pairs) = &root.shape else { return Vec::new() };
     let find = |key: &str| pairs.iter().find(|pair| pair.key == key).map(|pair| &pair.value);
-    let (variants, sweep) = (find("variants"), find("sweep"));
+    let variants = find("variants");
+    let sweep = find("sweep");
     if variants.is_none() && sweep.is_none() {
         return Vec::new();
     }

@@ -184,7 +184,8 @@ static DROPS_RECORDS: Lie = Lie {
     about: About::Long,
     tell: |mut evidence, folder| {
         // A slow host may record fewer.
-        let (mut seen, period) = (0_usize, (evidence.events().count() / 2).min(9_973));
+        let mut seen = 0_usize;
+        let period = (evidence.events().count() / 2).min(9_973);
         for recording in &mut evidence.histories {
             recording.events.retain(|_| {
                 seen += 1;

@@ -112,7 +112,8 @@ fn replay(run: &SavedRun, cell: &str, trial: u32) -> Option<String> {
     }
     let cells = run.plan().get("cells")?.as_array()?;
     cells.iter().find(|known| known.pointer("/head/id").is_some_and(|id| id == cell))?;
-    let (folder, seed) = (run.path().display().to_string(), run.plan().get("seed")?);
+    let folder = run.path().display().to_string();
+    let seed = run.plan().get("seed")?;
     let command = commands::reproduce(&run.plan()["effective"], &folder, cell, Some(trial));
     Some(format!("{command}  # {} {seed}", lang().pick("seed", "随机种子")))
 }

@@ -103,7 +103,8 @@ impl SupervisorLink {
     }
 
     pub(crate) async fn open_adapted(&mut self, order: LinkOrder, adapter: Adapter) -> Result<u16> {
-        let (name, server) = (order.name.clone(), order.server.clone());
+        let name = order.name.clone();
+        let server = order.server.clone();
         match self.ask(&Request::OpenWith(order, adapter)).await? {
             Reply::Opened(port) => {
                 debug!(%name, port, %server, "proxy opened");

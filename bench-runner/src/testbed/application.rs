@@ -161,7 +161,8 @@ impl Testbed {
         cell: &ResolvedCell,
         workload: &'a HttpWorkload,
     ) -> Result<AppClient<'a>> {
-        let (running, inputs) = (self.application()?, &self.drivers.inputs);
+        let running = self.application()?;
+        let inputs = &self.drivers.inputs;
         let Launch { application, mask, .. } = &running.launch;
         let mut expanded = inputs.values.clone();
         expanded.retain(|written, _| workload.expandable().contains(written));

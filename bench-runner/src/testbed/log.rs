@@ -24,7 +24,9 @@ pub(super) fn ready(backend: &dyn Backend, pids: &BTreeMap<String, u32>) {
         // A single server may be recorded under the name of its backend.
         let server = if infos.contains_key(&node) { &node } else { backend.kind().backend_name() };
         let info = infos.get(server).cloned().unwrap_or_default();
-        let (pid, version, role) = (pids.get(server), info.version, info.role);
+        let pid = pids.get(server);
+        let version = info.version;
+        let role = info.role;
         info!(%server, %address, pid, version, role, startup_ms = info.ready_ms, "server ready");
     }
 }

@@ -74,7 +74,8 @@ impl Testbed {
         pids.extend(link.pid().map(|pid| ("supervisor".to_owned(), pid)));
 
         let shim = setup.plan.own_clocks.then(|| Shim::unpack(link.folder())).transpose()?;
-        let (mut backends, mut clocks) = (Vec::new(), BTreeMap::new());
+        let mut backends = Vec::new();
+        let mut clocks = BTreeMap::new();
         let mut links = Links::default();
         let proxied = setup.plan.networks().iter().any(|it| it.peer_rtt.is_some());
         for (kind, spec) in setup.plan.backends.specs() {
@@ -111,7 +112,8 @@ impl Testbed {
         backends.sort_by_key(|backend| backend.kind() == BackendKind::Witness);
 
         let drivers = Drivers::new(setup.plan.secrets(), link.folder(), setup.logs, shim.clone());
-        let (paused, applications) = (Vec::new(), Applications::new(setup.plan, setup.logs));
+        let paused = Vec::new();
+        let applications = Applications::new(setup.plan, setup.logs);
         let testbed =
             Self { link, backends, links, shim, clocks, pids, paused, drivers, applications };
         testbed.check_resource_store()?;
@@ -128,7 +130,8 @@ impl Testbed {
         own_clocks: bool,
         secrets: Vec<String>,
     ) -> anyhow::Result<Self> {
-        let (mut link, mut links) = (SupervisorLink::start(program).await?, Links::default());
+        let mut link = SupervisorLink::start(program).await?;
+        let mut links = Links::default();
         for servers in backends {
             links.add(&mut link, plan, Upstreams { servers, redirect: false, ping }).await?;
         }
@@ -154,7 +157,8 @@ impl Testbed {
     /// Rejects a resource store that is also under test. This requires asking the servers, because
     /// their addresses may differ.
     fn check_resource_store(&self) -> Result<(), Failure> {
-        let (witness, infos) = (self.witness(), self.server_infos());
+        let witness = self.witness();
+        let infos = self.server_infos();
         let mut nodes = self.backends().flat_map(Backend::nodes);
         match nodes.find(|(name, _)| {
             *name != witness.name && infos.get(name).is_some_and(|it| it.is_same(&witness.info))
@@ -256,7 +260,8 @@ impl Testbed {
 
     /// Warnings about other users of external servers. Called while no agent is running.
     pub async fn company(&mut self) -> Vec<String> {
-        let (mut warnings, is_free) = (Vec::new(), self.applications.running.is_none());
+        let mut warnings = Vec::new();
+        let is_free = self.applications.running.is_none();
         for backend in self.backends_mut().filter(|_| is_free) {
             warnings.extend(backend.company().await);
         }

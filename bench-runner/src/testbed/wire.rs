@@ -45,7 +45,8 @@ impl Testbed {
                 decoding: Decoding::of(address),
             }));
         }
-        let (path, secrets) = (folder.join(WIRE_FILE), self.drivers.secrets());
+        let path = folder.join(WIRE_FILE);
+        let secrets = self.drivers.secrets();
         self.link.record(&WireRequest::Record { path, secrets, links }).await
     }
 

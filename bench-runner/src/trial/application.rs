@@ -55,7 +55,8 @@ impl<'a> ApplicationTrial<'a> {
         assignments: &mut [Assignment],
     ) -> Result<Option<Self>> {
         let Some((_, workload)) = job.cell.application() else { return Ok(None) };
-        let (mut client, kind) = (testbed.client(&job.cell, workload)?, kinds::of(workload));
+        let mut client = testbed.client(&job.cell, workload)?;
+        let kind = kinds::of(workload);
         let supply @ Supply { items, stock, users, hot_buyers } = kind.supply(demand(job));
         let first_user = client.reset(users, kind.needs_new_users()).await?;
         client.log_in().await?;

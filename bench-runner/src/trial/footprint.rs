@@ -65,7 +65,8 @@ pub(crate) fn is_uncleaned(folder: &Path) -> bool {
 /// Returns the keys that the trial in `folder` may have used, based only on its saved files. If its
 /// metadata file (`TrialFacts`) cannot be read, falls back to all `planned` keys.
 pub(crate) async fn saved_keys(folder: &Path, planned: u32) -> Vec<u32> {
-    let (path, marked) = (folder.join(TRIAL_FILE), folder.join(UNCLEANED).exists());
+    let path = folder.join(TRIAL_FILE);
+    let marked = folder.join(UNCLEANED).exists();
     match read_json::<TrialFacts>(&path) {
         Ok(facts) if marked => {
             used_keys(folder, facts.agents, !facts.host.remote.is_empty(), facts.keys).await
@@ -100,11 +101,13 @@ fn keys_in_histories(
 ) -> Option<Vec<u32>> {
     let origin = Origin { run: "", cell: "", trial: 0, agent: 0, instance: 0, strategy: "" };
     let boot = Header::of_this_process(&origin).ok()?.boot_id;
-    let (mut seen, mut keys) = (vec![false; key_count as usize], Vec::new());
+    let mut seen = vec![false; key_count as usize];
+    let mut keys = Vec::new();
     for (agent, name) in
         agents.iter().flat_map(|it| it.histories.iter().map(move |name| (it, name)))
     {
-        let (mut history, mut events) = (HistoryReader::open(&folder.join(name)).ok()?, 0_usize);
+        let mut history = HistoryReader::open(&folder.join(name)).ok()?;
+        let mut events = 0_usize;
         for event in history.by_ref() {
             events += 1;
             if matches!(event.kind, EventKind::Start | EventKind::AcquireCall)
@@ -149,7 +152,8 @@ mod tests {
         let mut writer = HistoryWriter::create(&folder.path().join("h.lbh"), &header).unwrap();
         let steps = [(EventKind::Start, 7), (EventKind::AcquireCall, 3)].into_iter().cycle();
         for (kind, key) in steps.take(events) {
-            let (op, outcome) = (OpId(1), StepOutcome::Ok);
+            let op = OpId(1);
+            let outcome = StepOutcome::Ok;
             writer.push(Event { at: 1, op, key, kind, outcome, flags: 0, arg: 0, seq: 0 });
         }
         if finished {

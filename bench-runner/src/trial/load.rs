@@ -148,7 +148,8 @@ impl Load<'_> {
         program: &Path,
     ) -> Result<Loaded, Failure> {
         let (mut agents, guard) = self.connect(&mut view, program, false).await?;
-        let (job, View { testbed, signals, display }) = (self.job, view);
+        let job = self.job;
+        let View { testbed, signals, display } = view;
 
         let timetable = timetable(job);
         agents.start(timetable.start).await;

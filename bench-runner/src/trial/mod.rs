@@ -212,7 +212,8 @@ async fn measure(
         outline: outline(context, job, names, timetable(job)),
     };
     let logs = context.directory.path().join("logs/hosts");
-    let (program, view) = (context.program, context.view());
+    let program = context.program;
+    let view = context.view();
     let mut loaded = match fleet {
         Some(fleet) => Box::pin(remote::run(load, view, fleet, &logs)).await?,
         None => {
@@ -342,7 +343,8 @@ async fn facts(
     watched: &Watched,
     ends: &[AgentEnd],
 ) -> Result<TrialFacts, Failure> {
-    let (before, after) = (&watched.before, &watched.after);
+    let before = &watched.before;
+    let after = &watched.after;
     let snapshots = (&before.counters, &after.counters);
     let told = context.signals.spare(context.testbed.facts(&job.cell.needs, snapshots)).await;
     let servers = told.unwrap_or_default();

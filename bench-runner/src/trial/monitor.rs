@@ -168,9 +168,13 @@ impl View<'_> {
         Steering { mut nemesis, mut guard, mut countdown }: Steering<'_>,
         state: impl Fn(&Agents) -> (bool, u64),
     ) -> Monitored {
-        let (mut before, mut after, mut early_end) = (None, None, None);
-        let (mut interrupted, mut stopping) = (false, false);
-        let (mut cpu, mut cpu_percent) = (HostCpu::now(), None);
+        let mut before = None;
+        let mut after = None;
+        let mut early_end = None;
+        let mut interrupted = false;
+        let mut stopping = false;
+        let mut cpu = HostCpu::now();
+        let mut cpu_percent = None;
         let tick = countdown.as_ref().map_or(TICK, |_| Countdown::POLL);
         if countdown.is_some() {
             nemesis.disarm();

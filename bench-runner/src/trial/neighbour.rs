@@ -48,7 +48,8 @@ pub struct Visitor {
 impl Visitor {
     /// Probes from `from` to `until` on a new thread.
     pub fn probe(&self, (from, until): (Moment, Moment)) -> Result<Probe> {
-        let ((stop, stopped), (send, samples)) = (mpsc::channel(), oneshot::channel());
+        let (stop, stopped) = mpsc::channel();
+        let (send, samples) = oneshot::channel();
         let key = self.key.clone();
         let server = self.server.clone();
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
@@ -126,7 +127,8 @@ pub async fn quiet(
 
 /// Combines the samples from before and during a finished load. `None` if there was no probe.
 pub async fn facts(quiet: Option<Samples>, probe: Option<Probe>) -> Option<NeighbourFacts> {
-    let (quiet, mut probe) = (quiet?, probe?);
+    let quiet = quiet?;
+    let mut probe = probe?;
     probe.stop();
     let loaded = probe.samples().await;
     Some(NeighbourFacts {

@@ -112,7 +112,8 @@ impl Census {
             patience: Duration::ZERO,
             lease: self.lease,
         };
-        let (started, mut leases) = (Moment::now(), Vec::new());
+        let started = Moment::now();
+        let mut leases = Vec::new();
         while leases.len() < 2 * of.get() as usize {
             match client.acquire(&request).await? {
                 Acquisition::Granted(lease) => leases.push(lease),

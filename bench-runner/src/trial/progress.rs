@@ -190,11 +190,11 @@ impl Display {
 /// the changing metrics matter more.
 fn line(standing: &Standing, counts_requests: bool) -> String {
     let rate = standing.granted as f64 / standing.since.as_secs_f64().max(0.001);
-    let (count, count_all, violations) = (standing.current, standing.trials, standing.violations);
-    let (time, rate) = (
-        humantime::format_duration(Duration::from_secs(standing.remaining().as_secs())),
-        format!("{rate:.0}"),
-    );
+    let count = standing.current;
+    let count_all = standing.trials;
+    let violations = standing.violations;
+    let time = humantime::format_duration(Duration::from_secs(standing.remaining().as_secs()));
+    let rate = format!("{rate:.0}");
     let metrics = if counts_requests {
         text!(lang(), "progress-requests", count, count_all, time, rate, violations)
     } else {

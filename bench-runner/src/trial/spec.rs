@@ -47,7 +47,8 @@ impl TrialSpec {
 
     /// The label of the trial in the progress display.
     pub(crate) fn label(&self) -> String {
-        let (cell, count) = (&self.cell.head.id, self.trial);
+        let cell = &self.cell.head.id;
+        let count = self.trial;
         let Some(ProbeSpec { stage, rate, .. }) = self.probe else {
             return text!("trial-label", cell, count);
         };

@@ -72,7 +72,8 @@ impl TrialContext<'_> {
 
     /// Tells the user that the keys of `what` could not be deleted.
     pub(crate) fn warn_of_keys(&self, what: &str, error: &anyhow::Error) {
-        let (why, path) = (format!("{error:#}"), shell(self.directory.path().display()));
+        let why = format!("{error:#}");
+        let path = shell(self.directory.path().display());
         terminal::warn(&text!("run-keys-left", what, why, path));
     }
 }

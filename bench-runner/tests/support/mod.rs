@@ -174,7 +174,8 @@ impl Running {
             fs::File::open(self.folder.join(name)).unwrap().read_to_end(&mut bytes).unwrap();
             String::from_utf8_lossy(&bytes).into_owned()
         };
-        let (stdout, stderr) = (read("stdout"), read("stderr"));
+        let stdout = read("stdout");
+        let stderr = read("stderr");
         Ended { code: status.and_then(|status| status.code()), stdout, stderr }
     }
 

@@ -18,7 +18,8 @@ impl Traffic {
     ) -> (Ended, Self) {
         let mut samples = Vec::new();
         within(std::time::Duration::from_mins(3), "the run ends", || {
-            let (ended, before) = (running.child.try_wait().unwrap().is_some(), Instant::now());
+            let ended = running.child.try_wait().unwrap().is_some();
+            let before = Instant::now();
             let (commands, connections) = read();
             samples.push((before, Instant::now(), commands, connections));
             ended

@@ -32,7 +32,8 @@ fn operation_path_does_not_log() {
 
 #[test]
 fn every_folder_that_logs_is_a_documented_target() {
-    let (log, page) = (read("bench-runner/src/os/log.rs"), read("docs/commands.md"));
+    let log = read("bench-runner/src/os/log.rs");
+    let page = read("docs/commands.md");
     let (_, section) = page.split_once("## Troubleshooting").unwrap();
     let problem = |file: File| {
         let folder = file.path.split('/').nth(2)?;

@@ -24,7 +24,8 @@ fn access(keys: &[String]) -> Regex {
 
 #[test]
 fn extensions_are_accessed_only_by_their_types() {
-    let (access, mut found) = (access(&keys()), Vec::new());
+    let access = access(&keys());
+    let mut found = Vec::new();
     let files = ["results", "bench-runner"].into_iter().flat_map(sources);
     for file in files.filter(|file| file.path != "results/src/run/extension/keyed.rs") {
         found.extend(code(&file.text).lines().positions(|line| access.is_match(line)).map(
@@ -38,7 +39,8 @@ fn extensions_are_accessed_only_by_their_types() {
 
 #[test]
 fn every_extension_is_in_the_architecture() {
-    let (page, keys) = (read("ARCHITECTURE.md"), keys());
+    let page = read("ARCHITECTURE.md");
+    let keys = keys();
     assert!(keys.len() >= 11, "{keys:?}");
     let missing = keys.iter().filter(|key| !page.contains(&format!("`{key}`")));
     expect_none(

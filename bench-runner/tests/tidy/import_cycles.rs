@@ -55,7 +55,8 @@ fn flatten(prefix: &str, tree: &str, found: &mut Vec<String>) {
     };
     let prefix = format!("{prefix}{}", &tree[..open]);
     let inner = tree[open + 1..].strip_suffix('}').unwrap_or(&tree[open + 1..]);
-    let (mut depth, mut start) = (0_i32, 0);
+    let mut depth = 0_i32;
+    let mut start = 0;
     for (at, c) in inner.char_indices() {
         match c {
             '{' => depth += 1,

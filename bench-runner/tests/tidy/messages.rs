@@ -45,7 +45,8 @@ fn calls(source: &str) -> Vec<(String, BTreeSet<String>)> {
         return Vec::new();
     }
     let call = |found: regex::Captures<'_>| {
-        let (mut depth, mut names) = (0, BTreeSet::new());
+        let mut depth = 0;
+        let mut names = BTreeSet::new();
         for token in TOKEN.captures_iter(&source[found.get(0).unwrap().end()..]) {
             match &token[0] {
                 "(" | "[" | "{" => depth += 1,
@@ -67,8 +68,10 @@ fn is_code(file: &File) -> bool {
 
 #[test]
 fn every_call_names_a_message_and_exactly_its_values() {
-    let (files, variable) = (files(), Regex::new(r"\$(\w+)").unwrap());
-    let (messages, mut problems) = (messages(&files), Vec::new());
+    let files = files();
+    let variable = Regex::new(r"\$(\w+)").unwrap();
+    let messages = messages(&files);
+    let mut problems = Vec::new();
     for File { path, text } in files.iter().filter(|it| is_code(it)) {
         for (code, given) in calls(text) {
             let Some(message) = messages.get(&*code) else {
@@ -90,8 +93,8 @@ fn every_message_is_used() {
     let files = files();
     let sources = || files.iter().filter(|it| is_code(it) && !it.is_test()).map(|it| &*it.text);
     let called: BTreeSet<String> = sources().flat_map(calls).map(|it| it.0).collect();
-    let (continuation, all) =
-        (Regex::new(r"\\\n\s*|\n\s*///").unwrap(), sources().collect::<String>());
+    let continuation = Regex::new(r"\\\n\s*|\n\s*///").unwrap();
+    let all = sources().collect::<String>();
     let all = continuation.replace_all(&all, "").replace("\\\"", "\"");
     let syntax = Regex::new(r#"\{"..?"\}|\{ \$\w+ (\}|->)|\n *\*?\[\w+\]|\n *\}"#).unwrap();
     let mut problems = Vec::new();

@@ -73,7 +73,8 @@ fn anchors(page: &str) -> Vec<String> {
     for (line, _) in lines(page).filter(|(line, in_block)| !in_block && line.starts_with('#')) {
         let title = line.trim_start_matches('#').trim().to_lowercase().replace(' ', "-");
         let plain = title.replace(|c: char| !c.is_alphanumeric() && !"-_".contains(c), "");
-        let (mut anchor, mut repeats) = (plain.clone(), 0);
+        let mut anchor = plain.clone();
+        let mut repeats = 0;
         while anchors.contains(&anchor) {
             repeats += 1;
             anchor = format!("{plain}-{repeats}");
@@ -117,7 +118,8 @@ fn local_links_resolve() {
 
 #[test]
 fn both_readmes_say_the_same() {
-    let (english, chinese) = (outline(&read("README.md")), outline(&read("README.zh-CN.md")));
+    let english = outline(&read("README.md"));
+    let chinese = outline(&read("README.zh-CN.md"));
     let mut all = Vec::new();
     if english.headings != chinese.headings {
         all.push(format!(

@@ -69,11 +69,13 @@ fn surplus<'a>(items: &'a [String], others: &[String]) -> Vec<&'a str> {
 
 /// How the translation of the guide `name` differs from it, with one message for each difference.
 fn differences(name: &str, english: &str, chinese: &str, guides: &[&str]) -> Vec<String> {
-    let (english, chinese) = (sections(english, "../", guides), sections(chinese, "", guides));
+    let english = sections(english, "../", guides);
+    let chinese = sections(chinese, "", guides);
     let depths = |all: &[Section]| -> Vec<usize> {
         all.iter().skip(1).map(|it| it.heading.chars().take_while(|c| *c == '#').count()).collect()
     };
-    let (expected, found) = (depths(&english), depths(&chinese));
+    let expected = depths(&english);
+    let found = depths(&chinese);
     if expected != found {
         return vec![format!(
             "{FOLDER}{name}: headings of depth {found:?}, but docs/{name} has {expected:?}: \
@@ -90,7 +92,8 @@ fn differences(name: &str, english: &str, chinese: &str, guides: &[&str]) -> Vec
             let change = compare(&original.code, &translated.code);
             all.push(format!("{place}: the code {change}: copy the English blocks, in order"));
         }
-        let (wanted, actual) = (&original.items, &translated.items);
+        let wanted = &original.items;
+        let actual = &translated.items;
         if wanted.len() != actual.len() || !surplus(wanted, actual).is_empty() {
             let change = compare(wanted, actual);
             all.push(format!("{place}: the text {change}: update it from docs/{name}"));

@@ -131,7 +131,8 @@ impl<'a> Assembly<'a> {
         directory: &Path,
         out: &SyncSender<Vec<Closed>>,
     ) -> Result<History, HistoryError> {
-        let (facts, maps) = (self.facts, self.maps.clone());
+        let facts = self.facts;
+        let maps = self.maps.clone();
         let mut files = self.open(directory)?;
         let (sources, mut workers): (Vec<_>, Vec<_>) =
             files.iter_mut().map(|it| (&mut it.source, &mut it.workers)).unzip();
@@ -255,7 +256,8 @@ impl<'a> Assembly<'a> {
         if let Some(host) = self.current {
             // For metrics, shift all times by one constant offset instead of correcting for drift.
             // This keeps latencies and the measurement window exactly as the host saw them.
-            let (map, offset) = (&self.maps[host], self.facts.host.remote[host].offset_ns);
+            let map = &self.maps[host];
+            let offset = self.facts.host.remote[host].offset_ns;
             let shifted = whole.converted(|at| ClockMap::shift(at, offset));
             let told_of_loss = map.convert(whole.told_of_loss);
             self.closed.push((Operation { told_of_loss, ..shifted }, Some(host)));

@@ -36,7 +36,8 @@ fn first_key_len(holds: &[Hold]) -> usize {
     while holds.get(step).is_some_and(same) {
         step *= 2;
     }
-    let (known, end) = (step / 2, holds.len().min(step));
+    let known = step / 2;
+    let end = holds.len().min(step);
     known + holds[known..end].partition_point(same)
 }
 

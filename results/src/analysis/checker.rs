@@ -74,7 +74,8 @@ impl History {
         else {
             return self;
         };
-        let (holds, waits) = (holds.into_vec(), waits.into_vec());
+        let holds = holds.into_vec();
+        let waits = waits.into_vec();
         Self { holds, waits, tokens: tokens.into_vec(), queued: queued.into_vec(), ..self }
     }
 

@@ -82,9 +82,11 @@ fn mark_by_earlier(holds: &mut [Hold]) {
 
 /// Marks the `selected` holds that overlap one of `waits`.
 fn mark_by_waits(holds: &mut [Hold], waits: &[Wait], selected: impl Fn(&Hold) -> bool) {
-    let (ends, mut cursor) = (latest_ends(waits), Cursor::default());
+    let ends = latest_ends(waits);
+    let mut cursor = Cursor::default();
     for hold in holds.iter_mut().filter(|hold| selected(hold)) {
-        let (sent, last) = (hold.request_sent() + ROUNDING_MARGIN, hold.last_seen());
+        let sent = hold.request_sent() + ROUNDING_MARGIN;
+        let last = hold.last_seen();
         let before =
             cursor.partition_point(waits, |wait| wait.from.saturating_add(ROUNDING_MARGIN) < last);
         hold.contended |= before > 0 && ends[before - 1] > sent;

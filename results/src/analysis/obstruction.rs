@@ -45,7 +45,8 @@ pub(crate) fn longest_unobstructed(
         .collect();
     obstructions.sort_unstable();
     obstructions.push((to, to));
-    let (mut longest, mut free_from) = ((from, from), from);
+    let mut longest = (from, from);
+    let mut free_from = from;
     for (begun, ended) in obstructions {
         if begun.saturating_sub(free_from) > longest.1 - longest.0 {
             longest = (free_from, begun);

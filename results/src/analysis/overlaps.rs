@@ -110,7 +110,8 @@ pub(crate) fn each(history: &History, visit: &mut impl FnMut(Overlap<'_>)) -> u6
             }
         });
         let visit = &mut |it: Overlap<'_>| {
-            let (one, other) = (it.earlier.op, it.later.op);
+            let one = it.earlier.op;
+            let other = it.later.op;
             if !proved.contains(&(one.min(other), one.max(other))) {
                 visit(it);
             }
@@ -192,7 +193,8 @@ pub(crate) fn valid_leases_exceed<'a>(
     (at, margin): (Nanos, Nanos),
     limit: usize,
 ) -> Option<bool> {
-    let (mut valid, mut possibly_valid) = (0, 0);
+    let mut valid = 0;
+    let mut possibly_valid = 0;
     for hold in holds.filter(|hold| hold.valid_until().saturating_add(margin) > at) {
         possibly_valid += 1;
         valid += usize::from(

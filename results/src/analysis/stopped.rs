@@ -68,7 +68,9 @@ mod tests {
     const MS: Nanos = 1_000_000;
 
     fn event(worker: u32, at: Nanos) -> Event {
-        let (op, kind, outcome) = (OpId::new(worker, 0), EventKind::Start, StepOutcome::Ok);
+        let op = OpId::new(worker, 0);
+        let kind = EventKind::Start;
+        let outcome = StepOutcome::Ok;
         Event { at, op, key: 0, kind, outcome, flags: 0, arg: 0, seq: 0 }
     }
 

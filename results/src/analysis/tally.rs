@@ -263,7 +263,9 @@ pub(crate) const fn reported(hold: &Hold, released: Released) -> bool {
 }
 
 fn event(hold: &Hold, at: Nanos, kind: EventKind) -> Event {
-    let (op, key, flags) = (hold.op, hold.key, hold.flags);
+    let op = hold.op;
+    let key = hold.key;
+    let flags = hold.flags;
     Event { at, op, key, kind, outcome: StepOutcome::Ok, flags, arg: 0, seq: 0 }
 }
 

@@ -95,13 +95,15 @@ pub(crate) fn picture(
     if clients.len() < 2 {
         return None;
     }
-    let (scale, rows) = (Scale(steps.iter().map(|step| step.at_us).collect()), rows(&steps, lang));
+    let scale = Scale(steps.iter().map(|step| step.at_us).collect());
+    let rows = rows(&steps, lang);
     let is_lock =
         timeline.iter().any(|step| step.kind == Kind::Call && step.text.starts_with("acquire("));
-    let (calls, seen) =
-        (calls(timeline), if is_lock { Vec::new() } else { set_nx_holds(timeline) });
+    let calls = calls(timeline);
+    let seen = if is_lock { Vec::new() } else { set_nx_holds(timeline) };
     let point = |index: usize| {
-        let (step, left) = (&steps[index], scale.of_index(index as f64 + 0.5));
+        let step = &steps[index];
+        let left = scale.of_index(index as f64 + 0.5);
         let (class, label) = match step.kind {
             Kind::Request => {
                 (if is_change[index] { "change" } else { "read" }, clipped(step.command(), 8))
@@ -192,7 +194,8 @@ fn calls(timeline: &[Step]) -> Vec<HoldSpan> {
 fn set_nx_holds(timeline: &[Step]) -> Vec<HoldSpan> {
     let changes = changes(timeline);
     let hold = |index: usize| {
-        let (request, granted) = (&timeline[index], reply_to(timeline, index)?);
+        let request = &timeline[index];
+        let granted = reply_to(timeline, index)?;
         let acquires =
             request.is_one_of(&["SETNX"]) || request.is_one_of(&["SET"]) && request.has_word("NX");
         let key = request.text.split(' ').nth(1).filter(|_| acquires && changes[index])?;
@@ -205,7 +208,8 @@ fn set_nx_holds(timeline: &[Step]) -> Vec<HoldSpan> {
             .filter(releases)
             .last()
             .map(|step| step.at_us);
-        let (client, key) = (request.client.clone(), key.to_owned());
+        let client = request.client.clone();
+        let key = key.to_owned();
         Some(HoldSpan {
             client,
             key,

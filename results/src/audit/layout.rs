@@ -76,7 +76,8 @@ pub(crate) fn text(rows: &[Row], width: usize) -> String {
 /// Like [`text`], with one line for each row. A long text loses its middle, because names and values are last.
 pub(crate) fn lines(rows: &[Row], width: usize) -> String {
     let line = |(head, row): (String, &Row)| {
-        let (room, signs) = (width.saturating_sub(display_width(&head)).max(40), row.text.chars());
+        let room = width.saturating_sub(display_width(&head)).max(40);
+        let signs = row.text.chars();
         let excess = signs.clone().count().saturating_sub(room);
         if excess == 0 || row.class == "event" {
             return format!("{head}{}\n", row.text);

@@ -70,7 +70,8 @@ pub(crate) struct Pair {
 impl Brief {
     pub(crate) fn of(finding: &Finding) -> Self {
         let Finding { strategy, property, result, consequence, .. } = finding;
-        let (strategy, property) = (strategy.clone(), property.clone());
+        let strategy = strategy.clone();
+        let property = property.clone();
         Self { strategy, property, result: *result, consequence: *consequence }
     }
 }
@@ -94,7 +95,8 @@ impl Baseline {
     pub(crate) fn pairs(&self, findings: &[Finding]) -> Vec<Pair> {
         let is_one_lock = self.results.iter().map(|brief| &brief.strategy).all_equal()
             && findings.iter().map(|finding| &finding.strategy).all_equal();
-        let (mut unpaired, mut pairs) = (self.results.clone(), Vec::new());
+        let mut unpaired = self.results.clone();
+        let mut pairs = Vec::new();
         for candidate in findings.iter().map(Brief::of) {
             let position = unpaired.iter().position(|base| {
                 base.property == candidate.property
@@ -215,7 +217,8 @@ mod tests {
     #[test]
     fn a_limit_on_the_consequence_never_excuses_an_undecided_check() {
         let accept = |up_to, strategy: Option<&str>| {
-            let (property, reason) = ("lease.clock".to_owned(), "known".to_owned());
+            let property = "lease.clock".to_owned();
+            let reason = "known".to_owned();
             let strategy = strategy.map(str::to_owned);
             let accept = vec![Acceptance { property, reason, up_to, strategy }];
             Policy { accept, ..Policy::default() }

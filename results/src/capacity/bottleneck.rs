@@ -116,8 +116,11 @@ fn traced_key(
     settings: &Settings,
     sale: &Unloaded,
 ) -> Option<f64> {
-    let (hold, service, outcomes) = (sale.hold.as_ref()?, metrics.service?, metrics.outcomes);
-    let (hold_us, offered) = (hold.hold_us as f64, metrics.offered.max(1) as f64);
+    let hold = sale.hold.as_ref()?;
+    let service = metrics.service?;
+    let outcomes = metrics.outcomes;
+    let hold_us = hold.hold_us as f64;
+    let offered = metrics.offered.max(1) as f64;
     // A lock for all items is also taken for those that are sold out, and for an unknown time.
     let selling = if hold.is_per_item() { 1.0 } else { 1.0 - outcomes.refused as f64 / offered };
     let used = selling * hold_us / spacing_us(metrics);

@@ -87,19 +87,19 @@ fn load_one(
     if checked.partial.is_some() && !violated {
         return Ok(None);
     }
-    let (metrics, percentile) = (&checked.figures, settings.percentile());
-    let (service, offered) = (metrics.service, metrics.offered);
+    let metrics = &checked.figures;
+    let percentile = settings.percentile();
+    let service = metrics.service;
+    let offered = metrics.offered;
     let in_time = service.map_or(0, |it| it.in_time);
     let record = HttpRecord::of_trial(folder);
     let sale = record.as_ref().and_then(HttpRecord::sale);
-    let (unloaded, is_behind) = (
-        sale.and_then(|sale| sale.unloaded.as_ref()),
-        sale.is_some_and(|sale| fell_behind(sale, metrics.window_ns))
-            || record
-                .iter()
-                .filter_map(HttpRecord::invariants)
-                .any(|log| log.lag_us > Some(log.settle_us)),
-    );
+    let unloaded = sale.and_then(|sale| sale.unloaded.as_ref());
+    let is_behind = sale.is_some_and(|sale| fell_behind(sale, metrics.window_ns))
+        || record
+            .iter()
+            .filter_map(HttpRecord::invariants)
+            .any(|log| log.lag_us > Some(log.settle_us));
     let backlog_grew = is_behind || service.is_some_and(|it| it.backlog_grew);
     let met =
         in_time > 0 && offered.saturating_sub(in_time) <= offered / percentile.samples_needed();

@@ -126,7 +126,9 @@ impl<'p> Replay<'p> {
 
     /// Doubles the rate until it fails twice or has a violation, and then bisects.
     fn bisect(&mut self, shape: &Shape) -> Result<Bracket<'p>, ProbeSpec> {
-        let (mut rate, mut low, mut high) = (shape.start, None, None);
+        let mut rate = shape.start;
+        let mut low = None;
+        let mut high = None;
         loop {
             let mut probe = self.probe(shape.probe(Stage::Search, rate))?;
             if !probe.result.passed && !probe.result.violated {
@@ -158,8 +160,10 @@ impl<'p> Replay<'p> {
             rate = shape.lowered(rate, failures / 5);
             failures += 1;
         }
-        let ([fewest, most], samples) = (ESTIMATE_PROBES, self.percentile.samples_needed());
-        let (enough, mut operations) = (ESTIMATE_OPERATIONS * samples.div_ceil(100), 0_u64);
+        let [fewest, most] = ESTIMATE_PROBES;
+        let samples = self.percentile.samples_needed();
+        let enough = ESTIMATE_OPERATIONS * samples.div_ceil(100);
+        let mut operations = 0_u64;
         for done in 0..most {
             if done >= fewest && operations >= enough {
                 break;

@@ -39,7 +39,8 @@ impl Target<'_> {
     /// Predicts the configuration that the rate needs, and verifies it by probes unless the test
     /// set-up is the limit. `Err` is the probe that must run next.
     pub(super) fn size(&self, replay: &mut Replay<'_>) -> Result<Sizing, NextProbe> {
-        let (mut relief, mut headroom) = (self.relief(), 1.0);
+        let mut relief = self.relief();
+        let mut headroom = 1.0;
         let mut sizing = self.predict(relief, headroom);
         if self.factor() <= 1.0 {
             return Ok(Sizing { workers: self.shape.workers, verified: true, ..sizing });
@@ -182,8 +183,8 @@ impl Target<'_> {
 }
 
 pub(super) fn lease(probes: &[Probe], settings: &Settings, shape: &Shape) -> Option<LeaseAdvice> {
-    let (longest_hold_us, pause_us) =
-        (probes.iter().map(|probe| probe.longest_hold_us).reduce(f64::max)?, settings.pause_us);
+    let longest_hold_us = probes.iter().map(|probe| probe.longest_hold_us).reduce(f64::max)?;
+    let pause_us = settings.pause_us;
     let needed = match shape.lease? {
         Lease::Fixed => longest_hold_us + pause_us,
         // A pause can start just before a renewal, with two thirds of the lease left.

@@ -73,7 +73,8 @@ fn search_in(
 }
 
 fn settings(slo_us: f64, target: Option<f64>) -> Settings {
-    let (percentile, cells) = ("p99".into(), [].into());
+    let percentile = "p99".into();
+    let cells = [].into();
     Settings { slo_us, percentile, probe_us: 1.5e6, pause_us: 1e6, target, cells }
 }
 

@@ -65,8 +65,8 @@ pub(super) fn fit(points: &[(f64, f64)]) -> Scalability {
         [value, value - half, value + half]
     };
     let lambda = interval(1.0 / fitted[0], 0.0, 0.0);
-    let (sigma, kappa) =
-        (interval(fitted[1] / fitted[0], 1.0, 0.0), interval(fitted[2] / fitted[0], 0.0, 1.0));
+    let sigma = interval(fitted[1] / fitted[0], 1.0, 0.0);
+    let kappa = interval(fitted[2] / fitted[0], 0.0, 1.0);
     if !(lambda[1] > 0.0 && sigma[2] >= 0.0 && kappa[2] >= 0.0) {
         return Scalability::Refused(text!("fit-negative-coefficient"));
     }

@@ -149,7 +149,9 @@ fn check(directory: &Path) -> Result<CheckedTrial, CheckError> {
     figures.series.lapse = lapse;
     let neighbour: Option<NeighbourFacts> = read_optional(directory.join(NEIGHBOUR_FILE))?;
     neighbour.as_ref().inspect(|neighbour| figures.neighbour(neighbour));
-    let (mut contradictions, mut contenders, mut losses) = (0, 0, Vec::new());
+    let mut contradictions = 0;
+    let mut contenders = 0;
+    let mut losses = Vec::new();
     let mut service = ServiceTally::new(&facts, measured, lapse);
     let mut window = WindowTally::new(&facts, measured, lapse);
     let mut by_host = HostTally::new(&facts);
@@ -296,8 +298,8 @@ fn read_optional<T: DeserializeOwned>(path: PathBuf) -> Result<Option<T>, CheckE
 /// Writes `latency.hlog` and then `result.json` to `directory`, each atomically.
 pub fn save(directory: &Path, checked: &CheckedTrial) -> Result<(), CheckError> {
     let figures = &checked.result.figures;
-    let (from, to) =
-        (figures.window_start_ns, figures.window_start_ns.saturating_add(figures.window_ns));
+    let from = figures.window_start_ns;
+    let to = figures.window_start_ns.saturating_add(figures.window_ns);
     let mut log = Vec::new();
     let written = hdr_log::write(&checked.latencies, from, to, &mut log);
     let path = directory.join(LATENCY_FILE);

@@ -248,7 +248,8 @@ impl<'a> MetricsCollector<'a> {
     /// Returns the metrics and their latency histograms.
     pub fn finish(mut self, history: &History) -> (TrialMetrics, LatencySet) {
         let begun = self.outcomes.total();
-        let (keys, window) = (by_key(history.holds(), history.waits()), self.window);
+        let keys = by_key(history.holds(), history.waits());
+        let window = self.window;
         let overtakes = || keys.map(|(holds, waits)| overtakes(holds, waits, window)).sum();
         let (overtakes, (hand_overs, busiest)) =
             parallel::join(overtakes, || self.handoffs(history));

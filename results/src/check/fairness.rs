@@ -37,7 +37,8 @@ impl WorkerShares {
 /// Counts the acquisitions within `window` that overtook at least one earlier, still waiting
 /// acquire. `holds` and `waits` belong to one key and are sorted by time.
 pub(crate) fn overtakes(holds: &[Hold], waits: &[Wait], window: Window<'_>) -> u64 {
-    let (ends, mut cursor) = (latest_ends(waits), Cursor::default());
+    let ends = latest_ends(waits);
+    let mut cursor = Cursor::default();
     let mut earliest_later = Nanos::MAX;
     let mut overtakes = 0;
     for hold in holds.iter().rev() {

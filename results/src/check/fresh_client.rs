@@ -183,7 +183,8 @@ impl FreshClient {
     fn monopoly(&self, facts: &TrialFacts, history: &History, holds: &[Hold]) -> Option<String> {
         let holds = &holds[..holds.partition_point(|it| it.start < facts.window_end)];
         let last = holds.last()?;
-        let (key, worker) = (last.key, last.op.worker());
+        let key = last.key;
+        let worker = last.op.worker();
         let since = holds.iter().rfind(|it| it.op.worker() != worker).map_or(0, |it| it.start);
         let waits = of_key(history.waits(), key);
         let failed = waits

@@ -48,7 +48,8 @@ pub(crate) fn flow(
         return KeyHandoffs::default();
     }
     let wanted = wanted_since(holds);
-    let (ends, mut cursor) = (latest_ends(waits), Cursor::default());
+    let ends = latest_ends(waits);
+    let mut cursor = Cursor::default();
     let mut flow = KeyHandoffs::default();
     // When the latest hold ended, and whether it ended with a release.
     let mut last_end: Option<(Nanos, bool)> = None;
@@ -114,7 +115,8 @@ impl KeyHandoffs {
     /// Splits the window into the fractions in which the key was held, being handed off, and idle.
     pub(crate) fn time_split(&self, window: Window<'_>) -> TimeSplit {
         let share = |nanos: Nanos| nanos as f64 / window.length().max(1) as f64;
-        let (work, hand_over) = (share(self.work), share(self.wanted));
+        let work = share(self.work);
+        let hand_over = share(self.wanted);
         TimeSplit { work, hand_over, idle: (1.0 - work - hand_over).max(0.0) }
     }
 

@@ -79,8 +79,8 @@ pub fn write(
     let mut log = IntervalLogWriterBuilder::new()
         .with_max_value_divisor(MAX_DIVISOR)
         .begin_log_with(&mut sink, &mut serializer)?;
-    let (start, length) =
-        (Duration::from_nanos(from), Duration::from_nanos(to.saturating_sub(from)));
+    let start = Duration::from_nanos(from);
+    let length = Duration::from_nanos(to.saturating_sub(from));
     for (tag, samples) in latencies.iter() {
         let name = tag.to_string();
         log.write_histogram(samples.kept(), start, length, LogTag::new(&name))

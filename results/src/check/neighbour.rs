@@ -25,10 +25,12 @@ pub(crate) fn remark(latency: &NeighbourLatency) -> String {
     let side = |side: Option<&Percentiles>| {
         let max = side.and_then(|side| side.max).map_or_else(|| NO_DATA.to_owned(), duration);
         let at = |percentile| point(side, percentile);
-        let (what_p50, what_p99) = (at(Percentile::P50), at(Percentile::P99));
+        let what_p50 = at(Percentile::P50);
+        let what_p99 = at(Percentile::P99);
         text!("neighbour-latencies", what_p50, what_p99, what_max = max)
     };
-    let (what, what2) = (side(latency.loaded.as_ref()), side(latency.quiet.as_ref()));
+    let what = side(latency.loaded.as_ref());
+    let what2 = side(latency.quiet.as_ref());
     match latency.failed {
         0 => text!("neighbour-took", what, what2),
         count => text!("neighbour-took-or-failed", what, what2, count),

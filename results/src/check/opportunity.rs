@@ -103,7 +103,8 @@ pub(super) fn tested<'a>(
 /// then answered a client that it did not affect. The fault of a server affects all, so any later
 /// answer counts.
 fn disturbed(injection: &Injection, at: Nanos, requests: &[HttpRequest]) -> bool {
-    let (ended, of_client) = (injection.ended.unwrap_or(at), injection.workers.is_some());
+    let ended = injection.ended.unwrap_or(at);
+    let of_client = injection.workers.is_some();
     let until = if of_client && !injection.has(Property::KillsClient) { ended } else { Nanos::MAX };
     // The end of a request whose agent was killed is not recorded.
     let is_open = |it: &HttpRequest| it.ended >= at || it.ended == it.sent;
@@ -140,7 +141,8 @@ impl<'a> Acquires<'a> {
     /// Whether these acquires tested `injection`, which took effect at `at`. The same fault was
     /// next injected at `next`.
     fn test(&self, injection: &Injection, at: Nanos, next: Nanos) -> bool {
-        let (effect, ended) = (Effect::of(injection), injection.ended.unwrap_or(at));
+        let effect = Effect::of(injection);
+        let ended = injection.ended.unwrap_or(at);
         if effect == Effect::LostNotifications {
             let waiting = |it: &Acquire| it.called < at && at < it.returned;
             return self.all.iter().any(|it| waiting(it) && injection.concerns(it.op.worker()));

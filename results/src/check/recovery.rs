@@ -38,7 +38,8 @@ pub(crate) fn measure_recovery(
         let confirmed_at = injection.effective_at().filter(|_| injection.unproved.is_none());
         let Some(at) = confirmed_at else { continue };
         counts.proved += 1;
-        let (mut locks, mut instances) = (0, BTreeSet::new());
+        let mut locks = 0;
+        let mut instances = BTreeSet::new();
         let resumed = LazyCell::new(|| Resumption::after(injection, history));
         for (holds, waits) in by_key(history.holds(), history.waits()) {
             // Holds are sorted by start, so all holders at `at` come before `next`.

@@ -103,7 +103,8 @@ fn add(column: &mut [u64], second: Option<usize>) {
 fn cpu(facts: &TrialFacts) -> Option<Vec<u64>> {
     let each = facts.agents.iter().map(|agent| agent.cpu_per_second_us.clone());
     each.reduce(|sum, more| {
-        let (sum, more) = (sum?, more?);
+        let sum = sum?;
+        let more = more?;
         (sum.len() == more.len())
             .then(|| sum.iter().zip(&more).map(|(sum, more)| sum.saturating_add(*more)).collect())
     })

@@ -46,7 +46,8 @@ pub(crate) fn check(mut tally: Tally, history: &History, anomaly: Anomaly) -> Fi
 
 /// Why it proves nothing that `anomaly` was not seen.
 fn doubt(sale: &HttpTrial, anomaly: Anomaly) -> Option<String> {
-    let (record, log) = (&sale.record, sale.record.sale()?);
+    let record = &sale.record;
+    let log = sale.record.sale()?;
     let undeducted = sale.total(Balance::undeducted);
     Some(if log.rows.is_none() {
         let unread = |error| text!("sale-rows-unread", error);

@@ -188,7 +188,8 @@ mod tests {
 
     #[test]
     fn volatile_values_are_ignored() {
-        let (base, mut candidate) = (run(), run());
+        let base = run();
+        let mut candidate = run();
         candidate.environment["load_before"] = json!(17.0);
         candidate.environment["clock_step_back_ns"] = json!(40);
         candidate.environment["servers"]["redis"]["ready_ms"] = json!(42);
@@ -213,7 +214,8 @@ mod tests {
 
     #[test]
     fn each_difference_is_named_with_both_sides() {
-        let (base, mut candidate) = (run(), run());
+        let base = run();
+        let mut candidate = run();
         candidate.environment["cpu_count"] = json!(64);
         candidate.scenario["lock"] = json!({ "lease": "9s" });
         let found = differences(&base, &candidate);

@@ -162,7 +162,8 @@ pub fn paired<'r>(
     whole: bool,
 ) -> Paired<'r> {
     let point = |cell: &CellResult| (axes(cell), whole.then(|| cell.head.variant.clone()));
-    let (mut pairs, mut unpaired) = (Vec::new(), Vec::new());
+    let mut pairs = Vec::new();
+    let mut unpaired = Vec::new();
     for cell in base {
         match candidate.iter().position(|other| point(other) == point(cell)) {
             Some(place) => pairs.push((cell, candidate.remove(place))),
@@ -175,7 +176,8 @@ pub fn paired<'r>(
 
 /// A warning if `run` is untrusted or partial.
 pub fn doubt((side, run): (&str, &RunResult)) -> Option<String> {
-    let (what, name) = (side_name(side), &run.run);
+    let what = side_name(side);
+    let name = &run.run;
     match run.distrust() {
         Some(why) => Some(text!("comparison-run-untrusted", what, name, why)),
         None => run.partial.then(|| text!("comparison-run-partial", what, name)),
@@ -235,7 +237,8 @@ fn changes(pairs: &[(&CellResult, &CellResult)], paired: Option<Looks>) -> Vec<C
 /// Compares the violations of a cell. An increase in any kind is worse, even if other kinds
 /// decrease.
 pub fn safety(base: &CellResult, candidate: &CellResult) -> SafetyChange {
-    let (before, after) = (base.violation_count(), candidate.violation_count());
+    let before = base.violation_count();
+    let after = candidate.violation_count();
     let (outcome, why) = match before.and_then(|_| grown(base, candidate)) {
         Some(grown) => (Outcome::Worse, Some(grown)),
         None => match undecided("base", base).or_else(|| undecided("candidate", candidate)) {
@@ -250,9 +253,11 @@ pub fn safety(base: &CellResult, candidate: &CellResult) -> SafetyChange {
 /// Lists the kinds that increased: `oversell 0 -> 1`.
 fn grown(base: &CellResult, candidate: &CellResult) -> Option<String> {
     let count = |cell: &CellResult, kind| cell.finding_of(kind).map_or(0, |finding| finding.count);
-    let (count_base, count_candidate) = (base.trials, candidate.trials);
+    let count_base = base.trials;
+    let count_candidate = candidate.trials;
     let kinds = candidate.counted_kinds().filter_map(|kind| {
-        let (before, after) = (count(base, kind), count(candidate, kind));
+        let before = count(base, kind);
+        let after = count(candidate, kind);
         is_more((Some(after), candidate), (Some(before), base)).then(|| {
             let kind = kind.name();
             if count_base == count_candidate {

@@ -143,7 +143,8 @@ pub(crate) fn head(comparison: &Comparison, lang: Lang) -> Vec<String> {
         }
         None => side.run.clone(),
     };
-    let (candidate, base) = (side(&comparison.candidate), side(&comparison.base));
+    let candidate = side(&comparison.candidate);
+    let base = side(&comparison.base);
     let mut lines = vec![tr!(lang, "{candidate} against {base}", "{candidate} 对比 {base}")];
     lines.extend(
         comparison
@@ -167,7 +168,8 @@ pub(crate) fn head(comparison: &Comparison, lang: Lang) -> Vec<String> {
 /// Describes the change in host speed, as measured by the controls: reference strategies that are
 /// the same in every run.
 fn machine(least: f64, greatest: f64, lang: Lang) -> String {
-    let (least, greatest) = (percent_change(least), percent_change(greatest));
+    let least = percent_change(least);
+    let greatest = percent_change(greatest);
     tr!(
         lang,
         "the throughput of the controls changed by {least} .. {greatest}: at least that much is due to the machine",
@@ -286,8 +288,9 @@ pub(crate) fn conclusion(comparison: Assessed<'_>, lang: Lang) -> String {
     let of = |outcome| comparison.cells().filter(|cell| cell.outcomes().contains(&outcome)).count();
     let looks_worse = |change: &Change| change.looks == Some(Outcome::Worse);
     let doubtful = comparison.cells().filter(|cell| cell.decisive().any(looks_worse)).count();
-    let (worse, unclear, cells) =
-        (of(Outcome::Worse), of(Outcome::NoData), quantity(comparison.cells.len(), "cell"));
+    let worse = of(Outcome::Worse);
+    let unclear = of(Outcome::NoData);
+    let cells = quantity(comparison.cells.len(), "cell");
     let all = comparison.cells.len();
 
     match comparison.outcome() {

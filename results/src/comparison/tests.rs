@@ -49,7 +49,8 @@ fn later(run: RunResult) -> RunResult {
 
 #[test]
 fn speed_change_between_separate_runs_is_not_conclusive() {
-    let (base, slow) = (with(&STEADY), with(&STEADY.map(|value| value * 0.9)));
+    let base = with(&STEADY);
+    let slow = with(&STEADY.map(|value| value * 0.9));
     let worse = of(&base, &later(slow.clone()));
     let change = throughput(&worse);
     assert_eq!((change.outcome, change.looks), (Outcome::NoData, Some(Outcome::Worse)));
@@ -72,7 +73,8 @@ fn extra_violation_is_worse_across_separate_runs() {
 
 #[test]
 fn controls_measure_the_change_in_host_speed() {
-    let (base, mut candidate) = (with(&STEADY), later(with(&STEADY)));
+    let base = with(&STEADY);
+    let mut candidate = later(with(&STEADY));
     candidate.controls[0].throughput = base.controls[0].throughput.map(|rate| rate * 0.75);
     assert_eq!(of(&base, &candidate).controls, Some((0.75, 1.0)));
     assert_eq!(of(&base, &base).controls, None, "variants of one run had the same machine");
@@ -298,7 +300,8 @@ fn a_faster_rate_limiter_is_not_worse_for_rejecting_more() {
 
 #[test]
 fn the_metrics_of_thresholds_are_shown_without_a_test() {
-    let (mut base, mut candidate) = (with(&STEADY), with(&STEADY));
+    let mut base = with(&STEADY);
+    let mut candidate = with(&STEADY);
     base.gates[0].rule = "error-share<1%".to_owned();
     let outcomes = candidate.cells[0].outcomes.as_mut().unwrap();
     (outcomes.granted, outcomes.denied, outcomes.error) = (95, 0, 5);

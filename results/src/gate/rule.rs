@@ -299,7 +299,8 @@ impl<'a> Reader<'a> {
     /// Parses the optional `where` clause up to the end of the rule. Returns the axis filters and
     /// the minimum exposures.
     pub(crate) fn conditions(&mut self) -> Result<(Vec<Condition>, Option<u64>), GateError> {
-        let (mut conditions, mut exposures) = (Vec::new(), None::<u64>);
+        let mut conditions = Vec::new();
+        let mut exposures = None::<u64>;
         let mut joint = "where";
         while let Some((offset, word)) = self.word() {
             if word != joint {

@@ -13,8 +13,10 @@ use crate::text::lang::{Lang, tr};
 /// A warning if no measured value can fail `rule`. `scenario` is the effective scenario of its run.
 pub fn weakness(rule: &str, scenario: &Value, lang: Lang) -> Option<String> {
     let GateKind::Limit(limit) = Gate::parse(rule).ok()?.kind else { return None };
-    let (comparison, value) = (limit.rule.comparison, limit.rule.value);
-    let ((metric, _), written) = (Measure::of_rule(rule)?, &limit.rule.written);
+    let comparison = limit.rule.comparison;
+    let value = limit.rule.value;
+    let (metric, _) = Measure::of_rule(rule)?;
+    let written = &limit.rule.written;
     let why = match (limit.rule.metric.unit(), comparison) {
         (_, AtLeast) if value <= 0.0 => {
             tr!(lang, "{metric} is never below 0", "{metric} 不会小于 0")

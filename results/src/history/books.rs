@@ -134,7 +134,8 @@ pub struct Rule {
 
 impl std::fmt::Display for Rule {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        let (count, count_ms) = (self.limit, self.window_us as f64 / 1e3);
+        let count = self.limit;
+        let count_ms = self.window_us as f64 / 1e3;
         f.write_str(&match self.algorithm {
             Algorithm::Fixed => text!("limit-fixed-window", count, count_ms),
             Algorithm::SlidingLog => text!("limit-sliding-log", count, count_ms),

@@ -210,7 +210,8 @@ fn last_fault_during_hold(
 pub(crate) fn unconfirmed_reason(injections: &[Injection]) -> Option<String> {
     let why = |injection: &Injection| injection.unproved.clone();
     let unproved: Vec<String> = injections.iter().filter_map(why).collect();
-    let (count, due) = (unproved.len(), injections.len());
+    let count = unproved.len();
+    let due = injections.len();
     let first = unproved.into_iter().next()?;
     Some(match due {
         1 => text!("unconfirmed-fault", why = first),

@@ -294,8 +294,10 @@ impl Blocks {
                 damaged(&text!("history-incomplete-data"))
             });
         }
-        let (size, checksum) = (read_u32(bytes, 0), read_u32(bytes, 4));
-        let (found, records) = (number(bytes, 8), read_u32(bytes, 16) as usize);
+        let size = read_u32(bytes, 0);
+        let checksum = read_u32(bytes, 4);
+        let found = number(bytes, 8);
+        let records = read_u32(bytes, 16) as usize;
         if found != block {
             return Err(damaged(&text!("history-block-number", count = found)));
         }

@@ -67,7 +67,8 @@ impl ClockMap {
         let first = *bounds.first()?;
         let last = bounds.iter_mut().fold(first, |before, bound| bound.tighten(before));
         let mut before = bounds.iter_mut().rfold(last, |after, bound| bound.tighten(after));
-        let (mut knots, mut error) = (Vec::new(), 0);
+        let mut knots = Vec::new();
+        let mut error = 0;
         for bound in bounds {
             let width = |it: Bound| u64::try_from(it.high - it.low).ok();
             let widest =

@@ -99,7 +99,8 @@ impl HttpRecord {
 
 impl Balance {
     fn new(first_item: u64, log: &SaleLog, requests: &[HttpRequest]) -> Self {
-        let (index, none) = (requests[0].item, Rows::default());
+        let index = requests[0].item;
+        let none = Rows::default();
         let rows = log.rows.as_ref().map(|all| all.get(&index).unwrap_or(&none));
         let sold = requests.iter().filter(|it| it.outcome == Outcome::Granted);
         let mut balance = Self {
@@ -271,8 +272,8 @@ impl Balance {
     /// Describes an `anomaly` that occurred. `record` has the values of the users.
     pub fn describe(&self, anomaly: Anomaly, record: &HttpRecord) -> String {
         let Self { item: count_item, stock: count_stock, orders: count, .. } = *self;
-        let (count_buyer, count_limit) =
-            (self.buyer(anomaly).unwrap_or(NOBODY), self.per_user.unwrap_or_default());
+        let count_buyer = self.buyer(anomaly).unwrap_or(NOBODY);
+        let count_limit = self.per_user.unwrap_or_default();
         let name = record.users.get(&count_buyer);
         let what = match anomaly {
             Anomaly::Oversell if count > count_stock => {

@@ -122,7 +122,8 @@ impl InvariantLog {
             Some(calls.map(|(count, call)| format!("{count} × {}", self.name(call))).join(", "))
                 .filter(|list| !list.is_empty())
         };
-        let (name, count_item) = (&result.name, first_item.saturating_add(item.into()));
+        let name = &result.name;
+        let count_item = first_item.saturating_add(item.into());
         let rows = rows_in_line(result.rows.get(&item).into_iter().flatten());
         let done = list(HttpRequest::succeeded).unwrap_or_else(|| "0".to_owned());
         match list(HttpRequest::is_in_doubt) {

@@ -64,7 +64,8 @@ impl CacheLog {
             let [from, to] =
                 [expired, until].map(|at| self.rebuilds.partition_point(|it| it.at < at));
             let rebuilds = self.rebuilds.get(from..to)?;
-            let (first, last) = (rebuilds.first()?, rebuilds.last()?);
+            let first = rebuilds.first()?;
+            let last = rebuilds.last()?;
             let own = sent(began, first.at).iter().filter(|it| it.instance == first.instance);
             let rebuilt =
                 own.map(|it| it.ended).filter(|it| *it > first.at).min().unwrap_or(first.at);

@@ -79,7 +79,8 @@ impl HttpRequest {
 
     #[expect(clippy::cast_possible_truncation, reason = "the casts select the fields")]
     pub(crate) const fn of_event(&Event { arg: argument, op, at: sent, .. }: &Event) -> Self {
-        let (item, instance) = ((argument >> 32) as u32 % ITEMS_MAX, (argument >> 56) as u8);
+        let item = (argument >> 32) as u32 % ITEMS_MAX;
+        let instance = (argument >> 56) as u8;
         Self { op, ..Self::new(item, argument as u32, instance, sent) }
     }
 
@@ -109,7 +110,9 @@ impl HttpRequest {
 
     /// The event that precedes it.
     pub(crate) fn event(&self) -> Event {
-        let (kind, outcome, arg) = (EventKind::Write, StepOutcome::Info, self.argument());
+        let kind = EventKind::Write;
+        let outcome = StepOutcome::Info;
+        let arg = self.argument();
         Event { at: self.sent, op: self.op, key: 0, kind, outcome, flags: 0, arg, seq: 0 }
     }
 
@@ -129,7 +132,8 @@ pub(crate) fn read(
     directory: &Path,
     facts: &TrialFacts,
 ) -> Result<Paged<HttpRequest>, HistoryError> {
-    let (mut all, mut open) = (Paged::default(), HashMap::new());
+    let mut all = Paged::default();
+    let mut open = HashMap::new();
     for event in readers(directory, facts)?.into_iter().flat_map(|(_, events)| events) {
         match event.kind {
             EventKind::Write => {

@@ -65,7 +65,9 @@ struct NestedWait {
 /// The waits of operations that already held a lock, by their start.
 fn nested_waits(history: &History) -> Paged<NestedWait> {
     let granted = history.holds().iter().map(|it| {
-        let (from, to, valid_until) = (it.wait_start(), it.start, it.valid_until());
+        let from = it.wait_start();
+        let to = it.start;
+        let valid_until = it.valid_until();
         Attempt { op: it.op, awaited: it.key, from, to, end: End::Granted, valid_until }
     });
     let others = history.waits().iter().map(|it| {
@@ -81,7 +83,8 @@ fn nested_waits(history: &History) -> Paged<NestedWait> {
     for of_op in attempts.chunk_by(|one, next| one.op == next.op) {
         let granted = of_op.iter().filter(|it| it.end == End::Granted);
         let Some(first) = granted.min_by_key(|it| it.to) else { continue };
-        let (held, valid_until) = (first.awaited, first.valid_until);
+        let held = first.awaited;
+        let valid_until = first.valid_until;
         for &Attempt { awaited, from, to, end, .. } in of_op.iter().filter(|it| it.awaited != held)
         {
             nested.push(NestedWait { held, valid_until, awaited, from, to, end });
@@ -95,7 +98,8 @@ fn cycle<'a>(
     wait: &'a NestedWait,
     by_held: &HashMap<u32, &'a NestedWait>,
 ) -> Option<Vec<&'a NestedWait>> {
-    let (mut members, mut key) = (vec![wait], wait.awaited);
+    let mut members = vec![wait];
+    let mut key = wait.awaited;
     while key != wait.held {
         let next = by_held.get(&key).filter(|it| it.to > wait.from)?;
         // Waiting behind an existing deadlock does not make a new one.
@@ -111,8 +115,11 @@ fn cycle<'a>(
 impl Deadlocks {
     pub(crate) fn of(history: &History, window: Window<'_>) -> Self {
         let waits = nested_waits(history);
-        let (mut found, mut by_held) = (Self::default(), HashMap::new());
-        let (mut lengths, mut covered, mut covered_until) = (Vec::new(), 0, 0);
+        let mut found = Self::default();
+        let mut by_held = HashMap::new();
+        let mut lengths = Vec::new();
+        let mut covered = 0;
+        let mut covered_until = 0;
         for wait in &*waits {
             by_held.insert(wait.held, wait);
             let Some(members) = cycle(wait, &by_held) else { continue };
@@ -168,7 +175,8 @@ mod tests {
     #[test]
     fn a_cycle_lasts_from_its_last_wait_until_the_first_ends() {
         let found = deadlocks(&[(1, 2, 52, 0), (2, 5, 55, 0), (0, 12, 62, 0), (0, 20, 70, 0)]);
-        let (median_us, share) = (Some(40_000.0), 0.4);
+        let median_us = Some(40_000.0);
+        let share = 0.4;
         assert_eq!(found, Deadlocks { timed_out: 1, median_us, share, ..Deadlocks::default() });
     }
 

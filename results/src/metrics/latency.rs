@@ -232,7 +232,8 @@ impl Latencies {
     }
 
     fn at(&self, percentile: Percentile, quantile: f64) -> Option<f64> {
-        let (count, kept) = (self.count(), self.histogram.len());
+        let count = self.count();
+        let kept = self.histogram.len();
         if count < percentile.samples_needed() {
             return None;
         }

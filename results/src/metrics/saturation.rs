@@ -40,8 +40,8 @@ pub(crate) fn generator(
 
 /// Why one agent was saturated, if it was.
 pub(crate) fn agent(agent: &AgentFacts, window: Window<'_>) -> Option<String> {
-    let (used, threads) =
-        (cores(agent.cpu_us?, window.length()), agent.histories.len().max(1) as f64);
+    let used = cores(agent.cpu_us?, window.length());
+    let threads = agent.histories.len().max(1) as f64;
     (used >= SATURATED * threads).then(|| {
         text!(
             "saturated-agent",
@@ -76,7 +76,8 @@ pub(crate) fn machine(
     window_ns: u64,
     available: Option<f64>,
 ) -> Option<String> {
-    let (used, available) = (cores(cpu_us?, window_ns), available?);
+    let used = cores(cpu_us?, window_ns);
+    let available = available?;
     (used >= SATURATED * available).then(|| {
         text!("saturated-machine", count = format_args!("{used:.2}"), count_cores = available)
     })

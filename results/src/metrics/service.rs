@@ -166,7 +166,8 @@ mod tests {
                 .unwrap();
         let blank = *crate::analysis::open_operation::OpenOperation::new(&event).own();
         for number in 0..1000 {
-            let ((outcome, response), intended) = (end(number), number * MS);
+            let (outcome, response) = end(number);
+            let intended = number * MS;
             tally.count(&Operation { outcome, intended, finished: intended + response, ..blank });
         }
         tally.finish(offered)

@@ -42,7 +42,8 @@ impl Spilled {
     }
 
     fn grow(&mut self) -> io::Result<()> {
-        let (old, more) = (self.map.len(), self.scratch.batch_bytes);
+        let old = self.map.len();
+        let more = self.scratch.batch_bytes;
         self.map = self.scratch.map(&self.file, (old, old + more))?;
         // Only an optimisation: one system call is faster than a fault for each page.
         let _ = self.map.advise_range(Advice::PopulateWrite, old, more);
@@ -124,7 +125,8 @@ fn merge_in_place<T, K: Ord>(
     (at, batch): (usize, usize),
     key: &impl Fn(&T) -> K,
 ) -> bool {
-    let (last, first) = (key(&items[at - 1]), key(&items[at]));
+    let last = key(&items[at - 1]);
+    let first = key(&items[at]);
     let before = batch - items[at - batch..at].partition_point(|it| key(it) <= first);
     let after = items[at..items.len().min(at + batch)].partition_point(|it| key(it) < last);
     let short = before + after < batch;

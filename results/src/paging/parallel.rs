@@ -12,7 +12,8 @@ pub(crate) fn join<A: Send, B>(
     aside: impl FnOnce() -> A + Send,
     here: impl FnOnce() -> B,
 ) -> (A, B) {
-    let (mut first, mut second) = (None, None);
+    let mut first = None;
+    let mut second = None;
     both(Box::new(|| first = Some(aside())), Box::new(|| second = Some(here())));
     first.zip(second).expect("both have run")
 }

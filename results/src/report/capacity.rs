@@ -19,7 +19,8 @@ pub(super) fn conclusion(
     settings: &Settings,
     lang: Lang,
 ) -> Vec<String> {
-    let (percentile, slo) = (&settings.percentile, duration(settings.slo_us));
+    let percentile = &settings.percentile;
+    let slo = duration(settings.slo_us);
     let mut lines = vec![tr!(
         lang,
         "Capacity with {percentile} of all offered operations within {slo}:",
@@ -56,7 +57,8 @@ pub(super) fn conclusion(
         if let Some((sizing, shape)) = found.target.as_ref().zip(settings.cells.get(&found.cell)) {
             lines.extend(sizing::advice(sizing, shape, lang));
         }
-        let (strategy, family) = (cell.head.strategy_label(), &group.family);
+        let strategy = cell.head.strategy_label();
+        let family = &group.family;
         lines.extend(found.scalability.iter().map(|fit| {
             tr!(lang, "{strategy} ({family}): ", "{strategy}（{family}）：")
                 + &scalability(fit, lang)
@@ -84,14 +86,12 @@ pub(super) fn conclusion(
 }
 
 fn answer(found: &Capacity, lang: Lang) -> String {
-    let (rate, high, limit) = (
-        number(found.rate),
-        number(found.high.unwrap_or_default()),
-        match &found.hold {
-            Some(hold) if found.limited_by == Bottleneck::HotKey => lock_name(hold, lang),
-            _ => bottleneck(found.limited_by, lang).to_owned(),
-        },
-    );
+    let rate = number(found.rate);
+    let high = number(found.high.unwrap_or_default());
+    let limit = match &found.hold {
+        Some(hold) if found.limited_by == Bottleneck::HotKey => lock_name(hold, lang),
+        _ => bottleneck(found.limited_by, lang).to_owned(),
+    };
     if found.rate <= 0.0 {
         return if found.limited_by == Bottleneck::Violation {
             tr!(lang, "violations at every rate, down to {high}/s.", "低至 {high}/s 仍有违规。")
@@ -135,11 +135,9 @@ fn lock_name(hold: &TracedHold, lang: Lang) -> String {
 
 /// What an application does under its lock, and the rate that this allows.
 fn traced(hold: &TracedHold, has_hot_item: bool, lang: Lang) -> Vec<String> {
-    let (lock, time, rate) = (
-        lock_name(hold, lang),
-        duration(hold.hold_us as f64),
-        number(1e6 / hold.hold_us.max(1) as f64),
-    );
+    let lock = lock_name(hold, lang);
+    let time = duration(hold.hold_us as f64);
+    let rate = number(1e6 / hold.hold_us.max(1) as f64);
     let scope = if hold.is_per_item() {
         lang.pick("one item", "单个商品")
     } else {
@@ -192,7 +190,9 @@ fn scalability(fit: &Scalability, lang: Lang) -> String {
 
 /// One line about a probe, that is, one trial of the search.
 pub(super) fn probe(probe: &ProbeResult, lang: Lang) -> String {
-    let (trial, keys, workers) = (probe.trial, probe.spec.keys, probe.spec.workers);
+    let trial = probe.trial;
+    let keys = probe.spec.keys;
+    let workers = probe.spec.workers;
     let stage = match probe.spec.stage {
         Stage::Search => lang.pick("search", "搜索").to_owned(),
         Stage::Confirm => lang.pick("confirm", "确认").to_owned(),
@@ -217,8 +217,9 @@ pub(super) fn probe(probe: &ProbeResult, lang: Lang) -> String {
         ProbeResult { backlog_grew: true, .. } => lang.pick("growing backlog", "积压增长"),
         _ => lang.pick("missed the SLO", "未达 SLO"),
     };
-    let (rate, share, offered) =
-        (number(probe.spec.rate), percentage(probe.attainment), probe.offered);
+    let rate = number(probe.spec.rate);
+    let share = percentage(probe.attainment);
+    let offered = probe.offered;
     let latency = probe.latency_us.map_or(Value::Censored, Value::Micros).show(lang);
     tr!(
         lang,

@@ -36,7 +36,8 @@ pub fn reproduce(scenario: &Value, folder: &str, cell: &str, trial: Option<u32>)
 /// The command that shows the first violation of `cell`.
 pub(super) fn evidence(run: &RunResult, cell: &CellResult) -> Option<String> {
     let Place { trial, violation } = cell.first_violation()?;
-    let (run, id) = (shell(run.place()), shell(&cell.head.id));
+    let run = shell(run.place());
+    let id = shell(&cell.head.id);
     Some(format!("lockbench history {run} {id} --trial {trial} --violation {violation}"))
 }
 

@@ -13,7 +13,8 @@ pub(super) fn findings(cell: &CellResult, lang: Lang) -> Vec<String> {
     let mut notes = Vec::new();
     for (kind, finding) in found(cell, Verdict::Violated, true) {
         let FindingSummary { count, within_lease, past_lease, .. } = *finding;
-        let (kind, violations) = (kind.name(), quantity(count, "violation"));
+        let kind = kind.name();
+        let violations = quantity(count, "violation");
         let mut note = tr!(lang, "{kind}: {violations}", "{kind}：{count} 次违规");
         if within_lease > 0 || past_lease > 0 {
             note += &tr!(

@@ -37,7 +37,8 @@ pub(crate) struct Plot {
 
 impl Plot {
     fn of(change: &RuleChange) -> Option<Self> {
-        let (estimate, limit) = (change.ratio?, change.limit?);
+        let estimate = change.ratio?;
+        let limit = change.limit?;
         let (low, high) = change.interval.unwrap_or((estimate, estimate));
         let ratios = [low, estimate, high, limit];
         let label = format!(
@@ -62,7 +63,8 @@ pub(super) fn tally(gates: &[Gate<'_>], lang: Lang) -> String {
     if gates.is_empty() {
         return lang.pick("Gates: none", "门禁：无").to_owned();
     }
-    let (passed, all) = (gates.iter().filter(|gate| gate.passed).count(), gates.len());
+    let passed = gates.iter().filter(|gate| gate.passed).count();
+    let all = gates.len();
     let open = gates
         .iter()
         .filter(|gate| gate.is_open)
@@ -90,7 +92,8 @@ pub(super) fn gate<'r>(run: &RunResult, result: &'r GateResult, lang: Lang) -> G
     let note = |GateDetail { cell, measured, allowed, command, .. }: &GateDetail| {
         let kinds = summed_kinds(run, &result.rule, cell, lang);
         let kinds = kinds.map(|kinds| tr!(lang, " ({kinds})", "（{kinds}）")).unwrap_or_default();
-        let (measured, allowed) = (lang.show(measured), lang.show(allowed));
+        let measured = lang.show(measured);
+        let allowed = lang.show(allowed);
         Note {
             text: tr!(
                 lang,
@@ -153,9 +156,11 @@ pub fn listing(run: &RunResult, gate: &GateResult, lang: Lang) -> String {
     let changes = run.changes_of(gate);
     let label = open_label(gate, &changes, lang).unwrap_or(outcome_label(gate.outcome, lang));
     let mut lines = vec![format!("{label} {}", plain(&gate.rule))];
-    let (colon, allows) = (lang.colon(), lang.pick(", allowed ", "，要求 "));
+    let colon = lang.colon();
+    let allows = lang.pick(", allowed ", "，要求 ");
     for detail in &gate.details {
-        let (label, cell) = (outcome_label(detail.outcome, lang), plain(&detail.cell));
+        let label = outcome_label(detail.outcome, lang);
+        let cell = plain(&detail.cell);
         let [measured, allowed] =
             [&detail.measured, &detail.allowed].map(|text| clipped(&lang.show(text), SENTENCE_MAX));
         lines.push(format!("  {label} {cell}{colon}{measured}{allows}{allowed}"));

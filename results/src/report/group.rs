@@ -102,18 +102,22 @@ pub(crate) fn verdict(cell: &CellResult, lang: Lang) -> String {
         (Some(Verdict::Unknown), _) => lang.pick("unknown", "无法判定").to_owned(),
         (Some(Verdict::Valid), None) => lang.pick("valid", "通过").to_owned(),
         (Some(Verdict::Valid), Some(injections)) => {
-            let (of, all) = (injections.hit, quantity(injections.hit, "injection"));
+            let of = injections.hit;
+            let all = quantity(injections.hit, "injection");
             tr!(lang, "valid in {all}", "{of} 次注入均通过")
         }
         (Some(Verdict::Violated), injections) => {
             if let (Some(injections), Some(seen @ 1..)) = (injections, cell.violated_injections) {
-                let (of, all) = (injections.proved, quantity(injections.proved, "injection"));
+                let of = injections.proved;
+                let all = quantity(injections.proved, "injection");
                 return tr!(lang, "violated in {seen} of {all}", "{of} 次注入中 {seen} 次违规");
             }
             let Some(rate) = cell.broken_trials else {
                 return lang.pick("violated", "违规").to_owned();
             };
-            let (seen, of, all) = (rate.seen, rate.of, quantity(rate.of, "trial"));
+            let seen = rate.seen;
+            let of = rate.of;
+            let all = quantity(rate.of, "trial");
             tr!(lang, "violated in {seen} of {all}", "{of} 轮中 {seen} 轮违规")
         }
     }

@@ -33,7 +33,8 @@ fn timing(skew: Option<f64>, error: Option<f64>, lang: Lang) -> String {
     let Some((skew, error)) = skew.zip(error) else {
         return lang.pick("no clock bounds", "时钟误差无界").to_owned();
     };
-    let (skew, error) = (duration(skew.abs()), duration(error));
+    let skew = duration(skew.abs());
+    let error = duration(error);
     tr!(lang, "start skew {skew}, clock bounds ±{error}", "启动偏差 {skew}，时钟误差 ±{error}")
 }
 

@@ -102,7 +102,8 @@ impl From<&TitledTrace<'_>> for Picture {
 impl<'r> Report<'r> {
     /// The report of `run`, without timelines.
     pub fn new(run: &'r RunResult, View { lang, details }: View) -> Self {
-        let (mut groups, locks) = (Group::all(&run.cells), audit::locks(run, lang));
+        let mut groups = Group::all(&run.cells);
+        let locks = audit::locks(run, lang);
         let conclusion = if run.is_audit() {
             // The cells of an audit are its contended load, which `--only` can exclude.
             groups.retain(|group| group.cells.iter().any(|cell| cell.trials > 0));

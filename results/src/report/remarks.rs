@@ -123,7 +123,8 @@ fn availability(cell: &CellResult, lang: Lang) -> Option<String> {
 fn loss_notice(cell: &CellResult, lang: Lang) -> Option<String> {
     let noted = cell.loss_notice_us.as_ref()?;
     let longest = lang.show(&wording::point(Some(noted), Percentile::Max));
-    let (count, holders) = (noted.count, quantity(noted.count, "holder"));
+    let count = noted.count;
+    let holders = quantity(noted.count, "holder");
     Some(tr!(
         lang,
         "loss noticed by {holders}, at most {longest} after the fault",
@@ -211,7 +212,9 @@ mod tests {
     fn phases_show_their_length_and_short_ones_omit_the_rate() {
         let phase = |grants, ms: u64| Phase { grants, ns: ms * 1_000_000 };
         let mut cell = CellResult::empty(head("redis-lua", "closed", "none"), Vec::new());
-        let (before, during, after) = (phase(47, 2_000), phase(0, 3_890), phase(0, 108));
+        let before = phase(47, 2_000);
+        let during = phase(0, 3_890);
+        let after = phase(0, 108);
         cell.availability = Some(Availability { before, during, after });
         let expected = "acquisitions/s around the faults: 23.5 before (2.00s), 0.00 during \
             (3.89s), after too short to tell (108ms)";

@@ -100,8 +100,9 @@ pub(super) fn warnings(run: &RunResult, groups: &[Group<'_>], lang: Lang) -> Vec
     all.extend(run.warnings.iter().map(|it| lang.show(it)));
     all.extend(run.left_out.iter().map(|it| it.words_in(lang)));
     let drivers = run.cells.iter().filter_map(|cell| cell.driver.as_ref()).map(|it| {
-        let (library, version, kinds) =
-            (&it.library, &it.version, it.unchecked.iter().map(|kind| kind.name()).join(", "));
+        let library = &it.library;
+        let version = &it.version;
+        let kinds = it.unchecked.iter().map(|kind| kind.name()).join(", ");
         tr!(
             lang,
             "{library} {version} ran in a driver; not checked: {kinds}",
@@ -143,7 +144,8 @@ fn unknown<'a>(
         .collect_vec();
     let line = |why: &str| {
         let names = reasons.iter().filter(|it| it.0 == why).map(|it| it.1.as_str()).collect_vec();
-        let (are, names) = (if names.len() > 1 { "are" } else { "is" }, lang.list(&names));
+        let are = if names.len() > 1 { "are" } else { "is" };
+        let names = lang.list(&names);
         let why = lang.show(why);
         tr!(lang, "{names} {are} unknown: {why}", "{names} 无法判定：{why}")
     };

@@ -26,8 +26,8 @@ pub(crate) fn ranked(
     };
     let mut earliest = finished.clone();
     earliest.merge(unfinished);
-    let (low, high) =
-        (earliest.percentiles(), finished.with_endless(unfinished.count()).percentiles());
+    let low = earliest.percentiles();
+    let high = finished.with_endless(unfinished.count()).percentiles();
     let open = Percentile::ALL.into_iter().filter(|point| low.at(*point) != high.at(*point));
     bounds.extend(open.map(|point| name(kind.name(), point)));
     Some(Percentiles { count: finished.count(), ..low })
@@ -58,7 +58,9 @@ mod tests {
         finished: impl Iterator<Item = u64>,
         unfinished: impl Iterator<Item = u64>,
     ) -> (f64, String) {
-        let (mut set, mut bounds, kind) = (LatencySet::default(), Vec::new(), LatencyKind::Wait);
+        let mut set = LatencySet::default();
+        let mut bounds = Vec::new();
+        let kind = LatencyKind::Wait;
         finished.for_each(|ms| set.record(Tag::new(kind, Outcome::Granted), ms * 1_000_000));
         unfinished.for_each(|ms| set.record(Tag::unfinished(kind), ms * 1_000_000));
         let median = ranked(&set, kind, &mut bounds).unwrap().p50.unwrap();

@@ -90,7 +90,8 @@ impl CellResult {
     /// past its lease, or unknown. Overlaps from trials without `impact` data are classified only
     /// by whether both leases were still valid.
     pub(crate) fn causes(&self) -> Option<Impact> {
-        let (all, mut impact) = (self.overlaps()?, self.impact.unwrap_or_default());
+        let all = self.overlaps()?;
+        let mut impact = self.impact.unwrap_or_default();
         impact.double_grants.count = impact.double_grants.count.max(all.within_lease);
         impact.overruns.count = impact.overruns.count.max(all.past_lease);
         let rest = all

@@ -63,7 +63,8 @@ mod tests {
         let lost = gate.evaluate(&part, &baselines);
         assert!(missing(&lost) && lost.outcome == GateOutcome::NoData, "{lost:?}");
 
-        let (only, cells) = ("*naive*".to_owned(), vec![gone.clone()]);
+        let only = "*naive*".to_owned();
+        let cells = vec![gone.clone()];
         part.left_out = Some(LeftOut { only, cells, gates: Vec::new() });
         let left_out = gate.evaluate(&part, &baselines);
         assert!(!missing(&left_out), "{left_out:?}");

@@ -25,7 +25,8 @@ pub(crate) enum Measure {
 /// The metrics that `Metric` lacks, with their names.
 fn added() -> impl Iterator<Item = (String, Measure)> {
     let open = open_kinds().flat_map(|kind| {
-        let (name, trials) = (kind.name().to_owned(), format!("{}.{TRIALS}", kind.name()));
+        let name = kind.name().to_owned();
+        let trials = format!("{}.{TRIALS}", kind.name());
         [(name, Measure::Open(kind)), (trials, Measure::OpenTrials(kind))]
     });
     let rates = [(SERVED, Measure::Served), (SLO_ATTAINMENT, Measure::SloAttainment)];

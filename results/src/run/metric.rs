@@ -271,7 +271,8 @@ impl Metric {
     /// Explains a missing percentile if the cause is too few samples.
     pub fn scarcity(self, cell: &CellResult) -> Option<String> {
         let Self::Latency(latency, percentile) = self else { return None };
-        let (name, needed) = (percentile.name(), percentile.samples_needed());
+        let name = percentile.name();
+        let needed = percentile.samples_needed();
         let seen = latency.of(cell)?.count;
         let scarce = seen > 0 && seen < needed * u64::from(cell.trials.max(1));
         scarce.then(|| text!("metric-too-few-samples", percentile = name, count = needed))

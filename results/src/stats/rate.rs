@@ -38,7 +38,8 @@ impl Rate {
 /// Finds by bisection the proportion at which at most `seen` occurrences in `of` trials have the
 /// given `probability`.
 fn bound(seen: u32, of: u32, probability: f64) -> f64 {
-    let (mut low, mut high) = (0.0, 1.0);
+    let mut low = 0.0;
+    let mut high = 1.0;
     for _ in 0..BISECTION_STEPS {
         let middle = f64::midpoint(low, high);
         if binomial_cdf(seen, of, middle) > probability { low = middle } else { high = middle }

@@ -7,7 +7,8 @@ pub(super) fn cost(metrics: &[&TrialMetrics]) -> Cost {
     let locks = |seen: fn(&TrialMetrics) -> Option<u64>| {
         saturating_sum(metrics.iter().map(|f| seen(f).unwrap_or(f.grants)))
     };
-    let (own, of_servers) = (locks(|f| f.locks), locks(|f| f.locks_seen));
+    let own = locks(|f| f.locks);
+    let of_servers = locks(|f| f.locks_seen);
     let per = |locks: u64, field: fn(&TrialMetrics) -> Option<u64>| {
         total(metrics, field).filter(|_| locks > 0).map(|sum| sum as f64 / locks as f64)
     };

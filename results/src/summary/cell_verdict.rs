@@ -131,7 +131,8 @@ fn summary(
         verdict = verdict.max(Verdict::Unknown);
         reason = reason.or_else(|| Some(text!("verdict-trials-unchecked")));
     }
-    let (count, exposures) = (all(|f| f.count), all(|f| f.exposures));
+    let count = all(|f| f.count);
+    let exposures = all(|f| f.exposures);
     let trials_broken = violated_trials(found.iter().map(|finding| finding.verdict));
     let whole = trials.iter().all(|trial| trial.result.partial.is_none());
     let all_decided = trials_broken.is_some_and(|rate| rate.of as usize == found.len() + missing);

@@ -23,7 +23,8 @@ pub(crate) fn remark(head: &CellHead, trials: &[&TrialMetrics]) -> Option<String
     if head.fault != "none" || !STEADY_LOADS.contains(&head.load.as_str()) {
         return None;
     }
-    let (mut first, mut last) = (Vec::new(), Vec::new());
+    let mut first = Vec::new();
+    let mut last = Vec::new();
     for trial in trials {
         // The last second may be incomplete.
         let whole = usize::try_from(trial.window_ns / SECOND).ok()?;
@@ -35,7 +36,8 @@ pub(crate) fn remark(head: &CellHead, trials: &[&TrialMetrics]) -> Option<String
     if first.len() < SECONDS_MIN {
         return None;
     }
-    let ((early, early_error), (late, late_error)) = (mean(&first), mean(&last));
+    let (early, early_error) = mean(&first);
+    let (late, late_error) = mean(&last);
     let apart = (early - late).abs();
     let noise = ERRORS_MIN * early_error.hypot(late_error);
     (apart > noise && apart > CHANGE_MIN * early.max(late)).then(|| {
@@ -63,7 +65,8 @@ pub(crate) fn drift(head: &CellHead, trials: &[&TrialMetrics]) -> Option<String>
         trials.iter().map(|trial| trial.served_per_second().unwrap_or(trial.throughput)).collect();
     let (first, rest) = rates.split_at(rates.len() / 3);
     let (middle, last) = rest.split_at(rest.len() - first.len());
-    let (early, late) = (median(first.to_vec())?, median(last.to_vec())?);
+    let early = median(first.to_vec())?;
+    let late = median(last.to_vec())?;
     let ahead = |one: f64, other: f64| (other - one) * (late - early) > 0.0;
     let apart = first.iter().all(|one| last.iter().all(|other| ahead(*one, *other)));
     let trend = apart && ahead(early, median(middle.to_vec())?);

@@ -5,7 +5,8 @@ use std::time::Duration;
 /// Parses the duration at the start of `text`, such as `80ms`, `1.5 s` or `1m 30s`. Returns it in
 /// nanoseconds with the remaining text, or `None` if there is no valid duration.
 pub fn read(text: &str) -> Option<(f64, &str)> {
-    let (mut nanos, mut rest) = (0.0, text);
+    let mut nanos = 0.0;
+    let mut rest = text;
     loop {
         let (number, tail) = split(rest, |c| c.is_ascii_digit() || c == '.');
         let (word, tail) = split(tail, char::is_alphabetic);

@@ -27,7 +27,8 @@ impl Lang {
     /// Joins at most five of `names`, followed by the number of the rest.
     pub(crate) fn list(self, names: &[&str]) -> String {
         let (shown, rest) = names.split_at(names.len().min(5));
-        let (shown, more) = (shown.join(self.pick(", ", "、")), rest.len());
+        let shown = shown.join(self.pick(", ", "、"));
+        let more = rest.len();
         if more == 0 {
             shown
         } else {

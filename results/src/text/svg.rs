@@ -45,7 +45,10 @@ impl Svg {
     }
 
     pub(crate) fn line(&mut self, class: &str, from: (f64, f64), to: (f64, f64)) {
-        let (x1, y1, x2, y2) = (Px(from.0), Px(from.1), Px(to.0), Px(to.1));
+        let x1 = Px(from.0);
+        let y1 = Px(from.1);
+        let x2 = Px(to.0);
+        let y2 = Px(to.1);
         let ends: Attributes<'_> =
             &[("class", &class), ("x1", &x1), ("y1", &y1), ("x2", &x2), ("y2", &y2)];
         self.empty("line", ends);
@@ -53,7 +56,10 @@ impl Svg {
 
     /// A rectangle with its upper left corner at `at`, and corner radius `round`.
     pub(crate) fn rect(&mut self, class: &str, at: (f64, f64), size: (f64, f64), round: u32) {
-        let (x, y, width, height) = (Px(at.0), Px(at.1), Px(size.0), Px(size.1));
+        let x = Px(at.0);
+        let y = Px(at.1);
+        let width = Px(size.0);
+        let height = Px(size.1);
         let place: Attributes<'_> = &[
             ("class", &class),
             ("x", &x),

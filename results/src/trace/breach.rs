@@ -88,7 +88,8 @@ impl Breach {
 /// holder's late write, made after the other had entered the critical section.
 fn overlap(evidence: &[Event], lanes: &[Lane]) -> Option<Breach> {
     let mut grants = evidence.iter().filter(|event| event.kind == EventKind::AcquireReturn);
-    let (earlier, later) = (grants.next()?, grants.next()?);
+    let earlier = grants.next()?;
+    let later = grants.next()?;
     let ends = evidence.iter().filter(|event| event.kind != EventKind::AcquireReturn);
     let end = ends.map(|event| event.at).min().unwrap_or(later.at);
     let lane = |op| lanes.iter().position(|lane| lane.op == op);

@@ -30,7 +30,8 @@ pub(super) fn late_replies(
         let Some(fault) = faults.iter().rfind(during) else { continue };
         let took = hold.start.saturating_sub(asked);
         let Some(effect) = effect(hold, took, term, ruler.lang()) else { continue };
-        let (took, who) = (ruler.length(took), letter(moment.lane));
+        let took = ruler.length(took);
+        let who = letter(moment.lane);
         moment.words = text!(ruler.lang(), "trace-late-reply", took, words = moment.words);
         moment.label = text!(ruler.lang(), "trace-late-reply-label", label = moment.label);
         sentence.get_or_insert_with(|| {

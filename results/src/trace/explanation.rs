@@ -69,7 +69,8 @@ fn detail(
     breach: Option<&Breach>,
     ruler: &Ruler,
 ) -> Option<String> {
-    let (breach, lang) = (breach?, ruler.lang());
+    let breach = breach?;
+    let lang = ruler.lang();
     let length = ruler.length(breach.to - breach.from);
     let offender = letter(breach.lane);
     let other =
@@ -118,7 +119,8 @@ fn detail(
 /// Describes the lost update behind a data anomaly, if the resource's sequence numbers show one.
 fn damage(lanes: &[Lane], breach: &Breach, lang: Lang) -> Option<String> {
     let (interval, step, other) = collision(lanes, breach.lane)?;
-    let (offender, other) = (letter(breach.lane), letter(other));
+    let offender = letter(breach.lane);
+    let other = letter(other);
     Some(text!(
         lang,
         "trace-stale-read",

@@ -72,7 +72,10 @@ impl Lane {
                 reads && event.key == written.key && event.seq != 0
             };
             let from = self.events.iter().find(is_access)?.seq;
-            let (op, key, to, at) = (self.op, written.key, written.seq, written.at);
+            let op = self.op;
+            let key = written.key;
+            let to = written.seq;
+            let at = written.at;
             Some(ReadToWrite { op, key, from, to, at })
         })
     }

@@ -217,7 +217,8 @@ impl<'a> Trace<'a> {
 
     fn title_of(&self, kind: Kind<'_>) -> String {
         let Subject { number, counted, .. } = self.subject;
-        let (lang, kind) = (self.lang(), plain(kind.name()));
+        let lang = self.lang();
+        let kind = plain(kind.name());
         if counted {
             text!(lang, "trace-title", count = number, kind)
         } else {
@@ -228,7 +229,9 @@ impl<'a> Trace<'a> {
     /// The location: cell, trial, and time relative to the measurement window.
     pub fn place(&self) -> String {
         let Subject { cell, trial, window_start, .. } = self.subject;
-        let (lang, cell, at) = (self.lang(), plain(cell), self.ruler.zero());
+        let lang = self.lang();
+        let cell = plain(cell);
+        let at = self.ruler.zero();
         let seconds = format!("{:.3}", at.abs_diff(window_start) as f64 / 1e9);
         if self.lanes.is_empty() {
             tr!(lang, "{cell}, trial {trial}", "{cell}，第 {trial} 轮")
@@ -242,7 +245,8 @@ impl<'a> Trace<'a> {
     /// The command that prints this trace.
     pub fn command(&self) -> String {
         let Subject { run, cell, trial, number, .. } = self.subject;
-        let (run, cell) = (shell(run), shell(cell));
+        let run = shell(run);
+        let cell = shell(cell);
         format!("lockbench history {run} {cell} --trial {trial} --violation {number}")
     }
 }

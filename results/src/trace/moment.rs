@@ -135,7 +135,8 @@ impl EventContext<'_> {
             }
             _ => self.of_others()?,
         };
-        let (at, key) = (self.event.at, self.event.key);
+        let at = self.event.at;
+        let key = self.event.key;
         // If the lease expiry was not recorded (`seq` is 0), the diagram cannot draw it, so the
         // label describes the lease instead.
         let label = if sign == Sign::Granted && self.event.seq == 0 {
@@ -148,7 +149,9 @@ impl EventContext<'_> {
     }
 
     fn of_lock(&self) -> Option<(Sign, u8, &'static str, String)> {
-        let (event, key, lang) = (self.event, self.event.key, self.ruler.lang());
+        let event = self.event;
+        let key = self.event.key;
+        let lang = self.ruler.lang();
         Some(match (event.kind, event.outcome) {
             (EventKind::AcquireCall, _) => (
                 Sign::Asked,
@@ -207,7 +210,8 @@ impl EventContext<'_> {
     }
 
     fn of_resource(&self) -> Option<(Sign, u8, &'static str, String)> {
-        let (event, lang) = (self.event, self.ruler.lang());
+        let event = self.event;
+        let lang = self.ruler.lang();
         let step = |words: String| match event.seq {
             0 => words,
             count => text!(lang, "trace-resource-step", words, count),
@@ -268,7 +272,8 @@ impl EventContext<'_> {
     }
 
     fn of_release(&self) -> (Sign, u8, &'static str, String) {
-        let (event, lang) = (self.event, self.ruler.lang());
+        let event = self.event;
+        let lang = self.ruler.lang();
         let (label, words) = match (event.kind, event.outcome) {
             (EventKind::ReleaseCall, _) => {
                 (lang.pick("releases", "释放锁"), text!(lang, "trace-releases"))
@@ -297,7 +302,8 @@ impl EventContext<'_> {
     }
 
     fn of_others(&self) -> Option<(Sign, u8, &'static str, String)> {
-        let (event, lang) = (self.event, self.ruler.lang());
+        let event = self.event;
+        let lang = self.ruler.lang();
         Some(match event.kind {
             EventKind::Start => (Sign::Other, 1, "", text!(lang, "trace-starts")),
             EventKind::Token => {

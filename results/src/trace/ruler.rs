@@ -81,7 +81,8 @@ impl Ruler {
     /// The axis ticks at round times between `from` and `to`, with their labels.
     pub fn marks(&self, from: Nanos, to: Nanos) -> Vec<(Nanos, String)> {
         let step = step((to - from).max(1));
-        let (zero, unit) = (i128::from(self.zero), self.unit.nanos());
+        let zero = i128::from(self.zero);
+        let unit = self.unit.nanos();
         let first = (i128::from(from) - zero).div_euclid(i128::from(step)) * i128::from(step);
         let places = (0_u64..).map(|place| first + i128::from(place * step));
         let instants = places.map(|offset| (offset, Nanos::try_from(zero + offset).ok()));

@@ -25,7 +25,8 @@ pub fn text(trace: &Trace<'_>) -> String {
 }
 
 pub(super) fn titled(trace: &Trace<'_>, title: String) -> String {
-    let (subject, lang) = (&trace.subject, trace.lang());
+    let subject = &trace.subject;
+    let lang = trace.lang();
     let what = plain(&lang.show(&subject.violation.what));
     let mut lines = vec![title, trace.place(), what, String::new()];
     lines.extend(participants(trace));
@@ -51,7 +52,8 @@ pub fn headline_in(violation: &Violation, lang: Lang) -> String {
 }
 
 pub(crate) fn headline_of(kind: Kind<'_>, violation: &Violation, lang: Lang) -> String {
-    let (kind, what) = (plain(kind.name()), plain(&lang.show(&violation.what)));
+    let kind = plain(kind.name());
+    let what = plain(&lang.show(&violation.what));
     tr!(lang, "{kind}: {what}", "{kind}：{what}")
 }
 
@@ -122,7 +124,8 @@ fn faults(trace: &Trace<'_>) -> Vec<TimelineRow> {
     let nearest = trace.faults.iter().sorted_by_key(|it| (it.from > at, it.from.abs_diff(at)));
     let rows = nearest.take(FAULTS_MAX).flat_map(|window| {
         let line = |at, words| TimelineRow { at, who: "!".to_owned(), words };
-        let (lang, fault) = (trace.lang(), &window.fault);
+        let lang = trace.lang();
+        let fault = &window.fault;
         let undone = window.to.filter(|_| !window.is_instant());
         let over = undone.map(|at| line(at, tr!(lang, "{fault} ends", "{fault} 结束")));
         let target = plain(&lang.show(&window.target));

@@ -91,9 +91,11 @@ impl Wire {
         let (found, full) = lines.process_results(|lines| {
             exchanges(lines.filter_map(|line| serde_json::from_slice(&line).ok()), wanted)
         })?;
-        let (shown, lang) = (telling(&found, &marks), trace.lang());
+        let shown = telling(&found, &marks);
+        let lang = trace.lang();
         let cut = full.filter(|at| at <= window.end()).map(|at| {
-            let (limit, at) = (WIRE_MAX >> 20, trace.ruler.instant(at.saturating_mul(1_000)));
+            let limit = WIRE_MAX >> 20;
+            let at = trace.ruler.instant(at.saturating_mul(1_000));
             text!(lang, "wire-full", count = limit, at)
         });
         let none = (found.is_empty() && cut.is_none()).then(|| text!(lang, "wire-empty"));

@@ -62,7 +62,8 @@ pub(crate) fn admission(history: &History) -> Option<Admission> {
 }
 
 fn of_application(trial: &HttpTrial, margin: Nanos) -> Option<Admission> {
-    let (quota, requests) = (trial.record.quota()?, &trial.requests);
+    let quota = trial.record.quota()?;
+    let requests = &trial.requests;
     let count = |outcome| requests.iter().filter(|it| it.outcome == outcome).count() as u64;
     Some(Admission {
         users: trial.groups().count() as u64,

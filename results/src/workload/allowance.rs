@@ -157,7 +157,8 @@ mod tests {
     }
 
     fn exceeds(algorithm: Algorithm, limit: u32, stamps: &[u64]) -> bool {
-        let (count, limit) = (stamps.len() as u64, u64::from(limit));
+        let count = stamps.len() as u64;
+        let limit = u64::from(limit);
         let length = stamps[stamps.len() - 1] - stamps[0];
         match algorithm {
             Algorithm::TokenBucket => count * 10 > limit * 10 + limit * length,

@@ -103,7 +103,8 @@ pub(crate) fn cache(
 fn of_application(trial: &HttpTrial, window: Window<'_>) -> Option<(Cache, Paged<Nanos>)> {
     let log = trial.record.cache().filter(|log| !log.expiries.is_empty())?;
     let is_read = |it: &&HttpRequest| it.outcome == Outcome::Granted && window.holds(it.sent);
-    let (mut cache, mut waits) = (Cache::default(), Paged::default());
+    let mut cache = Cache::default();
+    let mut waits = Paged::default();
     for epoch in log.epochs(&trial.requests) {
         waits.extend(epoch.readers.iter().filter(is_read).map(|it| it.ended - it.sent));
         let late = epoch.rebuilds.iter().filter(|it| it.at > epoch.rebuilt).count() as u64;

@@ -64,7 +64,8 @@ pub(crate) fn contended_holds(history: &History, set: &Admissions) -> u64 {
 /// Returns the number of denied acquires, and how many of them were wrong. A denial is wrong if
 /// every acquisition of the key, including those with an unknown outcome, had certainly expired.
 pub(crate) fn denials(history: &History, window: Nanos) -> (u64, u64) {
-    let (mut denied, mut wrongly) = (0, 0);
+    let mut denied = 0;
+    let mut wrongly = 0;
     for waits in history.waits().chunk_by(|a, b| a.key == b.key) {
         let in_force = in_force(history.holds_of(waits[0].key), waits, window);
         let ends = latest_ends(&in_force);

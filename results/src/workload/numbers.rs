@@ -79,7 +79,8 @@ impl Review {
         let used: RoaringTreemap = series.issued.iter().map(|used| used.number).collect();
         let unused =
             Index::of(&series.drawn, |it| (!used.contains(it.number)).then_some(it.number));
-        let (mut gaps, mut torn) = (Paged::default(), 0);
+        let mut gaps = Paged::default();
+        let mut torn = 0;
         for allocations in unused.groups() {
             match allocations.map(|at| series.drawn[at]).find(|it| !history.interrupted(it.op)) {
                 Some(offending) => gaps.push(offending),

@@ -137,13 +137,13 @@ pub(crate) fn visit<'a>(holds: &'a [Hold], mut see: impl FnMut(&'a Hold, &Occupa
 /// or held a permit than `limit`. `None` if the timestamps suggest such acquisitions, but the clock
 /// error between hosts is too large to confirm any.
 pub(crate) fn over_issue_opportunities(history: &History, limit: u32) -> Option<u64> {
-    let (clocks, limit) = (&history.clocks, limit as usize);
-    let (mut estimated, mut resolved) = (0, 0);
+    let clocks = &history.clocks;
+    let limit = limit as usize;
+    let mut estimated = 0;
+    let mut resolved = 0;
     for (holds, waits) in by_key(history.holds(), history.waits()) {
-        let (rivals, certain) = (
-            rivals(holds, waits, 0),
-            (clocks.widest > 0).then(|| rivals(holds, waits, clocks.widest)),
-        );
+        let certain = (clocks.widest > 0).then(|| rivals(holds, waits, clocks.widest));
+        let rivals = rivals(holds, waits, 0);
         // If the resource store's sequence numbers show every permit in use, they could also have
         // shown one holder too many. Such an acquisition is an opportunity whatever the clock
         // error.

@@ -106,7 +106,8 @@ pub(crate) struct LostRevision {
 /// The lost updates of `document`, excluding writes of clients that died, were cancelled or got no
 /// reply.
 pub(crate) fn lost_revisions(document: &Document, history: &History) -> Paged<LostRevision> {
-    let (mut current, mut before) = (ReadableValues::new(0), None);
+    let mut current = ReadableValues::new(0);
+    let mut before = None;
     let mut lost = Paged::default();
     for revision in &document.revisions {
         let step = (revision.seen, revision.seen + 1);

@@ -91,7 +91,8 @@ mod tests {
 
     #[test]
     fn duplicates_are_classified_as_concurrent_or_serial() {
-        let (first, again) = ((0, 1, Some(4), true), (0, 3, Some(6), true));
+        let first = (0, 1, Some(4), true);
+        let again = (0, 3, Some(6), true);
         assert_eq!(kinds(&[first, again]), [Kind::Concurrent]);
         assert_eq!(kinds(&[(0, 1, Some(2), true), again]), [Kind::Serial]);
     }

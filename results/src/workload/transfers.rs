@@ -106,7 +106,8 @@ impl Review {
 /// Replays the writes of `account`, and calls `broken` for each balance that does not follow from
 /// the previous one.
 fn chain(account: &Account, history: &History, mut broken: impl FnMut(Option<Move>, Option<Move>)) {
-    let (mut current, mut before) = (ReadableValues::new(account.initial), None);
+    let mut current = ReadableValues::new(account.initial);
+    let mut before = None;
     for step in &account.moves {
         if !current.record_write((step.seen, step.left), history.interrupted(step.op)) {
             broken(before, Some(*step));

@@ -38,7 +38,8 @@ impl Transitions {
 pub(crate) fn transitions(history: &History) -> Option<Transitions> {
     let files = history.aftermath.orders.as_ref()?;
     Transitions::sum(files.iter().zip(&*Review::all(history)).map(|(file, review)| {
-        let (made, stale) = (file.transitions.len() as u64, review.stale.len() as u64);
+        let made = file.transitions.len() as u64;
+        let stale = review.stale.len() as u64;
         Transitions { orders: review.orders, made, stale }
     }))
 }
@@ -68,10 +69,12 @@ impl Review {
 
     fn of(file: &OrderFile, history: &History) -> Self {
         let steps = &file.transitions;
-        let (mut orders, mut stale) = (0, Paged::default());
+        let mut orders = 0;
+        let mut stale = Paged::default();
         for of_order in Index::of(steps, |step| Some(step.order)).groups() {
             orders += 1;
-            let (mut current, mut last) = (ReadableValues::new(0), None);
+            let mut current = ReadableValues::new(0);
+            let mut last = None;
             for (at, step) in of_order.map(|at| (at, steps[at])) {
                 let before = last.replace(step);
                 if !current.record_write((step.from, step.to), history.interrupted(step.op)) {

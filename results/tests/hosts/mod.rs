@@ -26,7 +26,8 @@ fn seeded(cases: u32) -> ProptestConfig {
 }
 
 fn assert_adds_nothing(name: &str, trial: &Trial, clocks: &[Clock]) {
-    let (truth, found) = (trial.on_one_clock().result, trial.on(clocks).result);
+    let truth = trial.on_one_clock().result;
+    let found = trial.on(clocks).result;
     assert_eq!(found.imbalance, truth.imbalance, "{name}");
     for (truth, found) in truth.findings.iter().zip_eq(&found.findings) {
         assert!(found.count <= truth.count, "count of {name}: {found:?} against {truth:?}");
@@ -220,7 +221,8 @@ fn repeated_sequence_numbers_prove_nothing() {
 
 #[test]
 fn one_long_hold_among_unorderable_ones_leaves_the_verdict_unknown() {
-    let (lock, mut delays) = (Lock { resource: false, ..CORRECT }, [[20_000; 5]; 60]);
+    let lock = Lock { resource: false, ..CORRECT };
+    let mut delays = [[20_000; 5]; 60];
     delays[30][2] = 5 * MS;
     let found = Trial { events: lock.events(6, &delays), ..trial(lock, 0) }
         .on(&apart(MS))

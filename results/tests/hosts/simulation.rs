@@ -115,7 +115,8 @@ impl Trial {
                     .iter()
                     .filter(|it| it.op.worker() as usize % clocks.len() == number as usize)
             };
-            let (mut header, name) = (header(number), format!("history-{number}.jsonl"));
+            let mut header = header(number);
+            let name = format!("history-{number}.jsonl");
             header.time_namespace = number.into();
             let lines = own().map(|event| json!(clock.record(*event)));
             save(
@@ -153,17 +154,17 @@ impl Lock {
     /// read, the work, the write and the release.
     pub(super) fn events(self, workers: u32, delays: &[[u64; 5]]) -> Vec<Event> {
         use EventKind as Kind;
-        let (mut events, mut steps) = (Vec::new(), Vec::new());
-        let (mut idle, mut free) = (
-            (0..workers).map(|it| (MS + u64::from(it) * 5_000, it)).collect_vec(),
-            vec![0; self.admits],
-        );
+        let mut events = Vec::new();
+        let mut steps = Vec::new();
+        let mut idle = (0..workers).map(|it| (MS + u64::from(it) * 5_000, it)).collect_vec();
+        let mut free = vec![0; self.admits];
         for (token, [reply, read, work, write, release]) in (1..).zip(delays) {
             let (called, worker) = idle.iter_mut().min().unwrap();
             let slot = free.iter_mut().min().unwrap();
             let granted = (*called + 3_000).max(*slot) + 3_000;
-            let (mut at, expires, op) =
-                (granted + reply, granted + self.lease, OpId::new(*worker, token));
+            let mut at = granted + reply;
+            let expires = granted + self.lease;
+            let op = OpId::new(*worker, token);
             let mut record = |kind, at, ok: bool, (arg, seq)| {
                 let outcome = if ok { StepOutcome::Ok } else { StepOutcome::Fail };
                 events.push(Event { at, op, key: 0, kind, outcome, flags: self.flags, arg, seq });

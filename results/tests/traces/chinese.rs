@@ -30,7 +30,8 @@ fn data(name: &str) -> String {
 fn every_violation_and_reason_is_translated() {
     let mut untranslated = Vec::new();
     for name in names() {
-        let (golden, data) = (golden(&name), data(&name));
+        let golden = golden(&name);
+        let data = data(&name);
         let facts = facts::of(&[&name], golden.workers);
         let history = assemble(&directory(), &facts, golden.aftermath, &mut |_| {}).unwrap();
         for finding in all_findings(&golden.checks, &history) {

@@ -69,7 +69,8 @@ mod tests {
 
     #[test]
     fn every_coding_and_charset_gives_the_same_text() {
-        let (gbk, level) = (&b"\xca\xd6\xbb\xfa"[..], Compression::fast());
+        let gbk = &b"\xca\xd6\xbb\xfa"[..];
+        let level = Compression::fast();
         let all = [
             text("", "\"GB2312\"", gbk),
             text("GZIP", "gbk", GzEncoder::new(gbk, level)),

@@ -167,7 +167,8 @@ impl Client {
 
     /// Sends `request` to the instance with this index. Dropping the future closes the connection.
     pub async fn send(&self, instance: usize, request: Request) -> Result<Reply, Failure> {
-        let (instance, now) = (&self.instances[instance], Instant::now());
+        let instance = &self.instances[instance];
+        let now = Instant::now();
         let late = |what| format!("no {what} within {}", humantime::format_duration(self.timeout));
         let not_sent = |why| Failure::NotSent(format!("{}: {why}", instance.url.0));
         let request = instance.address(request).map_err(|it| not_sent(describe(&*it)))?;
@@ -216,8 +217,8 @@ impl Instance {
     async fn connect(&self) -> Result<Connection, Cause> {
         let port = self.url.0.port_u16().unwrap_or(if self.tls.is_some() { 443 } else { 80 });
         let stream = if let Some(source) = self.source.get() {
-            let (socket, mut targets) =
-                (TcpSocket::new_v4()?, lookup_host((self.url.host(), port)).await?);
+            let socket = TcpSocket::new_v4()?;
+            let mut targets = lookup_host((self.url.host(), port)).await?;
             socket.bind((source, 0).into())?;
             socket
                 .connect(

@@ -17,7 +17,8 @@ pub fn word_syntax(word: &str) -> Syntax {
 pub fn redis_words(command: &str) -> Option<Vec<String>> {
     const BLANKS: [char; 3] = [' ', '\t', '\n'];
     let tight = fill(command, Syntax::Plain, |name| format!("{{{{{name}}}}}").into());
-    let (mut words, mut rest) = (Vec::new(), tight.trim());
+    let mut words = Vec::new();
+    let mut rest = tight.trim();
     while !rest.is_empty() && !rest.starts_with('#') {
         let mut starts = rest.match_indices(BLANKS).map(|(end, _)| &rest[..end]).chain([rest]);
         let (written, word) = match starts.clone().find(|start| word_syntax(start) == Syntax::Json)

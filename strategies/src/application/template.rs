@@ -49,7 +49,8 @@ pub fn variables(mut text: &str) -> impl Iterator<Item = &str> {
 /// `text` with the `value` of each variable. In JSON and SQL, a variable outside quotes becomes a
 /// number if it is one, and otherwise a string.
 pub fn fill<'v>(template: &str, syntax: Syntax, value: impl Fn(&str) -> Cow<'v, str>) -> String {
-    let (mut filled, mut text) = (String::with_capacity(template.len() + 32), template);
+    let mut filled = String::with_capacity(template.len() + 32);
+    let mut text = template;
     while let Some((before, name, rest)) = next(text) {
         let preceding = &template[..template.len() - text.len() + before.len()];
         filled.push_str(before);
@@ -79,7 +80,8 @@ impl Syntax {
 }
 
 fn in_json(value: &str, preceding: &str) -> String {
-    let (mut bytes, mut is_quoted) = (preceding.bytes(), false);
+    let mut bytes = preceding.bytes();
+    let mut is_quoted = false;
     while let Some(byte) = bytes.next() {
         is_quoted ^= byte == b'"';
         if byte == b'\\' {

@@ -174,7 +174,8 @@ fn check_variables(application: &Application) -> Result<(), OptionError> {
     let values = application.env.iter().map(|(name, it)| (format!("env.{name}"), it));
     for (path, text) in words.chain(values) {
         if let Some(name) = variables(text).find(|it| !is_known(it)) {
-            let (products, parts) = (products(), Application::OF_BACKEND.join(", "));
+            let products = products();
+            let parts = Application::OF_BACKEND.join(", ");
             let known = format!("port, instance, or a backend ({products}) with one of {parts}");
             return invalid(&path, format!("`{name}` is not a variable; use {known}"));
         }

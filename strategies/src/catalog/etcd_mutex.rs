@@ -89,7 +89,8 @@ impl Strategy for EtcdMutex {
         probe: Rc<dyn Probe>,
     ) -> Result<Box<dyn LockInstance>, LockError> {
         let address = setup.endpoints.service(BackendKind::Etcd)?;
-        let (server, patience) = (address.to_string(), self.options.response_timeout.0);
+        let server = address.to_string();
+        let patience = self.options.response_timeout.0;
         let connecting = async || connect(address, patience).await;
         let client = within(&server, patience, connecting).await.map_err(unreachable)?;
         let watches = EtcdWatches::new(&client);
@@ -141,7 +142,8 @@ struct Shared {
 
 impl Shared {
     async fn open_session(&self) -> Result<Rc<EtcdSession>, LockError> {
-        let (ttl, probe) = (self.options.session_ttl.0, Rc::clone(&self.probe));
+        let ttl = self.options.session_ttl.0;
+        let probe = Rc::clone(&self.probe);
         let patience = self.options.response_timeout.0;
         EtcdSession::open(&self.client, &self.server, ttl, patience, probe).await.map(Rc::new)
     }
@@ -200,7 +202,8 @@ impl LockInstance for Instance {
         } else {
             self.sessions.borrow()[0].clone()
         };
-        let (shared, kv) = (Rc::clone(&self.shared), self.shared.client.kv_client());
+        let shared = Rc::clone(&self.shared);
+        let kv = self.shared.client.kv_client();
         Ok(Box::new(EtcdClient { shared, slot, kv }))
     }
 
@@ -255,7 +258,8 @@ impl Drop for KeyGuard {
 
 impl EtcdClient {
     fn claim(&self, session: &Rc<EtcdSession>, key: &str) -> KeyGuard {
-        let (session, kv) = (Rc::clone(session), self.kv.clone());
+        let session = Rc::clone(session);
+        let kv = self.kv.clone();
         KeyGuard { session, kv, key: Some(key.to_owned()) }
     }
 
@@ -284,7 +288,8 @@ impl EtcdClient {
             let seen = answer.header().map_or(0, ResponseHeader::revision);
             let key = String::from_utf8_lossy(ahead.key()).into_owned();
             if !self.shared.watches.gone(key, seen).await {
-                let (server, reason) = (self.shared.server.clone(), "the watch was closed".into());
+                let server = self.shared.server.clone();
+                let reason = "the watch was closed".into();
                 return Err(LockError::Lost { server, reason });
             }
         }
@@ -362,7 +367,8 @@ impl LockClient for EtcdClient {
             let read = async || self.kv.get(key.as_str(), None).await;
             if shared.ask(read).await.map_err(in_the_queue)?.kvs().is_empty() {
                 claim.disarm();
-                let (server, reason) = (shared.server.clone(), EXPIRED.to_owned());
+                let server = shared.server.clone();
+                let reason = EXPIRED.to_owned();
                 return Err(LockError::Refused { server, reason });
             }
             shared.probe.woken(WakeUp::Message);

@@ -122,7 +122,8 @@ impl LockClient for Client {
         if self.session.loss().given().is_some() {
             self.held.clear();
         }
-        let (key, name) = (&request.key, names::plain(&request.key));
+        let key = &request.key;
+        let name = names::plain(&request.key);
         // A re-entry does not wait, so it never needs the release after a timeout.
         let wait = if self.held.contains(key) { Duration::ZERO } else { request.patience };
         let statement = if wait.is_zero() {

@@ -158,8 +158,10 @@ impl Client {
         owner: &str,
         ttl: Duration,
     ) -> Result<Option<Moment>, SqlError> {
-        let ((table, name), dialect) = (names::row(key, LEASES), self.session.dialect());
-        let (now, owner) = (dialect.now(), names::plain(owner));
+        let (table, name) = names::row(key, LEASES);
+        let dialect = self.session.dialect();
+        let now = dialect.now();
+        let owner = names::plain(owner);
         let expires = format!("{now} + {}", micros(ttl));
         let won = async |statement: &str| {
             let sent = Moment::now();
@@ -191,7 +193,8 @@ impl Client {
 
     /// Lets `lease` expire `ttl` from now, and returns whether it was still valid.
     async fn expire_in(&self, lease: &Lease, ttl: Duration) -> Result<bool, SqlError> {
-        let ((table, name), now) = (names::row(&lease.key, LEASES), self.session.dialect().now());
+        let (table, name) = names::row(&lease.key, LEASES);
+        let now = self.session.dialect().now();
         let statement = format!(
             "UPDATE {table} SET expires = {now} + {} \
              WHERE name = '{name}' AND owner = '{}' AND expires > {now}",
@@ -211,7 +214,9 @@ fn micros(duration: Duration) -> u128 {
 impl LockClient for Client {
     async fn acquire(&mut self, request: &AcquireRequest) -> Result<Acquisition, LockError> {
         Modes::EXCLUSIVE.admit(request.mode)?;
-        let (ttl, owner, began) = (lease_of(request, true)?, self.owners.next(), Moment::now());
+        let ttl = lease_of(request, true)?;
+        let owner = self.owners.next();
+        let began = Moment::now();
         for tries in 0.. {
             if let Some(sent) = self.take(&request.key, &owner, ttl).await? {
                 let key = Rc::clone(&request.key);

@@ -181,7 +181,8 @@ impl Shared {
 
     /// Converts an error that occurred after a request was sent.
     fn explain(&self, error: &Error) -> LockError {
-        let (server, reason) = (self.address.to_string(), error_message(error));
+        let server = self.address.to_string();
+        let reason = error_message(error);
         // A rejection by the server has an error code; anything else is a connection failure.
         match error.as_db_error() {
             Some(reply) if *reply.code() == SqlState::T_R_DEADLOCK_DETECTED => {
@@ -256,8 +257,10 @@ impl LockClient for PostgresClient {
             Some(session) => session,
             None => self.shared.open_session().await?,
         };
-        let (loss, sent) = (session.loss().clone(), Moment::now());
-        let (key, patience) = (number(&request.key), request.patience);
+        let loss = session.loss().clone();
+        let sent = Moment::now();
+        let key = number(&request.key);
+        let patience = request.patience;
         let PostgresOptions { level, response_timeout } = self.shared.options;
         let taking = async |session: &PostgresSession| match level {
             Level::Session => session.take(key, patience).await,
@@ -280,7 +283,8 @@ impl LockClient for PostgresClient {
             return Ok(Release::NotHeld);
         }
         let Some(session) = self.session.take() else { return Ok(Release::NotHeld) };
-        let (key, level) = (number(&lease.key), self.shared.options.level);
+        let key = number(&lease.key);
+        let level = self.shared.options.level;
         let releasing = async |session: &PostgresSession| match level {
             Level::Session => session.release(key).await,
             Level::Transaction => session.end_transaction().await.map(|()| true),

@@ -163,7 +163,8 @@ impl Wire for Lua {
     }
 
     async fn release(&self, line: &Line<'_>, lease: &Lease) -> Result<Release, LockError> {
-        let (key, owner) = (&*lease.key, &*lease.owner);
+        let key = &*lease.key;
+        let owner = &*lease.owner;
         let removed = match self.delete {
             Delete::Script => line.run(&self.compare_and_delete, lease, &[]).await?,
             Delete::Delex => line.done(redis::cmd("DELEX").arg(key).arg("IFEQ").arg(owner)).await?,

@@ -77,7 +77,8 @@ impl Wire for Fenced {
     }
 
     async fn take(&self, line: &Line<'_>, args: &AcquireArgs) -> Result<Option<Lease>, LockError> {
-        let (counter, milliseconds) = (counter(&args.key), millis(args.ttl).to_string());
+        let counter = counter(&args.key);
+        let milliseconds = millis(args.ttl).to_string();
         let keys = [&*args.key, &counter];
         let reloaded = || line.probe.script_reloaded();
         let sent = Moment::now();

@@ -194,7 +194,8 @@ impl Wire for Waited {
         lease: &mut Lease,
         ttl: Duration,
     ) -> Result<Extension, LockError> {
-        let (generation, before) = (line.link.generation(), lease.valid_until);
+        let generation = line.link.generation();
+        let before = lease.valid_until;
         let extension = extend(line, &self.compare_and_expire, lease, ttl).await?;
         if extension == Extension::Gone {
             return Ok(extension);

@@ -265,9 +265,11 @@ impl Wire for FairLock {
     }
 
     async fn take(&self, call: &Call<'_>, args: &AcquireArgs) -> Result<Answer, LockError> {
-        let (queue, timeouts) = (queue(&args.key), timeouts(&args.key));
-        let (milliseconds, wait, now) =
-            (args.milliseconds(), self.wait(args), wall_clock::now().to_string());
+        let queue = queue(&args.key);
+        let timeouts = timeouts(&args.key);
+        let milliseconds = args.milliseconds();
+        let wait = self.wait(args);
+        let now = wall_clock::now().to_string();
         let (script, order) = if args.is_plain_try() {
             (&self.take_at_once, [&now, &wait])
         } else {
@@ -293,9 +295,11 @@ impl Wire for FairLock {
     }
 
     async fn release(&self, call: &Call<'_>, args: &ReleaseArgs<'_>) -> Result<Release, LockError> {
-        let (key, channel) = (&*args.lease.key, names::channel(&args.lease.key));
+        let key = &*args.lease.key;
+        let channel = names::channel(&args.lease.key);
         let keys = [key, &queue(key), &timeouts(key), &channel, args.latch];
-        let (ttl, latch_ttl) = (args.milliseconds(), args.latch_milliseconds());
+        let ttl = args.milliseconds();
+        let latch_ttl = args.latch_milliseconds();
         let now = wall_clock::now().to_string();
         let arguments = [UNLOCKED, &ttl, &args.lease.owner, &now, PUBLISH, &latch_ttl];
         match call.run(&self.release, &keys, &arguments).await? {
@@ -315,7 +319,8 @@ mod tests {
     use crate::lock::Mode;
 
     fn ask(patience: Duration) -> AcquireArgs {
-        let (key, owner): (Rc<str>, Rc<str>) = ("key".into(), "owner".into());
+        let key: Rc<str> = "key".into();
+        let owner: Rc<str> = "owner".into();
         let ttl = Duration::from_secs(30);
         AcquireArgs { key, owner, mode: Mode::Exclusive, ttl, patience, renewed: false }
     }

@@ -231,8 +231,8 @@ impl Wire for ReadWriteLock {
     async fn take(&self, call: &Call<'_>, args: &AcquireArgs) -> Result<Answer, LockError> {
         let ttl = args.milliseconds();
         let answer = if args.mode == Mode::Shared {
-            let (holds, writer) =
-                (hold_prefix(&args.key, &args.owner), format!("{}{WRITER}", args.owner));
+            let holds = hold_prefix(&args.key, &args.owner);
+            let writer = format!("{}{WRITER}", args.owner);
             call.run(&self.read, &[&args.key, &holds], &[&ttl, &args.owner, &writer]).await?
         } else {
             call.run(&self.write, &[&args.key], &[&ttl, &args.owner]).await?
@@ -244,8 +244,9 @@ impl Wire for ReadWriteLock {
     }
 
     async fn release(&self, call: &Call<'_>, args: &ReleaseArgs<'_>) -> Result<Release, LockError> {
-        let (key, owner, channel) =
-            (&*args.lease.key, &*args.lease.owner, channel(&args.lease.key));
+        let key = &*args.lease.key;
+        let owner = &*args.lease.owner;
+        let channel = channel(&args.lease.key);
         let latch_ttl = args.latch_milliseconds();
         let answer = if owner.ends_with(WRITER) {
             let arguments = [WAKE_ALL, &args.milliseconds(), owner, PUBLISH, &latch_ttl];

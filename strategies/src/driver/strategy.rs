@@ -147,7 +147,8 @@ impl Strategy for DriverStrategy {
         if whole < lease.ttl() + Duration::from_millis(1) {
             return Ok(());
         }
-        let (lease, whole) = (Period(lease.ttl()), Period(whole));
+        let lease = Period(lease.ttl());
+        let whole = Period(whole);
         let message = format!("this lock cannot have a lease of {lease}; set `lease: {whole}`");
         Err(OptionError { path: "whole-seconds".to_owned(), message })
     }

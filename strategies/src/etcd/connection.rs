@@ -55,7 +55,8 @@ pub async fn connect(address: &ServerAddress, patience: Duration) -> Result<Clie
     if let Some((user, password)) = address.credentials().and_then(|both| both.split_once(':')) {
         options = options.with_user(user, password).with_auto_token_refresh(true);
     }
-    let (members, options) = (members(address), Some(options));
+    let members = members(address);
+    let options = Some(options);
     match Meter::of(address)? {
         Some(meter) => Client::connect_with_balanced_channel(members, options, Paced(meter)).await,
         None => Client::connect(members, options).await,

@@ -33,7 +33,8 @@ pub fn io_cause(error: &Error) -> Option<&io::Error> {
 
 /// Converts an error that occurred after a request may have been sent.
 pub(crate) fn explain(server: &str, error: &Error) -> LockError {
-    let (server, reason) = (server.to_owned(), words(error));
+    let server = server.to_owned();
+    let reason = words(error);
     match error {
         error if never_sent(error) => LockError::Unreachable { server, reason },
         Error::GRpcStatus(status) if REFUSALS.contains(&(status.code() as i32)) => {

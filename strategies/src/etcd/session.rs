@@ -71,8 +71,11 @@ impl EtcdSession {
             probe: Rc::clone(&probe),
             tasks: RefCell::default(),
         };
-        let (loss, ttl, lease) = (session.loss.clone(), session.ttl, session.lease);
-        let (server, client) = (server.to_owned(), client.clone());
+        let loss = session.loss.clone();
+        let ttl = session.ttl;
+        let lease = session.lease;
+        let server = server.to_owned();
+        let client = client.clone();
         session.tasks.borrow_mut().spawn_local(async move {
             let report = |error: &Error| probe.failed(Request::Renewal, &explain(&server, error));
             keep_alive(client, lease, ttl, report).await;
@@ -100,10 +103,12 @@ impl EtcdSession {
 
     /// Deletes `key` in the background, retrying until that succeeds or the session ends.
     pub(crate) fn delete_in_background(&self, mut kv: KvClient, key: String) {
-        let (pending_deletes, loss, response_timeout) =
-            (Rc::clone(&self.pending_deletes), self.loss.clone(), self.response_timeout);
+        let pending_deletes = Rc::clone(&self.pending_deletes);
+        let loss = self.loss.clone();
+        let response_timeout = self.response_timeout;
         pending_deletes.keys.borrow_mut().insert(key.clone());
-        let (server, probe) = (self.server.clone(), Rc::clone(&self.probe));
+        let server = self.server.clone();
+        let probe = Rc::clone(&self.probe);
         let mut tasks = self.tasks.borrow_mut();
         while tasks.try_join_next().is_some() {}
         tasks.spawn_local(async move {

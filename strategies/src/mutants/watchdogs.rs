@@ -58,7 +58,8 @@ impl Wire for Renamed {
     }
 
     async fn release(&self, call: &Call<'_>, args: &ReleaseArgs<'_>) -> Result<Release, LockError> {
-        let (key, owner) = (&*args.lease.key, &*args.lease.owner);
+        let key = &*args.lease.key;
+        let owner = &*args.lease.owner;
         let keys = [key, &names::channel(key)];
         let removed: u8 = call.run(&self.release, &keys, &[owner]).await?;
         Ok(if removed == 1 { Release::Removed } else { Release::NotHeld })

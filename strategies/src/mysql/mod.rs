@@ -77,7 +77,8 @@ impl Connection for MySql {
     async fn query(&mut self, statements: &str) -> Result<Reply, ConnectionError> {
         pace(self.meter.as_deref(), statements).await;
         let mut result = self.connection.query_iter(statements).await.map_err(convert)?;
-        let (mut reply, mut size) = (Reply::default(), 0);
+        let mut reply = Reply::default();
+        let mut size = 0;
         loop {
             while let Some(row) = result.next().await.map_err(convert)? {
                 let row: Vec<String> = row.unwrap().into_iter().map(text).collect();
@@ -122,7 +123,8 @@ fn text(value: Value) -> String {
 fn convert(error: Error) -> ConnectionError {
     let io = match error {
         Error::Server(error) => {
-            let (cause, code) = (cause(error.code), error.code.to_string());
+            let cause = cause(error.code);
+            let code = error.code.to_string();
             // A server that cannot find its file of messages sends none.
             let message =
                 if error.message.is_empty() { format!("error {code}") } else { error.message };

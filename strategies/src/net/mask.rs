@@ -91,7 +91,8 @@ impl Mask {
 
     /// `text` with `cover` in place of each secret.
     pub(crate) fn replace(&self, text: &str, cover: &str) -> String {
-        let (mut masked, mut from) = (String::new(), 0);
+        let mut masked = String::new();
+        let mut from = 0;
         for place in self.places(text) {
             masked.extend([&text[from..place.start], cover]);
             from = place.end;
@@ -162,7 +163,8 @@ impl Letter {
     /// Pairs `letter` with its escaped forms in JSON, URLs, HTML, shells, SQL, and the string
     /// literals of Python, Java, Go and Rust.
     fn new(letter: char) -> Self {
-        let (text, code) = (letter.to_string(), u32::from(letter));
+        let text = letter.to_string();
+        let code = u32::from(letter);
         let bytes = |write: fn(u8) -> String| text.bytes().map(write).collect::<String>();
         let units = text.encode_utf16().map(|it| format!("\\u{it:04x}")).collect::<Vec<_>>();
         let mut escapes = vec![

@@ -265,7 +265,8 @@ mod tests {
 
     #[test]
     fn names_are_unique_and_refer_to_own_schemes() {
-        let (mut spellings, mut topologies) = (BTreeSet::new(), BTreeSet::new());
+        let mut spellings = BTreeSet::new();
+        let mut topologies = BTreeSet::new();
         for protocol in PROTOCOLS {
             let Protocol { topology, schemes, aliases, .. } = protocol;
             assert!(topologies.insert(topology), "two protocols are named {topology}");

@@ -45,7 +45,8 @@ impl PostgresSession {
     /// Connects, with `patience` as the timeout.
     pub(crate) async fn open(address: &ServerAddress, patience: Duration) -> Result<Self, Error> {
         let (client, connection) = connect(address, patience).await?;
-        let (loss, mut connection_task) = (LossNotice::default(), JoinSet::new());
+        let loss = LossNotice::default();
+        let mut connection_task = JoinSet::new();
         let notice = loss.clone();
         connection_task.spawn_local(async move {
             // However the connection ends, all its locks are lost.
@@ -114,7 +115,8 @@ impl PostgresSession {
         }
         // Set the timeout only when it changes.
         if self.limit.get() != Some(patience) {
-            let (lift, limit) = (self.server_limits.lift_for_session(), lock_timeout(patience));
+            let lift = self.server_limits.lift_for_session();
+            let limit = lock_timeout(patience);
             self.counted().batch_execute(&format!("{lift}SET {limit}")).await?;
             self.limit.set(Some(patience));
         }
@@ -148,7 +150,8 @@ impl PostgresSession {
             self.counted().simple_query(&sent).await.map(|answer| answer.iter().any(is_true_row))
         } else {
             // Versions before 13 restart the timer of a request only after `BEGIN`, so lift first.
-            let (lift, limit) = (self.server_limits.lift_locally(), lock_timeout(patience));
+            let lift = self.server_limits.lift_locally();
+            let limit = lock_timeout(patience);
             let sent =
                 format!("{lift}{begin}; SET LOCAL {limit}; SELECT pg_advisory_xact_lock({key})");
             timeout_as_false(self.counted().batch_execute(&sent).await.map(|()| true))

@@ -87,6 +87,7 @@ fn convert(error: &Error) -> ConnectionError {
         SqlState::UNDEFINED_TABLE => Cause::NoTable,
         _ => Cause::Other,
     };
-    let (code, message) = (reply.code().code().to_owned(), reply.message().to_owned());
+    let code = reply.code().code().to_owned();
+    let message = reply.message().to_owned();
     ConnectionError::Server { cause, code, message }
 }

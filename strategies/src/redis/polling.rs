@@ -303,7 +303,8 @@ impl<W: Wire> LockClient for PollingClient<W> {
     async fn acquire(&mut self, request: &AcquireRequest) -> Result<Acquisition, LockError> {
         W::MODES.admit(request.mode)?;
         let ttl = lease_of(request, W::NEEDS_FIXED_LEASE)?;
-        let (key, owner) = (Rc::clone(&request.key), self.owners.next());
+        let key = Rc::clone(&request.key);
+        let owner = self.owners.next();
         let args = AcquireArgs { key, owner, ttl, mode: request.mode };
         let began = Moment::now();
         for tries in 0.. {

@@ -128,7 +128,8 @@ struct Client {
 
 /// Creates the row of `key`, and its table, unless they exist.
 async fn create_row(session: &SqlSession, key: &str) -> Result<(), SqlError> {
-    let ((table, name), dialect) = (names::row(key, ROW_LOCKS), session.dialect());
+    let (table, name) = names::row(key, ROW_LOCKS);
+    let dialect = session.dialect();
     // Look first, because in MySQL an insert waits for the holder of an existing row.
     match session.query(&format!("SELECT 1 FROM {table} WHERE name = '{name}'")).await {
         Ok(reply) if !reply.rows.is_empty() => return Ok(()),
@@ -157,7 +158,9 @@ impl Client {
     }
 
     async fn lock_row(&self, request: &AcquireRequest) -> Result<(), SqlError> {
-        let (session, key, patience) = (&*self.session, &request.key, request.patience);
+        let session = &*self.session;
+        let key = &request.key;
+        let patience = request.patience;
         self.ensure_row(key).await?;
         let (table, name) = names::row(key, ROW_LOCKS);
         let selection = format!("1 FROM {table} WHERE name = '{name}' FOR UPDATE");

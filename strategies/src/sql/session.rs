@@ -181,7 +181,8 @@ impl SqlSession {
                 (cause, open.connection.aborts_after(&code), message)
             }
             Err(error) => {
-                let (server, reason) = (self.address.to_string(), error.to_string());
+                let server = self.address.to_string();
+                let reason = error.to_string();
                 let error = LockError::Lost { server, reason };
                 return Err(SqlError { cause: Cause::Other, error });
             }
@@ -301,7 +302,8 @@ impl SqlSession {
     }
 
     fn unreachable(&self, reason: &str) -> SqlError {
-        let (server, reason) = (self.address.to_string(), reason.to_owned());
+        let server = self.address.to_string();
+        let reason = reason.to_owned();
         SqlError { cause: Cause::Other, error: LockError::Unreachable { server, reason } }
     }
 }

@@ -124,7 +124,8 @@ impl AcquireContext<'_> {
 
     /// Lists the queue under `parent` without a watch. It is empty if `parent` does not exist.
     pub(crate) async fn list(&self, parent: &str, kinds: &[&str]) -> Result<View, Error> {
-        let (sent, loss) = (Moment::now(), self.session.loss());
+        let sent = Moment::now();
+        let loss = self.session.loss();
         let listed = self.session.ask(async |client| client.list_children(parent).await).await;
         let names = match listed {
             Err(Error::NoNode) => Vec::new(),
@@ -139,7 +140,8 @@ impl AcquireContext<'_> {
         parent: &str,
         kinds: &[&str],
     ) -> Result<Option<(View, OneshotWatcher)>, Error> {
-        let (sent, loss) = (Moment::now(), self.session.loss());
+        let sent = Moment::now();
+        let loss = self.session.loss();
         let asked =
             async |client: &zookeeper_client::Client| client.list_and_watch_children(parent).await;
         match self.session.ask(asked).await {

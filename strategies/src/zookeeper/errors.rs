@@ -21,7 +21,8 @@ pub(crate) const fn is_session_over(error: &Error) -> bool {
 
 /// Converts an error that occurred after a request may have been sent.
 pub(crate) fn explain(server: &str, error: &Error) -> LockError {
-    let (server, words) = (server.to_owned(), error.to_string());
+    let server = server.to_owned();
+    let words = error.to_string();
     match error {
         Error::BadArguments(_)
         | Error::NoAuth

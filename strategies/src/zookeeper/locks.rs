@@ -224,7 +224,9 @@ impl<R: Recipe> LockClient for ZooKeeperClient<R> {
         if let Some(lease) = self.reenter(request) {
             return Ok(Acquisition::Granted(lease));
         }
-        let (parent, began, placed) = (path_of(&request.key), Moment::now(), Cell::new(false));
+        let parent = path_of(&request.key);
+        let began = Moment::now();
+        let placed = Cell::new(false);
         for losses in 0.. {
             if placed.take() {
                 self.probe.dequeued();

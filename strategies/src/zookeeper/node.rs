@@ -110,7 +110,8 @@ async fn create(
     options: &CreateOptions<'_>,
 ) -> Result<Node, Error> {
     let path = format!("{parent}/{name}");
-    let (mut parents_made, mut losses) = (false, 0);
+    let mut parents_made = false;
+    let mut losses = 0;
     loop {
         let creating = session.client().create(&path, session.address(), options);
         match session.once(creating).await {

@@ -78,10 +78,12 @@ impl ZooKeeperSession {
         let grace = client.session_timeout() * options.expiration_percent / 100;
         let grace = (options.loss_policy == LossPolicy::Lost).then_some(grace);
         let reporter = |request| {
-            let (probe, server) = (Rc::clone(&probe), server.clone());
+            let probe = Rc::clone(&probe);
+            let server = server.clone();
             move |error: &Error| probe.failed(request, &explain(&server, error))
         };
-        let (renewal, cleanup) = (reporter(Request::Renewal), reporter(Request::Cleanup));
+        let renewal = reporter(Request::Renewal);
+        let cleanup = reporter(Request::Cleanup);
         tasks.spawn_local(monitor_state(client.state_watcher(), notifier.clone(), grace, renewal));
         tasks.spawn_local(run_deletions(receiver, client.clone(), options.retry_base.0, cleanup));
         let rng = RefCell::new(Xoshiro256PlusPlus::seed_from_u64(seed));

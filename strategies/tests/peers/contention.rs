@@ -236,7 +236,8 @@ async fn crashed_upstream_holder_expires_after_its_lease() {
 #[tokio::test(flavor = "local")]
 async fn crashed_lockbench_holder_expires_after_its_lease() {
     let world = World::new();
-    let (alone, several) = (peer(&world).await, peer_for(&world, MULTI_LOCK).await);
+    let alone = peer(&world).await;
+    let several = peer_for(&world, MULTI_LOCK).await;
     for (kind, next) in CRASHES {
         let peer = if kind.strategy == MULTI_LOCK.strategy { &several } else { &alone };
         let key = &key(kind);
@@ -289,7 +290,8 @@ async fn readers_of_both_implementations_share_and_exclude_writers() {
 #[tokio::test(flavor = "local")]
 async fn upstream_downgrade_does_not_wake_readers() {
     let world = World::new();
-    let (peer, other) = (peer(&world).await, peer(&world).await);
+    let other = peer(&world).await;
+    let peer = peer(&world).await;
     let mut writer = WRITER.upstream(&peer, 1, "downgraded");
     let mut same = READER.upstream(&peer, 1, "downgraded");
     let mut upstream = READER.upstream(&other, 1, "downgraded");

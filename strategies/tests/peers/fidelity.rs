@@ -56,7 +56,9 @@ struct Case {
 
 impl Case {
     const fn of(kind: Kind) -> Self {
-        let (title, steps, all_wait) = (kind.strategy, &STEPS, 2 * THREADS);
+        let title = kind.strategy;
+        let steps = &STEPS;
+        let all_wait = 2 * THREADS;
         Self { title, holder: kind, other: kind, steps, waits: ("pttl", 2), all_wait, key: "item" }
     }
 }
@@ -297,7 +299,8 @@ async fn redisson_red_lock_commands_match_upstream() {
 #[tokio::test(flavor = "local")]
 async fn redis_pubsub_lock_commands_match_upstream() {
     // Only one thread of a registry contacts the server. The others wait on a local lock.
-    let (waits, all_wait) = (("get", 2), 2);
+    let waits = ("get", 2);
+    let all_wait = 2;
     let case = Case { waits, all_wait, key: "lockbench:item", ..Case::of(REGISTRY) };
     assert_commands_match_upstream(case).await;
 }

@@ -25,7 +25,8 @@ impl Gate {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let gate =
             Self { port: listener.local_addr().unwrap().port(), passes: watch::Sender::new(ALL) };
-        let (passes, server) = (gate.passes.clone(), ("127.0.0.1", server.port()));
+        let passes = gate.passes.clone();
+        let server = ("127.0.0.1", server.port());
         tokio::task::spawn_local(async move {
             while let Ok((client, _)) = listener.accept().await {
                 let server = TcpStream::connect(server).await.unwrap();

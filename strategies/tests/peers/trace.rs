@@ -67,7 +67,8 @@ impl Monitor {
             .map(|(_, line)| line.connection.clone())
             .collect();
         // A script's commands follow the call that ran it.
-        let (mut texts, mut whose) = ([String::new(), String::new()], 0);
+        let mut texts = [String::new(), String::new()];
+        let mut whose = 0;
         for line in logged {
             let script = line.connection == "lua";
             if !script {
@@ -137,7 +138,8 @@ fn normalize_word(word: &str, first: &str) -> String {
     }
     if let Some(owner) = named(word) {
         let whose = if word[owner.clone()] == *first { "HOLDER" } else { "OTHER" };
-        let (before, after) = (&word[..owner.start], &word[owner.end..]);
+        let before = &word[..owner.start];
+        let after = &word[owner.end..];
         return format!("{}{whose}{}", before.to_uppercase(), after.to_uppercase());
     }
     if bytes(word) == PERMIT && !word.bytes().all(|byte| byte.is_ascii_digit()) {
@@ -162,7 +164,8 @@ const NEVER: u64 = 922_337_203_685_477;
 
 /// The length of `word` in bytes, after decoding escapes such as `\x00` and `\n`.
 fn bytes(word: &str) -> usize {
-    let (mut count, mut letters) = (0, word.bytes());
+    let mut count = 0;
+    let mut letters = word.bytes();
     while let Some(letter) = letters.next() {
         if letter == b'\\' && letters.next() == Some(b'x') {
             letters.nth(1);

@@ -119,8 +119,8 @@ async fn renewals_last(world: &World, caller: &mut dyn Caller, renewals: u64) ->
 async fn upstream_stops_renewing_a_writer_after_its_read_release() {
     let world = World::new();
     let peer = peer(&world).await;
-    let (mut writer, mut same) =
-        (WRITER.upstream(&peer, 1, "nested"), READER.upstream(&peer, 1, "nested"));
+    let mut writer = WRITER.upstream(&peer, 1, "nested");
+    let mut same = READER.upstream(&peer, 1, "nested");
     assert!(writer.acquire(0, Length::Renewed).await && same.acquire(0, Length::Renewed).await);
     assert!(same.release().await);
     until("its lease has ended", || !world.server.exists("nested")).await;

@@ -33,9 +33,11 @@ pub(crate) struct Cable {
 impl Cable {
     pub(crate) fn to(server: u16) -> Self {
         let listener = TcpListener::bind(("127.0.0.1", 0)).unwrap();
-        let (port, next) = (listener.local_addr().unwrap().port(), Arc::new(AtomicU8::new(0)));
+        let port = listener.local_addr().unwrap().port();
+        let next = Arc::new(AtomicU8::new(0));
         let connections = Arc::new(Mutex::new(Vec::new()));
-        let (fault, made) = (Arc::clone(&next), Arc::clone(&connections));
+        let fault = Arc::clone(&next);
+        let made = Arc::clone(&connections);
         std::thread::spawn(move || {
             for client in listener.incoming().map(Result::unwrap) {
                 if fault.load(Ordering::SeqCst) == Cut::Refused as u8 {
@@ -74,7 +76,8 @@ impl Cable {
 fn proxy_connection(client: &TcpStream, server: &TcpStream, next: &Arc<AtomicU8>) {
     let ways = [(client, server, Cut::Request), (server, client, Cut::Answer)];
     for (from, to, cut) in ways {
-        let (from, to) = (from.try_clone().unwrap(), to.try_clone().unwrap());
+        let from = from.try_clone().unwrap();
+        let to = to.try_clone().unwrap();
         let next = Arc::clone(next);
         std::thread::spawn(move || forward(from, to, cut as u8, &next));
     }

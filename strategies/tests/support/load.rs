@@ -42,11 +42,13 @@ impl Load {
         keys: &[String],
     ) -> Self {
         let (done, holds) = channel();
-        let (mut rounds, mut threads) = (Vec::new(), Vec::new());
+        let mut rounds = Vec::new();
+        let mut threads = Vec::new();
         for number in 0..clients {
             let keys = keys.iter().cloned().enumerate().skip(number).step_by(clients).collect();
             let (round, round_lengths) = unbounded_channel();
-            let (endpoints, done) = (endpoints.clone(), done.clone());
+            let endpoints = endpoints.clone();
+            let done = done.clone();
             rounds.push(round);
             threads.push(std::thread::spawn(move || {
                 let mut builder = tokio::runtime::Builder::new_current_thread();

@@ -68,7 +68,8 @@ impl UpstreamProcess {
             .stdout(Stdio::piped())
             .spawn()
             .expect("setpriv is missing: apt-get install util-linux");
-        let (input, output) = (child.stdin.take().unwrap(), child.stdout.take().unwrap());
+        let input = child.stdin.take().unwrap();
+        let output = child.stdout.take().unwrap();
         let (sender, answers) = channel();
         std::thread::spawn(move || {
             for line in BufReader::new(output).lines() {
@@ -86,7 +87,8 @@ impl UpstreamProcess {
     pub(crate) fn tell(&mut self, worker: u32, words: &str) -> u32 {
         self.last_request += 1;
         let mut words: Vec<&str> = words.split(' ').collect();
-        let (number, worker) = (self.last_request.to_string(), worker.to_string());
+        let number = self.last_request.to_string();
+        let worker = worker.to_string();
         words.splice(0..0, [&*number, &*worker]);
         writeln!(self.input, "{}", words.join(" ")).unwrap();
         self.last_request

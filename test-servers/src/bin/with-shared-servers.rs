@@ -8,7 +8,8 @@ use test_servers::{PostgresServer, ZooKeeperEnsemble};
 fn main() -> io::Result<ExitCode> {
     let mut words = std::env::args_os().skip(1);
     let program = words.next().ok_or_else(|| io::Error::other("name the command to run"))?;
-    let (zookeeper, postgres) = (ZooKeeperEnsemble::single(), PostgresServer::start());
+    let zookeeper = ZooKeeperEnsemble::single();
+    let postgres = PostgresServer::start();
     let status = Command::new(program)
         .args(words)
         .env("TESTS_ZOOKEEPER_PORT", zookeeper.first().port().to_string())

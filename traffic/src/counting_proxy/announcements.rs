@@ -211,7 +211,8 @@ mod tests {
             assert_eq!(Frame::parse(&mut &reply.as_bytes()[..end]).unwrap(), None);
         }
         let mut parsed = Frame::parse(&mut reply.as_bytes()).unwrap().unwrap();
-        let (mut nodes, mut out) = (Vec::new(), Vec::new());
+        let mut nodes = Vec::new();
+        let mut out = Vec::new();
         let mut route = |node: Node| {
             nodes.push(format!("{:?} {}:{}", node.role, node.host, node.port));
             Ok(nodes.len().try_into().unwrap())

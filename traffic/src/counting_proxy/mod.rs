@@ -130,7 +130,8 @@ impl Shared {
 
     /// The local port that leads to `node`; it is opened on first use.
     fn port_of(self: &Arc<Self>, node: Node) -> io::Result<u16> {
-        let (mut ports, key) = (self.ports(), (node.host.clone(), node.port));
+        let mut ports = self.ports();
+        let key = (node.host.clone(), node.port);
         if let Some(port) = ports.get(&key) {
             return Ok(*port);
         }
@@ -158,7 +159,8 @@ impl Shared {
                     sleep(Duration::from_millis(10)).await;
                     continue;
                 };
-                let (shared, node) = (Arc::clone(&self), node.clone());
+                let shared = Arc::clone(&self);
+                let node = node.clone();
                 self.runtime.spawn(async move {
                     shared.connections.fetch_add(1, Relaxed);
                     // The client learns of any failure when its connection closes.
@@ -199,7 +201,8 @@ impl Shared {
         if asked.role == Role::Server {
             return copy(&mut server, &mut client).await.map(drop);
         }
-        let (mut received, mut rewritten) = (Vec::with_capacity(16 << 10), Vec::new());
+        let mut received = Vec::with_capacity(16 << 10);
+        let mut rewritten = Vec::new();
         while server.read_buf(&mut received).await? > 0 {
             let mut rest = &received[..];
             while let Some(mut reply) = Frame::parse(&mut rest)? {

@@ -54,7 +54,8 @@ mod tests {
 
     #[tokio::test(flavor = "current_thread")]
     async fn retries_are_ordered_by_scheduled_start() {
-        let (comebacks, timer) = (Comebacks::default(), Timer::new().expect("a timer"));
+        let comebacks = Comebacks::default();
+        let timer = Timer::new().expect("a timer");
         let now = Moment::now();
         let leave = |arrival, millis| {
             let Moment(intended) = now + Duration::from_millis(millis);

@@ -69,7 +69,8 @@ impl Contender {
         let probe = Rc::new(Listener::new(Rc::clone(&around.recorder), Arc::default()));
         let setup = setup(assignment, assignment.clients.instances + assignment.agent);
         let lock = strategy.open(&InstanceSetup { workers: 1, ..setup }, probe.clone()).await?;
-        let (number, slot) = (assignment.contender(), assignment.clients.workers);
+        let number = assignment.contender();
+        let slot = assignment.clients.workers;
         let around = Surroundings { probe, ..around.clone() };
         let session = Session::contender(lock.client(number).await?, around);
         Ok((Self { number, slot, session, cues, begun: 0 }, lock))
@@ -105,9 +106,11 @@ impl Contender {
             if shift.closing.raised() {
                 return None;
             }
-            let (id, Moment(now)) = (OpId::new(self.number, self.begun), Moment::now());
+            let id = OpId::new(self.number, self.begun);
+            let Moment(now) = Moment::now();
             self.begun += 1;
-            let (arrival, attempt) = (id.0, Attempt::First);
+            let arrival = id.0;
+            let attempt = Attempt::First;
             let op = Op { id, arrival, attempt, key, intended: now, released: now, taken: now };
             let cancel = Cancel { stop: &shift.cancel, slot: self.slot };
             match perform(&*shift.workload, &op, &mut self.session, cancel).await {

@@ -31,7 +31,8 @@ impl EarlyEnd {
         shift: Rc<Shift>,
         assignment: &Assignment,
     ) -> impl Future<Output = ()> + use<> {
-        let (signal, is_closed_loop) = (self.clone(), assignment.load.arrivals().is_none());
+        let signal = self.clone();
+        let is_closed_loop = assignment.load.arrivals().is_none();
         let drain = Duration::from_nanos(assignment.drain_ns);
         async move {
             signal.wait().await;

@@ -123,12 +123,14 @@ impl Instance {
         let workers = first_worker(assignment, number)..first_worker(assignment, number + 1);
         let mut clients = together(workers, |worker| lock.client(worker)).await?;
         if strategy.driver().is_some() {
-            let (strategy, workload) = (&*strategy, &*workload);
+            let strategy = &*strategy;
+            let workload = &*workload;
             Rehearsal { assignment, instance: number, strategy, workload }.run(&mut clients).await;
         }
         let mut sessions: Vec<_> =
             clients.into_iter().map(|client| Session::new(client, around.clone())).collect();
-        let (mut locks, mut contender) = (vec![lock], None);
+        let mut locks = vec![lock];
+        let mut contender = None;
         if let Some(cues) = cues {
             for session in &mut sessions {
                 session.join(&cues.interests);
@@ -206,7 +208,9 @@ impl Instance {
                 comebacks: Comebacks::default(),
                 unasked: Cell::new(0),
             });
-            let (recorder, early_end, turns) = (Rc::clone(&recorder), self.early_end, self.turns);
+            let recorder = Rc::clone(&recorder);
+            let early_end = self.early_end;
+            let turns = self.turns;
             let pool = WorkerPool { assignment, number, shift, recorder, early_end, turns };
             let counted = pool.work((sessions, contender), plan, wish).await?;
             // Retries and duplicate submissions also count as offered load.
@@ -274,7 +278,8 @@ impl WorkerPool<'_> {
     ) -> Result<u64> {
         let queue = Rc::new(Queue::new(CAPACITY));
         let workers = self.spawn_workers(sessions, &queue);
-        let (mut background, mut contending) = (JoinSet::new(), JoinSet::new());
+        let mut background = JoinSet::new();
+        let mut contending = JoinSet::new();
         if let Some(contender) = contender {
             contending.spawn_local(contender.run(Rc::clone(&self.shift)));
         }

@@ -57,7 +57,8 @@ impl Rehearsal<'_> {
         holder: &mut dyn LockClient,
         waiters: &mut [Box<dyn LockClient>],
     ) -> Result<(), LockError> {
-        let (holding, waiting) = (self.request(Duration::ZERO), self.request(WAIT));
+        let holding = self.request(Duration::ZERO);
+        let waiting = self.request(WAIT);
         let held = holder.acquire(&holding).await?;
         let wait = async |waiter: &mut Box<dyn LockClient>| {
             let acquired = waiter.acquire(&waiting).await?;

@@ -87,8 +87,8 @@ impl Follower {
             if !self.is_open(due) {
                 self.complete();
             }
-            let (is_paused, left) =
-                (matches!(self.current.1, Step::Pause), due.since(Moment::now()));
+            let is_paused = matches!(self.current.1, Step::Pause);
+            let left = due.since(Moment::now());
             if !is_paused && left.is_zero() {
                 return Some(due);
             }

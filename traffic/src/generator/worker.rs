@@ -82,7 +82,8 @@ pub(super) async fn closed_in_turns(
     mut thinking: Thinking,
     mut turns: Option<Follower>,
 ) {
-    let (mut due, mut now) = (shift.start, Moment::now());
+    let mut due = shift.start;
+    let mut now = Moment::now();
     let paced = over_http(&*shift.workload).filter(|http| http.has_ceiling());
     loop {
         if due >= shift.end {

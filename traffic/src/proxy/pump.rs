@@ -103,7 +103,8 @@ impl<'a> Pump<'a> {
 
     /// Waits for the next event, and reads any data that has arrived.
     async fn step(&mut self) -> Result<(), Broken> {
-        let (source, sink) = (self.source(), self.sink());
+        let source = self.source();
+        let sink = self.sink();
         let reads = !self.ended && !self.queue.is_full();
         let holds = self.holds();
         let due = self.queue.next_due().filter(|_| !holds && !self.congested);

@@ -37,7 +37,8 @@ impl Recording {
     /// Starts a recording of at most `limit` bytes, in which `secrets` are masked.
     pub fn create(path: &Path, secrets: &[String], limit: u64) -> io::Result<Arc<Self>> {
         let file = Mutex::new(Ok((BufWriter::new(File::create(path)?), 0)));
-        let (mask, connections) = (Arc::new(Mask::new(secrets)), AtomicU64::new(0));
+        let mask = Arc::new(Mask::new(secrets));
+        let connections = AtomicU64::new(0);
         Ok(Arc::new(Self { mask, connections, limit, file }))
     }
 

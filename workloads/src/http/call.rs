@@ -83,10 +83,8 @@ impl Call {
     fn of_mix(name: &str, written: WrittenCall, common: &Common) -> Result<Self, OptionError> {
         let WrittenCall { request, headers, json, form, done, refused, busy, weight, steps } =
             written;
-        let (last, weight) = (
-            WrittenStep { request, headers, json, form, ..WrittenStep::default() },
-            weight.unwrap_or(1),
-        );
+        let last = WrittenStep { request, headers, json, form, ..WrittenStep::default() };
+        let weight = weight.unwrap_or(1);
         within("weight", weight.into(), 1..=1_000)?;
         let steps: Vec<_> = steps.into_iter().map(|step| common.add_headers(step)).collect();
         Ok(Self {

@@ -68,7 +68,8 @@ impl Invariant {
         written: &WrittenInvariant,
         requests: &[String],
     ) -> Result<Self, OptionError> {
-        let (path, mut bounds) = (format!("never.{name}"), Vec::new());
+        let path = format!("never.{name}");
+        let mut bounds = Vec::new();
         let query = match written.clone() {
             WrittenInvariant::Sql(text) => Written::Sql(text),
             WrittenInvariant::On(mut parts) => {

@@ -97,8 +97,8 @@ impl HttpWorkload {
         if common.timeout.0.is_zero() {
             return invalid("timeout", "a reply needs some time; write a timeout such as 10s");
         }
-        let (briefing, parts) =
-            (common.briefing.take(), [options::filled(&common), options::filled(own)]);
+        let briefing = common.briefing.take();
+        let parts = [options::filled(&common), options::filled(own)];
         let filled = parts.iter().filter_map(Value::as_object).flatten().filter(|(name, value)| {
             !value.is_null() && (*name != "request" || terms.mix().is_none())
         });

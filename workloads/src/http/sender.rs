@@ -186,7 +186,8 @@ impl Sender {
 
     /// Sends the steps of the `wanted` request.
     pub async fn prepare(&self, item: u64, users: &Users, wanted: &HttpRequest) -> Prepared {
-        let (Call { name, steps, .. }, mut prepared) = (self.call(wanted), Prepared::default());
+        let Call { name, steps, .. } = self.call(wanted);
+        let mut prepared = Prepared::default();
         for (count, step) in (1..).zip(steps) {
             let session = prepared.session.get_or_insert_with(|| {
                 users.session(wanted.buyer, wanted.instance).cloned().unwrap_or_default()

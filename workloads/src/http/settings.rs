@@ -123,7 +123,8 @@ impl Default for Common {
 
 /// The schema of a workload whose own options are `T`.
 pub(crate) fn schema<T: JsonSchema>() -> Value {
-    let (mut all, own) = (options::schema::<Common>(), options::schema::<T>());
+    let mut all = options::schema::<Common>();
+    let own = options::schema::<T>();
     for part in ["properties", "$defs"] {
         for (name, value) in own[part].as_object().into_iter().flatten() {
             all[part][name] = value.clone();
@@ -137,7 +138,8 @@ pub(crate) fn schema<T: JsonSchema>() -> Value {
 pub(crate) fn read<T: DeserializeOwned + Default>(
     block: &Value,
 ) -> Result<(Common, T), OptionError> {
-    let (common, mut rest): (Common, _) = (options::read(block)?, block.clone());
+    let common: Common = options::read(block)?;
+    let mut rest: _ = block.clone();
     let known = options::filled(&common);
     if let Some(all) = rest.as_object_mut() {
         all.retain(|name, _| known.get(name).is_none() && name != "briefing");

@@ -84,7 +84,8 @@ impl Tickets {
     #[expect(clippy::cast_possible_truncation, reason = "each is a remainder of a narrow number")]
     pub(super) fn purchase(&self, op: &Op, briefing: &Briefing) -> HttpRequest {
         let (ticket, again) = self.draw(op, briefing.closed);
-        let (urls, items) = (briefing.urls.len() as u64, u64::from(briefing.items));
+        let urls = briefing.urls.len() as u64;
+        let items = u64::from(briefing.items);
         let (item, user) = match self.buyers {
             Some(size) if !self.batch.is_empty() => {
                 let count = self.batch[self.batch.len() - 1] + 1;
@@ -93,7 +94,8 @@ impl Tickets {
                 (item % items, if item.is_multiple_of(2) { item } else { ticket })
             }
             Some(buyers) => {
-                let (item, slot) = (ticket / buyers, ticket % buyers);
+                let item = ticket / buyers;
+                let slot = ticket % buyers;
                 (item % items, item * buyers + slot / self.per_user.unwrap_or(1))
             }
             // Each quota stands for an item, and each user asks all instances in turn.

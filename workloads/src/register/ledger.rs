@@ -88,7 +88,8 @@ pub(crate) async fn pages<Entry: FromRedisValue, Ledger: Default>(
     let read = async |keys: &[String], page: Range<usize>| {
         let mut pipe = pipe();
         for key in keys {
-            let (first, last) = (page.start.cast_signed(), page.end.cast_signed() - 1);
+            let first = page.start.cast_signed();
+            let last = page.end.cast_signed() - 1;
             range(&mut pipe, format!("{}:{key}", register.prefix()), first, last);
         }
         register.query::<Vec<Vec<Entry>>>(&pipe).await
@@ -96,7 +97,8 @@ pub(crate) async fn pages<Entry: FromRedisValue, Ledger: Default>(
     let mut ledgers = Vec::new();
     for batch in batches(keys, register.batch) {
         for (key, mut page) in batch.chunks(1).zip(read(&batch, 0..FIRST_PAGE).await?) {
-            let (mut ledger, mut asked) = (Ledger::default(), 0..FIRST_PAGE);
+            let mut ledger = Ledger::default();
+            let mut asked = 0..FIRST_PAGE;
             while page.len() == asked.len() {
                 add(&mut ledger, page);
                 asked = asked.end..asked.end + PAGE;
@@ -115,7 +117,8 @@ pub(crate) async fn fields<T: FromRedisValue>(
     name: &str,
     fields: impl Iterator<Item = u64>,
 ) -> Result<HashMap<u64, T>, RegisterError> {
-    let (fields, mut found) = (Vec::from_iter(fields.collect::<BTreeSet<_>>()), HashMap::new());
+    let fields = Vec::from_iter(fields.collect::<BTreeSet<_>>());
+    let mut found = HashMap::new();
     for batch in register.batches(&fields, 1) {
         let mut pipe = pipe();
         for field in batch {

@@ -47,7 +47,8 @@ impl Session {
         }
         self.released_early.extend(self.taken.iter().map(|it| (it.key, it.lease.token)));
         self.around.probe.point(Point::BeforeRelease).await;
-        let (called, locks) = (Moment::now(), u32::try_from(self.taken.len()).unwrap_or(1));
+        let called = Moment::now();
+        let locks = u32::try_from(self.taken.len()).unwrap_or(1);
         self.release_all(held.op).await;
         let round_trip = Moment::now().since(called) / locks;
         self.work(COMMIT_DELAY + round_trip * HANDOFF_ROUND_TRIPS).await;

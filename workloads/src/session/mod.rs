@@ -167,14 +167,16 @@ impl Session {
     ///
     /// The lock is never released. Call [`Session::let_lapse`] to record that this is intended.
     pub async fn acquire_to_lapse(&mut self, op: &Op, length: Duration) -> Result<Held, Outcome> {
-        let (patience, lease) = (Duration::ZERO, LeasePolicy::Fixed(length));
+        let patience = Duration::ZERO;
+        let lease = LeasePolicy::Fixed(length);
         self.ask(op, AcquireParams { patience, lease, lapses: true, ..self.params(op.key) }).await
     }
 
     /// Tries once to acquire the lock, ignoring the acquire timeout, for an operation that can
     /// proceed without it. Fails like [`Session::acquire`].
     pub async fn try_acquire(&mut self, op: &Op) -> Result<Held, Outcome> {
-        let (flags, patience) = (flags::OPTIONAL, Duration::ZERO);
+        let flags = flags::OPTIONAL;
+        let patience = Duration::ZERO;
         self.ask(op, AcquireParams { flags, patience, ..self.params(op.key) }).await
     }
 
@@ -238,7 +240,8 @@ impl Session {
         // For a lock that sends no request, use the time of the acquire call.
         lease.request_sent = lease.request_sent.max(asked);
         let until = if lease.valid_until == Moment::NEVER { 0 } else { lease.valid_until.0 };
-        let (facts, token) = ((lease.request_sent.0, until), lease.token);
+        let facts = (lease.request_sent.0, until);
+        let token = lease.token;
         if let (true, LeasePolicy::Fixed(length)) = (*lapses, policy) {
             // Even if the lock never expires, the client claims it only for the requested lease.
             lease.valid_until = lease.valid_until.min(lease.request_sent + length);

@@ -23,7 +23,8 @@ impl Session {
     /// Acquires one permit of the semaphore of `op`, which has `of` permits. Fails like
     /// [`Session::acquire`].
     pub async fn acquire_permit(&mut self, op: &Op, of: NonZeroU32) -> Result<Held, Outcome> {
-        let (mode, flags) = (Mode::Permit { of }, flags::PERMIT);
+        let mode = Mode::Permit { of };
+        let flags = flags::PERMIT;
         self.ask(op, AcquireParams { mode, flags, ..self.params(op.key) }).await
     }
 

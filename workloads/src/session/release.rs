@@ -100,7 +100,8 @@ impl Session {
 
     pub(super) async fn release_all(&mut self, op: OpId) {
         while let Some(Taken { key, flags, lapses, .. }) = self.taken.last() {
-            let (held, lapses) = (Held { op, key: *key, flags: *flags }, *lapses);
+            let held = Held { op, key: *key, flags: *flags };
+            let lapses = *lapses;
             if lapses {
                 self.let_lapse(held);
             } else {

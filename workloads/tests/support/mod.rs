@@ -210,7 +210,8 @@ async fn work(
     for slot in 0..trial.workers {
         let client = lock.client(slot).await.expect("a client");
         let mut session = Session::new(client, around.clone());
-        let (keys, cancel) = (&keys, &cancel);
+        let keys = &keys;
+        let cancel = &cancel;
         loops.push(Box::pin(async move {
             for sequence in 0.. {
                 if cancel.raised() {
@@ -220,7 +221,10 @@ async fn work(
                 let id = results::history::event::OpId::new(slot, sequence);
                 let key = keys.pick(id.0, slot);
                 let attempt = Attempt::First;
-                let (arrival, intended, released, taken) = (id.0, now, now, now);
+                let arrival = id.0;
+                let intended = now;
+                let released = now;
+                let taken = now;
                 let op = Op { id, arrival, attempt, key, intended, released, taken };
                 perform(workload, &op, &mut session, Cancel { stop: cancel, slot }).await;
                 tokio::task::yield_now().await;

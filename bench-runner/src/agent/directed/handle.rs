@@ -46,7 +46,8 @@ impl DirectedAgent {
         let (child, mut input, output) = launch(program, (log, clock), None)?;
         let (lines, mut unsent) = mpsc::unbounded_channel();
         lines.send(GREETING.to_owned())?;
-        let (waiting, mut pipes) = (Arc::new(Mutex::new(Some(HashMap::new()))), JoinSet::new());
+        let waiting = Arc::new(Mutex::new(Some(HashMap::new())));
+        let mut pipes = JoinSet::new();
         pipes.spawn(read(output, Arc::clone(&waiting)));
         pipes.spawn(async move {
             while let Some(line) = unsent.recv().await
@@ -59,8 +60,8 @@ impl DirectedAgent {
     /// Sends `call` to `instance`, and waits at most `limit` for its answer. Fails only if the agent
     /// has exited. The call continues if the future is dropped.
     pub(crate) async fn call(&self, instance: u32, call: Call, limit: Duration) -> Result<Reply> {
-        let (number, (sender, answered)) =
-            (self.calls.fetch_add(1, Ordering::Relaxed), oneshot::channel());
+        let number = self.calls.fetch_add(1, Ordering::Relaxed);
+        let (sender, answered) = oneshot::channel();
         let gone = "an agent has exited; see its log in the run directory";
         let lock = || self.waiting.lock().unwrap_or_else(PoisonError::into_inner);
         lock().as_mut().context(gone)?.insert(number, sender);

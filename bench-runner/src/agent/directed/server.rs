@@ -37,7 +37,8 @@ type Instances = RefCell<HashMap<u32, Rc<Instance>>>;
 
 /// Runs the calls in `lines` until they end. Needs a runtime that supports `spawn_local`.
 pub(crate) async fn serve(mut lines: UnboundedReceiver<String>) -> Result<()> {
-    let (instances, mut calls) = (Rc::<Instances>::default(), JoinSet::new());
+    let instances = Rc::<Instances>::default();
+    let mut calls = JoinSet::new();
     while let Some(line) = lines.recv().await {
         // The line may carry credentials, so the error must not quote it.
         let order = serde_json::from_str(&line).ok().context("invalid call")?;
@@ -74,7 +75,8 @@ async fn answer(instances: &Instances, number: u32, call: Call) -> Result<Answer
                 Mode::Shared => lock::Mode::Shared,
                 Mode::Permit(of) => lock::Mode::Permit { of },
             };
-            let (patience, lease) = (lock.patience, lock.policy());
+            let patience = lock.patience;
+            let lease = lock.policy();
             let request = AcquireRequest { key: key.into(), mode, patience, lease };
             known?.with(worker, async |it| it.acquire(&request).await).await
         }

@@ -85,7 +85,8 @@ impl Kind for Cache<'_> {
         record: &mut HttpRecord,
         _: Supply,
     ) -> Result<()> {
-        let (terms, count) = (record.clone(), client.briefing.urls.len());
+        let terms = record.clone();
+        let count = client.briefing.urls.len();
         let wanted = |instance| HttpRequest::new(0, client.briefing.users.buyer(0), instance, 0);
         let Log::Cache(log) = &mut record.log else { return Ok(()) };
         client.wire.count_into(Some(log.clone()));
@@ -165,7 +166,8 @@ async fn probe_update(visit: &mut Visit<'_>) -> Result<Option<String>> {
 /// The instances of the rebuilds in the current recording, once no further command arrives. A
 /// rebuild that is `expected` is waited for.
 pub(crate) async fn rebuilds(client: &AppClient<'_>, expected: bool) -> Vec<usize> {
-    let (deadline, mut seen) = (Moment::now() + client.workload.terms.settle(), usize::MAX);
+    let deadline = Moment::now() + client.workload.terms.settle();
+    let mut seen = usize::MAX;
     loop {
         let sent = client.wire.sent();
         let rebuilds = rebuilders(&sent);

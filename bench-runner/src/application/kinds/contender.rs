@@ -25,7 +25,8 @@ pub(super) async fn run(
     loop {
         sleep(PAUSE).await;
         let Some((holder, item)) = client.wire.caught_item(&range) else { continue };
-        let (item, count) = (item - range.start, record.contenders.len());
+        let item = item - range.start;
+        let count = record.contenders.len();
         let instance = (holder + 1) % client.briefing.urls.len();
         let buyer = client.briefing.users.buyer(user(item, count as u64) % supply.users);
         let mut wanted =

@@ -52,7 +52,8 @@ impl Kind for Invariants<'_> {
     )]
     fn supply(&self, demand: Demand) -> Supply {
         let batch = self.mix.batch();
-        let (items, requests) = (batch.len() as u32, batch.iter().sum::<u32>());
+        let items = batch.len() as u32;
+        let requests = batch.iter().sum::<u32>();
         let batches = (demand.most_requests() / f64::from(requests)) as u32;
         let batches = batches.saturating_add(demand.threads + 1).min(ITEMS_MAX / items);
         Supply {
@@ -72,8 +73,8 @@ impl Kind for Invariants<'_> {
 
     /// All sequences advance together, so that the data must settle only once in each round.
     async fn probe(&self, visit: &mut Visit<'_>) -> Result<Option<String>> {
-        let (client, plans) =
-            (visit.client, iproduct!(sequences(self.mix), user_modes(self.workload)).collect_vec());
+        let client = visit.client;
+        let plans = iproduct!(sequences(self.mix), user_modes(self.workload)).collect_vec();
         visit.record = client.offer(plans.len().try_into()?, 0).await?;
         let unsent =
             |item| HttpRequest { outcome: Outcome::Error, ..HttpRequest::new(item, 1, 0, 0) };
@@ -139,7 +140,8 @@ impl Kind for Invariants<'_> {
 
 impl Invariants<'_> {
     fn mismatch(&self, Asked { request, answer, .. }: &Asked) -> Option<String> {
-        let (name, count) = (&self.mix.names[usize::from(request.call)], answer.matched.len());
+        let name = &self.mix.names[usize::from(request.call)];
+        let count = answer.matched.len();
         match &answer.failed_step {
             Some(problem) => Some(problem.clone()),
             None if answer.reply.is_err() => Some(text!("app-probe-no-reply")),
@@ -174,7 +176,9 @@ impl Invariants<'_> {
         record: &mut HttpRecord,
         requests: &[HttpRequest],
     ) -> Result<Digests> {
-        let (mix, watch, first_item) = (self.mix, &client.watch, record.first_item);
+        let mix = self.mix;
+        let watch = &client.watch;
+        let first_item = record.first_item;
         let by_item = requests.chunk_by(|one, next| one.item == next.item);
         let inspection = Inspection {
             mix,
@@ -188,8 +192,9 @@ impl Invariants<'_> {
             requests.iter().filter(|request| request.succeeded() || request.is_in_doubt());
         let new_calls =
             effective.filter(|request| watch.watched.borrow_mut().insert(request.call)).count();
-        let (items, mut digests, mut results) =
-            (inspection.requests.keys().copied().collect_vec(), Digests::new(), Vec::new());
+        let items = inspection.requests.keys().copied().collect_vec();
+        let mut digests = Digests::new();
+        let mut results = Vec::new();
         let read = async || {
             let mut snapshot = client.stores.snapshot();
             let latest = watch.digests(&mut snapshot, &items).await?;

@@ -21,7 +21,8 @@ async fn tables(client: &AppClient<'_>, items: &[u64]) -> Result<[Table; 2]> {
     let queries = ["orders", "remaining"]
         .into_iter()
         .flat_map(|option| client.workload.statements_of(option));
-    let (mut tables, mut snapshot) = (<[Table; 2]>::default(), client.stores.snapshot());
+    let mut tables = <[Table; 2]>::default();
+    let mut snapshot = client.stores.snapshot();
     for (query, table) in queries.zip(&mut tables) {
         *table = snapshot.read(query, items, |_, _| 0).await?;
     }

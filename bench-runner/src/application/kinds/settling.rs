@@ -33,11 +33,14 @@ pub(super) async fn wait(
     requests: &[HttpRequest],
     mut read: impl AsyncFnMut() -> Result<Reading>,
 ) -> Result<Settled> {
-    let (began, mut settled) = (Moment::now(), Settled::default());
-    let (mut changed, mut previous) = (began, None);
+    let began = Moment::now();
+    let mut settled = Settled::default();
+    let mut changed = began;
+    let mut previous = None;
     let replied = Moment(requests.iter().map(|request| request.ended).max().unwrap_or(0));
     while changed.since(began) <= settle.saturating_mul(10).max(SETTLING_MIN) {
-        let (asked, Reading { has_changed, is_final }) = (Moment::now(), read().await?);
+        let asked = Moment::now();
+        let Reading { has_changed, is_final } = read().await?;
         if has_changed {
             changed = Moment::now();
             settled.lag_us = previous

@@ -68,7 +68,8 @@ impl Instance {
     pub(crate) async fn start(&mut self, launch: &Launch) -> Result<()> {
         self.kill();
         self.routes.restore(launch);
-        let (application, limit) = (&launch.application, launch.application.start_timeout.0);
+        let application = &launch.application;
+        let limit = launch.application.start_timeout.0;
         self.ready_by = Moment::now() + limit;
         self.process = Some(self.routes.spawn(
             launch,
@@ -129,7 +130,8 @@ impl Instance {
 
     /// Its base URL.
     async fn wait_until_listening(&self, limit: Duration) -> Result<String> {
-        let (mut notice, count_port) = (Moment::now() + NOTICE_AFTER, self.port);
+        let mut notice = Moment::now() + NOTICE_AFTER;
+        let count_port = self.port;
         let elsewhere = || {
             let ports = local_ports::select(0, &self.sockets())
                 .iter()
@@ -184,7 +186,8 @@ impl Instance {
             .chain(self.companions.values())
             .find(|process| process.ended().is_some());
         let Some(process) = ended.or(self.process.as_ref()) else { return problem.to_owned() };
-        let (name, path) = (name(self.routes.instance), process.log.display());
+        let name = name(self.routes.instance);
+        let path = process.log.display();
         text!("app-instance-failed", name, why = problem, path) + &process.logged_errors().await
     }
 

@@ -273,7 +273,8 @@ impl Route {
         address: &ServerAddress,
         server: String,
     ) -> Result<Self> {
-        let (decoding, client) = (Decoding::of(address), name(instance));
+        let decoding = Decoding::of(address);
+        let client = name(instance);
         let tap = tap(decoding, &client, backend.backend_name(), wire.sink(), Arc::clone(mask));
         observe(&tap, wire.observer(instance, backend));
         if managed.contains(&backend) {

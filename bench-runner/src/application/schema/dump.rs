@@ -158,7 +158,8 @@ impl Dump {
         let creation = created.map(|name| format!(r#"|(?:/\*!\d+ )?\b(?:CREATE|DROP) (?:{kind}) +(?:/\*.*?\*/ |IF (?:NOT )?EXISTS +)?[`"]?(?u:{})(?:[`"\s][^;]*)?;"#, regex::escape(name)));
         let unwanted = pattern(&format!("{origin}{}", creation.unwrap_or_default()));
         let collation = pattern(r"\b(utf8(?:mb4)?)(?:mb3)?_(?:\w+_)?(ci|cs|bin)\b");
-        let (mut adapted, mut copied) = (Vec::with_capacity(self.bytes.len()), 0);
+        let mut adapted = Vec::with_capacity(self.bytes.len());
+        let mut copied = 0;
         for lines in &self.definitions {
             let kept = unwanted.replace_all(&self.bytes[lines.clone()], |found: &Captures<'_>| {
                 found[0].iter().copied().filter(|byte| *byte == b'\n').collect::<Vec<_>>()

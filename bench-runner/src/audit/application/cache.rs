@@ -83,8 +83,8 @@ async fn judge(
     situation: Code,
 ) -> Result<Ending> {
     let events = stage.close(&mut case).await?;
-    let (instances, log) =
-        (rebuilders(&events.recording.sent), case.record.cache().cloned().unwrap_or_default());
+    let instances = rebuilders(&events.recording.sent);
+    let log = case.record.cache().cloned().unwrap_or_default();
     if instances.len() <= log.allowed as usize {
         let readers = if situation == Code::ReadersAtOnce {
             Need::Overlap
@@ -123,7 +123,8 @@ async fn slow_rebuild(stage: &Stage<'_>, profile: &Profile, past_lease: bool) ->
     if past_lease && profile.has_no_lock() {
         return Ok(Ending::not_applicable(Code::TakesNoLock));
     }
-    let (case, began) = (expired(stage).await?, Moment::now());
+    let case = expired(stage).await?;
+    let began = Moment::now();
     let crowding = async |holder: Holder| {
         let safe = if past_lease {
             holder.outlast(stage).await.map(|()| Moment::NEVER)?
@@ -195,8 +196,9 @@ async fn crash(stage: &mut Stage<'_>, profile: &Profile) -> Result<Ending> {
     if !profile.has_no_lock() {
         holder.outlast(stage).await?;
     }
-    let (other, deadline, mut rebuilt) =
-        (stage.other(holder.instance), Moment::now() + CONTINUES_WITHIN, false);
+    let other = stage.other(holder.instance);
+    let deadline = Moment::now() + CONTINUES_WITHIN;
+    let mut rebuilt = false;
     while !rebuilt && Moment::now() < deadline {
         stage.ask(&case, other, stage.buyer()).await;
         sleep(PAUSE).await;

@@ -89,7 +89,8 @@ impl Survey {
 /// Says which instance no longer works, and why; nothing if all do. Ends every fault first.
 pub(super) async fn damage(stage: &mut Stage<'_>, profile: &Profile) -> Result<Vec<Message>> {
     let mut restarts = 0..RESTARTS;
-    let (mut survey, mut began) = (Survey::new(stage, stage.all_store_orders), Moment::now());
+    let mut survey = Survey::new(stage, stage.all_store_orders);
+    let mut began = Moment::now();
     while let Some(instance) = survey.suspect() {
         let is_down = !stage.instances().iter().all(Instance::is_running);
         stage.heal().await?;

@@ -112,8 +112,9 @@ impl Holder {
         safe: Moment,
         others: impl Future<Output = ()>,
     ) {
-        let (done, before, rival) =
-            (Cell::new(false), stage.wire.sent().len(), stage.other(self.instance));
+        let done = Cell::new(false);
+        let before = stage.wire.sent().len();
+        let rival = stage.other(self.instance);
         let within = |limit: Duration| limit.min(safe.since(Moment::now()));
         let delivering = async {
             let has_come = || {

@@ -64,7 +64,8 @@ pub(super) async fn connection(stage: &Stage<'_>, key: &Key) -> Result<Multiplex
 
 /// The state of `key`; `None` if it does not exist.
 pub(super) async fn look(stage: &Stage<'_>, key: &Key) -> Result<Option<Held>> {
-    let (mut redis, seen) = (connection(stage, key).await?, Moment::now());
+    let mut redis = connection(stage, key).await?;
+    let seen = Moment::now();
     let mut both = redis::pipe();
     both.cmd("DUMP").arg(&key.name).cmd("PTTL").arg(&key.name);
     let (value, ttl): (Option<Vec<u8>>, i64) = both.query_async(&mut redis).await?;
@@ -81,7 +82,8 @@ pub(super) async fn look(stage: &Stage<'_>, key: &Key) -> Result<Option<Held>> {
 
 /// The Redis keys of the command `sent` that exist.
 pub(super) async fn keys_of(stage: &Stage<'_>, sent: &Sent) -> Result<Vec<Held>> {
-    let (keys, mut found) = ([&sent.key].into_iter().chain(&sent.further_keys), Vec::new());
+    let keys = [&sent.key].into_iter().chain(&sent.further_keys);
+    let mut found = Vec::new();
     for key in keys.filter(|key| sent.shape.backend == BackendKind::Redis && !key.name.is_empty()) {
         found.extend(look(stage, key).await?);
     }

@@ -124,7 +124,8 @@ pub(crate) async fn audit(
     cell: &ResolvedCell,
     found: &mut dyn FnMut(Finding),
 ) -> Result<Vec<String>> {
-    let (label, mut signals) = (audit_label(&cell.head), context.signals.clone());
+    let label = audit_label(&cell.head);
+    let mut signals = context.signals.clone();
     let checking = async {
         context.display.status(text!("audit-starting", lock = label));
         let warnings = context.testbed.start_application(cell).await?;

@@ -50,12 +50,14 @@ struct Explorer<'a, 'b> {
 
 impl Explorer<'_, '_> {
     async fn send(&self, case: &mut Case, call: u8, instance: usize) -> Result<Traced> {
-        let (stage @ Stage { client, .. }, item) = (self.stage, case.record.first_item);
+        let stage @ Stage { client, .. } = self.stage;
+        let item = case.record.first_item;
         let digests = async || client.watch.digests(&mut client.stores.snapshot(), &[item]).await;
         let request = wanted(call, instance, self.user.unwrap_or_else(|| stage.buyer()));
         stage.prepare_ahead(case, &[request]).await;
         let before = digests().await?;
-        let (request, replied) = (stage.ask_for(case, request).await.request, now_us());
+        let request = stage.ask_for(case, request).await.request;
+        let replied = now_us();
         stage.end_preparation(case);
         let mut trace = confirmed(stage, stage.close(case).await?.recording, item).await?;
         // A key that stays marks the request as done, so the audit must not let it expire.
@@ -84,10 +86,11 @@ impl Explorer<'_, '_> {
             else {
                 continue;
             };
-            let (mut case, mut state) = (self.stage.offer(1, 0).await?, State::new());
+            let mut case = self.stage.offer(1, 0).await?;
+            let mut state = State::new();
             for &call in &sequence[..=end] {
-                let (traced, own) =
-                    (self.send(&mut case, call, 0).await?, &mut all[usize::from(call)]);
+                let traced = self.send(&mut case, call, 0).await?;
+                let own = &mut all[usize::from(call)];
                 if own.is_empty() && traced.writes() {
                     *own = [state.clone()]
                         .into_iter()
@@ -135,7 +138,9 @@ impl Explorer<'_, '_> {
     }
 
     async fn pairs(&self) -> Result<Vec<Profile>> {
-        let (states, mut pairs, mut known) = (self.states().await?, Vec::new(), Vec::new());
+        let states = self.states().await?;
+        let mut pairs = Vec::new();
+        let mut known = Vec::new();
         let own = |call: u8| &states[usize::from(call)];
         for call in self.mix.calls() {
             if let Some(state) = own(call).first() {
@@ -196,7 +201,8 @@ pub(super) async fn profile(stage: &Stage<'_>) -> Result<Option<Profile>> {
     let Some(mix) = stage.client.workload.terms.mix() else {
         return Profile::trace(stage).await.map(Some);
     };
-    let (idle, mut pairs) = (background(stage).await, Vec::new());
+    let idle = background(stage).await;
+    let mut pairs = Vec::new();
     for is_one_user in user_modes(stage.client.workload) {
         let found = find(stage, mix, *is_one_user).await?;
         pairs.extend(found.into_iter().map(|pair| Profile { idle: idle.clone(), ..pair }));

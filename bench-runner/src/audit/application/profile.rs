@@ -71,7 +71,8 @@ pub(super) struct Profile {
 pub(super) async fn confirmed(stage: &Stage<'_>, recording: Recording, item: u64) -> Result<Trace> {
     let mut trace = Trace::new(recording, item, |key| shown(stage, key));
     for lock in std::mem::take(&mut trace.locks) {
-        let (left, is_released) = (look(stage, &lock.key).await?, lock.released.is_some());
+        let left = look(stage, &lock.key).await?;
+        let is_released = lock.released.is_some();
         let is_lock = match trace.recording.sent[lock.acquired].shape.verb {
             Verb::SetIfAbsent => is_released || left.is_none_or(|left| left.has_lease()),
             _ => is_released && left.is_none(),
@@ -93,9 +94,11 @@ pub(super) async fn background(stage: &Stage<'_>) -> Recording {
 impl Profile {
     pub(super) async fn trace(stage: &Stage<'_>) -> Result<Self> {
         let stock = stage.client.workload.terms.stock().unwrap_or(TRACES).min(TRACES);
-        let (mut case, buyer) = (stage.offer(1, stock).await?, stage.buyer());
+        let mut case = stage.offer(1, stock).await?;
+        let buyer = stage.buyer();
         let idle = background(stage).await;
-        let (mut traces, mut latency) = (Vec::new(), Duration::MAX);
+        let mut traces = Vec::new();
+        let mut latency = Duration::MAX;
         for (instance, buyer) in
             [(0, buyer), (stage.other(0), stage.buyer()), (stage.other(0), buyer)]
         {

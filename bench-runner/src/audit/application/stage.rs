@@ -252,8 +252,8 @@ impl<'a> Stage<'a> {
     }
 
     pub(super) async fn ask_for(&self, case: &Case, wanted: HttpRequest) -> Asked {
-        let (prepared, instance) =
-            (self.prepare(case, &wanted).await, name(wanted.instance.into()));
+        let prepared = self.prepare(case, &wanted).await;
+        let instance = name(wanted.instance.into());
         let step = |kind, text| self.wire.add(Step::new(now_us(), kind, &instance, text));
         // Its outcome stays unknown if it is abandoned.
         let index = case.requests.borrow().len();

@@ -78,7 +78,9 @@ impl<'a, 'b> Item<'a, 'b> {
     }
 
     async fn update(&self, instance: usize) {
-        let (stage, mut updates, began) = (self.stage, self.updates.take(), now_us());
+        let stage = self.stage;
+        let mut updates = self.updates.take();
+        let began = now_us();
         let wanted = HttpRequest::new(0, stage.buyer(), instance.try_into().unwrap_or(u8::MAX), 0);
         if let Some(asked) =
             stage.client.update(self.case.record.first_item, &wanted, &mut updates).await
@@ -93,10 +95,11 @@ impl<'a, 'b> Item<'a, 'b> {
     /// Returns the instances that still serve an old one.
     async fn watch(&self, allowed: Duration) -> Vec<u8> {
         let updates = self.updates.borrow().clone();
-        let (deadline, mut fresh) =
-            (Moment::now() + allowed + self.stage.client.workload.terms.settle(), 0);
+        let deadline = Moment::now() + allowed + self.stage.client.workload.terms.settle();
+        let mut fresh = 0;
         loop {
-            let (is_last, round) = (Moment::now() > deadline, self.read().await);
+            let is_last = Moment::now() > deadline;
+            let round = self.read().await;
             let are_new = round
                 .iter()
                 .all(|request| request.version.map(u32::from) == Some(updates.latest()));
@@ -132,8 +135,8 @@ impl<'a, 'b> Item<'a, 'b> {
         failure: Failure,
         cause: Option<Message>,
     ) -> Result<Ending> {
-        let (stage, allowed) =
-            (self.stage, Duration::from_nanos(self.updates.borrow().stale_for_ns));
+        let stage = self.stage;
+        let allowed = Duration::from_nanos(self.updates.borrow().stale_for_ns);
         let mut behind =
             self.watch(if allowed <= WAIT_MAX { allowed } else { Duration::ZERO }).await;
         let entry = self.entry().await?.filter(|_| behind.len() == stage.count());
@@ -144,10 +147,9 @@ impl<'a, 'b> Item<'a, 'b> {
             expire_now(stage, &entry.key).await?;
             behind = self.watch(Duration::ZERO).await;
         }
-        let (events, updates) = (
-            Events { requests: self.case.requests.take(), recording: stage.wire.end_recording() },
-            self.updates.take(),
-        );
+        let events =
+            Events { requests: self.case.requests.take(), recording: stage.wire.end_recording() };
+        let updates = self.updates.take();
         let stalest = updates.stalest(&events.requests);
         let violation = stalest
             .filter(|read| read.age > updates.stale_for_ns)
@@ -228,7 +230,8 @@ async fn alone(stage: &Stage<'_>) -> Result<Ending> {
 
 /// Readers come while each SQL write of an update is held back, and the commit after it.
 async fn slow_commit(stage: &Stage<'_>, profile: &Profile) -> Result<Ending> {
-    let (trace, mut ending) = (traced(stage).await?, Ending::inconclusive(Code::NoUpdateSeen));
+    let trace = traced(stage).await?;
+    let mut ending = Ending::inconclusive(Code::NoUpdateSeen);
     let steps = trace
         .steps()
         .enumerate()

@@ -249,7 +249,8 @@ mod tests {
         let of = |lines: &[&str]| {
             Trace::new(replay(&wire(), lines), 700, |_| String::new()).may_have_lease()
         };
-        let (row, write) = ("UPDATE baskets SET a = 1", "| UPDATE goods SET stock = 0");
+        let row = "UPDATE baskets SET a = 1";
+        let write = "| UPDATE goods SET stock = 0";
         assert!(!of(&[row, "| SELECT a FROM vouchers FOR UPDATE", write]));
         assert!(of(&[row, "| COMMIT", "BEGIN", write]));
     }

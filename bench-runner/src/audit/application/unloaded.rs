@@ -35,7 +35,9 @@ pub(crate) async fn measure(
     };
     let stage = Stage::new(testbed, plan, cell).await?;
     let profile = pairs::profile(&stage).await?;
-    let (mut case, mut holds, mut lag_us) = (stage.offer(1, SAMPLES).await?, Vec::new(), None);
+    let mut case = stage.offer(1, SAMPLES).await?;
+    let mut holds = Vec::new();
+    let mut lag_us = None;
     for _ in 0..SAMPLES {
         stage.wire.start_recording();
         let is_sold = stage.ask(&case, 0, stage.buyer()).await.succeeded();
@@ -61,7 +63,8 @@ pub(crate) async fn measure(
 
 /// Among the locks of `trace` that other buyers take too: those in Redis, and the row of the stock.
 fn longest_hold(trace: &Trace, profile: &Profile) -> Option<TracedHold> {
-    let (sent, steps) = (&trace.recording.sent, &trace.recording.steps);
+    let sent = &trace.recording.sent;
+    let steps = &trace.recording.steps;
     let shared = trace.locks.iter().filter(|lock| {
         [&profile.first, &profile.next]
             .iter()

@@ -96,7 +96,8 @@ impl Play<'_, '_> {
             // An attempt that continues in the background gets its chance first.
             sleep(self.rig.short()).await;
         }
-        let (ending, freedom) = (self.ending.get(), Promise::Freedom(self.ending.get()));
+        let ending = self.ending.get();
+        let freedom = Promise::Freedom(self.ending.get());
         let mut turns = vec![
             (&self.a, Promise::Reuse, Code::StuckAfterError),
             (&self.c, Promise::Reuse, Code::HeldAfterRelease),
@@ -130,9 +131,11 @@ impl Play<'_, '_> {
     /// Expects `A` to be denied a key that another client holds. Each connection of its pool may
     /// fail once, or still have the reply to an earlier request.
     async fn is_denied_again(&self) -> Checked {
-        let (a, holder) = (self.a.on(TAKEN), self.b.on(TAKEN));
+        let a = self.a.on(TAKEN);
+        let holder = self.b.on(TAKEN);
         holder.take(Ask::LONG).await?;
-        let (deadline, mut denials) = (Moment::now() + RECOVERS_WITHIN, 0);
+        let deadline = Moment::now() + RECOVERS_WITHIN;
+        let mut denials = 0;
         while denials < 2 {
             let reply = a.acquire(Ask::FAULTED).await?;
             self.judge()?;

@@ -84,7 +84,8 @@ impl Case {
 
     /// All properties in which it can find a defect.
     pub(crate) fn risks(self) -> Vec<Risk> {
-        let (acquires, on_wire) = (self.step.acquires(), self.disturbance.is_on_wire());
+        let acquires = self.step.acquires();
+        let on_wire = self.disturbance.is_on_wire();
         let promises = [
             (Promise::Exclusion(Intruder::A), acquires),
             (Promise::Exclusion(Intruder::Waiter), self.waiters() > 0),
@@ -130,7 +131,8 @@ impl Case {
     }
 
     fn blame_overlap(self, intruder: Intruder) -> &'static str {
-        let (delay, on_wire) = (self.disturbance.delay(), self.disturbance.is_on_wire());
+        let delay = self.disturbance.delay();
+        let on_wire = self.disturbance.is_on_wire();
         let interleaved = delay.is_none_or(|it| it == Delay::Brief) && !self.disturbance.is_error();
         match (self.step, intruder) {
             (Step::Renewal, _) => "renewal.lost",

@@ -101,7 +101,8 @@ mod tests {
 
     /// An acquisition during `held`, whose lease is certain `until` then.
     fn granted(actor: &str, held: Range<u64>, until: Option<u64>) -> Attempt {
-        let (holder, returned) = (actor.to_owned(), at(held.start));
+        let holder = actor.to_owned();
+        let returned = at(held.start);
         Attempt {
             actor: actor.to_owned(),
             suffix: String::new(),
@@ -122,7 +123,8 @@ mod tests {
     #[test]
     fn holds_overlap_only_while_both_are_certain_and_conflict() {
         let reader = |it| Attempt { ask: Ask::LONG.in_mode(Mode::Shared), ..it };
-        let (a, b) = (granted("A", 1..5, Some(9)), granted("B", 3..7, Some(9)));
+        let a = granted("A", 1..5, Some(9));
+        let b = granted("B", 3..7, Some(9));
         for (attempts, expected) in [
             ([b.clone(), a.clone()], Some("B")),
             ([reader(a.clone()), b.clone()], Some("B")),

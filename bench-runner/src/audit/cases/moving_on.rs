@@ -22,7 +22,8 @@ use crate::audit::rig::stop::{Checked, Stop};
 impl Play<'_, '_> {
     /// Expects a newcomer to get the key, although `A` neither continues its call nor disconnects.
     pub(super) async fn goes_silent(&self) -> Checked {
-        let (armed, returned) = (Moment::now(), Cell::new(Moment::NEVER));
+        let armed = Moment::now();
+        let returned = Cell::new(Moment::NEVER);
         self.a.arm(Effect::HoldRequest, self.nth);
         self.doubt_from(armed);
         let calling = async {
@@ -41,7 +42,8 @@ impl Play<'_, '_> {
         self.a.stall(0..self.a.servers());
         let keeps_session = self.case.lock.on_sql && self.case.lock.expiry == Expiry::Session;
         let slack = if keeps_session { SETTLE } else { CRASH_SLACK };
-        let (began, limit) = (Moment::now(), self.rig.outlives(self.own_ask().lock.lease) + slack);
+        let began = Moment::now();
+        let limit = self.rig.outlives(self.own_ask().lock.lease) + slack;
         // The other thread of `C` may still hold a local mutex.
         let newcomer = if self.case.follows_expiry() { &self.b } else { &self.c };
         let polling = newcomer.poll(Ask::LONG.answered_within(limit), began + limit);
@@ -60,7 +62,8 @@ impl Play<'_, '_> {
     /// Delivers a request of `A` when `successor` has acquired the key anew. It may block the key for a lease,
     /// which no client can prevent, so only an overlap counts.
     pub(super) async fn strands_request(&self, successor: Successor) -> Checked {
-        let (armed, returned) = (Moment::now(), Cell::new(Moment::NEVER));
+        let armed = Moment::now();
+        let returned = Cell::new(Moment::NEVER);
         self.a.arm(Effect::Strand, self.nth);
         self.doubt_from(armed);
         let calling = async {
@@ -93,8 +96,9 @@ impl Play<'_, '_> {
     /// Fails the call of `A`, so that it may have left the key taken, and lets `A` try again. Request `nth` after
     /// the error waits until the peer has acquired the key.
     pub(super) async fn cleans_up_late(&self, nth: usize) -> Checked {
-        let (armed, returned, is_over) =
-            (Moment::now(), Cell::new(Moment::NEVER), Cell::new(false));
+        let armed = Moment::now();
+        let returned = Cell::new(Moment::NEVER);
+        let is_over = Cell::new(false);
         self.a.then_hold_back(nth);
         self.a.arm(
             if self.case.step.acquires() { Effect::LoseReply } else { Effect::LoseRequest },

@@ -61,7 +61,8 @@ pub(super) struct Play<'r, 't> {
 
 /// Plays `case` with its disturbance at request `nth`. Sets `played`, also if it fails.
 pub(crate) async fn play(rig: &Rig<'_>, case: Case, nth: usize, played: &Cell<Played>) -> Checked {
-    let (ended, usual) = (Box::pin(once(rig, case, nth, played)).await, rig.session.get());
+    let ended = Box::pin(once(rig, case, nth, played)).await;
+    let usual = rig.session.get();
     let lapsed =
         ended.as_ref().is_err_and(|stop| stop.property == Some(case.blame(Promise::Renewal)));
     if !lapsed || !case.may_need_longer_lease() || usual >= REALISTIC_LEASE {
@@ -187,7 +188,8 @@ impl Play<'_, '_> {
 
     /// Sets up the state, except for its waiters. Returns `false` if the lock rightly prevents it.
     async fn prepare(&self) -> Checked<bool> {
-        let (case, short) = (self.case, self.rig.short());
+        let case = self.case;
+        let short = self.rig.short();
         // An earlier case may have left the clock where this one is to move it.
         if let (Disturbance::Clock(_), Some(clock)) = (case.disturbance, &self.rig.subject.clock) {
             clock.borrow_mut().set_right().map_err(anyhow::Error::from)?;
@@ -297,7 +299,8 @@ impl Play<'_, '_> {
 
     /// Makes that call under the disturbance, and judges its reply.
     async fn call(&self) -> Checked {
-        let (Case { step, disturbance, .. }, ask) = (self.case, self.call_ask());
+        let Case { step, disturbance, .. } = self.case;
+        let ask = self.call_ask();
         let Some(reply) = self.disturbed(self.step()).await? else { return Ok(()) };
         self.returned(&self.a, &reply)?;
         // A client may leave out a request because its lease has ended.

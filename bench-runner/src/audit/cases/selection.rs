@@ -206,8 +206,10 @@ impl Case {
 
     /// The more a disturbance costs, the fewer variations it is combined with.
     fn is_default(self) -> bool {
-        let (usual, variations) = (self.lease == self.usual_lease(), self.variations());
-        let (free, renewed) = (self.state == State::Free, self.lease == Lease::Renewed);
+        let usual = self.lease == self.usual_lease();
+        let variations = self.variations();
+        let free = self.state == State::Free;
+        let renewed = self.lease == Lease::Renewed;
         // A renewal is the harder way to keep a second key.
         let second_key =
             self.state == State::SecondKey && variations == 1 && renewed == self.lock.renews;

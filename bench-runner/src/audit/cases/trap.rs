@@ -32,7 +32,8 @@ struct Progress {
 
 impl Play<'_, '_> {
     pub(super) async fn disturbed<T>(&self, call: impl Future<Output = Checked<T>>) -> Checked<T> {
-        let (disturbance, began) = (self.case.disturbance, Moment::now());
+        let disturbance = self.case.disturbance;
+        let began = Moment::now();
         match (disturbance, disturbance.effect()) {
             (_, Some(effect)) => self.a.arm(effect, self.nth),
             (Disturbance::StalledNode, _) => self.a.stall(0..1),
@@ -190,7 +191,8 @@ impl Play<'_, '_> {
 
     /// Lets the peer acquire or release up to its request `nth`, and continue when `A` has returned.
     async fn peer_keeps_step(&self, nth: usize, progress: &Progress) -> Checked {
-        let (peer, has_returned) = (&self.peer, Cell::new(false));
+        let peer = &self.peer;
+        let has_returned = Cell::new(false);
         peer.arm(Effect::HoldRequest, nth);
         let calling = async {
             let reply = if self.case.peer_holds() {
@@ -217,7 +219,8 @@ impl Play<'_, '_> {
 
     /// Frees the lock that `A` waits for: while its request is held back, or after its error.
     async fn peer_releases(&self) -> Checked {
-        let (disturbance, case) = (self.case.disturbance, self.case);
+        let disturbance = self.case.disturbance;
+        let case = self.case;
         sleep(self.gives_up_after(0).unwrap_or_default()).await;
         if disturbance.effect().is_some() {
             self.a.triggers_within(self.rig.short()).await;

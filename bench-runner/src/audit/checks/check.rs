@@ -92,7 +92,8 @@ impl Check {
 
     /// A property that only generated cases test.
     pub(super) const fn generated(id: &'static str, needs: &'static [Need]) -> Self {
-        let (phase, worst) = (Phase::Together, Consequence::Unsafe);
+        let phase = Phase::Together;
+        let worst = Consequence::Unsafe;
         Self { id, needs, script: None, premises: &[], phase, slow: false, worst }
     }
 

@@ -185,10 +185,12 @@ fn similar_names() -> Vec<[String; 2]> {
 }
 
 async fn similar_keys(rig: &Rig<'_>) -> Checked {
-    let (pairs, mut errors) = (similar_names(), Vec::new());
+    let pairs = similar_names();
+    let mut errors = Vec::new();
     for names in &pairs {
         let [a, b] = rig.case_with(vec![Code::SimilarKeys.into()], names).await?;
-        let (first, second) = (a.on(&names[0]), b.on(&names[1]));
+        let first = a.on(&names[0]);
+        let second = b.on(&names[1]);
         if let Err(stop) = first.take(Ask::LONG).await {
             // The error is about the name if the other fails too, and a usual name does not.
             if stop.message.code != Code::CallFailed

@@ -165,7 +165,8 @@ const CLOCKS: [(Way, Code); 2] =
     [(Way::Forward, Code::ClockAhead), (Way::Backward, Code::ClockBehind)];
 
 async fn ends_by_any_clock(rig: &Rig<'_>) -> Checked {
-    let ([_, b, c], lease) = (rig.case(Code::NotReleased).await?, rig.short());
+    let [_, b, c] = rig.case(Code::NotReleased).await?;
+    let lease = rig.short();
     // A lease that does not end with a correct clock either is the subject of `lease.ends`.
     if lease_ends(&b.take(Ask::lease(lease)).await?, lease, &c).await.is_err() {
         return Ok(());

@@ -128,9 +128,12 @@ impl Actor {
     }
 
     pub(crate) async fn acquire_once(&self, ask: Ask) -> Checked<Reply> {
-        let (worker, key, ask) = (self.worker, self.key(), self.with_common_lease(ask));
+        let worker = self.worker;
+        let key = self.key();
+        let ask = self.with_common_lease(ask);
         let call = Call::Acquire { worker, key: key.clone(), mode: ask.mode, lock: ask.lock };
-        let (lease, timeout) = (Period(ask.lock.lease), Period(ask.lock.patience));
+        let lease = Period(ask.lock.lease);
+        let timeout = Period(ask.lock.patience);
         let what = if ask.lock.renewed {
             text!("audit-renewed-lease", lease, timeout)
         } else {
@@ -163,7 +166,8 @@ impl Actor {
     }
 
     pub(crate) async fn release(&self) -> Checked<Reply> {
-        let (worker, key) = (self.worker, self.key());
+        let worker = self.worker;
+        let key = self.key();
         let latest = self.holds.borrow().iter().rposition(|it| (it.0, &it.1) == (worker, &key));
         latest.map(|index| self.holds.borrow_mut().remove(index));
         let call = Call::Release { worker, key };

@@ -184,7 +184,8 @@ impl<'t> Rig<'t> {
             declared: subject.cell.strategy.objects(&key),
             pattern: subject.is_managed().then(|| format!("*{key}*")),
         };
-        let (expiry, mask) = (subject.expiry, Arc::clone(&subject.mask));
+        let expiry = subject.expiry;
+        let mask = Arc::clone(&subject.mask);
         let leases = subject.has_one_lease().then(RefCell::default);
         Ok(Rc::new(Case { key, objects, expiry, mask, attempts: RefCell::default(), leases }))
     }
@@ -233,7 +234,8 @@ impl<'t> Rig<'t> {
     }
 
     async fn route(&self) -> Result<Route> {
-        let (nodes, kind) = (self.nodes().await, self.backend.get());
+        let nodes = self.nodes().await;
+        let kind = self.backend.get();
         let mut testbed = self.subject.testbed.lock().await;
         if !self.finds_master() {
             let master = &testbed.replicated()?.0.master().server;

@@ -50,7 +50,8 @@ impl Rig<'_> {
     /// Kills all servers, or only their leader, and waits until they serve again.
     pub(crate) async fn restart(&self, only_leader: bool) -> Result<()> {
         let mut names: Vec<String> = self.nodes().await.into_iter().map(|it| it.0).collect();
-        let (mut testbed, mut outage) = (self.subject.testbed.lock().await, Outage::default());
+        let mut testbed = self.subject.testbed.lock().await;
+        let mut outage = Outage::default();
         if only_leader {
             names = vec![testbed.leader(&names).await.with_context(|| text!("audit-no-leader"))?];
         }

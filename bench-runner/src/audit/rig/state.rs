@@ -76,7 +76,8 @@ impl Objects {
     }
 
     async fn find(&self, address: &ServerAddress) -> Option<(MultiplexedConnection, Vec<String>)> {
-        let (mut connection, mut names) = (connect(address).await.ok()?, self.declared.clone());
+        let mut connection = connect(address).await.ok()?;
+        let mut names = self.declared.clone();
         if let Some(pattern) = &self.pattern {
             names.extend(ask::<Vec<String>>(&mut connection, &["KEYS", pattern]).await.ok()?);
         }

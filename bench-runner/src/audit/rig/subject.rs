@@ -79,7 +79,8 @@ impl<'t> Subject<'t> {
         let folder = testbed.folder(&format!("audit-{tag}")).map_err(|failure| failure.error)?;
         let shim = clock_shim::is_supported().then(|| Shim::unpack(&folder)).transpose()?;
         let clock = shim.map(|it| WallClock::new(&it, "audit")).transpose()?;
-        let (testbed, mut processes) = (Mutex::new(testbed), Vec::new());
+        let testbed = Mutex::new(testbed);
+        let mut processes = Vec::new();
         for name in PROCESSES {
             let clock = clock.as_ref().filter(|_| processes.is_empty());
             let log = directory.path().join(format!("logs/audit-{tag}-{name}.log"));

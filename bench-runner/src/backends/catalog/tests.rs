@@ -110,7 +110,8 @@ fn service_entries_agree_with_their_protocols() {
 #[test]
 fn addresses_have_the_port_tls_form_and_password_encoding_of_their_product() {
     for protocol in protocols() {
-        let (expected, scheme) = (expected(protocol), protocol.scheme());
+        let expected = expected(protocol);
+        let scheme = protocol.scheme();
         let plain = ServerAddress::new(format!("{scheme}://host"));
         assert_eq!(plain.default_port(), expected.port, "{scheme}");
 

@@ -120,7 +120,8 @@ impl EtcdCluster {
 
     /// The trial's lock keys. Each trial has a unique prefix, so no other keys match.
     async fn keys(&mut self, objects: LockObjects<'_>) -> Result<Vec<KeyValue>> {
-        let (options, mut keys) = (GetOptions::new().with_prefix().with_keys_only(), Vec::new());
+        let options = GetOptions::new().with_prefix().with_keys_only();
+        let mut keys = Vec::new();
         for range in objects.ranges() {
             let listing = self.ask(async |client| client.get(&*range, Some(options.clone())).await);
             keys.extend(listing.await?.take_kvs());
@@ -227,7 +228,8 @@ impl Backend for EtcdCluster {
     }
 
     async fn delete(&mut self, objects: LockObjects<'_>) -> Result<u64> {
-        let (options, mut sum) = (DeleteOptions::new().with_prefix(), 0);
+        let options = DeleteOptions::new().with_prefix();
+        let mut sum = 0;
         for range in objects.ranges() {
             let deleting =
                 async |client: &mut Client| client.delete(&*range, Some(options.clone())).await;

@@ -73,7 +73,8 @@ pub(super) async fn launch(
         // A member receives Raft streams over connections that it dials, so each ordered pair needs
         // a link.
         for (from, to) in iproduct!(1..=servers, 1..=servers).filter(|(from, to)| from != to) {
-            let (from, port) = (format!("etcd-{from}"), cluster[to - 1].peer_port);
+            let from = format!("etcd-{from}");
+            let port = cluster[to - 1].peer_port;
             let adapter =
                 Adapter::on_socket(link.folder().join(&from), format!("127.0.0.1:{port}"));
             peers.open(link, Some(from), format!("etcd-{to}"), port, adapter).await?;

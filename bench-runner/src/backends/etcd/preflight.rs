@@ -74,7 +74,8 @@ async fn check_member(address: &ServerAddress, place: usize) -> Result<EtcdMembe
     let name = format!("etcd-{}", place + 1);
     let url = members(address).swap_remove(place);
     let host = url.split_once("://").map_or(url.as_str(), |(_, host)| host).to_owned();
-    let (expected, fail) = (expected(address), |why: Refusal| why.at(&name, &host));
+    let expected = expected(address);
+    let fail = |why: Refusal| why.at(&name, &host);
     tracing::debug!(server = %name, address = %host, "preflight: reading the status");
     match timeout(PATIENCE, TcpStream::connect(&host)).await {
         Ok(Ok(_)) => {}

@@ -62,11 +62,13 @@ pub(super) async fn launch(order: Order<'_>) -> Result<ManagedServer> {
     let command =
         |program, arguments| service::command(SERVER.to_owned(), program, arguments, logs);
     let account = mysql::account()?.map(|(user, group)| Account { user, group });
-    let (program, manners) = (mysql::find()?, Manners { account, farewell: Farewell::None });
+    let program = mysql::find()?;
+    let manners = Manners { account, farewell: Farewell::None };
     let (initializer, arguments) = mysql::initializer(&program)?;
     run_to_end(link, command(initializer, arguments), manners, INITIALIZATION_TIMEOUT).await?;
 
-    let (port, settings) = (free_port()?, mysql::settings(connections + RESERVED_CONNECTIONS));
+    let port = free_port()?;
+    let settings = mysql::settings(connections + RESERVED_CONNECTIONS);
     let address =
         |user, database| ServerAddress::new(format!("mysql://{user}@127.0.0.1:{port}{database}"));
     let mut arguments = mysql::arguments(port, &settings);

@@ -116,7 +116,8 @@ impl MySqlServer {
             let own = rows.iter().filter(|[_, host]| split_host(host).1.is_some_and(&selected));
             anyhow::Ok(own.filter_map(|[id, _]| id.parse().ok()).collect::<BTreeSet<u64>>())
         };
-        let (ids, deadline) = (list().await?, Moment::now() + TIMEOUT);
+        let ids = list().await?;
+        let deadline = Moment::now() + TIMEOUT;
         for id in &ids {
             self.kill(*id).await;
         }
@@ -229,8 +230,8 @@ impl Backend for MySqlServer {
         objects: LockObjects<'_>,
         patience: Duration,
     ) -> Result<Vec<Leftover>> {
-        let (tables, prefix) =
-            (Tables::of(&self.address, objects)?, format!("{}:", objects.prefix));
+        let tables = Tables::of(&self.address, objects)?;
+        let prefix = format!("{}:", objects.prefix);
         let named = async || {
             Ok(self
                 .held(objects)

@@ -104,8 +104,8 @@ impl PostgresConnection {
             }
             // The three are sent together, so a timeout cannot leave the transaction open.
             let begin = format!("BEGIN; {lift}");
-            let (begin, end) =
-                (self.client.batch_execute(&begin), self.client.batch_execute("COMMIT"));
+            let begin = self.client.batch_execute(&begin);
+            let end = self.client.batch_execute("COMMIT");
             let (lifted, rows, _) = join3(begin, asking, end).await;
             lifted.and(rows)
         };

@@ -20,7 +20,8 @@ const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// channels.
 pub async fn channels_left(connection: &mut MultiplexedConnection, prefix: &str) -> Vec<Leftover> {
     let deadline = Moment::now() + DISCONNECT_TIMEOUT;
-    let (pattern, key_prefix) = (format!("*{}*", pattern(prefix)), format!("{prefix}:"));
+    let pattern = format!("*{}*", pattern(prefix));
+    let key_prefix = format!("{prefix}:");
     loop {
         let asked = ask(connection, &["PUBSUB", "CHANNELS", &pattern]).await;
         let open: Vec<String> = asked.unwrap_or_default();

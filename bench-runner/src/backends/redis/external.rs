@@ -135,7 +135,8 @@ impl ExternalTopology {
     }
 
     async fn update_masters(&mut self) -> Result<()> {
-        let (before, deadline) = (self.hosts(), Moment::now() + std::mem::take(&mut self.patience));
+        let before = self.hosts();
+        let deadline = Moment::now() + std::mem::take(&mut self.patience);
         self.masters = loop {
             match self.current_masters().await {
                 Err(_) if Moment::now() < deadline => {

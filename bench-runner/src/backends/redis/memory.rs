@@ -56,12 +56,14 @@ impl RedisServer {
     /// evicted.
     pub async fn evict(&mut self, policy: &str) -> Result<(Moment, u64)> {
         let evicted = async |server: &mut Self| server.stat("stats", "evicted_keys").await;
-        let (original, before) = (self.memory().await?, evicted(self).await?);
+        let original = self.memory().await?;
+        let before = evicted(self).await?;
         let restricted = Memory { policy: policy.to_owned(), ..Memory::none() };
         // Send one batch, because a lock client's write that ran while the limit is lowered would
         // fail with OOM.
         let mut batch: Vec<&[&str]> = Vec::new();
-        let (restricted, original) = (restricted.settings(), original.settings());
+        let restricted = restricted.settings();
+        let original = original.settings();
         batch.extend(restricted.iter().map(<[&str; 4]>::as_slice));
         batch.push(&["PING"]);
         batch.extend(original.iter().rev().map(<[&str; 4]>::as_slice));

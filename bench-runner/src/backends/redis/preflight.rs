@@ -221,7 +221,8 @@ impl Candidate<'_> {
 
     /// Tries every command once on `probe_key` and reports all that are unavailable.
     async fn try_commands(&self, connection: &mut MultiplexedConnection) -> Result<(), Failure> {
-        let (mut missing, mut unknown) = (Vec::new(), Vec::new());
+        let mut missing = Vec::new();
+        let mut unknown = Vec::new();
         let mut keys = false;
         let mut commands = self.commands.to_vec();
         commands.sort_by_key(|command| probe_order(command));
@@ -229,7 +230,8 @@ impl Candidate<'_> {
             if missing.contains(&REMOVE) || unknown.contains(&REMOVE) || keys {
                 break;
             }
-            let (words, undo) = (samples::sample(command, self.probe_key), connection.clone());
+            let words = samples::sample(command, self.probe_key);
+            let undo = connection.clone();
             let reply = self.try_command::<Value>(connection, &words);
             let Some(reply) = samples::with_cleanup(command, self.probe_key, undo, reply).await?
             else {

@@ -18,7 +18,8 @@ const NO_SCRIPT: &str = "0000000000000000000000000000000000000000";
 /// Tests access to the keys and channels that the locks of `plan` derive from `key`. A check that
 /// cannot be made becomes a warning.
 pub(crate) async fn check(server: &mut RedisServer, plan: &Plan, key: &str) -> Result<(), Failure> {
-    let (mut keys, mut channels) = (BTreeSet::new(), BTreeSet::new());
+    let mut keys = BTreeSet::new();
+    let mut channels = BTreeSet::new();
     for lock in locks_on(plan, server.kind) {
         keys.extend(lock.objects(key).into_iter().chain(lock.passing(key)));
         channels.extend(lock.channels(key));

@@ -77,7 +77,9 @@ impl Redis {
         spec: &BackendSpec,
         cx: &mut Provision<'_>,
     ) -> Result<RedisQuorum, Failure> {
-        let (mut up, mut down, mut warnings) = (Vec::new(), Vec::new(), Vec::new());
+        let mut up = Vec::new();
+        let mut down = Vec::new();
+        let mut warnings = Vec::new();
         for index in 0..spec.size() {
             match (self.server(spec, index, cx).await, spec.external().get(index)) {
                 (Err(failure), Some(node)) if failure.cause() == Cause::Down => {

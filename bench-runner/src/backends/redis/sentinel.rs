@@ -122,7 +122,8 @@ fn write_settings(
     quorum: usize,
 ) -> Result<()> {
     let mut text = format!("port {own}\nbind 127.0.0.1\nprotected-mode no\n");
-    let (down, timeout) = (DOWN_AFTER.as_millis(), FAILOVER_TIMEOUT.as_millis());
+    let down = DOWN_AFTER.as_millis();
+    let timeout = FAILOVER_TIMEOUT.as_millis();
     let lines = [
         format!("announce-port {announced}"),
         format!("monitor {MASTER} 127.0.0.1 {master} {quorum}"),

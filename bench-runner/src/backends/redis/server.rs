@@ -269,7 +269,8 @@ impl Backend for RedisServer {
         after: &Snapshot,
     ) -> BTreeMap<String, ServerFacts> {
         let read = |snapshot: &Snapshot| snapshot.get(&self.name).copied().flatten();
-        let (before, after) = (read(before), read(after));
+        let before = read(before);
+        let after = read(after);
         [(self.name.clone(), self.activity(before, after).await)].into()
     }
 

@@ -25,7 +25,8 @@ impl SlotMigration {
     /// Starts the migration: the target accepts the slot's keys, and the source redirects clients
     /// there for keys it lacks.
     pub async fn begin(self, cluster: &mut RedisCluster) -> Result<()> {
-        let (from, to) = (node_id(cluster, self.from).await?, node_id(cluster, self.to).await?);
+        let from = node_id(cluster, self.from).await?;
+        let to = node_id(cluster, self.to).await?;
         self.set(cluster, self.to, &["IMPORTING", &from]).await?;
         self.set(cluster, self.from, &["MIGRATING", &to]).await
     }

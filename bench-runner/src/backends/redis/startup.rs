@@ -58,7 +58,8 @@ impl Needs {
     /// The requirements for the server that stores the data that the locks protect.
     pub fn of_witness(plan: &Plan) -> Self {
         let commands = Permissions::on_witness(plan).commands;
-        let (kind, name) = (BackendKind::Witness, "witness".to_owned());
+        let kind = BackendKind::Witness;
+        let name = "witness".to_owned();
         Self { kind, name, commands, cluster: None, probe_suffix: String::new() }
     }
 }

@@ -85,7 +85,8 @@ pub(super) async fn launch(
     logs: &Path,
     peers: Option<&mut PeerLinks>,
 ) -> Result<Vec<ManagedServer>> {
-    let (min, max) = (SHORTEST_SESSION.as_millis(), LONGEST_SESSION.as_millis());
+    let min = SHORTEST_SESSION.as_millis();
+    let max = LONGEST_SESSION.as_millis();
     let tuning = peers.is_some().then_some(SYNC_LIMIT);
     let lines = format!(
         "minSessionTimeout={min}\nmaxSessionTimeout={max}\n{}\n",
@@ -119,7 +120,8 @@ async fn route(
     let routes = (0..size).map(|_| peer_ports(size)).collect::<Result<Vec<_>, _>>()?;
     let name = |index: usize| format!("zookeeper-{}", index + 1);
     for (from, to) in iproduct!(0..size, 0..size).filter(|(from, to)| from != to) {
-        let (real, proxy) = (routes[to][to], routes[from][to]);
+        let real = routes[to][to];
+        let proxy = routes[from][to];
         // The proxy retries, because a follower may connect before the new leader listens.
         let quorum = Adapter::on_port(proxy.0).retrying();
         // A server with a higher id closes the connection and connects back to the address in the

@@ -78,8 +78,10 @@ async fn check_server(
     ensemble: &ServerAddress,
     (number, host): (usize, &str),
 ) -> Result<(ZooKeeperServer, Srvr), Failure> {
-    let (name, address) = (format!("zookeeper-{number}"), with_port(host));
-    let (expected, fail) = (expected(ensemble), |why: Refusal| why.at(&name, &address));
+    let name = format!("zookeeper-{number}");
+    let address = with_port(host);
+    let expected = expected(ensemble);
+    let fail = |why: Refusal| why.at(&name, &address);
     tracing::debug!(server = %name, %address, "preflight: reading the status");
     let said = if is_encrypted(ensemble) {
         // Four-letter words work only without TLS.

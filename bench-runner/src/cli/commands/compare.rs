@@ -28,7 +28,8 @@ pub(crate) fn run_with(args: &CompareArgs, view: View) -> anyhow::Result<Exit> {
     let mut comparison = match (&candidate, args.variants.as_deref()) {
         (Some(candidate), None) => compare((&base, None), (candidate, None)),
         (None, Some([one, other])) => {
-            let (one, other) = (variant(&base, one)?, variant(&base, other)?);
+            let one = variant(&base, one)?;
+            let other = variant(&base, other)?;
             compare((&base, Some(one)), (&base, Some(other)))
         }
         _ => {

@@ -78,7 +78,8 @@ fn create(files: &[(&str, &str)], directory: &Path) -> Result<Exit> {
         );
     }
     sources::write(files, directory)?;
-    let (main, place) = (directory.join(files[0].0), shell(directory.display()));
+    let main = directory.join(files[0].0);
+    let place = shell(directory.display());
     print_usage(&format!(
         "Put your acquire and release into {}, and declare what the lock can do in {}. Then:\n  \
          lockbench driver check {place}\n  lockbench audit {place} --allow-exec\n  \

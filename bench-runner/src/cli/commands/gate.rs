@@ -41,7 +41,8 @@ pub fn run(args: &GateArgs) -> anyhow::Result<Exit> {
     }
     gates.apply(&mut result);
 
-    let (mut text, lang) = (String::new(), lang());
+    let mut text = String::new();
+    let lang = lang();
     if let Some(why) = result.distrust() {
         push(
             &mut text,

@@ -93,7 +93,8 @@ pub(super) fn start(
         .into());
     }
     Gates::read(plan.gates.iter().map(String::as_str))?.must_have_baselines()?;
-    let (hosts, broker) = (launch.hosts.count, launch.broker.as_ref());
+    let hosts = launch.hosts.count;
+    let broker = launch.broker.as_ref();
     if let Some(saved) = args.resume.as_deref().and_then(|run| SavedRun::open(run).ok())
         && saved.hosts() != hosts
     {

@@ -43,7 +43,8 @@ fn audit_properties() -> String {
             let [claim, cause] = [property.claim, property.cause].map(|it| cell(it.of(Lang::En)));
             let fix = property.fix.map(|it| it.of(Lang::En).to_owned());
             let remedy = property.remedy.map(|it| format!("*Inherent.* {}", it.of(Lang::En)));
-            let (id, advice) = (property.id, cell(&fix.into_iter().chain(remedy).join(" ")));
+            let id = property.id;
+            let advice = cell(&fix.into_iter().chain(remedy).join(" "));
             push(&mut text, format_args!("| `{id}` | {claim} | {cause} | {advice} |\n"));
         }
     }

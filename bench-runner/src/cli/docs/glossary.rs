@@ -342,7 +342,8 @@ mod tests {
     #[test]
     fn explain_lists_every_option_of_a_strategy() {
         for entry in strategies::catalog::all() {
-            let (page, schema) = (of_strategy(entry).page(), (entry.schema)());
+            let page = of_strategy(entry).page();
+            let schema = (entry.schema)();
             for name in schema["properties"].as_object().into_iter().flat_map(|it| it.keys()) {
                 assert!(page.contains(&format!("\n  {name} ")), "{}: {name}", entry.name);
             }

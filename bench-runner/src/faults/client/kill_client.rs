@@ -61,7 +61,8 @@ impl Fault for KillClient {
             scene.agents.kill(number)?;
         }
         let Some(status) = scene.agents.exit_status(number)? else { return Ok(None) };
-        let (number, how) = (scene.agents.id(number), in_words(status));
+        let number = scene.agents.id(number);
+        let how = in_words(status);
         ensure!(
             was_killed(status),
             text!("fault-agent-ended-by-itself", count = number, what = how)

@@ -77,7 +77,8 @@ impl CutLinks {
 
     /// Returns how many links accept connections, and the total bytes forwarded.
     pub(super) async fn state(&self, scene: &mut Scene<'_>) -> Result<(usize, u64)> {
-        let (mut listening, mut bytes) = (0, 0);
+        let mut listening = 0;
+        let mut bytes = 0;
         for (name, _) in self.all() {
             let counts = scene.testbed.links().1.counts(name).await?;
             listening += usize::from(counts.listening);

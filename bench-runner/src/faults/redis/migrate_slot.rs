@@ -82,7 +82,8 @@ impl Fault for MigrateSlot {
             return Ok(None);
         }
         let mut name = |place: usize| cluster.parts()[place].master().server.name.clone();
-        let (from, to) = (name(from), name(to));
+        let from = name(from);
+        let to = name(to);
         Ok(Some(format!(
             "{key} was held when it moved with slot {} from {from} to {to}",
             migration.slot

@@ -50,7 +50,8 @@ struct SplitBrain {
 impl SplitBrain {
     async fn stop_master(&mut self, scene: &mut Scene<'_>) -> Result<()> {
         let master = scene.testbed.replicated()?.0.master();
-        let (name, pid) = (master.server.name.clone(), master.process.pid());
+        let name = master.server.name.clone();
+        let pid = master.process.pid();
         self.began = Some(Moment::now());
         let stopped = scene.testbed.make_stand_still(pid).await;
         self.stopped = Some(stopped.with_context(|| text!("fault-cannot-pause", name))?);

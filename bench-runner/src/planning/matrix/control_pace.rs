@@ -37,7 +37,8 @@ impl Control {
     /// The fastest form of it that the ceilings of `plan` allow. If there is none, returns the
     /// slowest, whose excess is reported with that of other cells.
     pub(crate) fn within(&self, plan: &Plan) -> Self {
-        let (most, millis) = (self.cell.clients.workers, Duration::from_millis);
+        let most = self.cell.clients.workers;
+        let millis = Duration::from_millis;
         // A permit is contended only if a third worker waits while the second acquires it.
         let demand = self.cell.resolve().map(|cell| cell.workload.demand());
         let least = most.min(if matches!(demand, Ok(Demand::Permits(_))) { 3 } else { 2 });

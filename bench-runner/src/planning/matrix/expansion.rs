@@ -62,7 +62,8 @@ pub fn expand(
     errors: &mut Vec<ValidationError>,
 ) -> Matrix {
     let mut fit = Fit::new(scenario);
-    let (names, behaviours) = (axis_labels(scenario), scenario.behaviours());
+    let names = axis_labels(scenario);
+    let behaviours = scenario.behaviours();
     let mut matrix = Matrix::default();
     for (s, row) in pairs.iter().enumerate() {
         for (w, pair) in row.iter().enumerate() {
@@ -77,7 +78,8 @@ pub fn expand(
                     let labels = [&names.0[s], &names.1[w], &names.2[l]].map(String::as_str);
                     let [strategy, workload, load] = labels;
                     let behaviour = behaviours[c].value;
-                    let (caller, guard) = (behaviour.name(), point.guard.name());
+                    let caller = behaviour.name();
+                    let guard = point.guard.name();
                     let id = cell_id(&[strategy, workload, load, caller, guard, &names.3[f]]);
                     let point = Point { id, ..point };
                     let misfit = misfit(scenario, pair, (&point, &scenario.faults[f]))

@@ -27,7 +27,8 @@ pub fn needs(entry: &Entry, wanted: &Wanted) -> Result<Vec<BackendKind>, Validat
         return Ok(vec![home.value]);
     }
     let needed: Vec<&str> = entry.backends().iter().map(|kind| kind.backend_name()).collect();
-    let (name, needed) = (entry.name, needed.join(", "));
+    let name = entry.name;
+    let needed = needed.join(", ");
     Err(if entry.backends().contains(&BackendKind::RedisQuorum) {
         let problem = if in_cluster {
             format!(

@@ -221,7 +221,9 @@ pub(super) fn lease_too_short(
     if entry.role != Role::Lock || lock.renewed || lock.lease > work {
         return None;
     }
-    let (is_shorter, lease, work) = (lock.lease < work, show(lock.lease), show(work));
+    let is_shorter = lock.lease < work;
+    let lease = show(lock.lease);
+    let work = show(work);
     Some(if is_shorter {
         text!("plan-lease-shorter", lease, work, workload)
     } else {

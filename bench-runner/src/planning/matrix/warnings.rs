@@ -12,7 +12,8 @@ use crate::scenario::syntax::values::show;
 
 pub(crate) fn warnings_of(plan: &Plan, cell: &Cell) -> Vec<String> {
     let Ok(cell) = cell.resolve() else { return Vec::new() };
-    let (name, window) = (cell.entry.name, plan.measure_of(&cell));
+    let name = cell.entry.name;
+    let window = plan.measure_of(&cell);
     let mut warnings: Vec<String> = digits::warnings(&cell.saved.strategy.options).collect();
     if let Some(what) =
         lease_too_short(cell.entry, cell.lock, cell.workload.work(), &cell.head.workload)

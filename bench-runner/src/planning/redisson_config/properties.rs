@@ -68,7 +68,8 @@ fn is_comment(line: &str) -> bool {
 
 /// The documents of a `.properties` file, which Spring separates with `#---`.
 pub(super) fn documents(text: &str) -> Vec<Vec<Property>> {
-    let (mut documents, mut current) = (Vec::new(), Vec::new());
+    let mut documents = Vec::new();
+    let mut current = Vec::new();
     let mut lines = text.lines().map(str::trim_start).zip(1..);
     while let Some((first, line)) = lines.next() {
         if ["#---", "!---"].contains(&first.trim_end()) {
@@ -77,7 +78,9 @@ pub(super) fn documents(text: &str) -> Vec<Vec<Property>> {
         if first.is_empty() || is_comment(first) {
             continue;
         }
-        let (mut entry, mut value_line, mut last) = (first.to_owned(), line, first);
+        let mut entry = first.to_owned();
+        let mut value_line = line;
+        let mut last = first;
         while (last.len() - last.trim_end_matches('\\').len()) % 2 == 1 {
             entry.pop();
             value_line += usize::from(value_line == line && split(&entry).1.is_empty());
@@ -99,7 +102,8 @@ fn split(entry: &str) -> (&str, &str) {
 }
 
 fn unescape(value: &str) -> String {
-    let (mut units, mut signs) = (Vec::new(), value.chars());
+    let mut units = Vec::new();
+    let mut signs = value.chars();
     while let Some(sign) = signs.next() {
         let plain = match (sign == '\\').then(|| signs.next()).flatten() {
             Some('u') => {

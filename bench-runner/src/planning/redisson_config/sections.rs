@@ -61,7 +61,8 @@ pub(super) fn section(root: &Node, text: &str) -> Result<Option<Section>, Proble
     let Shape::Map(pairs) = &root.shape else { return Ok(None) };
     let mut found = None;
     for pair in pairs.iter().filter(|pair| !pair.value.is_empty()) {
-        let (key, line) = (&pair.key, line_at(text, pair.place.start));
+        let key = &pair.key;
+        let line = line_at(text, pair.place.start);
         let has_keys = matches!(pair.value.shape, Shape::Map(_));
         let Some((name, needs)) = SECTIONS.into_iter().find(|(name, _)| name == key) else {
             // Redisson names its other objects in camel case.

@@ -120,7 +120,8 @@ fn shape(plan: &Plan, mut cell: ResolvedCell, target: Option<f64>) -> Shape {
         (1..=WORKERS_MAX).rev().find(|all| allowed(at(rate), all.div_ceil(clients.instances)))
     });
     let unlimited = allowed(CLOSED, clients.workers);
-    let (keys, workers) = (cell.workload.keys(clients.total()), clients.total());
+    let keys = cell.workload.keys(clients.total());
+    let workers = clients.total();
     // Start at a third of the throughput that the keys would allow if each operation held its lock
     // for the work time plus one millisecond.
     let guess = f64::from(keys.min(workers)) / (cell.workload.work().as_secs_f64() + 1e-3) / 3.0;

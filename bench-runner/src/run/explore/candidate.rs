@@ -75,8 +75,9 @@ impl Candidate {
             "hold" | "work" => format!("{name}: {hold}ms"),
             _ => format!("{name}: {value}"),
         });
-        let (name, options, measure) =
-            (&workload.name, options.join(", "), self.end() + lease + TAIL);
+        let name = &workload.name;
+        let options = options.join(", ");
+        let measure = self.end() + lease + TAIL;
         let lease =
             if renewed { format!("{{ renewed: {lease}ms }}") } else { format!("{lease}ms") };
         format!(

@@ -78,7 +78,8 @@ impl<'a> Generator<'a> {
     /// An injection that follows those of `before`, or begins during the last one.
     fn injection(&mut self, choice: &Choice, before: &Candidate) -> Injection {
         let Choice { entry, .. } = choice;
-        let (lease, end) = (before.lease, before.end());
+        let lease = before.lease;
+        let end = before.end();
         let at = match before.injections.last() {
             None => START,
             Some(last) if self.random.random_bool(0.3) => self.random.random_range(last.at..=end),

@@ -49,8 +49,8 @@ pub(super) async fn run(audit: &mut Trials<'_>, ledger: &mut Ledger<'_>) -> Resu
         let end = Moment::now() + share.mul_f64((plan.cells.len() - index) as f64);
         let space =
             Space::new(cell, &text, index, Some(Path::new(&target)).filter(|it| it.is_dir()))?;
-        let (mut runner, mut search) =
-            (Runner::start(audit, &space, index, end).await?, Search::default());
+        let mut runner = Runner::start(audit, &space, index, end).await?;
+        let mut search = Search::default();
         let mut run = async |it: &Candidate, trial, label: &str| runner.run(it, trial, label).await;
         let explored = Box::pin(search.explore(&space, (seed, share), &mut run)).await;
         runner.end().await;
@@ -83,7 +83,8 @@ fn finding(
     directory: &RunDirectory,
     allow_exec: bool,
 ) -> Result<Finding, Failure> {
-    let (mut messages, mut command) = (Vec::new(), None);
+    let mut messages = Vec::new();
+    let mut command = None;
     let here = std::env::current_dir().unwrap_or_default();
     let folder = directory.path().strip_prefix(here).unwrap_or(directory.path());
     for defect in search.defects() {
@@ -117,7 +118,8 @@ fn finding(
 
 fn cause(defect: &Defect) -> Message {
     let Defect { symptom, schedule, injections, candidate, .. } = defect;
-    let (metric, kept) = (symptom.metric(), &candidate.injections);
+    let metric = symptom.metric();
+    let kept = &candidate.injections;
     if kept.is_empty() {
         return Code::ExploreWithoutFault.with([metric]);
     }
@@ -128,7 +130,8 @@ fn cause(defect: &Defect) -> Message {
 
 fn scenario(space: &Space, defect: &Defect, seed: u64) -> String {
     let Defect { symptom, schedule, candidate, runs, failed, .. } = defect;
-    let (lock, metric) = (plain(space.cell.head.strategy_label()), symptom.metric());
+    let lock = plain(space.cell.head.strategy_label());
+    let metric = symptom.metric();
     let masked =
         if space.is_masked() { "# First restore the credentials that *** hides.\n" } else { "" };
     format!(

@@ -66,7 +66,8 @@ impl Search {
         (seed, time): (u64, Duration),
         run: &mut impl Run,
     ) -> Result<(), Failure> {
-        let (mut generator, deadline) = (Generator::new(space, seed), Moment::now() + time);
+        let mut generator = Generator::new(space, seed);
+        let deadline = Moment::now() + time;
         while self.schedules == 0 || Moment::now() < deadline {
             let candidate = generator.draw();
             let result =
@@ -120,8 +121,10 @@ impl Search {
         failing: &Candidate,
         run: &mut impl Run,
     ) -> Result<(), Failure> {
-        let (schedule, injections) = (self.schedules, failing.injections.len());
-        let (candidate, label) = (failing.clone(), text!("explore-confirming", count = schedule));
+        let schedule = self.schedules;
+        let injections = failing.injections.len();
+        let candidate = failing.clone();
+        let label = text!("explore-confirming", count = schedule);
         let defect = Defect { symptom, schedule, injections, candidate, runs: 0, failed: 0 };
         for _ in (0..CONFIRMATIONS).filter(|_| symptom.is_timed()) {
             if !defect.is_in(failing, 1, &label, run).await? {
@@ -140,7 +143,8 @@ impl Search {
 impl Defect {
     /// Finds the smallest schedule that shows the defect, and measures how often it does.
     async fn reduce(&mut self, run: &mut impl Run) -> Result<(), Failure> {
-        let (failing, deadline) = (self.candidate.clone(), Moment::now() + REDUCTION);
+        let failing = self.candidate.clone();
+        let deadline = Moment::now() + REDUCTION;
         let label = text!("explore-reducing", count = self.schedule);
         for candidate in smaller(&failing).take_while(|_| Moment::now() < deadline) {
             if self.is_in(&candidate, 1, &label, run).await? {

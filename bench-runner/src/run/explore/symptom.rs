@@ -80,7 +80,8 @@ impl Symptom {
     }
 
     pub(super) fn is_in(self, result: &TrialResult) -> bool {
-        let (metrics, mut findings) = (&result.figures, result.findings.iter());
+        let metrics = &result.figures;
+        let mut findings = result.findings.iter();
         let own = |it: &&Finding| Some(it.kind) == self.kind();
         match self {
             Self::DoubleGrant => {

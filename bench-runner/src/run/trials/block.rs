@@ -84,7 +84,9 @@ impl Trials<'_> {
                 .unique(),
         );
         let mut random = Xoshiro256PlusPlus::seed_from_u64(first.seed);
-        let (began, mut left, mut slice) = (Moment::now(), first.measure, None);
+        let began = Moment::now();
+        let mut left = first.measure;
+        let mut slice = None;
         while !left.is_zero() {
             loads.shuffle(&mut random);
             for load in &mut loads {

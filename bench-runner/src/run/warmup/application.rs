@@ -33,7 +33,8 @@ pub(crate) async fn prepare(
     plan: &Plan,
     job: &TrialSpec,
 ) -> Result<Vec<String>, Failure> {
-    let (cell, applications) = (&*job.cell, &mut context.testbed.applications);
+    let cell = &*job.cell;
+    let applications = &mut context.testbed.applications;
     context.display.counts_requests = cell.application().is_some();
     let is_sale = cell.application().is_some_and(|(_, workload)| workload.terms.stock().is_some());
     let needs_timing =
@@ -99,7 +100,8 @@ async fn warm(
         return Ok(None);
     }
     let round = job.warm_up_round(ROUND)?;
-    let (deadline, count) = (Moment::now() + plan.server_warmup, plan.server_warmup.as_secs());
+    let deadline = Moment::now() + plan.server_warmup;
+    let count = plan.server_warmup.as_secs();
     let label = context.display.relabel(text!("app-progress-warming", count));
     let mut is_warm = false;
     while !is_warm && Moment::now() < deadline && context.signals.exit().is_none() {

@@ -25,7 +25,8 @@ pub(crate) async fn round(
     clients: Clients,
     length: Duration,
 ) -> Result<u64> {
-    let (mut instances, mut callers) = (Vec::new(), Vec::new());
+    let mut instances = Vec::new();
+    let mut callers = Vec::new();
     for number in 0..clients.instances {
         let setup = InstanceSetup {
             endpoints: endpoints.clone(),
@@ -47,7 +48,8 @@ pub(crate) async fn round(
         }
         instances.push(instance);
     }
-    let (end, mut workers) = (Moment::now() + length, JoinSet::new());
+    let end = Moment::now() + length;
+    let mut workers = JoinSet::new();
     for (client, key) in callers {
         workers.spawn_local(work(client, key, end));
     }

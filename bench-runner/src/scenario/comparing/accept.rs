@@ -14,7 +14,8 @@ pub(super) const KEY: &str = "accept";
 
 /// The schema of one item.
 pub(crate) fn schema() -> Value {
-    let (ids, text) = (json!({ "enum": ids() }), json!({ "type": "string" }));
+    let ids = json!({ "enum": ids() });
+    let text = json!({ "type": "string" });
     let up_to = json!({ "enum": Consequence::ALL.map(Consequence::name) });
     let long = json!({ "property": ids, "reason": text, "up-to": up_to, "strategy": text });
     let short = json!({ "type": "object", "propertyNames": ids, "additionalProperties": text });
@@ -52,8 +53,8 @@ fn long(item: &Node, errors: &mut Vec<ValidationError>) -> Option<Acceptance> {
         ValidationError::at(item.place, "an accepted finding needs a `property`")
             .remedy("add its id, as in `property: lease.ends`")
     });
-    let (reason, limits) =
-        (fields.take("reason"), Consequence::ALL.map(|limit| (limit.name(), limit)));
+    let reason = fields.take("reason");
+    let limits = Consequence::ALL.map(|limit| (limit.name(), limit));
     let up_to = fields.take("up-to").and_then(|node| choice("up-to", &limits, node, errors));
     let strategy =
         fields.take("strategy").and_then(|node| scalar("strategy", "a string", node, errors));

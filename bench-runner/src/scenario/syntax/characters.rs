@@ -61,9 +61,13 @@ fn suspicious_characters(text: &str) -> Vec<ValidationError> {
     if text.len() > yaml::MAX_BYTES {
         return Vec::new();
     }
-    let (mut found, mut offset, mut depth) = (Vec::new(), 0, 0_u32);
+    let mut found = Vec::new();
+    let mut offset = 0;
+    let mut depth = 0_u32;
     for line in secrets::covered(text).split_inclusive('\n') {
-        let (mut quote, mut before, mut first) = (None, ' ', None);
+        let mut quote = None;
+        let mut before = ' ';
+        let mut first = None;
         let mut is_escaped = false;
         for (at, sign) in line.char_indices().take_while(|_| !line.starts_with("name: ")) {
             let place = Place { start: offset + at, end: offset + at + sign.len_utf8() };

@@ -97,8 +97,8 @@ impl Source {
             let piece: String = shown.chars().skip(from).take(count).collect();
             printable(&piece).chars().count().max(count)
         };
-        let (indent, length) =
-            (width(0, column - 1 - skipped), width(column - 1 - skipped, length));
+        let indent = width(0, column - 1 - skipped);
+        let length = width(column - 1 - skipped, length);
         let gutter = line.to_string().len();
         push(
             text,

@@ -40,7 +40,8 @@ pub(crate) fn rate(text: &str) -> Option<String> {
         .or_else(|| text.split_once(" per "))
         .or_else(|| Some((strip(text, &["rps", "qps", "tps"])?, "sec")))
         .or_else(|| Some((strip(text, &["rpm"])?, "minute")))?;
-    let (count, unit) = (count.trim(), unit.trim());
+    let count = count.trim();
+    let unit = unit.trim();
     let short = match &*unit.to_lowercase() {
         "s" | "sec" | "second" | "秒" => "s",
         "m" | "min" | "minute" | "分钟" => "m",

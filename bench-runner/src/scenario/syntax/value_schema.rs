@@ -103,8 +103,8 @@ pub fn replicated() -> Value {
 
 /// A Redis Cluster.
 pub fn cluster() -> Value {
-    let (seeds, mut external) =
-        (json!({ "anyOf": [url(), { "type": "array", "items": url() }] }), address());
+    let seeds = json!({ "anyOf": [url(), { "type": "array", "items": url() }] });
+    let mut external = address();
     external["properties"]["address"] = seeds.clone();
     json!({ "anyOf": [
         { "const": "managed" },

@@ -106,7 +106,8 @@ pub(crate) fn complete(text: &str) -> Option<Node> {
 /// Parses all documents of another program's file, and returns those that are not empty. Tags are
 /// ignored, repeated keys are kept, and keys that are not words are dropped.
 pub(crate) fn documents(text: &str) -> Result<Vec<Node>, ValidationError> {
-    let (mut errors, mut all) = (Vec::new(), Vec::new());
+    let mut errors = Vec::new();
+    let mut all = Vec::new();
     let mut builder = Builder::new(text, &mut errors, Dialect::Foreign)?;
     loop {
         match builder.next()? {

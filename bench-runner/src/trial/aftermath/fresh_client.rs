@@ -96,11 +96,13 @@ impl Visit<'_> {
 
     /// Reads the objects of each of `keys`.
     async fn look(&mut self, keys: &[u32]) -> Result<Vec<Attempt>> {
-        let (strategy, prefix) = (&*self.cell.strategy, format!("{}:", self.prefix));
+        let strategy = &*self.cell.strategy;
+        let prefix = format!("{}:", self.prefix);
         let locks = Locks::new(strategy, self.prefix, keys);
         let left =
             self.testbed.list_leftovers(&self.cell.needs, locks.objects(), Duration::ZERO).await;
-        let (mut attempts, mut owners) = (BTreeMap::new(), HashMap::new());
+        let mut attempts = BTreeMap::new();
+        let mut owners = HashMap::new();
         for &key in keys {
             let names = strategy.objects(&format!("{prefix}{key}"));
             let names = names.iter().map(|it| it.replace(&prefix, "")).collect_vec();

@@ -43,7 +43,8 @@ pub(super) async fn save(
         // This comes first, because `read` waits until a hold that the server keeps has expired.
         if let Some(mut evidence) = fresh_client::untried(&job.cell) {
             let mut signals = context.signals.clone();
-            let (cell, prefix) = (&*job.cell, &*names.lock_prefix);
+            let cell = &*job.cell;
+            let prefix = &*names.lock_prefix;
             let visit = Visit { testbed: context.testbed, cell, prefix, keys };
             let attempts = tokio::select! {
                 biased;

@@ -65,7 +65,8 @@ impl<'a> Countdown<'a> {
             has_ended: self.ended.is_some(),
             ..Standing::default()
         };
-        let (all, now) = (agents.standing(own), Moment::now());
+        let all = agents.standing(own);
+        let now = Moment::now();
         if self.ended.is_some() || now >= self.window.end {
             return self.ended;
         }

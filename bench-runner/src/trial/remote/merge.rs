@@ -25,9 +25,11 @@ pub(super) fn merge(
     placement: &Placement,
 ) {
     let Loaded { watched, exceeded, ends, driver, driver_cpu_us, digests, .. } = loaded;
-    let (all, harm) = (&mut watched.host, &mut watched.harm);
-    let (mut injections, mut stalls, mut drivers) =
-        (BTreeMap::<_, Vec<_>>::new(), Vec::new(), Vec::new());
+    let all = &mut watched.host;
+    let harm = &mut watched.harm;
+    let mut injections = BTreeMap::<_, Vec<_>>::new();
+    let mut stalls = Vec::new();
+    let mut drivers = Vec::new();
     for (index, (mut host, report)) in (0..).zip(hosts) {
         host.lost = report.as_ref().err().map(|error| format!("{error:#}"));
         let named = |text: String| text!("host-says", name = host.name, what = text);

@@ -54,7 +54,8 @@ pub(super) async fn run(
     fleet: &Fleet,
     logs: &Path,
 ) -> Result<Loaded, Failure> {
-    let (job, folder) = (load.job, load.folder);
+    let job = load.job;
+    let folder = load.folder;
     let hosts = fleet.hosts.iter().take(load.assignments.len()).enumerate();
     let own =
         |index| load.assignments.iter().skip(index).step_by(fleet.hosts.len()).cloned().collect();
@@ -70,9 +71,11 @@ pub(super) async fn run(
     let timetable = timing::starting_at(job, schedule_start(&mut shares));
     let window = (timetable.window_start, timetable.window_end);
     let probe = load.visitor.map(|visitor| visitor.probe(window)).transpose()?;
-    let (relay, links) = (Relay::default(), shares.iter().map(|it| it.link).collect_vec());
-    let (running, mut signals, mut no_agents) =
-        (Cell::new(count), view.signals.clone(), Agents::none().with_relay(relay.clone()));
+    let relay = Relay::default();
+    let links = shares.iter().map(|it| it.link).collect_vec();
+    let running = Cell::new(count);
+    let mut signals = view.signals.clone();
+    let mut no_agents = Agents::none().with_relay(relay.clone());
     let stop = || fleet.hosts.iter().for_each(HostLink::stop);
     let reports = join_all(shares.iter().map(async |share| {
         let report = share.link.order::<TrialReport>(Command::Run(share.facts.start)).await;
@@ -134,7 +137,8 @@ async fn prepare(
     (shares, count): (&[Share<'_>], u32),
     logs: &Path,
 ) -> Result<(), Failure> {
-    let (cell, mut site) = (&load.job.cell.saved, fleet.site.clone());
+    let cell = &load.job.cell.saved;
+    let mut site = fleet.site.clone();
     // Only a resource store that no cell uses can be managed, and hosts cannot reach it.
     let external =
         view.testbed.backends().filter(|it| it.infos().values().all(|info| !info.managed));
@@ -221,7 +225,8 @@ impl<'a> Share<'a> {
         self.link.order::<()>(Command::Upload(prefix.clone())).await?;
         let _turn = downloads.acquire().await?;
         for name in self.assignments.iter().flat_map(Assignment::histories) {
-            let (object, path) = (format!("{prefix}/{name}"), folder.join(&name));
+            let object = format!("{prefix}/{name}");
+            let path = folder.join(&name);
             let copied = self
                 .link
                 .unless_lost(Box::pin(bucket::download(&fleet.broker, &object, &path)))

@@ -99,7 +99,8 @@ impl SlicedLoad {
     async fn turn(&mut self, context: &mut TrialContext<'_>, lead_in: Duration, length: Duration) {
         self.clocks.resume();
         let resumed = Moment::now();
-        let (start, end) = (resumed + lead_in, resumed + lead_in + length);
+        let start = resumed + lead_in;
+        let end = resumed + lead_in + length;
         self.take(context, Step::Run { start: start.0, end: end.0 }, end + drain(&self.job)).await;
         // With think time, the last operation can end before the slice does.
         self.wait(context, end, Agents::ended).await;

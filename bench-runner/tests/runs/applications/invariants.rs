@@ -99,7 +99,9 @@ fn requests_that_never_overlap_are_unknown() {
 fn the_probe_rejects_an_invariant_that_fails_without_a_race_or_cannot_fail() {
     let server = MySqlServer::start(&[]);
     let of = |query| mix(&["spend"], query);
-    let (mut rich, mut empty, mut unmatched) = (of(OVERDRAWN), of(OVERDRAWN), of(OVERDRAWN));
+    let mut rich = of(OVERDRAWN);
+    let mut empty = of(OVERDRAWN);
+    let mut unmatched = of(OVERDRAWN);
     rich["per-item"] = 2.into();
     empty["each-item"] = "INSERT INTO goods VALUES ({{item}}, 0)".into();
     unmatched["requests"]["spend"]["refused"] = Value::Null;

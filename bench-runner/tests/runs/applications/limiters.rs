@@ -40,10 +40,8 @@ fn options(scenario: &mut Value) -> &mut Value {
 /// Asserts that the limiter of `scenario` has a defect in `property`, with this `cause`.
 #[track_caller]
 fn assert_found(scenario: &Value, property: &str, cause: &str) {
-    let (bench, request) = (
-        Bench::new(&scenario.to_string()),
-        &scenario["workloads"][0]["http-rate-limit"]["request"],
-    );
+    let bench = Bench::new(&scenario.to_string());
+    let request = &scenario["workloads"][0]["http-rate-limit"]["request"];
     exits(&bench, &["audit", "--only", property], 1);
     assert_defect(
         &bench,

@@ -175,7 +175,9 @@ pub(super) struct Instance {
 impl Instance {
     /// It uses HTTPS if there is a folder of `certificates`.
     pub(super) fn start(redis: &str, certificates: Option<&Path>) -> Self {
-        let ([python, arguments @ ..], port, home) = (command(), free_port(), Bench::new(""));
+        let [python, arguments @ ..] = command();
+        let port = free_port();
+        let home = Bench::new("");
         let files = certificates
             .into_iter()
             .flat_map(|it| ["server.crt", "server.key"].map(|name| it.join(name)));

@@ -12,8 +12,8 @@ use crate::support::Bench;
 #[test]
 fn names_and_numbers_reach_the_backends_and_not_the_real_address() {
     let real = TcpListener::bind("127.0.0.1:0").unwrap();
-    let (port, mut scenario) =
-        (real.local_addr().unwrap().port(), scenario(Some("mysql"), &["locked"]));
+    let port = real.local_addr().unwrap().port();
+    let mut scenario = scenario(Some("mysql"), &["locked"]);
     app(&mut scenario)["env"] = json!({ "REDIS_URL": format!("redis://127.0.0.1:{port}"), "DATABASE_URL": "mysql://shop@db.invalid:1/mall" });
     app(&mut scenario)["redirect"] =
         json!({ format!("localhost:{port}"): "redis", "db.invalid:1": "mysql" });

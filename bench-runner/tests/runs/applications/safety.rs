@@ -68,7 +68,8 @@ fn tokens_are_sent_and_never_shown_and_odd_users_stay_text() {
 
 #[test]
 fn running_instances_are_reached_over_https_within_their_ceiling() {
-    let (redis, certificates) = (RedisServer::start(&[]), certificates());
+    let redis = RedisServer::start(&[]);
+    let certificates = certificates();
     let instances = [(); 2].map(|()| Instance::start(&redis.url(), Some(certificates.path())));
     let mut scenario = scenario(None, &["script"]);
     scenario["strategies"][0]["app"] = json!({
@@ -147,8 +148,8 @@ fn requests_that_a_ceiling_keeps_apart_prove_nothing() {
 #[test]
 fn one_url_is_tested_with_a_note_on_what_it_hides() {
     let redis = RedisServer::start(&[]);
-    let (instance, mut scenario) =
-        (Instance::start(&redis.url(), None), scenario(None, &["script"]));
+    let instance = Instance::start(&redis.url(), None);
+    let mut scenario = scenario(None, &["script"]);
     *super::app(&mut scenario) = json!({ "urls": [instance.url] });
     scenario["backends"] = json!({ "redis": { "address": redis.url(), "disposable": true } });
     assert_has(

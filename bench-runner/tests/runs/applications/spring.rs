@@ -12,7 +12,8 @@ mod slow {
     /// Audits the scenario in this `folder` of the example.
     fn audited(folder: &str) -> Bench {
         test_servers::reserve_jvm_slot();
-        let (bench, target) = (Bench::new(""), format!("{EXAMPLE}/{folder}"));
+        let bench = Bench::new("");
+        let target = format!("{EXAMPLE}/{folder}");
         let ended = bench
             .command(&["audit", &target, "--allow-exec"])
             .ends_within(30 * test_servers::PATIENCE);

@@ -10,7 +10,8 @@ use crate::support::lists::{exactly, non_empty};
 use crate::support::{Bench, Running, files};
 
 fn start(bench: &Bench, seconds: u64, seed: u64) -> Running {
-    let (time, seed) = (format!("{seconds}s"), seed.to_string());
+    let time = format!("{seconds}s");
+    let seed = seed.to_string();
     let only = ["audit", "scenario.yaml", "--only", "explore.faults"];
     bench.command(&[&only[..], &["--explore", &time, "--seed", &seed]].concat())
 }

@@ -22,7 +22,8 @@ fn assert_ended(ended: &Ended, code: i32, shown: &str) {
 
 #[test]
 fn an_accepted_finding_passes_and_stays_visible() {
-    let (bench, accept) = (Bench::new(""), json!({ "lease.ends": "a margin of <1s>" }));
+    let bench = Bench::new("");
+    let accept = json!({ "lease.ends": "a margin of <1s>" });
     assert_ended(&audit(&bench, "margin", &accept, &[]), 0, "accepted: a margin of <1s>");
     let found = finding(&bench, "lease.ends");
     assert_eq!([&found["result"], &found["consequence"]], ["defect", "blocked"]);
@@ -40,7 +41,8 @@ fn an_accepted_finding_passes_and_stays_visible() {
 
 #[test]
 fn a_threshold_and_the_limit_of_an_acceptance_compare_consequences() {
-    let (bench, none) = (Bench::new(""), json!([]));
+    let bench = Bench::new("");
+    let none = json!([]);
     assert_ended(&audit(&bench, "margin", &none, &["--fail-on", "unsafe"]), 0, "below --fail-on");
     let mild = json!([{ "property": "lease.ends", "reason": "known", "up-to": "contract" }]);
     assert_ended(
@@ -52,7 +54,9 @@ fn a_threshold_and_the_limit_of_an_acceptance_compare_consequences() {
 
 #[test]
 fn a_baseline_excuses_only_its_own_findings() {
-    let (bench, none, against) = (Bench::new(""), json!([]), ["--baseline", "known/latest"]);
+    let bench = Bench::new("");
+    let none = json!([]);
+    let against = ["--baseline", "known/latest"];
     assert_ended(&audit(&bench, "margin", &none, &["--out", "known"]), 1, "blocked");
     assert_ended(&audit(&bench, "margin", &none, &against), 0, "known from the baseline");
     let compare = |format| {

@@ -79,7 +79,8 @@ mod slow {
             workloads,
             "clients: { instances: 2, workers: 8 }",
         ]);
-        let (path, library) = (bench.folder.path().join("slow-redis"), library(&bench, SLOW_CPU));
+        let path = bench.folder.path().join("slow-redis");
+        let library = library(&bench, SLOW_CPU);
         fs::write(&path, format!("#!/bin/sh\nLD_PRELOAD={library} exec redis-server \"$@\"\n"))
             .unwrap();
         fs::set_permissions(path, fs::Permissions::from_mode(0o755)).unwrap();

@@ -115,7 +115,8 @@ slo: { response: 200ms }",
             "gates: []",
         ]));
         let (found, report) = size(&bench, &["--target", "20/s", "--probe", "500ms"]);
-        let (target, hold) = (&found["target"], &found["target"]["shorter_hold"]);
+        let target = &found["target"];
+        let hold = &found["target"]["shorter_hold"];
         assert!(target["keys"].is_null() && target["verified"] == false, "{target}");
         assert!(hold["verified"] == true && hold["work_us"].as_f64() < Some(55e3), "{target}");
         assert!(non_empty(found["probes"].as_array().unwrap()).iter().all(|it| it["keys"] == 1));

@@ -15,7 +15,8 @@ fn clients(instances: u32, workers: u32) -> String {
 
 /// The first error of an agent that opens ten instances with one worker each, without a preflight.
 pub(super) fn error_of_agent(strategy: &str, kind: BackendKind, address: &str) -> String {
-    let (mut endpoints, address) = (Endpoints::default(), ServerAddress::new(address));
+    let mut endpoints = Endpoints::default();
+    let address = ServerAddress::new(address);
     if kind == BackendKind::Redis {
         endpoints.redis = Some(address);
     } else {

@@ -54,10 +54,8 @@ fn a_huge_reply_is_rejected_within_a_memory_cap() {
 
 #[tokio::test]
 async fn lock_connection_rejects_a_huge_reply() {
-    let (address, long) = (
-        ServerAddress::new(format!("redis://{}", flood(b"$1073741824\r\n"))),
-        std::time::Duration::from_secs(30),
-    );
+    let address = ServerAddress::new(format!("redis://{}", flood(b"$1073741824\r\n")));
+    let long = std::time::Duration::from_secs(30);
     let error = RedisLink::open(
         &address,
         Transport { nodelay: true, response_timeout: long, connect_timeout: long },

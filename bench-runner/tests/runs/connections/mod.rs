@@ -24,8 +24,8 @@ use crate::support::{Bench, Ended, files, lockbench};
 const PASSWORD: &str = "hush/a+b=#?@:%41,密";
 
 fn bench(strategies: &str, backends: &str, more: &[&str]) -> Bench {
-    let (strategies, backends) =
-        (format!("strategies: [{strategies}]"), format!("backends: {{ {backends} }}"));
+    let strategies = format!("strategies: [{strategies}]");
+    let backends = format!("backends: {{ {backends} }}");
     Bench::new(&scenario(
         &[&[&strategies, &backends, "lock: { lease: 5s, acquire-timeout: 3s }"], more].concat(),
     ))
@@ -67,7 +67,8 @@ fn diagnosed(bench: &Bench, code: i32, cause: &str) {
 }
 
 fn etcd(scheme: &str, flags: &str) -> test_servers::Daemon {
-    let (peer, url) = (test_servers::free_port(), format!("{scheme}://127.0.0.1:PORT"));
+    let peer = test_servers::free_port();
+    let url = format!("{scheme}://127.0.0.1:PORT");
     test_servers::Daemon::start(
         &format!(
             "etcd --listen-peer-urls=http://127.0.0.1:{peer} --listen-client-urls={url} --advertise-client-urls={url} {flags}"

@@ -98,7 +98,8 @@ fn an_unusable_server_is_diagnosed() {
 #[test]
 fn tls_is_verified_and_a_client_certificate_is_sent() {
     let files = certificates();
-    let (server, folder) = (MySqlServer::with_tls(files.path()), files.path().display());
+    let server = MySqlServer::with_tls(files.path());
+    let folder = files.path().display();
     server.ask("CREATE USER secure REQUIRE X509; GRANT ALL ON shop.* TO secure");
     let url = format!("mysql://secure@localhost:{}/shop", server.port());
     let ca = format!("ca: {folder}/ca.crt");

@@ -30,11 +30,10 @@ fn mysql_uses_tls_as_another_client_would() {
     let files = certificates();
     let server = MySqlServer::with_tls(files.path());
     server.ask("CREATE USER secure REQUIRE SSL; GRANT ALL ON shop.* TO secure");
-    let (host, ca) = (format!("127.0.0.1:{}", server.port()), files.path().join("ca.crt"));
-    let (mysql, mariadb) = (
-        format!("jdbc:mysql://{host}/shop?user=secure"),
-        format!("jdbc:mariadb://{host}/shop?user=secure"),
-    );
+    let host = format!("127.0.0.1:{}", server.port());
+    let ca = files.path().join("ca.crt");
+    let mysql = format!("jdbc:mysql://{host}/shop?user=secure");
+    let mariadb = format!("jdbc:mariadb://{host}/shop?user=secure");
     for (address, code, cause) in [
         (format!("{mysql}&useSSL=false"), 3, "sslmode"),
         (format!("{mysql}&useSSL=true&requireSSL=true"), 0, "ok"),
@@ -51,7 +50,8 @@ fn mysql_uses_tls_as_another_client_would() {
 #[test]
 fn postgres_logs_in_and_uses_the_schema_of_a_jdbc_url() {
     let server = PostgresServer::start_with_password(PASSWORD);
-    let (port, password) = (server.port(), encode(PASSWORD));
+    let port = server.port();
+    let password = encode(PASSWORD);
     // A table can be created only in the schema that the address names.
     server.ask(&format!("postgres?password={password}"), "CREATE SCHEMA shop; DROP SCHEMA public");
     let at = |address: &str| bench("postgres-row-lock", &format!("postgres: '{address}'"), &[]);

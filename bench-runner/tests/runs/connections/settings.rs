@@ -170,7 +170,8 @@ fn postgres_sessions_neutralise_what_they_can() {
     let mut applied = of_postgres(&server);
     applied.retain(|setting| is_neutralised(setting));
     reconfigure(&server, &applied);
-    let (url, locks) = (server.url("postgres"), format!("{POOLED_LOCKS}, postgres-advisory-lock"));
+    let url = server.url("postgres");
+    let locks = format!("{POOLED_LOCKS}, postgres-advisory-lock");
     works(&sale(&url, &locks));
     waits_outlast_the_limits(&url, &locks, &applied);
 

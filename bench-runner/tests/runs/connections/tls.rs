@@ -11,12 +11,11 @@ use crate::runs::redis::transport::certificates;
 
 /// The certificate is for 127.0.0.1 and locks.test, but not for localhost.
 fn mutual(files: &Path, strategy: &str, kind: &str, address: &str) {
-    let (files, address) = (files.display(), address.replace("127.0.0.1", "localhost"));
-    let (ca, own, name) = (
-        format!("ca: {files}/ca.crt"),
-        format!("cert: {files}/server.crt, key: {files}/server.key"),
-        "server-name: locks.test",
-    );
+    let files = files.display();
+    let address = address.replace("127.0.0.1", "localhost");
+    let ca = format!("ca: {files}/ca.crt");
+    let own = format!("cert: {files}/server.crt, key: {files}/server.key");
+    let name = "server-name: locks.test";
     let with = |tls: &[&str]| {
         bench(
             strategy,

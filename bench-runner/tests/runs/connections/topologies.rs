@@ -37,8 +37,8 @@ fn fails_over_and_cleans(
     servers: &[RedisServer],
     operator: impl FnOnce(),
 ) {
-    let (strategy, promoted) =
-        (format!("redis-lua: {{ backend: {kind} }}"), servers.last().unwrap());
+    let strategy = format!("redis-lua: {{ backend: {kind} }}");
+    let promoted = servers.last().unwrap();
     let start = |bench: &Bench| {
         eventually("the replica is empty", || promoted.keys().is_empty());
         let running = bench.start(lockbench().env("PW", PASSWORD), &[]);
@@ -91,7 +91,8 @@ fn sentinel_with_its_own_password_fails_over_and_is_cleaned() {
             servers[0].port()
         ),
     );
-    let (kind, url) = ("redis-replicated", format!("redis://127.0.0.1:{}", sentinel.port));
+    let kind = "redis-replicated";
+    let url = format!("redis://127.0.0.1:{}", sentinel.port);
     let [down, up] = [free_port(), sentinel.port]
         .map(|port| format!("'redis://watch:${{PW}}@127.0.0.1:{port}'"));
     let backend = format!("{kind}: {{ sentinels: [{down}, {up}], master: shop, {LOGIN} }}");

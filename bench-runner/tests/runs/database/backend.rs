@@ -19,7 +19,8 @@ fn managed_server_is_started_warmed_measured_and_stopped() {
     let bench =
         bench(&["strategies: [mysql-get-lock, mysql-row-lock, mysql-lease-table, control-flock]"]);
     assert_eq!(bench.run(&["--server-warmup", "1m"]).ends().code, Some(0));
-    let (run, cells) = (bench.run_json(), bench.cells(4));
+    let run = bench.run_json();
+    let cells = bench.cells(4);
     let environment = &run["environment"];
     assert_eq!(environment["servers"]["mysql-1"]["managed"], true);
     assert_eq!(environment["server_warmup"]["mysql"]["rounds"].as_array().unwrap().len(), 3);

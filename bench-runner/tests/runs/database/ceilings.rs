@@ -38,7 +38,9 @@ async fn counted(address: &ServerAddress, meter: &Meter) -> u64 {
 
 #[tokio::test]
 async fn our_clients_count_statements_with_and_without_tls() {
-    let (files, mysql, plain) = (certificates(), MySqlServer::start(&[]), PostgresServer::start());
+    let files = certificates();
+    let mysql = MySqlServer::start(&[]);
+    let plain = PostgresServer::start();
     let encrypted = PostgresServer::behind_tls(files.path());
     let tls = format!(
         "{}?sslmode=verify-ca&sslrootcert={1}/ca.crt&sslcert={1}/server.crt&sslkey={1}/server.key",
@@ -53,7 +55,8 @@ async fn our_clients_count_statements_with_and_without_tls() {
 
 #[tokio::test]
 async fn the_proxy_of_drivers_counts_statements() {
-    let (mysql, postgres) = (MySqlServer::start(&[]), PostgresServer::start());
+    let mysql = MySqlServer::start(&[]);
+    let postgres = PostgresServer::start();
     for url in [mysql.url(), postgres.url("postgres")] {
         let (address, meter) = metered(&url);
         let proxy = CountingProxy::start(&address, 10).unwrap();
@@ -63,7 +66,8 @@ async fn the_proxy_of_drivers_counts_statements() {
 
 #[tokio::test]
 async fn the_estimate_covers_the_statements_of_each_lock() {
-    let (mysql, postgres) = (MySqlServer::start(&[]), PostgresServer::start());
+    let mysql = MySqlServer::start(&[]);
+    let postgres = PostgresServer::start();
     for (strategy, url) in [
         ("mysql-row-lock", mysql.url()),
         ("mysql-get-lock", mysql.url()),
@@ -79,17 +83,20 @@ async fn the_estimate_covers_the_statements_of_each_lock() {
             "clients: { instances: 1, workers: 1 }",
         ]);
         let plan = Plan::from_scenario(&Scenario::parse("s.yaml", &text, &|_| None)).unwrap();
-        let (cell, (address, meter)) = (&plan.cells[0], metered(&url));
+        let cell = &plan.cells[0];
+        let (address, meter) = metered(&url);
         let services = [(cell.needs[0], address)].into();
         let endpoints = Endpoints { services, ..Endpoints::default() };
         let setup = InstanceSetup { endpoints, identity: "one".into(), workers: 1, seed: 0 };
         let lock = (strategies::catalog::find(strategy).unwrap().build)(&cell.strategy.options);
         let second_operation = async {
             let instance = lock.unwrap().open(&setup, Rc::new(Silent)).await.unwrap();
-            let (mut client, mut before) = (instance.client(0).await.unwrap(), 0);
+            let mut client = instance.client(0).await.unwrap();
+            let mut before = 0;
             // The first creates the table.
             for key in ["lockbench:run:0:1:lock:0", "lockbench:run:0:1:lock:1"] {
-                let (patience, lease) = (Duration::from_secs(10), cell.lock.policy());
+                let patience = Duration::from_secs(10);
+                let lease = cell.lock.policy();
                 let mode = Mode::Exclusive;
                 let request = AcquireRequest { key: key.into(), mode, patience, lease };
                 before = meter.sent();

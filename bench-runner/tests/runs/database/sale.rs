@@ -100,14 +100,16 @@ fn totals_match_the_tables(store: &str, url: &str, ask: impl Fn(&str) -> Vec<Str
         "strategies: [control-none]",
         "measure: 3s",
     ]);
-    let (running, mut orders) = (bench.run(&[]), Vec::new());
+    let running = bench.run(&[]);
+    let mut orders = Vec::new();
     eventually("the tables exist", || {
         orders = ask(
             "SELECT table_name FROM information_schema.tables WHERE table_name LIKE 'lockbench%orders'",
         );
         !orders.is_empty()
     });
-    let (orders, stock) = (&orders[0], orders[0].replace("orders", "stock"));
+    let orders = &orders[0];
+    let stock = orders.replace("orders", "stock");
     // A transaction that has read the tables delays their removal.
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
     let reader = SqlSession::new(&ServerAddress::new(url), RESPONSE_TIMEOUT).unwrap();

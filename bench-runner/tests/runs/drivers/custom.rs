@@ -105,7 +105,8 @@ fn an_extra_round_trip_fails_against_a_baseline_from_another_machine() {
     let own = "workloads: [lock-only: { pick: own, hold: 1ms }]";
     scenario(own, "gates: []");
     cells(&bench, 0);
-    let (mut base, folder) = (bench.run_json(), bench.folder.path());
+    let mut base = bench.run_json();
+    let folder = bench.folder.path();
     *base.pointer_mut("/environment/cpu_model").unwrap() = "another processor".into();
     fs::create_dir(folder.join("base")).unwrap();
     fs::copy(bench.latest().join("plan.json"), folder.join("base/plan.json")).unwrap();

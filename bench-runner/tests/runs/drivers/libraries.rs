@@ -147,10 +147,8 @@ fn a_lock_on_the_wrong_backend_is_rejected() {
 
 #[test]
 fn a_redisson_configuration_keeps_its_settings_but_not_its_server() {
-    let (configured, target) = (
-        RedisServer::start(&[]),
-        RedisServer::start(&["--user", "team", "on", ">hunter2", "~*", "&*", "+@all"]),
-    );
+    let configured = RedisServer::start(&[]);
+    let target = RedisServer::start(&["--user", "team", "on", ">hunter2", "~*", "&*", "+@all"]);
     let backends =
         format!("backends: {{ redis: {{ address: '{}' }} }}", target.url_as("team:hunter2"));
     let bench = cached(&scenario(&[

@@ -75,7 +75,8 @@ fn pull_request(bench: &Bench, code: i32) -> bool {
 fn only_the_regression_fails(bench: &Bench) {
     wire(bench);
     assert!(pull_request(bench, 0));
-    let (old, new) = ("        return redis.", "        redis.hasKey(key);\n        return redis.");
+    let old = "        return redis.";
+    let new = "        redis.hasKey(key);\n        return redis.";
     edit(&bench.folder.path().join(STORE), old, new);
     assert!(!pull_request(bench, 1));
     let run = bench.run_json();
@@ -142,7 +143,8 @@ mod slow {
     #[test]
     fn a_driver_passes_only_with_a_lock_from_its_checkout() {
         let bench = project("locks");
-        let (top, pom) = (bench.folder.path(), bench.folder.path().join("locks/pom.xml"));
+        let top = bench.folder.path();
+        let pom = bench.folder.path().join("locks/pom.xml");
         edit(&pom, "com.google.code.gson", "org.slf4j");
         edit(&pom, ">gson<", ">slf4j-api<");
         let scenario = format!("{DRIVER}/pull-request.yaml");

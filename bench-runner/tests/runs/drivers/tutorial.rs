@@ -14,7 +14,8 @@ fn constant_words(line: &str) -> String {
 #[test]
 fn each_step_prints_what_the_tutorial_shows() {
     let blocks = include_str!("../../../../docs/tutorial.md").split("```").skip(1).step_by(2);
-    let (bench, mut steps) = (Bench::new(""), 0);
+    let bench = Bench::new("");
+    let mut steps = 0;
     for (commands, shown) in blocks.tuples() {
         let commands = commands.strip_prefix("sh\n").expect("commands come first");
         let shown = shown.strip_prefix("text\n").expect("their output follows");

@@ -43,7 +43,8 @@ fn repository() -> Bench {
 #[test]
 fn the_base_is_checked_out_for_the_run_and_identical_code_is_named() {
     let bench = repository();
-    let (base, identical) = (bench.folder.path().join("base"), "loaded identical code");
+    let base = bench.folder.path().join("base");
+    let identical = "loaded identical code";
     // What a killed run leaves behind.
     git(&bench, "worktree add --quiet --detach base");
     fs::write(bench.folder.path().join(".git/worktrees/base/lockbench"), "").unwrap();

@@ -93,8 +93,8 @@ fn latency_also_applies_to_the_resource_store() {
 
 #[test]
 fn external_servers_are_also_reached_through_proxies() {
-    let (redis, witness) =
-        (RedisServer::start(&["--requirepass", "hush"]), RedisServer::start(&[]));
+    let redis = RedisServer::start(&["--requirepass", "hush"]);
+    let witness = RedisServer::start(&[]);
     let run = measured(&format!(
         "network: {{ rtt: 20ms }}\nbackends:\n  redis: {}\n  witness: {}\n",
         redis.url_as(":hush"),

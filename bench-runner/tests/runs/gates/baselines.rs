@@ -95,7 +95,8 @@ fn an_undecided_rule_gets_trials_until_its_budget_ends() {
     let bench = Bench::new(&format!("{text}budget: 0s\nstrict: true"));
     bench.run(&[]).ends();
     let run = bench.run_json();
-    let (before, cell) = (trials(&run)[1], run["cells"][1]["id"].as_str().unwrap());
+    let before = trials(&run)[1];
+    let cell = run["cells"][1]["id"].as_str().unwrap();
     for (trial, rate) in [("1", 1e8), ("2", 1e-2)] {
         let path = bench.latest().join("cells").join(cell).join(trial).join("result.json");
         let mut result: Value = serde_json::from_slice(&fs::read(&path).unwrap()).unwrap();

@@ -119,7 +119,8 @@ fn resumed_run_is_reported() {
 #[test]
 fn gate_rejects_the_plan_of_another_run() {
     let rule = |rule: &str| Bench::new(&format!("{SCENARIO}gates: [ {rule} ]\n"));
-    let (strict, lax) = (rule("throughput >= 1000000000"), rule("throughput >= 0/s"));
+    let strict = rule("throughput >= 1000000000");
+    let lax = rule("throughput >= 0/s");
     let code = |bench: &Bench| bench.run(&["--quiet"]).ends().code;
     assert_eq!((code(&strict), code(&lax)), (Some(1), Some(0)));
     fs::copy(lax.latest().join("plan.json"), strict.latest().join("plan.json")).unwrap();

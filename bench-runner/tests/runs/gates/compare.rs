@@ -89,7 +89,8 @@ fn regressions_are_detected_and_incomparable_runs_are_rejected() {
     );
 
     // The repeated run equals itself, and three values are too few to show a change point.
-    let (this, that) = (at(&run), at(&other));
+    let this = at(&run);
+    let that = at(&other);
     let series = [this.as_str(), &this, &that];
     let trend = bench.command(&[&["trend", "throughput"], &series[..]].concat()).ends();
     assert_eq!(trend.code, Some(0), "{trend:?}");
@@ -165,7 +166,8 @@ fn a_filtered_run_starts_only_its_servers_and_compares_with_the_whole() {
             run["environment"]["servers"].as_object().unwrap().keys().cloned().collect::<Vec<_>>(),
         )
     };
-    let ((whole, all), (part, some)) = (servers(&[]), servers(&["--only", "redis-lua.*"]));
+    let (whole, all) = servers(&[]);
+    let (part, some) = servers(&["--only", "redis-lua.*"]);
     assert!(all.contains(&"redis-quorum-1".to_owned()), "{all:?}");
     assert_eq!(some, ["redis", "witness"]);
     let compared =

@@ -47,8 +47,8 @@ fn client_and_network_faults_are_injected_once_and_confirmed() {
   - flush-scripts: { at: 200ms }";
     let lines = [faults, "measure: 2s", "lock: { lease: 2s, acquire-timeout: 500ms }", "gates: []"];
     for cell in exactly(6, rig.cells(&lines)) {
-        let (all, due) =
-            (injections(&rig.bench, &cell), if cell["fault"] == "kill-client" { 2 } else { 1 });
+        let all = injections(&rig.bench, &cell);
+        let due = if cell["fault"] == "kill-client" { 2 } else { 1 };
         assert_eq!((all.len() as u64, proved(&cell).0), (due, due), "{all:?}");
         assert_eq!(overlaps_within_lease(&cell), 0);
     }

@@ -29,11 +29,14 @@ fn assert_valid(cell: &Value) {
 fn assert_recomputed(rig: &Rig, cell: &Value) {
     let folder = rig.bench.latest().join("cells").join(cell["id"].as_str().unwrap()).join("1");
     let facts: TrialFacts = serde_json::from_value(json(&folder.join("trial.json"))).unwrap();
-    let (mut responses, mut all) = (Latencies::new(), 0);
+    let mut responses = Latencies::new();
+    let mut all = 0;
     for (host, seconds) in facts.host.remote.iter().zip([0.0, 1.0, 86_400.0]) {
         let window = host.start..host.start + facts.window_end - facts.window_start;
         let names = host.agents.iter().flat_map(|agent| &facts.agents[*agent as usize].histories);
-        let (mut open, mut operations, mut acquisitions) = (HashMap::new(), 0, 0);
+        let mut open = HashMap::new();
+        let mut operations = 0;
+        let mut acquisitions = 0;
         for event in names.flat_map(|name| HistoryReader::open(&folder.join(name)).unwrap()) {
             let [due, acquired, released] = open.entry(event.op).or_insert([0; 3]);
             match event.kind {
@@ -195,8 +198,9 @@ fn every_workload_passes_its_controls_across_two_hosts() {
 #[test]
 fn every_backend_is_reached_directly_and_through_links() {
     let rig = Rig::loopback(3);
-    let (etcd, mut zookeeper, quorum) =
-        (EtcdCluster::start(1), ZooKeeperEnsemble::single(), RedisServer::start_several(3));
+    let etcd = EtcdCluster::start(1);
+    let mut zookeeper = ZooKeeperEnsemble::single();
+    let quorum = RedisServer::start_several(3);
     let quorum: Vec<_> = quorum.iter().map(RedisServer::url).collect();
     let more = format!(
         "etcd: {}\n  zookeeper: 127.0.0.1:{}\n  postgres: {}\n  redis-quorum: {quorum:?}",
@@ -215,7 +219,8 @@ fn every_backend_is_reached_directly_and_through_links() {
 
 #[test]
 fn a_sql_resource_needs_no_witness() {
-    let (rig, server) = (Rig::loopback(2), PostgresServer::start());
+    let rig = Rig::loopback(2);
+    let server = PostgresServer::start();
     let cells = rig.cells(&[
         "strategies: [postgres-advisory-lock]",
         "workloads: [seckill: { store: postgres, stock: 5 }]",
@@ -268,7 +273,8 @@ fn the_controller_deletes_only_the_keys_that_its_hosts_used() {
 
 #[test]
 fn hosts_send_requests_to_a_running_application() {
-    let (rig, redis) = (Rig::loopback(2), RedisServer::start(&[]));
+    let rig = Rig::loopback(2);
+    let redis = RedisServer::start(&[]);
     let instances = [(); 2].map(|()| Instance::start(&redis.url(), None));
     let cells = rig.cells(&[
         &format!("strategies: [app: {{ urls: {:?} }}]", instances.each_ref().map(|it| &it.url)),

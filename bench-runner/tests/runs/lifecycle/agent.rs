@@ -148,7 +148,9 @@ fn prepare(assignment: &Assignment) {
 
 /// The numbers of started and finished operations in the histories of `directory`, and the count of each outcome.
 fn read(directory: &Path) -> (u64, u64, [u64; 6]) {
-    let (mut starts, mut ends, mut outcomes) = (0, 0, [0; 6]);
+    let mut starts = 0;
+    let mut ends = 0;
+    let mut outcomes = [0; 6];
     for instance in 0..2 {
         let path = directory.join(format!("history-{instance}.lbh"));
         let reader = HistoryReader::open(&path).expect("a readable history");
@@ -185,7 +187,8 @@ fn twenty() -> Load {
 
 #[test]
 fn closed_loop_load_is_generated_and_recorded() {
-    let (redis, folder) = (with_password(), tempfile::tempdir().expect("a folder"));
+    let redis = with_password();
+    let folder = tempfile::tempdir().expect("a folder");
     let assignment = Assignment { measure_ns: 120 * SECOND, ..assignment(&redis, folder.path()) };
     prepare(&assignment);
     let mut agent = Agent::start(&assignment);
@@ -214,7 +217,8 @@ fn closed_loop_load_is_generated_and_recorded() {
 
 #[test]
 fn wake_ups_are_counted_by_cause() {
-    let (redis, folder) = (with_password(), tempfile::tempdir().expect("a folder"));
+    let redis = with_password();
+    let folder = tempfile::tempdir().expect("a folder");
     let assignment = Assignment {
         strategy: "redisson-lock".into(),
         workload: "lock-only".into(),
@@ -231,7 +235,8 @@ fn wake_ups_are_counted_by_cause() {
 
 #[test]
 fn every_scheduled_operation_is_accounted_for() {
-    let (redis, folder) = (with_password(), tempfile::tempdir().expect("a folder"));
+    let redis = with_password();
+    let folder = tempfile::tempdir().expect("a folder");
     let assignment = Assignment {
         strategy: "control-in-process".into(),
         workload: "lock-only".into(),
@@ -252,7 +257,8 @@ fn every_scheduled_operation_is_accounted_for() {
 
 #[test]
 fn unserved_operations_are_cancelled_and_recorded() {
-    let (redis, folder) = (with_password(), tempfile::tempdir().expect("a folder"));
+    let redis = with_password();
+    let folder = tempfile::tempdir().expect("a folder");
     let assignment = Assignment {
         strategy: "control-in-process".into(),
         workload: "lock-only".into(),
@@ -272,7 +278,8 @@ fn unserved_operations_are_cancelled_and_recorded() {
 
 #[test]
 fn retry_pause_does_not_block_the_worker() {
-    let (redis, folder) = (with_password(), tempfile::tempdir().expect("a folder"));
+    let redis = with_password();
+    let folder = tempfile::tempdir().expect("a folder");
     test_servers::ask::<()>(&redis.url_as(":canary"), &["SET", "t:lock:0", "a stranger"]);
     let usual = assignment(&redis, folder.path());
     let assignment = Assignment {
@@ -299,7 +306,8 @@ fn retry_pause_does_not_block_the_worker() {
 
 #[test]
 fn duplicate_submission_stores_one_order() {
-    let (redis, folder) = (with_password(), tempfile::tempdir().expect("a folder"));
+    let redis = with_password();
+    let folder = tempfile::tempdir().expect("a folder");
     let usual = assignment(&redis, folder.path());
     let assignment = Assignment {
         strategy: "control-in-process".into(),
@@ -323,7 +331,8 @@ fn duplicate_submission_stores_one_order() {
 
 #[test]
 fn a_killed_agent_leaves_a_readable_history() {
-    let (redis, folder) = (with_password(), tempfile::tempdir().expect("a folder"));
+    let redis = with_password();
+    let folder = tempfile::tempdir().expect("a folder");
     let assignment = Assignment { measure_ns: 60 * SECOND, ..assignment(&redis, folder.path()) };
     prepare(&assignment);
     let mut agent = Agent::start(&assignment);
@@ -343,7 +352,8 @@ fn a_killed_agent_leaves_a_readable_history() {
 
 #[test]
 fn agent_exits_within_two_seconds_after_stdin_closes() {
-    let (redis, folder) = (with_password(), tempfile::tempdir().expect("a folder"));
+    let redis = with_password();
+    let folder = tempfile::tempdir().expect("a folder");
     let assignment = Assignment { measure_ns: 3_600 * SECOND, ..assignment(&redis, folder.path()) };
     let mut agent = Agent::at_work(&assignment);
     drop(agent.child.stdin.take());
@@ -357,7 +367,8 @@ fn agent_exits_within_two_seconds_after_stdin_closes() {
 
 #[test]
 fn stop_order_lets_running_operations_finish() {
-    let (redis, folder) = (with_password(), tempfile::tempdir().expect("a folder"));
+    let redis = with_password();
+    let folder = tempfile::tempdir().expect("a folder");
     let assignment = Assignment { measure_ns: 60 * SECOND, ..assignment(&redis, folder.path()) };
     let mut agent = Agent::at_work(&assignment);
     agent.order(&Order::Stop);

@@ -34,7 +34,8 @@ const FEW_BYTES: u64 = 200_000;
 
 #[test]
 fn redis_clean_up_touches_only_used_keys() {
-    let (servers, cluster) = (RedisServer::start_several(4), ClusteredRedis::start());
+    let servers = RedisServer::start_several(4);
+    let cluster = ClusteredRedis::start();
     let urls: Vec<String> = servers.iter().map(|it| format!("'{}'", it.url())).collect();
     let backends = format!(
         "backends: {{ redis: {}, redis-quorum: [{}], redis-cluster: {{ address: '{}' }} }}",
@@ -57,7 +58,8 @@ fn redis_clean_up_touches_only_used_keys() {
 
 #[test]
 fn clean_up_of_other_backends_touches_only_used_keys() {
-    let (zookeeper, etcd) = (ZooKeeperEnsemble::single(), EtcdCluster::start(1));
+    let zookeeper = ZooKeeperEnsemble::single();
+    let etcd = EtcdCluster::start(1);
     let postgres = PostgresServer::start();
     let backends = format!(
         "backends: {{ zookeeper: 'zookeeper://{}', etcd: '{}', postgres: '{}' }}",
@@ -78,7 +80,8 @@ fn clean_up_of_other_backends_touches_only_used_keys() {
 
 #[test]
 fn resources_and_permits_exist_only_for_the_keys_that_were_used() {
-    let (redis, witness) = (RedisServer::start(&[]), RedisServer::start(&[]));
+    let redis = RedisServer::start(&[]);
+    let witness = RedisServer::start(&[]);
     let workloads = "workloads: [seckill: { items: 100000 }, serial-number: { series: 100000 }, transfer: { accounts: 100000 }, \
         order-states: { orders: 100000 }, scheduled-job: { jobs: 100000 }, read-mostly: { documents: 100000 }, \
         cache-rebuild: { keys: 100000 }, rate-limit: { users: 100000 }]";
@@ -142,7 +145,8 @@ fn endless(redis: &RedisServer, witness: &RedisServer) -> Bench {
 
 /// Kills the controller, and with it the agents, in the middle of the load.
 fn kill(bench: &Bench, redis: &RedisServer, arguments: &[&str]) {
-    let (old, running) = (redis.keys(), bench.run(arguments));
+    let old = redis.keys();
+    let running = bench.run(arguments);
     eventually("keys are written", || {
         let now = redis.keys();
         now.len() > 20 && now != old && !running.agents().is_empty()
@@ -157,7 +161,8 @@ fn kill(bench: &Bench, redis: &RedisServer, arguments: &[&str]) {
 
 #[test]
 fn clean_finds_the_used_keys_after_sigkill_and_all_keys_without_a_history() {
-    let (redis, witness) = (RedisServer::start(&[]), RedisServer::start(&[]));
+    let redis = RedisServer::start(&[]);
+    let witness = RedisServer::start(&[]);
     let bench = endless(&redis, &witness);
     for lost in [false, true] {
         kill(&bench, &redis, &[]);
@@ -176,7 +181,8 @@ fn clean_finds_the_used_keys_after_sigkill_and_all_keys_without_a_history() {
 
 #[test]
 fn resumed_then_interrupted_trial_deletes_the_keys_of_both_attempts() {
-    let (redis, witness) = (RedisServer::start(&[]), RedisServer::start(&[]));
+    let redis = RedisServer::start(&[]);
+    let witness = RedisServer::start(&[]);
     let bench = endless(&redis, &witness);
     kill(&bench, &redis, &[]);
     redis.forget_calls();
@@ -189,7 +195,8 @@ fn resumed_then_interrupted_trial_deletes_the_keys_of_both_attempts() {
 
 #[test]
 fn keys_left_on_an_unresponsive_server_are_reported_and_cleaned_later() {
-    let (redis, witness) = (RedisServer::start(&[]), RedisServer::start(&[]));
+    let redis = RedisServer::start(&[]);
+    let witness = RedisServer::start(&[]);
     let bench = endless(&redis, &witness);
     let running = bench.run(&[]);
     eventually("keys are written", || redis.keys().len() > 20);
@@ -206,7 +213,8 @@ fn keys_left_on_an_unresponsive_server_are_reported_and_cleaned_later() {
 
 #[test]
 fn clean_deletes_the_key_of_a_killed_preflight() {
-    let (redis, witness) = (RedisServer::start(&[]), RedisServer::start(&[]));
+    let redis = RedisServer::start(&[]);
+    let witness = RedisServer::start(&[]);
     let bench = endless(&redis, &witness);
     witness.ask::<()>(&["CLIENT", "PAUSE", "600000", "WRITE"]);
     let running = bench.run(&[]);
@@ -225,7 +233,8 @@ fn clean_deletes_the_key_of_a_killed_preflight() {
 
 #[test]
 fn a_capacity_search_on_a_full_disk_stops_and_leaves_no_key() {
-    let (redis, witness) = (RedisServer::start(&[]), RedisServer::start(&[]));
+    let redis = RedisServer::start(&[]);
+    let witness = RedisServer::start(&[]);
     let bench = Bench::new(&scenario(&[
         "strategies: [redis-lua-fenced]",
         "workloads: [serial-number: { series: 1000 }]",

@@ -71,7 +71,8 @@ fn outcome(cell: &Value, name: &str) -> u64 {
 
 /// The events of the first trial of the only cell.
 fn events(bench: &Bench) -> Vec<Event> {
-    let (run, id) = (bench.latest(), cell(bench)["id"].as_str().unwrap().to_owned());
+    let run = bench.latest();
+    let id = cell(bench)["id"].as_str().unwrap().to_owned();
     let events = bench.command(&["history", run.to_str().unwrap(), &id]).ends().stdout;
     events.lines().map(|line| serde_json::from_str(line).unwrap()).collect()
 }
@@ -113,7 +114,8 @@ fn killed_server_gives_a_partial_run_without_a_busy_loop() {
 #[test]
 fn every_worker_reconnects_to_a_restarted_server() {
     let server = RedisServer::start(&[]);
-    let (port, url) = (server.port(), server.url());
+    let port = server.port();
+    let url = server.url();
     let bench = Bench::new(&scenario(&url, "8s").replace("keys: 2", "pick: own"));
     let running = bench.run(&[]);
     under_load(&server, &running);

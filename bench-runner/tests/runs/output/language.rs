@@ -98,7 +98,8 @@ fn english_lines(text: &str) -> Vec<&str> {
 
 #[test]
 fn the_help_of_every_command_is_in_chinese() {
-    let (bench, mut pending) = (Bench::new(""), vec![String::new()]);
+    let bench = Bench::new("");
+    let mut pending = vec![String::new()];
     let name = Regex::new(r"(?m)^  ([a-z]+)  ").unwrap();
     let mut seen = 0;
     while let Some(command) = pending.pop() {

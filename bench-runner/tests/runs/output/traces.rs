@@ -9,7 +9,8 @@ pub(in crate::runs) fn first(bench: &Bench, kind: &str) -> [String; 2] {
     let id = cell["id"].as_str().unwrap();
     let place = &cell["violations"][kind]["places"][0];
     assert!(place.is_object(), "no {kind}: {cell}");
-    let (trial, number) = (place["trial"].to_string(), place["violation"].to_string());
+    let trial = place["trial"].to_string();
+    let number = place["violation"].to_string();
     let command = ["history", "runs/latest", id, "--trial", &trial, "--violation", &number];
     [&[][..], &["--svg", "-"]].map(|flags| bench.command(&[&command, flags].concat()).ends().stdout)
 }

@@ -202,7 +202,8 @@ fn a_kind_that_this_build_does_not_know_is_shown_but_not_checked() {
     fs::write(trial.join("result.json"), result.to_string()).unwrap();
     let shown =
         |which| bench.command(&["history", "runs/latest", CELL, "--violation", which]).ends();
-    let (list, trace) = (shown("list").stdout, shown("1").stdout);
+    let list = shown("list").stdout;
+    let trace = shown("1").stdout;
     assert!(
         list.contains("--violation 1   later-kind: ") && !list.contains("not counted"),
         "{list}"

@@ -41,7 +41,8 @@ const LADDER: &str =
 
 #[test]
 fn printed_acl_is_sufficient_and_minimal() {
-    let (redis, witness) = (RedisServer::start(&[]), RedisServer::start(&[]));
+    let redis = RedisServer::start(&[]);
+    let witness = RedisServer::start(&[]);
     let as_bench = |server: &RedisServer| server.url_as("bench:secret");
     let text = scenario(&as_bench(&redis), &as_bench(&witness), LADDER, "1m");
     let bench = Bench::new(&(text + "operations: 60\n"));
@@ -95,7 +96,8 @@ fn acl_suffices_for_pub_sub_locks() {
 }
 
 fn assert_acl_suffices(family: &str) {
-    let (redis, witness) = (RedisServer::start(&[]), RedisServer::start(&[]));
+    let redis = RedisServer::start(&[]);
+    let witness = RedisServer::start(&[]);
     let as_bench = |server: &RedisServer| server.url_as("bench:secret");
     let bench = Bench::new(&scenario(&as_bench(&redis), &as_bench(&witness), family, "1s"));
     let printed = bench.command(&["plan", "scenario.yaml", "--acl"]).ends();
@@ -174,7 +176,8 @@ fn acl_suffices_and_is_minimal_for_every_workload() {
     let mut wrong = Vec::new();
     let uses_resource = |name: &str| !["lock-only", "reentrant"].contains(&name);
     for entry in workloads::catalog::WORKLOADS.iter().filter(|entry| uses_resource(entry.name)) {
-        let (redis, witness) = (RedisServer::start(&[]), RedisServer::start(&[]));
+        let redis = RedisServer::start(&[]);
+        let witness = RedisServer::start(&[]);
         let [lock, resource] = [&redis, &witness].map(|server| server.url_as("bench:secret"));
         let bench = Bench::new(&guarded(&lock, &resource, entry.name));
         let printed = bench.command(&["plan", "scenario.yaml", "--acl"]).ends();
@@ -207,7 +210,8 @@ fn server_without_admin_commands_is_measured_with_warnings() {
     for command in ["CONFIG", "MONITOR", "CLIENT", "INFO", "SLOWLOG", "DEBUG"] {
         without.extend(["--rename-command", command, ""]);
     }
-    let (redis, witness) = (RedisServer::start(&without), RedisServer::start(&without));
+    let redis = RedisServer::start(&without);
+    let witness = RedisServer::start(&without);
     let bench = Bench::new(&scenario(&redis.url(), &witness.url(), "[redis-lua]", "200ms"));
     let ended = bench.run(&[]).ends();
     assert_eq!(ended.code, Some(0), "{ended:?}");
@@ -231,10 +235,13 @@ fn disabled_command_is_named() {
 
 #[test]
 fn concurrent_runs_are_isolated_and_both_warn_about_sharing() {
-    let (redis, witness) = (RedisServer::start(&[]), RedisServer::start(&[]));
+    let redis = RedisServer::start(&[]);
+    let witness = RedisServer::start(&[]);
     let text = scenario(&redis.url(), &witness.url(), "[redis-lua]", "1500ms");
-    let (one, other) = (Bench::new(&text), Bench::new(&text));
-    let (running, beside) = (one.run(&[]), other.run(&[]));
+    let one = Bench::new(&text);
+    let other = Bench::new(&text);
+    let running = one.run(&[]);
+    let beside = other.run(&[]);
     for (bench, ended) in [(&one, running.ends()), (&other, beside.ends())] {
         assert_eq!(ended.code, Some(0), "{ended:?}");
         let run = bench.run_json();
@@ -252,7 +259,8 @@ fn concurrent_runs_are_isolated_and_both_warn_about_sharing() {
 
 #[test]
 fn single_run_does_not_warn_about_sharing() {
-    let (redis, witness) = (RedisServer::start(&[]), RedisServer::start(&[]));
+    let redis = RedisServer::start(&[]);
+    let witness = RedisServer::start(&[]);
     let bench = Bench::new(&scenario(&redis.url(), &witness.url(), "[redis-lua]", "200ms"));
     assert_eq!(bench.run(&[]).ends().code, Some(0));
     let warnings = bench.run_json()["warnings"].to_string();
@@ -261,7 +269,8 @@ fn single_run_does_not_warn_about_sharing() {
 
 #[test]
 fn leftovers_of_a_killed_run_are_reported_and_cleaned_exactly() {
-    let (redis, witness) = (RedisServer::start(&[]), RedisServer::start(&[]));
+    let redis = RedisServer::start(&[]);
+    let witness = RedisServer::start(&[]);
     let text = scenario(&redis.url(), &witness.url(), "[redis-lua]", "5s")
         .replace("lease: 2s", "lease: 60s")
         .replace("work: 1ms", "work: 20ms")
@@ -308,7 +317,8 @@ fn leftovers_of_a_killed_run_are_reported_and_cleaned_exactly() {
 
 #[test]
 fn clean_without_the_password_suggests_the_scenario_flag() {
-    let (redis, witness) = (RedisServer::start(&[]), RedisServer::start(&[]));
+    let redis = RedisServer::start(&[]);
+    let witness = RedisServer::start(&[]);
     let address = redis.url_as("default:c4nary");
     let text = scenario(&address, &witness.url(), "[redis-lua]", "5s")
         .replace("lease: 2s", "lease: 60s")

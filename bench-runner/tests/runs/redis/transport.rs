@@ -84,7 +84,8 @@ fn run(certificates: &Path, scenario: &str) -> (Bench, Ended) {
 fn servers_behind_tls_are_measured_like_any_other() {
     let certificates = certificates();
     let here = certificates.path();
-    let (redis, witness) = (behind_tls(here), behind_tls(here));
+    let redis = behind_tls(here);
+    let witness = behind_tls(here);
     let backends = format!("redis: rediss://{}, witness: rediss://{}", redis.1, witness.1);
     let (bench, ended) = run(here, &scenario(&backends));
     assert_eq!(ended.code, Some(0), "{ended:?}");
@@ -107,7 +108,8 @@ fn servers_behind_tls_are_measured_like_any_other() {
 
 #[test]
 fn untrusted_certificate_is_rejected_unless_the_address_is_insecure() {
-    let (own, others) = (certificates(), certificates());
+    let own = certificates();
+    let others = certificates();
     let (_server, address) = behind_tls(own.path());
     let (_bench, ended) = run(others.path(), &scenario(&format!("redis: rediss://{address}")));
     assert_eq!(ended.code, Some(3), "{ended:?}");
@@ -123,7 +125,8 @@ fn untrusted_certificate_is_rejected_unless_the_address_is_insecure() {
 
 #[test]
 fn an_ensemble_behind_tls_is_measured_if_this_host_trusts_its_certificate() {
-    let (own, others) = (certificates(), certificates());
+    let own = certificates();
+    let others = certificates();
     let (ensemble, address) = ZooKeeperEnsemble::behind_tls(own.path());
     ensemble.create("/lab");
     let at = |scheme: &str| {

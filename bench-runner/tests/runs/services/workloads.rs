@@ -91,7 +91,8 @@ fn killed(text: &str, only: &str, is_there: &dyn Fn() -> bool) -> Bench {
 
 #[test]
 fn leftovers_of_a_killed_run_are_reported_and_cleaned_exactly() {
-    let (zookeeper, etcd) = (ZooKeeperEnsemble::single(), EtcdCluster::start(1));
+    let zookeeper = ZooKeeperEnsemble::single();
+    let etcd = EtcdCluster::start(1);
     let postgres = PostgresServer::start();
     zookeeper.create("/lockbench:precious");
     etcd.ask(async |client| client.put("lockbench:precious", "mine", None).await);

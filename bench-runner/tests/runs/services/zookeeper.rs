@@ -180,7 +180,8 @@ fn ensemble_without_srvr_is_used_with_a_warning() {
         }
         let mut server = TcpStream::connect(("127.0.0.1", port)).unwrap();
         server.write_all(&word).unwrap();
-        let (mut from, mut to) = (server.try_clone().unwrap(), client.try_clone().unwrap());
+        let mut from = server.try_clone().unwrap();
+        let mut to = client.try_clone().unwrap();
         std::thread::spawn(move || {
             let _ = copy(&mut from, &mut to);
             to.shutdown(Shutdown::Both)

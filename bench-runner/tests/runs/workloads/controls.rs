@@ -30,7 +30,8 @@ fn assert_right(bench: &Bench, controls: usize) {
 
 #[test]
 fn controls_run_under_the_ceiling_of_a_database() {
-    let (mysql, postgres) = (MySqlServer::start(&[]), PostgresServer::start());
+    let mysql = MySqlServer::start(&[]);
+    let postgres = PostgresServer::start();
     for (store, url, ceiling) in [
         ("mysql", mysql.url(), "operations: 200/s, connections: 30"),
         ("postgres", postgres.url("postgres"), "operations: 2000/s, connections: 8"),

@@ -127,7 +127,8 @@ fn a_downloaded_zookeeper_runs_without_logging_requests() {
 
 #[test]
 fn a_jar_with_a_wrong_checksum_is_not_installed() {
-    let (mirror, home) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+    let mirror = tempfile::tempdir().unwrap();
+    let home = tempfile::tempdir().unwrap();
     let script = fs::read_to_string(FETCH).unwrap();
     let jar = mirror
         .path()

@@ -28,7 +28,8 @@ fn retries_and_duplicate_submissions_are_counted() {
     let cell = &bench.run_json()["cells"][0];
     let sale = &cell["sale"];
     let count = |name: &str| sale[name].as_u64().unwrap_or_else(|| panic!("{name}: {sale:#}"));
-    let (retries, doubles) = (count("retries"), count("doubles"));
+    let retries = count("retries");
+    let doubles = count("doubles");
     assert!(retries > 0 && doubles > 0 && count("refused_before_lock") > 0, "{sale:#}");
     let operations = cell["outcomes"].as_object().unwrap().values().filter_map(Value::as_u64);
     assert_eq!(operations.sum::<u64>(), 200 + retries + doubles, "{cell:#}");

@@ -20,7 +20,8 @@ pub(super) fn listing(
     source: &dyn Fn(&str) -> String,
     released: &BTreeSet<String>,
 ) -> BTreeSet<String> {
-    let (mut modules, mut paths) = (Modules::default(), BTreeMap::new());
+    let mut modules = Modules::default();
+    let mut paths = BTreeMap::new();
     for name in crates {
         modules.load(name, source);
     }
@@ -29,7 +30,8 @@ pub(super) fn listing(
     }
     let described: BTreeSet<_> =
         released.iter().filter_map(|line| Some(line.split_once(" is ")?.0)).collect();
-    let (mut names, mut lines) = (BTreeMap::new(), BTreeSet::new());
+    let mut names = BTreeMap::new();
+    let mut lines = BTreeSet::new();
     for (definition, paths) in &paths {
         let name = paths.iter().find(|path| described.contains(path.as_str()));
         let name = name.or(paths.get(definition)).or(paths.first()).unwrap();
@@ -228,7 +230,8 @@ impl Scope<'_> {
                     self.typed(&format!("{subject}::{}", constant.ident), "const", &constant.ty);
                 }
                 ImplItem::Type(associated) => {
-                    let (name, value) = (&associated.ident, self.type_text(&associated.ty));
+                    let name = &associated.ident;
+                    let value = self.type_text(&associated.ty);
                     let implemented = implemented.as_ref().unwrap();
                     self.add(format!("{subject} implements {implemented} with {name} = {value}"));
                 }

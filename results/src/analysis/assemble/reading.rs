@@ -35,9 +35,12 @@ pub(super) fn read(
     (facts, maps): (&TrialFacts, &[ClockMap]),
     mut emit: impl FnMut(Vec<Block>),
 ) -> Corrected {
-    let (mut injections, mut host) = (facts.injections.clone(), facts.host.clone());
-    let (pauses, mut span) = (stopped::any_pause(&injections), (Nanos::MAX, 0));
-    let (mut blocks, mut count) = (Vec::new(), 0);
+    let mut injections = facts.injections.clone();
+    let mut host = facts.host.clone();
+    let pauses = stopped::any_pause(&injections);
+    let mut span = (Nanos::MAX, 0);
+    let mut blocks = Vec::new();
+    let mut count = 0;
     // Always read the next block from the file that is furthest behind. Holds then arrive nearly in
     // time order, which makes sorting them cheap.
     let mut behind: BinaryHeap<_> = (0..sources.len()).map(|file| Reverse((0, file))).collect();

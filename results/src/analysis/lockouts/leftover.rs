@@ -36,7 +36,8 @@ pub(crate) fn next_run(holds: &[Hold], from: usize) -> Option<Range<usize>> {
 pub(crate) fn find(holds: &[Hold]) -> impl Iterator<Item = Lockout<'_>> {
     let runs = std::iter::successors(next_run(holds, 0), |run| next_run(holds, run.end));
     runs.filter_map(|run| {
-        let (first, last) = (&holds[run.start], &holds[run.end - 1]);
+        let first = &holds[run.start];
+        let last = &holds[run.end - 1];
         let proved = holds[run.clone()].iter().any(|hold| hold.has(flags::STILL_HELD));
         let worker = first.op.worker();
         let cause = if proved {

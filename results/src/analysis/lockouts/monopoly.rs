@@ -34,8 +34,11 @@ pub(crate) fn find<'a>(
         let pairs =
             run.windows(2).filter(|pair| skips_queue(history, &pair[0], &pair[1], waits, timeout));
         let skipped: Vec<&[Hold]> = pairs.collect();
-        let (first, last) = (&skipped.first()?[0], &skipped.last()?[1]);
-        let (from, to, worker) = (first.last_seen(), last.start, first.op.worker());
+        let first = &skipped.first()?[0];
+        let last = &skipped.last()?[1];
+        let from = first.last_seen();
+        let to = last.start;
+        let worker = first.op.worker();
         (skipped.len() >= SKIPPED_MIN
             && history.host.running_time(from, to) > SLACK + history.clocks.widest)
             .then(|| {

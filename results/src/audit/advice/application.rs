@@ -86,8 +86,8 @@ pub(super) fn of(finding: &Finding, property: &Property) -> Option<[Pair; 2]> {
     let anomaly = Anomaly::ALL
         .into_iter()
         .find(|anomaly| violation.is_some_and(|name| name == anomaly.name()));
-    let (is_duplicate, is_conditional) =
-        (anomaly == Some(Anomaly::DuplicateOrder), has(Code::DeductsConditionally));
+    let is_duplicate = anomaly == Some(Anomaly::DuplicateOrder);
+    let is_conditional = has(Code::DeductsConditionally);
     let is_invariant = violation.is_some_and(|name| name == BROKEN_INVARIANT);
     if let Some(&(code, cause, fix)) = CAUSES.iter().find(|(code, ..)| has(*code)) {
         let on_jvm = ON_JVM

@@ -21,7 +21,8 @@ pub(crate) struct Advice {
 }
 
 pub(crate) fn of(finding: &Finding) -> Option<Advice> {
-    let (id, evidence) = (&*finding.property, Evidence::of(finding));
+    let id = &*finding.property;
+    let evidence = Evidence::of(finding);
     if let Some(property) = APPLICATION_PROPERTIES.iter().find(|property| property.id == id) {
         let [cause, fix] = application::of(finding, property)?.map(Text);
         return Some(Advice { cause, fix });
@@ -59,7 +60,8 @@ fn origin<'a>(id: &'a str, seen: &Evidence<'_>) -> &'a str {
 
 /// Whether `seen` shows the usual cause of the property `id`, and a lock that lacks its usual fix.
 fn usual_fits(id: &str, seen: &Evidence<'_>) -> bool {
-    let (deletes, expires) = (seen.sent(&["DEL", "UNLINK"]), seen.sent(&["EXPIRE", "PEXPIRE"]));
+    let deletes = seen.sent(&["DEL", "UNLINK"]);
+    let expires = seen.sent(&["EXPIRE", "PEXPIRE"]);
     let reads = seen.sent(&["GET", "GETSET", "EXISTS", "TTL", "PTTL", "HGET", "HEXISTS", "ZCARD"]);
     match id {
         "exclusion.threads" => seen.has(&[Code::OtherThread, Code::OtherInstance]),

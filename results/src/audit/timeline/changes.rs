@@ -43,13 +43,15 @@ pub(crate) fn reply_to(steps: &[Step], index: usize) -> Option<usize> {
 
 /// For each step, whether it is a request that may have changed something.
 pub(crate) fn changes(steps: &[Step]) -> Vec<bool> {
-    let (mut previous, mut has_written) = (HashMap::new(), HashMap::new());
+    let mut previous = HashMap::new();
+    let mut has_written = HashMap::new();
     let is_change = |index: usize| {
         let step = &steps[index];
         if step.kind != Kind::Request || step.is_undecoded() || is_read(step) {
             return false;
         }
-        let (link, reply) = ((&*step.client, &*step.server), reply_to(steps, index));
+        let link = (&*step.client, &*step.server);
+        let reply = reply_to(steps, index);
         let reply = reply.map(|reply| &*steps[reply].text);
         if step.is_one_of(&["COMMIT", "ROLLBACK"]) {
             return has_written.insert(link, false).unwrap_or(true);

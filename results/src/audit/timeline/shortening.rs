@@ -41,7 +41,8 @@ pub fn condensed(mut steps: Vec<Step>) -> Vec<Step> {
     steps.sort_by_key(|step| step.at_us);
     let start = steps.first().map_or(0, |step| step.at_us);
     let steps = without_repetitions(&steps);
-    let (is_kept, mut kept) = (choose(&steps, &weights(&steps), STEPS), Vec::new());
+    let is_kept = choose(&steps, &weights(&steps), STEPS);
+    let mut kept = Vec::new();
     for (is_kept, run) in &steps.into_iter().zip(is_kept).chunk_by(|(_, is_kept)| *is_kept) {
         let run = run.map(|(step, _)| Step { at_us: step.at_us - start, ..step }).collect_vec();
         if is_kept || run.len() == 1 {
@@ -56,7 +57,8 @@ pub fn condensed(mut steps: Vec<Step>) -> Vec<Step> {
 /// The `count` steps that explain the most, or more if more are essential, each with whether it is a change. A
 /// request to several servers is shown once.
 pub(crate) fn essentials(steps: &[Step], count: usize) -> Vec<(Step, bool)> {
-    let (changes, weights) = (changes(steps), weights(steps));
+    let changes = changes(steps);
+    let weights = weights(steps);
     let with_room = |room| {
         let is_kept = choose(steps, &weights, room);
         let is_shown = |index: &usize| {
@@ -121,7 +123,8 @@ fn merged(steps: impl Iterator<Item = (Step, bool)>) -> Vec<(Step, bool)> {
 fn without_repetitions(steps: &[Step]) -> Vec<Step> {
     let shapes =
         steps.iter().map(|step| (shape(step), &step.server)).zip(changes(steps)).collect_vec();
-    let (mut kept, mut index) = (Vec::new(), 0);
+    let mut kept = Vec::new();
+    let mut index = 0;
     while index < steps.len() {
         let rest = &shapes[index..];
         let rounds =
@@ -161,9 +164,11 @@ fn choose(steps: &[Step], weights: &[Weight], count: usize) -> Vec<bool> {
 }
 
 fn weights(steps: &[Step]) -> Vec<Weight> {
-    let (changes, mut seen) = (changes(steps), HashSet::new());
+    let changes = changes(steps);
+    let mut seen = HashSet::new();
     let last = |kind| steps.iter().rposition(|step| step.kind == kind);
-    let (last_return, last_state) = (last(Kind::Return), last(Kind::State));
+    let last_return = last(Kind::Return);
+    let last_state = last(Kind::State);
     let mut weights = Vec::new();
     for (index, step) in steps.iter().enumerate() {
         let is_hit =

@@ -50,8 +50,12 @@ impl Queue {
         random: &mut Xoshiro256PlusPlus,
     ) -> ProbeResult {
         let mut exponential = || -(1.0 - random.random::<f64>()).ln();
-        let (mut now, window) = (-timing.warmup.as_secs_f64(), timing.measure.as_secs_f64());
-        let (mut free, mut offered, mut late, mut quarters) = (now, 0_u64, 0, [(0.0, 0.0); 4]);
+        let mut now = -timing.warmup.as_secs_f64();
+        let window = timing.measure.as_secs_f64();
+        let mut free = now;
+        let mut offered = 0_u64;
+        let mut late = 0;
+        let mut quarters = [(0.0, 0.0); 4];
         loop {
             now += exponential() / spec.rate;
             if now >= window {
@@ -85,7 +89,8 @@ impl Queue {
         let settings = settings(self.slo * 1e6, None);
         let start = (1.0 / (self.hold + 1e-3) / 3.0).floor();
         let shape = Shape { start, max_rate: 1e6, ..Shape::default() };
-        let (mut random, mut seconds) = (Xoshiro256PlusPlus::seed_from_u64(seed), 0.0);
+        let mut random = Xoshiro256PlusPlus::seed_from_u64(seed);
+        let mut seconds = 0.0;
         let found = replay(&workload(&json!({})), &settings, &shape, |trial, spec| {
             let timing = Timing::of(spec, &settings, Duration::from_secs_f64(self.hold));
             seconds += (timing.warmup + timing.measure).as_secs_f64();

@@ -87,7 +87,8 @@ fn measure_request<'a>(
     window: Window<'_>,
     figures: &mut TrialMetrics,
 ) {
-    let (mut counts, mut latencies) = ([0; Outcome::ALL.len()], Latencies::new());
+    let mut counts = [0; Outcome::ALL.len()];
+    let mut latencies = Latencies::new();
     for request in requests {
         counts[request.outcome as usize] += u64::from(window.holds(request.ended));
         let scheduled = request.sent.saturating_sub(u64::from(request.lead_us) * 1_000);

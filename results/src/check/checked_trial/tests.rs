@@ -118,7 +118,8 @@ fn consistency_error(after: Nanos, left: StepOutcome) -> Option<String> {
     let mut writer = writer(folder.path());
     for (worker, begin, others, left) in [(0, 0, 0, left), (1, after, 1, StepOutcome::Ok)] {
         let mut push = |after: Nanos, kind, outcome, arg| {
-            let (at, op) = (BEGIN + (begin + after) * 1_000_000, OpId::new(worker, 0));
+            let at = BEGIN + (begin + after) * 1_000_000;
+            let op = OpId::new(worker, 0);
             writer.push(Event { at, op, key: 0, kind, outcome, flags: 0, arg, seq: 0 });
         };
         push(0, EventKind::AcquireCall, StepOutcome::Ok, 0);

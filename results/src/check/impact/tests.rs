@@ -20,8 +20,8 @@ fn golden(name: &str, edit: impl Fn(&mut TrialFacts)) -> Impact {
 
 /// Like `golden`, but `learned` overrides the time at which the holder learned of its loss.
 fn notified(name: &str, edit: impl Fn(&mut TrialFacts), learned: Option<Nanos>) -> Impact {
-    let (directory, file) =
-        (Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/histories"), format!("{name}.jsonl"));
+    let directory = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/histories");
+    let file = format!("{name}.jsonl");
     let text = std::fs::read_to_string(directory.join(&file)).unwrap();
     let header: Value = serde_json::from_str(text.lines().next().unwrap()).unwrap();
     let mut facts = serde_json::from_value(json!({

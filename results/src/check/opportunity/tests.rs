@@ -12,7 +12,9 @@ fn hold(worker: u32, start: Nanos, end: Nanos) -> Hold {
 
 /// An acquire of key 1 that is denied.
 fn denied(worker: u32, from: Nanos, to: Nanos) -> Wait {
-    let (op, from, to) = (OpId::new(worker, from), from * MS, to * MS);
+    let op = OpId::new(worker, from);
+    let from = from * MS;
+    let to = to * MS;
     Wait { op, key: 1, from, to, flags: 0, perhaps: false, unanswered: false }
 }
 
@@ -94,7 +96,8 @@ fn a_pause_beyond_the_lease_needs_an_acquire_after_the_expiry() {
 
 #[test]
 fn the_lock_of_a_killed_holder_is_tested_by_any_later_acquire() {
-    let (kill, dead) = (on_agent("kill-client", 100, 100), Hold::begun(OpId::new(0, 0), 1, MS));
+    let kill = on_agent("kill-client", 100, 100);
+    let dead = Hold::begun(OpId::new(0, 0), 1, MS);
     assert!(counts(&kill, &[dead, hold(2, 5_000, 5_010)], &[]));
     assert!(counts(&kill, &[dead], &[denied(2, 110, 111)]));
     assert!(counts(&kill, &[hold(0, 50, 99)], &[denied(2, 110, 111)]), "it died while releasing");

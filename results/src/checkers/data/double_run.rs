@@ -29,9 +29,12 @@ impl Checker for DoubleRun {
             tally.add_opportunities(review.ticks);
             for doubled in &review.doubled {
                 tally.violation(1, || {
-                    let (first, again) = (doubled.first, doubled.again);
-                    let (name, count) = (&job.name, first.tick);
-                    let (what, what2) = (Named(first.op), Named(again.op));
+                    let first = doubled.first;
+                    let again = doubled.again;
+                    let name = &job.name;
+                    let count = first.tick;
+                    let what = Named(first.op);
+                    let what2 = Named(again.op);
                     let what = if doubled.overlapping {
                         text!("job-run-concurrently", what_name = name, count, what, what2)
                     } else {

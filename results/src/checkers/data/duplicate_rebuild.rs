@@ -57,8 +57,10 @@ impl Checker for DuplicateRebuild {
 }
 
 fn describe(entry: &CacheEntry, (first, again): (&Rebuild, &Rebuild), kind: Kind) -> String {
-    let (name, count) = (&entry.name, again.epoch);
-    let (what, what2) = (Named(again.op), Named(first.op));
+    let name = &entry.name;
+    let count = again.epoch;
+    let what = Named(again.op);
+    let what2 = Named(first.op);
     match kind {
         Kind::Concurrent => text!("rebuilt-concurrently", what_name = name, what, count, what2),
         _ => text!("rebuilt-again", what_name = name, what, count, what2),

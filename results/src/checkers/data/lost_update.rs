@@ -50,7 +50,8 @@ impl Checker for LostUpdate {
 
 /// Checks the stock pools of one key. A pool is the stock of one round of the sale.
 fn check_pools(history: &History, pools: &[&Pool], tally: &mut Tally) {
-    let (mut miscounted, mut unnamed) = (0, 0);
+    let mut miscounted = 0;
+    let mut unnamed = 0;
     let mut messages = Vec::new();
     for pool in pools {
         let distinct = pool.takings.iter().copied().collect::<OpSet>().len();

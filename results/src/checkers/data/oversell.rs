@@ -35,7 +35,9 @@ impl Checker for Oversell {
         };
         for pool in pools {
             let initial = u64::try_from(pool.initial).unwrap_or(0);
-            let (mut seen, mut sold, mut excess) = (OpSet::default(), 0, OpSet::default());
+            let mut seen = OpSet::default();
+            let mut sold = 0;
+            let mut excess = OpSet::default();
             for &op in pool.takings.iter().filter(|op| seen.insert(**op)) {
                 sold += 1;
                 if sold > initial {

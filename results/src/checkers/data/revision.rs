@@ -44,7 +44,9 @@ impl Checker for Revisions {
 
 fn describe(document: &Document, LostRevision { revision, before }: &LostRevision) -> String {
     let current = before.map_or(0, |before| before.seen + 1);
-    let (name, what, count_read) = (&document.name, Named(revision.op), revision.seen);
+    let name = &document.name;
+    let what = Named(revision.op);
+    let count_read = revision.seen;
     match before {
         Some(before) => text!(
             "revision-of-other-overwritten",

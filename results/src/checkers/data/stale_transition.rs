@@ -49,9 +49,12 @@ fn describe(file: &OrderFile, stale: &Stale) -> String {
         known.map_or("unknown", String::as_str)
     };
     let Stale { step, before } = stale;
-    let (to, from) = (name(step.to), name(step.from));
+    let to = name(step.to);
+    let from = name(step.from);
     let current = name(before.map_or(0, |before| before.to));
-    let (count, name, what) = (step.order, &file.name, Named(step.op));
+    let count = step.order;
+    let name = &file.name;
+    let what = Named(step.op);
     match before {
         Some(before) => text!(
             "order-of-other-overwritten",

@@ -78,7 +78,9 @@ fn undisturbed_owner<'a>(
     index: usize,
     waits: &[Wait],
 ) -> Option<&'a Hold> {
-    let (hold, later, margin) = (&holds[index], &holds[index + 1..], history.clocks.widest);
+    let hold = &holds[index];
+    let later = &holds[index + 1..];
+    let margin = history.clocks.widest;
     let owner = hold.successor(later, |one, other| history.margin(one, other))?;
     let end = owner.last_seen().saturating_add(margin);
     let unordered = holds[..index].iter().rev().take_while(|it| hold.start - it.start < margin);

@@ -26,7 +26,8 @@ impl Checker for FifoInversion {
             let mut served = holds.iter().peekable();
             // Of the holds served so far, the one that called acquire last, and the same among
             // exclusive holds only.
-            let (mut latest, mut latest_writer): (Option<&Hold>, Option<&Hold>) = (None, None);
+            let mut latest: Option<&Hold> = None;
+            let mut latest_writer: Option<&Hold> = None;
             for waiter in queue.iter().filter(|waiter| !is_faulted(history, waiter)) {
                 while let Some(hold) = served
                     .next_if(|hold| hold.start.saturating_add(tolerance) < waiter.request_sent)

@@ -33,7 +33,9 @@ impl Checker for LossUnnoticed {
                     _ => continue,
                 };
                 tally.by(history.clocks.proof(hold.op, next.op)).violation_at(next.start, || {
-                    let (what, count_key, what2) = (Named(hold.op), hold.key, Named(next.op));
+                    let what = Named(hold.op);
+                    let count_key = hold.key;
+                    let what2 = Named(next.op);
                     let what = if wrote {
                         text!("loss-unnoticed-wrote", what, count_key, what2)
                     } else {

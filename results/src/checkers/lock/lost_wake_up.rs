@@ -80,7 +80,8 @@ impl LostWakeUp {
         let mut gaps = Vec::new();
         // Among the holds after the gap: the earliest successful request, and the earliest acquire
         // call with its operation.
-        let (mut sent, mut first) = (Nanos::MAX, (Nanos::MAX, OpId(0)));
+        let mut sent = Nanos::MAX;
+        let mut first = (Nanos::MAX, OpId(0));
         for (after, hold) in holds.iter().enumerate().rev() {
             let begin = free.at(after);
             let free = sent.min(unknown.first_since(hold.start.saturating_sub(margin)));
@@ -140,7 +141,8 @@ struct UnknownAcquires {
 
 impl UnknownAcquires {
     fn new(waits: &[Wait]) -> Self {
-        let (mut by_end, mut unanswered) = (Vec::new(), Nanos::MAX);
+        let mut by_end = Vec::new();
+        let mut unanswered = Nanos::MAX;
         for wait in waits.iter().filter(|wait| wait.perhaps) {
             if wait.unanswered {
                 unanswered = unanswered.min(wait.from);

@@ -48,9 +48,11 @@ impl PermitOverIssue {
     /// sequence numbers may blame different holders for one excess, so only the method that proves
     /// more violations is used.
     fn excess(&self, history: &History, holds: &[Hold], tally: &mut Tally) {
-        let (limit, margin) = (self.limit as usize, history.clocks.widest);
+        let limit = self.limit as usize;
+        let margin = history.clocks.widest;
         let epsilon = epsilon(history).saturating_add(margin);
-        let (mut by_sequence, mut by_time) = (0, 0);
+        let mut by_sequence = 0;
+        let mut by_time = 0;
         across::concurrent(history, holds, |_, others| {
             by_sequence += u64::from(others.len() >= limit);
         });

@@ -137,7 +137,8 @@ impl FenwickTree {
     }
 
     fn before(&self, index: usize) -> u64 {
-        let (mut node, mut sum) = (index, 0);
+        let mut node = index;
+        let mut sum = 0;
         while node > 0 {
             sum += self.0[node];
             node -= node & node.wrapping_neg();

@@ -54,12 +54,15 @@ const fn precedes(one: &TokenGrant, other: &TokenGrant, step: Nanos) -> bool {
 /// Compares each of `grants`, in request order, with the highest token returned before its request.
 /// Returns how many had such a predecessor.
 fn check_increasing(history: &History, grants: &[TokenGrant], tally: &mut Tally) -> u64 {
-    let (step, clocks) = (history.host.clock_step_back_ns, &history.clocks);
+    let step = history.host.clock_step_back_ns;
+    let clocks = &history.clocks;
     let returned: Paged<&TokenGrant> = grants.iter().collect();
     let returned = returned.sorted_by_key(|grant| (grant.granted, grant.op));
     let mut anywhere = returned.iter().copied().peekable();
     let mut locally = anywhere.clone();
-    let (mut highest, mut by_host, mut ordered) = (None, BTreeMap::new(), 0);
+    let mut highest = None;
+    let mut by_host = BTreeMap::new();
+    let mut ordered = 0;
     let token = |grant: &&TokenGrant| grant.token;
     for grant in grants {
         while let Some(before) =

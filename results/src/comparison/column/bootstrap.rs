@@ -37,8 +37,8 @@ mod tests {
 
     #[test]
     fn the_interval_lies_around_the_ratio() {
-        let (base, candidate) =
-            ([98.0, 99.0, 100.0, 101.0, 102.0], [108.0, 109.0, 110.0, 111.0, 112.0]);
+        let base = [98.0, 99.0, 100.0, 101.0, 102.0];
+        let candidate = [108.0, 109.0, 110.0, 111.0, 112.0];
         let (low, high) = ratio_interval(&base, &candidate).unwrap();
         assert!(low > 1.05 && low < 1.1 && high > 1.1 && high < 1.15, "{low} {high}");
     }

@@ -77,7 +77,8 @@ impl Ranks {
     }
 
     fn normal_p_value(&self, n: usize, m: usize) -> f64 {
-        let (pairs, all) = ((n * m) as f64, (n + m) as f64);
+        let pairs = (n * m) as f64;
+        let all = (n + m) as f64;
         let u = self.sum as f64 / 2.0 - (n * (n + 1)) as f64 / 2.0;
         let ties: f64 = self.ties.iter().map(|&count| (count as f64).powi(3) - count as f64).sum();
         let deviation = (pairs / 12.0 * (all + 1.0 - ties / (all * (all - 1.0)))).sqrt();

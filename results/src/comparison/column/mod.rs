@@ -217,7 +217,8 @@ fn compared(figure: &Figure, pairs: &[[Trials<'_>; 2]], paired: Option<Looks>) -
 
 /// Compares one metric of one cell, before the correction for multiple comparisons.
 fn change(figure: &Figure, [base, candidate]: &[Trials<'_>; 2], paired: Option<Looks>) -> Change {
-    let (before, after) = (per_trial(figure, base), per_trial(figure, candidate));
+    let before = per_trial(figure, base);
+    let after = per_trial(figure, candidate);
     let mut change = Change {
         trials: [before.values.len(), after.values.len()],
         ..Change::untested(figure.name, median(before.values.clone()), median(after.values.clone()))

@@ -91,7 +91,8 @@ pub fn trend(metric: &str, runs: &[RunResult]) -> Option<Trend> {
 
 impl Trend {
     fn title(&self, lang: Lang) -> String {
-        let (metric, count) = (&self.metric, self.runs.len());
+        let metric = &self.metric;
+        let count = self.runs.len();
         let runs = quantity(count, "run");
         tr!(lang, "{metric} over {runs}", "{metric} 在 {count} 次运行中的趋势")
     }
@@ -146,7 +147,8 @@ impl Shift {
         } else {
             lang.pick("better: ", "变好：")
         };
-        let (before, after) = (trend.show(self.before), trend.show(self.after));
+        let before = trend.show(self.before);
+        let after = trend.show(self.after);
         format!("{direction}{before} -> {after} ({}p {:.2e})", self.percent(), self.p)
     }
 }

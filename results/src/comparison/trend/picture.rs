@@ -47,7 +47,8 @@ pub fn svg(trend: &Trend) -> String {
 /// [`svg()`] in `lang`.
 pub fn svg_in(trend: &Trend, lang: Lang) -> String {
     let height = TITLE + trend.cells.len() as f64 * ROW + MARGIN;
-    let (w, h) = (Px(WIDTH), Px(height));
+    let w = Px(WIDTH);
+    let h = Px(height);
     let view = format!("0 0 {w} {h}");
     let attributes: Attributes<'_> = &[
         ("xmlns", &"http://www.w3.org/2000/svg"),

@@ -54,8 +54,10 @@ fn cell(trend: &Trend, series: &Series, lang: Lang) -> Vec<String> {
     };
     let heights: String =
         series.values.iter().map(|value| height(*value, least, greatest)).collect();
-    let (low, high) = (trend.show(least), trend.show(greatest));
-    let (count, values) = (known.len(), quantity(known.len(), "value"));
+    let low = trend.show(least);
+    let high = trend.show(greatest);
+    let count = known.len();
+    let values = quantity(known.len(), "value");
     let mut lines = vec![tr!(
         lang,
         "  {heights}  {low} to {high}, {values}",
@@ -65,7 +67,8 @@ fn cell(trend: &Trend, series: &Series, lang: Lang) -> Vec<String> {
         lines.push(tr!(lang, "  no change detected", "  未检出变化"));
     }
     for shift in &series.changes {
-        let (run, change) = (plain(&trend.runs[shift.run]), shift.describe(trend, lang));
+        let run = plain(&trend.runs[shift.run]);
+        let change = shift.describe(trend, lang);
         lines.push(tr!(lang, "  from {run} on {change}", "  自 {run} 起{change}"));
     }
     lines

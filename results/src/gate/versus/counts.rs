@@ -28,7 +28,8 @@ pub(super) fn decide(
     if pair.base.head.options["workload"] != pair.candidate.head.options["workload"] {
         return Err(text!("gate-workloads-differ"));
     }
-    let (base, candidate) = (count(figure, pair.base)?, count(figure, pair.candidate)?);
+    let base = count(figure, pair.base)?;
+    let candidate = count(figure, pair.candidate)?;
     let limit = 1.0 + allowance.max(RESOLUTION) / 100.0;
     Ok(RuleChange {
         ruling: if candidate > base * limit { Ruling::Beyond } else { Ruling::Within },

@@ -71,7 +71,8 @@ impl Versus {
             Ok(sides) => {
                 let question = Question { rule: self, run, sides: &sides, is_implied };
                 for pair in &sides.pairs {
-                    let (head, mut answer) = (&pair.candidate.head, question.answer(pair));
+                    let head = &pair.candidate.head;
+                    let mut answer = question.answer(pair);
                     cells.push(head.id.clone());
                     changes.extend(answer.change.take());
                     if answer.outcome != GateOutcome::Pass {

@@ -46,7 +46,8 @@ impl<'r> Sides<'r> {
         let planned = run.scenario.get("trials").and_then(serde_json::Value::as_u64);
         let planned = planned.and_then(|trials| usize::try_from(trials).ok());
         let planned = planned.ok_or_else(|| text!("gate-trials-unknown"))?;
-        let (mut pairs, mut unpaired) = (Vec::new(), Vec::new());
+        let mut pairs = Vec::new();
+        let mut unpaired = Vec::new();
         let mut add = |base, candidate, whole| {
             let Paired { pairs: both, unpaired: one } = paired(base, candidate, whole);
             pairs.extend(both.into_iter().map(|(base, candidate)| Pair { base, candidate }));

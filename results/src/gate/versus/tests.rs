@@ -129,7 +129,8 @@ fn pairs_cancel_the_drift_of_the_host() {
 
 #[test]
 fn an_undecided_rule_asks_for_trials_and_is_never_counted_as_passed() {
-    let (mut same, slow) = (gated(RULE, &noisy(1.0)), gated(RULE, &noisy(0.85)));
+    let mut same = gated(RULE, &noisy(1.0));
+    let slow = gated(RULE, &noisy(0.85));
     assert_eq!(
         [&same, &slow].map(|run| (run.gates[0].outcome, suspects(RULE, run).len())),
         [(GateOutcome::Pass, 2), (GateOutcome::NoData, 2)]
@@ -227,12 +228,14 @@ fn a_rule_for_one_metric_does_not_hide_a_large_regression_of_another() {
 fn recorded_noise_seldom_gives_a_wrong_outcome() {
     let recorded: BTreeMap<String, Vec<[f64; 2]>> =
         serde_json::from_str(include_str!("../../../tests/noise.json")).unwrap();
-    let (gate, none) = (Gate::parse(RULE).unwrap(), Baselines::new());
+    let gate = Gate::parse(RULE).unwrap();
+    let none = Baselines::new();
     let mut run = with(&[("base", &STEADY), ("new", &STEADY)]);
     for host in ["idle", "busy"] {
         for share in [1.0, 0.9] {
             let is_wrong = |seed: &u64| {
-                let (mut random, trials) = (SplitMix64::seed_from_u64(*seed), &recorded[host]);
+                let mut random = SplitMix64::seed_from_u64(*seed);
+                let trials = &recorded[host];
                 let stretches = (0..10).flat_map(|_| {
                     trials.iter().cycle().skip(random.random_range(0..trials.len())).take(3)
                 });

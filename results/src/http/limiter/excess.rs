@@ -139,7 +139,8 @@ impl Bound {
         let mut admitted = admitted.peekable();
         let user = admitted.peek()?.buyer;
         let [sent, ended] = times(admitted);
-        let (mut slots, mut excess) = (Vec::<Slot>::new(), None::<Excess>);
+        let mut slots = Vec::<Slot>::new();
+        let mut excess = None::<Excess>;
         for (index, (&from, &to)) in sent.iter().zip(&ended).enumerate() {
             let back =
                 |count: u32| slots.iter().nth_back(count as usize - 1).copied().unwrap_or_default();
@@ -160,7 +161,8 @@ impl Bound {
                 slots.push(Slot { free: taken.free.saturating_add(length), ..taken });
                 continue;
             }
-            let (from, allowed) = (sent[needed.origin], index - needed.origin);
+            let from = sent[needed.origin];
+            let allowed = index - needed.origin;
             let first = excess.get_or_insert(Excess {
                 count: 0,
                 from,

@@ -42,7 +42,8 @@ impl Quota {
         let slowest =
             counted.clone().map(|request| request.ended - request.sent).max().unwrap_or(0);
         let memory = Nanos::try_from(self.memory().as_nanos()).unwrap_or(Nanos::MAX);
-        let ([sent, ended], reach) = (times(counted), memory.saturating_add(slowest + margin));
+        let [sent, ended] = times(counted);
+        let reach = memory.saturating_add(slowest + margin);
         requests.iter().filter(|request| request.outcome == Outcome::Refused).filter_map(
             move |&request| {
                 let before = sent.partition_point(|at| *at <= request.ended + margin)
@@ -94,7 +95,8 @@ pub fn readmissions(requests: &[HttpRequest]) -> u64 {
 impl Shortfall {
     /// Quotes what proves it. `users` are the values of those from a file.
     pub fn describe(&self, quota: &Quota, users: &BTreeMap<u32, String>) -> String {
-        let (what, count) = (quota.owner(self.request.buyer, users), self.used);
+        let what = quota.owner(self.request.buyer, users);
+        let count = self.used;
         match self.within {
             None => text!("limit-shortfall-at-once", what, count, count_limit = self.due),
             Some(within) => text!(

@@ -43,9 +43,12 @@ fn request(is_admitted: bool, sent: u64, ended: u64) -> HttpRequest {
 
 /// Decides as the libraries do. Without a `phase`, a fixed window begins with its first request.
 fn limiter(quota: Quota, phase: Option<u64>) -> impl FnMut(u64) -> bool {
-    let (limit, burst, window) =
-        (u64::from(quota.limit), u64::from(quota.burst), quota.window_ns / MS);
-    let (mut log, mut state, mut last) = (Vec::new(), 0_u64, 0);
+    let limit = u64::from(quota.limit);
+    let burst = u64::from(quota.burst);
+    let window = quota.window_ns / MS;
+    let mut log = Vec::new();
+    let mut state = 0_u64;
+    let mut last = 0;
     move |now| {
         let now = now + phase.unwrap_or(0);
         let since = |from| log.iter().rev().take_while(|at| **at >= from).count() as u64;
@@ -94,7 +97,8 @@ fn load(windows: u64, delay: u64, mut decide: impl FnMut(u64) -> bool) -> Vec<Ht
 
 /// A user as the audit sends one, from `start` on.
 fn watched(start: u64, mut decide: impl FnMut(u64) -> bool) -> Vec<HttpRequest> {
-    let (mut now, mut requests) = (start + 600, vec![request(decide(start), start, start + 1)]);
+    let mut now = start + 600;
+    let mut requests = vec![request(decide(start), start, start + 1)];
     while now < start + 3_300 {
         let is_admitted = decide(now);
         requests.push(request(is_admitted, now, now + 1));
@@ -117,7 +121,8 @@ proptest! {
     ) {
         for algorithm in ALL {
             let quota = Quota { counts_limited, ..quota(algorithm, limit, burst) };
-            let (mut now, mut decide) = (START, limiter(quota, phase));
+            let mut now = START;
+            let mut decide = limiter(quota, phase);
             let requests = steps.iter().map(|(pause, there, back)| {
                 now += pause;
                 request(decide(now), now - there * slowness, now + back * slowness)

@@ -68,8 +68,8 @@ impl Cause {
             |property: &str| members.iter().any(|entry| entry.finding.property == property);
         let skipped =
             entries.iter().positions(|entry| premise(entry).is_some_and(is_member)).collect_vec();
-        let (first, all) =
-            (members[0], failed.iter().chain(&skipped).map(|index| &entries[*index]));
+        let first = members[0];
+        let all = failed.iter().chain(&skipped).map(|index| &entries[*index]);
         let names = members.iter().map(|entry| &*entry.finding.property).join(", ");
         // The advice for the load only refers to the other defects.
         let advised =

@@ -101,10 +101,8 @@ impl AuditComparison {
             )
         };
         let counts = CHANGES.into_iter().filter_map(|change| {
-            let (count, label) = (
-                self.findings.iter().filter(|pair| pair.change == change).count(),
-                change.label(lang),
-            );
+            let count = self.findings.iter().filter(|pair| pair.change == change).count();
+            let label = change.label(lang);
             (count > 0).then(|| tr!(lang, "{count} {label}", "{count} 项{label}"))
         });
         let common = self.common;

@@ -18,7 +18,9 @@ pub fn conclusion(run: &RunResult, lang: Lang) -> Vec<String> {
 }
 
 pub(in crate::report) fn sentence(run: &RunResult, lock: &Lock, lang: Lang) -> String {
-    let (name, verdict, counts) = (&lock.name, verdict(run, lock, lang), counts(lock, lang));
+    let name = &lock.name;
+    let verdict = verdict(run, lock, lang);
+    let counts = counts(lock, lang);
     let mut messages = lock.entries.iter().flat_map(|entry| entry.finding.messages.chunks(1));
     let measured = messages.find(|one| {
         matches!(one[0].code, Code::Measured | Code::MeasuredWithTtl | Code::SequenceNotLimited)
@@ -38,13 +40,15 @@ fn found(lock: &Lock, lang: Lang) -> String {
             _ => Some(tr!(lang, "{count} {label}", "{count} 项{label}")),
         }
     });
-    let (count, costs) = (lock.causes.len(), costs.collect_vec().join(lang.pick(", ", "，")));
+    let count = lock.causes.len();
+    let costs = costs.collect_vec().join(lang.pick(", ", "，"));
     let defects = quantity(count, "defect");
     tr!(lang, "{defects} found: {costs}", "发现 {count} 项缺陷：{costs}")
 }
 
 fn verdict(run: &RunResult, lock: &Lock, lang: Lang) -> String {
-    let (count, only) = (|result| lock.with(result).count(), run.audited_only());
+    let count = |result| lock.with(result).count();
+    let only = run.audited_only();
     let gap = if !run.trusted && !run.partial {
         Some(lang.pick("the run is untrusted", "本次运行不可信").to_owned())
     } else if run.partial {
@@ -73,7 +77,8 @@ fn verdict(run: &RunResult, lock: &Lock, lang: Lang) -> String {
 fn counts(lock: &Lock, lang: Lang) -> String {
     let count = |result| lock.with(result).count();
     let skipped: usize = lock.causes.iter().map(|cause| cause.skipped.len()).sum();
-    let (failed, passed) = (count(Outcome::Defect), count(Outcome::Pass));
+    let failed = count(Outcome::Defect);
+    let passed = count(Outcome::Pass);
     let others = [
         (skipped, "not tested because of that", "因此未测试"),
         (count(Outcome::Inconclusive).saturating_sub(skipped), "inconclusive", "无法判定"),
@@ -98,7 +103,8 @@ fn counts(lock: &Lock, lang: Lang) -> String {
 
 /// What `accept`, `--baseline` and `--fail-on` make of the findings; nothing without them.
 pub(in crate::report) fn gate(run: &RunResult, lang: Lang) -> Vec<String> {
-    let (policy, findings) = (run.audit_policy(), run.assessed_audit());
+    let policy = run.audit_policy();
+    let findings = run.assessed_audit();
     if policy == Policy::default() {
         return Vec::new();
     }
@@ -116,7 +122,8 @@ pub(in crate::report) fn gate(run: &RunResult, lang: Lang) -> Vec<String> {
     let passes = lang.pick("No finding fails the audit.", "没有导致审计不通过的问题。");
     let mut lines = vec![verdict.unwrap_or_else(|| passes.to_owned())];
     if let Some(baseline) = &policy.baseline {
-        let (pairs, earlier) = (baseline.pairs(&findings), &baseline.run);
+        let pairs = baseline.pairs(&findings);
+        let earlier = &baseline.run;
         for (change, head) in [
             (Change::Fixed, tr!(lang, "Fixed since {earlier}", "自 {earlier} 以来已修复")),
             (Change::Untested, tr!(lang, "Tested only in {earlier}", "只在 {earlier} 中测试过")),

@@ -89,8 +89,8 @@ impl Entry {
         let concluded = |fact| Fact { is_in_conclusion: true, ..fact };
         let said =
             |label| Fact::new(label, finding.messages.chunks(1).map(|one| sentences(one, lang)));
-        let (observed, reason) =
-            (said(lang.pick("Observed", "实际")), said(lang.pick("Reason", "原因")));
+        let observed = said(lang.pick("Observed", "实际"));
+        let reason = said(lang.pick("Reason", "原因"));
         let expected = Fact::new(
             lang.pick("Expected", "预期"),
             Some(*claim).filter(|claim| !claim.is_empty()),
@@ -130,8 +130,10 @@ impl Entry {
 
     /// What it costs and what it takes, such as `unsafe (two holders, or damaged data); takes a crash`.
     pub(crate) fn impact(&self, lang: Lang) -> Option<String> {
-        let (consequence, trigger) = (self.finding.consequence?, self.finding.trigger?.label(lang));
-        let (label, meaning) = (consequence.label(lang), consequence.meaning(lang));
+        let consequence = self.finding.consequence?;
+        let trigger = self.finding.trigger?.label(lang);
+        let label = consequence.label(lang);
+        let meaning = consequence.meaning(lang);
         Some(tr!(lang, "{label} ({meaning}); {trigger}", "{label}（{meaning}）；{trigger}"))
     }
 

@@ -152,7 +152,8 @@ fn only_a_whole_and_decided_audit_concludes_that_there_is_no_defect() {
 
 #[test]
 fn findings_are_saved_at_the_top_level_and_read_back() {
-    let (run, folder) = (audit(), tempfile::tempdir().unwrap());
+    let run = audit();
+    let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("run.json");
     file::save(&path, &run).unwrap();
     assert_eq!(file::load(&path).unwrap(), run);
@@ -287,6 +288,7 @@ fn a_comparison_passes_only_if_both_audits_tested_the_same() {
     };
     let passes =
         |base, candidate| AuditComparison::new(&of(base), &of(candidate)).unwrap().passes();
-    let (one, both) = (&["lease.ends"][..], &["lease.ends", "release.late"][..]);
+    let one = &["lease.ends"][..];
+    let both = &["lease.ends", "release.late"][..];
     assert!(passes(one, both) && !passes(both, one) && !passes(&[], one));
 }

@@ -52,7 +52,8 @@ pub fn verdict(run: &RunResult, lang: Lang) -> String {
     let entries = locks.iter().flat_map(|lock| &lock.entries);
     let lines = entries.filter(|entry| entry.finding.fails()).flat_map(
         |Entry { finding, label, .. }| {
-            let (label, detail) = (label.to_lowercase(), finding.detail_in(lang));
+            let label = label.to_lowercase();
+            let detail = finding.detail_in(lang);
             let line = format!(
                 "{label} {} ({}){}{detail}",
                 finding.property,
@@ -246,7 +247,8 @@ fn untested(locks: &[Lock]) -> impl Iterator<Item = &Entry> {
 
 /// Why the property of `entry` was not tested.
 fn reason(entry: &Entry, escape: fn(&str) -> String, lang: Lang) -> String {
-    let (property, lock) = (&entry.finding.property, &entry.lock);
+    let property = &entry.finding.property;
+    let lock = &entry.lock;
     let name = tr!(lang, "{property} ({lock}):", "{property}（{lock}）：");
     [&name].into_iter().chain(entry.sentences()).map(|it| escape(it)).join(lang.pick(" ", ""))
 }

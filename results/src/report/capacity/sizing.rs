@@ -13,7 +13,8 @@ const SETTING_MAX: usize = 200;
 
 pub(super) fn advice(sizing: &Sizing, shape: &Shape, lang: Lang) -> Vec<String> {
     let rate = number(sizing.rate);
-    let (workers, each) = (sizing.workers, sizing.workers / shape.instances.max(1));
+    let workers = sizing.workers;
+    let each = sizing.workers / shape.instances.max(1);
     let clients = format!("`clients: {{ instances: {}, workers: {each} }}`", shape.instances);
     if let Some(hold) = &sizing.shorter_hold {
         return out_of_reach(sizing, hold, &clients, lang);
@@ -72,7 +73,8 @@ pub(super) fn advice(sizing: &Sizing, shape: &Shape, lang: Lang) -> Vec<String> 
 /// failed below it, or do not address the bottleneck.
 fn not_reached(sizing: &Sizing, shape: &Shape, lang: Lang) -> Option<String> {
     let limit = sizing.limited_by.filter(|_| !sizing.verified)?;
-    let (rate, workers) = (number(sizing.rate), sizing.workers);
+    let rate = number(sizing.rate);
+    let workers = sizing.workers;
     if sizing.attempts > 0 {
         let status = status(sizing, false, lang);
         let Some(segments) = &sizing.segments else {
@@ -123,8 +125,10 @@ fn describe_split(segments: &Segments, lang: Lang) -> String {
 }
 
 fn out_of_reach(sizing: &Sizing, hold: &ShorterHold, clients: &str, lang: Lang) -> Vec<String> {
-    let (rate, option) = (number(sizing.rate), &hold.option);
-    let (now, needed) = (duration(hold.current_hold_us), duration(hold.hold_us));
+    let rate = number(sizing.rate);
+    let option = &hold.option;
+    let now = duration(hold.current_hold_us);
+    let needed = duration(hold.hold_us);
     let work = match hold.work_us {
         us if (1.0..1e3).contains(&us) => format!("{us}us"),
         us => format!("{}ms", us / 1e3),

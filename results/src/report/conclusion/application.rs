@@ -26,7 +26,8 @@ fn by_finding(
     let found = found.collect_vec();
     let sentences = found.iter().map(|it| &it.0).unique().map(|finding| {
         let names = found.iter().filter(|it| it.0 == *finding).map(|it| &*it.1).collect_vec();
-        let (first, more) = (names[0], names.len() - 1);
+        let first = names[0];
+        let more = names.len() - 1;
         let names = if more < NAMES_MAX {
             lang.list(&names)
         } else {

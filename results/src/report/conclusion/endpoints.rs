@@ -23,7 +23,9 @@ pub(super) fn sentences(groups: &[Group<'_>], lang: Lang) -> Vec<String> {
 
 fn sentence(group: &Group<'_>, cell: &CellResult, lang: Lang) -> Option<String> {
     cell.findings().find_map(|(kind, found)| {
-        let (name, count, example) = (&group.title, found.count, lang.show(found.examples.first()?));
+        let name = &group.title;
+        let count = found.count;
+        let example = lang.show(found.examples.first()?);
         match kind.name() {
             LOCK_OUT => Some(tr!(
                 lang,

@@ -28,7 +28,8 @@ fn list(items: &[String], lang: Lang) -> Option<String> {
 pub(super) fn missed_injections(groups: &[Group<'_>], lang: Lang) -> Option<String> {
     let missed = named(groups).into_iter().filter_map(|(name, cell)| {
         let counts = cell.injections.filter(|it| it.proved < it.planned)?;
-        let (proved, planned) = (counts.proved, counts.planned);
+        let proved = counts.proved;
+        let planned = counts.planned;
         Some(tr!(
             lang,
             "{name} received {proved} of {planned}",
@@ -77,7 +78,8 @@ pub(super) fn unserved_load(groups: &[Group<'_>], lang: Lang) -> Vec<String> {
         } else {
             (rates.min, lang.pick(" in its slowest trial", "最慢一轮"))
         };
-        let (offered, served) = (number(*offered), number(served));
+        let offered = number(*offered);
+        let served = number(served);
         let why = if cell.head.fault == "none" {
             let limit = limit(cell, lang);
             tr!(lang, ", limited by {limit}", "，瓶颈是{limit}")

@@ -94,10 +94,14 @@ fn preceding_faults(cells: &[&CellResult], lang: Lang) -> impl Iterator<Item = S
 fn safety(when: &str, cells: &[&CellResult], lang: Lang) -> Option<String> {
     let with =
         |verdict| cells.iter().copied().filter(|cell| cell.verdict == Some(verdict)).collect_vec();
-    let (violated, unknown) = (with(Verdict::Violated), with(Verdict::Unknown));
-    let (unknown, open) = (unknown.len(), names::among(&unknown, cells, lang));
-    let (of, all) = (cells.len(), quantity(cells.len(), "cell"));
-    let (count, names) = (violated.len(), names::among(&violated, cells, lang));
+    let violated = with(Verdict::Violated);
+    let unknown = with(Verdict::Unknown);
+    let open = names::among(&unknown, cells, lang);
+    let unknown = unknown.len();
+    let of = cells.len();
+    let all = quantity(cells.len(), "cell");
+    let count = violated.len();
+    let names = names::among(&violated, cells, lang);
     Some(match (count, unknown) {
         _ if cells.is_empty() => return None,
         (0, 0) => tr!(
@@ -149,7 +153,8 @@ fn speed(groups: &[Group<'_>], lang: Lang) -> Vec<String> {
         })
         .sorted()
         .collect_vec();
-    let (of, open) = (ranked.len(), ranked.len() - winners.len());
+    let of = ranked.len();
+    let open = ranked.len() - winners.len();
     let wins = winners.iter().dedup_with_count().map(|(count, name)| {
         tr!(
             lang,
@@ -170,11 +175,14 @@ fn speed(groups: &[Group<'_>], lang: Lang) -> Vec<String> {
 /// The speed of a cell that has nothing to be compared with.
 fn single_cell_speed(group: &Group<'_>, lang: Lang) -> Option<String> {
     let cell = group.cells.iter().exactly_one().ok().filter(|cell| eligible(cell))?;
-    let (rate, p99) = (SERVED.value(cell), P99.value(cell));
+    let rate = SERVED.value(cell);
+    let p99 = P99.value(cell);
     let explained =
         gaps::sale_ended_early(cell) || Cap::is_stock(cell) || shortfall(cell).is_some();
     rate.magnitude().filter(|rate| *rate > 0.0 && !explained)?;
-    let (name, rate, p99) = (group.name(cell), rate.show(lang), p99.show(lang));
+    let name = group.name(cell);
+    let rate = rate.show(lang);
+    let p99 = p99.show(lang);
     Some(tr!(
         lang,
         "{name} served {rate} requests/s (p99: {p99}).",
@@ -207,8 +215,10 @@ fn sentence(group: &Group<'_>, ranking: &Ranking<'_>, lang: Lang) -> String {
             let mut others = others.iter().map(|(cell, relative)| {
                 format!("{} {}{}", cell.head.strategy_label(), relative.show(lang), trade(cell))
             });
-            let (others, trade) = (others.join(lang.pick("; ", "；")), trade(best));
-            let (name, value) = (best.head.strategy_label(), basis.value(best).show(lang));
+            let others = others.join(lang.pick("; ", "；"));
+            let trade = trade(best);
+            let name = best.head.strategy_label();
+            let value = basis.value(best).show(lang);
             match basis {
                 Basis::Throughput => tr!(
                     lang,

@@ -23,7 +23,8 @@ pub(super) fn expired_locks(measured: &[&CellResult], lang: Lang) -> Vec<String>
         .filter(|cell| cell.head.fault == "none" && cell.verdict != Some(Verdict::Violated));
     let found = quiet.filter_map(|cell| Some((cell, expired(cell)?))).collect_vec();
     let each = found.iter().map(|(cell, Releases { reported, not_held })| {
-        let (name, all) = (among(&[cell], measured, lang), quantity(reported, "release"));
+        let name = among(&[cell], measured, lang);
+        let all = quantity(reported, "release");
         tr!(
             lang,
             "{name}: {not_held} of {all} found the lock expired or lost, so it did not cover the work.",

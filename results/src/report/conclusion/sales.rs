@@ -88,7 +88,8 @@ fn title<'r>(set: &[&CellResult], healthy: &[&'r CellResult]) -> (String, Vec<&'
         |cell| cell.head.swept.as_deref(),
         |cell| cell.head.variant.as_deref(),
     ];
-    let (mut parts, mut scope) = (Vec::new(), healthy.to_vec());
+    let mut parts = Vec::new();
+    let mut scope = healthy.to_vec();
     for axis in axes {
         let Ok(Some(shared)) = set.iter().map(|cell| axis(cell)).all_equal_value() else {
             continue;

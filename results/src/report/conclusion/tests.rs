@@ -9,7 +9,9 @@ use crate::run::{Saturation, Spread, digests, sample};
 /// A run of the locks `a`, `b`, ... with these throughputs, each in rising order.
 fn run(locks: &[&[f64]]) -> RunResult {
     let cell = |(name, trials): (char, &&[f64])| {
-        let (min, median, max) = (trials[0], trials[trials.len() / 2], trials[trials.len() - 1]);
+        let min = trials[0];
+        let median = trials[trials.len() / 2];
+        let max = trials[trials.len() - 1];
         CellResult {
             head: sample::head(&name.to_string(), "closed", "none"),
             trials: trials.len().try_into().unwrap(),

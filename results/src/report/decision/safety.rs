@@ -80,7 +80,8 @@ fn unknown(cell: &CellResult, lang: Lang) -> Entry {
 }
 
 pub(super) fn consistency(cell: &CellResult, lang: Lang) -> Entry {
-    let (safety, causes) = (classify(cell), cell.causes().unwrap_or_default());
+    let safety = classify(cell);
+    let causes = cell.causes().unwrap_or_default();
     let violated =
         || cell.counted_findings().filter_map(|(kind, found)| (found.count > 0).then_some(kind));
     let named = |en, zh| lang.pick(en, zh).to_owned();

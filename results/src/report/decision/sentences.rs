@@ -26,7 +26,8 @@ impl Decision {
         });
         sections
             .map(|rows| {
-                let (topic, condition) = (topic(&rows[0].topic, lang), &rows[0].condition);
+                let topic = topic(&rows[0].topic, lang);
+                let condition = &rows[0].condition;
                 if by_condition(&rows[0]) {
                     (
                         topic.to_owned(),

@@ -119,7 +119,8 @@ fn an_undecided_or_skipped_rule_is_not_met() {
         [(Ruling::Within, true), (Ruling::Undecided, false), (Ruling::Skipped, false)]
     {
         let mut run = run(&["throughput >= 1/s"]);
-        let (rule, cell) = (run.gates[0].rule.clone(), run.cells[0].head.id.clone());
+        let rule = run.gates[0].rule.clone();
+        let cell = run.cells[0].head.id.clone();
         RuleChanges::set(
             &mut run.environment,
             &vec![RuleChange { rule, cell, ruling, ..RuleChange::default() }],

@@ -43,7 +43,8 @@ pub(crate) fn write_comparison(
     lang: Lang,
     out: &mut dyn io::Write,
 ) -> io::Result<()> {
-    let (head, conclusion) = (table::head(&comparison, lang), table::conclusion(comparison, lang));
+    let head = table::head(&comparison, lang);
+    let conclusion = table::conclusion(comparison, lang);
     page::write(
         &Page {
             comparison,

@@ -20,7 +20,8 @@ pub(super) const ENTRY: Entry = Entry {
 };
 
 fn render(report: &Report<'_>, out: &mut dyn io::Write) -> io::Result<()> {
-    let (lang, colon) = (report.lang, report.lang.colon());
+    let lang = report.lang;
+    let colon = report.lang.colon();
     writeln!(out, "# {} ({})\n", markdown(report.name), markdown(&report.run.run))?;
     for alert in &report.alerts {
         writeln!(out, "**{}**\n", markdown(alert))?;

@@ -196,7 +196,8 @@ fn run_status(run: &RunResult, out: &mut dyn io::Write) -> io::Result<()> {
     };
     let id = format!("run=\"{}\"", label(&run.run));
     head("lockbench_run", ("info", ""), "Run id, scenario name and lockbench version.", out)?;
-    let (scenario, version) = (text(&run.scenario, "name"), text(&run.environment, "lockbench"));
+    let scenario = text(&run.scenario, "name");
+    let version = text(&run.environment, "lockbench");
     writeln!(out, "lockbench_run_info{{{id},scenario=\"{scenario}\",version=\"{version}\"}} 1")?;
     let flags = [
         (
@@ -231,7 +232,8 @@ fn gates(run: &RunResult, out: &mut dyn io::Write) -> io::Result<()> {
     ];
     // The `place` label distinguishes identical rules.
     let gates = run.gates.iter().enumerate().map(|(place, gate)| {
-        let (id, rule) = (label(&run.run), label(&gate.rule));
+        let id = label(&run.run);
+        let rule = label(&gate.rule);
         (gate, format!("run=\"{id}\",place=\"{place}\",rule=\"{rule}\""))
     });
     for (gate, labels) in gates.clone() {

@@ -21,7 +21,8 @@ impl Reporter for Prometheus {
     fn render(&self, run: &RunResult, out: &mut dyn io::Write) -> io::Result<()> {
         let mut page = Vec::new();
         openmetrics::ENTRY.reporter.render(run, &mut page)?;
-        let (page, mut help) = (String::from_utf8_lossy(&page), None);
+        let page = String::from_utf8_lossy(&page);
+        let mut help = None;
         for line in page.lines() {
             if line.starts_with("# HELP ") {
                 help = line.splitn(4, ' ').last();

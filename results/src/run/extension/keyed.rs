@@ -74,7 +74,8 @@ mod tests {
 
     #[test]
     fn setting_keeps_the_other_keys() {
-        let (mut object, mut other) = (json!({ "name": "a", "count": 1 }), json!([]));
+        let mut object = json!({ "name": "a", "count": 1 });
+        let mut other = json!([]);
         Count::set(&mut object, &2);
         Count::set(&mut other, &2);
         assert_eq!([object, other], [json!({ "name": "a", "count": 2 }), json!({ "count": 2 })]);

@@ -86,7 +86,8 @@ impl CellResult {
     /// The fraction of offered requests that were served within the SLO. `None` without an SLO.
     pub fn slo_attainment(&self) -> Option<f64> {
         let trials = self.per_trial.get(REQUESTS)?.iter().zip(self.per_trial.get(SLO_ATTAINMENT)?);
-        let (mut offered, mut in_time) = (0.0, 0.0);
+        let mut offered = 0.0;
+        let mut in_time = 0.0;
         for (requests, share) in trials {
             let requests = (*requests)?;
             if requests > 0.0 {

@@ -82,7 +82,8 @@ pub fn endpoint(request: &str) -> String {
 
 /// What an audit calls the cell `head`: the endpoint of an application, or else its strategy.
 pub fn audit_label(head: &CellHead) -> String {
-    let (strategy, request) = (head.strategy_label(), head.endpoints());
+    let strategy = head.strategy_label();
+    let request = head.endpoints();
     let Some(request) = request else { return strategy.to_owned() };
     // The label of a workload has its endpoint, unless another one has the same.
     let method = request.split(' ').next().unwrap_or_default().to_lowercase();

@@ -47,9 +47,11 @@ impl Divergence {
 
     /// The divergence between `begin..at` and `at..end`.
     fn between(&self, begin: usize, at: usize, end: usize) -> f64 {
-        let (left, right) = (self.within[begin][at], self.within[at][end]);
+        let left = self.within[begin][at];
+        let right = self.within[at][end];
         let across = self.within[begin][end] - left - right;
-        let (n, m) = ((at - begin) as f64, (end - at) as f64);
+        let n = (at - begin) as f64;
+        let m = (end - at) as f64;
         let mean_within = |sum: f64, count: f64, other: f64| {
             if count > 1.0 { 2.0 * other / (n + m) / (count - 1.0) * sum } else { 0.0 }
         };

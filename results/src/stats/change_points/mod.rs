@@ -116,7 +116,8 @@ fn segments(places: &[usize], length: usize) -> Vec<Range<usize>> {
 
 /// Tests the difference between two adjacent segments of `series`.
 fn tested(series: &[f64], before: &Range<usize>, after: &Range<usize>) -> ChangePoint {
-    let (one, other) = (Level::of(&series[before.clone()]), Level::of(&series[after.clone()]));
+    let one = Level::of(&series[before.clone()]);
+    let other = Level::of(&series[after.clone()]);
     let p = p_value(&one, &other).unwrap_or(1.0);
     ChangePoint { index: after.start, before: one.mean, after: other.mean, p }
 }

@@ -198,7 +198,8 @@ fn changed_session_timeout_and_leftover_channels_are_noted() {
 #[test]
 fn a_replaced_trial_adds_only_its_violations() {
     const LEAK: ViolationKind = ViolationKind::Leak;
-    let (head, counted) = (head("redis-lua", "closed", "none"), [OVERLAP, LEAK]);
+    let head = head("redis-lua", "closed", "none");
+    let counted = [OVERLAP, LEAK];
     let mut summary = CellSummary::new(&head, &counted, None);
     let proved = vec![found(OVERLAP, 3, 9, Verdict::Violated), found(LEAK, 0, 0, Verdict::Unknown)];
     summary.add_replaced(cut_off(trial(1.0, proved)));

@@ -137,7 +137,8 @@ impl<'a> Search<'a> {
         let mut best: Option<Values> = None;
         for end in ends {
             self.steps += 1;
-            let (value, later) = (&text[..end], &text[end + after.len()..]);
+            let value = &text[..end];
+            let later = &text[end + after.len()..];
             if self.steps > STEPS_MAX {
                 break;
             }

@@ -23,8 +23,10 @@ fn sample(template: &Template) -> (String, BTreeMap<String, Value>) {
 
 #[test]
 fn every_message_has_a_translation_with_the_same_values() {
-    let (english, chinese) = (all(Lang::En), all(Lang::Zh));
-    let (english, chinese) = (variables(&english), variables(&chinese));
+    let english = all(Lang::En);
+    let chinese = all(Lang::Zh);
+    let english = variables(&english);
+    let chinese = variables(&chinese);
     assert_eq!(english.symmetric_difference(&chinese).collect_vec(), Vec::<&(_, _)>::new());
 }
 

@@ -38,7 +38,8 @@ impl Bars<'_> {
     /// Draws a wait for `key` that ended at `until`.
     pub(super) fn wait(&mut self, key: u32, until: Nanos, top: f64) {
         let Some(asked) = self.lane.asked(key).filter(|asked| *asked < until) else { return };
-        let (from, to) = (self.frame.x(asked), self.frame.x(until));
+        let from = self.frame.x(asked);
+        let to = self.frame.x(until);
         let level = top + BAR / 2.0;
         if to - from >= 1.0 {
             self.svg.line("wait", (from, level), (to, level));
@@ -53,7 +54,8 @@ impl Bars<'_> {
     }
 
     fn bar(&mut self, class: &str, (from, to): (Nanos, Nanos), top: f64) {
-        let (from, to) = (self.frame.x(from), self.frame.x(to));
+        let from = self.frame.x(from);
+        let to = self.frame.x(to);
         self.svg.rect(class, (from, top), ((to - from).max(2.0), BAR), 3);
     }
 
@@ -61,7 +63,8 @@ impl Bars<'_> {
     fn lease(&mut self, hold: &Hold, level: f64) {
         let released_at = hold.release_return().filter(|at| *at < hold.valid_until());
         let over = released_at.unwrap_or(hold.valid_until());
-        let (from, to) = (self.frame.x(hold.request_sent()), self.frame.x(over));
+        let from = self.frame.x(hold.request_sent());
+        let to = self.frame.x(over);
         self.svg.line("lease", (from, level), (to.max(from + 1.0), level));
         if released_at.is_some() {
             return;

@@ -43,7 +43,8 @@ pub(super) fn rows(svg: &mut Svg, trace: &Trace<'_>, frame: &Frame, mut top: f64
 fn row(svg: &mut Svg, window: &FaultWindow, (frame, ruler): (&Frame, &Ruler), level: f64) {
     let (from, width) = extent(window, frame);
     svg.rect("fault", (from, level - BAR + 4.0), (width, BAR), 2);
-    let (lang, begun) = (ruler.lang(), ruler.instant(window.from));
+    let lang = ruler.lang();
+    let begun = ruler.instant(window.from);
     let when = match window.to {
         _ if frame.span().0 <= window.from => String::new(),
         Some(to) if !window.is_instant() => {
@@ -52,7 +53,8 @@ fn row(svg: &mut Svg, window: &FaultWindow, (frame, ruler): (&Frame, &Ruler), le
         }
         _ => tr!(lang, ", at {begun}", "，发生于 {begun}"),
     };
-    let (fault, target) = (&window.fault, lang.show(&window.target));
+    let fault = &window.fault;
+    let target = lang.show(&window.target);
     let words = tr!(lang, "{fault}: {target}{when}", "{fault}：{target}{when}");
     let room = width_of(&words) * 1.1;
     let after = from + width + 8.0;

@@ -49,7 +49,9 @@ pub(super) fn place(mut wanted: Vec<Label>, line: Option<f64>) -> Vec<Placed> {
         let spots = (0..ROWS).flat_map(|row| sides.map(|from| (row, from)));
         let found = spots.into_iter().find_map(|(row, from)| {
             let from = from.clamp(LEFT, RIGHT - width);
-            let (x, to, text) = (label.x, from + width, label.text.clone());
+            let x = label.x;
+            let to = from + width;
+            let text = label.text.clone();
             let here = Placed { x, from, to, row, text };
             let crossed = line.is_some_and(|line| (here.from..here.to).contains(&line));
             (!crossed && placed.iter().all(|other| !here.overlaps(other))).then_some(here)

@@ -38,7 +38,8 @@ pub fn svg(trace: &Trace<'_>) -> String {
 }
 
 pub(super) fn titled(trace: &Trace<'_>, title: &str) -> String {
-    let (light, dark) = (style::LIGHT, style::DARK);
+    let light = style::LIGHT;
+    let dark = style::DARK;
     draw(
         trace,
         title,
@@ -63,7 +64,8 @@ fn draw(trace: &Trace<'_>, title: &str, style: &str) -> String {
 
 fn page(trace: &Trace<'_>, title: &str, height: f64, drawn: &str, style: &str) -> String {
     let mut svg = Svg::default();
-    let (width, height) = (Px(WIDTH), Px(height));
+    let width = Px(WIDTH);
+    let height = Px(height);
     let view = format!("0 0 {width} {height}");
     let space = "http://www.w3.org/2000/svg";
     let lang = trace.lang();
@@ -169,14 +171,16 @@ fn axis(svg: &mut Svg, trace: &Trace<'_>, frame: &Frame, (top, bottom): (f64, f6
 /// Marks the start and duration of the violation.
 fn mark_violation(svg: &mut Svg, trace: &Trace<'_>, frame: &Frame, (top, bottom): (f64, f64)) {
     let Some(breach) = &trace.breach else { return };
-    let (from, to) = (frame.x(breach.from), frame.x(breach.to));
+    let from = frame.x(breach.from);
+    let to = frame.x(breach.to);
     let top = top - 8.0;
     if to - from > 1.0 {
         svg.rect("breach", (from, top), (to - from, bottom - top), 0);
     }
     svg.line("breach-line", (from, top), (from, bottom));
     let lang = trace.lang();
-    let (at, what) = (trace.ruler.instant(breach.from), lang.show(breach.words));
+    let at = trace.ruler.instant(breach.from);
+    let what = lang.show(breach.words);
     let mut words = tr!(lang, "{at}: {what}", "{at}：{what}");
     if breach.to > breach.from {
         words += lang.pick(", for ", "，持续 ");

@@ -80,7 +80,8 @@ impl<'t> Strip<'t> {
 
     fn draw_name(&self, svg: &mut Svg, top: f64) {
         let badge = if self.lane.named { "badge" } else { "badge between" };
-        let (x, y) = (MARGIN + 13.0, top + 13.0);
+        let x = MARGIN + 13.0;
+        let y = top + 13.0;
         svg.circle(badge, (x, y), 13);
         svg.text("letter middle", (x, y + 4.5), &letter(self.place));
         let mut y = top + 12.0;
@@ -93,7 +94,9 @@ impl<'t> Strip<'t> {
 
 /// The caption of a lane: its worker, operation, agent and keys.
 fn name(trace: &Trace<'_>, lane: &Lane) -> Vec<(&'static str, String)> {
-    let (operation, agent, instance) = (lane.op.sequence(), lane.agent, lane.instance);
+    let operation = lane.op.sequence();
+    let agent = lane.agent;
+    let instance = lane.instance;
     let mut lines = vec![
         ("strong", format!("worker {}", lane.op.worker())),
         ("plain", tr!(trace.lang(), "operation {operation}", "操作 {operation}")),

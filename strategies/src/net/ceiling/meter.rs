@@ -94,7 +94,8 @@ impl Meter {
     }
 
     fn map(allowance: Allowance, file: &File) -> io::Result<Self> {
-        let ((slots, window_ns), memory) = (window(&allowance), MmapRaw::map_raw(file)?);
+        let (slots, window_ns) = window(&allowance);
+        let memory = MmapRaw::map_raw(file)?;
         if memory.len() != (HEADER + slots) * size_of::<u64>() {
             return Err(io::Error::other("the meter belongs to another ceiling"));
         }
@@ -132,7 +133,8 @@ impl Meter {
     /// A request of the measured load (`load`) waits only if it would exceed the ceiling. Other
     /// requests, such as clean-up, are also spaced out, so that they do not arrive in one burst.
     pub(crate) fn reserve(&self, now: Moment, load: bool, commands: usize) -> Duration {
-        let (words, Moment(now)) = (self.words(), now);
+        let words = self.words();
+        let Moment(now) = now;
         let first = words[SENT].fetch_add(commands as u64, Relaxed);
         let numbers = first..first + commands as u64;
         let due = numbers.clone().fold(now, |due, number| self.schedule(number, due, load));
@@ -261,7 +263,8 @@ mod tests {
 
     #[test]
     fn one_deployment_has_one_meter_for_all_its_nodes() {
-        let ((address, first), (_, again)) = (meter("nodes", 10.0), meter("nodes", 10.0));
+        let (address, first) = meter("nodes", 10.0);
+        let (_, again) = meter("nodes", 10.0);
         let node = Meter::of(&address.node("b:2")).unwrap().unwrap();
         assert!(Arc::ptr_eq(&first, &again) && Arc::ptr_eq(&first, &node));
     }

@@ -191,7 +191,8 @@ mod tests {
         ] {
             let framing = ServerAddress::new(url).protocol().unwrap().framing;
             for size in 1..=bytes.len() {
-                let (mut requests, mut count) = (Requests::new(framing), 0);
+                let mut requests = Requests::new(framing);
+                let mut count = 0;
                 for mut write in bytes.chunks(size) {
                     while let Some(request) = requests.next(write) {
                         (write, count) = (&write[request.length..], count + request.commands);

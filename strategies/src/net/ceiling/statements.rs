@@ -16,7 +16,8 @@ pub(super) fn of_postgres(text: &[u8]) -> usize {
 
 /// An empty request counts as one statement.
 fn count(sql: &[u8], lexer: Lexer) -> usize {
-    let (mut statements, mut begun) = (0, false);
+    let mut statements = 0;
+    let mut begun = false;
     for Token { text, is_code } in lexer.tokens(sql) {
         if text == b";" {
             begun = false;

@@ -95,7 +95,8 @@ fn quoted(text: &[u8], backslash_escapes: bool) -> usize {
 }
 
 fn nested_comment(text: &[u8]) -> usize {
-    let (mut at, mut depth) = (2, 1_usize);
+    let mut at = 2;
+    let mut depth = 1_usize;
     while depth > 0 && at < text.len() {
         (at, depth) = match text[at..] {
             [b'/', b'*', ..] => (at + 2, depth + 1),

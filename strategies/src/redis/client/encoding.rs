@@ -31,7 +31,8 @@ mod tests {
     #[test]
     fn a_command_has_the_bytes_that_the_library_sends() {
         for length in [0, 1, 9, 10, 99, 100, 255, 256, 1000] {
-            let (mut command, mut buffer) = (redis::cmd("ECHO"), Vec::new());
+            let mut command = redis::cmd("ECHO");
+            let mut buffer = Vec::new();
             command.cursor_arg(0).arg(vec!["x".repeat(length); length]);
             encode(&command, &mut buffer);
             assert_eq!(buffer, command.get_packed_command(), "{length}");

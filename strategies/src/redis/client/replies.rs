@@ -142,7 +142,9 @@ mod tests {
     fn expected() -> Vec<Value> {
         let array = Value::Array(vec![Value::Int(7), Value::BulkString(b"\r\n".to_vec())]);
         let pong = Value::SimpleString("PONG".to_owned());
-        let (one, none, twelve) = (Value::Int(1), Value::Int(0), Value::Int(12));
+        let one = Value::Int(1);
+        let none = Value::Int(0);
+        let twelve = Value::Int(12);
         vec![Value::Okay, one, Value::Nil, pong, none, array, twelve, Value::Okay]
     }
 

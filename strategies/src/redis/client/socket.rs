@@ -82,7 +82,8 @@ impl RedisSocket {
     /// if it is atomic.
     pub(crate) async fn ask_all(&self, pipeline: &Pipeline) -> RedisResult<Vec<Value>> {
         let frame = |name| pipeline.is_transaction().then(|| redis::cmd(name));
-        let (multi, exec) = (frame("MULTI"), frame("EXEC"));
+        let multi = frame("MULTI");
+        let exec = frame("EXEC");
         let commands = multi.iter().chain(pipeline.cmd_iter()).chain(&exec);
         self.0.borrow_mut().detect_sharing();
         let asked: Vec<_> = commands.map(|command| self.put(command)).collect();

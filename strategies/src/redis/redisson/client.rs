@@ -44,7 +44,8 @@ impl<W: Wire> RedissonInstance<W> {
         options: RedissonOptions,
         probe: Rc<dyn Probe>,
     ) -> Result<Self, LockError> {
-        let (background_tasks, transport) = (Tasks::default(), options.transport());
+        let background_tasks = Tasks::default();
+        let transport = options.transport();
         let poller = Box::pin(MasterPoller::open(address, transport, Rc::clone(&probe))).await?;
         let master = poller.as_ref().map(MasterPoller::master);
         if let Some(poller) = poller {
@@ -55,7 +56,8 @@ impl<W: Wire> RedissonInstance<W> {
         let link = links.worker().await?;
         let replicas = Rc::new(Replicas::new(options.slaves_sync_timeout.0));
         let [watchdog, readers] = [Renewal::Owners, Renewal::Readers].map(|renewal| {
-            let (replicas, probe) = (Rc::clone(&replicas), Rc::clone(&probe));
+            let replicas = Rc::clone(&replicas);
+            let probe = Rc::clone(&probe);
             Rc::new(Watchdog::new(renewal, link.clone(), replicas, &options, probe))
         });
         let messages = Messages::new(address, transport, Rc::clone(&probe))?.following(master);
@@ -120,7 +122,8 @@ enum Tried {
 impl<W: Wire> RedissonClient<W> {
     /// The lease that `request` would get if it succeeded.
     pub(crate) fn claim(&self, request: &AcquireRequest) -> Lease {
-        let (key, owner) = (Rc::clone(&request.key), Rc::clone(&self.owner));
+        let key = Rc::clone(&request.key);
+        let owner = Rc::clone(&self.owner);
         match request.lease {
             LeasePolicy::Fixed(ttl) => Lease::new(key, owner, Moment::now(), ttl),
             LeasePolicy::Renewed(_) => Lease::endless(key, owner, Moment::now()),
@@ -129,7 +132,8 @@ impl<W: Wire> RedissonClient<W> {
 
     /// This client's part of a lease that spans several servers.
     pub(crate) fn part_of(&self, lease: &Lease) -> Lease {
-        let (key, owner) = (Rc::clone(&lease.key), Rc::clone(&self.owner));
+        let key = Rc::clone(&lease.key);
+        let owner = Rc::clone(&self.owner);
         let mut part = Lease::endless(key, owner, lease.request_sent);
         part.valid_until = lease.valid_until;
         part
@@ -172,7 +176,8 @@ impl<W: Wire> RedissonClient<W> {
         let once = async || {
             let tried = self.acquire_once(args).await;
             if W::UNSYNCED != Unsynced::Keep && tried.as_ref().is_err_and(is_unsynced) {
-                let (key, owner) = (Rc::clone(&args.key), Rc::clone(&args.owner));
+                let key = Rc::clone(&args.key);
+                let owner = Rc::clone(&args.owner);
                 let lease = Lease::new(key, owner, Moment::now(), args.ttl);
                 // The rollback is likely to go unacknowledged too, but it still takes effect on
                 // the master.
@@ -194,7 +199,8 @@ impl<W: Wire> RedissonClient<W> {
             Answer::Granted { token } => token,
             Answer::Taken { retry_after } => return Ok(Tried::Taken { retry_after }),
         };
-        let (key, owner) = (Rc::clone(&args.key), Rc::clone(&args.owner));
+        let key = Rc::clone(&args.key);
+        let owner = Rc::clone(&args.owner);
         let mut lease = if args.renewed || W::ENDING == Ending::Never {
             Lease::endless(key, owner, sent)
         } else {
@@ -272,7 +278,8 @@ impl<W: Wire> RedissonClient<W> {
         channel: &str,
         deadline: Moment,
     ) -> Result<Option<Subscription>, LockError> {
-        let (longest, left) = (self.core.options.subscription_timeout.0, left(deadline));
+        let longest = self.core.options.subscription_timeout.0;
+        let left = left(deadline);
         match self.core.channels.subscribe(channel, left.min(longest)).await? {
             None if left > longest => Err(self.core.channels.late(longest)),
             subscription => Ok(subscription),
@@ -311,7 +318,8 @@ impl<W: Wire> RedissonClient<W> {
 
     /// Deletes the key that holds the result of a release, in the background.
     fn delete_latch(&self, latch: String) {
-        let (link, probe) = (self.link.clone(), Rc::clone(&self.core.probe));
+        let link = self.link.clone();
+        let probe = Rc::clone(&self.core.probe);
         self.core.cleanup_tasks.spawn(async move {
             let link = link.borrow(&*probe).await;
             // If this fails, the latch expires by itself.

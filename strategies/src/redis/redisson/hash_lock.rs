@@ -210,7 +210,8 @@ impl NotifyingRelease {
         call: &Call<'_>,
         args: &ReleaseArgs<'_>,
     ) -> Result<Release, LockError> {
-        let (key, channel) = (&*args.lease.key, names::channel(&args.lease.key));
+        let key = &*args.lease.key;
+        let channel = names::channel(&args.lease.key);
         let keys = [key, &channel, args.latch];
         let arguments = [
             UNLOCKED,

@@ -85,7 +85,8 @@ impl Strategy for MultiLock {
         if setup.endpoints.redis_quorum.is_empty() {
             return Err(LockError::Unsupported("no Redis node addresses are configured"));
         }
-        let (lock, mut nodes) = (PlainLock::new(), Vec::new());
+        let lock = PlainLock::new();
+        let mut nodes = Vec::new();
         for address in &setup.endpoints.redis_quorum {
             let node =
                 RedissonInstance::open(address, lock.clone(), self.options, Rc::clone(&probe));
@@ -191,7 +192,8 @@ struct Refusals {
 impl LockClient for MultiLockClient {
     async fn acquire(&mut self, request: &AcquireRequest) -> Result<Acquisition, LockError> {
         PlainLock::MODES.admit(request.mode)?;
-        let (deadline, mut unknown_outcome) = (Moment::now() + request.patience, None);
+        let deadline = Moment::now() + request.patience;
+        let mut unknown_outcome = None;
         loop {
             let failure = match self.round(request, deadline).await {
                 Round::Won(held) => return self.won(request, held).await.map(Acquisition::Granted),
@@ -241,9 +243,10 @@ impl MultiLockClient {
     /// have failed, or if the deadline has passed.
     async fn round(&mut self, request: &AcquireRequest, deadline: Moment) -> Round {
         let count = self.nodes.len();
-        let (spare, longest) =
-            (self.needed.spare(count), self.needed.node_timeout(request.patience, count));
-        let (mut held, mut refusals) = (Vec::new(), Refusals::default());
+        let spare = self.needed.spare(count);
+        let longest = self.needed.node_timeout(request.patience, count);
+        let mut held = Vec::new();
+        let mut refusals = Refusals::default();
         for (place, node) in self.nodes.iter_mut().enumerate() {
             let patience = longest.min(left(deadline));
             let wanted =
@@ -273,7 +276,8 @@ impl MultiLockClient {
         request: &AcquireRequest,
         held: Vec<(usize, Lease)>,
     ) -> Result<Lease, LockError> {
-        let (key, owner) = (Rc::clone(&request.key), Rc::clone(&held[0].1.owner));
+        let key = Rc::clone(&request.key);
+        let owner = Rc::clone(&held[0].1.owner);
         let sent = Moment::now();
         let LeasePolicy::Fixed(ttl) = request.lease else {
             let spare = held.len() + self.needed.spare(self.nodes.len()) - self.nodes.len();

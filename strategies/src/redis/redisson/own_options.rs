@@ -39,7 +39,8 @@ pub(crate) fn filled(client: &RedissonOptions, own: &impl Serialize) -> Value {
 
 /// JSON Schema of the block.
 pub(crate) fn schema<T: JsonSchema>() -> Value {
-    let (mut schema, own) = (options::schema::<RedissonOptions>(), options::schema::<T>());
+    let mut schema = options::schema::<RedissonOptions>();
+    let own = options::schema::<T>();
     for part in ["properties", "$defs"] {
         schema[part] = merged(schema[part].take(), &own[part]);
     }

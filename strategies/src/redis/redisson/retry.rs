@@ -45,7 +45,8 @@ pub(super) async fn retrying<T>(
     again: impl Fn(&LockError) -> bool,
     send: impl AsyncFn() -> Result<T, LockError>,
 ) -> Result<T, LockError> {
-    let (mut left, mut unknown) = (options.retry_attempts, None);
+    let mut left = options.retry_attempts;
+    let mut unknown = None;
     loop {
         let error = match send().await {
             Ok(answer) => return Ok(answer),
@@ -94,7 +95,8 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn an_unknown_outcome_outlasts_later_attempts_without_effect() {
-        let (server, reason) = ("redis".to_owned(), String::new());
+        let server = "redis".to_owned();
+        let reason = String::new();
         let lost = RefCell::new(Some(LockError::Lost { server, reason }));
         let down = LockError::Unreachable { server: "redis".into(), reason: String::new() };
         let send = async || Err::<(), _>(lost.take().unwrap_or_else(|| down.clone()));

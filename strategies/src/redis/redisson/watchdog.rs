@@ -187,7 +187,8 @@ impl Watchdog {
     /// Sends the renewal of one batch.
     async fn renew(&self, batch: &[Due]) -> Result<(), LockError> {
         let timeout = self.lease_length();
-        let (milliseconds, keys) = (millis(timeout).to_string(), self.renewal.keys(batch));
+        let milliseconds = millis(timeout).to_string();
+        let keys = self.renewal.keys(batch);
         let keys: Vec<&str> = keys.iter().map(String::as_str).collect();
         let rest = self.renewal.arguments(batch);
         let rest = rest.iter().map(String::as_str);

@@ -117,8 +117,8 @@ impl LockInstance for RedlockInstance {
             compare_and_expire()
         };
         let scripts = [compare_and_delete.clone(), extend_script.clone()];
-        let (request_options, transport) =
-            (self.options.request_options(), self.options.transport());
+        let request_options = self.options.request_options();
+        let transport = self.options.transport();
         Ok(Box::new(RedlockClient {
             nodes: Nodes::open(
                 &self.addresses,
@@ -170,7 +170,9 @@ impl LockClient for RedlockClient {
         if self.options.suits(ttl).is_err() {
             return Err(LockError::Unsupported("`node-timeout` must be shorter than the lease"));
         }
-        let (began, mut tries, mut unknown_outcome) = (Moment::now(), 0, None);
+        let began = Moment::now();
+        let mut tries = 0;
+        let mut unknown_outcome = None;
         loop {
             let failure = match self.attempt(&request.key, ttl).await {
                 Ok(Some(lease)) => return Ok(Acquisition::Granted(lease)),

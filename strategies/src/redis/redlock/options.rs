@@ -98,7 +98,8 @@ impl RedlockOptions {
         if self.node_timeout.0 < self.validity(lease) {
             return Ok(());
         }
-        let (node_timeout, lease) = (self.node_timeout, Period(lease));
+        let node_timeout = self.node_timeout;
+        let lease = Period(lease);
         let message = format!(
             "one unresponsive node would use up the lease: the node timeout is {node_timeout}, and a lease of {lease} \
              leaves {} after drift; use a shorter timeout or a longer lease",

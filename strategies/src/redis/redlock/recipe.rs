@@ -126,7 +126,8 @@ mod tests {
     #[test]
     fn clocks_agree_without_a_jump() {
         let before = Moment::now();
-        let (monotonic, wall) = (Clock::Monotonic.start(), Clock::Wall.start());
+        let monotonic = Clock::Monotonic.start();
+        let wall = Clock::Wall.start();
         let after = Moment::now();
         for started in [monotonic, wall] {
             let end = started.end_of(SECOND);

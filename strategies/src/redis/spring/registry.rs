@@ -94,7 +94,8 @@ impl RegistryInstance {
 #[async_trait(?Send)]
 impl LockInstance for RegistryInstance {
     async fn client(&self, _worker: u32) -> Result<Box<dyn LockClient>, LockError> {
-        let (link, registry) = (self.links.worker().await?, Rc::clone(&self.registry));
+        let link = self.links.worker().await?;
+        let registry = Rc::clone(&self.registry);
         Ok(Box::new(RegistryClient { link, registry, held: HashMap::new() }))
     }
 
@@ -225,7 +226,8 @@ impl RegistryClient {
 
     /// Renews `lease` at once, and then every third of its length.
     fn renewal(&self, lease: &Lease, ttl: Duration) -> JoinSet<()> {
-        let (worker_link, registry) = (self.link.clone(), Rc::clone(&self.registry));
+        let worker_link = self.link.clone();
+        let registry = Rc::clone(&self.registry);
         let held_lease =
             Lease::endless(Rc::clone(&lease.key), Rc::clone(&lease.owner), Moment::now())
                 .watched_by(lease.loss_notice());

@@ -32,7 +32,9 @@ impl Profile {
     /// rate). If `legs` is empty, no operation is ever scheduled.
     pub fn of(legs: &[Leg]) -> Self {
         let mut segments = Vec::with_capacity(legs.len() + 1);
-        let (mut begin, mut passed, mut last) = (0.0, 0.0, 0.0);
+        let mut begin = 0.0;
+        let mut passed = 0.0;
+        let mut last = 0.0;
         for leg in legs.iter().filter(|leg| !leg.length.is_zero()) {
             let length = leg.length.as_secs_f64();
             let growth = (leg.to - leg.from) / length;

@@ -129,7 +129,8 @@ proptest! {
         load in shape(), seed: u64, millis in 100_u32..5_000,
     ) {
         let all = whole(shaped(&load, seed));
-        let (moment, end) = (f64::from(millis) / 1e3, u64::from(millis) * 1_000_000);
+        let moment = f64::from(millis) / 1e3;
+        let end = u64::from(millis) * 1_000_000;
         let count = all.partition_point(|arrival| arrival.due < end) as f64;
         let expected = area(&load, moment);
         // Allow one extra for the arrival at 0, plus six standard deviations for a Poisson count.

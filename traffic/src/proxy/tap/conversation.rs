@@ -174,7 +174,8 @@ impl Conversation {
     }
 
     fn attends(&self, content: Content<'_>) -> bool {
-        let (connection, in_transaction) = (self.connection, self.decoder.in_transaction());
+        let connection = self.connection;
+        let in_transaction = self.decoder.in_transaction();
         self.tap.attends(Observed { connection, in_transaction, database: self.database, content })
     }
 
@@ -237,7 +238,8 @@ fn without_login(command: &Frame) -> Option<Vec<&[u8]>> {
 /// the bytes are not RESP, after which all are returned undecoded.
 fn split(buffer: &mut Vec<u8>, piece: &[u8], opaque: &mut bool) -> (Vec<Frame>, Vec<u8>) {
     buffer.extend(piece);
-    let (mut frames, mut rest) = (Vec::new(), &buffer[..]);
+    let mut frames = Vec::new();
+    let mut rest = &buffer[..];
     while !*opaque {
         match Frame::parse(&mut rest) {
             Ok(Some(frame)) => frames.push(frame),

@@ -215,7 +215,8 @@ mod tests {
             let mut decoders =
                 [Decoding::MySql, Decoding::Postgres, Decoding::ZooKeeper].map(Decoder::new);
             for (index, body) in bodies.iter().enumerate() {
-                let (length, reply) = (u8::try_from(body.len()).unwrap(), index % 2);
+                let length = u8::try_from(body.len()).unwrap();
+                let reply = index % 2;
                 let kind = b"QPBDCE"[index / 2 % 6];
                 let heads: [&[u8]; 3] =
                     [&[length, 0, 0, [0, 1][reply]], &[kind, 0, 0, 0, length + 4], &[0, 0, 0, length]];

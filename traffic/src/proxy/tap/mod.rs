@@ -81,8 +81,10 @@ impl Tap {
         sink: Sink,
         mask: Arc<Mask>,
     ) -> Arc<Self> {
-        let (client, server) = (client.to_owned(), server.to_owned());
-        let (trap, triggered) = (Mutex::default(), watch::Sender::new(None));
+        let client = client.to_owned();
+        let server = server.to_owned();
+        let trap = Mutex::default();
+        let triggered = watch::Sender::new(None);
         let (observer, hides_tls, accepts_passwords, has_accepted_password) = Default::default();
         Arc::new(Self {
             decoding,
@@ -196,6 +198,7 @@ pub fn shortened(text: &str, most: usize) -> String {
     if characters.len() <= most {
         return text.to_owned();
     }
-    let (head, tail) = (most - most / 5 - 1, characters.len() - most / 5);
+    let head = most - most / 5 - 1;
+    let tail = characters.len() - most / 5;
     characters[..head].iter().chain(&['…']).chain(&characters[tail..]).collect()
 }

@@ -105,8 +105,8 @@ impl MySql {
 
     fn one_reply(&mut self, numbered: &[(u8, Reader<'_>)]) -> Option<String> {
         let [(1, first), rest @ ..] = numbered else { return None };
-        let (mut body, rest) =
-            (Reader(first.0.get(1..)?), rest.iter().map(|(_, packet)| *packet).collect_vec());
+        let mut body = Reader(first.0.get(1..)?);
+        let rest = rest.iter().map(|(_, packet)| *packet).collect_vec();
         let is_prepared = std::mem::take(&mut self.is_preparing);
         // A binary row begins as an OK does.
         let last = rest.last().map_or(Some(first), |last| {
@@ -117,7 +117,8 @@ impl MySql {
         }
         Some(match first.0[0] {
             0 if is_prepared => {
-                let (id, count) = (body.little(4)?, body.little(2)?.try_into().ok()?);
+                let id = body.little(4)?;
+                let count = body.little(2)?.try_into().ok()?;
                 let statement = self.statements.get_mut(&LATEST)?;
                 statement.columns = column_types(
                     rest.iter().filter(|packet| !packet.0.starts_with(&[0xfe])).tail(count),
@@ -163,7 +164,8 @@ impl Statement {
     /// The parameters of an execution, if `packet` has exactly these. `named` is the form of clients
     /// that support query attributes, which follow the parameters.
     fn bind(&mut self, mut packet: Reader<'_>, named: bool) -> Option<Vec<String>> {
-        let (mut types, count) = (self.types.clone(), self.types.len());
+        let mut types = self.types.clone();
+        let count = self.types.len();
         if named {
             types.resize(u16::try_from(number(&mut packet)?).ok()?.into(), 0);
         }
@@ -209,7 +211,8 @@ pub(super) fn length(bytes: &[u8]) -> Option<usize> {
 
 /// The sequence number and the payload of each packet in `bytes`.
 fn packets(bytes: &[u8]) -> Option<Vec<(u8, Reader<'_>)>> {
-    let (mut rest, mut packets) = (Reader(bytes), Vec::new());
+    let mut rest = Reader(bytes);
+    let mut packets = Vec::new();
     while let Some(length) = length(rest.0) {
         let packet = rest.take(length)?;
         packets.push((packet[3], Reader(&packet[4..])));

@@ -38,14 +38,16 @@ impl Postgres {
                 b'Q' => request.execute(text(body.terminated()?), Vec::new()),
                 b'P' => {
                     self.latest = body.terminated()?.to_vec();
-                    let (text, types) = (text(body.terminated()?), numbers(&mut body, 4)?);
+                    let text = text(body.terminated()?);
+                    let types = numbers(&mut body, 4)?;
                     request.others.push(format!("PREPARE {text}"));
                     remember(&mut self.statements, self.latest.clone(), Statement { text, types });
                 }
                 b'B' => {
-                    let (_portal, name) = (body.terminated()?, body.terminated()?);
-                    let (Statement { text, types }, formats) =
-                        (self.statements.get(name)?, numbers(&mut body, 2)?);
+                    let _portal = body.terminated()?;
+                    let name = body.terminated()?;
+                    let Statement { text, types } = self.statements.get(name)?;
+                    let formats = numbers(&mut body, 2)?;
                     let binary_type = |index: usize| {
                         types
                             .get(index)
@@ -113,7 +115,8 @@ fn numbers(body: &mut Reader<'_>, size: usize) -> Option<Vec<i64>> {
 
 /// The kind and the body of each message, if `bytes` are whole messages.
 fn messages(bytes: &[u8]) -> Option<Vec<(u8, Reader<'_>)>> {
-    let (mut rest, mut messages) = (Reader(bytes), Vec::new());
+    let mut rest = Reader(bytes);
+    let mut messages = Vec::new();
     while let Some(kind) = rest.byte() {
         let length = usize::try_from(rest.big(4)?).ok()?.checked_sub(4)?;
         messages.push((kind, Reader(rest.take(length)?)));
@@ -147,8 +150,10 @@ fn number(oid: i64, bytes: &[u8]) -> Option<String> {
         DOUBLE => Some(f64::from_be_bytes(bytes.try_into().ok()?).to_string()),
         NUMERIC => {
             // Groups of four digits follow. The first has this weight, and zeros at the end are left out.
-            let (_count, weight, sign, scale) =
-                (body.big(2)?, body.big(2)?, body.big(2)?, body.big(2)?);
+            let _count = body.big(2)?;
+            let weight = body.big(2)?;
+            let sign = body.big(2)?;
+            let scale = body.big(2)?;
             let sign = match sign {
                 0 => "",
                 0x4000 => "-",

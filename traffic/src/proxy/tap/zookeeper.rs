@@ -59,7 +59,8 @@ impl ZooKeeper {
     }
 
     fn show_request(&mut self, mut packet: Reader<'_>) -> Option<String> {
-        let (id, code) = (packet.big(4).filter(|it| *it >= 0)?, packet.big(4)?);
+        let id = packet.big(4).filter(|it| *it >= 0)?;
+        let code = packet.big(4)?;
         let operation = match code {
             1 | 15 | 19 | 21 => "create",
             2 => "delete",
@@ -90,7 +91,9 @@ impl ZooKeeper {
     }
 
     fn show_reply(&mut self, mut packet: Reader<'_>) -> Option<String> {
-        let (id, _transaction, error) = (packet.big(4)?, packet.big(8)?, packet.big(4)?);
+        let id = packet.big(4)?;
+        let _transaction = packet.big(8)?;
+        let error = packet.big(4)?;
         if id == NOTIFICATION {
             let event = match (packet.big(4)?, packet.big(4)?).0 {
                 1 => "NodeCreated",
@@ -153,7 +156,8 @@ mod tests {
             packet(&[-1, 0, 0, 0, 2, 3, 4], b"/k/0"),
             packet(&[4, 0, 0, -101], b""),
         ];
-        let (requests, replies) = (requests.concat(), replies.concat());
+        let requests = requests.concat();
+        let replies = replies.concat();
         for size in 1..=requests.len() {
             let mut connection = ZooKeeper::default();
             let sent = requests.chunks(size).flat_map(|it| connection.request(it).unwrap());

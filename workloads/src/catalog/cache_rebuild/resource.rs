@@ -136,7 +136,8 @@ pub(super) async fn entries(
                 register.read(&Value::Array(two.to_vec()))?
             } else {
                 let [ended, missed] = names(**key);
-                let (ops, epochs) = (began.iter().map(|it| it[0]), began.iter().map(|it| it[1]));
+                let ops = began.iter().map(|it| it[0]);
+                let epochs = began.iter().map(|it| it[1]);
                 (
                     ledger::fields(&register, &ended, ops).await?,
                     ledger::fields(&register, &missed, epochs).await?,

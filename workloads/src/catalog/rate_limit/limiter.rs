@@ -243,7 +243,8 @@ mod tests {
             server.ask::<()>(&["FLUSHALL"]);
             let empty = if algorithm == Algorithm::TokenBucket { WINDOW } else { 0 };
             let admits = async |op: u64, stamp: i64| {
-                let (user, limit) = (0, 1);
+                let user = 0;
+                let limit = 1;
                 let decision = [user, limit, WINDOW, empty, stamp];
                 let cas = &steps(algorithm).cas;
                 register.take(cas, (op, &decision), None, || ()).await.unwrap().applied

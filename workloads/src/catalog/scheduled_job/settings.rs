@@ -31,7 +31,8 @@ pub(super) struct Options {
 
 impl Default for Options {
     fn default() -> Self {
-        let (every, work) = (Period::millis(100), Period::millis(1));
+        let every = Period::millis(100);
+        let work = Period::millis(1);
         Self { jobs: 1, every, work, marker: None, skew: None, lock_at_least_for: None }
     }
 }

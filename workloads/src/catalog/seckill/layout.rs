@@ -30,7 +30,8 @@ impl Layout {
                 counts.len()
             ));
         }
-        let (mut first_keys, mut keys) = (vec![0], 0_u32);
+        let mut first_keys = vec![0];
+        let mut keys = 0_u32;
         for count in (0..items).map(|item| segments.of(item)) {
             if !(1..=stock).contains(&count) {
                 return invalid(format!(

@@ -22,7 +22,8 @@ pub(super) async fn buy(
     session: &mut Session,
 ) -> Outcome {
     let database = session.database();
-    let (sql, tables) = (&*database.session, Tables::of(&database.prefix));
+    let sql = &*database.session;
+    let tables = Tables::of(&database.prefix);
     sql.set_isolation(options.isolation);
     let mut purchase =
         Purchase { options, layout, op, sql, tables, round: 0, is_lock: database.is_lock };
@@ -87,7 +88,8 @@ impl Purchase<'_> {
     }
 
     async fn open_round(&mut self, round: i64) -> Result<(), SqlError> {
-        let (item, dialect) = (self.op.key, self.sql.dialect());
+        let item = self.op.key;
+        let dialect = self.sql.dialect();
         let row = format!(
             "{} (item, round, stock, opened) VALUES ({item}, {round}, {}, {})",
             self.tables.stock,
@@ -105,7 +107,8 @@ impl Purchase<'_> {
 
     /// Reads the stock and its version in the transaction. The stock is 0 if the order exists.
     async fn read(&self) -> Result<[i64; 2], SqlError> {
-        let (Tables { stock, orders }, pool) = (&self.tables, self.pool());
+        let Tables { stock, orders } = &self.tables;
+        let pool = self.pool();
         self.sql.begin().await?;
         let statement = format!(
             "SELECT stock, version, (SELECT count(*) FROM {orders} WHERE {pool} AND number = {}) \
@@ -123,7 +126,8 @@ impl Purchase<'_> {
 
     /// Applies `changes` to the stock row if `condition` holds, and returns whether it did.
     async fn update(&self, changes: &str, condition: &str) -> Result<bool, SqlError> {
-        let (table, pool) = (&self.tables.stock, self.pool());
+        let table = &self.tables.stock;
+        let pool = self.pool();
         let statement = format!("UPDATE {table} SET {changes} WHERE {pool}{condition}");
         Ok(self.sql.write(&statement).await?.matched == 1)
     }

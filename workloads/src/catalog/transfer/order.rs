@@ -49,7 +49,8 @@ mod tests {
             for sequence in 0..200 {
                 let key = u32::try_from(sequence).unwrap() % accounts;
                 let id = OpId::new(1, sequence);
-                let (arrival, attempt) = (sequence, Attempt::First);
+                let arrival = sequence;
+                let attempt = Attempt::First;
                 let order = Order::of(
                     &Op { id, arrival, attempt, key, intended: 0, released: 0, taken: 0 },
                     accounts,

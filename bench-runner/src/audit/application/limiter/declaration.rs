@@ -120,8 +120,9 @@ pub(super) async fn quota(stage: &Stage<'_>) -> Result<Ending> {
 
 pub(super) async fn new_user(stage: &Stage<'_>) -> Result<Ending> {
     let seen = measured(stage).await?;
-    let (limiter, mut quota, events) =
-        (Limiter::new(stage, &seen), seen.declared, &seen.sequence.events);
+    let limiter = Limiter::new(stage, &seen);
+    let mut quota = seen.declared;
+    let events = &seen.sequence.events;
     // The smallest token bucket that covers a stepped one is larger by one step.
     if (quota.algorithm, seen.algorithm())
         == (Some(Limiting::TokenBucket), Some(Limiting::SteppedBucket))
@@ -180,7 +181,8 @@ pub(super) async fn refill(stage: &Stage<'_>) -> Result<Ending> {
         return Ok(Ending::not_applicable(seen.sentence()));
     }
     let limiter = Limiter::new(stage, &seen);
-    let (quota, users) = (limiter.quota, || seen.watched.eager.iter().chain(&seen.watched.patient));
+    let quota = limiter.quota;
+    let users = || seen.watched.eager.iter().chain(&seen.watched.patient);
     let lasting = seen.counter.as_ref().filter(|counter| counter.is_plain).and_then(
         |Counter { name, ttl, .. }| match ttl {
             Some(ttl) => (*ttl > quota.memory())

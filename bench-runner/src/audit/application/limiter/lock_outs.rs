@@ -36,13 +36,14 @@ pub(super) async fn comes_back(
     user: u32,
     situation: Code,
 ) -> Result<Ending> {
-    let (stage, memory) = (limiter.stage, limiter.quota.memory());
+    let stage = limiter.stage;
+    let memory = limiter.quota.memory();
     limiter.drain(&case, user, stage.other(0)).await;
     let keys = limiter.counted_in(&case, user).await?;
     let counter = limiter.counter(&keys, &case, user);
     let usual = seen.counter.as_ref().and_then(|counter| counter.ttl).unwrap_or_default();
-    let (ask, mut reply) =
-        (async || stage.ask(&case, stage.other(0), user).await.request.outcome, Reply::Refused);
+    let ask = async || stage.ask(&case, stage.other(0), user).await.request.outcome;
+    let mut reply = Reply::Refused;
     if limiter.can_reset
         && keys.iter().all(|held| held.ttl.is_some_and(|ttl| ttl <= usual + memory))
     {
@@ -93,7 +94,8 @@ fn untested(seen: &Measurement) -> Ending {
 /// Lets the counter expire before each command of a user's second request but the first.
 pub(super) async fn expiry(stage: &Stage<'_>, profile: &Profile) -> Result<Ending> {
     let seen = measured(stage).await?;
-    let (limiter, mut ending) = (Limiter::new(stage, &seen), untested(&seen));
+    let limiter = Limiter::new(stage, &seen);
+    let mut ending = untested(&seen);
     for Step { shape, target, .. } in
         redis_steps(&seen, 1).skip(1).filter(|_| seen.refill.is_some())
     {

@@ -64,7 +64,8 @@ async fn measure(stage: &Stage<'_>) -> Result<Measurement> {
     let sequence =
         Limiter { quota: limiter.quota.with_edges(), ..limiter }.repeat(SAMPLES, in_turn).await?;
     let Traced { traces, user, counter, server } = trace(&limiter).await?;
-    let (mut watched, mut has_fixed_ttl) = (Watched::default(), false);
+    let mut watched = Watched::default();
+    let mut has_fixed_ttl = false;
     if sequence.events.count(Reply::Refused) > 0 {
         watched = Box::pin(watch_all(&limiter)).await?;
     }
@@ -101,7 +102,8 @@ async fn measure(stage: &Stage<'_>) -> Result<Measurement> {
 async fn sharing(limiter: &Limiter<'_, '_>) -> Result<Sharing> {
     let Limiter { stage, quota, .. } = limiter;
     let follow = async |sources: [Option<Ipv4Addr>; SAMPLES]| {
-        let (mut case, mut admitted) = (stage.offer(1, 0).await?, Vec::new());
+        let mut case = stage.offer(1, 0).await?;
+        let mut admitted = Vec::new();
         let is_limited = limiter.drain(&case, stage.buyer(), 0).await.is_some();
         for source in sources.into_iter().filter(|_| is_limited) {
             stage.client.connect_from(source);
@@ -134,7 +136,8 @@ async fn sharing(limiter: &Limiter<'_, '_>) -> Result<Sharing> {
 
 /// Whether a limited user is admitted again each time that their counter expires.
 async fn can_reset(limiter: &Limiter<'_, '_>) -> Result<bool> {
-    let (case, user) = (limiter.stage.offer(1, 0).await?, limiter.stage.buyer());
+    let case = limiter.stage.offer(1, 0).await?;
+    let user = limiter.stage.buyer();
     limiter.drain(&case, user, 0).await;
     for _ in 0..SAMPLES {
         let keys = limiter.counted_in(&case, user).await?;
@@ -164,7 +167,8 @@ async fn trace(limiter: &Limiter<'_, '_>) -> Result<Traced> {
     if stage.instances().is_empty() {
         return Ok(Traced::default());
     }
-    let ((case, user), mut traces) = (limiter.begin().await?, Vec::new());
+    let (case, user) = limiter.begin().await?;
+    let mut traces = Vec::new();
     for _ in 0..2 {
         stage.ask(&case, 0, user).await;
         traces.push(Trace::new(stage.wire.end_recording(), case.record.first_item, |key| {
@@ -191,8 +195,9 @@ async fn trace(limiter: &Limiter<'_, '_>) -> Result<Traced> {
 async fn watch_all(limiter: &Limiter<'_, '_>) -> Result<Watched> {
     let quota = limiter.quota;
     let can_wait = quota.window() <= WINDOW_MAX && quota.memory() <= WAIT_MAX;
-    let (window, mut users, mut eager) =
-        (if can_wait { quota.window() } else { GLIMPSE }, Vec::new(), Vec::new());
+    let window = if can_wait { quota.window() } else { GLIMPSE };
+    let mut users = Vec::new();
+    let mut eager = Vec::new();
     let watch = async |(case, user): &(Case, u32), start: Duration| {
         sleep(start).await;
         keep_asking(limiter, case, *user, window).await;
@@ -241,7 +246,8 @@ async fn watch_all(limiter: &Limiter<'_, '_>) -> Result<Watched> {
 
 /// Sends the requests that [`Refill`] expects. One who is not admitted again goes on until that proves a lock-out.
 async fn keep_asking(limiter: &Limiter<'_, '_>, case: &Case, user: u32, window: Duration) {
-    let (Limiter { stage, quota, .. }, began) = (limiter, Moment::now());
+    let Limiter { stage, quota, .. } = limiter;
+    let began = Moment::now();
     stage.ask(case, 0, user).await;
     sleep(window.mul_f64(USED_UP_AT)).await;
     limiter.drain(case, user, 0).await;

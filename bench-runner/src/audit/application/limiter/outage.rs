@@ -30,9 +30,10 @@ pub(super) async fn server_down(stage: &mut Stage<'_>) -> Result<Ending> {
     else {
         return Ok(Ending::not_applicable(Code::UsesNoServer));
     };
-    let (limiter, limit) = (Limiter::new(stage, &seen), stage.client.workload.timeout());
-    let ((mut case, user), situation) =
-        (limiter.begin().await?, Code::ServerResets.with([server.backend_name()]));
+    let limiter = Limiter::new(stage, &seen);
+    let limit = stage.client.workload.timeout();
+    let (mut case, user) = limiter.begin().await?;
+    let situation = Code::ServerResets.with([server.backend_name()]);
     stage.note(None, situation.clone());
     stage.set(server, &reset());
     let asked = stage.ask_in_time(&case, 0, user).await;
@@ -61,8 +62,9 @@ pub(super) async fn unlimited(stage: &mut Stage<'_>, seen: &Measurement) -> Resu
         stage.heal().await?;
         let deadline = Moment::now() + RECOVERS_WITHIN;
         loop {
-            let (limiter, case, user) =
-                (Limiter::new(stage, seen), stage.offer(1, 0).await?, stage.buyer());
+            let limiter = Limiter::new(stage, seen);
+            let case = stage.offer(1, 0).await?;
+            let user = stage.buyer();
             let asking = async {
                 join_all((0..CONNECTIONS).map(|_| stage.ask(&case, instance, user)))
                     .await

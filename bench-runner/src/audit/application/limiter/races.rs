@@ -45,7 +45,8 @@ fn explained(ending: Ending, stage: &Stage<'_>, seen: &Measurement) -> Ending {
 
 /// One user asks all instances at once.
 pub(super) async fn crowd(limiter: &Limiter<'_, '_>, seen: &Measurement) -> Result<Ending> {
-    let (stage, burst) = (limiter.stage, limiter.quota.burst as usize);
+    let stage = limiter.stage;
+    let burst = limiter.quota.burst as usize;
     // A limiter that delays requests rejects them only when its queue is full.
     let width = if seen.refill.is_some() {
         stage.count() * (burst / 20).clamp(2, 8)
@@ -70,7 +71,8 @@ pub(super) async fn crowd(limiter: &Limiter<'_, '_>, seen: &Measurement) -> Resu
 
 /// Holds back each change of a user's first and second request, while they use up their quota.
 pub(super) async fn interleaved(stage: &Stage<'_>, profile: &Profile) -> Result<Ending> {
-    let (seen, mut best) = (measured(stage).await?, None);
+    let seen = measured(stage).await?;
+    let mut best = None;
     let limiter = Limiter::new(stage, &seen);
     let others = vec![stage.other(0); (limiter.quota.burst as usize / 20).clamp(1, 8)];
     for (earlier, trace) in (0..limiter.quota.burst).zip(&seen.traces) {

@@ -61,7 +61,8 @@ impl<'a, 'b> Limiter<'a, 'b> {
 
     /// A new case, and its user.
     pub(super) async fn begin(&self) -> Result<(Case, u32)> {
-        let (stage, is_new) = (self.stage, self.has_new_quotas());
+        let stage = self.stage;
+        let is_new = self.has_new_quotas();
         let user = stage.buyer();
         if !is_new && self.can_reset {
             let case = stage.offer(1, 0).await?;
@@ -88,7 +89,8 @@ impl<'a, 'b> Limiter<'a, 'b> {
         instances: &[usize],
     ) -> Option<usize> {
         let deadline = Moment::now() + (self.quota.window() * 2).clamp(ASKS_FOR.0, ASKS_FOR.1);
-        let (enough, mut admitted) = (3 * self.quota.burst + 4, 0);
+        let enough = 3 * self.quota.burst + 4;
+        let mut admitted = 0;
         for _ in (0..enough.clamp(REQUESTS.0, REQUESTS.1)).step_by(instances.len()) {
             let round =
                 join_all(instances.iter().map(|instance| self.stage.ask(case, *instance, user)))
@@ -132,8 +134,8 @@ impl<'a, 'b> Limiter<'a, 'b> {
 
     /// The counter with these `keys`, which has seen only the requests of `user` in `case`.
     pub(super) fn counter(&self, keys: &[Held], case: &Case, user: u32) -> Option<Counter> {
-        let (user, requests) =
-            (self.stage.client.briefing.users.value(user, USER), case.requests.borrow());
+        let user = self.stage.client.briefing.users.value(user, USER);
+        let requests = case.requests.borrow();
         let is_plain = |held: &Held| {
             let name = String::from_utf8_lossy(&held.key.name);
             let may_be_time = |word: &str| {
@@ -144,10 +146,8 @@ impl<'a, 'b> Limiter<'a, 'b> {
             held.number.is_some_and(|number| counts.contains(&number))
                 && !name.split(|sign: char| !sign.is_alphanumeric()).any(may_be_time)
         };
-        let (age, window) = (
-            Moment::now().since(Moment(requests.first()?.sent)) + Duration::from_millis(2),
-            self.quota.window(),
-        );
+        let age = Moment::now().since(Moment(requests.first()?.sent)) + Duration::from_millis(2);
+        let window = self.quota.window();
         let left =
             keys.iter().try_fold(Duration::ZERO, |longest, held| Some(held.ttl?.max(longest)));
         Some(Counter {
@@ -171,7 +171,9 @@ impl<'a, 'b> Limiter<'a, 'b> {
         at_least: usize,
         play: impl AsyncFn(&Case, u32) -> Result<()>,
     ) -> Result<Repeated> {
-        let (mut chance, mut count, mut fewest) = (1.0, 0, None::<Repeated>);
+        let mut chance = 1.0;
+        let mut count = 0;
+        let mut fewest = None::<Repeated>;
         loop {
             let (mut case, user) = self.begin().await?;
             Box::pin(play(&case, user)).await?;

@@ -158,7 +158,8 @@ fn steps(
     profile: &Profile,
     ends_leases: bool,
 ) -> Result<Vec<Option<Step>>, Code> {
-    let (changes, guarded) = (profile.first.changes(), profile.first.guarded());
+    let changes = profile.first.changes();
+    let guarded = profile.first.guarded();
     let has_lock = !profile.first.locks.is_empty();
     let steps = match disturbance {
         Disturbance::LateCommand => {
@@ -260,8 +261,9 @@ pub(super) fn generate(
     profile: &Profile,
     ends_leases: bool,
 ) -> Result<Vec<RaceCase>, Code> {
-    let (last_unit, several, same) =
-        (Buyers::two(terms, 1), Buyers::two(terms, 2), Buyers::same(terms));
+    let last_unit = Buyers::two(terms, 1);
+    let several = Buyers::two(terms, 2);
+    let same = Buyers::same(terms);
     let has_limit = terms.per_user().is_some();
     let of_sale = || {
         Ok(match disturbance {

@@ -12,7 +12,8 @@ use crate::audit::application::trace::{Lock, Trace};
 
 /// What single requests show that explains `anomaly`, or else a broken invariant.
 pub(super) fn explain(profile: &Profile, anomaly: Option<Anomaly>) -> Vec<Message> {
-    let (Profile { first, next, again, .. }, state) = (profile, |shape: &Shape| shape.topics.stock);
+    let Profile { first, next, again, .. } = profile;
+    let state = |shape: &Shape| shape.topics.stock;
     match anomaly {
         Some(Anomaly::LostOrder) => Vec::new(),
         Some(Anomaly::DuplicateOrder) => mistakes(first, again, |shape| shape.topics.orders),
@@ -181,7 +182,8 @@ mod tests {
             };
             explain(&profile, None).pop().map(|cause| cause.code)
         };
-        let (row, named) = ("SELECT a FROM goods FOR UPDATE", "SELECT GET_LOCK('pay:700', 2)");
+        let row = "SELECT a FROM goods FOR UPDATE";
+        let named = "SELECT GET_LOCK('pay:700', 2)";
         assert_eq!(of([row, "SELECT b FROM goods FOR UPDATE"]), None);
         assert_eq!(of([row, "SELECT a FROM users FOR UPDATE"]), Some(Code::LocksDiffer));
         assert_eq!(of([named, "SELECT GET_LOCK('ship:700', 2)"]), Some(Code::LocksDiffer));

@@ -28,7 +28,8 @@ impl Scene<'_, '_> {
     /// Redis is replaced by one that has a snapshot from before the request, as a replica that lags
     /// would. Its address stays, as it does behind DNS or a cloud endpoint.
     pub(super) async fn failover(&self) -> Result<Played> {
-        let (stage, server) = (self.stage, server_name(BackendKind::Redis, 1));
+        let stage = self.stage;
+        let server = server_name(BackendKind::Redis, 1);
         if stage.testbed.lock().await.own(&server).is_err() {
             return Ok(Played {
                 is_enough: true,
@@ -38,7 +39,8 @@ impl Scene<'_, '_> {
         ask_once::<()>(stage.client.stores.address(Some(BackendKind::Redis))?, &["SAVE"]).await?;
         let replace = async |_: &Holder| {
             stage.note(None, Code::ReplacedByReplica);
-            let (mut testbed, mut outage) = (stage.testbed.lock().await, Outage::default());
+            let mut testbed = stage.testbed.lock().await;
+            let mut outage = Outage::default();
             outage.kill(&mut testbed, &server).await?;
             outage.end(&mut testbed).await?;
             let is_back =
@@ -70,12 +72,14 @@ impl Scene<'_, '_> {
     pub(super) async fn lose_server(&self) -> Result<Played> {
         let Self { stage, profile, .. } = *self;
         let server = profile.lock_server().context("a request uses no server")?;
-        let (stalls, began) = (self.spec.disturbance == Disturbance::Stall, Moment::now());
+        let stalls = self.spec.disturbance == Disturbance::Stall;
+        let began = Moment::now();
         // A client that queues its commands until it has reconnected shows no error, so it is given one.
         let acquire = profile.next.redis_acquire().filter(|_| !stalls);
         stage.note(None, self.spec.situation(profile));
 
-        let ([first, next], replies) = (profile.parties(), Cell::new(0));
+        let [first, next] = profile.parties();
+        let replies = Cell::new(0);
         let both =
             [(wanted(self.case.call, 0, self.buyer), first), (self.rival(stage.other(0)), next)];
         let reject = || {

@@ -45,7 +45,9 @@ pub(super) async fn check(
     if let ([], [reason, ..]) = (&specs[..], &reasons[..]) {
         return Ok(Ending::not_applicable(*reason));
     }
-    let (mut endings, mut cases, mut known_rivals) = (Vec::new(), 0, Vec::new());
+    let mut endings = Vec::new();
+    let mut cases = 0;
+    let mut known_rivals = Vec::new();
     for (profile, spec) in &specs {
         let [_, rival] = profile.calls();
         if known_rivals.contains(&rival) {
@@ -119,7 +121,8 @@ async fn disturb(
 
 /// The result of one case, and whether others with the same rival would add nothing.
 async fn play(stage: &mut Stage<'_>, profile: &Profile, spec: &RaceCase) -> Result<(Ending, bool)> {
-    let (buyer, is_fault) = (stage.buyer(), spec.disturbance.is_fault());
+    let buyer = stage.buyer();
+    let is_fault = spec.disturbance.is_fault();
     let mut case = stage
         .item_after(spec.buyers.stock, &spec.buyers.earlier, spec.buyers.are_same.then_some(buyer))
         .await?;
@@ -161,7 +164,8 @@ async fn play(stage: &mut Stage<'_>, profile: &Profile, spec: &RaceCase) -> Resu
     let Events { requests, recording: selling } = stage.close(&mut case).await?;
     recording.steps.extend(selling.without_traffic().steps);
     delete_leftovers(stage).await?;
-    let (scene, is_enough) = (Scene { stage, profile, spec, case: &case, buyer }, played.is_enough);
+    let scene = Scene { stage, profile, spec, case: &case, buyer };
+    let is_enough = played.is_enough;
     Ok((scene.judge(&Events { requests, recording }, played, blockage, damage).await?, is_enough))
 }
 
@@ -173,7 +177,8 @@ impl Scene<'_, '_> {
         blockage: Option<Blockage>,
         damage: Vec<Message>,
     ) -> Result<Ending> {
-        let (disturbance, situation) = (self.spec.disturbance, self.spec.situation(self.profile));
+        let disturbance = self.spec.disturbance;
+        let situation = self.spec.situation(self.profile);
         let pairing = self.profile.pairing.as_ref().map(Pairing::description);
         let fail = |failure, messages: Vec<Message>| {
             let is_inherent = failure == Failure::Defect && disturbance.takes_lock();

@@ -124,7 +124,8 @@ impl Scene<'_, '_> {
         &self,
         meanwhile: impl AsyncFnOnce(&Holder) -> Result<()>,
     ) -> Result<Played> {
-        let (stage, began) = (self.stage, Moment::now());
+        let stage = self.stage;
+        let began = Moment::now();
         let racing = async |holder: Holder| {
             if self.spec.disturbance == Disturbance::Overrun
                 && !holder.locks.is_empty()
@@ -153,8 +154,9 @@ impl Scene<'_, '_> {
     /// Sends rivals, and releases `holder`, whose request `began` then, when they have finished or are waiting.
     async fn send_rivals(&self, holder: &Holder, began: Moment) -> Result<Played> {
         let Self { stage, spec: RaceCase { disturbance, .. }, .. } = *self;
-        let (instance, reply, is_over) =
-            (stage.other(holder.instance), Cell::new(None), Cell::new(false));
+        let instance = stage.other(holder.instance);
+        let reply = Cell::new(None);
+        let is_over = Cell::new(false);
         stage.wire.set_trap(Some(instance), self.profile.next.guarded_write(), Effect::HoldRequest);
         let buying = async {
             for attempt in 0.. {
@@ -191,8 +193,9 @@ impl Scene<'_, '_> {
         reply: &Cell<Option<Reply>>,
         began: Moment,
     ) -> Result<Played> {
-        let (stage, takes_lock, arrived) =
-            (self.stage, self.spec.disturbance.takes_lock(), Moment::now());
+        let stage = self.stage;
+        let takes_lock = self.spec.disturbance.takes_lock();
+        let arrived = Moment::now();
         let instance = stage.other(holder.instance);
         let mut is_kept = !takes_lock && holder.can_keep_locks(stage);
         let limit = if self.spec.disturbance.is_fault() {
@@ -205,10 +208,13 @@ impl Scene<'_, '_> {
         } else {
             holder.safe_until(stage)
         };
-        let (mut rival, mut cause, mut read) = (Rival::default(), None, stage.wire.sent().len());
+        let mut rival = Rival::default();
+        let mut cause = None;
+        let mut read = stage.wire.sent().len();
         let occurrence = loop {
             is_kept = is_kept && holder.keep(stage).await?;
-            let (had_written, had_reply) = (rival.has_written, rival.reply);
+            let had_written = rival.has_written;
+            let had_reply = rival.reply;
             let writes = || !had_written && stage.wire.caught().contains(&instance);
             until(POLL, || (writes() || reply.get() != had_reply).then_some(())).await;
             if writes() {
@@ -217,7 +223,8 @@ impl Scene<'_, '_> {
                 stage.instances()[instance].routes.release();
             }
             rival.reply = reply.get();
-            let (sent, now) = (stage.wire.sent_after(read), Moment::now());
+            let sent = stage.wire.sent_after(read);
+            let now = Moment::now();
             read += sent.len();
             rival.follow(
                 sent.into_iter().filter(|sent| sent.instance == instance),
@@ -290,7 +297,8 @@ impl Scene<'_, '_> {
 
 /// Why a rival that has tried the lock of `holder` is about to write.
 async fn unlocked_write(stage: &Stage<'_>, holder: &Holder) -> Result<Option<Message>> {
-    let (rival, sent) = (stage.other(holder.instance), stage.wire.sent());
+    let rival = stage.other(holder.instance);
+    let sent = stage.wire.sent();
     for lock in &holder.locks {
         let mut own = sent.iter().filter(|sent| sent.instance == rival && sent.key == lock.key);
         let Some(attempt) = own.next() else { continue };

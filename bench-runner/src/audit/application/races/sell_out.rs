@@ -58,7 +58,8 @@ impl Scene<'_, '_> {
     /// it sold out. Named requests are each sent once more.
     pub(super) async fn use_up(&self) -> Result<Option<Blockage>> {
         let (goals, is_violated) = if self.profile.pairing.is_some() {
-            let ([call, rival], mut case) = (self.profile.calls(), self.case.clone());
+            let [call, rival] = self.profile.calls();
+            let mut case = self.case.clone();
             let requests = self.stage.settle(&mut case).await?;
             ([rival, call].map(Goal::Answer), case.record.broken_invariant(&requests).is_some())
         } else {
@@ -71,7 +72,8 @@ impl Scene<'_, '_> {
         if is_violated {
             return Ok(None);
         }
-        let (first, last) = (self.insist(goals[0]).await?, self.insist(goals[1]).await?);
+        let first = self.insist(goals[0]).await?;
+        let last = self.insist(goals[1]).await?;
         if last.is_none() {
             self.stage.ask_in_time(self.case, 0, self.stage.buyer()).await;
             self.stage.note(None, self.finale());
@@ -108,7 +110,9 @@ impl Scene<'_, '_> {
     async fn insist(&self, goal: Goal) -> Result<Option<Blockage>> {
         let Self { stage, profile, .. } = *self;
         let patience = CONTINUES_WITHIN.max(stage.client.workload.terms.settle());
-        let (began, mut pause, mut instance) = (Moment::now(), PAUSE, 0);
+        let began = Moment::now();
+        let mut pause = PAUSE;
+        let mut instance = 0;
         let named = if let Goal::Answer(call) = goal { Some(call) } else { None };
         loop {
             let waited = Moment::now().since(began);

@@ -54,7 +54,8 @@ pub(super) async fn without_race(
     } else {
         Buyers::two(terms, 2)
     };
-    let (mut case, same) = (stage.offer(1, buyers.stock).await?, stage.buyer());
+    let mut case = stage.offer(1, buyers.stock).await?;
+    let same = stage.buyer();
     let count = if buyers.are_same { buyers.earlier.len() + 2 } else { buyers.stock as usize + 1 };
     let purchase =
         |instance| wanted(0, instance, if buyers.are_same { same } else { stage.buyer() });

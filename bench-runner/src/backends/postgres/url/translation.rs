@@ -55,7 +55,8 @@ pub(super) fn translate(text: &str, has_tls_block: bool) -> Result<Translation, 
     let keywords = from_keywords(text)?;
     let url = keywords.as_deref().unwrap_or(text);
     let (mut address, settings) = ConnectionString::read(url, &POSTGRES)?;
-    let (is_foreign, mut combined) = (address.is_jdbc || keywords.is_some(), Combined::default());
+    let is_foreign = address.is_jdbc || keywords.is_some();
+    let mut combined = Combined::default();
     for setting in &settings {
         if setting.is(CLIENT_ONLY) {
             address.ignore(setting);
@@ -87,7 +88,8 @@ pub(super) fn translate(text: &str, has_tls_block: bool) -> Result<Translation, 
 
 impl Combined {
     fn read(&mut self, setting: &Setting, address: &mut ConnectionString) {
-        let (value, lower) = (&setting.value, setting.value.to_lowercase());
+        let value = &setting.value;
+        let lower = setting.value.to_lowercase();
         match (&*setting.key, &*lower) {
             ("sslmode", _) => match MODES.iter().position(|mode| *mode == lower) {
                 Some(mode) => self.mode = self.mode.max(Some(mode)),
@@ -152,7 +154,8 @@ fn from_keywords(text: &str) -> Result<Option<String>, Rejection> {
             "write name=value name=value, with single quotes around a value that has a space",
         )
     };
-    let (mut database, mut options) = (String::new(), Vec::new());
+    let mut database = String::new();
+    let mut options = Vec::new();
     // Only single quotes have a meaning.
     for word in shlex::split(&text.replace('"', "\0")).ok_or_else(malformed)? {
         let name = option_name(&word).ok_or_else(malformed)?;

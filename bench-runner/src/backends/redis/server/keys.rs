@@ -49,7 +49,8 @@ impl RedisServer {
     /// The names that may still exist. For an external server, this is a superset: it includes
     /// every batch of names of which at least one exists.
     pub(super) async fn candidates(&mut self, objects: LockObjects<'_>) -> Result<Vec<String>> {
-        let (kept, mut names) = (objects.kept(), Vec::new());
+        let kept = objects.kept();
+        let mut names = Vec::new();
         if self.info.managed {
             names = self.scan(objects.prefix).await?;
             names.retain(|name| !kept.contains(name));
@@ -74,7 +75,8 @@ impl RedisServer {
         prefix: &str,
         names: &mut Vec<String>,
     ) -> Result<Vec<Leftover>> {
-        let (mut found, mut left) = (Vec::new(), Vec::new());
+        let mut found = Vec::new();
+        let mut left = Vec::new();
         let key_prefix = format!("{prefix}:");
         let times: Vec<i64> = self.per_key("PTTL", names).await?;
         for (name, remaining) in names.drain(..).zip(times) {

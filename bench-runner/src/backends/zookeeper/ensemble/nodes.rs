@@ -94,7 +94,8 @@ impl ZooKeeperEnsemble {
 
     /// Those of `paths` that exist, and the paths of all their children.
     async fn children(&mut self, paths: &[String]) -> Result<(Vec<String>, Vec<String>)> {
-        let (mut parents, mut below) = (Vec::new(), Vec::new());
+        let mut parents = Vec::new();
+        let mut below = Vec::new();
         for (path, reply) in self.read(Read::Children, paths).await? {
             if let MultiReadResult::Children { children } = reply {
                 below.extend(children.iter().map(|child| format!("{path}/{child}")));
@@ -127,7 +128,8 @@ impl ZooKeeperEnsemble {
 
     /// Deletes `paths` and everything below them, and returns the number of nodes.
     pub(super) async fn delete_trees(&mut self, mut paths: Vec<String>) -> Result<u64> {
-        let (mut seen, mut nodes) = (HashSet::new(), Vec::new());
+        let mut seen = HashSet::new();
+        let mut nodes = Vec::new();
         while !paths.is_empty() {
             paths.retain(|path| seen.insert(path.clone()));
             let (parents, below) = self.children(&paths).await?;
@@ -157,7 +159,9 @@ impl ZooKeeperEnsemble {
         objects: LockObjects<'_>,
         paths: &mut Vec<String>,
     ) -> Result<Vec<Leftover>> {
-        let (kept, mut seen, mut nodes) = (objects.kept(), HashSet::new(), Vec::new());
+        let kept = objects.kept();
+        let mut seen = HashSet::new();
+        let mut nodes = Vec::new();
         while !paths.is_empty() {
             paths.retain(|path| seen.insert(path.clone()));
             let below = self.children(paths).await?.1.into_iter();

@@ -49,7 +49,8 @@ pub(crate) fn run(args: AuditArgs, quiet: bool, mut view: View) -> Result<Exit> 
     let (first, _) = plan_with(&load_of(None))?;
     let (mut plan, accept) = plan_with(&load_of(Some(&first)))?;
     let baseline = baseline.as_deref().map(audit_baseline).transpose()?;
-    let (scenario, policy) = (target.clone().into(), Policy { accept, fail_on, baseline });
+    let scenario = target.clone().into();
+    let policy = Policy { accept, fail_on, baseline };
     let only = (!only.is_empty()).then(|| only.join(","));
     convert(&mut plan, &AuditSettings { target, only, explore, thorough, policy })?;
     if needs {

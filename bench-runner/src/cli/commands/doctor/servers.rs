@@ -53,7 +53,8 @@ async fn check(variant: &str, plan: &Plan) -> Result<bool> {
     let report = |state, text: &str| {
         print(&line(state, &format!("{variant}{}", printable(&lang().show(text)))))
     };
-    let (program, logs) = (std::env::current_exe()?, tempfile::tempdir()?);
+    let program = std::env::current_exe()?;
+    let logs = tempfile::tempdir()?;
     let prefix = format!("{}:doctor-{}", plan.prefix, strategies::clock::Moment::now().0);
     let setup = Setup {
         plan,
@@ -62,7 +63,8 @@ async fn check(variant: &str, plan: &Plan) -> Result<bool> {
         prefix: &prefix,
         connections: most_connections(plan),
     };
-    let (mut supervisor, mut usable) = (SupervisorLink::start(&program).await?, true);
+    let mut supervisor = SupervisorLink::start(&program).await?;
+    let mut usable = true;
     for (kind, spec) in plan.backends.specs() {
         if plan.backends.custom.contains_key(&kind) {
             report(State::Skipped, &text!("doctor-custom-server", name = kind.backend_name()))?;

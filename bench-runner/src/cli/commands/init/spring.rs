@@ -192,7 +192,8 @@ fn redirects(project: &Project) -> BTreeMap<String, &'static str> {
             .to_owned(),
     ]
     .map(|text| pattern(&text));
-    let (jdbc, mut found) = (pattern(&format!("{JDBC}{server}")), BTreeMap::new());
+    let jdbc = pattern(&format!("{JDBC}{server}"));
+    let mut found = BTreeMap::new();
     let texts = project.sources().chain(project.properties.values().map(String::as_str));
     let to_redis = texts
         .flat_map(|text| redis.iter().flat_map(|regex| regex.captures_iter(text)))

@@ -39,7 +39,8 @@ pub(crate) fn run(args: &KubernetesArgs) -> Result<Exit> {
     };
     let (mut plan, source) = read_with(&args.scenario, &environment, None)?;
     let reject = |problem: &str| Misuse(format!("{}: {problem}", source.file));
-    let (scenario, addresses) = (secrets::removed(&source.text), plan.addresses());
+    let scenario = secrets::removed(&source.text);
+    let addresses = plan.addresses();
     if let Some(place) = Findings::of(&source.text).and_then(|it| it.secrets.into_keys().next()) {
         bail!(reject(&format!(
             "line {} contains credentials, which a ConfigMap would expose; write `username: USER` and `password: ${{NAME}}` beside the address, and the pod reads NAME from a Secret",

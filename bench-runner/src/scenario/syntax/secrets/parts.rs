@@ -108,7 +108,8 @@ pub(super) fn literals(text: &str, range: Range<usize>) -> Vec<Range<usize>> {
         let end = start + text[start..].find("}}")?;
         (text[start + 2..end].trim() == name).then_some(start..end + 2)
     });
-    let (mut parts, mut from) = (Vec::new(), range.start);
+    let mut parts = Vec::new();
+    let mut from = range.start;
     for syntax in references.flatten().chain(placeholders).sorted_by_key(|it| it.start) {
         parts.push(from..syntax.start.min(range.end));
         from = from.max(syntax.end);
@@ -150,7 +151,8 @@ pub(super) fn in_address(text: &str) -> Vec<Range<usize>> {
 fn in_options(text: &str) -> Vec<Range<usize>> {
     let values = text.match_indices('=').filter_map(|(at, _)| {
         let start = text[..at].rfind(['?', '&', ';', ' '])?;
-        let (name, value) = (&text[start + 1..at], &text[at + 1..]);
+        let name = &text[start + 1..at];
+        let value = &text[at + 1..];
         let separator = if text[start..].starts_with(' ') { ' ' } else { '&' };
         let mut ends = value.match_indices(separator).map(|(end, _)| end);
         let end =
@@ -164,7 +166,9 @@ fn in_options(text: &str) -> Vec<Range<usize>> {
 /// `mysql://user:password/database`. Nothing shows where such a password ends.
 fn without_host(text: &str) -> Vec<Range<usize>> {
     // Defaults replace their variables, and a valid port any other variable.
-    let (mut plain, mut offsets, mut from) = (String::new(), Vec::new(), 0);
+    let mut plain = String::new();
+    let mut offsets = Vec::new();
+    let mut from = 0;
     for part in literals(text, 0..text.len()).into_iter().chain(once(text.len()..text.len())) {
         if text[from..part.start].contains("${") && text[from..part.start].ends_with('}') {
             plain.push('1');
@@ -199,7 +203,8 @@ pub(super) fn url_without_host(text: &str, offset: usize) -> Vec<Range<usize>> {
 /// The secrets in text that is not a backend address. If `colon` is set, `name:value` counts as an
 /// assignment anywhere, not only after a space or a quote.
 pub(super) fn in_text(text: &str, colon: bool) -> Vec<Range<usize>> {
-    let (mut found, mut offset) = (assigned(text, colon), 0);
+    let mut found = assigned(text, colon);
+    let mut offset = 0;
     for word in text.split_inclusive(char::is_whitespace) {
         if let Some((before, host)) = word.rsplit_once('@') {
             let has_port =
@@ -272,10 +277,12 @@ fn is_field_of_variables(text: &str, is_json: bool) -> bool {
 /// The ranges of the values assigned to secret names, as in `password=x`, `--password x` and
 /// `"password": "x"`.
 fn assigned(text: &str, colon: bool) -> Vec<Range<usize>> {
-    let (mut found, mut offset) = (Vec::new(), 0);
+    let mut found = Vec::new();
+    let mut offset = 0;
     let ends_name = |it: char| !it.is_alphanumeric() && !"-_.".contains(it);
     for piece in text.split_inclusive(ends_name) {
-        let (before, name) = (&text[..offset], piece.trim_end_matches(ends_name));
+        let before = &text[..offset];
+        let name = piece.trim_end_matches(ends_name);
         let behind = &text[offset + name.len()..];
         offset += piece.len();
         if !is_secret_name(name) || before.ends_with("${") {
@@ -315,7 +322,8 @@ pub(super) fn merged(found: Vec<Range<usize>>) -> Vec<Range<usize>> {
 /// `text` with each range in `places` replaced by the result of `by`. The ranges must be sorted and
 /// disjoint.
 pub(super) fn replaced(text: &str, places: &[Range<usize>], by: impl Fn(&str) -> String) -> String {
-    let (mut clean, mut from) = (String::with_capacity(text.len()), 0);
+    let mut clean = String::with_capacity(text.len());
+    let mut from = 0;
     for place in places {
         clean.push_str(&text[from..place.start]);
         clean.push_str(&by(&text[place.clone()]));

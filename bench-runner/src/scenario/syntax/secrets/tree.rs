@@ -105,11 +105,13 @@ impl Findings {
     /// The secrets in the comments of `text`: credentials in lines that were commented out, and
     /// copies of the secrets found in its values.
     pub(super) fn in_comments(&self, text: &str) -> Vec<Range<usize>> {
-        let (mut found, mut from) = (Vec::new(), 0);
+        let mut found = Vec::new();
+        let mut from = 0;
         for next in self.scalars.iter().chain([&Place { start: text.len(), end: text.len() }]) {
             for line in text.get(from..next.start).unwrap_or_default().split_inclusive('\n') {
                 if let Some(start) = line.find('#') {
-                    let (comment, offset) = (line[start..].trim_end(), from + start);
+                    let comment = line[start..].trim_end();
+                    let offset = from + start;
                     let copies = self.words().filter(|it| it.len() >= WORD_MIN).flat_map(|word| {
                         comment.match_indices(word).map(|(at, it)| at..at + it.len())
                     });

@@ -21,7 +21,8 @@ impl Session {
     /// Starts the driver of `version` that a run of `bench` has built. It logs to `driver.log`.
     pub(super) fn start(bench: &Bench, version: &str) -> Self {
         let folder = bench.folder.path();
-        let (target, path) = (build(folder, version).join("target"), folder.join("socket"));
+        let target = build(folder, version).join("target");
+        let path = folder.join("socket");
         let jars = fs::read_to_string(target.join("classpath")).unwrap();
         let driver = Command::new("java")
             .args(["-cp", &format!("{}/classes:{jars}", target.display())])

@@ -14,13 +14,17 @@ const END: Nanos = BEGIN + (OPERATIONS + 200) * STEP;
 /// Records a lock with every kind of defect: holds overlap, tokens repeat, and worker 0 starves.
 fn record_at_random(directory: &Path, keys: u32) {
     use EventKind as Kind;
-    let (mut writer, mut rng) = (writer(directory), SplitMix64::seed_from_u64(1));
+    let mut writer = writer(directory);
+    let mut rng = SplitMix64::seed_from_u64(1);
     for number in 1..=OPERATIONS {
         let op = OpId::new(rng.random_range(0..WORKERS), number);
-        let (key, at) = (rng.random_range(0..keys), BEGIN + (number + 150) * STEP);
+        let key = rng.random_range(0..keys);
+        let at = BEGIN + (number + 150) * STEP;
         let called = at - rng.random_range(1..STEP * if op.worker() == 0 { 150 } else { 4 });
-        let (released, token) = (at + rng.random_range(1..2 * STEP), rng.random_range(0..3));
-        let (ok, denied) = (StepOutcome::Ok, rng.random_ratio(1, 5));
+        let released = at + rng.random_range(1..2 * STEP);
+        let token = rng.random_range(0..3);
+        let ok = StepOutcome::Ok;
+        let denied = rng.random_ratio(1, 5);
         let mut push = |at, kind, outcome, (arg, seq)| {
             writer.push(Event { at, op, key, kind, outcome, flags: 0, arg, seq });
         };

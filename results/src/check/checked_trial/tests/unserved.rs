@@ -29,7 +29,8 @@ fn with_fault(after: Option<Nanos>, overlap: Nanos, locked: bool, outcome: Outco
     let header = Header::of_this_process(&origin).unwrap();
     let mut writer = HistoryWriter::create(&folder.path().join("history-1.lbh"), &header).unwrap();
     for round in 0..10 {
-        let (op, begin) = (OpId::new(2, round), start + round * 10_000_000);
+        let op = OpId::new(2, round);
+        let begin = start + round * 10_000_000;
         let mut push = |after, kind, outcome, arg| {
             let at = begin + after;
             writer.push(Event { at, op, key: 0, kind, outcome, flags: 0, arg, seq: 0 });

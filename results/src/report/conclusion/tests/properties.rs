@@ -162,7 +162,8 @@ fn has(sentence: &str, phrases: &[&str]) -> bool {
 /// `sentence` without its ratios, which no table has, and each ratio with the ends of its interval.
 fn split_ratios(sentence: &str) -> (String, Vec<Vec<f64>>) {
     let is_numeric = |sign: char| sign.is_ascii_digit() || sign == '.';
-    let (mut text, mut ratios) = (String::new(), Vec::new());
+    let mut text = String::new();
+    let mut ratios = Vec::new();
     for mut part in sentence.split_inclusive([')', '）']) {
         if let Some((before, interval)) = part.rsplit_once(['(', '（'])
             && has(interval, &[" to ", " 至 "])
@@ -204,7 +205,9 @@ fn read(sentence: &str) -> Reading {
     let words = text.split(|sign: char| !sign.is_ascii_alphanumeric() && !".-%µ;()".contains(sign));
     let words = words.map(|word| word.trim_end_matches('.')).filter(|word| !word.is_empty());
     let words = words.collect_vec();
-    let (mut shared, mut names, mut numbers) = (Vec::new(), Vec::<Name>::new(), Vec::new());
+    let mut shared = Vec::new();
+    let mut names = Vec::<Name>::new();
+    let mut numbers = Vec::new();
     let mut before_bracket: Option<Name> = None;
     for (at, word) in words.iter().copied().enumerate() {
         let cut_short = words.get(at + 1) == Some(&"more");
@@ -271,7 +274,8 @@ fn check_counts(sentence: &str, numbers: &[String], run: &RunResult) {
     let cells = run.cells.iter().filter(|cell| cell.head.fault == fault);
     let verdicts = cells.map(|cell| cell.verdict.unwrap()).collect_vec();
     let count = |verdict| verdicts.iter().filter(|other| **other == verdict).count();
-    let (violated, unknown) = (count(Verdict::Violated), count(Verdict::Unknown));
+    let violated = count(Verdict::Violated);
+    let unknown = count(Verdict::Unknown);
     let mut numbers = numbers.to_vec();
     numbers.extend(
         sentence
@@ -341,7 +345,8 @@ fn a_number_that_is_not_in_the_table_is_rejected() {
 
 #[test]
 fn the_generated_runs_have_every_kind_of_sentence() {
-    let (mut runner, runs) = (TestRunner::deterministic(), run());
+    let mut runner = TestRunner::deterministic();
+    let runs = run();
     let mut said = String::new();
     for _ in 0..600 {
         let run = runs.new_tree(&mut runner).unwrap().current();

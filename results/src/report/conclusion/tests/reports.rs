@@ -142,7 +142,8 @@ fn variants_are_named_and_their_lost_updates_shown() {
     violate(&mut run.cells[1], ViolationKind::MutualExclusion, 1634);
     violate(&mut run.cells[1], ViolationKind::LostUpdate, 787);
     let mut gate = sample::run().gates.remove(0);
-    let (cell, measured) = (run.cells[1].head.id.clone(), "2421".to_owned());
+    let cell = run.cells[1].head.id.clone();
+    let measured = "2421".to_owned();
     gate.details = vec![GateDetail { cell, measured, ..gate.details.remove(0) }];
     run.gates = vec![gate];
     assert_says(
