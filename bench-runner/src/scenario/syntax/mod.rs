@@ -4,6 +4,7 @@ pub(crate) mod characters;
 pub mod diagnostic;
 pub mod fields;
 pub mod reference;
+pub(crate) mod regexes;
 pub mod secrets;
 pub(crate) mod spelling;
 mod validation_error;

@@ -8,8 +8,9 @@ use serde_json::{Map, Value};
 use super::curl::Copied;
 use super::doubts;
 use super::jar::Jar;
-use super::project::{Project, pattern};
+use super::project::Project;
 use super::spring;
+use crate::scenario::syntax::regexes::pattern;
 
 /// What `init` has to say about a scenario.
 #[derive(Default)]

@@ -6,8 +6,9 @@ use itertools::Itertools as _;
 use results::text::message::text;
 use serde_json::{Map, Value};
 
-use super::project::{Project, modules, pattern};
+use super::project::{Project, modules};
 use super::spring::{DEFAULT_URL, database_in, is_replaceable_url, variable_of};
+use crate::scenario::syntax::regexes::pattern;
 
 /// The files by which other kinds of project are known.
 const OTHER_PROJECTS: [(&str, &str); 9] = [

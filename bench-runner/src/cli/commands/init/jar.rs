@@ -4,7 +4,8 @@ use std::path::{Path, PathBuf};
 
 use regex::Captures;
 
-use super::project::{Project, find, has_extension, name_of, pattern};
+use super::project::{Project, find, has_extension, name_of};
+use crate::scenario::syntax::regexes::pattern;
 
 /// Stands for a part of a name that only the build knows.
 const UNKNOWN: &str = "UNKNOWN";

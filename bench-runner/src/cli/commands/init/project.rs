@@ -4,12 +4,12 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use itertools::Itertools as _;
-use regex::Regex;
 use results::fs::regular_file;
 use walkdir::WalkDir;
 
 use crate::application::files::decode;
 use crate::planning::redisson_config::spring_properties;
+use crate::scenario::syntax::regexes::pattern;
 
 const BUILD_FILES: [&str; 3] = ["pom.xml", "build.gradle", "build.gradle.kts"];
 const SKIPPED: [&str; 6] = ["target", "build", "test", "node_modules", "runs", "out"];
@@ -31,10 +31,6 @@ pub(super) struct Project {
     pub(super) properties: BTreeMap<String, String>,
     /// The files with such properties that could not be parsed.
     pub(super) unread: Vec<PathBuf>,
-}
-
-pub(super) fn pattern(text: &str) -> Regex {
-    Regex::new(text).expect("the patterns are constants")
 }
 
 /// The first group of the first match of `regex` in `text`.

@@ -7,7 +7,8 @@ use itertools::Itertools as _;
 use serde_json::{Map, Value, json};
 use strategies::net::protocol::{MYSQL, POSTGRES, Protocol, REDIS};
 
-use super::project::{Project, pattern};
+use super::project::Project;
+use crate::scenario::syntax::regexes::pattern;
 use crate::scenario::syntax::secrets::is_secret_name;
 
 const JDBC: &str = "jdbc:(mysql|mariadb|postgresql)://";

@@ -13,6 +13,7 @@ use strategies::net::protocol::{Login, PROTOCOLS, Protocol};
 use crate::backends::url_rules::{
     is_jdbc, option_name, split_options, split_scheme, stray_password,
 };
+use crate::scenario::syntax::regexes::pattern;
 
 /// The minimum length of a secret that is also searched for in other text. A shorter one would
 /// match everywhere.
@@ -237,10 +238,6 @@ fn password(text: &str, login: Range<usize>) -> Option<Vec<Range<usize>>> {
     let colon = all.iter().find_map(|it| Some(it.start + text[it.clone()].find(':')?))?;
     let secret = literals(text, colon + 1..login.end);
     Some(if !secret.is_empty() && all.first() == Some(&login) { all } else { secret })
-}
-
-fn pattern(text: &str) -> Regex {
-    Regex::new(text).expect("the patterns are constants")
 }
 
 /// Whether `text` begins with the value of a field that has nothing but variables. The field is one of a form,

@@ -5,8 +5,8 @@ use results::text::message::text;
 use strategies::net::address::encode;
 
 use super::shell;
-use crate::cli::commands::init::project::pattern;
 use crate::failure::Misuse;
+use crate::scenario::syntax::regexes::pattern;
 
 pub(super) const FORM: &str = "application/x-www-form-urlencoded";
 pub(super) const JSON: &str = "application/json";

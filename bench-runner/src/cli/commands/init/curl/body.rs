@@ -7,8 +7,8 @@ use strategies::net::address::decode;
 
 use super::arguments::{FORM, JSON, unsupported_body};
 use super::variables::Variables;
-use crate::cli::commands::init::project::pattern;
 use crate::failure::Misuse;
+use crate::scenario::syntax::regexes::pattern;
 use crate::scenario::syntax::values::{Length, parse_length};
 
 pub(super) struct Body {

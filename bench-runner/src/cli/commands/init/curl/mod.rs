@@ -15,8 +15,8 @@ use serde_json::{Map, Value};
 use self::arguments::Sent;
 use self::body::{Body, pairs};
 use self::variables::Variables;
-use super::project::pattern;
 use crate::failure::Misuse;
+use crate::scenario::syntax::regexes::pattern;
 
 /// The headers that describe a browser, its cache or its connection.
 const OF_BROWSER: &str = "(?i)^(sec-.*|accept-encoding|accept-language|authority|cache-control|connection|content-length|dnt|host|if-.*|origin|pragma|priority|referer|te|upgrade-.*|user-agent)$";

@@ -2,7 +2,7 @@
 
 use regex::Captures;
 
-use crate::cli::commands::init::project::pattern;
+use crate::scenario::syntax::regexes::pattern;
 
 /// The words of `command`, which is for a POSIX shell or for cmd.exe.
 pub(super) fn words(command: &str) -> Option<Vec<String>> {

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use itertools::Itertools as _;
 use regex::Regex;
 
-use crate::cli::commands::init::project::pattern;
+use crate::scenario::syntax::regexes::pattern;
 use crate::scenario::syntax::secrets::is_secret_name;
 
 const ITEM: &str =
