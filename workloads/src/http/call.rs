@@ -1,4 +1,4 @@
-//! One kind of request that a workload measures.
+//! A call is one kind of measured request, with the steps before it and the rules for its replies.
 
 use std::collections::BTreeMap;
 
@@ -10,7 +10,7 @@ use strategies::strategy::OptionError;
 
 use super::request::Template;
 use super::rules::Rules;
-use super::settings::{Common, Form, WrittenRules, WrittenStep};
+use super::settings::{Common, Form, WrittenRules, WrittenStep, nested_in};
 use super::steps::Step;
 use crate::range::{invalid, within};
 
@@ -39,58 +39,66 @@ pub(crate) struct WrittenCall {
     steps: Vec<WrittenStep>,
 }
 
+/// The largest `weight`. `Tickets` keeps one table entry for each unit of weight.
+const WEIGHT_MAX: u64 = 1_000;
+
+/// A measured request: the `request` of a workload, or one entry of its `requests`.
 #[derive(Clone)]
 pub(crate) struct Call {
-    /// Empty in a workload with a single `request`.
+    /// The key in `requests`; empty in a workload with a single `request`.
     pub(super) name: String,
+    /// The unmeasured requests that precede this one every time.
     pub(super) steps: Vec<Step>,
     pub(super) template: Template,
     pub(super) rules: Rules,
+    /// The call's share of the load, relative to the other calls.
     pub(super) weight: u32,
 }
 
 impl Call {
-    /// The `request` in `common`.
+    /// Compiles the single `request` in `common`.
     pub(super) fn single(common: &Common, rules: Rules) -> Result<Self, OptionError> {
         Ok(Self {
             name: String::new(),
             steps: Vec::new(),
-            template: Template::new(&common.main_step())?,
+            template: Template::new(&common.measured_request())?,
             rules,
             weight: 1,
         })
     }
 
-    /// The entry `name` of `requests`.
+    /// Compiles the entry `name` of `requests`. It inherits the headers in `common`.
     pub(crate) fn named(
         name: &str,
         written: &WrittenCall,
         common: &Common,
     ) -> Result<Self, OptionError> {
         let path = format!("requests.{name}");
-        if name.is_empty()
-            || name.contains(|sign: char| !sign.is_alphanumeric() && !"-_ ".contains(sign))
-        {
+        let is_allowed = |c: char| c.is_alphanumeric() || "-_ ".contains(c);
+        if name.is_empty() || !name.chars().all(is_allowed) {
             return invalid(
                 &path,
                 "a name may have only letters, digits, spaces, - and _; rename the request",
             );
         }
-        Self::of_mix(name, written.clone(), common)
-            .map_err(|error| OptionError { path: format!("{path}.{}", error.path), ..error })
+
+        Self::compile(name, written.clone(), common).map_err(|error| nested_in(&path, error))
     }
 
-    fn of_mix(name: &str, written: WrittenCall, common: &Common) -> Result<Self, OptionError> {
+    /// The paths in the errors are relative to the entry of `requests`.
+    fn compile(name: &str, written: WrittenCall, common: &Common) -> Result<Self, OptionError> {
         let WrittenCall { request, headers, json, form, done, refused, busy, weight, steps } =
             written;
-        let last = WrittenStep { request, headers, json, form, ..WrittenStep::default() };
+
         let weight = weight.unwrap_or(1);
-        within("weight", weight.into(), 1..=1_000)?;
+        within("weight", weight.into(), 1..=WEIGHT_MAX)?;
+
         let steps: Vec<_> = steps.into_iter().map(|step| common.add_headers(step)).collect();
+        let measured = WrittenStep { request, headers, json, form, ..WrittenStep::default() };
         Ok(Self {
             name: name.to_owned(),
             steps: Step::list("steps", &steps)?,
-            template: Template::new(&common.add_headers(last))?,
+            template: Template::new(&common.add_headers(measured))?,
             rules: Rules::new(&[
                 ("done", Outcome::Granted, &done),
                 ("refused", Outcome::Refused, &refused),
@@ -100,18 +108,23 @@ impl Call {
         })
     }
 
-    /// The option that it is written in.
-    pub(super) fn path(&self) -> String {
+    /// The path of the option that defines this call, for validation errors.
+    pub(super) fn option_path(&self) -> String {
         if self.name.is_empty() { "request".to_owned() } else { format!("requests.{}", self.name) }
     }
 
-    /// Its requests in the order of sending.
+    /// The templates of the steps, and then that of the measured request.
     pub(super) fn templates(&self) -> impl Iterator<Item = &Template> {
         self.steps.iter().map(|step| &step.template).chain([&self.template])
     }
 
-    /// The variables that its steps do not capture for it.
+    /// The variables in the call and its steps, except those that an earlier step captures.
     pub(super) fn variables(&self) -> impl Iterator<Item = &str> {
-        Step::open_variables(&self.steps, self.template.variables())
+        Step::uncaptured_variables(&self.steps, self.template.variables())
+    }
+
+    /// Whether `variable` is among [`Self::variables`].
+    pub(super) fn uses(&self, variable: &str) -> bool {
+        self.variables().any(|name| name == variable)
     }
 }

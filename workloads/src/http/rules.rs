@@ -1,133 +1,181 @@
-//! The rules that say what a reply means.
+//! The rules that say what a reply means, such as `sold: { status: 200, $.code: 0 }`.
+//!
+//! An option such as `sold` has one or more rules, and matches if any of them does. A rule matches
+//! if all of its conditions hold, and a condition holds for any of its values.
 
 use results::history::event::Outcome;
 use serde_json::{Map, Value};
 use strategies::internal::application::{HeaderName, Reply, Several};
 use strategies::strategy::OptionError;
 
-use super::field::field;
+use super::json_path::{JsonPath, as_text};
 use super::settings::WrittenRules;
 use crate::range::invalid;
 
-/// A test that passes for any of its values.
-#[derive(Debug, Clone)]
-enum Condition {
-    Status(Vec<u64>),
-    Contains(Vec<String>),
-    /// A header, and texts that it may contain.
-    Header(HeaderName, Vec<String>),
-    /// The steps of a path, and its values as text.
-    Field(Vec<String>, Vec<String>),
-}
-
-/// A rule holds if all of its conditions do.
-#[derive(Debug, Clone)]
-struct Rule {
-    option: &'static str,
-    outcome: Outcome,
-    conditions: Vec<Condition>,
-}
-
+/// The rules of all options of one request, in the order of the options.
 #[derive(Debug, Clone)]
 pub(crate) struct Rules(Vec<Rule>);
 
+#[derive(Debug, Clone)]
+struct Rule {
+    meaning: Meaning,
+    conditions: Vec<Condition>,
+}
+
+/// What a reply means if it matches a rule.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) struct Meaning {
+    /// The option that the rule is written under, such as `sold`.
+    pub(super) option: &'static str,
+    pub(super) outcome: Outcome,
+}
+
+#[derive(Debug, Clone)]
+enum Condition {
+    /// The status is one of these.
+    Status(Vec<u64>),
+    /// The body contains one of these texts.
+    Contains(Vec<String>),
+    /// A header with this `name` contains one of the `texts`.
+    Header { name: HeaderName, texts: Vec<String> },
+    /// The JSON field at `path`, as text, equals one of the `values`.
+    Field { path: JsonPath, values: Vec<String> },
+}
+
 impl Rules {
-    /// `all` has each option with its outcome. The first is required.
-    pub(crate) fn new(all: &[(&'static str, Outcome, &WrittenRules)]) -> Result<Self, OptionError> {
+    /// Compiles the rules of `options`, each given with its name and the outcome that it stands
+    /// for. The first option is the one for success, and must have a rule.
+    pub(crate) fn new(
+        options: &[(&'static str, Outcome, &WrittenRules)],
+    ) -> Result<Self, OptionError> {
         let mut rules = Vec::new();
-        for &(option, outcome, written) in all {
+        for &(option, outcome, written) in options {
             for block in Several::of(written.as_ref()) {
-                let conditions = conditions(block).or_else(|why| invalid(option, why))?;
-                rules.push(Rule { option, outcome, conditions });
+                let conditions = Condition::parse_all(block).or_else(|why| invalid(option, why))?;
+                rules.push(Rule { meaning: Meaning { option, outcome }, conditions });
             }
         }
-        if !rules.iter().any(|it| it.outcome == Outcome::Granted) {
-            return invalid(all[0].0, "a rule is required, such as { status: 200, $.code: 0 }");
+
+        let rules = Self(rules);
+        if rules.option_for(Outcome::Granted).is_none() {
+            let (required, ..) = options[0];
+            return invalid(required, "a rule is required, such as { status: 200, $.code: 0 }");
         }
-        Ok(Self(rules))
+        Ok(rules)
     }
 
+    /// The option whose rules give `outcome`; `None` if no rule gives it.
     pub(super) fn option_for(&self, outcome: Outcome) -> Option<&'static str> {
-        self.0.iter().find(|it| it.outcome == outcome).map(|it| it.option)
+        let rule = self.0.iter().find(|rule| rule.meaning.outcome == outcome)?;
+        Some(rule.meaning.option)
     }
 
-    /// The options whose rules `reply` matches, with their outcomes.
-    pub(super) fn matching<'a>(&'a self, reply: &Reply) -> Vec<(&'static str, Outcome)> {
-        let json = &*reply.body;
-        let has = |text: &str, words: &[String]| words.iter().any(|it| text.contains(it));
-        // The rules usually test the same field.
-        let mut last_read = None;
-        let mut holds = |condition: &'a Condition| match condition {
-            Condition::Status(codes) => codes.contains(&reply.status.into()),
-            Condition::Header(name, words) => reply
-                .headers
-                .get_all(name)
-                .iter()
-                .any(|value| has(&String::from_utf8_lossy(value.as_bytes()), words)),
-            // JSON may escape any character.
-            Condition::Contains(words) => {
-                has(&String::from_utf8_lossy(&reply.body), words)
-                    || reply.body.contains(&b'\\')
-                        && field(json, &[]).is_some_and(|all| has(&all.to_string(), words))
-            }
-            Condition::Field(steps, values) => {
-                last_read.take_if(|(path, _)| *path != steps);
-                let read = || (steps, field(json, steps).as_ref().map(as_text));
-                let (_, text) = last_read.get_or_insert_with(read);
-                text.as_ref().is_some_and(|text| values.contains(text))
-            }
+    /// The meanings of the rules that `reply` matches, with each option listed once.
+    pub(super) fn matching(&self, reply: &Reply) -> Vec<Meaning> {
+        let mut matcher = Matcher { reply, last_field: None };
+        let mut meanings: Vec<_> = self
+            .0
+            .iter()
+            .filter(|rule| rule.conditions.iter().all(|condition| matcher.holds(condition)))
+            .map(|rule| rule.meaning)
+            .collect();
+
+        // The rules of one option are adjacent.
+        meanings.dedup();
+        meanings
+    }
+}
+
+impl Condition {
+    /// Parses the conditions of the rule that is written as `block`.
+    fn parse_all(block: &Map<String, Value>) -> Result<Vec<Self>, String> {
+        if block.is_empty() {
+            return Err(
+                "a rule needs a condition: `status`, `contains` or a field, as in $.code".into()
+            );
+        }
+        block.iter().map(|(key, value)| Self::parse(key, value)).collect()
+    }
+
+    fn parse(key: &str, value: &Value) -> Result<Self, String> {
+        let values = match value {
+            Value::Array(values) => values.as_slice(),
+            single => std::slice::from_ref(single),
         };
-        let matching = self.0.iter().filter(|rule| rule.conditions.iter().all(&mut holds));
-        let mut found: Vec<_> = matching.map(|rule| (rule.option, rule.outcome)).collect();
-        found.dedup();
-        found
-    }
-}
-
-/// `0` and `"0"` are the same.
-pub(super) fn as_text(value: &Value) -> String {
-    value.as_str().map_or_else(|| value.to_string(), str::to_owned)
-}
-
-fn conditions(block: &Map<String, Value>) -> Result<Vec<Condition>, String> {
-    if block.is_empty() {
-        return Err(
-            "a rule needs a condition: `status`, `contains` or a field, as in $.code".into()
-        );
-    }
-    block.iter().map(|(key, value)| condition(key, value)).collect()
-}
-
-fn condition(key: &str, value: &Value) -> Result<Condition, String> {
-    let values = value.as_array().map_or(std::slice::from_ref(value), Vec::as_slice);
-    if values.is_empty() || values.iter().any(|it| it.is_array() || it.is_object()) {
-        return Err(format!("`{key}` takes a value, or a list of values"));
-    }
-    let texts = values.iter().map(as_text);
-    if let Some(Ok(name)) = key.strip_prefix("header.").map(str::parse) {
-        return Ok(Condition::Header(name, texts.collect()));
-    }
-    match key {
-        "status" => {
-            let codes = texts.map(|it| it.parse().ok().filter(|code| (100..600).contains(code)));
-            let codes = codes.collect::<Option<_>>().ok_or("a status is a number, such as 200")?;
-            Ok(Condition::Status(codes))
+        if values.is_empty() || values.iter().any(|value| value.is_array() || value.is_object()) {
+            return Err(format!("`{key}` takes a value, or a list of values"));
         }
-        "contains" => Ok(Condition::Contains(texts.collect())),
-        _ => {
-            let unknown = "use `status`, `contains` or a field, as in $.data.items[0].code";
-            let steps = steps(key).ok_or_else(|| format!("`{key}` is no condition; {unknown}"));
-            Ok(Condition::Field(steps?, texts.collect()))
+        let texts: Vec<_> = values.iter().map(as_text).collect();
+
+        if key == "status" {
+            let codes: Option<_> = texts.iter().map(|text| parse_status(text)).collect();
+            Ok(Self::Status(codes.ok_or("a status is a number, such as 200")?))
+        } else if key == "contains" {
+            Ok(Self::Contains(texts))
+        } else if let Some(Ok(name)) = key.strip_prefix("header.").map(str::parse) {
+            Ok(Self::Header { name, texts })
+        } else if let Some(path) = JsonPath::parse(key) {
+            Ok(Self::Field { path, values: texts })
+        } else {
+            let remedy = "use `status`, `contains` or a field, as in $.data.items[0].code";
+            Err(format!("`{key}` is no condition; {remedy}"))
         }
     }
 }
 
-/// The names and indices in a path such as `$.data[0].code`.
-pub(super) fn steps(path: &str) -> Option<Vec<String>> {
-    let path = path.strip_prefix('$').filter(|it| !it.contains(['*', '?', '\'', '"']))?;
-    let mut steps = path.split(['.', '[']).map(|it| it.trim_end_matches(']'));
-    steps.next().filter(|it| it.is_empty())?;
-    steps.map(|step| (!step.is_empty()).then(|| step.to_owned())).collect()
+fn parse_status(text: &str) -> Option<u64> {
+    text.parse().ok().filter(|code| (100..600).contains(code))
+}
+
+/// Tests conditions against one reply.
+struct Matcher<'a> {
+    reply: &'a Reply,
+    /// The path that was read last, and the text at it. Rules usually test the same field, so this
+    /// saves parsing the body again for each.
+    last_field: Option<(&'a JsonPath, Option<String>)>,
+}
+
+impl<'a> Matcher<'a> {
+    fn holds(&mut self, condition: &'a Condition) -> bool {
+        match condition {
+            Condition::Status(codes) => codes.contains(&self.reply.status.into()),
+            Condition::Contains(texts) => self.body_contains_any(texts),
+            Condition::Header { name, texts } => {
+                let mut values = self.reply.headers.get_all(name).iter();
+                values.any(|value| contains_any(&String::from_utf8_lossy(value.as_bytes()), texts))
+            }
+            Condition::Field { path, values } => {
+                self.field(path).is_some_and(|text| values.contains(text))
+            }
+        }
+    }
+
+    fn body_contains_any(&self, texts: &[String]) -> bool {
+        let body = &self.reply.body;
+        if contains_any(&String::from_utf8_lossy(body), texts) {
+            return true;
+        }
+
+        // JSON may escape any character. Parsing and printing it again removes optional escapes.
+        body.contains(&b'\\')
+            && JsonPath::root()
+                .find(body)
+                .is_some_and(|json| contains_any(&json.to_string(), texts))
+    }
+
+    /// The text of the field at `path`; `None` if the reply has no such field.
+    fn field(&mut self, path: &'a JsonPath) -> Option<&String> {
+        self.last_field.take_if(|(last_path, _)| *last_path != path);
+
+        let body = &self.reply.body;
+        let (_, text) =
+            self.last_field.get_or_insert_with(|| (path, path.find(body).as_ref().map(as_text)));
+        text.as_ref()
+    }
+}
+
+fn contains_any(haystack: &str, texts: &[String]) -> bool {
+    texts.iter().any(|text| haystack.contains(text))
 }
 
 #[cfg(test)]
@@ -139,7 +187,7 @@ mod tests {
 
     fn rules(block: &Value) -> Result<Rules, OptionError> {
         let written = ["sold", "refused", "busy"]
-            .map(|it| serde_json::from_value(block[it].clone()).unwrap());
+            .map(|option| serde_json::from_value(block[option].clone()).unwrap());
         let [sold, refused, busy] = written.each_ref();
         Rules::new(&[
             ("sold", Outcome::Granted, sold),
@@ -161,8 +209,9 @@ mod tests {
                 headers: HeaderMap::new(),
                 body: body.into(),
             });
-            found.iter().map(|it| it.0).collect::<Vec<_>>().join(" ")
+            found.iter().map(|meaning| meaning.option).collect::<Vec<_>>().join(" ")
         };
+
         assert_eq!(matched(200, r#"{"data":[{"ok":true}]}"#), "sold");
         assert_eq!(matched(500, r#"{"data":[{"ok":true}]}"#), "");
         assert_eq!(matched(200, r#"{"code":"2","msg":"库存不足"}"#), "refused");

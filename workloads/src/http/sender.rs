@@ -1,4 +1,8 @@
-//! Sends the requests of buyers, and reads the replies.
+//! Sends the requests of users, and classifies the replies.
+//!
+//! A measured request passes through four methods of `Sender`, so that the caller can read the
+//! clock and record events between them: `prepare` sends its steps, `admit` waits for the ceiling,
+//! `request` fills in the template, and `send` returns the `Answer`.
 
 use std::borrow::Cow;
 use std::net::Ipv4Addr;
@@ -8,7 +12,6 @@ use std::time::Duration;
 use results::history::event::Outcome;
 use results::internal::http::HttpRequest;
 use results::text::message::text;
-use serde_json::Value;
 use strategies::driver::secrets::Mask;
 use strategies::internal::application::{
     Admission, Client, Failure, Limiter, Reply, Request, add_tokens, mask,
@@ -17,75 +20,56 @@ use strategies::internal::application::{
 use super::briefing::Briefing;
 use super::call::Call;
 use super::cookies;
+use super::excerpt;
 use super::request::{Template, add_cookies};
 use super::steps::{Step, possible_tokens};
 use super::users::{USER, UserSession, Users};
 use super::versioning::{VERSION, Versioning};
 
-/// The most characters that are shown of a body, and the most bytes that they are taken from.
-const SHOWN_MAX: usize = 200;
-const SCANNED_MAX: usize = 16 << 10;
-
-/// Fields that differ in every error reply, and would keep equal errors from being counted as one.
-const VOLATILE: [&str; 6] = ["timestamp", "time", "path", "trace", "traceId", "requestId"];
-
-/// A client of the application for one thread.
+/// One thread's HTTP client for all instances of the application.
 pub struct Sender {
     client: Client,
+    /// Enforces the ceiling, if there is one.
     limiter: Option<Limiter>,
-    calls: Vec<Call>,
-    login: Vec<Step>,
-    versioning: Option<Versioning>,
+    requests: Requests,
+    /// The secrets to remove from descriptions. It grows as users log in.
     mask: Mask,
 }
 
-/// The requests of a workload, and the rules for their replies.
+/// All requests that a workload can send.
 pub(super) struct Requests {
     pub(super) calls: Vec<Call>,
     pub(super) login: Vec<Step>,
     pub(super) versioning: Option<Versioning>,
 }
 
-/// The result of one request.
+/// A reply, and what the rules say that it means.
 #[derive(Debug, Clone)]
 pub struct Answer {
     /// The reply, or why there is none.
     pub reply: Result<Reply, Failure>,
-    /// The options whose rules the reply matches.
+    /// The options whose rules the reply matches, such as `sold`.
     pub matched: Vec<&'static str>,
-    /// `Unknown` unless exactly one matches, or nothing was sent.
+    /// The outcome of the matched option if there is exactly one, and `Error` if the request was
+    /// not sent. Otherwise it is `Unknown`, because the request may have taken effect.
     pub outcome: Outcome,
-    /// The version that a cache has served.
+    /// The version of the item in the reply of a cache.
     pub version: Option<NonZeroU32>,
-    /// Says which earlier step has failed, if the reply is that of a step.
+    /// Names the step that failed and the reason, if this is the reply to such a step.
     pub failed_step: Option<String>,
 }
 
-/// What the steps of a request have left.
+/// The result of the steps that precede a measured request.
 #[derive(Clone, Default)]
 pub struct Prepared {
-    /// `None` if there are no steps.
+    /// The user's session, with what the steps have added; `None` if there are no steps.
     pub session: Option<UserSession>,
-    /// The step that failed or was rejected, without secrets, and the result that it gives the request.
+    /// Set if a step failed or was rejected, so that the measured request must not be sent. It
+    /// holds the step's request as text without secrets, and the answer that counts in its place.
     pub stop: Option<(String, Answer)>,
 }
 
-/// The one of `users` who sends the `wanted` request.
-#[derive(Clone, Copy)]
-struct Buyer<'a> {
-    users: &'a Users,
-    wanted: &'a HttpRequest,
-}
-
-/// A step that was sent.
-struct Taken {
-    request: Result<Request, Failure>,
-    answer: Answer,
-    /// Why it has failed, if it has.
-    problem: Option<String>,
-}
-
-/// Why a user could not log in, without secrets.
+/// Why a user could not log in. The description has no secrets.
 #[derive(Debug, thiserror::Error)]
 #[error("{description}")]
 pub struct LoginFailure {
@@ -94,68 +78,107 @@ pub struct LoginFailure {
     pub is_unavailable: bool,
 }
 
+/// What a template is filled in with, apart from the user's session.
+#[derive(Clone, Copy)]
+struct Context<'a> {
+    /// The number by which the application knows the item.
+    item: u64,
+    users: &'a Users,
+    /// Selects the user, the instance and the call.
+    wanted: &'a HttpRequest,
+}
+
+/// A step that was attempted, and its result.
+struct StepResult {
+    request: Result<Request, Failure>,
+    answer: Answer,
+    /// Why the step failed; `None` if it succeeded.
+    problem: Option<String>,
+}
+
+impl Requests {
+    /// Gives every template the values of its environment variables.
+    fn expand(&mut self, briefing: &Briefing) {
+        let expanded = &briefing.expanded;
+        for call in &mut self.calls {
+            call.template.expand(expanded);
+            for step in &mut call.steps {
+                step.template.expand(expanded);
+            }
+        }
+        for step in &mut self.login {
+            step.template.expand(expanded);
+        }
+        if let Some(versioning) = &mut self.versioning {
+            versioning.update.template.expand(expanded);
+        }
+    }
+}
+
 impl Prepared {
+    /// The values in the session that look like tokens.
     pub(super) fn tokens(&self) -> impl Iterator<Item = String> {
         self.session.iter().flat_map(UserSession::tokens)
     }
 }
 
 impl Answer {
+    /// The words in the reply that look like tokens, unless it has an error status.
     fn possible_tokens(&self) -> impl Iterator<Item = String> {
         self.reply.iter().filter(|reply| reply.status < 400).flat_map(possible_tokens)
     }
 
-    /// Removes the secrets of `mask` from its reply.
-    pub(super) fn hide(&mut self, mask: &Mask) {
+    /// Removes the secrets of `mask` from the body of the reply.
+    pub(super) fn mask_body(&mut self, mask: &Mask) {
         if let Ok(reply) = &mut self.reply {
             reply.body = mask.apply(&String::from_utf8_lossy(&reply.body)).into();
         }
     }
 
-    /// Whether an instance that is still starting could have caused it.
+    /// Whether an instance that is still starting could have given this answer.
     pub fn is_unavailable(&self) -> bool {
-        self.reply.as_ref().map_or_else(Failure::may_pass, |reply| reply.status >= 500)
+        match &self.reply {
+            Ok(reply) => reply.status >= 500,
+            Err(failure) => failure.may_pass(),
+        }
     }
 }
 
 impl Sender {
     pub(super) fn new(
-        Requests { mut calls, mut login, mut versioning }: Requests,
+        mut requests: Requests,
         briefing: &Briefing,
         timeout: Duration,
     ) -> Result<Self, String> {
-        let Briefing { urls, ca, ceiling, expanded, secrets, users, .. } = briefing;
-        for call in &mut calls {
-            call.template.expand(expanded);
-            call.steps.iter_mut().for_each(|step| step.template.expand(expanded));
-        }
-        for step in
-            login.iter_mut().chain(versioning.as_mut().map(|versioning| &mut versioning.update))
-        {
-            step.template.expand(expanded);
-        }
+        requests.expand(briefing);
+
+        let Briefing { urls, ca, ceiling, secrets, users, .. } = briefing;
         let client = Client::new(urls, ca.as_deref(), timeout)?;
-        let limiter =
-            ceiling.map(|ceiling| Limiter::new(ceiling, urls.len(), !briefing.is_open_loop));
-        Ok(Self { client, limiter, calls, login, versioning, mask: mask(secrets, users.secrets()) })
+        // A closed loop that is slowed to even intervals would never race, so it sends in pairs.
+        let in_pairs = !briefing.is_open_loop;
+        let limiter = ceiling.map(|ceiling| Limiter::new(ceiling, urls.len(), in_pairs));
+
+        Ok(Self { client, limiter, requests, mask: mask(secrets, users.secrets()) })
     }
 
     fn call(&self, wanted: &HttpRequest) -> &Call {
-        &self.calls[usize::from(wanted.call)]
+        &self.requests.calls[usize::from(wanted.call)]
     }
 
-    /// `template` for `item`, from a `buyer` who has this `session`.
-    fn filled(
+    /// Fills in `template`, and adds the cookies of `session`. A value that the session has
+    /// captured takes precedence over a column of the same name.
+    fn fill(
         &self,
         template: &Template,
-        item: u64,
-        buyer: Buyer<'_>,
+        context: Context<'_>,
         session: &UserSession,
     ) -> Result<Request, Failure> {
-        let Buyer { users, wanted } = buyer;
-        let mut request = template.fill(item, |name| {
-            session.captured.get(name).map_or_else(|| users.value(wanted.buyer, name), Cow::from)
+        let Context { item, users, wanted } = context;
+        let mut request = template.fill(item, |name| match session.captured.get(name) {
+            Some(captured) => Cow::from(captured),
+            None => users.value(wanted.buyer, name),
         })?;
+
         if !session.cookies.is_empty() {
             let path = self.client.path(wanted.instance.into(), &request);
             add_cookies(&mut request, &session.cookies.header(&path, cookies::now()))?;
@@ -163,58 +186,61 @@ impl Sender {
         Ok(request)
     }
 
-    /// Sends `step`, and adds what its reply leaves to `session`.
-    async fn take_step(
+    /// Sends `step`, and adds the cookies and captured values of its reply to `session`.
+    async fn send_step(
         &self,
         step: &Step,
-        item: u64,
-        buyer: Buyer<'_>,
+        context: Context<'_>,
         session: &mut UserSession,
-    ) -> Taken {
-        let wanted = buyer.wanted;
-        let request = self.filled(&step.template, item, buyer, session);
+    ) -> StepResult {
+        let wanted = context.wanted;
+        let request = self.fill(&step.template, context, session);
         let answer = self.send(self.admit().await, wanted, request.clone()).await;
+
         let problem = match (&request, &answer.reply) {
             (Ok(request), Ok(reply)) => {
                 let path = self.client.path(wanted.instance.into(), request);
-                step.absorb(reply, &path, session).err()
+                step.update_session(reply, &path, session).err()
             }
             _ => Some(text!("app-probe-no-reply")),
         };
-        Taken { request, answer, problem }
+        StepResult { request, answer, problem }
     }
 
-    /// Sends the steps of the `wanted` request.
+    /// Sends the steps that precede the `wanted` request, and stops at the first that fails.
     pub async fn prepare(&self, item: u64, users: &Users, wanted: &HttpRequest) -> Prepared {
         let Call { name, steps, .. } = self.call(wanted);
+        let context = Context { item, users, wanted };
         let mut prepared = Prepared::default();
+
         for (count, step) in (1..).zip(steps) {
-            let session = prepared.session.get_or_insert_with(|| {
-                users.session(wanted.buyer, wanted.instance).cloned().unwrap_or_default()
-            });
-            let Taken { request, mut answer, problem } =
-                self.take_step(step, item, Buyer { users, wanted }, session).await;
+            // The steps work on a copy, so every request starts from the session of the login.
+            let session = prepared
+                .session
+                .get_or_insert_with(|| users.session_for(wanted).cloned().unwrap_or_default());
+            let StepResult { request, mut answer, problem } =
+                self.send_step(step, context, session).await;
             let Some(why) = problem else { continue };
-            let own = mask(&[], prepared.tokens().chain(answer.possible_tokens()));
-            answer.hide(&own);
+
+            // The sender's own mask does not know the tokens that these steps have received.
+            let step_mask = mask(&[], prepared.tokens().chain(answer.possible_tokens()));
+            answer.mask_body(&step_mask);
+
+            // A step whose reply matches `refused` or `busy` gives the call that outcome.
             if !matches!(answer.outcome, Outcome::Refused | Outcome::Denied) {
                 answer.failed_step = Some(text!("invariant-step-failed", count, name, why));
                 answer.outcome = Outcome::Error;
             }
-            let sent = request.map(|request| {
-                self.show_request(&Request {
-                    target: own.apply(&request.target),
-                    body: own.apply(&request.body),
-                    ..request
-                })
-            });
-            prepared.stop = Some((sent.unwrap_or_default(), answer));
+
+            let shown_request = request.map(|request| self.show_masked(request, &step_mask));
+            prepared.stop = Some((shown_request.unwrap_or_default(), answer));
             break;
         }
         prepared
     }
 
-    /// The `wanted` request of one of `users`, for the item with this number.
+    /// Builds the `wanted` request for `item`, with the session that its steps have `prepared`, or
+    /// else with that of the user's login.
     pub fn request(
         &self,
         item: u64,
@@ -222,25 +248,22 @@ impl Sender {
         wanted: &HttpRequest,
         prepared: &Prepared,
     ) -> Result<Request, Failure> {
+        let no_session = UserSession::default();
         let session =
-            prepared.session.as_ref().or_else(|| users.session(wanted.buyer, wanted.instance));
-        let template = &self.call(wanted).template;
-        self.filled(
-            template,
-            item,
-            Buyer { users, wanted },
-            session.unwrap_or(&UserSession::default()),
-        )
+            prepared.session.as_ref().or_else(|| users.session_for(wanted)).unwrap_or(&no_session);
+        self.fill(&self.call(wanted).template, Context { item, users, wanted }, session)
     }
 
-    /// Adds the tokens that are `prepared` to its own mask and to the `shared` one.
+    /// Adds the tokens in `prepared` to this sender's mask and to the `shared` one.
     pub fn keep_secret(&self, prepared: &Prepared, shared: &Mask) {
-        for mask in [&self.mask, shared].into_iter().filter(|_| prepared.session.is_some()) {
-            add_tokens(mask, prepared.tokens());
+        if prepared.session.is_some() {
+            add_tokens(&self.mask, prepared.tokens());
+            add_tokens(shared, prepared.tokens());
         }
     }
 
-    /// Like [`Self::request`], for the `update` that writes `version`; `None` if there is none.
+    /// Builds the request that writes `version` to a cached `item`; `None` if the workload has no
+    /// `update`.
     pub fn update(
         &self,
         item: u64,
@@ -248,18 +271,21 @@ impl Sender {
         wanted: &HttpRequest,
         version: u32,
     ) -> Option<Result<Request, Failure>> {
-        let mut session = users.session(wanted.buyer, wanted.instance).cloned().unwrap_or_default();
+        let template = &self.requests.versioning.as_ref()?.update.template;
+
+        // The template reads `{{version}}` as if a step had captured it.
+        let mut session = users.session_for(wanted).cloned().unwrap_or_default();
         session.captured.insert(VERSION.to_owned(), version.to_string());
-        let template = &self.versioning.as_ref()?.update.template;
-        Some(self.filled(template, item, Buyer { users, wanted }, &session))
+
+        Some(self.fill(template, Context { item, users, wanted }, &session))
     }
 
     /// Whether `answer` confirms an update.
     pub fn acknowledges(&self, answer: &Answer) -> bool {
-        self.versioning
-            .as_ref()
-            .zip(answer.reply.as_ref().ok())
-            .is_some_and(|(versioning, reply)| versioning.update.accepts(reply))
+        match (&self.requests.versioning, &answer.reply) {
+            (Some(versioning), Ok(reply)) => versioning.update.accepts(reply),
+            _ => false,
+        }
     }
 
     /// See [`Client::connect_from`].
@@ -267,26 +293,34 @@ impl Sender {
         self.client.connect_from(source);
     }
 
-    /// Sends the requests of `login` for `buyer`. All secrets in their replies are added to the `shared` mask.
+    /// Logs `user` in at `instance`, and returns the new session. The secrets in the replies are
+    /// added to this sender's mask and to the `shared` one, even if the login fails.
     pub async fn log_in(
         &self,
         users: &Users,
-        buyer: u32,
+        user: u32,
         instance: u8,
         shared: &Mask,
     ) -> Result<UserSession, LoginFailure> {
+        // A login cannot use `{{item}}`, so any item will do.
+        let wanted = HttpRequest::new(0, user, instance, 0);
+        let context = Context { item: 0, users, wanted: &wanted };
         let mut session = UserSession::default();
-        let wanted = &HttpRequest::new(0, buyer, instance, 0);
-        for (count, step) in (1..).zip(&self.login) {
-            let Taken { request, answer, problem } =
-                self.take_step(step, 0, Buyer { users, wanted }, &mut session).await;
-            for mask in [&self.mask, shared] {
-                let doubtful = problem.iter().flat_map(|_| answer.possible_tokens());
-                add_tokens(mask, session.secrets().chain(doubtful));
+
+        for (count, step) in (1..).zip(&self.requests.login) {
+            let StepResult { request, answer, problem } =
+                self.send_step(step, context, &mut session).await;
+
+            let mut secrets: Vec<_> = session.secrets().collect();
+            if problem.is_some() {
+                // The reply is about to be shown, and may have a token that `capture` missed.
+                secrets.extend(answer.possible_tokens());
             }
+            add_tokens(&self.mask, secrets.iter().cloned());
+            add_tokens(shared, secrets.into_iter());
+
             if let Some(why) = problem {
-                let problem =
-                    text!("app-login-failed", count, name = users.value(buyer, USER), why);
+                let problem = text!("app-login-failed", count, name = users.value(user, USER), why);
                 let sent = request.map(|request| self.show_request(&request)).unwrap_or_default();
                 return Err(LoginFailure {
                     description: format!("{problem}\n  → {sent}\n  ← {}", self.show(&answer)),
@@ -297,7 +331,7 @@ impl Sender {
         Ok(session)
     }
 
-    /// Waits until the ceiling allows a request.
+    /// Waits until the ceiling admits a request.
     pub async fn admit(&self) -> Admission {
         match &self.limiter {
             Some(limiter) => limiter.admit().await,
@@ -305,7 +339,9 @@ impl Sender {
         }
     }
 
-    /// Sends `request` as the `wanted` one.
+    /// Sends `request` to the instance of `wanted`, and classifies the reply by the rules of its
+    /// call. The admission is held until then, and counts towards the ceiling's limit of
+    /// connections.
     pub async fn send(
         &self,
         _admission: Admission,
@@ -316,62 +352,46 @@ impl Sender {
             Ok(request) => self.client.send(wanted.instance.into(), request).await,
             Err(failure) => Err(failure),
         };
-        let matched =
-            reply.as_ref().map(|reply| self.call(wanted).rules.matching(reply)).unwrap_or_default();
-        let outcome = match (&reply, &matched[..]) {
+
+        let meanings = match &reply {
+            Ok(reply) => self.call(wanted).rules.matching(reply),
+            Err(_) => Vec::new(),
+        };
+        let outcome = match (&reply, &meanings[..]) {
             (Err(Failure::NotSent(_)), _) => Outcome::Error,
-            (_, [(_, outcome)]) => *outcome,
+            (_, [only]) => only.outcome,
             _ => Outcome::Unknown,
         };
-        let served = self
-            .versioning
-            .as_ref()
-            .zip(reply.as_ref().ok())
-            .filter(|_| outcome == Outcome::Granted);
-        let version = served.and_then(|(versioning, reply)| versioning.version(reply));
-        Answer {
-            reply,
-            matched: matched.into_iter().map(|it| it.0).collect(),
-            outcome,
-            version,
-            failed_step: None,
-        }
-    }
-
-    /// `request` in one line, without headers and secrets.
-    pub fn show_request(&self, Request { method, target, body, .. }: &Request) -> String {
-        format!("{method} {} {}", self.mask.apply(target), self.excerpt(body)).trim().to_owned()
-    }
-
-    /// The status and the start of the body, or the failure, without secrets.
-    pub fn show(&self, answer: &Answer) -> String {
-        let Reply { status, body, headers } = match &answer.reply {
-            Ok(reply) => reply,
-            Err(failure) => return self.mask.apply(&failure.to_string()),
-        };
-        let text = match serde_json::from_slice(body) {
-            Ok(Value::Object(mut fields)) => {
-                fields.retain(|name, _| !VOLATILE.contains(&name.as_str()));
-                Value::Object(fields).to_string().into()
+        let version = match (&self.requests.versioning, &reply) {
+            (Some(versioning), Ok(reply)) if outcome == Outcome::Granted => {
+                versioning.version(reply)
             }
-            // The query of a redirect may have a token.
-            _ if body.is_empty() => headers
-                .get("location")
-                .and_then(|target| target.to_str().ok()?.split(['?', '#', ';']).next())
-                .unwrap_or_default()
-                .into(),
-            _ => String::from_utf8_lossy(body),
+            _ => None,
         };
-        format!("{status} {}", self.excerpt(&text)).trim().to_owned()
+
+        let matched = meanings.into_iter().map(|meaning| meaning.option).collect();
+        Answer { reply, matched, outcome, version, failed_step: None }
     }
 
-    fn excerpt(&self, text: &str) -> String {
-        let masked = self.mask.apply(&text[..text.floor_char_boundary(SCANNED_MAX)]);
-        let words = masked.split(|it: char| it.is_whitespace() || it.is_control());
-        let line = words.filter(|it| !it.is_empty()).collect::<Vec<_>>().join(" ");
-        match line.char_indices().nth(SHOWN_MAX) {
-            Some((end, _)) => format!("{}…", &line[..end]),
-            None => line,
+    /// Describes `request` in one line, without headers and secrets.
+    pub fn show_request(&self, request: &Request) -> String {
+        excerpt::of_request(request, &self.mask)
+    }
+
+    /// Like [`Self::show_request`], but also removes the secrets of `further_mask`.
+    fn show_masked(&self, request: Request, further_mask: &Mask) -> String {
+        self.show_request(&Request {
+            target: further_mask.apply(&request.target),
+            body: further_mask.apply(&request.body),
+            ..request
+        })
+    }
+
+    /// Describes the reply of `answer`, or why there is none, in one line without secrets.
+    pub fn show(&self, answer: &Answer) -> String {
+        match &answer.reply {
+            Ok(reply) => excerpt::of_reply(reply, &self.mask),
+            Err(failure) => self.mask.apply(&failure.to_string()),
         }
     }
 }

@@ -1,4 +1,7 @@
-//! The options that all HTTP workloads have.
+//! The options that all HTTP workloads share, as they are written in a scenario.
+//!
+//! The doc comments of the types that derive `JsonSchema` are shown to users, in the schema and the
+//! reference.
 
 use std::collections::BTreeMap;
 
@@ -29,7 +32,10 @@ pub(crate) enum Form {
     Text(String),
 }
 
+/// An option such as `sold`: absent, one rule, or a list of rules.
 pub(crate) type WrittenRules = Option<Several<Map<String, Value>>>;
+
+/// An option such as `reset`: absent, one statement, or a list of statements.
 pub(crate) type WrittenStatements = Option<Several<Written>>;
 
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
@@ -74,7 +80,8 @@ pub(crate) struct WrittenStep {
     pub(super) form: Option<Form>,
     /// The rule for its reply. Default: a status below 400.
     pub(super) expect: WrittenRules,
-    /// New variables, each from a JSON field such as `$.data.token`, from `header.NAME` or from `cookie.NAME`.
+    /// New variables, each from a JSON field such as `$.data.token`, from `header.NAME` or from
+    /// `cookie.NAME`.
     pub(super) capture: BTreeMap<String, String>,
     /// Whether `{{version}}` is that of a cached item, and not a column.
     #[serde(skip)]
@@ -88,17 +95,16 @@ impl From<&str> for WrittenStep {
 }
 
 impl Common {
-    /// `step` with these headers, unless it has its own of the same name.
+    /// Adds the common headers to `step`, except those that it sets itself.
     pub(super) fn add_headers(&self, step: WrittenStep) -> WrittenStep {
+        // Header names ignore case. In the map, a later entry replaces an earlier one.
         let headers = self.headers.clone().into_iter().chain(step.headers);
-        WrittenStep {
-            headers: headers.map(|(name, value)| (name.to_lowercase(), value)).collect(),
-            ..step
-        }
+        let headers = headers.map(|(name, value)| (name.to_lowercase(), value)).collect();
+        WrittenStep { headers, ..step }
     }
 
-    /// The request that is measured.
-    pub(super) fn main_step(&self) -> WrittenStep {
+    /// The common `request` with its headers and body, in the form that templates are built from.
+    pub(super) fn measured_request(&self) -> WrittenStep {
         let Self { request, headers, json, form, .. } = self.clone();
         WrittenStep { request, headers, json, form, ..WrittenStep::default() }
     }
@@ -121,33 +127,43 @@ impl Default for Common {
     }
 }
 
-/// The schema of a workload whose own options are `T`.
+/// The JSON Schema of a workload that has the common options and those of `T`.
 pub(crate) fn schema<T: JsonSchema>() -> Value {
-    let mut all = options::schema::<Common>();
-    let own = options::schema::<T>();
-    for part in ["properties", "$defs"] {
-        for (name, value) in own[part].as_object().into_iter().flatten() {
-            all[part][name] = value.clone();
+    let mut merged = options::schema::<Common>();
+    let specific = options::schema::<T>();
+    for section in ["properties", "$defs"] {
+        for (name, value) in specific[section].as_object().into_iter().flatten() {
+            merged[section][name] = value.clone();
         }
     }
-    all["additionalProperties"] = false.into();
-    all
+
+    merged["additionalProperties"] = false.into();
+    merged
 }
 
-/// The common options in `block`, and the others.
+/// Splits the options in `block` into the common ones and those of `T`. `Common` ignores unknown
+/// keys, so rejecting them is left to `T`.
 pub(crate) fn read<T: DeserializeOwned + Default>(
     block: &Value,
 ) -> Result<(Common, T), OptionError> {
     let common: Common = options::read(block)?;
-    let mut rest: _ = block.clone();
-    let known = options::filled(&common);
-    if let Some(all) = rest.as_object_mut() {
-        all.retain(|name, _| known.get(name).is_none() && name != "briefing");
+
+    // Serializing `Common` gives all of its keys except `briefing`.
+    let common_keys = options::filled(&common);
+    let mut specific = block.clone();
+    if let Some(entries) = specific.as_object_mut() {
+        entries.retain(|name, _| common_keys.get(name).is_none() && name != "briefing");
     }
-    Ok((common, options::read(&rest)?))
+
+    Ok((common, options::read(&specific)?))
 }
 
-/// The rule for replies with this status.
+/// Prefixes the path of `error` with that of the `parent` option.
+pub(super) fn nested_in(parent: &str, error: OptionError) -> OptionError {
+    OptionError { path: format!("{parent}.{}", error.path), ..error }
+}
+
+/// The rule that matches every reply with the status `code`.
 pub(crate) fn status(code: u16) -> Several<Map<String, Value>> {
     Several::One(Map::from_iter([("status".to_owned(), code.into())]))
 }

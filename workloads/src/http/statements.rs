@@ -1,43 +1,47 @@
-//! The statements and queries that the controller runs for a workload.
+//! The SQL and the Redis commands in a scenario, with which the controller creates and reads the
+//! application's data. This module validates them, and the controller runs them.
 
 use strategies::internal::application::{Several, redis_words, variables};
 use strategies::net::protocol::{MYSQL, POSTGRES, REDIS};
 use strategies::strategy::{BackendKind, OptionError};
 
+use super::request::ITEM;
 use super::settings::{Written, WrittenStatements};
 use crate::range::invalid;
 
-/// The backends that take statements.
-const STORES: [(&str, BackendKind); 3] = [
+/// The backends that run statements, by their names in a scenario.
+const BACKENDS: [(&str, BackendKind); 3] = [
     (REDIS.product, BackendKind::Redis),
     (MYSQL.product, BackendKind::MYSQL),
     (POSTGRES.product, BackendKind::Postgres),
 ];
 
-/// A statement of the scenario.
+/// SQL or a Redis command from the scenario.
 #[derive(Debug, Clone)]
 pub struct Statement {
-    /// The option that it is in.
+    /// The option that the statement is written under, such as `reset`.
     pub option: &'static str,
-    /// Its backend; `None` for the one SQL backend of the application.
+    /// The backend to run it on; `None` for the application's only SQL backend.
     pub backend: Option<BackendKind>,
-    /// Its text, with variables.
+    /// The text, with its variables not yet filled in.
     pub text: String,
     /// The words of a Redis command; empty for SQL.
     pub words: Vec<String>,
 }
 
 impl Statement {
-    /// The statements that are `written` for `option`.
+    /// Validates the statements that are `written` under `option`. See [`Self::new`] for `allowed`.
     pub(crate) fn list(
         option: &'static str,
         written: &WrittenStatements,
         allowed: Option<&[&str]>,
     ) -> Result<Vec<Self>, OptionError> {
-        Several::of(written.as_ref()).iter().map(|it| Self::new(option, it, allowed)).collect()
+        let statements = Several::of(written.as_ref());
+        statements.iter().map(|statement| Self::new(option, statement, allowed)).collect()
     }
 
-    /// A required query for the rows of all items.
+    /// Validates a required query for the data of all items. SQL must select all items at once,
+    /// while a Redis command runs for each. Errors suggest `SELECT {example}`.
     pub(crate) fn query(
         option: &'static str,
         written: Option<&Written>,
@@ -49,54 +53,75 @@ impl Statement {
                 format!("a query is required, as in {option}: SELECT {example}"),
             );
         };
-        let query = Self::new(option, written, Some(&["item"]))?;
-        match (query.words.is_empty(), query.uses("item")) {
-            (true, true) => invalid(option, format!("select all items at once: SELECT {example}")),
-            (false, false) => {
-                invalid(option, "a Redis command runs for each item, and needs {{item}}")
-            }
-            _ => Ok(query),
+        let query = Self::new(option, written, Some(&[ITEM]))?;
+
+        if query.is_sql() && query.uses(ITEM) {
+            return invalid(option, format!("select all items at once: SELECT {example}"));
         }
+        if !query.is_sql() && !query.uses(ITEM) {
+            return invalid(option, "a Redis command runs for each item, and needs {{item}}");
+        }
+        Ok(query)
     }
 
-    /// `allowed` are the variables that it may use; `None` for those of a user.
+    /// Validates one statement, which may use the `allowed` variables. `None` allows the variables
+    /// of a user: any name but `item` and `stock`, because the users file is not known yet.
     pub(super) fn new(
         option: &'static str,
         written: &Written,
         allowed: Option<&[&str]>,
     ) -> Result<Self, OptionError> {
-        let (backend, text) = match written {
-            Written::Sql(text) => (None, text),
-            Written::On(map) => {
-                let named = STORES.iter().find_map(|(name, kind)| Some((*kind, map.get(*name)?)));
-                let Some((kind, text)) = named.filter(|_| map.len() == 1) else {
-                    let known = STORES.map(|it| it.0).join(", ");
-                    let remedy = "and put SQL that contains `: ` in quotes";
-                    return invalid(option, format!("name one backend of {known}, {remedy}"));
-                };
-                (Some(kind), text)
-            }
+        let (backend, text) = backend_and_text(option, written)?;
+
+        let is_allowed = |name: &str| match allowed {
+            Some(names) => names.contains(&name),
+            None => ![ITEM, "stock"].contains(&name),
         };
-        let is_allowed = |name: &&str| match allowed {
-            Some(names) => names.contains(name),
-            None => !["item", "stock"].contains(name),
-        };
-        if let Some(name) = variables(text).find(|it| !is_allowed(it)) {
+        if let Some(name) = variables(text).find(|name| !is_allowed(name)) {
             return invalid(option, format!("`{name}` is not a variable of `{option}`"));
         }
+
         let text = text.trim().trim_end_matches(';').to_owned();
         let words = match backend {
             Some(BackendKind::Redis) => redis_words(&text),
-            _ => (!text.is_empty()).then(Vec::new),
+            _ if text.is_empty() => None,
+            _ => Some(Vec::new()),
         };
-        match words {
-            Some(words) => Ok(Self { option, backend, text, words }),
-            None => invalid(option, "a statement is empty, or has an unclosed quote"),
-        }
+        let Some(words) = words else {
+            return invalid(option, "a statement is empty, or has an unclosed quote");
+        };
+        Ok(Self { option, backend, text, words })
     }
 
-    /// Whether it has the variable `name`.
+    /// Whether the statement is SQL, rather than a Redis command.
+    pub(super) const fn is_sql(&self) -> bool {
+        self.words.is_empty()
+    }
+
+    /// Whether the statement uses the variable `name`.
     pub fn uses(&self, name: &str) -> bool {
-        variables(&self.text).any(|it| it == name)
+        variables(&self.text).any(|variable| variable == name)
+    }
+}
+
+/// The backend that `written` names, if any, and the text of its statement.
+fn backend_and_text<'a>(
+    option: &str,
+    written: &'a Written,
+) -> Result<(Option<BackendKind>, &'a str), OptionError> {
+    let by_backend = match written {
+        Written::Sql(text) => return Ok((None, text)),
+        Written::On(by_backend) => by_backend,
+    };
+
+    let named = BACKENDS.iter().find_map(|(name, kind)| Some((*kind, by_backend.get(*name)?)));
+    match named {
+        Some((kind, text)) if by_backend.len() == 1 => Ok((Some(kind), text)),
+        _ => {
+            let known = BACKENDS.map(|(name, _)| name).join(", ");
+            // YAML reads unquoted text with a colon and a space as a map.
+            let remedy = "and put SQL that contains `: ` in quotes";
+            invalid(option, format!("name one backend of {known}, {remedy}"))
+        }
     }
 }

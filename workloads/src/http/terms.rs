@@ -1,4 +1,4 @@
-//! What an application promises, for each kind of HTTP workload.
+//! The terms of an HTTP workload: what the application promises, and is tested against.
 
 use std::time::Duration;
 
@@ -7,53 +7,59 @@ use results::internal::http::{CacheLog, InvariantLog, Log, Quota, SaleLog, Updat
 use super::invariant::Invariant;
 use super::versioning::Versioning;
 
-/// An audit needs this many users of a rate limiter, because it uses each once.
-const FRESH_USERS: u32 = 50;
+/// The users that the audit of a rate limiter needs, because it uses each user's quota only once.
+const AUDIT_USERS: u32 = 50;
+
+/// The most requests for an item that is not meant to reach its limit.
+const FEW_REQUESTS: u32 = 3;
+
+/// How long an effect may follow its reply, in the workloads without a `settle` option.
+const DEFAULT_SETTLE: Duration = Duration::from_secs(2);
 
 /// The promise that a workload tests.
 #[derive(Clone)]
 pub enum Terms {
-    /// `http-sale`.
+    /// `http-sale`: no item is sold beyond its stock, and the orders match the replies.
     Sale {
-        /// The units of each item.
+        /// The initial number of units of each item.
         stock: u32,
-        /// The requests for each item, without repeated ones.
+        /// The number of requests for each item, not counting double submissions.
         buyers: u32,
-        /// The most orders of one user for one item.
+        /// The most orders that one user may have for one item.
         per_user: Option<u32>,
-        /// How long the rows must stay unchanged before what is missing counts.
+        /// How long the rows must stay unchanged before a missing write counts as lost.
         settle: Duration,
-        /// Whether the load asks for one item.
+        /// Whether the whole load asks for one item at a time.
         is_hot: bool,
     },
-    /// `http-rate-limit`.
+    /// `http-rate-limit`: requests are admitted as the quota says.
     Limit {
-        /// The quota of each user.
+        /// The declared quota.
         quota: Quota,
-        /// The users who send requests.
+        /// The number of users who send requests.
         users: u32,
     },
-    /// `http-cache`.
+    /// `http-cache`: an expired entry is rebuilt only so often, and updates become visible.
     Cache {
         /// The pattern of the statement that rebuilds the entry; `None` if only updates are tested.
         rebuild: Option<String>,
-        /// The most rebuilds for one expiry.
+        /// The most rebuilds that one expiry may cause.
         allowed: u32,
         /// The time between expiries.
         every: Duration,
-        /// How its value is changed and read.
+        /// How the cached value is updated and read; `None` without an `update` request.
         versioning: Option<Box<Versioning>>,
     },
-    /// `http-invariant`.
+    /// `http-invariant`: no query of `never` finds anything.
     Invariants(Mix),
 }
 
-/// Named requests, and what they must never cause.
+/// The terms of `http-invariant`: named requests, and the states that they must never cause.
 #[derive(Clone)]
 pub struct Mix {
-    /// The name of each call.
+    /// The name of each call, in the order of their indices.
     pub names: Vec<String>,
-    /// The invariants.
+    /// The entries of `never`.
     pub never: Vec<Invariant>,
     /// The most requests for one item.
     pub per_item: u32,
@@ -62,42 +68,42 @@ pub struct Mix {
 }
 
 impl Mix {
-    /// The numbers of its calls.
+    /// The indices of the calls.
     pub fn calls(&self) -> impl Iterator<Item = u8> + Clone + use<> {
         (0..=u8::MAX).take(self.names.len())
     }
 
-    /// The requests for successive items under load. The first item reaches its limit. The others
-    /// get few, because many races need a new item.
+    /// The numbers of requests for five successive items, which the load repeats. The first item
+    /// gets enough to reach its limit. The others get few, because many races need a new item.
     pub fn batch(&self) -> [u32; 5] {
-        let few = self.per_item.min(3);
+        let few = self.per_item.min(FEW_REQUESTS);
         [self.per_item, few, few, few, few]
     }
 }
 
 impl Terms {
-    /// The fewest users that a file must have.
+    /// The fewest rows that a users file must have.
     pub fn users(&self) -> u32 {
         match *self {
             Self::Sale { buyers, .. } => buyers,
             Self::Limit { users, quota } if quota.is_shared() => users,
-            Self::Limit { users, .. } => users.max(FRESH_USERS),
+            Self::Limit { users, .. } => users.max(AUDIT_USERS),
             Self::Cache { .. } => 1,
             Self::Invariants(ref mix) => mix.per_item,
         }
     }
 
-    /// The most orders of one user for one item.
+    /// The most orders that one user may have for one item of a sale.
     pub const fn per_user(&self) -> Option<u32> {
         if let Self::Sale { per_user, .. } = self { *per_user } else { None }
     }
 
-    /// The units of each item of a sale.
+    /// The initial number of units of each item of a sale.
     pub const fn stock(&self) -> Option<u32> {
         if let Self::Sale { stock, .. } = self { Some(*stock) } else { None }
     }
 
-    /// Those of `http-invariant`.
+    /// The terms of `http-invariant`; `None` for the other workloads.
     pub const fn mix(&self) -> Option<&Mix> {
         if let Self::Invariants(mix) = self { Some(mix) } else { None }
     }
@@ -121,11 +127,11 @@ impl Terms {
         if let Self::Sale { settle, .. } | Self::Invariants(Mix { settle, .. }) = self {
             *settle
         } else {
-            Duration::from_secs(2)
+            DEFAULT_SETTLE
         }
     }
 
-    /// The log of a trial, before anything has happened.
+    /// The empty log in which the controller records a trial under these terms.
     pub fn log(&self) -> Log {
         match *self {
             Self::Sale { stock, per_user, .. } => {
@@ -140,14 +146,14 @@ impl Terms {
             Self::Cache { allowed, .. } => {
                 let updates = self
                     .stale_for()
-                    .map(|time| Updates { stale_for_ns: nanos(time), all: Vec::new() });
+                    .map(|stale_for| Updates { stale_for_ns: nanos(stale_for), all: Vec::new() });
                 Log::Cache(CacheLog { allowed, updates, ..CacheLog::default() })
             }
         }
     }
 }
 
-/// `time` as a record has it.
+/// Converts `time` to the nanoseconds that a record stores, saturating at `u64::MAX`.
 pub fn nanos(time: Duration) -> u64 {
     time.as_nanos().try_into().unwrap_or(u64::MAX)
 }

@@ -1,111 +1,200 @@
-//! Which buyer asks which instance for which item.
+//! Chooses the item, the user, the instance and the call of each request.
 //!
-//! Requests are numbered by *tickets*. Consecutive tickets go to different instances and are for
-//! the same item, so the instances contend for every item.
+//! Every request has a number, its *ticket*, from which all four are computed, so agents need not
+//! coordinate. Consecutive tickets go to different instances and are for the same item, which makes
+//! the instances contend for every item.
 
 use std::cell::Cell;
+use std::iter::repeat_n;
 
 use rand::SeedableRng as _;
 use rand::seq::IndexedRandom as _;
 use rand_xoshiro::SplitMix64;
-use results::internal::http::{HttpRequest, Scope};
+use results::internal::http::HttpRequest;
 
 use super::briefing::Briefing;
 use super::call::Call;
-use super::terms::{Mix, Terms};
+use super::terms::Terms;
 use crate::op::{Attempt, Op};
 
-/// With `per-user`, one in this many buyers submits once too often.
-const REPEATING: u64 = 5;
+/// In a sale with `per-user`, one in this many buyers submits one request more than the limit.
+const BUYERS_PER_DOUBLE: u64 = 5;
 
-/// The tickets of one thread.
+/// Hands out the tickets of one thread.
 #[derive(Debug)]
 pub(super) struct Tickets {
-    /// The requests for each item of a sale, or for each batch of items.
-    buyers: Option<u64>,
-    per_user: Option<u64>,
-    /// For each ticket of a batch, its item within the batch.
-    batch: Vec<u64>,
-    /// Each call as often as its weight says.
-    calls: Vec<u8>,
-    /// Who has one quota of a rate limiter.
-    scope: Scope,
-    /// Under closed-loop load: how many were drawn, and one that is to be submitted again.
+    layout: Layout,
+    /// The index of each call, repeated as often as its weight, so that a uniform choice is
+    /// weighted.
+    weighted_calls: Vec<u8>,
+    /// Under closed-loop load, how many tickets this thread has drawn.
     drawn: Cell<u64>,
-    repeated: Cell<Option<u64>>,
+    /// Under closed-loop load, a ticket that waits for its second submission.
+    pending_double: Cell<Option<u64>>,
+}
+
+/// How consecutive tickets are spread over items and users.
+#[derive(Debug)]
+enum Layout {
+    /// Each item gets a run of tickets, within which each buyer gets `per_user` tickets, or one.
+    Sale { tickets_per_item: u64, per_user: Option<u64> },
+    /// Invariants: each batch of items gets a run of tickets. `item_of_slot` maps the position of a
+    /// ticket in its run to an item of the batch, in ascending order.
+    Batches { item_of_slot: Vec<u64> },
+    /// A rate limiter whose quota all users share. That quota is recorded as item 0.
+    SharedQuota,
+    /// A rate limiter with a quota for each user, or a cache. Each user has the item of the same
+    /// index.
+    ItemPerUser,
+}
+
+/// A ticket as an operation has drawn it.
+struct Drawn {
+    ticket: u64,
+    /// Whether this is the ticket's second submission.
+    is_double: bool,
+}
+
+/// The item and the user of a ticket, as indices within the trial.
+struct Subject {
+    item: u64,
+    user: u64,
+}
+
+impl Layout {
+    fn new(terms: &Terms, hot_buyers: Option<u64>) -> Self {
+        match terms {
+            Terms::Sale { buyers, per_user, .. } => Self::Sale {
+                tickets_per_item: hot_buyers.unwrap_or(u64::from(*buyers)),
+                per_user: per_user.map(u64::from),
+            },
+            Terms::Invariants(mix) => {
+                let mut item_of_slot = Vec::new();
+                for (item, requests) in (0..).zip(mix.batch()) {
+                    item_of_slot.extend(repeat_n(item, requests as usize));
+                }
+                Self::Batches { item_of_slot }
+            }
+            Terms::Limit { quota, .. } if quota.is_shared() => Self::SharedQuota,
+            Terms::Limit { .. } | Terms::Cache { .. } => Self::ItemPerUser,
+        }
+    }
+
+    /// The number of consecutive tickets for one item or one batch; `None` if there are no such
+    /// runs.
+    fn run_length(&self) -> Option<u64> {
+        match self {
+            Self::Sale { tickets_per_item, .. } => Some(*tickets_per_item),
+            Self::Batches { item_of_slot } => Some(item_of_slot.len() as u64),
+            Self::SharedQuota | Self::ItemPerUser => None,
+        }
+    }
+
+    /// If the trial runs out of items, they are used again from the first.
+    fn subject(&self, ticket: u64, briefing: &Briefing) -> Subject {
+        let items = u64::from(briefing.items);
+        let instances = briefing.urls.len() as u64;
+        // Without runs, each user sends one request to every instance before the next user's turn.
+        let user_in_turn = || ticket / instances % items;
+
+        match self {
+            Self::Sale { tickets_per_item, per_user } => {
+                let item = ticket / tickets_per_item;
+                let slot = ticket % tickets_per_item;
+                let buyer = item * tickets_per_item + slot / per_user.unwrap_or(1);
+                Subject { item: item % items, user: buyer }
+            }
+            Self::Batches { item_of_slot } => {
+                let item = item_in_batches(item_of_slot, ticket);
+                // Every other item has a single user, whose requests race with each other.
+                let user = if item.is_multiple_of(2) { item } else { ticket };
+                Subject { item: item % items, user }
+            }
+            Self::SharedQuota => Subject { item: 0, user: user_in_turn() },
+            Self::ItemPerUser => {
+                let user = user_in_turn();
+                Subject { item: user, user }
+            }
+        }
+    }
+}
+
+/// The item of `ticket` in an endless sequence of equal batches.
+#[expect(clippy::cast_possible_truncation, reason = "a slot is less than the length of a slice")]
+fn item_in_batches(item_of_slot: &[u64], ticket: u64) -> u64 {
+    let tickets_per_batch = item_of_slot.len() as u64;
+    let items_per_batch = item_of_slot[item_of_slot.len() - 1] + 1;
+
+    let batch = ticket / tickets_per_batch;
+    let slot = ticket % tickets_per_batch;
+    batch * items_per_batch + item_of_slot[slot as usize]
 }
 
 impl Tickets {
+    /// In a sale, `hot_buyers` overrides the number of buyers for each item.
     pub(super) fn new(terms: &Terms, calls: &[Call], hot_buyers: Option<u64>) -> Self {
-        let sizes = (0..).zip(terms.mix().into_iter().flat_map(Mix::batch));
-        let batch: Vec<_> = sizes.flat_map(|(item, size)| (0..size).map(move |_| item)).collect();
+        let weighted_calls =
+            (0..).zip(calls).flat_map(|(index, call)| repeat_n(index, call.weight as usize));
         Self {
-            buyers: matches!(terms, Terms::Sale { .. })
-                .then(|| hot_buyers.unwrap_or(terms.users().into()))
-                .or(terms.mix().map(|_| batch.len() as u64)),
-            batch,
-            calls: (0..)
-                .zip(calls)
-                .flat_map(|(number, call)| (0..call.weight).map(move |_| number))
-                .collect(),
-            per_user: terms.per_user().map(u64::from),
-            scope: terms.quota().map(|quota| quota.per).unwrap_or_default(),
+            layout: Layout::new(terms, hot_buyers),
+            weighted_calls: weighted_calls.collect(),
             drawn: Cell::new(0),
-            repeated: Cell::new(None),
+            pending_double: Cell::new(None),
         }
     }
 
-    /// Whether `ticket` is submitted twice. It is the last that its buyer is entitled to.
-    pub(super) fn repeats(&self, ticket: u64) -> bool {
-        self.buyers
-            .zip(self.per_user)
-            .is_some_and(|(buyers, limit)| ticket % buyers % (REPEATING * limit) == limit - 1)
-    }
-
-    /// The ticket of `op`, and whether this is its second submission.
-    fn draw(&self, op: &Op, closed: Option<(u32, u32)>) -> (u64, bool) {
-        let Some((threads, workers)) = closed else {
-            return (op.arrival, op.attempt == Attempt::Double);
+    /// Whether `ticket` is submitted twice. Such a ticket is the last that its buyer is entitled
+    /// to, so the two submissions race for the limit of `per-user`.
+    pub(super) const fn is_doubled(&self, ticket: u64) -> bool {
+        let Layout::Sale { tickets_per_item, per_user: Some(limit) } = self.layout else {
+            return false;
         };
-        // The next free worker repeats it, while the first submission is in flight.
-        if let Some(ticket) = self.repeated.take() {
-            return (ticket, true);
-        }
-        let drawn = self.drawn.replace(self.drawn.get() + 1);
-        let Some(buyers) = self.buyers else { return (drawn, false) };
-        // Threads run at different speeds, so each has its own items.
-        let item = drawn / buyers * u64::from(threads) + u64::from(op.id.worker() / workers);
-        let ticket = item * buyers + drawn % buyers;
-        self.repeated.set(self.repeats(ticket).then_some(ticket));
-        (ticket, false)
+        let slot = ticket % tickets_per_item;
+        slot % (BUYERS_PER_DOUBLE * limit) == limit - 1
     }
 
-    /// The request of `op`. If the items run out, they are asked for again.
+    /// Draws the ticket of `op`.
+    fn draw(&self, op: &Op, briefing: &Briefing) -> Drawn {
+        // In an open loop, the schedule numbers the arrivals and submits the doubles.
+        let Some((threads, workers_per_thread)) = briefing.closed else {
+            return Drawn { ticket: op.arrival, is_double: op.attempt == Attempt::Double };
+        };
+
+        // The next free worker submits a double, while the first submission is still in flight.
+        if let Some(ticket) = self.pending_double.take() {
+            return Drawn { ticket, is_double: true };
+        }
+
+        let drawn = self.drawn.get();
+        self.drawn.set(drawn + 1);
+        let Some(run_length) = self.layout.run_length() else {
+            return Drawn { ticket: drawn, is_double: false };
+        };
+
+        // Threads run at different speeds, so each has its own runs, and thereby its own items.
+        let thread = u64::from(op.id.worker() / workers_per_thread);
+        let run = drawn / run_length * u64::from(threads) + thread;
+        let ticket = run * run_length + drawn % run_length;
+        if self.is_doubled(ticket) {
+            self.pending_double.set(Some(ticket));
+        }
+        Drawn { ticket, is_double: false }
+    }
+
+    /// Draws a ticket for `op`, and returns the request that it stands for.
     #[expect(clippy::cast_possible_truncation, reason = "each is a remainder of a narrow number")]
-    pub(super) fn purchase(&self, op: &Op, briefing: &Briefing) -> HttpRequest {
-        let (ticket, again) = self.draw(op, briefing.closed);
-        let urls = briefing.urls.len() as u64;
-        let items = u64::from(briefing.items);
-        let (item, user) = match self.buyers {
-            Some(size) if !self.batch.is_empty() => {
-                let count = self.batch[self.batch.len() - 1] + 1;
-                let item = ticket / size * count + self.batch[(ticket % size) as usize];
-                // Every other item has one user, who races with themselves.
-                (item % items, if item.is_multiple_of(2) { item } else { ticket })
-            }
-            Some(buyers) => {
-                let item = ticket / buyers;
-                let slot = ticket % buyers;
-                (item % items, item * buyers + slot / self.per_user.unwrap_or(1))
-            }
-            // Each quota stands for an item, and each user asks all instances in turn.
-            None if self.scope != Scope::User => (0, ticket / urls % items),
-            None => (ticket / urls % items, ticket / urls % items),
-        };
-        let buyer = briefing.users.buyer(briefing.first_user + user);
-        let instance = (ticket + u64::from(again)) % urls;
-        let call =
-            self.calls.choose(&mut SplitMix64::seed_from_u64(ticket)).copied().unwrap_or_default();
-        HttpRequest { call, ..HttpRequest::new(item as u32, buyer, instance as u8, 0) }
+    pub(super) fn request_for(&self, op: &Op, briefing: &Briefing) -> HttpRequest {
+        let Drawn { ticket, is_double } = self.draw(op, briefing);
+        let Subject { item, user } = self.layout.subject(ticket, briefing);
+        let user = briefing.users.buyer(briefing.first_user + user);
+
+        // A double goes to the instance after that of the first submission.
+        let turn = if is_double { ticket + 1 } else { ticket };
+        let instance = turn % briefing.urls.len() as u64;
+
+        let mut random = SplitMix64::seed_from_u64(ticket);
+        let call = self.weighted_calls.choose(&mut random).copied().unwrap_or_default();
+
+        HttpRequest { call, ..HttpRequest::new(item as u32, user, instance as u8, 0) }
     }
 }

@@ -1,56 +1,68 @@
-//! The users who buy.
+//! The users who send requests, their variables, and the sessions of their logins.
+//!
+//! A user has a *number*, counted from 1, which is also their row in the users file if there is
+//! one. The load counts users by an *index* without an upper limit, and `Users::buyer` wraps an
+//! index around to a number.
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
+use results::internal::http::HttpRequest;
 use serde::{Deserialize, Serialize};
 
-use super::cookies::{Jar, SECRET_MIN, secrets_in_cookies};
+use super::cookies::{Jar, SECRET_LENGTH_MIN, secrets_in_cookies};
 
-/// The variable, and the column, by which the application and its orders know a user.
+/// The variable, and the column of a users file, by which the application knows a user.
 pub const USER: &str = "user";
 
-/// The variable that has a new random value in each request, unless it is a column.
+/// The variable that has a new random value in each request, unless a column has this name.
 pub const UUID: &str = "uuid";
 
-/// What the login of a user has left.
+/// What a user has received from a login or from steps, and sends with later requests.
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub struct UserSession {
+    /// The values of `capture`, by the name of their variable.
     pub(super) captured: BTreeMap<String, String>,
     pub(super) cookies: Jar,
 }
 
 impl UserSession {
-    /// Its secret values. Of one such as `Bearer TOKEN`, the last word is also a secret by itself.
+    /// All captured values, and the secrets in the cookies. The last word of a value such as
+    /// `Bearer TOKEN` is also a secret by itself.
     pub fn secrets(&self) -> impl Iterator<Item = String> {
-        let captured = self.captured.values();
-        let words =
-            captured.flat_map(|value| [value, value.rsplit(' ').next().unwrap_or_default()]);
-        words.map(str::to_owned).chain(self.cookies.secrets())
+        let captured = self.captured.values().flat_map(|value| {
+            let last_word = value.rsplit(' ').next().unwrap_or_default();
+            [value.as_str(), last_word]
+        });
+        captured.map(str::to_owned).chain(self.cookies.secrets())
     }
 
-    /// Those that look like tokens. A step may also capture an id or an amount.
+    /// The secrets that look like tokens. A step may also capture an id or an amount, which should
+    /// stay readable.
     pub fn tokens(&self) -> impl Iterator<Item = String> {
         self.secrets()
-            .filter(|value| value.len() >= SECRET_MIN && value.contains(char::is_alphabetic))
+            .filter(|value| value.len() >= SECRET_LENGTH_MIN && value.contains(char::is_alphabetic))
     }
 }
 
-/// The rows of a users file. Without one there are no columns, and a user is a number.
+/// The users of a trial. Without a users file there are no columns or rows, and a user is just a
+/// number.
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub struct Users {
     /// The names of the columns.
     pub columns: Vec<String>,
-    /// The values of each user. All but [`USER`] are secrets.
+    /// One row for each user. All values except that of [`USER`] are secrets.
     pub rows: Vec<Vec<String>>,
-    /// How many users take turns, if there is no file and each must log in.
+    /// How many users take turns if there is no file and each must log in; `None` for no limit.
     #[serde(default)]
     pub pool: Option<u64>,
-    /// For each buyer who has logged in: one session for all instances, or one for each.
+    /// The sessions of each user who has logged in, by the user's number: either one for all
+    /// instances, or one for each instance.
     #[serde(default)]
     pub sessions: BTreeMap<u32, Vec<UserSession>>,
 }
 
+// The rows and the sessions are secrets, and must not be printed.
 impl std::fmt::Debug for Users {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         write!(f, "{} users with {:?}", self.rows.len(), self.columns)
@@ -58,7 +70,7 @@ impl std::fmt::Debug for Users {
 }
 
 impl Users {
-    /// How many different users there are.
+    /// The number of different users.
     pub fn count(&self) -> u64 {
         if self.rows.is_empty() {
             self.pool.unwrap_or(i32::MAX as u64)
@@ -67,50 +79,69 @@ impl Users {
         }
     }
 
-    /// The position of the column `name`, which may be in another letter case.
+    /// The position of the column `name`. An exact match takes precedence over one in another
+    /// letter case.
     pub fn column(&self, name: &str) -> Option<usize> {
         let exact = self.columns.iter().position(|column| column == name);
         exact.or_else(|| self.columns.iter().position(|column| column.eq_ignore_ascii_case(name)))
     }
 
-    /// The session of `buyer` with `instance`.
-    pub(super) fn session(&self, buyer: u32, instance: u8) -> Option<&UserSession> {
-        self.sessions.get(&buyer)?.iter().cycle().nth(instance.into())
+    /// The session with which the user of `request` is logged in at its instance.
+    pub(super) fn session_for(&self, request: &HttpRequest) -> Option<&UserSession> {
+        let sessions = self.sessions.get(&request.buyer)?;
+        // A single session serves all instances.
+        sessions.iter().cycle().nth(request.instance.into())
     }
 
-    /// The number of the buyer with this index, from 1. The users of a file are used again and
-    /// again.
+    /// The number of the user with this `index`. After the last user, the first comes again.
     pub fn buyer(&self, index: u64) -> u32 {
         u32::try_from(index % self.count() + 1).unwrap_or(u32::MAX)
     }
 
-    /// The value of the variable `name` for `buyer`.
-    pub fn value(&self, buyer: u32, name: &str) -> Cow<'_, str> {
-        match self.column(name).and_then(|column| self.rows.get(buyer as usize - 1)?.get(column)) {
+    /// The value of the variable `name` for `user`. If no column has that name, `uuid` is a new
+    /// random value, and any other variable is the user's number.
+    pub fn value(&self, user: u32, name: &str) -> Cow<'_, str> {
+        match self.cell(user, name) {
             Some(value) => value.into(),
             None if name == UUID => uuid::Uuid::new_v4().to_string().into(),
-            None => buyer.to_string().into(),
+            None => user.to_string().into(),
         }
     }
 
-    /// The value of `user` for each of `buyers`; none without a file.
-    pub fn names(&self, buyers: impl Iterator<Item = u32>) -> BTreeMap<u32, String> {
+    fn cell(&self, user: u32, column_name: &str) -> Option<&String> {
+        let column = self.column(column_name)?;
+        self.rows.get(user as usize - 1)?.get(column)
+    }
+
+    /// Maps each of `users` to their value in the column `user`. Empty without a users file.
+    pub fn names(&self, users: impl Iterator<Item = u32>) -> BTreeMap<u32, String> {
         let mut names = BTreeMap::new();
-        for buyer in buyers.take_while(|_| !self.rows.is_empty()) {
-            names.entry(buyer).or_insert_with(|| self.value(buyer, USER).into_owned());
+        if self.rows.is_empty() {
+            return names;
+        }
+
+        for user in users {
+            names.entry(user).or_insert_with(|| self.value(user, USER).into_owned());
         }
         names
     }
 
-    /// The secret values of all users.
+    /// The secrets of all users: every column but `user`, and the contents of their sessions.
     pub fn secrets(&self) -> impl Iterator<Item = String> {
-        let cells = self.rows.iter().flat_map(|row| self.columns.iter().zip(row));
-        let values = cells.filter(|(column, _)| *column != USER).map(|(_, value)| value);
-        let of_rows = values.flat_map(|value| {
-            // A cell may be a whole `Cookie` header.
-            let cookies = if value.contains('=') { secrets_in_cookies(value) } else { Vec::new() };
-            cookies.into_iter().chain([value.clone()])
-        });
-        of_rows.chain(self.sessions.values().flatten().flat_map(UserSession::secrets))
+        let in_rows = self
+            .rows
+            .iter()
+            .flat_map(|row| self.columns.iter().zip(row))
+            .filter(|(column, _)| *column != USER)
+            .flat_map(|(_, cell)| secrets_in_cell(cell));
+        let in_sessions = self.sessions.values().flatten().flat_map(UserSession::secrets);
+        in_rows.chain(in_sessions)
     }
+}
+
+/// The `cell` itself and, because it may be a whole `Cookie` header, the secrets in its cookies.
+fn secrets_in_cell(cell: &str) -> Vec<String> {
+    let mut secrets = if cell.contains('=') { secrets_in_cookies(cell) } else { Vec::new() };
+    secrets.push(cell.to_owned());
+    secrets
 }

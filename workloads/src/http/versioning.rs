@@ -1,4 +1,5 @@
-//! The request that writes a version of a cached item, and the field in which readers get it.
+//! Detects stale reads of a cache by versions: the controller writes increasing numbers to an item
+//! with the `update` request, and each reply to a reader shows which number the cache served.
 
 use std::num::NonZeroU32;
 use std::time::Duration;
@@ -6,31 +7,38 @@ use std::time::Duration;
 use strategies::internal::application::Reply;
 use strategies::strategy::OptionError;
 
-use super::rules::steps;
+use super::json_path::JsonPath;
+use super::request::ITEM;
 use super::settings::{Common, WrittenStep};
-use super::steps::{Step, text_at};
+use super::steps::Step;
 use crate::range::invalid;
 
-/// The variable of an update.
+/// The variable that holds the number which an update writes.
 pub(super) const VERSION: &str = "version";
 
-/// The options `update`, `value` and `stale-for`.
+/// The version that stands for a value which no update can have written, such as the initial one.
+const UNVERSIONED: NonZeroU32 = NonZeroU32::MIN;
+
+/// The options `update`, `value` and `stale-for` of `http-cache`.
 #[derive(Clone)]
 pub struct Versioning {
+    /// The request that writes a version.
     pub(super) update: Step,
-    value: Vec<String>,
+    /// The field of a reader's reply that shows the version.
+    value: JsonPath,
+    /// For how long after an update the cache may serve an older version.
     pub(super) stale_for: Duration,
 }
 
 impl Versioning {
-    /// The `update` also gets the headers in `common`.
+    /// Validates the three options. The `update` inherits the headers in `common`.
     pub(crate) fn new(
         update: WrittenStep,
         common: &Common,
         value: Option<&str>,
         stale_for: Duration,
     ) -> Result<Self, OptionError> {
-        let Some(value) = value.and_then(steps) else {
+        let Some(value) = value.and_then(JsonPath::parse) else {
             return invalid(
                 "value",
                 "name the field that `update` writes, as in value: $.data.price",
@@ -39,12 +47,10 @@ impl Versioning {
         if !update.capture.is_empty() {
             return invalid("update.capture", "only a login can capture values; remove it");
         }
-        let update =
-            Step::at("update", &WrittenStep { is_update: true, ..common.add_headers(update) })?;
-        if !["item", VERSION]
-            .iter()
-            .all(|wanted| update.template.variables().any(|name| name == *wanted))
-        {
+
+        let written = WrittenStep { is_update: true, ..common.add_headers(update) };
+        let update = Step::new("update", &written)?;
+        if !update.template.uses(ITEM) || !update.template.uses(VERSION) {
             return invalid(
                 "update",
                 "an update must write {{version}} to {{item}}; put both in it",
@@ -53,12 +59,18 @@ impl Versioning {
         Ok(Self { update, value, stale_for })
     }
 
-    /// The last number in the value in `reply`, without decimals; 1 for any other value.
+    /// The version that `reply` shows; `None` if its field is missing or null.
+    ///
+    /// The application may store a version as a price or within a name, so this takes the last
+    /// number in the field, ignoring a fraction of zeros.
     pub(super) fn version(&self, reply: &Reply) -> Option<NonZeroU32> {
-        let text = text_at(reply, &self.value)?;
-        let whole = text.trim_end_matches('0').strip_suffix('.').unwrap_or(&text);
-        let digits = whole.rsplit(|sign: char| !sign.is_ascii_digit()).find(|run| !run.is_empty());
-        digits.and_then(|digits| digits.parse().ok()).or(Some(NonZeroU32::MIN))
+        let text = self.value.find_text(&reply.body)?;
+
+        let without_fraction = text.trim_end_matches('0').strip_suffix('.').unwrap_or(&text);
+        let last_number =
+            without_fraction.rsplit(|c: char| !c.is_ascii_digit()).find(|run| !run.is_empty());
+
+        Some(last_number.and_then(|digits| digits.parse().ok()).unwrap_or(UNVERSIONED))
     }
 }
 
