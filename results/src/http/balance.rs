@@ -1,5 +1,7 @@
-//! Compares the replies for one item with its rows. A request without a matching reply may or may
-//! not have an order, and never excuses an oversell.
+//! Compares the replies for one item of a sale with its stored rows.
+//!
+//! A request with an unknown outcome may or may not have stored an order. It can explain an order
+//! or a deduction that no reply confirms, but it never excuses an oversell.
 
 use std::collections::BTreeMap;
 
@@ -11,7 +13,8 @@ use crate::http::record::{HttpRecord, Rows, SaleLog};
 use crate::http::request::HttpRequest;
 use crate::text::message::text;
 
-/// Stands for all buyers of an item whose orders have no user.
+/// The buyer of an order that names no user. If no order of an item does, all of its requests are
+/// counted under this buyer.
 const NOBODY: u32 = 0;
 
 /// A violation in a sale.
@@ -32,7 +35,7 @@ impl Anomaly {
     pub const ALL: [Self; 4] =
         [Self::Oversell, Self::DuplicateOrder, Self::LostOrder, Self::LostUpdate];
 
-    /// The name of its kind of violation.
+    /// The name under which the anomaly is reported as a violation.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Oversell => ViolationKind::Oversell.name(),
@@ -43,7 +46,7 @@ impl Anomaly {
     }
 }
 
-/// The counts of one item.
+/// The replies and the rows of one item, counted and compared.
 #[derive(Debug, Clone, Default)]
 pub struct Balance {
     item: u64,
@@ -55,18 +58,22 @@ pub struct Balance {
     pub orders: u64,
     /// The buyers who got a `sold` reply, or those replies if the orders have no user.
     pub(crate) successful: u64,
-    /// Orders beyond the limit of their buyer.
+    /// The orders beyond the limit of their buyers.
     duplicates: u64,
-    /// A buyer who has such orders, and the number of all of theirs.
-    duplicated: (u32, u64),
+    /// One buyer who has more orders than the limit.
+    duplicate_buyer: u32,
+    /// The number of all orders of `duplicate_buyer`.
+    duplicate_buyer_orders: u64,
+    /// The orders that were promised by a `sold` reply and are not stored.
     lost: u64,
     /// A successful buyer without an order.
     lost_buyer: u32,
-    /// The `sold` replies that buyers with an order got beyond their orders, which may be idempotent.
+    /// The `sold` replies that buyers with an order got beyond their orders. An idempotent
+    /// application may give these.
     repeated: u64,
-    /// Those of them that exceed the limit.
+    /// The `repeated` replies that exceed their buyer's limit.
     repeated_over_limit: u64,
-    /// A buyer who got such replies.
+    /// One buyer who got `repeated` replies.
     repeater: u32,
     /// The requests of unknown outcome that have no order.
     unanswered: u64,
@@ -76,12 +83,14 @@ pub struct Balance {
     unchanged_ms: Option<u64>,
     /// Orders that only a request of unknown outcome accounts for.
     unconfirmed: u64,
+    /// The orders of buyers whose requests were all rejected.
     pub(crate) rejected_orders: u64,
     /// Whether a buyer without an order was refused.
     refused: bool,
     /// Whether requests on different instances overlapped.
     contended: bool,
-    /// The buyers with an order who exceeded their limit in such requests.
+    /// The buyers with an order who sent more requests than their limit, some of which overlapped
+    /// on different instances.
     raced_buyers: u64,
     /// When the last `sold` reply arrived, or else the first request was sent.
     pub(crate) at: Nanos,
@@ -100,92 +109,126 @@ impl HttpRecord {
 impl Balance {
     fn new(first_item: u64, log: &SaleLog, requests: &[HttpRequest]) -> Self {
         let index = requests[0].item;
-        let none = Rows::default();
-        let rows = log.rows.as_ref().map(|all| all.get(&index).unwrap_or(&none));
-        let sold = requests.iter().filter(|it| it.outcome == Outcome::Granted);
+        let no_rows = Rows::default();
+        let rows = log.rows.as_ref().map(|by_item| by_item.get(&index).unwrap_or(&no_rows));
+        let orders = rows.map_or(0, |rows| rows.orders.len() as u64);
+        let sold = requests.iter().filter(|request| request.succeeded());
         let mut balance = Self {
             item: first_item.saturating_add(index.into()),
             stock: log.stock.into(),
             per_user: log.per_user.map(u64::from),
             unchanged_ms: log.unchanged_ms,
-            remaining: rows.and_then(|it| it.remaining),
-            orders: rows.map_or(0, |it| it.orders.len() as u64),
+            remaining: rows.and_then(|rows| rows.remaining),
+            orders,
+            // `add_buyer` subtracts the orders that each buyer accounts for.
+            unpromised: orders,
             contended: overlap(requests.iter()),
-            at: sold.map(|it| it.ended).max().unwrap_or(requests[0].sent),
+            at: sold.map(|request| request.ended).max().unwrap_or(requests[0].sent),
             ..Self::default()
         };
-        let orders = rows.map(|it| it.orders.iter().counts());
-        balance.unpromised = balance.orders;
+
+        // The orders are sorted, so if the last has no user, none has.
         let has_no_users =
             log.per_user.is_none() && rows.is_some_and(|rows| rows.orders.last() == Some(&NOBODY));
         let buyer_of = |request: &&HttpRequest| if has_no_users { NOBODY } else { request.buyer };
-        let by_buyer: BTreeMap<_, _> =
+        let requests_by_buyer: BTreeMap<_, _> =
             requests.iter().into_group_map_by(buyer_of).into_iter().collect();
-        for (buyer, own) in by_buyer {
-            let stored = orders.as_ref().map(|all| all.get(&buyer).map_or(0, |it| *it as u64));
-            balance.add_buyer(buyer, &own, stored);
+
+        let orders_by_buyer = rows.map(|rows| rows.orders.iter().counts());
+        for (buyer, requests) in requests_by_buyer {
+            let stored =
+                orders_by_buyer.as_ref().map(|counts| *counts.get(&buyer).unwrap_or(&0) as u64);
+            balance.add_buyer(buyer, &requests, stored);
         }
         balance
     }
 
+    /// Compares the `requests` of one buyer with the number of their stored `orders`, which is
+    /// `None` if the rows were not read.
     fn add_buyer(&mut self, buyer: u32, requests: &[&HttpRequest], orders: Option<u64>) {
-        let count = |outcome| requests.iter().filter(|it| it.outcome == outcome).count() as u64;
+        let count =
+            |outcome| requests.iter().filter(|request| request.outcome == outcome).count() as u64;
         let sold = count(Outcome::Granted);
-        let unknown = requests.iter().filter(|it| !it.was_answered()).count() as u64;
+        let unknown = requests.iter().filter(|request| !request.was_answered()).count() as u64;
+
+        // An idempotent application may confirm the same order several times.
         let promised = if buyer == NOBODY { sold } else { sold.min(1) };
         self.successful += promised;
         let Some(orders) = orders else { return };
+
+        // Replies without an order.
         if promised > orders {
-            (self.lost, self.lost_buyer) = (self.lost + promised - orders, buyer);
+            self.lost += promised - orders;
+            self.lost_buyer = buyer;
         } else if sold > orders {
-            (self.repeated, self.repeater) = (self.repeated + sold - orders, buyer);
+            self.repeated += sold - orders;
+            self.repeater = buyer;
             self.repeated_over_limit +=
                 sold.saturating_sub(orders.max(self.per_user.unwrap_or(sold)));
         }
+
+        // Orders without a reply, which requests with an unknown outcome may explain.
+        let orders_without_reply = orders.saturating_sub(sold);
         self.unpromised -= orders.min(sold + unknown);
-        self.unanswered += unknown.saturating_sub(orders.saturating_sub(sold));
-        self.unconfirmed += orders.saturating_sub(sold).min(unknown);
-        self.rejected_orders += if sold + unknown == 0 { orders } else { 0 };
-        self.refused |= (orders == 0 || buyer == NOBODY) && count(Outcome::Refused) > 0;
+        self.unanswered += unknown.saturating_sub(orders_without_reply);
+        self.unconfirmed += orders_without_reply.min(unknown);
+        if sold + unknown == 0 {
+            self.rejected_orders += orders;
+        }
+        if (orders == 0 || buyer == NOBODY) && count(Outcome::Refused) > 0 {
+            self.refused = true;
+        }
+
+        // Orders beyond the limit of `per-user`.
         let Some(limit) = self.per_user else { return };
         if orders > limit {
             self.duplicates += orders - limit;
-            self.duplicated = (buyer, orders);
+            self.duplicate_buyer = buyer;
+            self.duplicate_buyer_orders = orders;
         }
         let raced = requests.len() as u64 > limit && overlap(requests.iter().copied());
-        self.raced_buyers += u64::from(raced && orders > 0);
+        if raced && orders > 0 {
+            self.raced_buyers += 1;
+        }
     }
 
+    /// The units that were deducted from the stock; `None` if the remaining stock is not known.
     fn deducted(&self) -> Option<i64> {
         Some(self.stock.cast_signed().saturating_sub(self.remaining?))
     }
 
     /// The orders for which no unit was deducted, including those that an unknown outcome excuses.
     pub fn undeducted(&self) -> u64 {
-        let missing = self.deducted().map(|it| self.orders.cast_signed().saturating_sub(it));
-        missing.map_or(0, |it| it.max(0).unsigned_abs()).min(self.orders)
+        let Some(deducted) = self.deducted() else { return 0 };
+        let missing = self.orders.cast_signed().saturating_sub(deducted);
+        missing.max(0).unsigned_abs().min(self.orders)
     }
 
+    /// The units that were deducted beyond the number of orders.
     pub(crate) fn unordered(&self) -> u64 {
-        let surplus = self.deducted().map(|it| it.saturating_sub(self.orders.cast_signed()));
-        surplus.map_or(0, |it| it.max(0).unsigned_abs())
+        let Some(deducted) = self.deducted() else { return 0 };
+        let surplus = deducted.saturating_sub(self.orders.cast_signed());
+        surplus.max(0).unsigned_abs()
     }
 
+    /// The units without an order, if a buyer was refused although they were left.
     pub(crate) const fn undersold(&self) -> u64 {
         if self.refused { self.stock.saturating_sub(self.orders) } else { 0 }
     }
 
-    /// The deducted units without an order. A counter may go below zero for buyers who are refused.
+    /// The deducted units without an order, up to the stock. Anything beyond does not count,
+    /// because a counter may go below zero for buyers who are refused.
     fn reserved(&self) -> u64 {
         self.unordered().min(self.stock.saturating_sub(self.orders))
     }
 
-    /// Those that neither a lost order nor an unknown outcome accounts for.
+    /// The reserved units that neither a lost order nor an unknown outcome accounts for.
     fn surplus(&self) -> u64 {
         self.reserved().saturating_sub(self.lost + self.unanswered)
     }
 
-    /// The sales beyond a buyer's limit that have a reply and a deduction, and no order. A set cannot list them.
+    /// The sales beyond a buyer's limit that have a reply and a deduction, but no order. If the
+    /// orders are stored in a set, a duplicate cannot show up in any other way.
     fn hidden_duplicates(&self) -> u64 {
         self.surplus().min(self.repeated_over_limit)
     }
@@ -200,7 +243,7 @@ impl Balance {
         self.stock.saturating_sub(self.orders.max(self.successful))
     }
 
-    /// What no reply accounts for, although it is no [`Anomaly`].
+    /// Describes orders or deductions that no reply accounts for, although they are no [`Anomaly`].
     pub fn unexplained(&self) -> Option<String> {
         let count_item = self.item;
         match (self.unpromised, self.surplus() - self.hidden_duplicates()) {
@@ -210,7 +253,8 @@ impl Balance {
         }
     }
 
-    /// Whether `anomaly` is something missing, which a later write could still supply. An excess is final.
+    /// Whether `anomaly` is something missing, which a later write could still supply. An excess is
+    /// final.
     const fn is_absence(&self, anomaly: Anomaly) -> bool {
         match anomaly {
             Anomaly::Oversell => false,
@@ -224,11 +268,11 @@ impl Balance {
         self.count(anomaly) > 0 && (!self.is_absence(anomaly) || self.unchanged_ms.is_some())
     }
 
-    /// The buyer whom `anomaly` concerns, if it is one.
+    /// A buyer who is affected by `anomaly`; `None` if it concerns the item as a whole.
     fn buyer(&self, anomaly: Anomaly) -> Option<u32> {
         match anomaly {
             Anomaly::DuplicateOrder => {
-                Some(if self.duplicates > 0 { self.duplicated.0 } else { self.repeater })
+                Some(if self.duplicates > 0 { self.duplicate_buyer } else { self.repeater })
             }
             Anomaly::LostOrder => Some(self.lost_buyer).filter(|buyer| *buyer != NOBODY),
             Anomaly::Oversell | Anomaly::LostUpdate => None,
@@ -269,12 +313,13 @@ impl Balance {
             && (request.outcome == Outcome::Granted || !request.was_answered())
     }
 
-    /// Describes an `anomaly` that occurred. `record` has the values of the users.
+    /// Describes an `anomaly` that occurred. `record` supplies the names of the users.
     pub fn describe(&self, anomaly: Anomaly, record: &HttpRecord) -> String {
         let Self { item: count_item, stock: count_stock, orders: count, .. } = *self;
         let count_buyer = self.buyer(anomaly).unwrap_or(NOBODY);
         let count_limit = self.per_user.unwrap_or_default();
         let name = record.users.get(&count_buyer);
+
         let what = match anomaly {
             Anomaly::Oversell if count > count_stock => {
                 text!("sale-oversold", count_item, count, count_stock)
@@ -282,7 +327,7 @@ impl Balance {
             Anomaly::Oversell => {
                 text!("sale-overpromised", count_item, count = self.successful, count_stock)
             }
-            Anomaly::DuplicateOrder => match (self.duplicated.1, name) {
+            Anomaly::DuplicateOrder => match (self.duplicate_buyer_orders, name) {
                 (0, _) => {
                     let name = name.cloned().unwrap_or_else(|| count_buyer.to_string());
                     text!("sale-hidden-duplicate", name, count_item, count_limit)
@@ -306,9 +351,11 @@ impl Balance {
                 text!("sale-lost-update", count_item, count, count_stock, count_remaining)
             }
         };
-        match self.unchanged_ms.filter(|_| self.is_absence(anomaly)) {
-            Some(count) => text!("sale-assuming-settled", what, count),
-            None => what,
+
+        // A missing write might still arrive, so say for how long it was awaited.
+        match self.unchanged_ms {
+            Some(count) if self.is_absence(anomaly) => text!("sale-assuming-settled", what, count),
+            _ => what,
         }
     }
 }
@@ -339,6 +386,7 @@ mod tests {
         let rows = Rows { remaining: Some(remaining), orders: orders.to_vec() };
         let rows = Some([(0, rows)].into());
         let per_user = (!orders.contains(&NOBODY)).then_some(1);
+
         let record = HttpRecord::new(
             0,
             Log::Sale(SaleLog {
@@ -398,6 +446,7 @@ mod tests {
         assert!(
             sale.is_incomplete() && sale.unexplained().unwrap().contains("orders that no reply")
         );
+
         let reserved =
             |other| balance(&[(1, Granted), (2, other)], 0, &[1]).unexplained().is_some();
         assert_eq!([Refused, Unknown].map(reserved), [true, false]);

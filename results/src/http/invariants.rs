@@ -1,4 +1,5 @@
-//! The rows that must never exist, and the races that could have left them.
+//! The results of `http-invariant`: the forbidden rows that its queries found, and whether the
+//! requests raced in the ways that could have produced such rows.
 
 use std::collections::{BTreeMap, HashSet};
 
@@ -17,22 +18,23 @@ pub const BROKEN_INVARIANT: &str = "broken-invariant";
 pub struct InvariantLog {
     /// The name of each [`HttpRequest::call`].
     pub requests: Vec<String>,
-    /// `None` if the data was not read, or kept changing.
+    /// The result of each query; `None` if the data was not read, or kept changing.
     pub results: Option<Vec<QueryResult>>,
     /// For how long the data had to stay unchanged.
     pub settle_us: u64,
-    /// For how long after the last reply it was still being written, at least; `None` if it was not.
+    /// A lower bound of how long after the last reply the data was still being written; `None` if
+    /// no late write was seen.
     pub lag_us: Option<u64>,
 }
 
 /// What one query of `never` returned.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct QueryResult {
-    /// The name of its invariant.
+    /// The name of the invariant.
     pub name: String,
-    /// Whether it depends on the numbers of requests.
+    /// Whether the invariant depends on the numbers of requests.
     pub uses_counts: bool,
-    /// The first rows for each item that has any, by its index.
+    /// The first forbidden rows of each item that has any, by the item's index.
     pub rows: BTreeMap<u32, Vec<Vec<String>>>,
 }
 
@@ -42,60 +44,73 @@ pub(crate) fn requests_for(requests: &[HttpRequest], item: u32) -> &[HttpRequest
     &rest[..rest.partition_point(|request| request.item == item)]
 }
 
-/// `rows` on one line.
+/// Prints `rows` on one line, as in `(1, a), (2, b)`.
 pub fn rows_in_line<'a>(rows: impl IntoIterator<Item = &'a Vec<String>>) -> String {
     let line = |row: &Vec<String>| row.iter().map(|value| value.escape_debug()).join(", ");
     rows.into_iter().map(|row| format!("({})", line(row))).join(", ")
 }
 
-/// Among the `requests` for one item, those that ran on another instance at the same time as `one`.
+/// Those of the `requests` for one item that overlapped with `request` on another instance.
 fn rivals<'a>(
-    one: &HttpRequest,
+    request: &HttpRequest,
     requests: &'a [HttpRequest],
 ) -> impl Iterator<Item = &'a HttpRequest> {
     requests.iter().filter(|other| {
         !other.ended_in_steps
-            && other.instance != one.instance
-            && other.sent < one.ended
-            && one.sent < other.ended
+            && other.instance != request.instance
+            && other.sent < request.ended
+            && request.sent < other.ended
     })
 }
 
-/// For each call that was done several times for an item and also refused, the last that was done.
+/// The requests for one item that reached a limit: the last success of each call that succeeded
+/// more than once and was also refused.
 fn at_limit(requests: &[HttpRequest]) -> impl Iterator<Item = &HttpRequest> {
     let count = |call, outcome| {
-        requests.iter().filter(|other| (other.call, other.outcome) == (call, outcome)).count()
+        requests.iter().filter(|other| other.call == call && other.outcome == outcome).count()
     };
-    let last = requests
+
+    let last_successes = requests
         .iter()
         .rev()
         .filter(|request| request.succeeded())
         .unique_by(|request| request.call);
-    last.filter(move |last| {
+    last_successes.filter(move |last| {
         count(last.call, Outcome::Granted) > 1 && count(last.call, Outcome::Refused) > 0
     })
 }
 
-/// The calls of the pairs among the `requests` for one item that ran at once on two instances.
+/// The races among the `requests` for one item, each as the sorted calls of two requests that
+/// overlapped on different instances.
 ///
-/// One of a pair must have decided something: it is the first of its name that was done, or the
-/// last before a refusal. Later copies of a request that is idempotent cannot race.
+/// One of the two must have decided something: it is the first success of its call, or the last
+/// before a refusal. Later copies of an idempotent request cannot race.
 pub fn races(requests: &[HttpRequest]) -> impl Iterator<Item = [u8; 2]> {
-    let first =
+    let first_successes =
         requests.iter().filter(|request| request.succeeded()).unique_by(|request| request.call);
-    first.chain(at_limit(requests)).flat_map(|one| {
-        rivals(one, requests).map(|other| [one.call.min(other.call), one.call.max(other.call)])
+
+    first_successes.chain(at_limit(requests)).flat_map(|deciding| {
+        rivals(deciding, requests)
+            .map(|rival| [deciding.call.min(rival.call), deciding.call.max(rival.call)])
     })
 }
 
-/// Whether some of the `items` reached a limit, and none did so in a race.
+/// Whether some of the `items` reached a limit, but none did so in a race.
 pub(crate) fn limit_is_untested<'a>(items: impl Iterator<Item = &'a [HttpRequest]>) -> bool {
-    items.flat_map(|all| at_limit(all).map(|last| rivals(last, all).next().is_some())).max()
-        == Some(false)
+    let mut has_reached_limit = false;
+    for requests in items {
+        for last in at_limit(requests) {
+            if rivals(last, requests).next().is_some() {
+                return false;
+            }
+            has_reached_limit = true;
+        }
+    }
+    has_reached_limit
 }
 
 impl InvariantLog {
-    /// Each invariant that is broken, with each of its items.
+    /// Each pair of an invariant and an item that breaks it.
     pub(crate) fn broken(&self) -> impl Iterator<Item = (&QueryResult, u32)> {
         self.results
             .iter()
@@ -108,7 +123,8 @@ impl InvariantLog {
         self.requests.get(usize::from(call)).map_or("?", String::as_str)
     }
 
-    /// Describes the rows of `result` for `item`, which counts from `first_item`. `requests` are sorted by item.
+    /// Describes the rows of `result` for `item`, which counts from `first_item`. `requests` are
+    /// sorted by item.
     pub(crate) fn describe(
         &self,
         result: &QueryResult,
@@ -116,12 +132,15 @@ impl InvariantLog {
         item: u32,
         requests: &[HttpRequest],
     ) -> String {
-        let list = |counts: fn(&HttpRequest) -> bool| {
-            let own = requests_for(requests, item).iter().filter(|request| counts(request));
-            let calls = own.map(|request| request.call).sorted().dedup_with_count();
-            Some(calls.map(|(count, call)| format!("{count} × {}", self.name(call))).join(", "))
-                .filter(|list| !list.is_empty())
+        // Lists the item's requests of one kind, as in `2 × pay, 1 × cancel`.
+        let list = |is_listed: fn(&HttpRequest) -> bool| {
+            let listed = requests_for(requests, item).iter().filter(|request| is_listed(request));
+            let calls = listed.map(|request| request.call).sorted().dedup_with_count();
+            let list =
+                calls.map(|(count, call)| format!("{count} × {}", self.name(call))).join(", ");
+            if list.is_empty() { None } else { Some(list) }
         };
+
         let name = &result.name;
         let count_item = first_item.saturating_add(item.into());
         let rows = rows_in_line(result.rows.get(&item).into_iter().flatten());
@@ -134,11 +153,17 @@ impl InvariantLog {
         }
     }
 
-    /// Names two requests that are not among those that `raced`. Only a single one must race with itself.
+    /// Names a pair of calls that is not among those that `raced`. Every two different calls must
+    /// race. A call must race with itself only if it is the only one.
     pub(crate) fn missing_race(&self, raced: &HashSet<[u8; 2]>) -> Option<String> {
-        let different = (0..=u8::MAX).take(self.requests.len()).array_combinations();
-        let mut wanted = different.chain((self.requests.len() < 2).then_some([0, 0]));
-        let [name, other] = wanted.find(|pair| !raced.contains(pair))?.map(|call| self.name(call));
+        let mut wanted: Vec<[u8; 2]> =
+            (0..=u8::MAX).take(self.requests.len()).array_combinations().collect();
+        if self.requests.len() < 2 {
+            wanted.push([0, 0]);
+        }
+
+        let missing = wanted.into_iter().find(|pair| !raced.contains(pair))?;
+        let [name, other] = missing.map(|call| self.name(call));
         Some(text!("invariant-no-race", name, other))
     }
 }
@@ -149,7 +174,7 @@ mod tests {
     use crate::http::record::HttpRecord;
     use Outcome::{Granted, Refused, Unknown};
 
-    /// It takes 10 ns.
+    /// A request for item 3 that takes 10 ns.
     fn request(call: u8, instance: u8, sent: u64, outcome: Outcome) -> HttpRequest {
         HttpRequest { call, outcome, ended: sent + 10, ..HttpRequest::new(3, 1, instance, sent) }
     }

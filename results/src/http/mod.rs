@@ -1,7 +1,17 @@
-//! An application's trial, as its replies and the controller's records show it.
+//! Checks the trial of an application, from its replies and from what the controller recorded.
 //!
-//! Nothing is known about its locks, so there are no holds. See
+//! Nothing is known about the application's locks, so there are no holds. See
 //! `docs/decisions/0023-applications.md`.
+//!
+//! A trial leaves two kinds of evidence. The agents' histories give an `HttpRequest` for each
+//! request, with its item, user, instance, times and outcome. The controller saves an `HttpRecord`,
+//! whose `Log` has the terms of the workload and what was seen on the servers. `HttpTrial` joins
+//! the two, so checking needs no server.
+//!
+//! Each kind of workload has its own analysis. `balance` compares the replies of a sale with its
+//! rows, `limiter` compares admissions with a quota, `rebuilds` and `staleness` check a cache, and
+//! `invariants` reports the forbidden rows that queries found. Each also tells whether the requests
+//! could have caused a violation, because a pass means nothing otherwise.
 
 pub(crate) mod balance;
 pub(crate) mod hold;
@@ -26,9 +36,11 @@ use crate::http::request::HttpRequest;
 use crate::paging::array::Paged;
 use crate::text::message::text;
 
-/// An instance has failed for good if it served none of its last requests: at least so many, over so long
-/// and over a fifth of the trial.
+/// An instance has failed for good if it served none of its last requests. There must be at least
+/// this many of them.
 const BROKEN_AFTER: usize = 10;
+
+/// Such an instance must also have served nothing for this long, and for a fifth of the trial.
 const BROKEN_FOR: Nanos = 1_000_000_000;
 
 /// The requests of a trial, and the balance of each item that they asked for.
@@ -40,7 +52,8 @@ pub(crate) struct HttpTrial {
     pub(crate) balances: Vec<Balance>,
 }
 
-/// The requests of the trial in `directory`, which has this `record`, sorted by item and time.
+/// Reads the requests of the trial in `directory`, including the contenders in its `record`. They
+/// are sorted by item and time.
 pub fn requests(
     directory: &Path,
     facts: &TrialFacts,
@@ -54,9 +67,11 @@ fn sorted(
     facts: &TrialFacts,
     record: &HttpRecord,
 ) -> Result<Paged<HttpRequest>, HistoryError> {
-    let mut all = request::read(directory, facts)?;
-    all.extend(record.contenders.iter().copied().filter(|it| it.outcome != Outcome::Error));
-    Ok(all.sorted_by_key(|it| (it.item, it.sent)))
+    let mut requests = request::read(directory, facts)?;
+    // The outcome `Error` means that a request was not sent.
+    let contenders = record.contenders.iter().filter(|request| request.outcome != Outcome::Error);
+    requests.extend(contenders.copied());
+    Ok(requests.sorted_by_key(|request| (request.item, request.sent)))
 }
 
 impl HttpTrial {
@@ -74,41 +89,45 @@ impl HttpTrial {
         self.requests.chunk_by(|one, next| one.item == next.item)
     }
 
-    /// Whether no request before the trial has used its quotas. Those in a users file come again.
+    /// Whether every quota was unused when the trial began. That does not hold for a shared quota,
+    /// or for the users of a file, who are used again.
     pub(crate) fn has_new_quotas(&self) -> bool {
         self.record.users.is_empty() && self.record.quota().is_some_and(|quota| !quota.is_shared())
     }
 
     /// The number of instances that sold something.
     pub(crate) fn sellers(&self) -> usize {
-        let sold = self.requests.iter().filter(|it| it.outcome == Outcome::Granted);
-        sold.map(|it| it.instance).unique().count()
+        let sold = self.requests.iter().filter(|request| request.succeeded());
+        sold.map(|request| request.instance).unique().count()
     }
 
-    /// Says which instance failed for good, judging by the requests that were sent from `since` on.
+    /// Describes an instance that failed for good, if any. Only requests sent after `since` count.
     pub(crate) fn breakdown(&self, since: Nanos) -> Option<String> {
         let (began, ended) =
             self.requests.iter().map(|request| request.sent).minmax().into_option()?;
-        let mut served = [since.max(began); 256];
-        for request in self
-            .requests
-            .iter()
-            .filter(|request| matches!(request.outcome, Outcome::Granted | Outcome::Refused))
-        {
-            let latest = &mut served[usize::from(request.instance)];
-            *latest = request.ended.max(*latest);
+
+        // For each instance, when it last served a request.
+        let mut last_served = [since.max(began); 256];
+        for request in self.requests.iter() {
+            if matches!(request.outcome, Outcome::Granted | Outcome::Refused) {
+                let latest = &mut last_served[usize::from(request.instance)];
+                *latest = request.ended.max(*latest);
+            }
         }
+
         let silence = BROKEN_FOR.max((ended - began) / 5);
         let failed = self.requests.iter().filter(|request| {
-            let latest = served[usize::from(request.instance)];
+            let latest = last_served[usize::from(request.instance)];
             request.sent > latest && ended - latest > silence
         });
+
         let counts = failed.counts_by(|request| request.instance);
         let (instance, count) =
             counts.into_iter().filter(|(_, count)| *count >= BROKEN_AFTER).min()?;
         Some(text!("app-failed-for-good", count_instance = u32::from(instance) + 1, count))
     }
 
+    /// Sums `count` over the balances of all items.
     pub(crate) fn total(&self, count: impl Fn(&Balance) -> u64) -> u64 {
         self.balances.iter().map(count).sum()
     }

@@ -1,4 +1,4 @@
-//! The rebuilds of an application's cache entry, by the expiry that they follow.
+//! Counts the rebuilds of an application's cache entry after each of its expiries.
 
 use serde::{Deserialize, Serialize};
 
@@ -10,69 +10,88 @@ use crate::text::message::text;
 /// A statement that rebuilds the entry, as a proxy saw it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Rebuild {
-    /// When it was sent.
+    /// When the statement was sent.
     pub at: Nanos,
-    /// The instance that sent it.
+    /// The instance that sent the statement.
     pub instance: u8,
 }
 
-/// What the controller did and saw during a trial.
+/// What the controller did to a cache during a trial, and what its proxies saw.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CacheLog {
     /// The most rebuilds for one expiry.
     pub allowed: u32,
     /// When the statements of each expiry began and ended.
     pub expiries: Vec<(Nanos, Nanos)>,
-    /// In the order of their times.
+    /// The rebuilds, sorted by time.
     pub rebuilds: Vec<Rebuild>,
     /// The highest rate of all SQL statements within 100 ms, per second.
     pub peak_statements: u64,
-    /// `None` without an `update` request.
+    /// The updates of the cached item; `None` without an `update` request.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub updates: Option<Updates>,
 }
 
-/// The time from an expiry to the next, or to an update, if it has a rebuild.
-/// One during an expiry belongs to neither side.
+/// The time from one expiry to the next expiry or update, with at least one rebuild. A rebuild that
+/// was sent while the statements of an expiry ran belongs to no epoch.
 #[derive(Debug, Clone)]
 pub(crate) struct Epoch<'a> {
     pub(crate) rebuilds: &'a [Rebuild],
-    /// By when the first had ended, as far as the requests show.
+    /// When the first rebuild had ended, as far as the requests show.
     pub(crate) rebuilt: Nanos,
-    /// The requests that were sent between the expiry and then.
+    /// The requests that were sent between the expiry and `rebuilt`.
     pub(crate) readers: &'a [HttpRequest],
     /// The rebuilds beyond those allowed, less one for each request without an answer.
     pub(crate) duplicates: u64,
 }
 
 impl CacheLog {
-    /// `requests` are sorted by time.
+    /// The epochs of the trial. `requests` must be sorted by time.
     pub(crate) fn epochs<'a>(
         &'a self,
         requests: &'a [HttpRequest],
     ) -> impl Iterator<Item = Epoch<'a>> {
-        let ends = self.expiries.iter().skip(1).map(|it| it.0).chain([Nanos::MAX]);
-        let sent = |from, to| {
-            &requests[requests.partition_point(|it| it.sent < from)
-                ..requests.partition_point(|it| it.sent <= to)]
+        let next_expiries =
+            self.expiries.iter().skip(1).map(|(began, _)| *began).chain([Nanos::MAX]);
+        let sent_between = |from, to| {
+            &requests[requests.partition_point(|request| request.sent < from)
+                ..requests.partition_point(|request| request.sent <= to)]
         };
-        self.expiries.iter().zip(ends).filter_map(move |(&(began, expired), until)| {
-            // A writer may read the row too, and evict the entry any number of times.
-            let updates = self.updates.as_ref().map_or(&[][..], |updates| &updates.all);
-            let update = updates.get(updates.partition_point(|update| update.sent < expired));
-            let until = update.map_or(until, |update| update.sent.min(until));
-            let [from, to] =
-                [expired, until].map(|at| self.rebuilds.partition_point(|it| it.at < at));
-            let rebuilds = self.rebuilds.get(from..to)?;
+
+        self.expiries.iter().zip(next_expiries).filter_map(move |(&(began, expired), next)| {
+            let rebuilds = self.rebuilds_between(expired, next)?;
             let first = rebuilds.first()?;
             let last = rebuilds.last()?;
-            let own = sent(began, first.at).iter().filter(|it| it.instance == first.instance);
-            let rebuilt =
-                own.map(|it| it.ended).filter(|it| *it > first.at).min().unwrap_or(first.at);
-            let failed = sent(began, last.at).iter().filter(|it| !it.was_answered()).count();
+
+            // One of the requests in flight on its instance caused the first rebuild.
+            let rebuilt = sent_between(began, first.at)
+                .iter()
+                .filter(|request| request.instance == first.instance && request.ended > first.at)
+                .map(|request| request.ended)
+                .min()
+                .unwrap_or(first.at);
+
+            // A request without an answer may have failed to store what it rebuilt.
+            let failed = sent_between(began, last.at)
+                .iter()
+                .filter(|request| !request.was_answered())
+                .count();
             let duplicates = rebuilds.len().saturating_sub(self.allowed as usize + failed) as u64;
-            Some(Epoch { rebuilds, rebuilt, readers: sent(began, rebuilt), duplicates })
+
+            Some(Epoch { rebuilds, rebuilt, readers: sent_between(began, rebuilt), duplicates })
         })
+    }
+
+    /// The rebuilds after the entry `expired`, and before both the next expiry and the next update.
+    fn rebuilds_between(&self, expired: Nanos, next_expiry: Nanos) -> Option<&[Rebuild]> {
+        // A writer may read the row too, and evict the entry any number of times.
+        let updates = self.updates.as_ref().map_or(&[][..], |updates| &updates.all);
+        let next_update = updates.get(updates.partition_point(|update| update.sent < expired));
+        let until = next_update.map_or(next_expiry, |update| update.sent.min(next_expiry));
+
+        let from = self.rebuilds.partition_point(|rebuild| rebuild.at < expired);
+        let to = self.rebuilds.partition_point(|rebuild| rebuild.at < until);
+        self.rebuilds.get(from..to)
     }
 
     /// Describes `count` rebuilds for one expiry.

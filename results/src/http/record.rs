@@ -27,22 +27,22 @@ pub struct HttpRecord {
     pub error: Option<String>,
     /// The requests that the controller sent for an item whose write a fault held back.
     pub contenders: Vec<HttpRequest>,
-    /// The value of `user` for each buyer from a users file.
+    /// The value in the column `user` for each user's number; empty without a users file.
     pub users: BTreeMap<u32, String>,
-    /// What depends on the workload.
+    /// The part that depends on the kind of workload.
     pub log: Log,
 }
 
 /// The promise of an application, and what was seen besides its replies.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Log {
-    /// Of `http-sale`.
+    /// The log of `http-sale`.
     Sale(SaleLog),
-    /// Of `http-rate-limit`.
+    /// The quota of `http-rate-limit`, of which only replies are observed.
     Limiter(Quota),
-    /// Of `http-cache`.
+    /// The log of `http-cache`.
     Cache(CacheLog),
-    /// Of `http-invariant`.
+    /// The log of `http-invariant`.
     Invariants(InvariantLog),
 }
 
@@ -55,10 +55,11 @@ pub struct SaleLog {
     pub per_user: Option<u32>,
     /// The rows of each item by its index; `None` if they were not read.
     pub rows: Option<BTreeMap<u32, Rows>>,
-    /// If they do not match the replies: for how long they had not changed. `None` if they were still
-    /// changing.
+    /// For how long the rows had not changed, if they do not match the replies. `None` if they
+    /// match, or were still changing.
     pub unchanged_ms: Option<u64>,
-    /// For how long after the last reply its rows were still being written, at least; `None` if they were not.
+    /// A lower bound of how long after the last reply the rows were still being written; `None` if
+    /// no late write was seen.
     pub lag_us: Option<u64>,
     /// In a capacity search, what this trial is compared with.
     pub unloaded: Option<Unloaded>,
@@ -67,7 +68,7 @@ pub struct SaleLog {
 /// What the requests of a sale showed while each ran alone.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Unloaded {
-    /// Their lock, if the proxies have seen one.
+    /// The lock that the requests held, if the proxies saw one.
     pub hold: Option<TracedHold>,
     /// For how long after a reply its rows were written, at most.
     pub lag_us: u64,
@@ -78,7 +79,7 @@ pub struct Unloaded {
 /// What is stored for one item.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Rows {
-    /// Its stock; `None` if the query has no row for it.
+    /// The remaining stock; `None` if the query has no row for the item.
     pub remaining: Option<i64>,
     /// The buyer of each order, sorted; 0 for none, or for a user whom lockbench did not send.
     pub orders: Vec<u32>,
@@ -90,15 +91,14 @@ impl HttpRecord {
         Self { first_item, error: None, contenders: Vec::new(), users: BTreeMap::new(), log }
     }
 
-    /// That of the checked trial in `directory`, if it is an application's.
+    /// Reads the record of the trial in `directory`; `None` if it has none that can be read.
     pub(crate) fn of_trial(directory: &Path) -> Option<Self> {
-        serde_json::from_reader(BufReader::new(
-            regular_file::open(&directory.join(RECORD_FILE)).ok()?,
-        ))
-        .ok()
+        let file = regular_file::open(&directory.join(RECORD_FILE)).ok()?;
+        serde_json::from_reader(BufReader::new(file)).ok()
     }
 
-    /// What the commands for `request` name: its user in a rate limiter, or else its item.
+    /// The value by which the application's commands refer to `request`: its user in a rate
+    /// limiter, and otherwise its item.
     pub(crate) fn subject(&self, request: &HttpRequest) -> String {
         match self.log {
             Log::Limiter(_) => {
@@ -108,12 +108,12 @@ impl HttpRecord {
         }
     }
 
-    /// Its log, if it is that of a sale.
+    /// The log, if the workload is a sale.
     pub const fn sale(&self) -> Option<&SaleLog> {
         if let Log::Sale(log) = &self.log { Some(log) } else { None }
     }
 
-    /// Its log, if it is that of `http-invariant`.
+    /// The log, if the workload is `http-invariant`.
     pub const fn invariants(&self) -> Option<&InvariantLog> {
         if let Log::Invariants(log) = &self.log { Some(log) } else { None }
     }
@@ -125,23 +125,24 @@ impl HttpRecord {
         Some((item, log.describe(result, self.first_item, item, requests)))
     }
 
-    /// The quota, if it is that of a rate limiter.
+    /// The quota, if the workload is a rate limiter.
     pub const fn quota(&self) -> Option<&Quota> {
         if let Log::Limiter(quota) = &self.log { Some(quota) } else { None }
     }
 
-    /// The updates, if it is that of a cache with an `update` request.
+    /// The updates, if the workload is a cache with an `update` request.
     pub fn updates(&self) -> Option<&Updates> {
         self.cache()?.updates.as_ref()
     }
 
-    /// Its log, if it is that of a cache.
+    /// The log, if the workload is a cache.
     pub const fn cache(&self) -> Option<&CacheLog> {
         if let Log::Cache(log) = &self.log { Some(log) } else { None }
     }
 }
 
-/// The released format. It is a sale unless it has a `quota`, a `cache` or `invariants`.
+/// The released format of the file. It describes a sale unless it has a `quota`, a `cache` or
+/// `invariants`.
 #[derive(Default, Serialize, Deserialize)]
 struct Saved {
     first_item: u64,
@@ -166,19 +167,13 @@ struct Saved {
 impl From<Saved> for HttpRecord {
     fn from(saved: Saved) -> Self {
         let Saved { stock, per_user, rows, unchanged_ms, lag_us, unloaded, .. } = saved;
-        let other = saved
-            .quota
-            .map(Log::Limiter)
-            .or(saved.cache.map(Log::Cache))
-            .or(saved.invariants.map(Log::Invariants));
-        let log = other.unwrap_or(Log::Sale(SaleLog {
-            stock,
-            per_user,
-            rows,
-            unchanged_ms,
-            lag_us,
-            unloaded,
-        }));
+        let log = match (saved.quota, saved.cache, saved.invariants) {
+            (Some(quota), _, _) => Log::Limiter(quota),
+            (_, Some(cache), _) => Log::Cache(cache),
+            (_, _, Some(invariants)) => Log::Invariants(invariants),
+            _ => Log::Sale(SaleLog { stock, per_user, rows, unchanged_ms, lag_us, unloaded }),
+        };
+
         let Saved { first_item, error, contenders, users, .. } = saved;
         Self { first_item, error, contenders, users, log }
     }

@@ -1,4 +1,14 @@
-//! One request of a buyer, and how a history records it.
+//! One request of a user, and how a history records it.
+//!
+//! A request reuses the event kinds of a lock operation. A `Write` event precedes it, a `Read`
+//! event may add details, and the `Finish` event has its outcome. The `arg` of the first two is
+//! packed:
+//!
+//! | event | bits of `arg` |
+//! | --- | --- |
+//! | `Write` | 56–63 instance, 32–55 item, 0–31 user |
+//! | `Read`, for a cache | 0–31 version |
+//! | `Read`, for a named call | 63 set, 40 `ended_in_steps`, 32–39 call, 0–31 `lead_us` |
 
 use std::collections::HashMap;
 use std::num::NonZeroU32;
@@ -24,7 +34,7 @@ pub(crate) const CONTROLLER: OpId = OpId(u64::MAX);
 pub struct HttpRequest {
     /// The index of the item within its trial.
     pub item: u32,
-    /// The number of the buyer, from 1.
+    /// The number of the user, from 1.
     pub buyer: u32,
     /// The instance of the application that it went to.
     pub instance: u8,
@@ -39,13 +49,14 @@ pub struct HttpRequest {
     /// The version in the reply of a cache. 1 stands for any value that no update can have written.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub version: Option<NonZeroU32>,
-    /// Its position among the `requests` of a workload that has several.
+    /// The index of the request's call, in a workload with named `requests`.
     #[serde(default, skip_serializing_if = "is_default")]
     pub call: u8,
-    /// Whether one of its earlier steps failed or was rejected, so that it was not sent itself.
+    /// Whether one of the steps before the request failed or was rejected, so that the request
+    /// itself was not sent.
     #[serde(default, skip_serializing_if = "is_default")]
     pub ended_in_steps: bool,
-    /// For one of `requests`: the time from its scheduled start to `sent`.
+    /// In a workload with named `requests`, the time from the scheduled start to `sent`.
     #[serde(skip)]
     pub lead_us: u32,
 }
@@ -77,6 +88,7 @@ impl HttpRequest {
         u64::from(self.instance) << 56 | u64::from(self.item) << 32 | u64::from(self.buyer)
     }
 
+    /// Decodes the `Write` event that precedes a request.
     #[expect(clippy::cast_possible_truncation, reason = "the casts select the fields")]
     pub(crate) const fn of_event(&Event { arg: argument, op, at: sent, .. }: &Event) -> Self {
         let item = (argument >> 32) as u32 % ITEMS_MAX;
@@ -84,7 +96,7 @@ impl HttpRequest {
         Self { op, ..Self::new(item, argument as u32, instance, sent) }
     }
 
-    /// The `arg` of the `Read` event that follows that event for one of `requests`. It exceeds every version.
+    /// The `arg` of the `Read` event of a named call. Its top bit tells it from a version.
     pub fn call_argument(&self) -> u64 {
         1 << 63
             | u64::from(self.ended_in_steps) << 40
@@ -92,23 +104,24 @@ impl HttpRequest {
             | u64::from(self.lead_us)
     }
 
-    /// Adds what the `argument` of its `Read` event says.
+    /// Adds the details in the `argument` of the request's `Read` event.
     #[expect(clippy::cast_possible_truncation, reason = "the casts select the fields")]
     pub(crate) fn complete(&mut self, argument: u64) {
         if let Ok(version) = argument.try_into() {
             self.version = NonZeroU32::new(version);
         } else {
-            (self.call, self.lead_us) = ((argument >> 32) as u8, argument as u32);
+            self.call = (argument >> 32) as u8;
+            self.lead_us = argument as u32;
             self.ended_in_steps = argument >> 40 & 1 == 1;
         }
     }
 
-    /// Whether it may have had an effect that no reply has confirmed.
+    /// Whether the request may have had an effect that no reply has confirmed.
     pub const fn is_in_doubt(&self) -> bool {
         !self.ended_in_steps && matches!(self.outcome, Outcome::Unknown | Outcome::Cancelled)
     }
 
-    /// The event that precedes it.
+    /// The `Write` event that precedes the request.
     pub(crate) fn event(&self) -> Event {
         let kind = EventKind::Write;
         let outcome = StepOutcome::Info;
@@ -116,7 +129,7 @@ impl HttpRequest {
         Event { at: self.sent, op: self.op, key: 0, kind, outcome, flags: 0, arg, seq: 0 }
     }
 
-    /// Whether it was sold, admitted or served.
+    /// Whether the reply says that the request was sold, admitted, served or done.
     pub const fn succeeded(&self) -> bool {
         matches!(self.outcome, Outcome::Granted)
     }
@@ -132,36 +145,40 @@ pub(crate) fn read(
     directory: &Path,
     facts: &TrialFacts,
 ) -> Result<Paged<HttpRequest>, HistoryError> {
-    let mut all = Paged::default();
-    let mut open = HashMap::new();
+    let mut requests = Paged::default();
+    let mut in_flight = HashMap::new();
     for event in readers(directory, facts)?.into_iter().flat_map(|(_, events)| events) {
         match event.kind {
             EventKind::Write => {
-                open.insert(event.op, HttpRequest::of_event(&event));
+                in_flight.insert(event.op, HttpRequest::of_event(&event));
             }
             EventKind::Read => {
-                open.entry(event.op).and_modify(|request| request.complete(event.arg));
+                in_flight.entry(event.op).and_modify(|request| request.complete(event.arg));
             }
             EventKind::Finish => {
                 let outcome = Outcome::from_code(event.arg).unwrap_or(Outcome::Unknown);
-                let sent = open.remove(&event.op).filter(|_| outcome != Outcome::Error);
-                all.extend(sent.map(|it| HttpRequest { ended: event.at, outcome, ..it }));
+                if let Some(request) = in_flight.remove(&event.op)
+                    && outcome != Outcome::Error
+                {
+                    requests.push(HttpRequest { ended: event.at, outcome, ..request });
+                }
             }
             _ => {}
         }
     }
-    all.extend(open.into_values());
-    Ok(all)
+
+    // A request whose history ends before its reply keeps the outcome `Unknown`.
+    requests.extend(in_flight.into_values());
+    Ok(requests)
 }
 
 /// The times at which `requests` were sent, and those at which they ended, each sorted.
 pub(crate) fn times<'a>(requests: impl Iterator<Item = &'a HttpRequest>) -> [Vec<Nanos>; 2] {
-    let mut both: [Vec<_>; 2] =
-        requests.map(|request| (request.sent, request.ended)).unzip().into();
-    for times in &mut both {
-        times.sort_unstable();
-    }
-    both
+    let (mut sent, mut ended): (Vec<_>, Vec<_>) =
+        requests.map(|request| (request.sent, request.ended)).unzip();
+    sent.sort_unstable();
+    ended.sort_unstable();
+    [sent, ended]
 }
 
 /// Whether `requests` went to more than one instance.

@@ -1,4 +1,4 @@
-//! The readers of a cache that saw an old value after its update was acknowledged.
+//! Finds readers of a cache that saw an old value after its update was acknowledged.
 
 use serde::{Deserialize, Serialize};
 
@@ -17,7 +17,7 @@ const FIRST: u32 = 7_001;
 pub struct Update {
     /// When it was about to be sent.
     pub sent: Nanos,
-    /// When its reply confirmed it. Without that, it may take effect at any later time.
+    /// When a reply confirmed the update. Without one, it may take effect at any later time.
     pub acknowledged: Option<Nanos>,
 }
 
@@ -26,18 +26,18 @@ pub struct Update {
 pub struct Updates {
     /// For how long readers may see an old value.
     pub stale_for_ns: Nanos,
-    /// In the order of their versions.
+    /// The updates, in the order of their versions.
     pub all: Vec<Update>,
 }
 
 /// A reader that missed an update.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct StaleRead {
-    /// Its request.
+    /// The reader's request.
     pub request: HttpRequest,
-    /// The first version that it missed.
+    /// The first version that the reader missed.
     missed: u32,
-    /// The time from the acknowledgement of that version to its sending.
+    /// The time from the acknowledgement of that version to the sending of the request.
     pub age: Nanos,
 }
 
@@ -53,18 +53,25 @@ impl Updates {
         (FIRST - 1).saturating_add(self.all.len().try_into().unwrap_or(u32::MAX))
     }
 
-    /// What `request` has missed, if anything.
+    /// The update that `request` missed, if one was acknowledged before the request was sent.
     pub fn stale(&self, request: &HttpRequest) -> Option<StaleRead> {
         let version = request.version?.get();
+
+        // Find the first version that is certainly newer than the one that was read.
         let writer = version.checked_sub(FIRST).and_then(|index| self.all.get(index as usize));
         let next = match writer.filter(|update| update.sent <= request.ended) {
-            Some(update) => update.acknowledged.map(|_| version + 1)?,
+            // An update without an acknowledgement may have taken effect after all later ones.
+            Some(update) if update.acknowledged.is_none() => return None,
+            Some(_) => version + 1,
+            // No update can have written the value, so it is the initial one.
             None => FIRST,
         };
+
         let mut later = (next..).zip(&self.all[(next - FIRST) as usize..]);
-        let (missed, at) =
+        let (missed, acknowledged) =
             later.find_map(|(version, update)| Some((version, update.acknowledged?)))?;
-        Some(StaleRead { request: *request, missed, age: request.sent.checked_sub(at)? })
+        let age = request.sent.checked_sub(acknowledged)?;
+        Some(StaleRead { request: *request, missed, age })
     }
 
     /// The stalest of `requests`.
@@ -72,22 +79,25 @@ impl Updates {
         requests.iter().filter_map(|request| self.stale(request)).max_by_key(|read| read.age)
     }
 
-    /// The updates after which two instances answered readers that had to see them. `requests` are sorted by time.
+    /// Counts the updates that were tested: once `stale_for_ns` had passed, and before the next of
+    /// the `expiries`, two instances answered readers. `requests` must be sorted by time.
     pub(crate) fn opportunities(
         &self,
         requests: &[HttpRequest],
         expiries: &[(Nanos, Nanos)],
     ) -> u64 {
         let was_read = |acknowledged: &Nanos| {
-            let expiry = expiries.get(expiries.partition_point(|(began, _)| began < acknowledged));
+            let next_expiry =
+                expiries.get(expiries.partition_point(|(began, _)| began < acknowledged));
             let due = requests.partition_point(|request| {
                 request.sent <= acknowledged.saturating_add(self.stale_for_ns)
             });
-            let before = requests[due..]
+            let readers = requests[due..]
                 .iter()
-                .take_while(|request| expiry.is_none_or(|(began, _)| request.sent < *began));
-            on_two_instances(before.filter(|request| request.version.is_some()))
+                .take_while(|request| next_expiry.is_none_or(|(began, _)| request.sent < *began));
+            on_two_instances(readers.filter(|request| request.version.is_some()))
         };
+
         self.all.iter().filter_map(|update| update.acknowledged).filter(was_read).count() as u64
     }
 

@@ -1,4 +1,4 @@
-//! The admissions that a quota cannot have allowed.
+//! Finds admissions that a quota cannot have allowed, whenever within its request each was decided.
 
 use std::collections::BTreeMap;
 
@@ -9,7 +9,7 @@ use crate::http::limiter::quota::{Limiting, Quota};
 use crate::http::request::{HttpRequest, times};
 use crate::text::message::text;
 
-/// Limiters read their clocks in milliseconds.
+/// The tolerance for times, because limiters read their clocks in whole milliseconds.
 const RESOLUTION: Nanos = 2_000_000;
 
 /// The most admissions in an interval: `at_once`, and `limit` for each window in its length.
@@ -18,33 +18,46 @@ pub struct Bound {
     at_once: u32,
     limit: u32,
     window: Nanos,
-    /// Whether a part of a window adds its part of the limit.
+    /// Whether a fraction of a window adds the same fraction of the limit.
     is_smooth: bool,
 }
 
 /// Admissions beyond a bound, with the first interval that proves some.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Excess {
-    /// A lower bound of their number.
+    /// A lower bound of the number of admissions in excess.
     pub(crate) count: u64,
     pub(crate) from: Nanos,
     pub(crate) to: Nanos,
     user: u32,
-    /// The requests that were sent and admitted within the interval, and the most that it allows.
+    /// The requests that were sent and admitted between `from` and `to`.
     pub(super) admitted: usize,
+    /// The most admissions that the bound allows between `from` and `to`.
     pub(super) allowed: usize,
 }
 
-/// The earliest time at which the slot of an admission is free again.
+/// The share of the quota that one admission occupies.
 #[derive(Clone, Copy, Default)]
 struct Slot {
+    /// The earliest time at which the slot can be free again.
     free: Nanos,
-    /// The index of the admission whose sending determines that time.
+    /// The index of the admission whose sending determines `free`.
     origin: usize,
 }
 
+/// Where an admission can be placed among the earlier ones.
+struct Placement {
+    /// The slot that must be free for the admission to be allowed.
+    needed: Slot,
+    /// The admission's own slot begins when this one is free, or when its request is sent if that
+    /// is later.
+    previous: Slot,
+    /// For how long the admission occupies its slot.
+    length: Nanos,
+}
+
 impl Quota {
-    /// What it allows in any interval.
+    /// The most that this quota allows in any interval.
     pub fn bound(&self) -> Bound {
         let inner = self.between_edges();
         match self.algorithm {
@@ -57,7 +70,8 @@ impl Quota {
         }
     }
 
-    /// What it allows in an interval without the edge of a window, or the step of a bucket.
+    /// The most that this quota allows in an interval that contains neither the edge of a window
+    /// nor the step of a bucket.
     pub fn between_edges(&self) -> Bound {
         Bound {
             at_once: self.burst,
@@ -68,36 +82,42 @@ impl Quota {
         }
     }
 
-    /// Whether only an edge can explain the admitted `requests` of one user, and twice the quota would
-    /// have the same excuse.
+    /// Whether the `requests` of one user prove nothing: only the edge of a window can explain
+    /// their admissions, and a limiter with twice the quota would have passed for the same reason.
     pub(crate) fn is_undecided(&self, requests: &[HttpRequest], margin: Nanos) -> bool {
-        let mut doubled = 0;
-        let admits = |request: &&HttpRequest| {
+        if self.between_edges().excess(requests, margin).is_none() {
+            return false;
+        }
+
+        // Simulate a limiter with twice the quota on the same requests.
+        let mut admitted = 0;
+        let is_admitted_by_double = |request: &&HttpRequest| {
             let windows = (request.sent - requests[0].sent) / self.window_ns;
-            let has_room = doubled < 2 * (u64::from(self.burst) + u64::from(self.limit) * windows);
-            doubled += u64::from(has_room);
+            let has_room = admitted < 2 * (u64::from(self.burst) + u64::from(self.limit) * windows);
+            if has_room {
+                admitted += 1;
+            }
             has_room
         };
-        self.between_edges().excess(requests, margin).is_some()
-            && self
-                .bound()
-                .among(
-                    requests.iter().filter(|request| request.was_answered()).filter(admits),
-                    margin,
-                )
-                .is_none()
+        let answered = requests.iter().filter(|request| request.was_answered());
+        self.bound().among(answered.filter(is_admitted_by_double), margin).is_none()
     }
 
-    /// An excess within one window after a limited request, which has shown that nothing was left. The
-    /// `requests` of one user were sent one after another.
+    /// Finds an excess within one window after a limited request, which has shown that nothing was
+    /// left. The `requests` must be those of one user, sent one after another.
     pub fn early_refill(&self, requests: &[HttpRequest]) -> Option<Excess> {
-        let allowed = (self.limit + u32::from(!self.has_steps())) as usize;
-        let turns = requests
+        // A block hides what a bucket has gained meanwhile.
+        if self.block_ns != 0 {
+            return None;
+        }
+
+        let allowed = (if self.has_steps() { self.limit } else { self.limit + 1 }) as usize;
+        let mut last_refusals = requests
             .iter()
             .tuple_windows()
-            .positions(|(one, next)| one.outcome == Outcome::Refused && next.succeeded());
-        // A block hides what a bucket has gained meanwhile.
-        turns.filter(|_| self.block_ns == 0).find_map(|index| {
+            .positions(|(request, next)| request.outcome == Outcome::Refused && next.succeeded());
+
+        last_refusals.find_map(|index| {
             let HttpRequest { sent: from, buyer: user, .. } = requests[index];
             let is_within = |request: &&HttpRequest| {
                 request.ended + RESOLUTION < from + self.between_edges().window
@@ -105,6 +125,7 @@ impl Quota {
             let within = requests[index..].iter().take_while(is_within);
             let (admitted, last) =
                 (1..).zip(within.filter(|request| request.succeeded())).skip(allowed).last()?;
+
             Some(Excess {
                 count: (admitted - allowed) as u64,
                 from,
@@ -129,8 +150,10 @@ impl Bound {
             .map_or(0, |excess| excess.count)
     }
 
+    /// Finds the excess among requests that count as `admitted`.
+    ///
     /// The n-th decision lies between the n-th sending and the n-th reply. Each is placed as early
-    /// as the bound allows, and is an excess if that is after its reply.
+    /// as the bound allows, and is in excess if that is after its reply.
     fn among<'a>(
         &self,
         admitted: impl Iterator<Item = &'a HttpRequest>,
@@ -139,28 +162,23 @@ impl Bound {
         let mut admitted = admitted.peekable();
         let user = admitted.peek()?.buyer;
         let [sent, ended] = times(admitted);
-        let mut slots = Vec::<Slot>::new();
+
+        let mut slots = Vec::new();
         let mut excess = None::<Excess>;
-        for (index, (&from, &to)) in sent.iter().zip(&ended).enumerate() {
-            let back =
-                |count: u32| slots.iter().nth_back(count as usize - 1).copied().unwrap_or_default();
-            let (needed, previous, length) = if self.is_smooth {
-                let step = self.window / u64::from(self.limit);
-                let free =
-                    back(1).free.saturating_sub(step.saturating_mul(u64::from(self.at_once) - 1));
-                (Slot { free, ..back(1) }, back(1), step)
-            } else {
-                (back(self.at_once), back(self.limit), self.window.saturating_sub(RESOLUTION))
-            };
+        for (index, (&sent_at, &to)) in sent.iter().zip(&ended).enumerate() {
+            let Placement { needed, previous, length } = self.placement(&slots);
+
+            // The admission is allowed if the slot that it needs is free by the time of its reply.
             if needed.free <= to + margin + RESOLUTION {
-                let taken = if previous.free > from {
+                let taken = if previous.free > sent_at {
                     previous
                 } else {
-                    Slot { free: from, origin: index }
+                    Slot { free: sent_at, origin: index }
                 };
                 slots.push(Slot { free: taken.free.saturating_add(length), ..taken });
                 continue;
             }
+
             let from = sent[needed.origin];
             let allowed = index - needed.origin;
             let first = excess.get_or_insert(Excess {
@@ -172,28 +190,53 @@ impl Bound {
                 allowed,
             });
             first.count += 1;
+
             // The interval grows for as long as it allows no further admission.
-            if (first.from, first.admitted) == (from, allowed) {
-                (first.to, first.admitted) = (to, allowed + 1);
+            if first.from == from && first.admitted == allowed {
+                first.to = to;
+                first.admitted = allowed + 1;
             }
         }
         excess
     }
+
+    /// The constraints on the next admission, given the `slots` of those that were allowed so far.
+    fn placement(&self, slots: &[Slot]) -> Placement {
+        // The slot of the admission `count` places back. One that was never taken is free.
+        let back =
+            |count: u32| slots.iter().nth_back(count as usize - 1).copied().unwrap_or_default();
+
+        if self.is_smooth {
+            // Admissions are one step apart, and a burst may run ahead by `at_once - 1` steps.
+            let step = self.window / u64::from(self.limit);
+            let head_start = step.saturating_mul(u64::from(self.at_once) - 1);
+            let previous = back(1);
+            let needed = Slot { free: previous.free.saturating_sub(head_start), ..previous };
+            Placement { needed, previous, length: step }
+        } else {
+            Placement {
+                needed: back(self.at_once),
+                previous: back(self.limit),
+                length: self.window.saturating_sub(RESOLUTION),
+            }
+        }
+    }
 }
 
 impl Excess {
-    /// The chance that its interval in `requests` has an edge of the windows of `quota`. A full second is an
-    /// edge too, if a limiter that reads its clock in seconds can have admitted them.
+    /// The probability that the edge of a window falls into the interval of this excess. Every full
+    /// second counts as an edge too, if a limiter that reads its clock in seconds could have
+    /// admitted the `requests`.
     pub fn chance_of_edge(&self, quota: &Quota, requests: &[HttpRequest]) -> f64 {
         const SECOND: Nanos = 1_000_000_000;
-        let period = quota
-            .between_edges()
-            .excess(requests, SECOND)
-            .map_or(quota.window_ns.min(SECOND), |_| quota.window_ns);
+        let exceeds_beyond_rounding = quota.between_edges().excess(requests, SECOND).is_some();
+        let period =
+            if exceeds_beyond_rounding { quota.window_ns } else { quota.window_ns.min(SECOND) };
+
         ((self.to.saturating_sub(self.from) + RESOLUTION) as f64 / period as f64).min(1.0)
     }
 
-    /// Quotes its interval. `users` are the values of those from a file.
+    /// Describes the interval that proves the excess. `users` has the names from a users file.
     pub fn describe(&self, quota: &Quota, users: &BTreeMap<u32, String>) -> String {
         let count_ms = self.to.saturating_sub(self.from).div_ceil(1_000_000);
         text!(

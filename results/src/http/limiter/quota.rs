@@ -50,7 +50,7 @@ pub enum Scope {
 /// The promise of a rate limiter.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Quota {
-    /// How it counts; `None` allows whatever one of the algorithms does.
+    /// The declared algorithm; `None` allows whatever any of the algorithms does.
     pub algorithm: Option<Limiting>,
     /// The admissions in each window.
     pub limit: u32,
@@ -58,19 +58,19 @@ pub struct Quota {
     pub burst: u32,
     /// The length of a window.
     pub window_ns: Nanos,
-    /// Who has one quota.
+    /// Who shares one quota.
     #[serde(default)]
     pub per: Scope,
     /// Whether limited requests use the quota too.
     #[serde(default)]
     pub counts_limited: bool,
-    /// For how long a user may be blocked who has exceeded it.
+    /// For how long a user who has exceeded the quota may be blocked.
     #[serde(default)]
     pub block_ns: Nanos,
 }
 
 impl Scope {
-    /// The end of a sentence about a quota.
+    /// Names the scope, as the end of a sentence about a quota.
     pub fn describe(self) -> String {
         match self {
             Self::User => text!("limit-per-user"),
@@ -86,13 +86,13 @@ impl Quota {
         Duration::from_nanos(self.window_ns)
     }
 
-    /// The same with an algorithm that has edges, as the real one may.
+    /// This quota with an algorithm whose windows have edges, as those of the real limiter may.
     #[must_use]
     pub fn with_edges(self) -> Self {
         Self { algorithm: self.has_steps().then_some(Limiting::SteppedBucket), ..self }
     }
 
-    /// Whether it gains nothing in a part of a window.
+    /// Whether the quota gains nothing within a fraction of a window.
     pub(super) const fn has_steps(&self) -> bool {
         matches!(
             self.algorithm,
@@ -105,8 +105,8 @@ impl Quota {
         self.per != Scope::User
     }
 
-    /// The longest time for which a request can count against a later one that is within `limit` and
-    /// `burst`. It has room for limiters that round to whole seconds.
+    /// The longest time for which a request can count against a later one that is within `limit`
+    /// and `burst`. It includes a margin for limiters that round to whole seconds.
     pub fn memory(&self) -> Duration {
         let windows =
             if matches!(self.algorithm, None | Some(Limiting::SlidingCounter)) { 2 } else { 1 };
@@ -114,12 +114,12 @@ impl Quota {
         self.window() * windows + rounding + Duration::from_nanos(self.block_ns)
     }
 
-    /// The time without requests after which it is whole again.
+    /// The time without requests after which the whole quota is available again.
     pub fn refilled_after(&self) -> Duration {
         self.memory() + self.window() * (self.burst.div_ceil(self.limit) - 1)
     }
 
-    /// It in a few words.
+    /// Describes the quota in a few words.
     pub fn describe(&self) -> String {
         text!(
             "limit-declared",
@@ -130,7 +130,7 @@ impl Quota {
         )
     }
 
-    /// Names those who have the quota of `user`. `users` are the values of those from a file.
+    /// Names whoever has the quota that `user` draws on. `users` has the names from a users file.
     pub(super) fn owner(&self, user: u32, users: &BTreeMap<u32, String>) -> String {
         if self.is_shared() {
             return text!("limit-of-all");

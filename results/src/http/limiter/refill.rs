@@ -1,7 +1,7 @@
-//! Estimates how a quota comes back, from users who keep asking one request after another.
+//! Estimates how a quota refills, from users who keep sending one request after another.
 //!
-//! Each user sends one request, pauses for a part of a window, and only then uses up the quota. That
-//! tells a window which begins with the first request from one that slides.
+//! Each user sends one request, pauses for a part of a window, and only then uses up the quota.
+//! This tells a window that begins with the first request from one that slides.
 
 use std::time::Duration;
 
@@ -14,6 +14,8 @@ use crate::text::message::text;
 
 /// How far an expiry may be from the time that it was set for.
 const JITTER: Nanos = 10_000_000;
+
+const SECOND: Nanos = 1_000_000_000;
 
 /// When the steps of a refill come.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -34,15 +36,15 @@ pub enum Edges {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[expect(missing_docs, reason = "each variant describes its fields")]
 pub enum Refill {
-    /// No admission `within` the time that was observed.
+    /// No request was admitted `within` the time that was observed.
     Never { within: Nanos },
-    /// One batch of this `count`, so long `after` the first request.
+    /// One batch of `count` requests was admitted, this long `after` the first request.
     Once { count: usize, after: Nanos },
-    /// Each admission came back so long `after` it.
+    /// Each admission became available again this long `after` it was used.
     Sliding { after: Nanos },
-    /// Single admissions `every` so often, perhaps `after_pause`.
+    /// Single requests were admitted at intervals of `every`, perhaps only after a pause.
     Gradual { every: Nanos, after_pause: bool },
-    /// This `count` at once, `every` so often, at these `edges`.
+    /// Batches of `count` requests were admitted at intervals of `every`, at these `edges`.
     Steps { count: usize, every: Nanos, edges: Edges },
 }
 
@@ -54,21 +56,24 @@ struct Instant {
 }
 
 impl Instant {
+    /// An instant between the sending of `first` and the reply to `last`.
     const fn between(first: &HttpRequest, last: &HttpRequest) -> Self {
         Self { at: first.sent.midpoint(last.ended), error: (last.ended - first.sent) / 2 + JITTER }
     }
 
-    /// Whether it can be a whole number of `period`s from `other`.
+    /// Whether this instant can be a whole number of `period`s away from `other`.
     fn is_in_phase(self, other: Self, period: Nanos) -> bool {
         let offset = self.at.abs_diff(other.at) % period;
         offset.min(period - offset) <= self.error + other.error
     }
 
-    /// The time since `earlier`, divided by `parts`. It is the `expected` one if the errors allow that.
+    /// The time since `earlier`, divided by `parts`. If the errors allow it, the result is rounded
+    /// to the `expected` time, or else to whole seconds.
     fn period(self, earlier: Self, parts: usize, expected: Nanos) -> Nanos {
-        let [period, error] =
-            [self.at - earlier.at, self.error + earlier.error].map(|all| all / parts as u64);
-        let seconds = (period + 500_000_000) / 1_000_000_000 * 1_000_000_000;
+        let period = (self.at - earlier.at) / parts as u64;
+        let error = (self.error + earlier.error) / parts as u64;
+
+        let seconds = (period + SECOND / 2) / SECOND * SECOND;
         [expected, seconds]
             .into_iter()
             .find(|round| *round > 0 && round.abs_diff(period) <= error)
@@ -80,84 +85,100 @@ impl Instant {
 struct Batch {
     start: Instant,
     count: usize,
+    /// The number of limited requests just before the batch.
     limited: usize,
 }
 
 /// The requests of a user who was limited.
 struct Watched {
-    /// Their first two requests.
+    /// The user's first two requests.
     opening: [Instant; 2],
-    /// The admissions before they were limited.
+    /// The number of admissions before the user was first limited.
     at_first: usize,
+    /// When the first limited request ended.
     limited_at: Nanos,
+    /// When the last request ended.
     ended: Nanos,
     batches: Vec<Batch>,
 }
 
 impl Watched {
     fn new(requests: &[HttpRequest]) -> Option<Self> {
-        let rest =
-            &requests[requests.iter().position(|request| request.outcome == Outcome::Refused)?..];
-        let runs = rest.chunk_by(|one, next| one.succeeded() == next.succeeded());
+        let first_limited =
+            requests.iter().position(|request| request.outcome == Outcome::Refused)?;
+        let rest = &requests[first_limited..];
+
+        // The runs alternate between limited and admitted requests.
+        let runs = rest.chunk_by(|request, next| request.succeeded() == next.succeeded());
         let batches = runs.tuples().map(|(limited, admitted)| Batch {
             start: Instant::between(&limited[limited.len() - 1], &admitted[0]),
             count: admitted.len(),
             limited: limited.len(),
         });
+
         Some(Self {
             opening: requests
                 .first_chunk()?
                 .each_ref()
                 .map(|request| Instant::between(request, request)),
-            at_first: requests.len() - rest.len(),
+            at_first: first_limited,
             limited_at: rest[0].ended,
             ended: rest.last()?.ended,
             batches: batches.collect(),
         })
     }
 
-    /// The time after which its first two requests came back, if that is the same.
+    /// The time after which each of the first two admissions became available again, if it is the
+    /// same for both, as it is in a sliding window.
     fn slides_by(&self, window: Nanos) -> Option<Nanos> {
-        let [one, next] = self.batches.first_chunk()?;
-        let after = one.start.period(self.opening[0], 1, window);
-        let due = Instant { at: self.opening[1].at + after, ..one.start };
-        (one.count == 1
-            && next.limited > 2
+        let [first, second] = self.batches.first_chunk()?;
+        let after = first.start.period(self.opening[0], 1, window);
+        let second_due = Instant { at: self.opening[1].at + after, ..first.start };
+
+        let slides = first.count == 1
+            && second.limited > 2
             && self.at_first > 1
-            && next.start.is_in_phase(due, Nanos::MAX))
-        .then_some(after)
+            && second.start.is_in_phase(second_due, Nanos::MAX);
+        slides.then_some(after)
     }
 }
 
-fn edges(all: &[Watched], every: Nanos, unix_offset: Nanos) -> Edges {
+/// Finds what the steps of a refill with the period `every` are aligned with.
+fn edges(users: &[Watched], every: Nanos, unix_offset: Nanos) -> Edges {
     let steps =
-        || all.iter().filter_map(|user| user.batches.first().map(|batch| (user, batch.start)));
-    let full = Instant { at: every - unix_offset % every, error: 0 };
+        || users.iter().filter_map(|user| user.batches.first().map(|batch| (user, batch.start)));
+    let clock_edge = Instant { at: every - unix_offset % every, error: 0 };
+
     let follows_user = steps().all(|(user, step)| step.is_in_phase(user.opening[0], every));
     let is_common = steps()
         .map(|(_, step)| step)
         .tuple_combinations()
         .all(|(one, other)| one.is_in_phase(other, every));
+
     match (follows_user, is_common) {
         (true, true) => Edges::Unknown,
         (true, false) => Edges::FirstRequest,
-        (false, true) if steps().all(|(_, step)| step.is_in_phase(full, every)) => Edges::Clock,
+        (false, true) if steps().all(|(_, step)| step.is_in_phase(clock_edge, every)) => {
+            Edges::Clock
+        }
         (false, true) => Edges::Common,
         (false, false) => Edges::Own,
     }
 }
 
 impl Refill {
-    /// That of these `users`; `None` if none was limited. A figure that may be the declared `limit` in
-    /// each `window` is given as that. `unix_offset` turns their times into Unix time.
+    /// Estimates the refill from the requests of each of `users`; `None` if no user was limited.
+    ///
+    /// A measurement that is compatible with the declared `limit` in each `window` is rounded to
+    /// that. `unix_offset` converts the times of the requests to Unix time.
     pub fn of<'a>(
         users: impl Iterator<Item = &'a [HttpRequest]>,
         limit: u32,
         window: Nanos,
         unix_offset: Nanos,
     ) -> Option<Self> {
-        let all = users.filter_map(Watched::new).collect_vec();
-        let user = all.iter().max_by_key(|user| user.batches.len())?;
+        let watched = users.filter_map(Watched::new).collect_vec();
+        let user = watched.iter().max_by_key(|user| user.batches.len())?;
         let (first, rest, last) = match &user.batches[..] {
             [] => return Some(Self::Never { within: user.ended - user.limited_at }),
             [only] => {
@@ -168,30 +189,32 @@ impl Refill {
             }
             [first, .., last] => (first, &user.batches[1..], last),
         };
-        if let Some(after) = all.iter().map(|user| user.slides_by(window)).min().flatten() {
+
+        if let Some(after) = watched.iter().map(|user| user.slides_by(window)).min().flatten() {
             return Some(Self::Sliding { after });
         }
-        let median = |of: fn(&Batch) -> usize| rest.iter().map(of).sorted().nth(rest.len() / 2);
+
+        let median =
+            |field: fn(&Batch) -> usize| rest.iter().map(field).sorted().nth(rest.len() / 2);
         let count = median(|batch| batch.count)?;
-        // A quota that has grown at almost every look grows faster than it is asked for.
+        // Batches are steps only if several requests were limited between them. Otherwise the quota
+        // may refill gradually, and just faster than the user asks.
         if count > 1 && median(|batch| batch.limited)? > 2 {
             let every = last.start.period(first.start, rest.len(), window);
-            return Some(Self::Steps { count, every, edges: edges(&all, every, unix_offset) });
+            return Some(Self::Steps { count, every, edges: edges(&watched, every, unix_offset) });
         }
-        let every = last.start.period(
-            first.start,
-            rest.iter().map(|batch| batch.count).sum(),
-            window / u64::from(limit),
-        );
+
+        let admissions = rest.iter().map(|batch| batch.count).sum();
+        let every = last.start.period(first.start, admissions, window / u64::from(limit));
         let has_paused = |user: &Watched| {
             user.batches.first().is_some_and(|batch| {
                 batch.start.at > user.limited_at + batch.start.error + 2 * every
             })
         };
-        Some(Self::Gradual { every, after_pause: all.iter().any(has_paused) })
+        Some(Self::Gradual { every, after_pause: watched.iter().any(has_paused) })
     }
 
-    /// What follows "20 at once," in a sentence.
+    /// Describes the refill, as the part of a sentence that follows "20 at once,".
     pub fn describe(self) -> String {
         let shown = |time| rounded(Duration::from_nanos(time));
         match self {
@@ -210,7 +233,7 @@ impl Refill {
                 let count_time = shown(every);
                 match edges {
                     Edges::FirstRequest => text!("limit-steps-from-first", count, count_time),
-                    Edges::Clock if every == 1_000_000_000 => {
+                    Edges::Clock if every == SECOND => {
                         text!("limit-steps-each-second", count)
                     }
                     Edges::Clock => text!("limit-steps-by-clock", count, count_time),

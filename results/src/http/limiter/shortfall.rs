@@ -1,4 +1,4 @@
-//! The requests that were limited although their quota had room.
+//! Finds requests that were limited although their quota had room.
 
 use std::collections::BTreeMap;
 
@@ -18,17 +18,19 @@ pub struct Shortfall {
     pub(crate) request: HttpRequest,
     /// The most requests that can have used the quota.
     pub used: usize,
-    /// The number that it was entitled to.
+    /// The number of admissions that the quota guarantees.
     due: u32,
-    /// The time before it in which they were counted; `None` for all since the quota was whole.
+    /// The time before the request in which `used` was counted; `None` for all the time since the
+    /// quota was whole.
     within: Option<Nanos>,
-    /// Whether an admitted request was in flight, so that it may have lost a lock to that.
+    /// Whether an admitted request was in flight, to which this one may have lost a lock.
     pub(crate) had_rival: bool,
 }
 
 impl Quota {
-    /// Those among the `requests` of one quota, which are sorted by time. Unless it `was_whole` before
-    /// them, anything may have preceded them. Their clocks may differ by `margin`.
+    /// The shortfalls among the `requests` of one quota, which are sorted by time. Unless the quota
+    /// `was_whole` before them, any requests may have preceded them. Their clocks may differ by
+    /// `margin`.
     pub fn shortfalls<'a>(
         &self,
         requests: &'a [HttpRequest],
@@ -38,43 +40,63 @@ impl Quota {
         let Self { limit, burst, counts_limited, .. } = *self;
         let counted =
             requests.iter().filter(|request| counts_limited || request.outcome != Outcome::Refused);
-        // A slow request may have set the expiry of a counter long after others were counted in it.
+
+        // How far back a request can count against a later one. A slow request may have set the
+        // expiry of a counter long after others were counted in it.
         let slowest =
             counted.clone().map(|request| request.ended - request.sent).max().unwrap_or(0);
         let memory = Nanos::try_from(self.memory().as_nanos()).unwrap_or(Nanos::MAX);
-        let [sent, ended] = times(counted);
         let reach = memory.saturating_add(slowest + margin);
-        requests.iter().filter(|request| request.outcome == Outcome::Refused).filter_map(
-            move |&request| {
-                let before = sent.partition_point(|at| *at <= request.ended + margin)
-                    - usize::from(counts_limited);
-                let since = |age: Nanos| {
-                    before - ended.partition_point(|at| *at < request.sent.saturating_sub(age))
-                };
-                let (used, due, within) = if was_whole && before < burst as usize {
-                    (before, burst, None)
-                } else if request.sent - requests[0].sent > reach
-                    && since(reach) < limit.min(burst) as usize
-                {
-                    (since(reach), limit.min(burst), Some(reach))
-                } else {
-                    return None;
-                };
-                Some(Shortfall { request, used, due, within, had_rival: since(margin) > 0 })
-            },
-        )
+
+        let [sent, ended] = times(counted);
+        let limited = requests.iter().filter(|request| request.outcome == Outcome::Refused);
+        limited.filter_map(move |&request| {
+            // The other counted requests that may have been decided before this one.
+            let mut before = sent.partition_point(|at| *at <= request.ended + margin);
+            if counts_limited {
+                before -= 1;
+            }
+            // Those of them that ended no more than `age` before this one was sent.
+            let since = |age: Nanos| {
+                before - ended.partition_point(|at| *at < request.sent.saturating_sub(age))
+            };
+            let shortfall = |used, due, within| Shortfall {
+                request,
+                used,
+                due,
+                within,
+                had_rival: since(margin) > 0,
+            };
+
+            if was_whole && before < burst as usize {
+                return Some(shortfall(before, burst, None));
+            }
+
+            // What preceded the first request is unknown, so it must be out of reach.
+            let due = limit.min(burst);
+            if request.sent - requests[0].sent > reach && since(reach) < due as usize {
+                return Some(shortfall(since(reach), due, Some(reach)));
+            }
+            None
+        })
     }
 
-    /// The worst shortfall of a gradual refill, in `requests` that came one after another. A user who asks
-    /// too often for their bucket to fill must get the limit in each window, less one for rounding.
+    /// The worst shortfall of a gradual refill, in `requests` that came one after another. A user
+    /// who asks too often for their bucket to fill must get the limit in each window, less one for
+    /// rounding.
     pub fn slow_refill(&self, requests: &[HttpRequest]) -> Option<Shortfall> {
         let is_limited = |request: &HttpRequest| request.outcome == Outcome::Refused;
-        let rest = &requests
-            [requests.windows(2).position(|pair| is_limited(&pair[0]) && pair[1].succeeded())?..];
-        let looks = rest.iter().filter(|request| is_limited(request)).tuple_windows();
-        let pause = looks.map(|(one, next)| next.ended - one.sent).max()?;
-        let stays_low = pause
-            < (self.window_ns / u64::from(self.limit)).saturating_mul(u64::from(self.burst) - 1);
+        let first_refill =
+            requests.windows(2).position(|pair| is_limited(&pair[0]) && pair[1].succeeded())?;
+        let rest = &requests[first_refill..];
+
+        // A full bucket discards tokens, so it must not have had the time to fill up.
+        let limited_pairs = rest.iter().filter(|request| is_limited(request)).tuple_windows();
+        let longest_gap = limited_pairs.map(|(request, next)| next.ended - request.sent).max()?;
+        let time_to_fill =
+            (self.window_ns / u64::from(self.limit)).saturating_mul(u64::from(self.burst) - 1);
+        let stays_low = longest_gap < time_to_fill;
+
         let steady =
             Self { algorithm: Some(Limiting::TokenBucket), burst: self.limit - 1, ..*self };
         let worst = steady.shortfalls(rest, false, 0).min_by_key(|found| found.used)?;
@@ -82,18 +104,26 @@ impl Quota {
     }
 }
 
-/// How often one of the `requests` of a quota was sent and admitted after the limited one before it had ended.
+/// Counts how often a quota came back: one of its `requests` was limited, and another was sent
+/// after that reply and admitted.
 pub fn readmissions(requests: &[HttpRequest]) -> u64 {
-    let mut limited = None;
-    let is_readmitted = |request: &&HttpRequest| {
-        limited = limited.or((request.outcome == Outcome::Refused).then_some(request.ended));
-        limited.take_if(|at| request.succeeded() && request.sent >= *at).is_some()
-    };
-    requests.iter().filter(is_readmitted).count() as u64
+    let mut count = 0;
+    let mut limited_at = None;
+    for request in requests {
+        match limited_at {
+            None if request.outcome == Outcome::Refused => limited_at = Some(request.ended),
+            Some(at) if request.succeeded() && request.sent >= at => {
+                count += 1;
+                limited_at = None;
+            }
+            _ => {}
+        }
+    }
+    count
 }
 
 impl Shortfall {
-    /// Quotes what proves it. `users` are the values of those from a file.
+    /// Describes the evidence for the shortfall. `users` has the names from a users file.
     pub fn describe(&self, quota: &Quota, users: &BTreeMap<u32, String>) -> String {
         let what = quota.owner(self.request.buyer, users);
         let count = self.used;

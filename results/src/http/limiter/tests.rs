@@ -49,10 +49,12 @@ fn limiter(quota: Quota, phase: Option<u64>) -> impl FnMut(u64) -> bool {
     let mut log = Vec::new();
     let mut state = 0_u64;
     let mut last = 0;
+
     move |now| {
         let now = now + phase.unwrap_or(0);
         let since = |from| log.iter().rev().take_while(|at| **at >= from).count() as u64;
         let edge = now - now % window;
+
         let (has_room, next) = match quota.algorithm.unwrap() {
             FixedWindow if phase.is_some() => (since(edge) < limit, 0),
             FixedWindow if now >= state + window => (true, now),
@@ -79,10 +81,14 @@ fn limiter(quota: Quota, phase: Option<u64>) -> impl FnMut(u64) -> bool {
                 (excess <= (burst - 1) * window, excess)
             }
         };
+
         if has_room {
-            (state, last) = (next, now);
+            state = next;
+            last = now;
         }
-        log.extend((has_room || quota.counts_limited).then_some(now));
+        if has_room || quota.counts_limited {
+            log.push(now);
+        }
         has_room
     }
 }
@@ -156,6 +162,7 @@ proptest! {
                 prop_assert!(quoted.len() == excess.admitted && excess.admitted > excess.allowed);
                 prop_assert!(quota.bound().excess(&quoted, 0).is_some(), "the interval alone proves it");
             }
+
             let mut healthy = limiter(quota, phase);
             for requests in [
                 load(8, delay, |now| now < START + 2 * WINDOW && healthy(now)),
