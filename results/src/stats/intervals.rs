@@ -6,9 +6,12 @@ use itertools::Itertools;
 pub fn union<T: PartialOrd + Copy>(
     sorted: impl Iterator<Item = (T, T)>,
 ) -> impl Iterator<Item = (T, T)> {
-    sorted.coalesce(|one, next| {
-        let end = if next.1 > one.1 { next.1 } else { one.1 };
-        if next.0 <= one.1 { Ok((one.0, end)) } else { Err((one, next)) }
+    sorted.coalesce(|(start, end), (next_start, next_end)| {
+        if next_start <= end {
+            Ok((start, if next_end > end { next_end } else { end }))
+        } else {
+            Err(((start, end), (next_start, next_end)))
+        }
     })
 }
 

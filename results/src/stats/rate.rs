@@ -27,6 +27,7 @@ impl Rate {
         if of == 0 || seen > of {
             return None;
         }
+
         // The interval is one-sided if it occurred in no trial or in all of them.
         let level = if seen == 0 || seen == of { LEVEL } else { LEVEL / 2.0 };
         let low = if seen == 0 { 0.0 } else { bound(seen - 1, of, 1.0 - level) };
@@ -50,12 +51,12 @@ fn bound(seen: u32, of: u32, probability: f64) -> f64 {
 /// The probability of at most `seen` occurrences in `of` trials that each have probability `share`.
 /// Terms are computed as logarithms, because the first one underflows for many trials.
 fn binomial_cdf(seen: u32, of: u32, share: f64) -> f64 {
-    let odds = share.ln() - (-share).ln_1p();
-    let mut summand = f64::from(of) * (-share).ln_1p();
-    let mut sum = summand.exp();
+    let log_odds = share.ln() - (-share).ln_1p();
+    let mut log_term = f64::from(of) * (-share).ln_1p();
+    let mut sum = log_term.exp();
     for count in 1..=seen {
-        summand += (f64::from(of - count + 1) / f64::from(count)).ln() + odds;
-        sum += summand.exp();
+        log_term += (f64::from(of - count + 1) / f64::from(count)).ln() + log_odds;
+        sum += log_term.exp();
     }
     sum
 }

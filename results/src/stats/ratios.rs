@@ -1,7 +1,7 @@
 //! Estimates a ratio from pairs of measurements, as the geometric mean of their ratios.
 //!
-//! The interval for repeated looks is the t confidence sequence with a Gaussian mixture: H. Wang and
-//! A. Ramdas, "Anytime-valid t-tests and confidence sequences for Gaussian means with unknown
+//! The interval for repeated looks is the t confidence sequence with a Gaussian mixture: H. Wang
+//! and A. Ramdas, "Anytime-valid t-tests and confidence sequences for Gaussian means with unknown
 //! variance", <https://doi.org/10.48550/arXiv.2310.03722>.
 
 use statrs::distribution::{ContinuousCDF as _, StudentsT};
@@ -10,7 +10,8 @@ use crate::stats::change_points::level::Level;
 
 /// The probability that an interval misses the true ratio.
 const MISS: f64 = 0.05;
-/// The precision of the mixture. This one gives nearly the narrowest intervals at 5 to 15 pairs.
+/// The precision of the Gaussian mixture. This value gives nearly the narrowest intervals at 5 to
+/// 15 pairs.
 const PRECISION: f64 = 0.25;
 /// The ratio of a pair is kept within this factor, so that a side that measured 0 still counts.
 const FACTOR_MAX: f64 = 1e6;
@@ -39,13 +40,14 @@ impl Ratios {
         let possible = |value: &f64| value.is_finite() && *value >= 0.0;
         let logs = base.iter().zip(candidate).filter_map(|(base, candidate)| {
             let ratio = candidate.filter(possible)? / base.filter(possible)?;
+            // The ratio is NaN if both sides measured 0, which is no change.
             Some(if ratio.is_nan() { 0.0 } else { ratio.clamp(1.0 / FACTOR_MAX, FACTOR_MAX).ln() })
         });
         let logs: Vec<f64> = logs.collect();
         (logs.len() > 1).then(|| Self { pairs: logs.len(), logs: Level::of(&logs) })
     }
 
-    /// Candidate / base.
+    /// The estimate of candidate / base: the geometric mean of the ratios.
     pub(crate) fn estimate(self) -> f64 {
         self.logs.mean.exp()
     }
@@ -61,6 +63,7 @@ impl Ratios {
         let Level { count, mean, variance } = self.logs;
         // The square of t, divided by its degrees of freedom.
         let effect = mean * mean / variance.max(f64::EPSILON.powi(2));
+
         Some(match looks {
             Looks::Once => 2.0 * student(count)?.sf((effect * (count - 1.0)).sqrt()),
             Looks::Repeated => {
@@ -86,11 +89,16 @@ impl Ratios {
             Looks::Once => student(count)?.inverse_cdf(1.0 - MISS / 2.0),
             Looks::Repeated => {
                 let prior = prior_weight(count);
-                let root =
-                    Some((MISS * MISS * prior).powf(1.0 / count)).filter(|root| *root > prior)?;
+                let root = (MISS * MISS * prior).powf(1.0 / count);
+                if root <= prior {
+                    // With so few pairs, the interval is unbounded.
+                    return None;
+                }
                 ((count - 1.0) * (1.0 - root) / (root - prior)).sqrt()
             }
         };
+
+        // Bessel's correction turns the population variance into the sample variance.
         let variance = self.logs.variance * self.logs.count / (self.logs.count - 1.0);
         Some(critical * (variance / count).sqrt())
     }

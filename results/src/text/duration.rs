@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+const SECONDS_PER_DAY: u64 = 86_400;
+
 /// Parses the duration at the start of `text`, such as `80ms`, `1.5 s` or `1m 30s`. Returns it in
 /// nanoseconds with the remaining text, or `None` if there is no valid duration.
 pub fn read(text: &str) -> Option<(f64, &str)> {
@@ -11,6 +13,7 @@ pub fn read(text: &str) -> Option<(f64, &str)> {
         let (number, tail) = split(rest, |c| c.is_ascii_digit() || c == '.');
         let (word, tail) = split(tail, char::is_alphabetic);
         nanos += number.parse::<f64>().ok()? * unit(word)?;
+
         rest = tail;
         if !rest.starts_with(|c: char| c.is_ascii_digit()) {
             return nanos.is_finite().then_some((nanos, rest));
@@ -29,7 +32,7 @@ fn split(text: &str, accept: impl Fn(char) -> bool) -> (&str, &str) {
 /// day are rejected, because `M` would mean a month.
 fn unit(word: &str) -> Option<f64> {
     let unit = humantime::parse_duration(&format!("1{}", word.replace(['µ', 'μ'], "u"))).ok()?;
-    (unit.as_secs() <= 86_400).then_some(unit.as_nanos() as f64)
+    (unit.as_secs() <= SECONDS_PER_DAY).then_some(unit.as_nanos() as f64)
 }
 
 /// `time` as one word with at most one decimal, such as `400ms`, `2.5s` or `24h`.
@@ -41,6 +44,7 @@ pub(crate) fn rounded(time: Duration) -> String {
         180_000..3_600_000 => (60.0, "min"),
         _ => (3_600.0, "h"),
     };
+
     let number = time.as_secs_f64() / size;
     let scale = if number < 10.0 { 10.0 } else { 1.0 };
     format!("{}{unit}", (number * scale).round() / scale)

@@ -4,7 +4,7 @@ use std::fmt::Write;
 
 /// The maximum number of characters shown of one string.
 const LENGTH_MAX: usize = 300;
-/// The same for a sentence of a conclusion, which joins several names.
+/// The maximum number of characters shown of a sentence of a conclusion, which joins several names.
 pub(crate) const SENTENCE_MAX: usize = 2_000;
 
 /// Makes `text` a single line by escaping control, bidirectional and invisible characters, and
@@ -44,12 +44,15 @@ pub(crate) fn markdown_clipped(text: &str, most: usize) -> String {
     for (place, c) in plain.char_indices() {
         let rest = &plain[place + c.len_utf8()..];
         let next = rest.chars().next();
-        let at = |set: &str| next.is_some_and(|next| set.contains(next));
+        let next_is = |set: &str| next.is_some_and(|next| set.contains(next));
         let in_word = |c: Option<char>| c.is_some_and(char::is_alphanumeric);
+
         match c {
             // A tag, or an entity.
-            '<' if in_word(next) && !at("0123456789") || at("/!?") => shown.push_str("&lt;"),
-            '&' if in_word(next) || at("#") => shown.push_str("&amp;"),
+            '<' if in_word(next) && !next_is("0123456789") || next_is("/!?") => {
+                shown.push_str("&lt;");
+            }
+            '&' if in_word(next) || next_is("#") => shown.push_str("&amp;"),
             // Keeps a bare address from becoming a link.
             ':' if rest.starts_with("//") => shown.push_str("&#58;"),
             '.' if plain[..place].to_lowercase().ends_with("www") => shown.push_str("&#46;"),
@@ -60,7 +63,7 @@ pub(crate) fn markdown_clipped(text: &str, most: usize) -> String {
             '(' | '[' | ':' if before == Some(']') => shown.extend(['\\', c]),
             // At the start of a line: a list, block quote, checkbox or heading underline.
             '>' | '[' if before.is_none() => shown.extend(['\\', c]),
-            '-' | '+' | '=' if before.is_none() && at(" -=") => shown.extend(['\\', c]),
+            '-' | '+' | '=' if before.is_none() && next_is(" -=") => shown.extend(['\\', c]),
             c => shown.push(c),
         }
         before = Some(c);

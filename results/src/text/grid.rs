@@ -10,6 +10,9 @@ use crate::text::escape::{markdown, plain};
 /// The width of text for a terminal.
 pub(crate) const WIDTH: usize = 100;
 
+/// The number of spaces between two columns of a [`wrapped_row`].
+const GAP: usize = 2;
+
 /// A horizontal line with a title.
 pub(crate) fn rule(title: &str, width: usize) -> String {
     let title = format!("── {} ", plain(title));
@@ -23,6 +26,7 @@ pub(crate) fn hanging(head: &str, text: &str, width: usize) -> String {
     let chinese = text.contains(|it| ('\u{4e00}'..='\u{9fff}').contains(&it));
     let separator =
         if chinese { WordSeparator::UnicodeBreakProperties } else { WordSeparator::AsciiSpace };
+
     let indent = " ".repeat(display_width(head));
     let options = Options::new(width)
         .initial_indent(head)
@@ -45,6 +49,7 @@ pub(crate) fn grid(columns: &[impl AsRef<str>], rows: &[Vec<String>], names: usi
     for row in rows {
         table.add_row(row.iter().map(|text| plain(text)));
     }
+
     for (place, column) in table.column_iter_mut().enumerate() {
         column.set_padding((0, 2));
         if place >= names {
@@ -65,15 +70,17 @@ pub(crate) fn markdown_grid(columns: &[impl AsRef<str>], rows: &[Vec<String>]) -
 /// One row of equally wide columns within `width`. A text that does not fit is wrapped, at its
 /// colons and semicolons first.
 pub(crate) fn wrapped_row(texts: &[&str], width: usize) -> String {
-    let column = (width + 2) / texts.len().max(1);
+    // The last column needs no gap after it.
+    let column = (width + GAP) / texts.len().max(1);
     let wrap = |text: &&str| {
         let mut text = plain(text);
-        if display_width(&text) > column - 2 {
+        if display_width(&text) > column - GAP {
             text = text.replace(": ", ":\n").replace("; ", ";\n");
         }
-        textwrap::wrap(&text, column - 2).into_iter().map(String::from).collect_vec()
+        textwrap::wrap(&text, column - GAP).into_iter().map(String::from).collect_vec()
     };
     let cells = texts.iter().map(wrap).collect_vec();
+
     let line = |index| {
         let parts = cells.iter().map(|lines| lines.get(index).map_or("", String::as_str));
         parts
@@ -82,5 +89,6 @@ pub(crate) fn wrapped_row(texts: &[&str], width: usize) -> String {
             .trim_end()
             .to_owned()
     };
+
     (0..cells.iter().map(Vec::len).max().unwrap_or(0)).map(line).join("\n")
 }

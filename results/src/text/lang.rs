@@ -1,5 +1,8 @@
 //! The languages of reports.
 
+/// The most names that [`Lang::list`] spells out.
+const LISTED_MAX: usize = 5;
+
 /// The language of text for people. Saved results and output for programs are always in English.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub enum Lang {
@@ -26,7 +29,7 @@ impl Lang {
 
     /// Joins at most five of `names`, followed by the number of the rest.
     pub(crate) fn list(self, names: &[&str]) -> String {
-        let (shown, rest) = names.split_at(names.len().min(5));
+        let (shown, rest) = names.split_at(names.len().min(LISTED_MAX));
         let shown = shown.join(self.pick(", ", "、"));
         let more = rest.len();
         if more == 0 {

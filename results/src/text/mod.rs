@@ -1,4 +1,13 @@
-//! Parsing, escaping and layout of text.
+//! Parsing, escaping, layout and translation of text.
+//!
+//! Text that is saved or passed between processes is written in English by `text!`, from the Fluent
+//! catalogue in `message`. `Lang::show` recognises and translates it when it is displayed (see
+//! `docs/decisions/0020-messages.md`). Text that is only displayed can instead give both languages
+//! in place, with `tr!` or `Lang::pick`.
+//!
+//! Names, server replies and saved files are untrusted. They stay unescaped until they are written,
+//! and `escape` has a function for each output format. The tables of `grid` and the drawings of
+//! `svg` escape their content themselves.
 
 pub mod duration;
 pub mod escape;

@@ -37,9 +37,11 @@ impl Svg {
     ) {
         self.begin(name, attributes);
         self.text.push_str(">\n");
+
         self.depth += 1;
         content(self);
         self.depth -= 1;
+
         self.indent();
         let _ = writeln!(self.text, "</{name}>");
     }
@@ -110,7 +112,7 @@ pub(crate) struct Px(pub(crate) f64);
 impl Display for Px {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         let tenths = (self.0 * 10.0).round() / 10.0;
-        // No negative zero.
+        // Adding zero turns -0.0 into 0.0, which prints without a sign.
         write!(f, "{}", tenths + 0.0)
     }
 }

@@ -19,7 +19,7 @@ pub(super) struct Split {
 
 impl Divergence {
     pub(super) fn new(window: &[f64]) -> Self {
-        let from = |begin: usize| {
+        let sums_from = |begin: usize| {
             let mut sums = vec![0.0; window.len() + 1];
             for end in begin + 1..window.len() {
                 let added = window[begin..end].iter().map(|value| (value - window[end]).abs());
@@ -27,7 +27,7 @@ impl Divergence {
             }
             sums
         };
-        Self { within: (0..window.len()).map(from).collect() }
+        Self { within: (0..window.len()).map(sums_from).collect() }
     }
 
     /// Finds the split of `segment` with the greatest divergence. The second part may end before
@@ -50,6 +50,7 @@ impl Divergence {
         let left = self.within[begin][at];
         let right = self.within[at][end];
         let across = self.within[begin][end] - left - right;
+
         let n = (at - begin) as f64;
         let m = (end - at) as f64;
         let mean_within = |sum: f64, count: f64, other: f64| {

@@ -5,9 +5,9 @@
 pub(crate) struct Level {
     /// The number of values.
     pub(crate) count: f64,
-    /// Their mean.
+    /// The mean of the values.
     pub(crate) mean: f64,
-    /// Their population variance.
+    /// The population variance of the values.
     pub(crate) variance: f64,
 }
 

@@ -55,12 +55,16 @@ pub fn change_points(series: &[f64]) -> Vec<ChangePoint> {
     loop {
         let points: Vec<ChangePoint> = segments(&places, series.len())
             .windows(2)
-            .map(|pair| tested(series, &pair[0], &pair[1]))
+            .map(|pair| test_change(series, &pair[0], &pair[1]))
             .collect();
+
+        let insignificant = (0..points.len()).filter(|place| points[*place].p >= P_MAX);
         let weakest =
-            (0..points.len()).filter(|place| points[*place].p >= P_MAX).reduce(|weakest, place| {
-                if points[place].p > points[weakest].p { place } else { weakest }
-            });
+            insignificant.reduce(
+                |weakest, place| {
+                    if points[place].p > points[weakest].p { place } else { weakest }
+                },
+            );
         match weakest {
             // Removing it lengthens its neighbours' segments, so they are tested again.
             Some(weakest) => places.remove(weakest),
@@ -75,30 +79,33 @@ fn candidates(series: &[f64]) -> Vec<usize> {
     let mut start = 0;
     while start < series.len() {
         let end = (start + WINDOW).min(series.len());
-        let found = of_window(&series[start..end]);
+        let found = candidates_in_window(&series[start..end]);
         let last = found.last().map(|place| start + place);
         places.extend(found.into_iter().map(|place| start + place));
+
+        // The next window starts in the middle of this one, or at its last candidate if that is
+        // later.
         start = last.unwrap_or(0).max(start + WINDOW / 2);
     }
+
     places.sort_unstable();
     places.dedup();
     places
 }
 
 /// The candidates within one window, sorted.
-fn of_window(window: &[f64]) -> Vec<usize> {
+fn candidates_in_window(window: &[f64]) -> Vec<usize> {
     let divergence = Divergence::new(window);
     let mut places = Vec::new();
     loop {
         let parts = segments(&places, window.len());
         let splits = parts.into_iter().filter_map(|part| Some((divergence.best(&part)?, part)));
-        let best = splits.reduce(
-            |best, split| {
-                if split.0.divergence > best.0.divergence { split } else { best }
-            },
-        );
+        let best = splits.reduce(|(best, best_part), (split, part)| {
+            if split.divergence > best.divergence { (split, part) } else { (best, best_part) }
+        });
         let Some((split, part)) = best else { return places };
-        let point = tested(window, &(part.start..split.at), &(split.at..part.end));
+
+        let point = test_change(window, &(part.start..split.at), &(split.at..part.end));
         if point.p > P_CANDIDATE {
             return places;
         }
@@ -115,7 +122,7 @@ fn segments(places: &[usize], length: usize) -> Vec<Range<usize>> {
 }
 
 /// Tests the difference between two adjacent segments of `series`.
-fn tested(series: &[f64], before: &Range<usize>, after: &Range<usize>) -> ChangePoint {
+fn test_change(series: &[f64], before: &Range<usize>, after: &Range<usize>) -> ChangePoint {
     let one = Level::of(&series[before.clone()]);
     let other = Level::of(&series[after.clone()]);
     let p = p_value(&one, &other).unwrap_or(1.0);

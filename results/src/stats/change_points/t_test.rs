@@ -11,6 +11,7 @@ pub(crate) fn p_value(one: &Level, other: &Level) -> Option<f64> {
     if freedom <= 0.0 {
         return Some(1.0);
     }
+
     let pooled =
         ((one.count - 1.0) * one.variance + (other.count - 1.0) * other.variance) / freedom;
     let error = (pooled * (1.0 / one.count + 1.0 / other.count)).sqrt();
@@ -18,6 +19,7 @@ pub(crate) fn p_value(one: &Level, other: &Level) -> Option<f64> {
     if error == 0.0 {
         return (difference > 0.0).then_some(0.0);
     }
+
     let t = difference / error;
     Some(beta_reg(freedom / 2.0, 0.5, freedom / (freedom + t * t)))
 }

@@ -30,19 +30,22 @@ pub(super) static SAVED: Catalogue = embed!(
     "applications"
 );
 
-/// Help, validation errors and other text that is only printed. It is loaded only to translate that.
+/// Help, validation errors and other text that is printed but never saved. This catalogue is parsed
+/// only when such text has to be translated.
 pub(super) static USAGE: Catalogue = embed!(
     "usage/backends" "usage/commands" "usage/gates" "usage/help" "usage/options" "usage/parts"
     "usage/planning" "usage/syntax"
 );
 
-/// The beginning of the codes in [`USAGE`].
+/// The prefix of every code in [`USAGE`].
 pub(super) const USAGE_CODES: &str = "usage-";
 
 type Bundle = FluentBundle<&'static FluentResource>;
 
 fn parse(source: &str) -> FluentResource {
-    FluentResource::try_new(source.to_owned()).map_err(|it| it.1).expect("the messages are valid")
+    FluentResource::try_new(source.to_owned())
+        .map_err(|(_, errors)| errors)
+        .expect("the messages are valid")
 }
 
 fn bundle(locale: &str, messages: &'static FluentResource) -> Bundle {
@@ -62,14 +65,17 @@ pub(super) fn render<'a>(
     static EN: LazyLock<Bundle> = LazyLock::new(|| bundle("en", &SAVED.english));
     static ZH: LazyLock<Bundle> = LazyLock::new(|| bundle("zh-CN", &SAVED.chinese));
     static ZH_USAGE: LazyLock<Bundle> = LazyLock::new(|| bundle("zh-CN", &USAGE.chinese));
+
     let bundle = match lang {
         Lang::En => &EN,
         Lang::Zh if code.starts_with(USAGE_CODES) => &ZH_USAGE,
         Lang::Zh => &ZH,
     };
+
     // Only 1 selects a singular. Other numbers stay text, so that Fluent does not reformat them.
     let value = |text: String| if text == "1" { FluentValue::from(1) } else { text.into() };
     let values: FluentArgs<'_> = values.map(|(name, text)| (name, value(text))).collect();
+
     let mut errors = Vec::new();
     let pattern = bundle.get_message(code)?.value()?;
     let text = bundle.format_pattern(pattern, Some(&values), &mut errors);

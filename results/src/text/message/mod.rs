@@ -63,7 +63,7 @@ impl Message {
         OF_RUNS.message(english)
     }
 
-    /// Whether it, or a message in its values, has this `code`.
+    /// Whether this message, or one nested in its values, has this `code`.
     pub(crate) fn contains(&self, code: &str) -> bool {
         let inner = |value: &Value| matches!(value, Value::Message(inner) if inner.contains(code));
         self.code == code || self.values.values().any(inner)
@@ -95,11 +95,16 @@ impl Lang {
         if self == Self::En {
             return english.to_owned();
         }
+
         let translate = |(index, line): (usize, &str)| {
             let text = line.trim();
-            let message = if index == 0 { Wordings::message } else { Wordings::message_in_log };
-            let translated = message(wordings, text).and_then(|it| it.text(self));
-            translated.map_or_else(|| line.to_owned(), |it| line.replacen(text, &it, 1))
+            // The lines after the first may quote the log of another program.
+            let message =
+                if index == 0 { wordings.message(text) } else { wordings.message_in_log(text) };
+            match message.and_then(|message| message.text(self)) {
+                Some(translated) => line.replacen(text, &translated, 1),
+                None => line.to_owned(),
+            }
         };
         english.split('\n').enumerate().map(translate).join("\n")
     }

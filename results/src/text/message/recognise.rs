@@ -1,4 +1,8 @@
 //! Finds the message that has a given English text, and leaves the text of other programs alone.
+//!
+//! The search tries every wording whose literal text occurs in the input, and every way to split
+//! the input into its values. A value that may be a message is searched in turn. The reading that
+//! accounts for the most letters wins.
 
 use std::collections::HashMap;
 use std::sync::LazyLock;
@@ -17,20 +21,23 @@ const STEPS_MAX: usize = 20_000;
 
 /// A wording with fewer words is a *fragment*, which any program might write.
 const WORDS_MIN: usize = 3;
-/// The beginnings of the codes of the fragments that lockbench writes after a name.
+/// The code prefixes of the fragments that lockbench writes after a name.
 const LABELLED: [&str; 8] =
     ["history-", "unknown-", "gate-", "comparison-", "request-", "sql-", "no-data", USAGE_CODES];
-/// The values that quote a server, a library or a driver.
+/// The names of the values that quote a server, a library or a driver.
 const QUOTES: [&str; 4] = ["error", "reason", "answer", "other"];
-/// The messages whose `$why` is such a quote, unless it is one of the `DIAGNOSES`.
+/// The codes of the messages whose `$why` quotes another program, unless it is one of the
+/// `DIAGNOSES`.
 const CONNECTION_ERRORS: [&str; 2] = ["request-unreachable", "request-unanswered"];
-/// The beginnings of the codes that explain a failed connection.
+/// The code prefixes of the messages that explain a failed connection.
 const DIAGNOSES: [&str; 5] = ["tls-", "request-", "sql-", "mysql-", "postgres-"];
 
 /// The English wordings among which a text is looked up.
 pub(super) struct Wordings(Vec<Template>);
 
+/// The wordings of the messages that a run may save.
 pub(super) static OF_RUNS: LazyLock<Wordings> = LazyLock::new(|| Wordings::of(&[&SAVED]));
+/// The wordings of all messages, including help and validation errors.
 pub(super) static WITH_USAGE: LazyLock<Wordings> =
     LazyLock::new(|| Wordings::of(&[&SAVED, &USAGE]));
 
@@ -46,7 +53,8 @@ impl Wordings {
         Some(self.read(text)?.found)
     }
 
-    /// The same for a line that may come from a log, which is no message if it is only a fragment.
+    /// Like [`Self::message`], for a line that may come from the log of another program. A fragment
+    /// alone does not count as a message there.
     pub(super) fn message_in_log(&self, line: &str) -> Option<Message> {
         Some(self.read(line).filter(Reading::stands_alone)?.found)
     }
@@ -55,8 +63,10 @@ impl Wordings {
         if text.len() > LENGTH_MAX {
             return None;
         }
-        let possible = |it: &&Template| {
-            text.contains(&it.head) && it.rest.iter().all(|(_, after)| text.contains(after))
+
+        let possible = |template: &&Template| {
+            text.contains(&template.head)
+                && template.rest.iter().all(|(_, after)| text.contains(after))
         };
         let templates = self.0.iter().filter(possible).collect_vec();
         Search { templates: &templates, known: HashMap::new(), steps: 0 }.best(text)
@@ -69,47 +79,69 @@ struct Reading<T> {
     found: T,
     /// The number of recognised letters.
     letters: usize,
-    /// Whether it has a wording that is no fragment.
+    /// Whether one of the recognised wordings is too long to be a fragment.
     is_distinct: bool,
-    /// Whether it ends in a quote, or in unknown text in place of a message.
+    /// Whether the text ends in a quote, or in unknown text in place of a message.
     ends_in_quote: bool,
 }
 
 impl Reading<Message> {
-    fn has_code(&self, beginnings: &[&str]) -> bool {
-        beginnings.iter().any(|beginning| self.found.code.starts_with(beginning))
+    fn has_code(&self, prefixes: &[&str]) -> bool {
+        prefixes.iter().any(|prefix| self.found.code.starts_with(prefix))
     }
 
-    /// Whether it is a message even where the text before it is unknown.
+    /// Whether the reading counts as a message even if the text before it is unknown.
     fn stands_alone(&self) -> bool {
         self.is_distinct || self.has_code(&LABELLED)
     }
 }
 
+/// The values of one wording, by name.
 type Values = Reading<Vec<(String, Value)>>;
 
+impl Values {
+    /// Reads `text` as a value: the `nested` message if there is one, or else plain text. The
+    /// letters of a nested message count towards this reading.
+    fn read_value(&mut self, text: &str, nested: Option<Reading<Message>>) -> Value {
+        let Some(nested) = nested else { return Value::Text(text.to_owned()) };
+        self.letters += nested.letters;
+        self.is_distinct |= nested.is_distinct;
+        Value::Message(nested.found)
+    }
+}
+
+/// The state of the search for one text.
 struct Search<'a> {
     templates: &'a [&'a Template],
+    /// The best reading of each substring that has been searched already.
     known: HashMap<&'a str, Option<Reading<Message>>>,
+    /// The number of values tried so far, which `STEPS_MAX` limits.
     steps: usize,
 }
 
 impl<'a> Search<'a> {
+    /// The reading of the whole `text` that accounts for the most letters.
     fn best(&mut self, text: &'a str) -> Option<Reading<Message>> {
         if let Some(known) = self.known.get(text) {
             return known.clone();
         }
-        let mut all = Vec::new();
+
+        let mut matches = Vec::new();
         for template in self.templates {
-            let rest = text.strip_prefix(&template.head);
-            let values = rest.and_then(|rest| self.values(template, 0, rest));
-            all.extend(values.map(|values| (template, values)));
+            if let Some(rest) = text.strip_prefix(&template.head)
+                && let Some(values) = self.values(template, 0, rest)
+            {
+                matches.push((template, values));
+            }
         }
-        // What begins as a message with a quote is not a name followed by another message.
-        if all.iter().any(|(template, _)| is_quoting(template)) {
-            all.retain(|(template, _)| is_quoting(template) || !begins_with_name(template));
+
+        // If the text can be a message with a quote, do not read it as a name followed by another
+        // message.
+        if matches.iter().any(|(template, _)| is_quoting(template)) {
+            matches.retain(|(template, _)| is_quoting(template) || !begins_with_name(template));
         }
-        let readings = all.into_iter().map(|(template, values)| Reading {
+
+        let readings = matches.into_iter().map(|(template, values)| Reading {
             letters: values.letters + template.letters,
             is_distinct: values.is_distinct || template.words >= WORDS_MIN,
             ends_in_quote: values.ends_in_quote,
@@ -118,6 +150,8 @@ impl<'a> Search<'a> {
                 values: values.found.into_iter().collect(),
             },
         });
+
+        // `max_by_key` returns the last maximum, so reversing lets the first wording win a tie.
         let best = readings.filter(|it| it.letters > 0).rev().max_by_key(|it| it.letters);
         self.known.insert(text, best.clone());
         best
@@ -128,55 +162,73 @@ impl<'a> Search<'a> {
         let Some((name, after)) = template.rest.get(index) else {
             return text.is_empty().then(Values::default);
         };
+
+        // The value ends where the literal text that follows it begins, which may be ambiguous.
         let is_last = index + 1 == template.rest.len();
         let ends = if is_last {
             vec![text.strip_suffix(after)?.len()]
         } else {
-            text.match_indices(after).map(|it| it.0).collect()
+            text.match_indices(after).map(|(end, _)| end).collect()
         };
+
         let mut best: Option<Values> = None;
         for end in ends {
             self.steps += 1;
-            let value = &text[..end];
-            let later = &text[end + after.len()..];
             if self.steps > STEPS_MAX {
                 break;
             }
+
+            let value = &text[..end];
+            let later = &text[end + after.len()..];
             if name.starts_with("count") && !is_number(value) {
                 continue;
             }
-            let Some(mut all) = self.values(template, index + 1, later) else { continue };
-            let may_quote = CONNECTION_ERRORS.contains(&template.code);
-            let nested = is_message(name).then(|| self.best(value)).flatten();
-            let nested =
-                nested.filter(|it| !may_quote || it.is_distinct && it.has_code(&DIAGNOSES));
-            let leads = index == 0 && template.head.is_empty() && template.words < WORDS_MIN;
-            if leads && !self.may_follow(template, value, nested.as_ref(), later) {
+            let Some(mut reading) = self.values(template, index + 1, later) else { continue };
+            let nested = self.nested(template, name, value);
+
+            let starts_fragment =
+                index == 0 && template.head.is_empty() && template.words < WORDS_MIN;
+            if starts_fragment && !self.may_follow(template, value, nested.as_ref(), later) {
                 continue;
             }
-            if leads && template.code == "joined" {
+            if starts_fragment && template.code == "joined" {
                 // Whether a quote ends before a list depends on the first item alone.
-                all.is_distinct = false;
+                reading.is_distinct = false;
             }
+
             if is_last && after.is_empty() {
                 let is_quote = is_message(name) || QUOTES.contains(name);
-                all.ends_in_quote = nested.as_ref().map_or(is_quote, |it| it.ends_in_quote);
+                reading.ends_in_quote = nested.as_ref().map_or(is_quote, |it| it.ends_in_quote);
             }
-            let value = nested.map_or_else(
-                || Value::Text(value.to_owned()),
-                |nested| {
-                    all.letters += nested.letters;
-                    all.is_distinct |= nested.is_distinct;
-                    Value::Message(nested.found)
-                },
-            );
-            let consistent = all.found.iter().all(|(other, it)| other != name || *it == value);
-            if consistent && best.as_ref().is_none_or(|it| all.letters > it.letters) {
-                all.found.push(((*name).to_owned(), value));
-                best = Some(all);
+            let value = reading.read_value(value, nested);
+
+            // A name that occurs twice in a wording must have the same value both times.
+            let consistent = reading.found.iter().all(|(other, it)| other != name || *it == value);
+            if consistent && best.as_ref().is_none_or(|best| reading.letters > best.letters) {
+                reading.found.push(((*name).to_owned(), value));
+                best = Some(reading);
             }
         }
         best
+    }
+
+    /// The message in the `value` called `name` of `template`; `None` if the value is plain text.
+    fn nested(
+        &mut self,
+        template: &Template,
+        name: &str,
+        value: &'a str,
+    ) -> Option<Reading<Message>> {
+        if !is_message(name) {
+            return None;
+        }
+
+        let nested = self.best(value)?;
+        let is_diagnosis = nested.is_distinct && nested.has_code(&DIAGNOSES);
+        if CONNECTION_ERRORS.contains(&template.code) && !is_diagnosis {
+            return None;
+        }
+        Some(nested)
     }
 
     /// Whether a fragment or punctuation may follow its first `value`, which was read as `first`.
@@ -193,11 +245,12 @@ impl<'a> Search<'a> {
                 template.code == "joined" && self.best(later).is_some_and(|it| it.is_distinct)
             }
             Some(_) => true,
-            // `labelled` has the same wording.
+            // The message `labelled` has the same wording, and matches this text instead.
             None if template.code == "explained" => false,
             None if template.letters == 0 => self.best(later).is_some_and(|it| it.stands_alone()),
-            // An address is quoted from, unlike the first word of "Connection refused: connect".
-            None if is_quoting(template) && !value.contains(is_of_address) => false,
+            // The source of a quote is an address. Other text before a colon, as in
+            // "Connection refused: connect", is part of the quote.
+            None if is_quoting(template) && !value.contains(suggests_address) => false,
             None => !value.contains(": "),
         }
     }
@@ -207,15 +260,20 @@ fn is_number(value: &str) -> bool {
     !value.contains(' ') && value.contains(|sign: char| sign.is_ascii_digit())
 }
 
-fn is_of_address(sign: char) -> bool {
+fn suggests_address(sign: char) -> bool {
     sign == '/' || sign.is_ascii_digit()
 }
 
+/// Whether `template` ends in a quote of another program, or is a connection error, which may.
 fn is_quoting(template: &Template) -> bool {
     CONNECTION_ERRORS.contains(&template.code)
-        || template.rest.last().is_some_and(|it| QUOTES.contains(&it.0) && it.1.is_empty())
+        || template
+            .rest
+            .last()
+            .is_some_and(|(name, after)| QUOTES.contains(name) && after.is_empty())
 }
 
+/// Whether `template` begins with a value that is plain text.
 fn begins_with_name(template: &Template) -> bool {
-    template.head.is_empty() && template.rest.first().is_some_and(|it| !is_message(it.0))
+    template.head.is_empty() && template.rest.first().is_some_and(|(name, _)| !is_message(name))
 }

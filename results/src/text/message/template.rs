@@ -18,8 +18,12 @@ pub(super) struct Template {
 }
 
 impl Template {
+    /// Appends literal `text` to the wording.
     fn then_text(mut self, text: &str) -> Self {
-        self.rest.last_mut().map_or(&mut self.head, |it| &mut it.1).push_str(text);
+        match self.rest.last_mut() {
+            Some((_, after)) => after.push_str(text),
+            None => self.head.push_str(text),
+        }
         self.letters += text.chars().filter(|it| it.is_alphabetic()).count();
         self.words += text.split(' ').filter(|word| word.contains(char::is_alphabetic)).count();
         self
@@ -27,8 +31,8 @@ impl Template {
 
     /// The wordings that continue this one with `pattern`.
     fn then_pattern(self, pattern: &Pattern<&'static str>) -> Vec<Self> {
-        pattern.elements.iter().fold(vec![self], |all, element| {
-            all.into_iter().flat_map(|it| it.then_element(element)).collect()
+        pattern.elements.iter().fold(vec![self], |wordings, element| {
+            wordings.into_iter().flat_map(|wording| wording.then_element(element)).collect()
         })
     }
 
