@@ -67,6 +67,7 @@ pub struct CellSummary<'a> {
     replaced: Vec<CheckedTrial>,
     latencies: LatencySet,
     per_trial: BTreeMap<String, Vec<Option<f64>>>,
+    /// The metrics in `per_trial` whose value is only a lower bound in some trial.
     per_trial_bounds: BTreeSet<String>,
 }
 
@@ -88,31 +89,39 @@ impl<'a> CellSummary<'a> {
     /// Adds the next trial.
     pub fn add(&mut self, mut trial: CheckedTrial) {
         let latencies = std::mem::take(&mut trial.latencies);
-        let alone = self.summary_of(std::slice::from_ref(&trial), &[], &latencies);
+        self.add_per_trial(&trial, &latencies);
+        self.latencies.merge(&latencies);
+        self.trials.push(trial);
+    }
+
+    /// Appends the metrics of `trial` to `per_trial`.
+    fn add_per_trial(&mut self, trial: &CheckedTrial, latencies: &LatencySet) {
+        // Most metrics are defined on a cell, so measure a cell that has only this trial.
+        let alone = self.summary_of(std::slice::from_ref(trial), &[], latencies);
         let serving = serving::of_trial(&trial.result);
         for figure in gated().filter(|it| !serving.iter().any(|(name, _)| *name == it.name)) {
-            self.per_trial
-                .entry(figure.name.to_owned())
-                .or_default()
-                .push(figure.metric.measure(&alone));
+            let value = figure.metric.measure(&alone);
+            self.per_trial.entry(figure.name.to_owned()).or_default().push(value);
             if alone.lower_bounds.iter().flatten().any(|name| name == figure.name) {
                 self.per_trial_bounds.insert(format!("{PER_TRIAL}{}", figure.name));
             }
         }
+
         let deadlocks = serving::deadlocks(self.head, &trial.result);
         let fenced_off = serving::fenced_off(self.head, &trial.result);
-        let own = deadlocks.into_iter().chain(serving::of_application(self.head, &trial.result));
-        for (name, value) in serving.into_iter().chain(own).chain(fenced_off) {
-            let value = value.filter(|_| self.head.applicable);
+        let application = serving::of_application(self.head, &trial.result);
+        for (name, value) in
+            serving.into_iter().chain(deadlocks).chain(application).chain(fenced_off)
+        {
+            let value = if self.head.applicable { value } else { None };
             self.per_trial.entry(name.to_owned()).or_default().push(value);
         }
-        for (name, value) in
-            self.head.request_names().flat_map(|name| serving::of_request(&name, &trial.result))
-        {
-            self.per_trial.entry(name).or_default().push(value);
+
+        for request in self.head.request_names() {
+            for (name, value) in serving::of_request(&request, &trial.result) {
+                self.per_trial.entry(name).or_default().push(value);
+            }
         }
-        self.latencies.merge(&latencies);
-        self.trials.push(trial);
     }
 
     /// Adds a trial that ended early with a violation, and that another trial replaces. Its
@@ -123,16 +132,19 @@ impl<'a> CellSummary<'a> {
 
     /// The result of the cell.
     pub fn finish(mut self) -> CellResult {
+        // If no replacement ran, the trials that ended early are all there is to report.
         if self.trials.is_empty() {
             for trial in std::mem::take(&mut self.replaced) {
                 self.add(trial);
             }
         }
+
         let mut cell = self.summary_of(&self.trials, &self.replaced, &self.latencies);
         if let Some(bounds) = &mut cell.lower_bounds {
             bounds.extend(self.per_trial_bounds);
         }
         cell.per_trial = self.per_trial;
+
         let all = self.trials.iter().chain(&self.replaced);
         let activities = all.map(|trial| trial.result.figures.activity.as_ref());
         let outcomes = activities.map(|it| it.map_or(&[][..], |it| &it.by_fault));
@@ -152,26 +164,33 @@ impl<'a> CellSummary<'a> {
         if !head.applicable || trials.is_empty() {
             return cell;
         }
+
         cell.trials = u32::try_from(trials.len()).unwrap_or(u32::MAX);
         cell.activity = activity(trials);
         cell_verdict::merge_findings(&mut cell, trials, replaced);
+
         let metrics: Vec<&TrialMetrics> =
             trials.iter().map(|trial| &trial.result.figures).collect();
-        measure(&mut cell, &metrics);
+        add_outcomes(&mut cell, &metrics);
+        add_costs(&mut cell, &metrics);
+        add_diagnostics(&mut cell, &metrics);
         let all = trials.iter().chain(replaced).map(|trial| &trial.result.figures);
         add_effects(&mut cell, &all.collect::<Vec<_>>());
+
         let complete = trials.iter().filter(|trial| trial.result.partial.is_none());
         let complete: Vec<&TrialMetrics> = complete.map(|trial| &trial.result.figures).collect();
         add_rates(&mut cell, &complete);
         add_latencies(&mut cell, latencies);
+
         cell.host_cpu_percent = metrics.iter().filter_map(|f| f.host_cpu_percent).max();
         cell.hosts = host_load::merge(metrics.iter().map(|f| &f.hosts));
         // The controller's cores do not limit remote agents.
-        let cores = cores.filter(|_| cell.hosts.is_empty());
+        let cores = if cell.hosts.is_empty() { cores } else { None };
         cell.saturated = Some(saturated(&metrics, cores));
+
         annotate(&mut cell, trials, cores);
-        cell.notes.extend(steadiness::remark(head, &complete));
-        cell.notes.extend(steadiness::drift(head, &complete));
+        cell.notes.extend(steadiness::within_trials(head, &complete));
+        cell.notes.extend(steadiness::across_trials(head, &complete));
         cell.notes.extend(replaced.iter().filter_map(|CheckedTrial { result, .. }| {
             Some(text!("note-trial-replaced", trial = result.trial, why = result.partial.as_ref()?))
         }));
@@ -179,7 +198,7 @@ impl<'a> CellSummary<'a> {
     }
 }
 
-/// The chart of the first trial.
+/// The activity chart of the cell, which is that of its first trial.
 fn activity(trials: &[CheckedTrial]) -> Option<Activity> {
     let mut all = trials.iter().map(|trial| trial.result.figures.activity.as_ref());
     let first = all.clone().next()??.clone();
@@ -187,14 +206,19 @@ fn activity(trials: &[CheckedTrial]) -> Option<Activity> {
     Some(Activity { open_findings: Vec::new(), counts: BTreeMap::new(), sequential, ..first })
 }
 
-fn measure(cell: &mut CellResult, metrics: &[&TrialMetrics]) {
+/// Merges how the operations ended, and how the lock passed between the clients.
+fn add_outcomes(cell: &mut CellResult, metrics: &[&TrialMetrics]) {
     let sum = |field: fn(&TrialMetrics) -> u64| saturating_sum(metrics.iter().map(|f| field(f)));
     let offered = sum(|f| f.offered);
     cell.outcomes = Some(PerOutcome::build(|outcome| {
         saturating_sum(metrics.iter().map(|f| *f.outcomes.get(outcome)))
     }));
-    cell.goodput =
-        total(metrics, |f| f.good).filter(|_| offered > 0).map(|good| good as f64 / offered as f64);
+    cell.goodput = match total(metrics, |f| f.good) {
+        Some(good) if offered > 0 => Some(good as f64 / offered as f64),
+        _ => None,
+    };
+    cell.series = metrics.iter().map(|f| f.series.clone()).collect();
+
     cell.hand_overs = Some(HandOvers {
         to_waiter: sum(|f| f.hand_overs.to_waiter),
         barged: sum(|f| f.hand_overs.barged),
@@ -210,25 +234,37 @@ fn measure(cell: &mut CellResult, metrics: &[&TrialMetrics]) {
             .max()
             .map(|wait| wait as f64 / 1e3),
     });
-    cell.cost = Some(cost(metrics));
     let woken = WakeUps::sum(metrics.iter().map(|f| f.wake_ups));
     cell.wake_ups = woken.filter(|woken| *woken != WakeUps::default());
+}
+
+/// Computes what the acquisitions, and the waits for them, cost the servers and the clients.
+fn add_costs(cell: &mut CellResult, metrics: &[&TrialMetrics]) {
+    let has_database = cell.head.has_database();
+    cell.cost = Some(cost(metrics));
+    cell.round_trips_per_grant = round_trips(metrics, has_database);
+
+    // The command count of a database includes the accesses to the protected resource.
+    let commands = if has_database { None } else { total(metrics, |f| f.commands) };
+    let waiting = total(metrics, |f| f.waiting_ns).filter(|ns| *ns > 0);
+    cell.commands_per_waiting_second =
+        commands.zip(waiting).map(|(commands, ns)| commands as f64 * 1e9 / ns as f64);
+}
+
+/// Merges what the clients and the servers reported about their state and their errors.
+fn add_diagnostics(cell: &mut CellResult, metrics: &[&TrialMetrics]) {
     cell.session_timeout = metrics.iter().filter_map(|f| f.session_timeout).max();
     let failed = metrics.iter().filter_map(|f| f.neighbour_failed).reduce(u64::saturating_add);
     cell.neighbour_us =
         failed.map(|failed| NeighbourLatency { failed, ..NeighbourLatency::default() });
+
+    // Keep the worst state of the driver: a failure, or else an incomplete warm-up.
     cell.driver = metrics
         .iter()
         .filter_map(|f| f.driver.clone())
         .max_by_key(|it| (it.failure.is_some(), it.warm == Some(false)));
     cell.leased = metrics.iter().find_map(|f| f.leased);
-    let waiting = total(metrics, |f| f.waiting_ns).filter(|ns| *ns > 0);
-    cell.commands_per_waiting_second = total(metrics, |f| f.commands)
-        .filter(|_| !cell.head.has_database())
-        .zip(waiting)
-        .map(|(commands, ns)| commands as f64 * 1e9 / ns as f64);
-    cell.round_trips_per_grant = round_trips(metrics, cell.head.has_database());
-    cell.series = metrics.iter().map(|f| f.series.clone()).collect();
+
     for trial in metrics {
         add_counts(&mut cell.errors, &trial.errors);
         cell.request_errors.merge(&trial.request_errors);
@@ -258,12 +294,14 @@ fn add_rates(cell: &mut CellResult, complete: &[&TrialMetrics]) {
     cell.time_split = time_split(complete);
     cell.ceiling = ceiling(complete);
     cell.availability = Availability::sum(complete.iter().filter_map(|f| f.availability));
+
     if let Some(sale) = &mut cell.sale {
         let complete = Sale::sum(complete.iter().filter_map(|f| f.sale.as_ref()));
         sale.orders_per_second = complete.and_then(|sale| sale.orders_per_second);
     }
 }
 
+/// Fills in the percentiles of each latency, and lists those that are only lower bounds.
 fn add_latencies(cell: &mut CellResult, latencies: &LatencySet) {
     let mut bounds = Vec::new();
     let mut rank = |kind| ranked(latencies, kind, &mut bounds);
@@ -272,15 +310,18 @@ fn add_latencies(cell: &mut CellResult, latencies: &LatencySet) {
         let any = Outcome::ALL.into_iter().any(|outcome| points(outcome).is_some());
         any.then(|| PerOutcome { granted: rank(kind), ..PerOutcome::build(points) })
     };
+
     cell.response_us = by_outcome(LatencyKind::Response);
     cell.wait_us = by_outcome(LatencyKind::Wait);
     cell.hold_us = by_outcome(LatencyKind::Hold);
     cell.release_us = by_outcome(LatencyKind::Release);
+
     cell.pacer_lag_us = latencies.percentiles(Tag::whole(LatencyKind::PacerLag));
     cell.queue_us = rank(LatencyKind::Queue);
     cell.recovery_us = latencies.percentiles(Tag::whole(LatencyKind::Recovery));
     cell.loss_notice_us = latencies.percentiles(Tag::whole(LatencyKind::LossNotice));
     cell.hand_over_us = latencies.percentiles(Tag::whole(LatencyKind::HandOver));
+
     if let Some(neighbour) = &mut cell.neighbour_us {
         neighbour.loaded = latencies.percentiles(Tag::whole(LatencyKind::Neighbour));
         neighbour.quiet = latencies.percentiles(Tag::whole(LatencyKind::NeighbourQuiet));
@@ -295,6 +336,7 @@ fn add_latencies(cell: &mut CellResult, latencies: &LatencySet) {
     if let Some(reentry) = &mut cell.business.reentry {
         reentry.wait_us = latencies.percentiles(Tag::whole(LatencyKind::Again));
     }
+
     cell.lower_bounds = Some(bounds);
 }
 
@@ -310,8 +352,9 @@ fn time_split(metrics: &[&TrialMetrics]) -> Option<TimeSplit> {
 }
 
 fn ceiling(metrics: &[&TrialMetrics]) -> Option<SerialCeiling> {
-    let per_second = mean(metrics.iter().filter_map(|f| Some(f.ceiling?.0)))?;
-    let achieved = mean(metrics.iter().filter_map(|f| Some(f.ceiling?.1)))?;
+    let ceilings = || metrics.iter().filter_map(|f| f.ceiling);
+    let per_second = mean(ceilings().map(|(limit, _)| limit))?;
+    let achieved = mean(ceilings().map(|(_, achieved)| achieved))?;
     Some(SerialCeiling { per_second, achieved, efficiency: achieved / per_second })
 }
 
@@ -325,6 +368,7 @@ fn saturated(metrics: &[&TrialMetrics], cores: Option<f64>) -> Saturation {
     }
 }
 
+/// Adds a note for each problem of a trial, and one about the session timeout.
 fn annotate(cell: &mut CellResult, trials: &[CheckedTrial], cores: Option<f64>) {
     for CheckedTrial { result, .. } in trials {
         let metrics = &result.figures;
@@ -335,10 +379,12 @@ fn annotate(cell: &mut CellResult, trials: &[CheckedTrial], cores: Option<f64>) 
         if let Some(imbalance) = &result.imbalance {
             cell.notes.push(text!("note-internal-error", trial, why = imbalance));
         }
+
         let machine = saturation::machine(metrics.agent_cpu_us, metrics.window_ns, cores);
         for reason in metrics.generator_saturated.iter().chain(&machine) {
             cell.notes.push(text!("note-generator-saturated", trial, why = reason));
         }
+
         if metrics.scripts_reloaded > 0 {
             cell.notes.push(text!(
                 "note-scripts-reloaded",
@@ -351,6 +397,7 @@ fn annotate(cell: &mut CellResult, trials: &[CheckedTrial], cores: Option<f64>) 
             cell.notes.push(text!("note-channels-left", trial, count, channel));
         }
     }
+
     cell.notes.extend(cell.session_timeout.and_then(session_timeout_note));
 }
 
@@ -361,6 +408,7 @@ fn session_timeout_note(timeout: SessionTimeout) -> Option<String> {
     (granted_us != asked_us).then(|| text!("note-session-timeout", granted, asked))
 }
 
+/// The slowest commands of each server, over all trials.
 fn slowlog(metrics: &[&TrialMetrics]) -> BTreeMap<String, Vec<SlowCommand>> {
     let mut slow: BTreeMap<String, Vec<SlowCommand>> = BTreeMap::new();
     for (server, commands) in metrics.iter().flat_map(|f| &f.slowlog) {
@@ -373,7 +421,7 @@ fn slowlog(metrics: &[&TrialMetrics]) -> BTreeMap<String, Vec<SlowCommand>> {
     slow
 }
 
-/// The sum over all trials; `None` if any trial lacks the value.
+/// The arithmetic mean; `None` if there are no values.
 fn mean(values: impl Iterator<Item = f64>) -> Option<f64> {
     let values: Vec<f64> = values.collect();
     (!values.is_empty()).then(|| values.iter().sum::<f64>() / values.len() as f64)

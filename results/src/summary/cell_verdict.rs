@@ -24,63 +24,95 @@ pub(super) const FENCE: &str = "fence";
 const RULE_OF_THREE: f64 = 3.0;
 
 /// Fills in the findings of `cell` for each kind, and derives its verdict from the counted kinds.
-/// Only the violations of the `replaced` trials count, because other trials decide what they left
-/// open.
+/// The `replaced` trials ended early and were repeated, so they contribute only their violations.
 pub(crate) fn merge_findings(
     cell: &mut CellResult,
     trials: &[CheckedTrial],
     replaced: &[CheckedTrial],
 ) {
-    let all = || replaced.iter().chain(trials);
-    let checked = all().flat_map(|trial| findings_of(&trial.result)).map(|(kind, _)| kind);
+    let all_trials = || replaced.iter().chain(trials);
+
+    // An open kind is one that `ViolationKind` lacks. It counts in every cell that checked it.
+    let checked = all_trials().flat_map(|trial| findings_of(&trial.result)).map(|(kind, _)| kind);
     let open = checked.filter(|kind| matches!(kind, Kind::Open(_))).unique_by(|kind| kind.name());
     let open = open.collect_vec();
     for kind in Kind::released().chain(open.iter().copied()) {
         let summary = summary(kind, trials, replaced);
-        cell.set_finding(kind, summary.map(|found| with_examples(found, kind, all())));
+        cell.set_finding(kind, summary.map(|found| with_examples(found, kind, all_trials())));
     }
+
     let counted = cell.counted.iter().map(|kind| Kind::from(*kind)).chain(open).collect_vec();
-    let unproved = counted.iter().filter(|kind| violations(**kind, replaced).next().is_none());
-    let never = unproved.filter_map(|kind| Some((*kind, untried(*kind, trials)?))).collect_vec();
-    let is_tried = |kind: Kind<'_>| never.iter().all(|(untried, _)| *untried != kind);
-    let counted = counted.into_iter().filter(|kind| is_tried(*kind)).collect_vec();
-    cell.counted.retain(|kind| is_tried((*kind).into()));
-    let never = wording::by_reason(never.into_iter());
-    cell.notes.extend(never.map(|(kinds, why)| {
-        if kinds.contains(',') {
-            text!("note-kinds-not-exercised", kinds, why)
-        } else {
-            text!("note-kind-not-exercised", kind = kinds, why)
-        }
-    }));
-    let of_trial = |trial: &CheckedTrial| verdict(&counted, trial);
-    let proved = replaced.iter().map(of_trial).filter(|verdict| *verdict == Verdict::Violated);
-    let verdicts: Vec<Verdict> = trials.iter().map(of_trial).chain(proved).collect();
-    cell.verdict = verdicts.iter().copied().max();
-    let mut undecided = trials.iter().zip(&verdicts).filter(|(_, it)| **it != Verdict::Valid);
-    cell.uncontended = cell.verdict == Some(Verdict::Unknown)
-        && undecided.all(|(trial, _)| trial.result.figures.uncontended);
-    cell.broken_trials = violated_trials(verdicts.into_iter());
+    let counted = drop_unexercised(cell, counted, trials, replaced);
+    set_verdict(cell, &counted, trials, replaced);
+
     let damage = cell.findings().filter(|(kind, _)| kind.is_damage());
     let damage = damage.map(|(_, found)| found.count).collect_vec();
+    cell.damage = (!damage.is_empty()).then(|| sum(damage.into_iter()));
+
     let accepted = cell.finding(ViolationKind::StaleWriteAccepted).map(|finding| finding.count);
-    let rejected = || sum(all().map(|trial| trial.result.figures.turned_away));
+    let rejected = || sum(all_trials().map(|trial| trial.result.figures.turned_away));
     cell.stale_writes = accepted.map(|accepted| StaleWrites {
         accepted,
         rejected: (cell.head.guard == FENCE).then(rejected),
     });
-    cell.damage = (!damage.is_empty()).then(|| sum(damage.into_iter()));
+}
+
+/// Stops counting the kinds that no trial exercised, and says so in the notes of `cell`. Returns
+/// the rest of `counted`.
+fn drop_unexercised<'k>(
+    cell: &mut CellResult,
+    mut counted: Vec<Kind<'k>>,
+    trials: &[CheckedTrial],
+    replaced: &[CheckedTrial],
+) -> Vec<Kind<'k>> {
+    // A violation in a replaced trial shows that its kind was exercised.
+    let unproved = counted.iter().filter(|kind| violations(**kind, replaced).next().is_none());
+    let unexercised =
+        unproved.filter_map(|kind| Some((*kind, untried(*kind, trials)?))).collect_vec();
+
+    let is_exercised = |kind: Kind<'_>| unexercised.iter().all(|(other, _)| *other != kind);
+    counted.retain(|kind| is_exercised(*kind));
+    cell.counted.retain(|kind| is_exercised((*kind).into()));
+
+    for (kinds, why) in wording::by_reason(unexercised.into_iter()) {
+        cell.notes.push(if kinds.contains(',') {
+            text!("note-kinds-not-exercised", kinds, why)
+        } else {
+            text!("note-kind-not-exercised", kind = kinds, why)
+        });
+    }
+    counted
+}
+
+/// Gives `cell` the worst verdict of its trials, and the rate of violated trials.
+fn set_verdict(
+    cell: &mut CellResult,
+    counted: &[Kind<'_>],
+    trials: &[CheckedTrial],
+    replaced: &[CheckedTrial],
+) {
+    let of_trial = |trial: &CheckedTrial| verdict(counted, trial);
+    let proved = replaced.iter().map(of_trial).filter(|verdict| *verdict == Verdict::Violated);
+    let verdicts: Vec<Verdict> = trials.iter().map(of_trial).chain(proved).collect();
+    cell.verdict = verdicts.iter().copied().max();
+
+    // A cell is uncontended if lack of contention is the only reason for its unknown verdict.
+    let mut undecided = trials.iter().zip(&verdicts).filter(|(_, it)| **it != Verdict::Valid);
+    cell.uncontended = cell.verdict == Some(Verdict::Unknown)
+        && undecided.all(|(trial, _)| trial.result.figures.uncontended);
+
+    cell.broken_trials = violated_trials(verdicts.into_iter());
 }
 
 /// The worst verdict among the `counted` kinds. A kind that was not checked makes it `unknown`; a
 /// kind that the trial never exercised is ignored.
 fn verdict(counted: &[Kind<'_>], trial: &CheckedTrial) -> Verdict {
-    let of = |kind: &Kind<'_>| match finding(*kind, trial) {
+    let of_kind = |kind: &Kind<'_>| match finding(*kind, trial) {
         Some(finding) if finding.untried => None,
         Some(finding) => Some(finding.verdict),
         None => Some(Verdict::Unknown),
     };
-    counted.iter().filter_map(of).max().unwrap_or(Verdict::Unknown)
+    counted.iter().filter_map(of_kind).max().unwrap_or(Verdict::Unknown)
 }
 
 /// How many of the conclusive trials were violated; `None` if no trial was conclusive.
@@ -117,33 +149,29 @@ fn summary(
     let missing = trials.len() - checked().count();
     let found: Vec<&Finding> =
         checked().filter(|finding| !finding.untried).chain(violations(kind, replaced)).collect();
-    let all = |field: fn(&Finding) -> u64| sum(found.iter().map(|f| field(f)));
+
     let mut verdict = found.iter().map(|finding| finding.verdict).max()?;
-    let undecided = found.iter().filter(|finding| finding.verdict == Verdict::Unknown);
-    let mut reason = undecided.clone().find_map(|finding| finding.reason.clone());
-    let how_many = undecided.clone().count();
-    if how_many < found.len() {
-        reason = reason.map(|why| {
-            text!("verdict-in-some-trials", count = how_many, count_all = found.len(), why)
-        });
-    }
+    let mut reason = why_unknown(&found);
     if missing > 0 {
         verdict = verdict.max(Verdict::Unknown);
         reason = reason.or_else(|| Some(text!("verdict-trials-unchecked")));
     }
-    let count = all(|f| f.count);
-    let exposures = all(|f| f.exposures);
+
+    let total = |field: fn(&Finding) -> u64| sum(found.iter().map(|f| field(f)));
+    let count = total(|f| f.count);
+    let exposures = total(|f| f.exposures);
     let trials_broken = violated_trials(found.iter().map(|finding| finding.verdict));
-    let whole = trials.iter().all(|trial| trial.result.partial.is_none());
+    let all_complete = trials.iter().all(|trial| trial.result.partial.is_none());
     let all_decided = trials_broken.is_some_and(|rate| rate.of as usize == found.len() + missing);
     let bounded = verdict == Verdict::Valid && count == 0 && exposures > 0;
+
     Some(FindingSummary {
         count,
-        within_lease: all(|f| f.within_lease),
-        past_lease: all(|f| f.past_lease),
+        within_lease: total(|f| f.within_lease),
+        past_lease: total(|f| f.past_lease),
         exposures,
         trials: trials_broken,
-        incomplete: !(whole && all_decided),
+        incomplete: !(all_complete && all_decided),
         upper_bound: bounded.then(|| (RULE_OF_THREE / exposures as f64).min(1.0)),
         verdict,
         reason: if verdict == Verdict::Unknown { reason } else { None },
@@ -159,6 +187,20 @@ fn summary(
     })
 }
 
+/// The first reason that one of `findings` gives for an unknown verdict. It says how many trials
+/// were unknown, unless all were.
+fn why_unknown(findings: &[&Finding]) -> Option<String> {
+    let unknown = || findings.iter().filter(|finding| finding.verdict == Verdict::Unknown);
+    let why = unknown().find_map(|finding| finding.reason.clone())?;
+
+    let count = unknown().count();
+    if count < findings.len() {
+        Some(text!("verdict-in-some-trials", count, count_all = findings.len(), why))
+    } else {
+        Some(why)
+    }
+}
+
 /// Adds the descriptions and locations of the first few violations of `kind`.
 fn with_examples<'t>(
     found: FindingSummary,
@@ -167,8 +209,8 @@ fn with_examples<'t>(
 ) -> FindingSummary {
     let located = trials.flat_map(|trial| {
         let place = |violation| Place { trial: trial.result.trial, violation };
-        let own = violations_of(&trial.result).filter(|found| found.kind == kind);
-        own.map(move |found| (place(found.number), found.violation))
+        let of_kind = violations_of(&trial.result).filter(|found| found.kind == kind);
+        of_kind.map(move |found| (place(found.number), found.violation))
     });
     let shown: Vec<(Place, &Violation)> = located.take(EXAMPLES_MAX).collect();
     FindingSummary {

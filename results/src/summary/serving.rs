@@ -17,9 +17,11 @@ use crate::run::extension::serving::{
 pub(super) fn of_trial(result: &TrialResult) -> [(&'static str, Option<f64>); 8] {
     let figures = &result.figures;
     let offered = figures.offered as f64;
-    let complete = figures.service.filter(|_| result.partial.is_none());
-    let with_slo = figures.service.filter(|_| figures.good.is_some() && figures.offered > 0);
+    let complete = if result.partial.is_none() { figures.service } else { None };
+    let has_slo = figures.good.is_some() && figures.offered > 0;
+    let with_slo = if has_slo { figures.service } else { None };
     let releases = figures.service.and_then(|service| service.releases);
+
     [
         (SERVED, complete.and(figures.served_per_second())),
         (SLO_ATTAINMENT, with_slo.map(|it| it.in_time as f64 / offered)),
@@ -37,6 +39,7 @@ pub(super) fn deadlocks(head: &CellHead, result: &TrialResult) -> Vec<(&'static 
     if !head.can_deadlock() {
         return Vec::new();
     }
+
     let found = result.figures.service.and_then(|it| it.deadlocks);
     let counts = |it: Deadlocks| [it.detected, it.timed_out, it.expired, it.other];
     let counts =
@@ -45,8 +48,9 @@ pub(super) fn deadlocks(head: &CellHead, result: &TrialResult) -> Vec<(&'static 
     counts.chain([median, (DEADLOCKED_SHARE, found.map(|it| it.share))]).collect()
 }
 
-/// The entry of one trial for rejected tokens. A SQL store needs it, because it does not order
-/// accesses, and its cell therefore has no `stale_writes`.
+/// The entry of one trial for the accesses that fencing rejected. Only a cell with a SQL store
+/// needs it: that store does not order accesses, so the cell has no `stale_writes` to carry the
+/// count.
 pub(super) fn fenced_off(
     head: &CellHead,
     result: &TrialResult,
@@ -60,10 +64,13 @@ pub(super) fn of_application(
     head: &CellHead,
     result: &TrialResult,
 ) -> Vec<(&'static str, Option<f64>)> {
+    if !head.is_application() {
+        return Vec::new();
+    }
+
     let count = |name| Some(*result.figures.activity.as_ref()?.counts.get(name)? as f64);
-    let names =
-        [UNORDERED, REJECTED_ORDERS, EXPIRIES, PEAK_STATEMENTS, UPDATES, STALE_US].into_iter();
-    names.filter(|_| head.is_application()).map(|name| (name, count(name))).collect()
+    let names = [UNORDERED, REJECTED_ORDERS, EXPIRIES, PEAK_STATEMENTS, UPDATES, STALE_US];
+    names.into_iter().map(|name| (name, count(name))).collect()
 }
 
 /// The entries of one trial for the request with this `name`.
@@ -72,8 +79,10 @@ pub(super) fn of_request(
     result: &TrialResult,
 ) -> impl Iterator<Item = (String, Option<f64>)> + use<> {
     let figures = &result.figures;
+
+    // A rate needs the whole measurement window.
+    let activity = if result.partial.is_none() { figures.activity.as_ref() } else { None };
     let rates = REQUEST_RATES.map(|(metric, outcome)| {
-        let activity = figures.activity.as_ref().filter(|_| result.partial.is_none());
         let count =
             activity.and_then(|activity| activity.counts.get(&request_key(name, outcome.name())));
         (
@@ -81,9 +90,11 @@ pub(super) fn of_request(
             count.map(|count| *count as f64 * 1e9 / figures.window_ns.max(1) as f64),
         )
     });
+
     let response = figures.latencies.get(&request_key(name, "response"));
     let latencies = REQUEST_LATENCIES.map(|(metric, percentile)| {
         (request_key(name, metric), response.and_then(|all| all.at(percentile)))
     });
+
     rates.into_iter().chain(latencies)
 }

@@ -19,10 +19,11 @@ const ERRORS_MIN: f64 = 4.0;
 
 /// A note if the acquisition rate differs between the first and the last third of the windows.
 /// `None` with a fault, under a varying load, or if the windows are too short.
-pub(crate) fn remark(head: &CellHead, trials: &[&TrialMetrics]) -> Option<String> {
+pub(crate) fn within_trials(head: &CellHead, trials: &[&TrialMetrics]) -> Option<String> {
     if head.fault != "none" || !STEADY_LOADS.contains(&head.load.as_str()) {
         return None;
     }
+
     let mut first = Vec::new();
     let mut last = Vec::new();
     for trial in trials {
@@ -36,8 +37,9 @@ pub(crate) fn remark(head: &CellHead, trials: &[&TrialMetrics]) -> Option<String
     if first.len() < SECONDS_MIN {
         return None;
     }
-    let (early, early_error) = mean(&first);
-    let (late, late_error) = mean(&last);
+
+    let (early, early_error) = mean_and_error(&first);
+    let (late, late_error) = mean_and_error(&last);
     let apart = (early - late).abs();
     let noise = ERRORS_MIN * early_error.hypot(late_error);
     (apart > noise && apart > CHANGE_MIN * early.max(late)).then(|| {
@@ -57,19 +59,22 @@ const ACQUISITIONS_MIN: u64 = 100;
 
 /// A remark if the served rate moved in one direction across the trials: the rates of the first and
 /// the last third of the trials do not overlap, and their medians are far apart.
-pub(crate) fn drift(head: &CellHead, trials: &[&TrialMetrics]) -> Option<String> {
+pub(crate) fn across_trials(head: &CellHead, trials: &[&TrialMetrics]) -> Option<String> {
     if head.fault != "none" || trials.iter().all(|trial| trial.grants < ACQUISITIONS_MIN) {
         return None;
     }
+
     let rates: Vec<f64> =
         trials.iter().map(|trial| trial.served_per_second().unwrap_or(trial.throughput)).collect();
     let (first, rest) = rates.split_at(rates.len() / 3);
     let (middle, last) = rest.split_at(rest.len() - first.len());
     let early = median(first.to_vec())?;
     let late = median(last.to_vec())?;
-    let ahead = |one: f64, other: f64| (other - one) * (late - early) > 0.0;
-    let apart = first.iter().all(|one| last.iter().all(|other| ahead(*one, *other)));
-    let trend = apart && ahead(early, median(middle.to_vec())?);
+
+    let follows_trend = |one: f64, other: f64| (other - one) * (late - early) > 0.0;
+    let apart = first.iter().all(|one| last.iter().all(|other| follows_trend(*one, *other)));
+    let trend = apart && follows_trend(early, median(middle.to_vec())?);
+
     let threshold = if first.len() == 1 { DRIFT_MIN_SINGLE } else { DRIFT_MIN };
     (trend && (early - late).abs() > threshold * early.max(late)).then(|| {
         text!("note-drifted", early = wording::number(early), late = wording::number(late))
@@ -77,7 +82,7 @@ pub(crate) fn drift(head: &CellHead, trials: &[&TrialMetrics]) -> Option<String>
 }
 
 /// The mean of some values, and its standard error.
-fn mean(values: &[f64]) -> (f64, f64) {
+fn mean_and_error(values: &[f64]) -> (f64, f64) {
     let count = values.len() as f64;
     let mean = values.iter().sum::<f64>() / count;
     let squares: f64 = values.iter().map(|value| (value - mean).powi(2)).sum();
@@ -96,7 +101,7 @@ mod tests {
     }
 
     fn note(load: &str, trials: &[TrialMetrics]) -> Option<String> {
-        remark(&head("redis-lua", load, "none"), &trials.iter().collect::<Vec<_>>())
+        within_trials(&head("redis-lua", load, "none"), &trials.iter().collect::<Vec<_>>())
     }
 
     #[test]
@@ -112,7 +117,7 @@ mod tests {
         assert_eq!(note("closed", &trials[..1]), None, "three seconds a side are too few");
         let mut paused = head("redis-lua", "closed", "none");
         paused.fault = "pause-client".to_owned();
-        assert_eq!(remark(&paused, &trials.iter().collect::<Vec<_>>()), None);
+        assert_eq!(within_trials(&paused, &trials.iter().collect::<Vec<_>>()), None);
     }
 
     #[test]
@@ -140,7 +145,7 @@ mod tests {
                 .iter()
                 .map(|rate| TrialMetrics { grants: 1_000, throughput: *rate, ..trial(&[]) })
                 .collect();
-            drift(&head("redis-lua", "closed", "none"), &trials.iter().collect::<Vec<_>>())
+            across_trials(&head("redis-lua", "closed", "none"), &trials.iter().collect::<Vec<_>>())
         };
         assert!(drifts(&[459.0, 664.0, 745.0]).unwrap().contains("from 459/s"));
         assert!(drifts(&[900.0, 880.0, 700.0, 710.0, 500.0, 520.0]).is_some());

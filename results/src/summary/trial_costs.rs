@@ -11,6 +11,7 @@ use crate::history::wake_ups::WakeUps;
 const RESOURCE_STORE: &str = "witness";
 
 impl TrialMetrics {
+    /// Fills in the counters of the lock servers, the driver and the agents from `facts`.
     pub(crate) fn add_costs(&mut self, facts: &TrialFacts) {
         let of_lock = || facts.servers.iter().filter(|(name, _)| *name != RESOURCE_STORE);
         // The sum is unknown if any server did not report the counter.
@@ -20,20 +21,23 @@ impl TrialMetrics {
         };
         self.commands = sum(|server| server.commands);
         self.server_requests = sum(|server| server.requests);
-        self.driver.clone_from(&facts.driver);
-        self.driver_cpu_us = facts.driver_cpu_us;
         self.bytes = sum(|server| server.bytes);
         self.server_cpu_us = sum(|server| server.cpu_us);
         self.syncs = sum(|server| server.syncs);
         self.sync_us = sum(|server| server.sync_us);
         self.watches = sum(|server| server.watches);
-        let agents = facts.agents.iter().map(|agent| agent.cpu_us);
-        self.agent_cpu_us = agents.reduce(|sum, cpu| Some(sum?.saturating_add(cpu?))).flatten();
+
         for (name, server) in &facts.servers {
             if let Some(slow) = server.slowlog.as_ref().filter(|slow| !slow.is_empty()) {
                 self.slowlog.insert(name.clone(), slow.clone());
             }
         }
+
+        self.driver.clone_from(&facts.driver);
+        self.driver_cpu_us = facts.driver_cpu_us;
+
+        let agents = facts.agents.iter().map(|agent| agent.cpu_us);
+        self.agent_cpu_us = agents.reduce(|sum, cpu| Some(sum?.saturating_add(cpu?))).flatten();
         self.wake_ups = WakeUps::sum(facts.agents.iter().map(|agent| agent.wake_ups));
         self.session_timeout = facts.agents.iter().filter_map(|agent| agent.session_timeout).max();
         for agent in &facts.agents {
