@@ -12,6 +12,7 @@ use crate::workload::segments::Segments;
 /// The most keys that a workload can have.
 const KEYS_MAX: f64 = 1e6;
 
+/// What a workload does under its lock, and whether that lock can be split.
 pub(super) struct Demand {
     /// The option that sets the work under the lock.
     pub(super) work_option: &'static str,
@@ -34,7 +35,10 @@ struct Stock {
 impl Demand {
     pub(super) fn of(head: &CellHead) -> Self {
         let options = &head.options["workload"];
-        let work = |name| Some((name, duration::read(options[name].as_str()?)?.0 / 1e3));
+        let work = |name| {
+            let (nanos, _) = duration::read(options[name].as_str()?)?;
+            Some((name, nanos / 1e3))
+        };
         let (work_option, work_us) =
             ["work", "hold", "rebuild"].into_iter().find_map(work).unwrap_or(("work", 0.0));
         Self {
@@ -50,11 +54,14 @@ impl Demand {
     /// split. `skew` is the Zipf exponent of the items' popularity.
     pub(super) fn split(&self, skew: f64, factor: f64) -> Option<Vec<u32>> {
         let Stock { items, units, segments } = self.stock.as_ref()?;
-        let now = |item| f64::from(segments.as_ref().map_or(1, |it| it.of(item)));
+        let current = |item| f64::from(segments.as_ref().map_or(1, |it| it.of(item)));
         let weight = |item: u32| f64::from(item + 1).powf(-skew);
-        let hottest = (0..*items).map(|item| weight(item) / now(item)).reduce(f64::max)?;
-        let needed = |item| (weight(item) * factor / hottest - 1e-9).max(now(item));
+        let hottest = (0..*items).map(|item| weight(item) / current(item)).reduce(f64::max)?;
+
+        // Subtracting 1e-9 keeps a rounding error from adding a segment.
+        let needed = |item| (weight(item) * factor / hottest - 1e-9).max(current(item));
         let counts: Vec<u32> = (0..*items).map(|item| ceil_count(needed(item))).collect();
+
         let keys: f64 = counts.iter().copied().map(f64::from).sum();
         (keys <= KEYS_MAX && counts.iter().all(|count| count <= units)).then_some(counts)
     }

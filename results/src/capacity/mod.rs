@@ -2,6 +2,14 @@
 //!
 //! A probe is one trial of the search, at one arrival rate. The next probe and the final result are
 //! pure functions of the saved probes.
+//!
+//! The runner calls `next_trial` until the search of a cell is finished, and `attach` to put the
+//! results into the run. Both load the saved trials as `Probe`s, each with the resource that
+//! limited it (`bottleneck`), and replay the search over them. `Replay` brackets, estimates and
+//! confirms the rate. If there is a target rate, `sizing` then predicts and verifies the
+//! configuration that it needs. A step that lacks a probe returns the load of that probe as `Err`,
+//! which becomes the next trial. `usl` fits a scalability model to cells that differ only in their
+//! number of workers.
 
 mod bottleneck;
 mod demand;

@@ -15,6 +15,7 @@ pub(super) struct Pool {
     offered: u64,
     /// Operations that were not served within the SLO.
     missed: u64,
+    /// The number of probes whose backlog grew.
     backlogs: u64,
     violated: bool,
 }
@@ -38,10 +39,13 @@ impl Pool {
         if self.probes < PROBES_MIN {
             return None;
         }
+
         // A single probe can mistake a burst of arrivals for a growing backlog.
         if self.meets_slo(percentile) && 2 * self.backlogs < self.probes {
             return Some(true);
         }
+
+        // Give up once even `PROBES_MAX` probes could not make up for the misses so far.
         let allowed_at_most = self.allowed(percentile).saturating_mul(PROBES_MAX) / self.probes;
         let hopeless = 2 * self.backlogs > self.probes || self.missed > allowed_at_most;
         (hopeless || self.probes >= PROBES_MAX).then_some(false)
@@ -51,11 +55,13 @@ impl Pool {
         self.missed < self.offered && self.missed <= self.allowed(percentile)
     }
 
+    /// How many of the offered operations may miss the SLO.
     const fn allowed(self, percentile: Percentile) -> u64 {
         self.offered / percentile.samples_needed()
     }
 }
 
+/// The number of operations of `probe` that were not served within the SLO.
 #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "it is a count")]
 fn missed(probe: &ProbeResult) -> u64 {
     probe.offered.saturating_sub((probe.attainment * probe.offered as f64).round() as u64)

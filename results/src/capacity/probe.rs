@@ -3,9 +3,10 @@
 
 use std::path::Path;
 
-use crate::capacity::bottleneck::{bottleneck, key_busy, median_us};
+use crate::capacity::bottleneck::{Limit, bottleneck, key_busy, median_us};
 use crate::capacity::settings::{Settings, Shape};
 use crate::check::checked_trial::{self, CheckError, RESULT_FILE, TRIAL_FILE};
+use crate::check::trial_result::TrialMetrics;
 use crate::check::trial_result::findings::counted_findings;
 use crate::history::trial::TrialFacts;
 use crate::http::hold::TracedHold;
@@ -32,10 +33,11 @@ impl From<ProbeSpec> for NextProbe {
     }
 }
 
+/// A saved probe, with the measurements that explain its result.
 pub(super) struct Probe {
     pub(super) result: ProbeResult,
-    /// The bottleneck, and its utilisation.
-    pub(super) limit: (Bottleneck, Option<f64>),
+    pub(super) limit: Limit,
+    /// The mean number of workers that had an operation in progress.
     pub(super) busy_workers: f64,
     pub(super) longest_hold_us: f64,
     /// The median hold time.
@@ -46,6 +48,7 @@ pub(super) struct Probe {
     pub(super) refused: f64,
     /// The utilisation of the busiest key.
     pub(super) key_busy: Option<f64>,
+    /// What an application does under its lock, as traced without load.
     pub(super) traced: Option<TracedHold>,
 }
 
@@ -53,6 +56,34 @@ impl Probe {
     /// The mean time for which an operation kept its worker, in seconds.
     pub(super) fn service_time(&self) -> f64 {
         self.busy_workers / self.result.served_per_second
+    }
+}
+
+/// How the response times of a probe compare with the SLO.
+struct SloResult {
+    met: bool,
+    /// The share of the offered operations that were served in time.
+    attainment: f64,
+    /// The response time at the percentile of the SLO. `None` if it was clipped, or if it is within
+    /// the SLO although the probe missed that.
+    latency_us: Option<f64>,
+}
+
+impl SloResult {
+    fn of(metrics: &TrialMetrics, settings: &Settings) -> Self {
+        let percentile = settings.percentile();
+        let service = metrics.service;
+        let offered = metrics.offered;
+        let in_time = service.map_or(0, |it| it.in_time);
+        let met =
+            in_time > 0 && offered.saturating_sub(in_time) <= offered / percentile.samples_needed();
+
+        let latency = service.and_then(|it| it.response.at(percentile).or(it.response.max));
+        Self {
+            met,
+            attainment: in_time as f64 / offered.max(1) as f64,
+            latency_us: latency.filter(|it| *it < LONGEST_US && (met || *it > settings.slo_us)),
+        }
     }
 }
 
@@ -76,6 +107,7 @@ pub(super) fn load(
     saved.map_while(|folder| load_one(&folder, settings, shape).transpose()).collect()
 }
 
+/// Loads the probe in the trial directory `folder`; `None` if it ended early without a violation.
 fn load_one(
     folder: &Path,
     settings: &Settings,
@@ -87,11 +119,8 @@ fn load_one(
     if checked.partial.is_some() && !violated {
         return Ok(None);
     }
+
     let metrics = &checked.figures;
-    let percentile = settings.percentile();
-    let service = metrics.service;
-    let offered = metrics.offered;
-    let in_time = service.map_or(0, |it| it.in_time);
     let record = HttpRecord::of_trial(folder);
     let sale = record.as_ref().and_then(HttpRecord::sale);
     let unloaded = sale.and_then(|sale| sale.unloaded.as_ref());
@@ -100,37 +129,41 @@ fn load_one(
             .iter()
             .filter_map(HttpRecord::invariants)
             .any(|log| log.lag_us > Some(log.settle_us));
+
+    let spec = checked_trial::read(folder.join(PROBE_FILE))?;
+    let service = metrics.service;
     let backlog_grew = is_behind || service.is_some_and(|it| it.backlog_grew);
-    let met =
-        in_time > 0 && offered.saturating_sub(in_time) <= offered / percentile.samples_needed();
-    let latency = service.and_then(|it| it.response.at(percentile).or(it.response.max));
+    let slo = SloResult::of(metrics, settings);
     let served = metrics.outcomes.granted as f64 + metrics.outcomes.refused as f64;
     let result = ProbeResult {
         trial: facts.trial,
-        spec: checked_trial::read(folder.join(PROBE_FILE))?,
-        offered,
+        spec,
+        offered: metrics.offered,
         served_per_second: served * 1e9 / metrics.window_ns.max(1) as f64,
-        attainment: in_time as f64 / offered.max(1) as f64,
-        latency_us: latency.filter(|it| *it < LONGEST_US && (met || *it > settings.slo_us)),
+        attainment: slo.attainment,
+        latency_us: slo.latency_us,
         backlog_grew,
         violated,
-        passed: met && !backlog_grew && !violated,
+        passed: slo.met && !backlog_grew && !violated,
     };
+
+    let limit = if violated {
+        Limit::unmeasured(Bottleneck::Violation)
+    } else if is_behind {
+        Limit::unmeasured(Bottleneck::OrderQueue)
+    } else {
+        bottleneck(&facts, metrics, shape, settings, unloaded)
+    };
+
     let holds = metrics.latencies.iter().filter(|(name, _)| name.starts_with("hold"));
     Ok(Some(Probe {
         result,
-        limit: if violated {
-            (Bottleneck::Violation, None)
-        } else if is_behind {
-            (Bottleneck::OrderQueue, None)
-        } else {
-            bottleneck(&facts, metrics, shape, settings, unloaded)
-        },
+        limit,
         busy_workers: service.map_or(0.0, |it| it.busy_workers),
         longest_hold_us: holds.filter_map(|(_, it)| it.max).fold(0.0, f64::max),
         hold_us: median_us(metrics, "hold.granted"),
         round_trip_us: median_us(metrics, "release.granted"),
-        refused: metrics.outcomes.refused as f64 / offered.max(1) as f64,
+        refused: metrics.outcomes.refused as f64 / metrics.offered.max(1) as f64,
         key_busy: key_busy(&facts, metrics),
         traced: unloaded.and_then(|unloaded| unloaded.hold.clone()),
     }))

@@ -6,7 +6,7 @@ use std::path::Path;
 
 use itertools::Itertools;
 
-use crate::capacity::bottleneck::is_symptom;
+use crate::capacity::bottleneck::{Limit, is_symptom};
 use crate::capacity::demand::Demand;
 use crate::capacity::probe::{self, NextProbe, Probe};
 use crate::capacity::search::{Bracket, Replay};
@@ -51,25 +51,21 @@ pub(super) fn conclude(
 ) -> Result<Capacity, NextProbe> {
     let mut replay = Replay::new(probes, settings.percentile());
     let Bracket { low, high } = replay.search(shape)?;
-    let quickest = probes.iter().map(Probe::service_time).fold(f64::MAX, f64::min);
-    let (limited_by, utilisation) = match high {
-        None => (Bottleneck::Ceiling, None),
-        Some(probe) if low.is_none() && !probe.result.violated => (Bottleneck::Slo, None),
-        Some(probe) if is_symptom(probe.limit.0, probe.service_time() / quickest) => {
-            (Bottleneck::Slo, None)
+    let Limit { bottleneck: limited_by, utilisation } = limit(probes, low, high);
+
+    let target = match (low, settings.target) {
+        (Some(best), Some(rate)) => {
+            let target = Target { rate, shape, demand: Demand::of(head), best, limit: limited_by };
+            Some(target.size(&mut replay)?)
         }
-        Some(probe) => probe.limit,
+        _ => None,
     };
-    let target = low
-        .zip(settings.target)
-        .map(|(best, rate)| {
-            Target { rate, shape, demand: Demand::of(head), best, limit: limited_by }
-                .size(&mut replay)
-        })
-        .transpose()?;
+
+    // Only `attach` reads the closed-loop probe, but the search is unfinished without it.
     if shape.closed_loop {
         Replay::new(probes, settings.percentile()).probe(shape.probe(Stage::ClosedLoop, 0.0))?;
     }
+
     let rate = low.map_or(0.0, |probe| probe.result.spec.rate);
     Ok(Capacity {
         cell: head.id.clone(),
@@ -89,44 +85,76 @@ pub(super) fn conclude(
     })
 }
 
+/// What limited a search that confirmed the probe `low`, and failed at the probe `high`.
+fn limit(probes: &[Probe], low: Option<&Probe>, high: Option<&Probe>) -> Limit {
+    let Some(failed) = high else { return Limit::unmeasured(Bottleneck::Ceiling) };
+
+    let quickest = probes.iter().map(Probe::service_time).fold(f64::MAX, f64::min);
+    let no_rate_meets_slo = low.is_none() && !failed.result.violated;
+    if no_rate_meets_slo || is_symptom(failed.limit.bottleneck, failed.service_time() / quickest) {
+        Limit::unmeasured(Bottleneck::Slo)
+    } else {
+        failed.limit
+    }
+}
+
+/// A cell in a sweep over the number of workers.
+struct SweptCell {
+    /// The index of its search in `RunResult::capacity`.
+    index: usize,
+    /// Its workers and its closed-loop throughput, if that can be fitted.
+    point: Option<(f64, f64)>,
+}
+
 /// Adds the finished searches in `directory` to `run`, and marks the run as partial if one is
 /// unfinished. Does nothing if `run` is not a capacity search.
 pub fn attach(run: &mut RunResult, directory: &Path) -> Result<(), CheckError> {
     let Some(settings) = Settings::of(&run.scenario) else { return Ok(()) };
     let cores = run.environment["cpu_count"].as_f64();
+
     let mut sweeps = Vec::new();
-    let before = std::mem::take(&mut run.capacity);
+    let saved_searches = std::mem::take(&mut run.capacity);
     for cell in &mut run.cells {
         let Some(shape) = settings.cells.get(&cell.head.id) else { continue };
         let folder = directory.join("cells").join(&cell.head.id);
         let probes = probe::load(&folder, &settings, shape)?;
+
         let found = conclude(&probes, &settings, shape, &cell.head).ok().or_else(|| {
-            let saved = before.iter().find(|saved| saved.cell == cell.head.id)?;
+            let saved = saved_searches.iter().find(|saved| saved.cell == cell.head.id)?;
             still_holds(saved, &probes, &settings)
         });
         let Some(capacity) = found else {
             run.partial = true;
             continue;
         };
+
         *cell = at_capacity(cell, &capacity, &folder, cores)?;
-        let sound = |it: &&Probe| {
-            shape.closed_loop
-                && !it.result.violated
-                && !(it.limit.0 == Bottleneck::Generator && it.limit.1 >= Some(SATURATED))
-        };
-        let point = probes
-            .iter()
-            .rfind(|it| it.result.spec.stage == Stage::ClosedLoop)
-            .filter(sound)
-            .map(|it| (f64::from(shape.workers), it.result.served_per_second));
-        sweeps.extend(sweep(&cell.head).map(|key| (key, (run.capacity.len(), point))));
+        if let Some(key) = sweep_key(&cell.head) {
+            let point = closed_loop_point(&probes, shape);
+            sweeps.push((key, SweptCell { index: run.capacity.len(), point }));
+        }
         run.capacity.push(capacity);
     }
+
+    // The last cell of each sweep carries its fit.
     for cells in sweeps.into_iter().into_group_map().into_values() {
-        let points = cells.iter().filter_map(|(_, point)| *point).collect_vec();
-        run.capacity[cells[cells.len() - 1].0].scalability = Some(fit(&points));
+        let points = cells.iter().filter_map(|cell| cell.point).collect_vec();
+        let last = &cells[cells.len() - 1];
+        run.capacity[last.index].scalability = Some(fit(&points));
     }
     Ok(())
+}
+
+/// The workers and the throughput of the last closed-loop probe; `None` if there is none, or if it
+/// had a violation or saturated the load generator.
+fn closed_loop_point(probes: &[Probe], shape: &Shape) -> Option<(f64, f64)> {
+    let probe = probes.iter().rfind(|probe| probe.result.spec.stage == Stage::ClosedLoop)?;
+    let generator_saturated = probe.limit.bottleneck == Bottleneck::Generator
+        && probe.limit.utilisation >= Some(SATURATED);
+    if !shape.closed_loop || probe.result.violated || generator_saturated {
+        return None;
+    }
+    Some((f64::from(shape.workers), probe.result.served_per_second))
 }
 
 /// The `saved` result of a search that an earlier version finished with other probes than this one
@@ -141,7 +169,7 @@ fn still_holds(saved: &Capacity, probes: &[Probe], settings: &Settings) -> Optio
 
 /// A key shared by the cells that differ only in their number of workers; `None` if that number is
 /// not swept.
-fn sweep(head: &CellHead) -> Option<String> {
+fn sweep_key(head: &CellHead) -> Option<String> {
     let mut others = head.options["sweep"].as_object()?.clone();
     others.remove("clients.workers")?;
     Some(format!("{} {others:?}", head.id.rsplit_once('.')?.0))
@@ -150,12 +178,11 @@ fn sweep(head: &CellHead) -> Option<String> {
 /// The result to report for a cell. Its metrics come from the probes that confirmed the capacity,
 /// or from the lowest rate if none passed. Its violations come from all probes.
 fn at_capacity(
-    all: &CellResult,
+    of_all_probes: &CellResult,
     capacity: &Capacity,
     folder: &Path,
     cores: Option<f64>,
 ) -> Result<CellResult, CheckError> {
-    let mut summary = CellSummary::new(&all.head, &all.counted, cores);
     let shown = if capacity.rate > 0.0 {
         capacity.confirming().collect_vec()
     } else {
@@ -163,10 +190,13 @@ fn at_capacity(
         let same = |probe: &&ProbeResult| Some(probe.spec) == lowest.map(|lowest| lowest.spec);
         capacity.probes.iter().filter(same).collect_vec()
     };
+
+    let mut summary = CellSummary::new(&of_all_probes.head, &of_all_probes.counted, cores);
     for probe in shown {
         summary.add(checked_trial::load(&folder.join(probe.trial.to_string()))?);
     }
     let cell = summary.finish();
+
     if !capacity.probes.iter().any(|probe| probe.violated) {
         return Ok(cell);
     }
@@ -179,7 +209,7 @@ fn at_capacity(
         stale_writes,
         broken_trials,
         ..
-    } = all.clone();
+    } = of_all_probes.clone();
     Ok(CellResult {
         verdict,
         uncontended,

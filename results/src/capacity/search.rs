@@ -15,21 +15,32 @@ use crate::stats::percentiles::Percentile;
 
 /// Bisection ends when the failing rate is within this factor of the passing one.
 const BRACKET: f64 = 1.045;
-/// The factor by which a rate is lowered after a failure, and the estimate to give the answer.
+/// The factor by which a rate is lowered after a failure. The estimate is lowered by it too, to
+/// give the first rate to confirm.
 const STEP_DOWN: f64 = 0.95;
 /// The lowest rate tried, per second, unless a quarter of the starting rate is lower still.
 const RATE_MIN: f64 = 2.0;
 
-/// The fewest and the most probes of an estimate.
-const ESTIMATE_PROBES: [u32; 2] = [4, 12];
+/// The divisor of the rate while no rate has passed yet.
+const BISECT_DIVISOR: f64 = 8.0;
+/// The step down doubles after this many rates have failed their confirmation.
+const CONFIRM_FAILURES_PER_DOUBLING: i32 = 3;
+/// The step down doubles after this many rates have failed at the start of an estimate.
+const ESTIMATE_FAILURES_PER_DOUBLING: i32 = 5;
+
+/// The fewest probes of an estimate.
+const ESTIMATE_PROBES_MIN: u32 = 4;
+/// The most probes of an estimate.
+const ESTIMATE_PROBES_MAX: u32 = 12;
 /// The operations that are enough for an estimate of p99. Higher percentiles need more.
 const ESTIMATE_OPERATIONS: u64 = 40_000;
 /// In a typical queue, raising the rate by this share multiplies the late operations by about e.
 const GAIN: f64 = 0.07;
-/// The most late operations that a probe counts with, as a multiple of those allowed. It limits the
+/// The cap on a probe's excess: its late operations as a multiple of those allowed. It limits the
 /// effect of one stall.
 const EXCESS_MAX: f64 = 4.5;
-/// The multiple that a growing backlog counts as, since it need not have made anything late yet.
+/// The least excess of a probe whose backlog grew, because that need not have made any operation
+/// late yet.
 const EXCESS_OF_BACKLOG: f64 = 3.0;
 /// The first correction of an estimate is divided by this, and each later one by one more.
 const DAMPING: u32 = 3;
@@ -50,7 +61,7 @@ pub(super) struct Bracket<'p> {
 /// The joint result of the probes of one load.
 pub(super) struct Confirmation<'p> {
     pub(super) passed: bool,
-    /// The last of them with that result.
+    /// The last probe whose own result equals `passed`, or else the last probe.
     pub(super) probe: &'p Probe,
 }
 
@@ -84,6 +95,7 @@ impl<'p> Replay<'p> {
         self.decide(&probes).ok_or(spec)
     }
 
+    /// The joint result of `probes`; `None` if it takes another probe.
     fn decide(&self, probes: &[&'p Probe]) -> Option<Confirmation<'p>> {
         let passed =
             Pool::of(probes.iter().map(|probe| &probe.result)).confirms(self.percentile)?;
@@ -91,23 +103,33 @@ impl<'p> Replay<'p> {
         Some(Confirmation { passed, probe: typical.or(probes.last())? })
     }
 
+    /// Finds the highest rate that its probes confirm.
     pub(super) fn search(&mut self, shape: &Shape) -> Result<Bracket<'p>, ProbeSpec> {
         let bracket = self.bisect(shape)?;
         let Some(start) = bracket.low.map(rate_of) else { return Ok(bracket) };
+
+        // No rate failed, so the bisection ended at the highest rate allowed.
         if bracket.high.is_none() {
             let at_ceiling = self.confirm(shape.probe(Stage::Confirm, start))?;
             if at_ceiling.passed {
                 return Ok(Bracket { low: Some(at_ceiling.probe), high: None });
             }
         }
+
         let estimate = self.estimate(shape, start)?;
+        self.confirm_below(shape, estimate)
+    }
+
+    /// Lowers the rate from `estimate` until its probes confirm it, or it reaches the floor.
+    fn confirm_below(&mut self, shape: &Shape, estimate: f64) -> Result<Bracket<'p>, ProbeSpec> {
         // The answer stays below a rate that failed, which is the evidence for the bottleneck.
         let failed = self.searched().filter(|probe| !probe.result.passed);
         let failed = failed.sorted_by(|one, other| rate_of(one).total_cmp(&rate_of(other)));
         let mut high = failed.find_or_last(|probe| rate_of(probe) >= estimate);
         let mut rate = high.map_or(estimate, |probe| rate_of(probe).min(estimate));
+
         for failures in 0.. {
-            rate = shape.lowered(rate, failures / 3);
+            rate = shape.lowered(rate, failures / CONFIRM_FAILURES_PER_DOUBLING);
             let Confirmation { passed, probe } = self.confirm(shape.probe(Stage::Confirm, rate))?;
             if passed {
                 // Probes of a target rate belong to this answer only if they ran after it.
@@ -116,6 +138,7 @@ impl<'p> Replay<'p> {
                 self.next = self.next.max(last.unwrap_or(0));
                 return Ok(Bracket { low: Some(probe), high });
             }
+
             high = Some(probe);
             if rate <= shape.floor() {
                 break;
@@ -139,10 +162,13 @@ impl<'p> Replay<'p> {
             } else {
                 high = Some(probe);
             }
+
             rate = match (low.map(rate_of), high.map(rate_of)) {
                 (Some(low), None) if low < shape.max_rate => (low * 2.0).min(shape.max_rate),
                 (Some(low), Some(high)) if high / low > BRACKET => round((low * high).sqrt()),
-                (None, _) if rate > shape.floor() => round(rate / 8.0).max(shape.floor()),
+                (None, _) if rate > shape.floor() => {
+                    round(rate / BISECT_DIVISOR).max(shape.floor())
+                }
                 _ => return Ok(Bracket { low, high }),
             };
         }
@@ -157,20 +183,23 @@ impl<'p> Replay<'p> {
             if rate <= shape.floor() {
                 return Ok(rate);
             }
-            rate = shape.lowered(rate, failures / 5);
+            rate = shape.lowered(rate, failures / ESTIMATE_FAILURES_PER_DOUBLING);
             failures += 1;
         }
-        let [fewest, most] = ESTIMATE_PROBES;
+
         let samples = self.percentile.samples_needed();
         let enough = ESTIMATE_OPERATIONS * samples.div_ceil(100);
         let mut operations = 0_u64;
-        for done in 0..most {
-            if done >= fewest && operations >= enough {
+        for done in 0..ESTIMATE_PROBES_MAX {
+            if done >= ESTIMATE_PROBES_MIN && operations >= enough {
                 break;
             }
+
             let spec = shape.probe(Stage::Confirm, round(rate).min(shape.max_rate));
             let ProbeResult { offered, attainment, backlog_grew, .. } = self.probe(spec)?.result;
             operations = operations.saturating_add(offered);
+
+            // Raise the rate if fewer operations were late than allowed, and lower it if more were.
             let least = if backlog_grew { EXCESS_OF_BACKLOG } else { 0.0 };
             let excess = ((1.0 - attainment) * samples as f64).clamp(least, EXCESS_MAX);
             rate *= (GAIN * (1.0 - excess) / f64::from(done + DAMPING)).exp();

@@ -24,6 +24,9 @@ const GROWTH: f64 = 1.2;
 /// than this.
 const SOLD_OUT_RISE: f64 = 0.05;
 
+/// A suggested lease is a multiple of this, in microseconds.
+const LEASE_STEP_US: f64 = 1e5;
+
 /// A target rate for one cell.
 pub(super) struct Target<'a> {
     pub(super) rate: f64,
@@ -45,24 +48,31 @@ impl Target<'_> {
         if self.factor() <= 1.0 {
             return Ok(Sizing { workers: self.shape.workers, verified: true, ..sizing });
         }
+
         let predicted_keys = sizing.keys;
         sizing.limited_by = Some(self.limit);
+
+        // More segments, more workers or a shorter hold cannot remove any other bottleneck.
         if !matches!(self.limit, HotKey | Workers | Slo) {
             return Ok(sizing);
         }
+
         loop {
             if sizing.workers > self.shape.target_workers_max {
                 let capped = self.shape.target_workers_max < WORKERS_MAX;
                 let limited_by = Some(if capped { Ceiling } else { Generator });
                 return Ok(Sizing { limited_by, attempts: 0, ..sizing });
             }
+
             let next = self.probe(&sizing);
             let Confirmation { passed, probe } = replay.verify(next.spec).map_err(|_| next)?;
             sizing.attempts += 1;
             if passed {
                 return Ok(self.confirmed(sizing, probe));
             }
-            let limit = probe.limit.0;
+
+            // Adjust the configuration to the bottleneck of the failed probe, or give up.
+            let limit = probe.limit.bottleneck;
             sizing.limited_by = Some(limit);
             let no_work_left = sizing.shorter_hold.as_ref().is_some_and(|it| it.work_us <= 0.0);
             match limit {
@@ -74,6 +84,7 @@ impl Target<'_> {
                 }
                 _ => return Ok(sizing),
             }
+
             let Sizing { attempts, limited_by, .. } = sizing;
             let raised = self.predict(relief, headroom);
             sizing = Sizing { predicted_keys, limited_by, attempts, ..raised };
@@ -110,22 +121,32 @@ impl Target<'_> {
         relief
     }
 
+    /// The configuration that divides the load of the hottest key by `relief`, with `headroom`
+    /// times the workers that it should need.
     fn predict(&self, relief: f64, headroom: f64) -> Sizing {
         let Shape { skew, instances, .. } = *self.shape;
-        let split = skew.filter(|_| relief > 1.0).map(|skew| self.demand.split(skew, relief));
+
+        // `Some(None)` means that the key needs relief, but its stock cannot be split.
+        let split = match skew {
+            Some(skew) if relief > 1.0 => Some(self.demand.split(skew, relief)),
+            _ => None,
+        };
         let shorter_hold = matches!(split, Some(None)).then(|| self.shorter_hold(relief));
         let shortened = if shorter_hold.is_some() { relief } else { 1.0 };
+
         // Little's law gives the mean number of busy workers per instance. Twice that, plus a
         // margin for bursts, keeps arrivals from waiting for a worker.
         let mean = self.best.busy_workers * self.factor() / shortened / f64::from(instances);
         let least = f64::from(self.shape.workers / instances);
         let workers = ceil_count((2.0 * mean + 4.0 * mean.sqrt()).max(least) * headroom)
             .saturating_mul(instances);
+
         let keys = match &split {
             Some(counts) => counts.as_ref().map(|counts| counts.iter().sum()),
             None if skew.is_none() && self.factor() > 1.0 => Some(workers),
             None => Some(self.shape.keys),
         };
+
         Sizing {
             rate: self.rate,
             predicted_keys: keys,
@@ -148,9 +169,11 @@ impl Target<'_> {
         let accesses = current_hold_us - work_us * works_per_hold;
         let turn = (current_hold_us + self.best.round_trip_us) / relief;
         let work_us = (turn - self.best.round_trip_us - accesses) / works_per_hold;
+
         // Two significant digits, rounded down.
         let step = 10_f64.powf((work_us.max(10.0).log10() - 1.0).floor());
         let work_us = (work_us.max(0.0) / step).floor() * step;
+
         ShorterHold {
             option: work_option.to_owned(),
             work_us,
@@ -160,6 +183,7 @@ impl Target<'_> {
         }
     }
 
+    /// The probe that tests `sizing`.
     fn probe(&self, sizing: &Sizing) -> NextProbe {
         let Sizing { rate, keys, workers, segments, shorter_hold, .. } = sizing.clone();
         let stage = if shorter_hold.is_some() { Stage::ShorterHold } else { Stage::Target };
@@ -171,17 +195,22 @@ impl Target<'_> {
         }
     }
 
+    /// Marks `sizing` as verified by `probe`. If it needs a shorter hold, only that is marked,
+    /// because the workload as configured does not reach the rate.
     fn confirmed(&self, mut sizing: Sizing, probe: &Probe) -> Sizing {
         if let Some(hold) = &mut sizing.shorter_hold {
             hold.verified = true;
             return Sizing { limited_by: Some(HotKey), ..sizing };
         }
+
         let easier = sizing.segments.is_some() && probe.refused > self.best.refused + SOLD_OUT_RISE;
         let sold_out = easier.then_some(probe.refused);
         Sizing { verified: true, limited_by: None, sold_out, ..sizing }
     }
 }
 
+/// Suggests a lease that outlasts the measured holds and the client pause of `settings`; `None` if
+/// the lock has no lease.
 pub(super) fn lease(probes: &[Probe], settings: &Settings, shape: &Shape) -> Option<LeaseAdvice> {
     let longest_hold_us = probes.iter().map(|probe| probe.longest_hold_us).reduce(f64::max)?;
     let pause_us = settings.pause_us;
@@ -190,5 +219,7 @@ pub(super) fn lease(probes: &[Probe], settings: &Settings, shape: &Shape) -> Opt
         // A pause can start just before a renewal, with two thirds of the lease left.
         Lease::Renewed => 1.5 * pause_us,
     };
-    Some(LeaseAdvice { lease_us: ((needed / 1e5).floor() + 1.0) * 1e5, longest_hold_us, pause_us })
+
+    let lease_us = ((needed / LEASE_STEP_US).floor() + 1.0) * LEASE_STEP_US;
+    Some(LeaseAdvice { lease_us, longest_hold_us, pause_us })
 }

@@ -3,7 +3,7 @@ mod simulation;
 use proptest::prelude::*;
 use serde_json::{Value, json};
 
-use super::bottleneck::{busiest, is_limit};
+use super::bottleneck::{Limit, busiest, is_limit};
 use super::demand::Demand;
 use super::pool::Pool;
 use super::probe::Probe;
@@ -51,6 +51,7 @@ fn search_in(
         lease: Some(Lease::Fixed),
         ..Shape::default()
     };
+
     replay(head, &settings, &shape, |trial, spec| {
         let passed = spec.rate <= limit * f64::from(spec.keys);
         let mut result = ProbeResult {
@@ -64,6 +65,7 @@ fn search_in(
             violated: false,
             passed,
         };
+
         disturb(&mut result);
         if !result.passed {
             result.attainment = result.attainment.min(0.98);
@@ -95,7 +97,7 @@ fn replay(
         let limit = if result.violated { Bottleneck::Violation } else { Bottleneck::HotKey };
         probes.push(Probe {
             result,
-            limit: (limit, None),
+            limit: Limit::unmeasured(limit),
             busy_workers: 2.0,
             longest_hold_us: 1.5e5,
             hold_us: 4500.0,
@@ -237,7 +239,8 @@ fn a_key_that_cannot_be_split_needs_a_shorter_hold() {
 fn a_cause_is_named_before_its_symptom() {
     let of = |key, workers| {
         let evident = |used: f64| is_limit(used, 1e3, &settings(1e5, None)).then_some(used);
-        busiest(&[(Bottleneck::HotKey, evident(key)), (Bottleneck::Workers, evident(workers))]).0
+        busiest(&[(Bottleneck::HotKey, evident(key)), (Bottleneck::Workers, evident(workers))])
+            .bottleneck
     };
     assert_eq!(
         [of(0.95, 1.0), of(0.5, 0.8), of(0.1, 0.2)],

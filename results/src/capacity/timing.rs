@@ -8,8 +8,12 @@ use crate::run::capacity::{ProbeSpec, Stage};
 /// The stages after the initial search measure this many times as long, and a low rate extends any
 /// probe by up to the same factor.
 const WINDOW_FACTOR: f64 = 4.0;
-/// The operations beyond the percentile that a probe should have, in the initial search and later.
-const TAIL_SAMPLES: [f64; 2] = [0.2, 20.0];
+/// The operations beyond the percentile that a probe of the initial search should have.
+const SEARCH_TAIL_SAMPLES: f64 = 0.2;
+/// The operations beyond the percentile that a later probe should have.
+const LATER_TAIL_SAMPLES: f64 = 20.0;
+/// A window lasts at least this many times the work under the lock.
+const HOLDS_MIN: f64 = 10.0;
 
 /// The warm-up and the measurement window of a probe.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -24,16 +28,17 @@ pub struct Timing {
 impl Timing {
     /// The timing of `probe`, in a workload whose operations hold their lock for `work`.
     pub fn of(probe: ProbeSpec, settings: &Settings, work: Duration) -> Self {
-        let unit = (settings.probe_us / 1e6).max(10.0 * work.as_secs_f64());
+        let unit = (settings.probe_us / 1e6).max(HOLDS_MIN * work.as_secs_f64());
         let samples = settings.percentile().samples_needed() as f64;
         let window = |tail: f64, shortest: f64| {
             (tail * samples / probe.rate).clamp(shortest, WINDOW_FACTOR * shortest)
         };
+
         let (warmup, measure) = match probe.stage {
-            Stage::Search => (unit / 5.0, window(TAIL_SAMPLES[0], unit)),
+            Stage::Search => (unit / 5.0, window(SEARCH_TAIL_SAMPLES, unit)),
             Stage::ClosedLoop => (unit / 5.0, WINDOW_FACTOR * unit),
             // A queue that has just started is shorter than in its steady state.
-            _ => (unit, window(TAIL_SAMPLES[1], WINDOW_FACTOR * unit)),
+            _ => (unit, window(LATER_TAIL_SAMPLES, WINDOW_FACTOR * unit)),
         };
         Self { warmup: Duration::from_secs_f64(warmup), measure: Duration::from_secs_f64(measure) }
     }

@@ -54,8 +54,9 @@ impl Queue {
         let window = timing.measure.as_secs_f64();
         let mut free = now;
         let mut offered = 0_u64;
-        let mut late = 0;
+        let mut late = 0_u64;
         let mut quarters = [(0.0, 0.0); 4];
+
         loop {
             now += exponential() / spec.rate;
             if now >= window {
@@ -64,11 +65,15 @@ impl Queue {
             free = free.max(now) + self.hold * if self.exponential { exponential() } else { 1.0 };
             if now >= 0.0 {
                 offered += 1;
-                late += u64::from(free - now > self.slo);
+                if free - now > self.slo {
+                    late += 1;
+                }
                 let (sum, count) = &mut quarters[(4.0 * now / window) as usize];
-                (*sum, *count) = (*sum + free - now, *count + 1.0);
+                *sum = *sum + free - now;
+                *count += 1.0;
             }
         }
+
         let [first, second, third, last]: [f64; 4] = quarters.map(|(sum, count)| sum / count);
         let backlog_grew = (third - first).min(last - second) > (0.01 * window).max(0.025);
         ProbeResult {
