@@ -22,11 +22,11 @@ pub struct Remark {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum Standing {
-    /// Its rule fails or lacks data.
+    /// The rule of the metric fails or lacks data.
     Rejected,
-    /// Its rule is undecided, and does not fail the run.
+    /// The rule of the metric is undecided, and does not fail the run.
     Undecided,
-    /// It does not count, whatever its outcome.
+    /// The change does not count, whatever its outcome.
     Tolerated,
 }
 
@@ -59,6 +59,7 @@ impl<'c> Assessed<'c> {
         Self { comparison, remarks }
     }
 
+    /// A comparison without remarks.
     pub(crate) const fn bare(comparison: &'c Comparison) -> Self {
         Self::new(comparison, const { &Remarks::new() })
     }
@@ -81,6 +82,7 @@ impl<'c> Assessed<'c> {
     }
 }
 
+/// The changes of one cell, with the remarks on them.
 #[derive(Clone, Copy)]
 pub(crate) struct AssessedCell<'c> {
     cell: &'c CellChange,
@@ -112,8 +114,9 @@ impl<'c> AssessedCell<'c> {
         change.is_inconclusive() || self.standing(change.figure) == Some(Standing::Undecided)
     }
 
-    /// `goodput` counts rejected requests (such as sold out) as failures, so it can fall when the lock
-    /// gets faster. A tested `slo-attainment` therefore replaces it, unless a rule rejects it.
+    /// Whether `slo-attainment` decides instead of `goodput`. `goodput` counts rejected requests
+    /// (such as sold out) as failures, so it can fall when the lock gets faster. A tested
+    /// `slo-attainment` therefore replaces it, unless a rule rejects `goodput`.
     pub(super) fn replaces_goodput(self) -> bool {
         self.standing("goodput") != Some(Standing::Rejected)
             && self

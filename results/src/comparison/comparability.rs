@@ -49,41 +49,62 @@ const STRATEGIES: &str = "scenario.strategies.";
 /// the candidate`.
 pub fn differences(base: &RunResult, candidate: &RunResult) -> Vec<String> {
     let mut found: Vec<Difference> = Vec::new();
+    compare_environments(base, candidate, &mut found);
+    compare_scenarios(base, candidate, &mut found);
+
+    let distinct = found.iter().filter(|difference| !difference.is_inherited(&found));
+    distinct.map(Difference::describe).collect()
+}
+
+fn compare_environments(base: &RunResult, candidate: &RunResult, found: &mut Vec<Difference>) {
     for part in ENVIRONMENT {
-        let pointer = format!("/{}", part.replace('.', "/"));
-        let [one, other] = [(base, candidate), (candidate, base)].map(|(run, opposite)| {
-            let mut facts = without_volatile(run.environment.pointer(&pointer))?;
-            // With `--only`, the servers of the other cells are not started.
-            if let Some(servers) =
-                facts.as_object_mut().filter(|_| part == "servers" && opposite.left_out.is_some())
-            {
-                servers.retain(|name, _| opposite.environment[part].get(name).is_some());
-            }
-            Some(facts)
-        });
-        differ(&format!("environment.{part}"), one.as_ref(), other.as_ref(), &mut found);
+        let one = environment_part(base, part, candidate);
+        let other = environment_part(candidate, part, base);
+        differ(&format!("environment.{part}"), one.as_ref(), other.as_ref(), found);
     }
+
     // The names of load hosts may change between runs.
     let [one, other] = [base, candidate].map(|run| {
         let machines: BTreeSet<_> = HostMachines::of(&run.environment)?.into_values().collect();
         Some(Value::from_iter(machines))
     });
-    differ("environment.hosts", one.as_ref(), other.as_ref(), &mut found);
+    differ("environment.hosts", one.as_ref(), other.as_ref(), found);
+
     // Not every run records these parts, so compare them only if both runs do.
     for part in ["filesystem", "revision"] {
-        if let [one @ Some(_), other @ Some(_)] =
-            [base, candidate].map(|run| run.environment.get(part).filter(|it| !it.is_null()))
-        {
-            differ(&format!("environment.{part}"), one, other, &mut found);
+        let [one, other] =
+            [base, candidate].map(|run| run.environment.get(part).filter(|it| !it.is_null()));
+        if one.is_some() && other.is_some() {
+            differ(&format!("environment.{part}"), one, other, found);
         }
     }
+}
+
+/// The facts in one `part` of the environment of `run` that can be compared with the `opposite`
+/// run.
+fn environment_part(run: &RunResult, part: &str, opposite: &RunResult) -> Option<Value> {
+    let pointer = format!("/{}", part.replace('.', "/"));
+    let mut facts = without_volatile(run.environment.pointer(&pointer))?;
+
+    // With `--only`, the servers of the other cells are not started.
+    if part == "servers"
+        && opposite.left_out.is_some()
+        && let Some(servers) = facts.as_object_mut()
+    {
+        servers.retain(|name, _| opposite.environment[part].get(name).is_some());
+    }
+    Some(facts)
+}
+
+fn compare_scenarios(base: &RunResult, candidate: &RunResult, found: &mut Vec<Difference>) {
     // The scenario records the version that started the run, which differs from the one in the
     // environment if another version resumed it. Compare it too, unless that would repeat a
     // difference.
     if base.environment["lockbench"] == candidate.environment["lockbench"] {
         let [one, other] = [base, candidate].map(|run| run.scenario.get("lockbench"));
-        differ("scenario.lockbench", one, other, &mut found);
+        differ("scenario.lockbench", one, other, found);
     }
+
     let scenario = |run: &RunResult| {
         let mut scenario = run.scenario.clone();
         if let Some(map) = scenario.as_object_mut() {
@@ -91,15 +112,7 @@ pub fn differences(base: &RunResult, candidate: &RunResult) -> Vec<String> {
         }
         scenario
     };
-    differ("scenario", Some(&scenario(base)), Some(&scenario(candidate)), &mut found);
-    let inherited = |one: &Difference| {
-        let of_strategy = one.path.strip_prefix(STRATEGIES).and_then(|path| path.split_once('.'));
-        of_strategy.is_some_and(|(_, setting)| {
-            let common = format!("{COMMON}{setting}");
-            found.iter().any(|other| other.path == common && other.sides == one.sides)
-        })
-    };
-    found.iter().filter(|one| !inherited(one)).map(Difference::describe).collect()
+    differ("scenario", Some(&scenario(base)), Some(&scenario(candidate)), found);
 }
 
 /// A JSON path at which the runs differ, with both values.
@@ -109,6 +122,15 @@ struct Difference {
 }
 
 impl Difference {
+    /// Whether this is a setting of a strategy that only repeats a difference in the default lock
+    /// settings, which is among `all`.
+    fn is_inherited(&self, all: &[Self]) -> bool {
+        let of_strategy = self.path.strip_prefix(STRATEGIES).and_then(|path| path.split_once('.'));
+        let Some((_, setting)) = of_strategy else { return false };
+        let common = format!("{COMMON}{setting}");
+        all.iter().any(|other| other.path == common && other.sides == self.sides)
+    }
+
     fn describe(&self) -> String {
         let path = &self.path;
         match self.sides.each_ref().map(Option::as_ref) {
@@ -133,6 +155,8 @@ fn without_volatile(part: Option<&Value>) -> Option<Value> {
     Some(part)
 }
 
+/// Adds the differences between two values at `path` to `found`, each at the deepest path that
+/// shows it.
 fn differ(
     path: &str,
     base: Option<&Value>,
@@ -142,6 +166,7 @@ fn differ(
     if base == candidate {
         return;
     }
+
     if let (Some(one), Some(other)) = (base.and_then(parts), candidate.and_then(parts)) {
         let before = found.len();
         let keys: BTreeSet<&String> = one.keys().chain(other.keys()).collect();
@@ -154,6 +179,7 @@ fn differ(
             return;
         }
     }
+
     let sides = [base.cloned(), candidate.cloned()];
     found.push(Difference { path: path.to_owned(), sides });
 }
@@ -168,6 +194,7 @@ fn parts(value: &Value) -> Option<BTreeMap<String, &Value>> {
         Value::Array(list) => list,
         _ => return None,
     };
+
     let named = list.iter().map(|entry| match entry {
         Value::String(name) => Some((name.clone(), entry)),
         Value::Object(block) if block.len() == 1 => {
@@ -176,6 +203,7 @@ fn parts(value: &Value) -> Option<BTreeMap<String, &Value>> {
         _ => None,
     });
     let parts = named.collect::<Option<BTreeMap<_, _>>>()?;
+    // A repeated name would hide an entry.
     (parts.len() == list.len()).then_some(parts)
 }
 
@@ -226,6 +254,7 @@ mod tests {
         );
         assert!(found.iter().any(|line| line.starts_with("scenario.lock")), "{found:?}");
     }
+
     #[test]
     fn inherited_difference_is_reported_once() {
         let lease = |lease: &str, strategies: [&str; 2]| {

@@ -11,20 +11,25 @@ use crate::text::message::text;
 /// The change of each such metric that a gate of either run uses. Both arrays hold the base first,
 /// then the candidate.
 pub(super) fn changes(runs: [&RunResult; 2], cells: [&CellResult; 2]) -> Vec<Change> {
-    let named = runs.iter().flat_map(|run| &run.gates).filter_map(|it| Measure::of_rule(&it.rule));
-    let shown = |name: &str| name == "violations" || gated().any(|it| it.name == name);
+    let trusted_value = |metric: Measure, side: usize| {
+        if metric.doubt(cells[side]).is_some() {
+            return None;
+        }
+        metric.measure_in(runs[side], cells[side])
+    };
     let change = |(name, metric): (&'static str, Measure)| {
-        let [before, after] = [0, 1].map(|side| {
-            let value = metric.measure_in(runs[side], cells[side]);
-            value.filter(|_| metric.doubt(cells[side]).is_none())
-        });
-
+        let before = trusted_value(metric, 0);
+        let after = trusted_value(metric, 1);
+        let is_measured = before.is_some() || after.is_some();
         Change {
             trials: cells.map(|cell| cell.trials as usize),
             ratio: after.zip(before).map(|(a, b)| a / b).filter(|it| it.is_finite()),
-            why: before.or(after).map(|_| text!("comparison-not-tested")),
+            why: is_measured.then(|| text!("comparison-not-tested")),
             ..Change::untested(name, before, after)
         }
     };
-    named.unique_by(|it| it.0).filter(|it| !shown(it.0)).map(change).collect()
+
+    let is_compared = |name: &str| name == "violations" || gated().any(|it| it.name == name);
+    let named = runs.iter().flat_map(|run| &run.gates).filter_map(|it| Measure::of_rule(&it.rule));
+    named.unique_by(|(name, _)| *name).filter(|(name, _)| !is_compared(name)).map(change).collect()
 }

@@ -1,10 +1,15 @@
 //! Compares the performance and safety of a base and a candidate, cell by cell.
 //!
-//! Each metric has one value per trial. The trials of two variants are compared in pairs, and those
-//! of two runs as independent samples.
-//! Violations are compared by count: a single additional
-//! one is a regression, regardless of performance. A performance change between two separate runs
-//! is never conclusive, because each run is a single sample of the host.
+//! Each metric has one value per trial. The trials of two variants ran together, so they are
+//! compared in pairs, by their index in `CellResult::per_trial`. Those of two runs are compared as
+//! independent samples. A performance change between two separate runs is never conclusive, because
+//! each run is a single sample of the host. Violations are compared by count: a single additional
+//! one is a regression, regardless of performance.
+//!
+//! [`compare`] pairs the cells, and the `column` module tests each metric across all the pairs.
+//! `comparability` lists how the runs differ in scenario and environment. `Assessed` joins the
+//! resulting [`Comparison`] with the remarks of the scenario's rules, and `table` renders it.
+//! `trend` follows one metric over many runs instead of two.
 //!
 //! A cell is one combination of strategy, workload, load and fault; a trial is one repetition of
 //! it. A control is a strategy with a known verdict that is run to validate the checkers.
@@ -115,10 +120,7 @@ pub fn compare(
     let unpaired = unpaired.into_iter().map(|(cell, side)| {
         text!("comparison-cell-unpaired", cell = cell.head.id, what = side_name(side))
     });
-    let side = |run: &RunResult, variant: Option<&str>| Side {
-        run: run.run.clone(),
-        variant: variant.map(str::to_owned),
-    };
+
     let apart = base.run != candidate.run;
     // Rules against a base decide how many trials their run has.
     let is_sequential = base.gates.iter().any(|gate| gate.rule.contains("% versus "));
@@ -127,16 +129,22 @@ pub fn compare(
     if apart {
         cells.iter_mut().flat_map(|cell| &mut cell.figures).for_each(separate_runs::downgrade);
     }
+
     for (cell, pair) in cells.iter_mut().zip(pairs) {
         cell.figures.extend(gate_metrics::changes([base, candidate], pair.into()));
     }
+
+    let side = |run: &RunResult, variant: Option<&str>| Side {
+        run: run.run.clone(),
+        variant: variant.map(str::to_owned),
+    };
     Comparison {
         format: 1,
         base: side(base, base_variant),
         candidate: side(candidate, candidate_variant),
         trusted: base.trusted && candidate.trusted,
         differences: differences(base, candidate),
-        controls: apart.then(|| separate_runs::controls(base, candidate)).flatten(),
+        controls: if apart { separate_runs::controls(base, candidate) } else { None },
         cells,
         unpaired: unpaired.collect(),
         warnings: [("base", base), ("candidate", candidate)]
@@ -209,7 +217,8 @@ fn axes(cell: &CellResult) -> [String; 7] {
         .map(str::to_owned)
 }
 
-/// With `paired`, the trials of both sides ran together.
+/// Compares the violations and every tested metric of `pairs`. `paired` is set if the trials of
+/// both sides ran together, and says how often their intervals were inspected.
 fn changes(pairs: &[(&CellResult, &CellResult)], paired: Option<Looks>) -> Vec<CellChange> {
     let mut cells: Vec<CellChange> = pairs
         .iter()
@@ -220,13 +229,16 @@ fn changes(pairs: &[(&CellResult, &CellResult)], paired: Option<Looks>) -> Vec<C
             figures: Vec::new(),
         })
         .collect();
-    let all: Vec<_> = pairs
+
+    let trials: Vec<_> = pairs
         .iter()
         .map(|(base, candidate)| [base, candidate].map(|cell| Trials::all(cell)))
         .collect();
     for figure in gated() {
-        let column =
-            paired.map_or_else(|| column(figure, &all), |looks| paired_column(figure, &all, looks));
+        let column = match paired {
+            Some(looks) => paired_column(figure, &trials, looks),
+            None => column(figure, &trials),
+        };
         for (cell, change) in cells.iter_mut().zip(column) {
             cell.figures.push(change);
         }
@@ -239,13 +251,18 @@ fn changes(pairs: &[(&CellResult, &CellResult)], paired: Option<Looks>) -> Vec<C
 pub fn safety(base: &CellResult, candidate: &CellResult) -> SafetyChange {
     let before = base.violation_count();
     let after = candidate.violation_count();
-    let (outcome, why) = match before.and_then(|_| grown(base, candidate)) {
-        Some(grown) => (Outcome::Worse, Some(grown)),
-        None => match undecided("base", base).or_else(|| undecided("candidate", candidate)) {
-            Some(why) => (Outcome::NoData, Some(why)),
-            None if is_more((before, base), (after, candidate)) => (Outcome::Better, None),
-            None => (Outcome::Same, None),
-        },
+
+    let (outcome, why) = if before.is_some()
+        && let Some(grown) = grown(base, candidate)
+    {
+        (Outcome::Worse, Some(grown))
+    } else if let Some(why) = undecided("base", base).or_else(|| undecided("candidate", candidate))
+    {
+        (Outcome::NoData, Some(why))
+    } else if is_more((before, base), (after, candidate)) {
+        (Outcome::Better, None)
+    } else {
+        (Outcome::Same, None)
     };
     SafetyChange { base: before, candidate: after, outcome, why }
 }
@@ -289,6 +306,7 @@ fn is_more(
     weight(one, than.trials) > weight(other, cell.trials)
 }
 
+/// Why the violations of `cell`, which is on this `side`, cannot be compared; `None` if they can.
 fn undecided(side: &str, cell: &CellResult) -> Option<String> {
     let why = match Metric::Violations.measure(cell) {
         None => text!("comparison-not-checked"),

@@ -9,6 +9,15 @@ use crate::text::message::text;
 /// An open-loop load is served in full if at least this share of it is.
 pub(crate) const SERVED_IN_FULL: f64 = 0.95;
 
+/// Closed-loop workers that are busy for less than this share of the time are paced.
+const PACED_UTILISATION: f64 = 0.5;
+/// If more than this share of the requests needed no lock, those requests set the rate.
+const UNLOCKED_SHARE_MAX: f64 = 0.5;
+/// A quota or a schedule caps a cell that rejected more than one in this many requests.
+const CAPPED_ONE_IN: u64 = 10;
+/// The share of an operation that the socket of a driver may take without being reported.
+const SOCKET_SHARE_MAX: f64 = 0.1;
+
 /// What determines the request rate.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Pace {
@@ -16,7 +25,8 @@ pub(crate) enum Pace {
     Schedule,
     /// Closed-loop workers that spend most of their time in think time.
     ThinkTime,
-    /// The same, or at an application's ceiling.
+    /// Closed-loop workers that are mostly idle, because of think time or the load ceiling of an
+    /// application.
     Ceiling,
     /// The workload rejected most requests without acquiring the lock, for example because an item
     /// was sold out.
@@ -29,23 +39,27 @@ pub(crate) enum Pace {
 }
 
 impl Pace {
+    /// What paces `cell`; `None` if it served nothing, or if its lock or a fault may set the rate.
     pub(crate) fn of(cell: &CellResult) -> Option<Self> {
         cell.served_or_estimate().filter(|served| served.median > 0.0)?;
         if cell.head.load != "closed" {
             return shortfall(cell).is_none().then_some(Self::Schedule);
         }
+
         // A fault idles workers and lengthens holds, which would be mistaken for the causes below.
         if cell.head.fault != "none" {
             return None;
         }
-        if cell.trial_median(WORKER_UTILISATION).is_some_and(|busy| busy < 0.5) {
+
+        if cell.trial_median(WORKER_UTILISATION).is_some_and(|busy| busy < PACED_UTILISATION) {
             let has_ceiling =
                 cell.head.is_application() && cell.head.options["strategy"]["ceiling"].is_object();
             return Some(if has_ceiling { Self::Ceiling } else { Self::ThinkTime });
         }
-        if cell.unlocked_share().is_some_and(|share| share > 0.5) {
+        if cell.unlocked_share().is_some_and(|share| share > UNLOCKED_SHARE_MAX) {
             return Some(if cell.cache.is_some() { Self::CacheHits } else { Self::PreCheck });
         }
+
         let workers = holders(cell).zip(workers(cell)).map(|(busy, all)| busy / all);
         let held = [cell.time_split.map(|it| it.work), permit_utilisation(cell), workers];
         held.into_iter().flatten().any(|share| share >= SATURATED).then_some(Self::HoldTime)
@@ -70,9 +84,16 @@ impl Cap {
         if cell.sale.is_some() {
             return Self::of_sale(cell);
         }
-        let reached = cell.rejected() > cell.outcomes?.total() / 10;
-        let cap = cell.admission.map(|_| Self::Quota).or(cell.business.runs.map(|_| Self::Ticks));
-        cap.filter(|_| reached)
+
+        if cell.rejected() <= cell.outcomes?.total() / CAPPED_ONE_IN {
+            None
+        } else if cell.admission.is_some() {
+            Some(Self::Quota)
+        } else if cell.business.runs.is_some() {
+            Some(Self::Ticks)
+        } else {
+            None
+        }
     }
 
     fn of_sale(cell: &CellResult) -> Option<Self> {
@@ -83,7 +104,9 @@ impl Cap {
         if sale.sold as f64 >= stock {
             return Some(Self::Stock);
         }
-        // While a new round opens, each worker can be rejected once. More prove that none opened.
+
+        // While a new round opens, each worker can be rejected once. More rejections than that
+        // prove that no further round opened.
         let between_rounds = sale.rounds as f64 * workers(cell)?;
         let ended = rounds <= 1.0 || sale.refused_before_lock.unwrap_or(0) as f64 > between_rounds;
         ended.then_some(Self::PartOfStock)
@@ -102,6 +125,7 @@ pub(crate) fn cap_note(metric: &str, candidate: &CellResult) -> Option<String> {
     if !counts_successes && metric != SERVED {
         return None;
     }
+
     let what = match (Cap::of(candidate), Pace::of(candidate)) {
         (Some(Cap::Stock | Cap::PartOfStock), _) => text!("comparison-cap-stock"),
         (Some(Cap::Quota | Cap::Ticks), _) if counts_successes => text!("comparison-cap-quota"),
@@ -124,22 +148,34 @@ pub(crate) fn masks_lock_speed(cell: &CellResult) -> bool {
         )
 }
 
-/// Returns the offered and the served requests per second of an open-loop cell if more than 5% of
-/// its offered load went unserved, and `None` otherwise.
-pub(crate) fn shortfall(cell: &CellResult) -> Option<(f64, f64)> {
+/// An open-loop load that was not served in full, in requests per second.
+pub(crate) struct Shortfall {
+    pub(crate) offered: f64,
+    pub(crate) served: f64,
+}
+
+/// The rates of an open-loop cell if more than 5% of its offered load went unserved, and `None`
+/// otherwise.
+pub(crate) fn shortfall(cell: &CellResult) -> Option<Shortfall> {
     /// Up to this many requests may be in flight at the start or end of the measurement window, so
     /// missing that few is not a shortfall.
     const IN_FLIGHT_MAX: f64 = 3.0;
-    let offered = cell.offered.filter(|_| cell.head.load != "closed")?;
+
+    if cell.head.load == "closed" {
+        return None;
+    }
+    let offered = cell.offered?;
     let spread = cell.served_or_estimate()?;
+
     // Random arrivals differ between trials and the offered rate is their mean, so compare it with
     // the mean served rate rather than the median.
     let mean = spread.per_trial.iter().sum::<f64>() / spread.per_trial.len() as f64;
     let served = if mean.is_finite() { mean } else { spread.median };
+
     let requests = cell.outcomes?.total() as f64 / f64::from(cell.trials.max(1));
     let missing = 1.0 - served / offered;
     (missing > 1.0 - SERVED_IN_FULL && missing * requests > IN_FLIGHT_MAX)
-        .then_some((offered, served))
+        .then_some(Shortfall { offered, served })
 }
 
 /// The share of a median lock operation that is spent on the socket of its driver, if that is over
@@ -148,7 +184,7 @@ pub(crate) fn socket_share(cell: &CellResult) -> Option<f64> {
     let parts = [cell.wait_us, cell.hold_us, cell.release_us].map(|it| it?.granted?.p50);
     let operation = parts.into_iter().sum::<Option<f64>>()?;
     let share = 2.0 * cell.driver.as_ref()?.call_us as f64 / operation;
-    (share > 0.1).then(|| share.min(1.0))
+    (share > SOCKET_SHARE_MAX).then(|| share.min(1.0))
 }
 
 /// The number of workers in all instances.

@@ -70,6 +70,7 @@ pub(crate) fn write_text(
     for line in head(&comparison, lang) {
         writeln!(out, "{}", plain(&line))?;
     }
+
     for cell in comparison.cells() {
         writeln!(
             out,
@@ -81,6 +82,7 @@ pub(crate) fn write_text(
             writeln!(out, "{}", plain(&note))?;
         }
     }
+
     writeln!(out)?;
     for line in legend(&comparison, lang) {
         writeln!(out, "{line}")?;
@@ -116,6 +118,7 @@ pub(crate) fn write_markdown(
         writeln!(out, "\n- {}", markdown(&line))?;
     }
     writeln!(out, "\n**{}**", markdown(&conclusion(comparison, lang)))?;
+
     for cell in comparison.cells() {
         writeln!(
             out,
@@ -127,6 +130,7 @@ pub(crate) fn write_markdown(
             writeln!(out, "- {}", markdown(&note))?;
         }
     }
+
     writeln!(out, "\n## {}\n", lang.pick("Definitions", "指标定义"))?;
     for line in legend(&comparison, lang) {
         writeln!(out, "- {}", markdown(line))?;
@@ -146,28 +150,23 @@ pub(crate) fn head(comparison: &Comparison, lang: Lang) -> Vec<String> {
     let candidate = side(&comparison.candidate);
     let base = side(&comparison.base);
     let mut lines = vec![tr!(lang, "{candidate} against {base}", "{candidate} 对比 {base}")];
-    lines.extend(
-        comparison
-            .warnings
-            .iter()
-            .map(|warning| lang.show(warning))
-            .map(|warning| tr!(lang, "DO NOT TRUST: {warning}", "不可信：{warning}")),
-    );
-    lines.extend(
-        comparison
-            .differences
-            .iter()
-            .map(|difference| lang.show(difference))
-            .map(|difference| tr!(lang, "not comparable: {difference}", "不可比：{difference}")),
-    );
-    lines.extend(comparison.controls.map(|(least, greatest)| machine(least, greatest, lang)));
+
+    for warning in &comparison.warnings {
+        let warning = lang.show(warning);
+        lines.push(tr!(lang, "DO NOT TRUST: {warning}", "不可信：{warning}"));
+    }
+    for difference in &comparison.differences {
+        let difference = lang.show(difference);
+        lines.push(tr!(lang, "not comparable: {difference}", "不可比：{difference}"));
+    }
+    lines.extend(comparison.controls.map(|(least, greatest)| host_change(least, greatest, lang)));
     lines.extend(comparison.unpaired.iter().map(|it| lang.show(it)));
     lines
 }
 
 /// Describes the change in host speed, as measured by the controls: reference strategies that are
 /// the same in every run.
-fn machine(least: f64, greatest: f64, lang: Lang) -> String {
+fn host_change(least: f64, greatest: f64, lang: Lang) -> String {
     let least = percent_change(least);
     let greatest = percent_change(greatest);
     tr!(
@@ -187,6 +186,7 @@ pub(crate) fn title(cell: &CellChange) -> String {
 pub(crate) fn rows(cell: AssessedCell<'_>, lang: Lang) -> Vec<Vec<String>> {
     let count =
         |count: Option<u64>| count.map_or_else(|| no_data(lang).to_owned(), |c| c.to_string());
+
     let safety = &cell.violations;
     let mut rows = vec![vec![
         "violations".to_owned(),
@@ -221,11 +221,13 @@ fn row(cell: AssessedCell<'_>, change: &Change, lang: Lang) -> Vec<String> {
             .interval
             .map(|(low, high)| format!("{} .. {}", percent_change(low), percent_change(high)))
             .unwrap_or_default(),
-        shown(cell, change, lang),
+        result_text(cell, change, lang),
     ]
 }
 
-fn shown(cell: AssessedCell<'_>, change: &Change, lang: Lang) -> String {
+/// The text of the result column. A question mark follows an outcome that was downgraded because
+/// the sides are separate runs.
+fn result_text(cell: AssessedCell<'_>, change: &Change, lang: Lang) -> String {
     if let Some(looks) = change.looks {
         return format!("{}?", word(looks, lang).to_lowercase());
     }
@@ -257,11 +259,14 @@ pub(crate) fn notes(cell: AssessedCell<'_>, lang: Lang) -> Vec<String> {
     let metrics = cell.figures.iter().filter_map(|change| reason(change.figure, &change.why));
     let reasons =
         reason("violations", &cell.violations.why).into_iter().chain(metrics).collect_vec();
+
+    // Metrics with the same reason share one note.
     let notes = reasons.iter().map(|(_, why)| why).unique().map(|why| {
         let names = reasons.iter().filter(|(_, own)| own == why).map(|(name, _)| name).join(", ");
         [&*names, why].join(lang.colon())
     });
     let mut notes = notes.collect_vec();
+
     let outcome = |name| cell.figures.iter().find(|it| it.figure == name).map(|it| it.outcome);
     if cell.replaces_goodput() && outcome("goodput") != outcome(SLO_ATTAINMENT) {
         notes.push(tr!(
@@ -285,11 +290,12 @@ const fn word(outcome: Outcome, lang: Lang) -> &'static str {
 
 /// The one-line conclusion.
 pub(crate) fn conclusion(comparison: Assessed<'_>, lang: Lang) -> String {
-    let of = |outcome| comparison.cells().filter(|cell| cell.outcomes().contains(&outcome)).count();
+    let cells_with =
+        |outcome| comparison.cells().filter(|cell| cell.outcomes().contains(&outcome)).count();
     let looks_worse = |change: &Change| change.looks == Some(Outcome::Worse);
     let doubtful = comparison.cells().filter(|cell| cell.decisive().any(looks_worse)).count();
-    let worse = of(Outcome::Worse);
-    let unclear = of(Outcome::NoData);
+    let worse = cells_with(Outcome::Worse);
+    let unclear = cells_with(Outcome::NoData);
     let cells = quantity(comparison.cells.len(), "cell");
     let all = comparison.cells.len();
 
@@ -335,10 +341,10 @@ pub(crate) fn conclusion(comparison: Assessed<'_>, lang: Lang) -> String {
 /// regression.
 pub(crate) fn unresolved(comparison: Assessed<'_>) -> Vec<&'static str> {
     let changes = comparison.cells().flat_map(AssessedCell::decisive);
-    let open = changes.filter(|change| {
+    let may_hide_regression = changes.filter(|change| {
         let better = gated().find(|it| it.name == change.figure).map(|it| it.better);
         change.may_hide(if better == Some(Better::More) { Better::Less } else { Better::More })
     });
     let undecided = comparison.cells().flat_map(AssessedCell::undecided);
-    open.chain(undecided).map(|change| change.figure).unique().collect()
+    may_hide_regression.chain(undecided).map(|change| change.figure).unique().collect()
 }

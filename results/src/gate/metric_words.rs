@@ -48,6 +48,7 @@ pub fn explained_as(metric: &str) -> Option<&str> {
     Measure::named(metric).map(|_| name)
 }
 
+/// The name, the meaning and an example of each metric that is not a single latency.
 const SINGLE: [(&str, &str, &str); 16] = [
     ("violations", "violations of all kinds that count for the cell", "violations == 0"),
     ("KIND", "violations of one kind, such as mutual-exclusion or oversell", "oversell == 0"),

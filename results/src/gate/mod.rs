@@ -2,6 +2,14 @@
 //!
 //! A cell is one combination of strategy, workload, load and fault; a trial is one repetition of
 //! it.
+//!
+//! `Gate::parse` reads a rule of one of two kinds. An absolute threshold (`rule`) is checked here,
+//! against each cell that matches its conditions. A rule against a base (`versus`) compares pairs
+//! of cells, and can ask for further trials while it is undecided. Either gives a `GateResult`,
+//! with a detail for each cell that does not pass.
+//!
+//! `rulings` stores the results in the run, and makes a comparison of two variants agree with the
+//! rules between them. `weakness` warns about thresholds that cannot fail.
 
 pub(crate) mod metric_words;
 pub mod rule;
@@ -136,9 +144,11 @@ impl Gate {
     /// - the metric is a latency and the load generator was saturated;
     /// - the base is not comparable, or an undecided change is estimated to exceed the tolerance.
     pub fn evaluate(&self, run: &RunResult, baselines: &Baselines) -> GateResult {
-        self.decide(run, baselines).0
+        let (result, _) = self.decide(run, baselines);
+        result
     }
 
+    /// Like [`Self::evaluate`], and also returns the changes that a rule against a base measured.
     fn decide(&self, run: &RunResult, baselines: &Baselines) -> (GateResult, Vec<RuleChange>) {
         let Decided { cells, details, changes } = match &self.kind {
             GateKind::Limit(limit) => limit.evaluate(run),
@@ -146,9 +156,10 @@ impl Gate {
         };
         let changes =
             changes.into_iter().map(|change| RuleChange { rule: self.text.clone(), ..change });
+
         let worst = details.iter().map(|detail| detail.outcome).max();
-        let nothing = if cells.is_empty() { GateOutcome::NoData } else { GateOutcome::Pass };
-        let outcome = worst.unwrap_or(nothing).max(nothing);
+        let at_best = if cells.is_empty() { GateOutcome::NoData } else { GateOutcome::Pass };
+        let outcome = worst.unwrap_or(at_best).max(at_best);
         (GateResult { rule: self.text.clone(), outcome, cells, details }, changes.collect())
     }
 }
@@ -181,10 +192,11 @@ impl Limit {
     /// Why `cell` does not pass; `None` if it does.
     fn failure(&self, run: &RunResult, cell: &CellResult) -> Option<GateDetail> {
         let (outcome, measured) = if self.rule.metric == Measure::CAPACITY {
-            self.capacity(run, cell)
+            self.check_capacity(run, cell)
         } else {
             self.check(cell)
         }?;
+
         let Threshold { metric, comparison, value, .. } = self.rule;
         let allowed = format!("{} {}", comparison.symbol(), metric.show(value));
         let command = self.inspect_command(run, cell, outcome);
@@ -200,6 +212,7 @@ impl Limit {
         if !violated || outcome != GateOutcome::Fail {
             return format!("lockbench report {}", run.run);
         }
+
         let which = metric.first_violation(cell).map_or_else(
             || "--violation list".to_owned(),
             |Place { trial, violation }| format!("--trial {trial} --violation {violation}"),
@@ -207,10 +220,12 @@ impl Limit {
         format!("lockbench history {} {} {which}", run.run, cell.head.id)
     }
 
-    fn capacity(&self, run: &RunResult, cell: &CellResult) -> Option<(GateOutcome, String)> {
+    /// Like [`Self::check`], for a rule on the result of a capacity search.
+    fn check_capacity(&self, run: &RunResult, cell: &CellResult) -> Option<(GateOutcome, String)> {
         let Some(found) = run.capacity.iter().find(|it| it.cell == cell.head.id) else {
             return Some((GateOutcome::NoData, text!("gate-capacity-not-measured")));
         };
+
         let shown = Metric::Capacity.show(found.rate);
         if Settings::of(&run.scenario).is_some_and(|search| found.is_refuted(search.percentile())) {
             return Some((GateOutcome::NoData, text!("gate-capacity-refuted", rate = shown)));
@@ -221,48 +236,70 @@ impl Limit {
         if !self.rule.comparison.holds(found.rate, self.rule.value) {
             return Some((GateOutcome::Fail, shown));
         }
-        let doubt = Metric::Violations.doubt(cell).filter(|_| !cell.uncontended)?;
+
+        // The rate satisfies the rule, but passes only if the count of violations is not in doubt,
+        // or if there was too little contention to tell.
+        if cell.uncontended {
+            return None;
+        }
+        let doubt = Metric::Violations.doubt(cell)?;
         Some((GateOutcome::NoData, text!("gate-value-in-doubt", count = shown, why = doubt)))
     }
 
+    /// The outcome of `cell`, and a description of what was measured; `None` if it passes.
     fn check(&self, cell: &CellResult) -> Option<(GateOutcome, String)> {
         let metric = self.rule.metric;
         let no_data = |why: String| Some((GateOutcome::NoData, why));
+
         let possible = |measured: &f64| measured.is_finite() && *measured >= 0.0;
         let Some(measured) = metric.measure(cell).filter(possible) else {
-            let unfinished = || metric.doubt(cell).filter(|_| metric.unit() == Unit::Micros);
-            return no_data(
-                metric
-                    .released()
-                    .and_then(|metric| metric.scarcity(cell))
-                    .or_else(unfinished)
-                    .unwrap_or_else(|| text!("gate-not-measured")),
-            );
+            return no_data(self.why_unmeasured(cell));
         };
         if let Some(why) = metric.released().and_then(|metric| metric.saturation(cell)) {
             return no_data(text!("gate-value-in-doubt", count = metric.show(measured), why));
         }
+
+        // A value in doubt is a lower bound. That matters only if a higher one would be judged
+        // differently.
         let doubt = metric.doubt(cell);
         let bound = doubt.is_some() && metric.unit() == Unit::Micros;
         let shown = metric.show(measured);
         let shown = if bound { text!("gate-lower-bound", count = shown) } else { shown };
-        if let Some(why) = doubt.filter(|_| self.higher_value_could_change_outcome(measured)) {
+        if let Some(why) = doubt
+            && self.higher_value_could_change_outcome(measured)
+        {
             if self.implicit && cell.uncontended {
                 return None;
             }
             return no_data(if bound { format!("{shown}; {why}") } else { why });
         }
+
         if !self.rule.comparison.holds(measured, self.rule.value) {
             return Some((GateOutcome::Fail, shown));
         }
+
         let least = self.rule.exposures_min?;
         let exposures = metric.exposures(cell).unwrap_or(0);
-        (exposures < least).then(|| {
-            (
-                GateOutcome::NoData,
-                text!("gate-too-few-exposures", count = exposures, count_min = least),
-            )
-        })
+        if exposures < least {
+            return no_data(text!("gate-too-few-exposures", count = exposures, count_min = least));
+        }
+        None
+    }
+
+    /// Why `cell` has no value for the metric of the rule.
+    fn why_unmeasured(&self, cell: &CellResult) -> String {
+        let metric = self.rule.metric;
+        if let Some(why) = metric.released().and_then(|metric| metric.scarcity(cell)) {
+            return why;
+        }
+
+        // A latency can be missing because its operations did not finish.
+        if metric.unit() == Unit::Micros
+            && let Some(why) = metric.doubt(cell)
+        {
+            return why;
+        }
+        text!("gate-not-measured")
     }
 
     /// Whether a value above `measured` could change the outcome.

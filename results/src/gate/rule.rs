@@ -55,6 +55,7 @@ pub enum Comparison {
 }
 
 impl Comparison {
+    /// The two-character operators come first, so that `<=` is not parsed as `<`.
     const ALL: [Self; 5] = [Self::AtMost, Self::AtLeast, Self::Equal, Self::Below, Self::Above];
 
     /// The operator as written in a rule.
@@ -201,9 +202,11 @@ pub(crate) fn threshold(text: &str) -> Result<Threshold, GateError> {
     let mut reader = Reader::open(text)?;
     let metric = reader.metric()?;
     let comparison = reader.comparison()?;
+
     let start = reader.at;
     let value = reader.value(metric.unit())?;
     let written = text[start..reader.at].trim().to_owned();
+
     let (conditions, exposures_min) = reader.conditions()?;
     Ok(Threshold { metric, comparison, value, written, conditions, exposures_min })
 }
@@ -231,6 +234,7 @@ impl<'a> Reader<'a> {
         Ok(Self { text, at: 0 })
     }
 
+    /// Skips whitespace, and returns the text that is left.
     fn rest(&mut self) -> &'a str {
         let rest = &self.text[self.at..];
         let trimmed = rest.trim_start();
@@ -243,8 +247,10 @@ impl<'a> Reader<'a> {
         let rest = self.rest();
         let mut length = rest.find(ends_word).unwrap_or(rest.len());
         if length == 0 {
+            // The next character is an operator, which is a token by itself.
             length = rest.chars().next()?.len_utf8();
         }
+
         let offset = self.at;
         self.at += length;
         Some((offset, &rest[..length]))
@@ -330,11 +336,13 @@ impl<'a> Reader<'a> {
                 .map_or_else(|| format!("one of {}", names.join(", ")), did_you_mean);
             return Err(error(offset, format!("unknown field `{word}`"), Some(remedy)));
         };
+
         let at = self.at;
         if self.comparison()? != Comparison::Equal {
             let remedy = format!("write {} == NAME", field.name());
             return Err(error(at, "names can only be compared with ==", Some(remedy)));
         }
+
         let (_, value) = self.expect_word("a name")?;
         Ok(Term::Of(Condition { field, value: value.to_owned() }))
     }
@@ -345,6 +353,7 @@ impl<'a> Reader<'a> {
             let remedy = Some("write exposures >= NUMBER".to_owned());
             return Err(error(at, "exposures can only be compared with >=", remedy));
         }
+
         let (offset, word) = self.expect_word("a number")?;
         let count = word
             .parse::<u64>()

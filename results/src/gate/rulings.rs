@@ -17,7 +17,7 @@ use crate::run::measure::Measure;
 use crate::run::{GateOutcome, GateResult, RunResult};
 use crate::text::message::text;
 
-/// Marks those of `gates` that a `versus` block of the effective `scenario` added.
+/// Marks the `gates` that a `versus` block of the effective `scenario` added.
 pub fn mark_implied(gates: &mut [Gate], scenario: &Value) {
     let implied = ImpliedGates::of(scenario).unwrap_or_default();
     for gate in gates {
@@ -30,6 +30,7 @@ pub fn apply(gates: &[Gate], baselines: &Baselines, run: &mut RunResult) {
     let (results, changes): (_, Vec<_>) =
         gates.iter().map(|gate| gate.decide(run, baselines)).unzip();
     run.gates = results;
+
     RuleChanges::take(&mut run.environment);
     let changes = changes.concat();
     if !changes.is_empty() {
@@ -37,22 +38,26 @@ pub fn apply(gates: &[Gate], baselines: &Baselines, run: &mut RunResult) {
     }
 }
 
-/// Makes a `comparison` of two variants agree with the rules between them, and returns the remarks on
-/// those rules and on capped rates. `run` has the candidate.
+/// Makes a `comparison` of two variants agree with the rules between them, and returns the remarks
+/// on those rules and on capped rates. `run` has the candidate.
 pub fn align(comparison: &mut Comparison, run: &RunResult) -> Remarks {
     let base = comparison.base.variant.clone().map(Base::Variant);
     let mut gates = run.gates.iter().filter_map(|gate| Gate::parse(&gate.rule).ok()).collect_vec();
     gates.retain(|gate| base.is_some() && gate.base() == base.as_ref());
     mark_implied(&mut gates, &run.scenario);
     let decided = gates.iter().map(|gate| gate.decide(run, &Baselines::new())).collect_vec();
+
     let cells = comparison.cells.iter_mut().map(|cell| {
         let id = cell.candidate.clone();
-        let rules = decided.iter().filter_map(|(result, changes)| Rule::of(result, changes, &id));
-        let sides = [&cell.base, &id].map(|id| run.cells.iter().find(|side| side.head.id == *id));
-        let uncontended = sides.iter().flatten().all(|side| side.uncontended);
-        let mut remarks = follow(&rules.collect_vec(), cell, uncontended);
+        let rules =
+            decided.iter().filter_map(|(result, changes)| RuleResult::of(result, changes, &id));
+        let [base, candidate] =
+            [&cell.base, &id].map(|id| run.cells.iter().find(|side| side.head.id == *id));
+        let uncontended = [base, candidate].iter().flatten().all(|side| side.uncontended);
+        let mut remarks = apply_rules(&rules.collect_vec(), cell, uncontended);
+
         for change in cell.figures.iter().filter(|change| change.ratio.is_some()) {
-            if let Some(cap) = sides[1].and_then(|side| cap_note(change.figure, side)) {
+            if let Some(cap) = candidate.and_then(|side| cap_note(change.figure, side)) {
                 remarks.entry(change.figure).or_default().notes.push(cap);
             }
         }
@@ -61,33 +66,42 @@ pub fn align(comparison: &mut Comparison, run: &RunResult) -> Remarks {
     cells.collect()
 }
 
-/// If `rules` limit a metric of `cell`, one without a rule counts only if it is significantly worse, by
-/// more than any of their tolerances and more than a negligible change.
-fn follow(
-    rules: &[Rule<'_>],
+/// Makes the changes of `cell` agree with its `rules`, and returns a remark for each metric that
+/// they affect. Does nothing unless some rule limits a metric. A metric without a rule then counts
+/// only if it is significantly worse, by more than the widest tolerance and more than a negligible
+/// change.
+fn apply_rules(
+    rules: &[RuleResult<'_>],
     cell: &mut CellChange,
     uncontended: bool,
 ) -> BTreeMap<&'static str, Remark> {
     if rules.iter().all(|rule| rule.metric == "violations") {
         return BTreeMap::new();
     }
+
     let strictest = |metric| {
-        let own = rules.iter().filter(|rule| rule.metric == metric);
-        own.max_by_key(|rule| (rule.outcome, rule.doubt().is_some()))
+        let of_metric = rules.iter().filter(|rule| rule.metric == metric);
+        of_metric.max_by_key(|rule| (rule.outcome, rule.doubt().is_some()))
     };
     let tolerated = |note| Remark { standing: Some(Standing::Tolerated), notes: vec![note] };
+
+    // Logarithms make an increase and a decrease by the same factor equally large.
     let limits = rules.iter().filter_map(|rule| rule.change?.limit).chain([1.0 - NEGLIGIBLE]);
     let widest = limits.map(|limit| limit.ln().abs()).fold(0.0, f64::max);
+
     let metrics = cell.figures.iter_mut().filter_map(|change| {
         let is_small = change.ratio.is_some_and(|ratio| ratio.ln().abs() <= widest);
         let is_minor =
             change.outcome == Outcome::NoData || change.outcome == Outcome::Worse && is_small;
         let remark = match strictest(change.figure) {
             Some(rule) => rule.decide(change),
-            None => is_minor.then(|| tolerated(text!("comparison-no-rule")))?,
+            None if is_minor => tolerated(text!("comparison-no-rule")),
+            None => return None,
         };
         Some((change.figure, remark))
     });
+
+    // Without contention, violations cannot be compared. That is tolerated unless a rule objects.
     let is_skipped = uncontended
         && cell.violations.outcome == Outcome::NoData
         && strictest("violations").is_none_or(|rule| rule.outcome == GateOutcome::Pass);
@@ -96,14 +110,14 @@ fn follow(
 }
 
 /// The result of a rule in one cell.
-struct Rule<'a> {
+struct RuleResult<'a> {
     text: &'a str,
     metric: &'a str,
     outcome: GateOutcome,
     change: Option<&'a RuleChange>,
 }
 
-impl<'a> Rule<'a> {
+impl<'a> RuleResult<'a> {
     fn of(result: &'a GateResult, changes: &'a [RuleChange], cell: &String) -> Option<Self> {
         let detail = result.details.iter().find(|detail| detail.cell == *cell);
         result.cells.contains(cell).then_some(Self {
@@ -118,11 +132,15 @@ impl<'a> Rule<'a> {
         self.change?.doubt()
     }
 
+    /// Overrides the outcome of `change` with that of the rule, and returns the remark that says
+    /// so.
     fn decide(&self, change: &mut Change) -> Remark {
         if let Some(RuleChange { interval: None, .. }) = self.change {
             // An uncontended count needs no test.
-            (change.p_adjusted, change.why) = (None, None);
+            change.p_adjusted = None;
+            change.why = None;
         }
+
         let rule = self.text;
         let (standing, note) = match (self.outcome, self.doubt()) {
             (GateOutcome::Pass, None) => {
@@ -130,7 +148,8 @@ impl<'a> Rule<'a> {
             }
             (GateOutcome::Pass, doubt) => (Standing::Undecided, doubt),
             (GateOutcome::NoData, doubt) => {
-                (change.outcome, change.why) = (Outcome::NoData, doubt.or(change.why.take()));
+                change.outcome = Outcome::NoData;
+                change.why = doubt.or(change.why.take());
                 (Standing::Rejected, None)
             }
             (GateOutcome::Fail, _) => {

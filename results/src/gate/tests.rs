@@ -28,6 +28,7 @@ fn cell(id: &str, fault: &str) -> CellResult {
         applicable: true,
         reason: None,
     };
+
     let mut cell = CellResult::empty(head, vec![ViolationKind::MutualExclusion]);
     cell.trials = 3;
     find(&mut cell, 0, Verdict::Valid);

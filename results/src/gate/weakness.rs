@@ -17,6 +17,7 @@ pub fn weakness(rule: &str, scenario: &Value, lang: Lang) -> Option<String> {
     let value = limit.rule.value;
     let (metric, _) = Measure::of_rule(rule)?;
     let written = &limit.rule.written;
+
     let why = match (limit.rule.metric.unit(), comparison) {
         (_, AtLeast) if value <= 0.0 => {
             tr!(lang, "{metric} is never below 0", "{metric} 不会小于 0")
@@ -35,6 +36,7 @@ pub fn weakness(rule: &str, scenario: &Value, lang: Lang) -> Option<String> {
         }
         _ => return None,
     };
+
     Some(if limit.rule.metric.unit() == Unit::Share && comparison == Below {
         tr!(
             lang,

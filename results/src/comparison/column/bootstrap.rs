@@ -18,15 +18,17 @@ const SEED: u64 = 1979;
 /// resampled median of `base` is 0.
 pub(super) fn ratio_interval(base: &[f64], candidate: &[f64]) -> Option<(f64, f64)> {
     let mut random = SplitMix64::seed_from_u64(SEED);
-    let mut drawn = |sample: &[f64]| {
-        let again = (0..sample.len()).map(|_| sample[random.random_range(0..sample.len())]);
-        median(again.collect())
+    let mut resampled_median = |sample: &[f64]| {
+        let resample = (0..sample.len()).map(|_| sample[random.random_range(0..sample.len())]);
+        median(resample.collect())
     };
+
     let mut ratios = Vec::with_capacity(DRAWS);
     for _ in 0..DRAWS {
-        let ratio = drawn(candidate)? / drawn(base)?;
+        let ratio = resampled_median(candidate)? / resampled_median(base)?;
         ratios.push(Some(ratio).filter(|ratio| ratio.is_finite())?);
     }
+
     ratios.sort_by(f64::total_cmp);
     Some((ratios[CUT], ratios[DRAWS - 1 - CUT]))
 }

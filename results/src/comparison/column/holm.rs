@@ -8,11 +8,12 @@
 pub(super) fn adjusted(p_values: &[f64]) -> Vec<f64> {
     let mut order: Vec<usize> = (0..p_values.len()).collect();
     order.sort_by(|&a, &b| p_values[a].total_cmp(&p_values[b]));
+
     let mut adjusted = vec![1.0; p_values.len()];
     let mut largest = 0.0_f64;
     for (place, &test) in order.iter().enumerate() {
-        let left = (p_values.len() - place) as f64;
-        largest = largest.max((p_values[test] * left).min(1.0));
+        let remaining = (p_values.len() - place) as f64;
+        largest = largest.max((p_values[test] * remaining).min(1.0));
         adjusted[test] = largest;
     }
     adjusted

@@ -44,6 +44,7 @@ impl Ranks {
         let mut values: Vec<(f64, bool)> = one.iter().map(|value| (*value, true)).collect();
         values.extend(other.iter().map(|value| (*value, false)));
         values.sort_by(|a, b| a.0.total_cmp(&b.0));
+
         let mut ranks = Self { all: Vec::new(), sum: 0, ties: Vec::new() };
         for equal in values.chunk_by(|a, b| a.0.total_cmp(&b.0).is_eq()) {
             // Ranks start at 1, and tied values share their mean rank.
@@ -70,6 +71,7 @@ impl Ranks {
                 }
             }
         }
+
         let ways = &ways[n];
         let below: f64 = ways[..=self.sum].iter().sum();
         let above: f64 = ways[self.sum..].iter().sum();
@@ -78,13 +80,14 @@ impl Ranks {
 
     fn normal_p_value(&self, n: usize, m: usize) -> f64 {
         let pairs = (n * m) as f64;
-        let all = (n + m) as f64;
+        let total = (n + m) as f64;
         let u = self.sum as f64 / 2.0 - (n * (n + 1)) as f64 / 2.0;
         let ties: f64 = self.ties.iter().map(|&count| (count as f64).powi(3) - count as f64).sum();
-        let deviation = (pairs / 12.0 * (all + 1.0 - ties / (all * (all - 1.0)))).sqrt();
+        let deviation = (pairs / 12.0 * (total + 1.0 - ties / (total * (total - 1.0)))).sqrt();
         if deviation == 0.0 {
             return 1.0;
         }
+
         let z = (u.max(pairs - u) - pairs / 2.0 - 0.5) / deviation;
         libm::erfc(z / SQRT_2).min(1.0)
     }

@@ -1,7 +1,11 @@
 //! Compares one metric between base and candidate, across several cells.
 //!
-//! The metric has one value per trial. A change is *significant* if a test over the trials, corrected
-//! for the number of cells, detects it.
+//! The metric has one value per trial. A change is *significant* if a test over the trials,
+//! corrected for the number of cells, detects it.
+//!
+//! Trials that ran together are tested as paired ratios (`stats::ratios`). Independent trials get a
+//! Mann-Whitney test and a bootstrap interval. In both cases, Holm's method then corrects the
+//! p-values of all cells.
 
 mod bootstrap;
 mod holm;
@@ -114,7 +118,8 @@ pub struct Change {
     pub base: Option<f64>,
     /// Median of the candidate's trials.
     pub candidate: Option<f64>,
-    /// The estimate of candidate / base: from pairs of trials for variants, and otherwise from the medians.
+    /// The estimate of candidate / base: from pairs of trials for variants, and otherwise from the
+    /// medians.
     pub ratio: Option<f64>,
     /// The 95% confidence interval of the ratio.
     pub interval: Option<(f64, f64)>,
@@ -223,12 +228,15 @@ fn change(figure: &Figure, [base, candidate]: &[Trials<'_>; 2], paired: Option<L
         trials: [before.values.len(), after.values.len()],
         ..Change::untested(figure.name, median(before.values.clone()), median(after.values.clone()))
     };
+
     if before.values.is_empty() && after.values.is_empty() {
         change.why = before.scarcity.and(after.scarcity);
         return change;
     }
+
+    // The outcome stays inconclusive unless `conclude` finds a usable test.
     change.outcome = Outcome::NoData;
-    if let Some(why) = before.why_not("base").or(after.why_not("candidate")) {
+    if let Some(why) = before.why_unusable("base").or(after.why_unusable("candidate")) {
         change.why = Some(why);
         return change;
     }
@@ -236,6 +244,7 @@ fn change(figure: &Figure, [base, candidate]: &[Trials<'_>; 2], paired: Option<L
         change.why = Some(text!("comparison-both-zero"));
         return change;
     }
+
     let ratio = change.candidate.zip(change.base).map(|(candidate, base)| candidate / base);
     change.ratio = ratio.filter(|ratio| ratio.is_finite());
     if let Some(looks) = paired {
@@ -244,10 +253,10 @@ fn change(figure: &Figure, [base, candidate]: &[Trials<'_>; 2], paired: Option<L
         change.ratio = ratios.map(Ratios::estimate).or(change.ratio);
         change.interval = ratios.and_then(|ratios| ratios.interval(looks));
         change.p = ratios.map_or(Some(1.0), |ratios| ratios.p_value(looks));
-        return change;
+    } else {
+        change.interval = bootstrap::ratio_interval(&before.values, &after.values);
+        change.p = mann_whitney::p_value(&before.values, &after.values);
     }
-    change.interval = bootstrap::ratio_interval(&before.values, &after.values);
-    change.p = mann_whitney::p_value(&before.values, &after.values);
     change
 }
 
@@ -255,12 +264,14 @@ fn change(figure: &Figure, [base, candidate]: &[Trials<'_>; 2], paired: Option<L
 /// percentile.
 struct PerTrial {
     values: Vec<f64>,
+    /// Why the trials had too few samples for the metric, if so.
     scarcity: Option<String>,
+    /// Why the values cannot be trusted, if so.
     distrust: Option<String>,
 }
 
 impl PerTrial {
-    fn why_not(&self, side: &str) -> Option<String> {
+    fn why_unusable(&self, side: &str) -> Option<String> {
         if let Some(why) = &self.distrust {
             return Some(of_side(side, why));
         }
@@ -302,6 +313,7 @@ fn conclude(column: &mut [Change], better: Better) {
     let p_values: Vec<f64> = tested.iter().filter_map(|change| change.p).collect();
     for (change, p) in tested.iter_mut().zip(holm::adjusted(&p_values)) {
         change.p_adjusted = Some(p);
+
         let [base, candidate] = change.trials;
         // With so few trials that no difference could be significant, finding none means nothing,
         // so the outcome stays inconclusive.
@@ -309,11 +321,13 @@ fn conclude(column: &mut [Change], better: Better) {
             change.why = Some(too_few(change.trials, p_values.len()));
             continue;
         }
+
         // The distributions can differ while the medians are equal. The change then has no
         // direction, and counts as `Same`.
-        let direction = change
-            .ratio
-            .map_or(change.candidate.partial_cmp(&change.base), |ratio| ratio.partial_cmp(&1.0));
+        let direction = match change.ratio {
+            Some(ratio) => ratio.partial_cmp(&1.0),
+            None => change.candidate.partial_cmp(&change.base),
+        };
         change.outcome = match direction {
             Some(Ordering::Greater) if p < LEVEL => better.of(Better::More),
             Some(Ordering::Less) if p < LEVEL => better.of(Better::Less),

@@ -1,5 +1,8 @@
 //! One metric over a series of runs: its change points, and changes of set-up that may explain
 //! them.
+//!
+//! [`trend()`] builds one [`Series`] for each cell and finds its shifts with
+//! `stats::change_points`. `story` renders the result as text, and `picture` as SVG.
 
 pub mod picture;
 pub mod story;
@@ -69,16 +72,19 @@ pub struct Break {
 /// The trend of `metric` over `runs`; `None` if there is no such metric.
 pub fn trend(metric: &str, runs: &[RunResult]) -> Option<Trend> {
     let measure = Measure::named(metric)?;
+
     let mut ids: Vec<&str> = Vec::new();
     for cell in runs.iter().flat_map(|run| &run.cells) {
         if cell.head.applicable && !ids.contains(&cell.head.id.as_str()) {
             ids.push(&cell.head.id);
         }
     }
+
     let breaks = (1..).zip(runs.windows(2)).filter_map(|(run, pair)| {
         let differences = differences(&pair[0], &pair[1]);
         (!differences.is_empty()).then_some(Break { run, differences })
     });
+
     Some(Trend {
         format: 1,
         metric: metric.to_owned(),
@@ -110,6 +116,8 @@ impl Series {
             measured(measure, run, cell).filter(|value| run.trusted && value.is_finite())
         };
         let values: Vec<Option<f64>> = runs.iter().map(value).collect();
+
+        // Change points are found among the known values, and then mapped back to their runs.
         let known: Vec<(usize, f64)> =
             values.iter().enumerate().filter_map(|(run, value)| Some((run, (*value)?))).collect();
         let levels: Vec<f64> = known.iter().map(|(_, value)| *value).collect();
@@ -128,7 +136,7 @@ impl Series {
 fn measured(measure: Measure, run: &RunResult, cell: &CellResult) -> Option<f64> {
     let doubted =
         measure.released().and_then(|it| it.distrust(cell)).or_else(|| measure.doubt(cell));
-    measure.measure_in(run, cell).filter(|_| doubted.is_none())
+    if doubted.is_some() { None } else { measure.measure_in(run, cell) }
 }
 
 impl Shift {

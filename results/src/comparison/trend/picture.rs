@@ -57,6 +57,7 @@ pub fn svg_in(trend: &Trend, lang: Lang) -> String {
         ("height", &h),
         ("role", &"img"),
     ];
+
     let title = trend.title(lang);
     let mut svg = Svg::default();
     svg.group("svg", attributes, |svg| {
@@ -64,11 +65,13 @@ pub fn svg_in(trend: &Trend, lang: Lang) -> String {
         svg.verbatim(STYLE);
         svg.empty("rect", &[("class", &"page"), ("width", &w), ("height", &h)]);
         svg.text("title", (MARGIN, 38.0), &title);
+
         let mut top = TITLE;
         for series in &trend.cells {
             row(svg, trend, series, top, lang);
             top += ROW;
         }
+
         let span = [trend.runs.first(), trend.runs.last()];
         let span: Vec<String> = span.into_iter().flatten().map(|run| plain(run)).collect();
         let span = span.join(lang.pick(" to ", " 至 "));
@@ -86,6 +89,7 @@ fn row(svg: &mut Svg, trend: &Trend, series: &Series, top: f64, lang: Lang) {
     svg.text("strong", (MARGIN, top + 12.0), &plain(&series.cell));
     let top = top + 22.0;
     svg.rect("chart", (LEFT, top), (RIGHT - LEFT, CHART), 4);
+
     let known: Vec<f64> = series.values.iter().flatten().copied().collect();
     let Some((least, greatest)) = range(&known) else {
         let words =
@@ -93,8 +97,10 @@ fn row(svg: &mut Svg, trend: &Trend, series: &Series, top: f64, lang: Lang) {
         svg.text("faint", (LEFT + 8.0, top + 20.0), words);
         return;
     };
+
     svg.text("faint end", (LEFT - 8.0, top + 12.0), &trend.show(greatest));
     svg.text("faint end", (LEFT - 8.0, top + CHART - 4.0), &trend.show(least));
+
     let frame = Frame { top, least, greatest, runs: trend.runs.len() };
     for change in &trend.breaks {
         let x = frame.between(change.run);
@@ -129,6 +135,7 @@ fn changes(svg: &mut Svg, trend: &Trend, series: &Series, frame: &Frame, lang: L
         let class = if shift.worse { "worse" } else { "better" };
         svg.line(class, (x, frame.top), (x, frame.top + CHART));
     }
+
     let descriptions: Vec<String> = series
         .changes
         .iter()

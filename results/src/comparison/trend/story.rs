@@ -22,6 +22,7 @@ pub fn text_in(trend: &Trend, lang: Lang) -> String {
         lines.extend([String::new(), plain(&series.cell)]);
         lines.extend(cell(trend, series, lang));
     }
+
     if !trend.breaks.is_empty() {
         let head =
             tr!(lang, "runs not comparable with the previous run:", "与上一次运行不可比的运行：");
@@ -29,9 +30,11 @@ pub fn text_in(trend: &Trend, lang: Lang) -> String {
     }
     for change in &trend.breaks {
         lines.push(format!("  {}", plain(&trend.runs[change.run])));
-        lines
-            .extend(change.differences.iter().map(|one| format!("    {}", plain(&lang.show(one)))));
+        for difference in &change.differences {
+            lines.push(format!("    {}", plain(&lang.show(difference))));
+        }
     }
+
     lines.push(String::new());
     lines.push(tr!(
         lang,
@@ -52,6 +55,7 @@ fn cell(trend: &Trend, series: &Series, lang: Lang) -> Vec<String> {
             "  无数据：没有任何一次运行测量过该指标"
         )];
     };
+
     let heights: String =
         series.values.iter().map(|value| height(*value, least, greatest)).collect();
     let low = trend.show(least);
@@ -63,6 +67,7 @@ fn cell(trend: &Trend, series: &Series, lang: Lang) -> Vec<String> {
         "  {heights}  {low} to {high}, {values}",
         "  {heights}  {low} 至 {high}，共 {count} 个值"
     )];
+
     if series.changes.is_empty() {
         lines.push(tr!(lang, "  no change detected", "  未检出变化"));
     }

@@ -43,6 +43,8 @@ impl Question<'_> {
         let Subject::Figure { figure, allowance } = self.rule.subject else {
             return self.violations(pair);
         };
+
+        // An uncontended count is decided by one measurement. Anything else needs statistics.
         match (counts::decide(figure, allowance, pair), &self.sides.incomparable) {
             (Ok(counted), _) => {
                 let outcome = if counted.ruling == Ruling::Within {
@@ -59,6 +61,7 @@ impl Question<'_> {
         }
     }
 
+    /// An answer that is explained by the measured `change`.
     fn measured(&self, pair: &Pair<'_>, outcome: GateOutcome, change: RuleChange) -> Answer {
         let change = RuleChange {
             rule: self.rule.to_string(),
@@ -81,6 +84,8 @@ impl Question<'_> {
         Answer { outcome, why: change.why.unwrap_or_default(), change: None }
     }
 
+    /// Decides the rule from the confidence interval of candidate / base. `limit` is the worst
+    /// ratio that the rule tolerates.
     fn metric(&self, pair: &Pair<'_>, figure: &Figure, limit: f64) -> Answer {
         let is_paired = matches!(self.rule.base, Base::Variant(_));
         let trials = [[pair.base, pair.candidate].map(Trials::all)];
@@ -92,17 +97,9 @@ impl Question<'_> {
         let Change { base, candidate, ratio, interval, trials: [_, trials], why, .. } =
             changes.remove(0);
         let (Some(estimate), Some((low, high)), None) = (ratio, interval, &why) else {
-            // No ratio to a base of 0 exists, so the worst trial must match the best of the base.
-            if why.is_none() && base == Some(0.0) && is_never_worse(figure, pair) {
-                return Answer { outcome: GateOutcome::Pass, why: String::new(), change: None };
-            }
-            let unmeasured = if base.is_some() {
-                text!("gate-base-is-zero")
-            } else {
-                text!("gate-neither-side-measured")
-            };
-            return Answer::no_data(why.unwrap_or(unmeasured));
+            return without_interval(figure, pair, base, why);
         };
+
         let is_beyond =
             |ratio| if figure.better == Better::More { ratio < limit } else { ratio > limit };
         let ruling = match [low, high].map(is_beyond) {
@@ -110,6 +107,9 @@ impl Question<'_> {
             [true, true] => Ruling::Beyond,
             _ => Ruling::Undecided,
         };
+
+        // Only trials that ran together can fail a rule. Against a saved run, the host may be the
+        // cause.
         let outcome = match ruling {
             Ruling::Beyond if is_paired => GateOutcome::Fail,
             Ruling::Undecided if Strict::of(&self.run.scenario) == Some(true) => {
@@ -118,9 +118,12 @@ impl Question<'_> {
             _ if is_beyond(estimate) => GateOutcome::NoData,
             _ => GateOutcome::Pass,
         };
-        let needed = (is_paired && ruling == Ruling::Undecided)
-            .then(|| self.needed(pair, figure, limit))
-            .flatten();
+
+        let needed = if is_paired && ruling == Ruling::Undecided {
+            self.needed(pair, figure, limit)
+        } else {
+            None
+        };
         let change = RuleChange {
             ruling,
             values: base.zip(candidate),
@@ -132,6 +135,7 @@ impl Question<'_> {
             cap: cap_note(figure.name, pair.candidate),
             ..RuleChange::default()
         };
+
         let mut answer = self.measured(pair, outcome, change);
         if !is_paired && is_beyond(estimate) {
             answer.why = format!("{}; {APART}", answer.why);
@@ -147,11 +151,36 @@ impl Question<'_> {
             let chart = cell.activity.as_ref()?;
             Some(warmup.as_secs_f64() + chart.step_us * chart.served.len() as f64 / 1e6)
         };
+
         let seconds = (load(pair.base)? + load(pair.candidate)?) * f64::from(trials);
         Some((trials, Duration::try_from_secs_f64(seconds.round().max(1.0)).ok()?.as_secs()))
     }
 }
 
+/// The answer for a metric that cannot be tested. `base` is the median of the base, and `why` the
+/// reason that the comparison gave, if any.
+fn without_interval(
+    figure: &Figure,
+    pair: &Pair<'_>,
+    base: Option<f64>,
+    why: Option<String>,
+) -> Answer {
+    if let Some(why) = why {
+        return Answer::no_data(why);
+    }
+
+    // No ratio to a base of 0 exists, so the worst trial must match the best of the base.
+    if base == Some(0.0) && is_never_worse(figure, pair) {
+        return Answer { outcome: GateOutcome::Pass, why: String::new(), change: None };
+    }
+    Answer::no_data(if base.is_some() {
+        text!("gate-base-is-zero")
+    } else {
+        text!("gate-neither-side-measured")
+    })
+}
+
+/// Whether every trial of the candidate is at least as good as every trial of the base.
 fn is_never_worse(figure: &Figure, pair: &Pair<'_>) -> bool {
     let [base, candidate] =
         [pair.base, pair.candidate].map(|cell| Trials::all(cell).values(figure));

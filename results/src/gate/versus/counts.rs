@@ -3,10 +3,9 @@
 
 use crate::comparison::Figure;
 use crate::gate::versus::sides::Pair;
-use crate::text::message::text;
-
 use crate::run::CellResult;
 use crate::run::extension::changes::{RuleChange, Ruling};
+use crate::text::message::text;
 
 /// The counting error, in percent, caused by operations that straddle the window's edges and by
 /// keep-alives.
@@ -28,6 +27,7 @@ pub(super) fn decide(
     if pair.base.head.options["workload"] != pair.candidate.head.options["workload"] {
         return Err(text!("gate-workloads-differ"));
     }
+
     let base = count(figure, pair.base)?;
     let candidate = count(figure, pair.candidate)?;
     let limit = 1.0 + allowance.max(RESOLUTION) / 100.0;
@@ -41,21 +41,24 @@ pub(super) fn decide(
     })
 }
 
+/// The count `figure` of `cell`. Fails unless the cell ran long enough, and without faults,
+/// contention or errors.
 fn count(figure: &Figure, cell: &CellResult) -> Result<f64, String> {
     let unmeasured = || text!("gate-count-not-measured");
     let (outcomes, handoffs) = cell.outcomes.zip(cell.hand_overs).ok_or_else(unmeasured)?;
-    if cell.head.fault != "none"
-        || [
-            handoffs.to_waiter,
-            handoffs.barged,
-            handoffs.overlapped,
-            outcomes.denied,
-            outcomes.error,
-            outcomes.unknown,
-        ] != [0; 6]
-    {
+
+    let disturbances = [
+        handoffs.to_waiter,
+        handoffs.barged,
+        handoffs.overlapped,
+        outcomes.denied,
+        outcomes.error,
+        outcomes.unknown,
+    ];
+    if cell.head.fault != "none" || disturbances.iter().any(|count| *count != 0) {
         return Err(text!("gate-count-contended"));
     }
+
     let workers: f64 = ["instances", "workers"]
         .iter()
         .map(|key| cell.head.options["clients"][key].as_f64().unwrap_or(1.0))
@@ -63,5 +66,6 @@ fn count(figure: &Figure, cell: &CellResult) -> Result<f64, String> {
     if (outcomes.granted as f64) < PER_WORKER * workers * f64::from(cell.trials) {
         return Err(text!("gate-count-too-short"));
     }
+
     figure.metric.measure(cell).ok_or_else(unmeasured)
 }

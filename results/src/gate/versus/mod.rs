@@ -8,6 +8,10 @@
 //!
 //! Against a saved run, a metric can pass but not fail: a regression may be due to the host, so the
 //! outcome is `no-data`. Uncontended request and command counts are the exception.
+//!
+//! `syntax` parses a rule into a `Versus`, and `Sides` pairs the cells that it compares. `Question`
+//! decides the rule for each pair: by `counts` if one measurement is conclusive, and otherwise with
+//! the statistics of the `comparison` module.
 
 mod answer;
 mod counts;
@@ -42,12 +46,19 @@ impl Versus {
         let Ok(sides) = Sides::of(self, run, baselines) else { return Vec::new() };
         let question = Question { rule: self, run, sides: &sides, is_implied: false };
         let same_run = matches!(self.base, Base::Variant(_));
-        let open = sides.pairs.iter().filter(|pair| {
+        let undecided = sides.pairs.iter().filter(|pair| {
             question.answer(pair).change.is_some_and(|change| change.ruling == Ruling::Undecided)
                 && (same_run || (pair.candidate.trials as usize) < sides.planned.saturating_mul(2))
         });
-        let cells = open.flat_map(|pair| [Some(pair.candidate), same_run.then_some(pair.base)]);
-        cells.flatten().map(|cell| cell.head.id.clone()).collect()
+
+        let mut ids = Vec::new();
+        for pair in undecided {
+            ids.push(pair.candidate.head.id.clone());
+            if same_run {
+                ids.push(pair.base.head.id.clone());
+            }
+        }
+        ids
     }
 
     /// The ids of the candidate cells, and the details of those that do not pass.
@@ -66,47 +77,59 @@ impl Versus {
         baselines: &Baselines,
         is_implied: bool,
     ) -> Decided {
-        let Decided { mut cells, mut details, mut changes } = Decided::default();
-        match Sides::of(self, run, baselines) {
-            Ok(sides) => {
-                let question = Question { rule: self, run, sides: &sides, is_implied };
-                for pair in &sides.pairs {
-                    let head = &pair.candidate.head;
-                    let mut answer = question.answer(pair);
-                    cells.push(head.id.clone());
-                    changes.extend(answer.change.take());
-                    if answer.outcome != GateOutcome::Pass {
-                        details.push(self.detail(run, &head.id, head.variant.as_deref(), answer));
-                    }
-                }
-                for (cell, side) in &sides.unpaired {
-                    let why = text!("gate-cell-missing", what = side_name(side));
-                    details.push(self.detail(run, &cell.head.id, None, Answer::no_data(why)));
-                }
-            }
-            Err(why) => {
-                let is_candidate = |head: &&CellHead| {
-                    head.applicable
-                        && self.matches(head)
-                        && self.base != Base::Variant(head.variant.clone().unwrap_or_default())
-                };
-                for head in run.cells.iter().map(|cell| &cell.head).filter(is_candidate) {
-                    cells.push(head.id.clone());
-                    details.push(self.detail(run, &head.id, None, Answer::no_data(why.clone())));
-                }
-            }
-        }
+        let mut decided = match Sides::of(self, run, baselines) {
+            Ok(sides) => self.decide_pairs(run, &sides, is_implied),
+            Err(why) => self.without_base(run, &why),
+        };
+
         // `lockbench compare` refuses runs whose scenario or environment differs, so the suggested
         // command needs `--anyway`.
         if let Base::Baseline(name) = &self.base
             && let Some(Ok(base)) = baselines.get(name)
             && !differences(base, run).is_empty()
         {
-            for detail in &mut details {
+            for detail in &mut decided.details {
                 detail.command.push_str(" --anyway");
             }
         }
-        Decided { cells, details, changes }
+        decided
+    }
+
+    /// Decides the rule for each pair of cells. A cell that only one side has gets `no-data`.
+    fn decide_pairs(&self, run: &RunResult, sides: &Sides<'_>, is_implied: bool) -> Decided {
+        let question = Question { rule: self, run, sides, is_implied };
+        let mut decided = Decided::default();
+        for pair in &sides.pairs {
+            let head = &pair.candidate.head;
+            let mut answer = question.answer(pair);
+            decided.cells.push(head.id.clone());
+            decided.changes.extend(answer.change.take());
+            if answer.outcome != GateOutcome::Pass {
+                decided.details.push(self.detail(run, &head.id, head.variant.as_deref(), answer));
+            }
+        }
+
+        for (cell, side) in &sides.unpaired {
+            let why = text!("gate-cell-missing", what = side_name(side));
+            decided.details.push(self.detail(run, &cell.head.id, None, Answer::no_data(why)));
+        }
+        decided
+    }
+
+    /// Gives every candidate cell `no-data`, because the sides cannot be compared at all.
+    fn without_base(&self, run: &RunResult, why: &str) -> Decided {
+        let is_candidate = |head: &&CellHead| {
+            head.applicable
+                && self.matches(head)
+                && self.base != Base::Variant(head.variant.clone().unwrap_or_default())
+        };
+
+        let mut decided = Decided::default();
+        for head in run.cells.iter().map(|cell| &cell.head).filter(is_candidate) {
+            decided.cells.push(head.id.clone());
+            decided.details.push(self.detail(run, &head.id, None, Answer::no_data(why.to_owned())));
+        }
+        decided
     }
 
     fn detail(

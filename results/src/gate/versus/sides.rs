@@ -43,31 +43,40 @@ impl<'r> Sides<'r> {
         baselines: &'r Baselines,
     ) -> Result<Self, String> {
         ensure_trusted("candidate", run)?;
+
         let planned = run.scenario.get("trials").and_then(serde_json::Value::as_u64);
         let planned = planned.and_then(|trials| usize::try_from(trials).ok());
         let planned = planned.ok_or_else(|| text!("gate-trials-unknown"))?;
+
         let mut pairs = Vec::new();
         let mut unpaired = Vec::new();
         let mut add = |base, candidate, whole| {
-            let Paired { pairs: both, unpaired: one } = paired(base, candidate, whole);
-            pairs.extend(both.into_iter().map(|(base, candidate)| Pair { base, candidate }));
-            unpaired.extend(one);
+            let matched: Paired<'r> = paired(base, candidate, whole);
+            pairs.extend(
+                matched.pairs.into_iter().map(|(base, candidate)| Pair { base, candidate }),
+            );
+            unpaired.extend(matched.unpaired);
         };
+
         let mut incomparable = None;
         match &rule.base {
             Base::Variant(base) => {
-                for candidate in others(run, base) {
+                for candidate in other_variants(run, base) {
                     add(of(run, Some(base)), of(run, Some(candidate)), false);
                 }
             }
             Base::Baseline(name) => {
                 let base = baseline(name, run, baselines)?;
-                match (ensure_comparable(base, run), rule.subject) {
-                    (Err(why), Subject::Figure { figure, .. }) if figure.is_count() => {
-                        incomparable = Some(why);
+                if let Err(why) = ensure_comparable(base, run) {
+                    // Counts do not depend on the machine, so they can be compared anyway.
+                    if !matches!(rule.subject, Subject::Figure { figure, .. } if figure.is_count())
+                    {
+                        return Err(text!("gate-baseline-differs", why));
                     }
-                    (other, _) => other.map_err(|why| text!("gate-baseline-differs", why))?,
+                    incomparable = Some(why);
                 }
+
+                // Cells that `--only` left out of this run are not missing.
                 let mut base = of(base, None);
                 if let Some(left_out) = &run.left_out {
                     base.retain(|cell| !left_out.cells.contains(&cell.head.id));
@@ -75,6 +84,7 @@ impl<'r> Sides<'r> {
                 add(base, of(run, None), true);
             }
         }
+
         pairs.retain(|pair| rule.matches(&pair.candidate.head));
         unpaired.retain(|(cell, _)| rule.matches(&cell.head));
         Ok(Self { pairs, unpaired, planned, incomparable })
@@ -82,7 +92,7 @@ impl<'r> Sides<'r> {
 }
 
 /// The variants of `run` other than `base`, in order.
-fn others<'r>(run: &'r RunResult, base: &str) -> Vec<&'r str> {
+fn other_variants<'r>(run: &'r RunResult, base: &str) -> Vec<&'r str> {
     let mut names: Vec<&str> = Vec::new();
     for name in run.cells.iter().filter_map(|cell| cell.head.variant.as_deref()) {
         if name != base && !names.contains(&name) {
@@ -104,6 +114,7 @@ fn baseline<'r>(
         Some(Err(why)) => return Err(why.clone()),
         None => return Err(text!("gate-baseline-not-read", name)),
     };
+
     if base.run == run.run {
         return Err(text!("gate-baseline-is-current", name));
     }

@@ -63,17 +63,20 @@ pub fn is_meant(text: &str) -> bool {
 /// Parses a `versus` rule, and fails at the first syntax error.
 pub fn parse(text: &str) -> Result<Versus, GateError> {
     let mut reader = Reader::open(text)?;
+
     let (offset, name) = reader.expect_word("the metric to compare")?;
     let subject = match gated().find(|figure| figure.name == name) {
         Some(figure) => Subject::Figure { figure, allowance: allowance(figure, &mut reader)? },
         None if name == "violations" => Subject::Violations,
         None => return Err(unknown(offset, name)),
     };
+
     let (offset, word) = reader.expect_word("`versus`")?;
     if word != "versus" {
         return Err(error(offset, format!("expected `versus`, found `{word}`"), None));
     }
     let base = base(&mut reader)?;
+
     let (conditions, exposures) = reader.conditions()?;
     if exposures.is_some() {
         let remedy = Some("move the condition to a rule without `versus`".to_owned());
@@ -89,19 +92,21 @@ fn unknown(offset: usize, name: &str) -> GateError {
     error(offset, format!("`{name}` cannot be compared with a base"), Some(remedy))
 }
 
+/// Parses a tolerance such as `-5%`. Its sign must be that of a regression of `figure`.
 fn allowance(figure: &Figure, reader: &mut Reader<'_>) -> Result<f64, GateError> {
     let (sign, example) = match figure.better {
         Better::More => ('-', "-5%"),
         Better::Less => ('+', "+10%"),
     };
+
     let (offset, word) = reader.expect_word("the allowed change")?;
-    let remedy = || Some(format!("write {} {example}", figure.name));
+
     let number = word.strip_suffix('%').filter(|number| number.starts_with(sign));
     let number = number.and_then(|number| number.parse().ok()).filter(|n: &f64| n.is_finite());
     let allowance = number.filter(|allowance| figure.better == Better::Less || *allowance > -100.0);
     allowance.ok_or_else(|| {
         let message = format!("`{word}` is not a valid regression tolerance for {}", figure.name);
-        error(offset, message, remedy())
+        error(offset, message, Some(format!("write {} {example}", figure.name)))
     })
 }
 

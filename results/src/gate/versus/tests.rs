@@ -135,6 +135,7 @@ fn an_undecided_rule_asks_for_trials_and_is_never_counted_as_passed() {
         [&same, &slow].map(|run| (run.gates[0].outcome, suspects(RULE, run).len())),
         [(GateOutcome::Pass, 2), (GateOutcome::NoData, 2)]
     );
+
     let text = report(&same, "text");
     assert!(
         text.contains("Gates: 0 of 1 passed, 1 undecided")
@@ -142,6 +143,7 @@ fn an_undecided_rule_asks_for_trials_and_is_never_counted_as_passed() {
         "{text}"
     );
     assert!(report(&same, "junit").contains(r#"type="undecided""#));
+
     let is_undecided =
         |line: &str| line.starts_with("lockbench_gate_undecided{") && line.ends_with(" 1");
     assert_eq!(
@@ -150,6 +152,7 @@ fn an_undecided_rule_asks_for_trials_and_is_never_counted_as_passed() {
         [true, false]
     );
     assert!(report(&same, "html").contains(r#"class="change unknown""#));
+
     same.scenario["warmup"] = json!("1s");
     for cell in &mut same.cells {
         cell.activity = Some(Activity { step_us: 1e6, served: vec![0; 2], ..Activity::default() });
@@ -160,6 +163,7 @@ fn an_undecided_rule_asks_for_trials_and_is_never_counted_as_passed() {
         (35..45).contains(&trials) && seconds == 6 * u64::from(trials),
         "{trials} in {seconds} s"
     );
+
     same.scenario["strict"] = json!(true);
     assert_eq!(evaluated(RULE, &same).outcome, GateOutcome::NoData);
 
@@ -231,6 +235,7 @@ fn recorded_noise_seldom_gives_a_wrong_outcome() {
     let gate = Gate::parse(RULE).unwrap();
     let none = Baselines::new();
     let mut run = with(&[("base", &STEADY), ("new", &STEADY)]);
+
     for host in ["idle", "busy"] {
         for share in [1.0, 0.9] {
             let is_wrong = |seed: &u64| {
@@ -240,6 +245,7 @@ fn recorded_noise_seldom_gives_a_wrong_outcome() {
                     trials.iter().cycle().skip(random.random_range(0..trials.len())).take(3)
                 });
                 let drawn: Vec<_> = stretches.collect();
+
                 for count in 5..=drawn.len() {
                     for (side, factor) in [(0, 1.0), (1, share)] {
                         let rates = drawn[..count].iter().map(|pair| Some(pair[side] * factor));
@@ -251,6 +257,7 @@ fn recorded_noise_seldom_gives_a_wrong_outcome() {
                 }
                 (gate.evaluate(&run, &none).outcome == GateOutcome::Pass) == (share < 1.0)
             };
+
             let wrong = (0..1_000).filter(is_wrong).count();
             writeln!(
                 std::io::stderr(),
