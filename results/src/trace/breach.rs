@@ -8,6 +8,7 @@ use crate::history::hold::UNIT;
 use crate::history::verdict::{Proof, Violation, ViolationKind};
 use crate::trace::lane::{Lane, collision, offending_writer};
 
+/// The label of a violation of a concurrency limit.
 pub(super) const OVERCROWDED: &str = "one client too many";
 
 /// When and in which lane a violation occurred, with a short label.
@@ -44,8 +45,9 @@ impl Breach {
     /// Locates `violation` among the operations in `lanes`; `None` if it has no specific time.
     pub(crate) fn of(violation: &Violation, lanes: &[Lane]) -> Option<Self> {
         let evidence = violation.evidence.as_slice();
-        let at = |event: &Event| lanes.iter().position(|lane| lane.op == event.op);
+        let lane_of = |event: &Event| lanes.iter().position(|lane| lane.op == event.op);
         let last = |kind| evidence.iter().rev().find(|event| event.kind == kind);
+
         let (begin, to, words) = match violation.kind {
             kind if kind.is_overlap() && violation.proof == Some(Proof::Sequence) => {
                 let granted = last(EventKind::AcquireReturn)?;
@@ -63,11 +65,8 @@ impl Breach {
             }
             ViolationKind::LostWakeUp => {
                 let waiter = last(EventKind::AcquireCall)?;
-                (
-                    waiter,
-                    wait_end(waiter, evidence, lanes, true)?,
-                    "lock is free, no waiter is woken",
-                )
+                let end = wait_end(waiter, evidence, lanes, true)?;
+                (waiter, end, "lock is free, no waiter is woken")
             }
             ViolationKind::Starvation => {
                 let waiter = last(EventKind::AcquireCall)?;
@@ -80,7 +79,8 @@ impl Breach {
                 (event, event.at, "violation detected here")
             }
         };
-        Some(Self { from: begin.at, to: to.max(begin.at), lane: at(begin)?, words })
+
+        Some(Self { from: begin.at, to: to.max(begin.at), lane: lane_of(begin)?, words })
     }
 }
 
@@ -92,11 +92,13 @@ fn overlap(evidence: &[Event], lanes: &[Lane]) -> Option<Breach> {
     let later = grants.next()?;
     let ends = evidence.iter().filter(|event| event.kind != EventKind::AcquireReturn);
     let end = ends.map(|event| event.at).min().unwrap_or(later.at);
+
     let lane = |op| lanes.iter().position(|lane| lane.op == op);
     if end > later.at {
         let words = if lanes.len() > 2 { "too many holders" } else { "two definite holders" };
         return Some(Breach { from: later.at, to: end, lane: lane(later.op)?, words });
     }
+
     let index = lane(earlier.op)?;
     let at = lanes[index].wrote()?.at;
     Some(Breach { from: at, to: at, lane: index, words: "write after another client entered" })
@@ -105,7 +107,7 @@ fn overlap(evidence: &[Event], lanes: &[Lane]) -> Option<Breach> {
 /// Locates a data anomaly: the last offending write, or else the last offending acquisition.
 fn damage(kind: ViolationKind, lanes: &[Lane]) -> Option<Breach> {
     if let Some(lane) = offending_writer(lanes) {
-        let collided = collision(lanes, lane).map(|(interval, _, _)| interval.at);
+        let collided = collision(lanes, lane).map(|collision| collision.interval.at);
         let at = collided.or_else(|| Some(lanes[lane].wrote()?.at))?;
         let words = match kind {
             _ if collided.is_some() => "write based on a stale read",
@@ -115,6 +117,7 @@ fn damage(kind: ViolationKind, lanes: &[Lane]) -> Option<Breach> {
         };
         return Some(Breach { from: at, to: at, lane, words });
     }
+
     let named = lanes.iter().enumerate().filter(|(_, lane)| lane.named && !lane.holds.is_empty());
     let (at, lane) = named.map(|(index, lane)| (lane.begin(), index)).max()?;
     let words = "one holder too many";
@@ -138,6 +141,7 @@ fn wait_end(waiter: &Event, evidence: &[Event], lanes: &[Lane], sent: bool) -> O
     {
         return Some(if sent && grant.arg > waiter.at { grant.arg } else { grant.at });
     }
+
     let lane = lanes.iter().find(|lane| lane.op == waiter.op)?;
     let answer = lane.events.iter().find(is_answer);
     Some(answer.map_or_else(|| lane.end(), |event| event.at))

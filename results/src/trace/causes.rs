@@ -26,10 +26,12 @@ pub(super) fn late_replies(
         let lane = &lanes[moment.lane];
         let hold = lane.holds.iter().find(|it| it.key == moment.key && it.start == moment.at);
         let Some((hold, asked)) = hold.zip(lane.asked(moment.key)) else { continue };
+
         let during = |it: &&FaultWindow| it.affected(moment.lane, asked, hold.start);
         let Some(fault) = faults.iter().rfind(during) else { continue };
         let took = hold.start.saturating_sub(asked);
         let Some(effect) = effect(hold, took, term, ruler.lang()) else { continue };
+
         let took = ruler.length(took);
         let who = letter(moment.lane);
         moment.words = text!(ruler.lang(), "trace-late-reply", took, words = moment.words);
@@ -42,6 +44,8 @@ pub(super) fn late_replies(
     sentence
 }
 
+/// Says that the lease of `hold` expired, or may have, during an acquire that `took` this long;
+/// `None` if neither is known.
 fn effect(hold: &Hold, took: Nanos, term: LeaseTerm, lang: Lang) -> Option<String> {
     match hold.valid_until() {
         Nanos::MAX => term

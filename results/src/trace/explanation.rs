@@ -8,7 +8,7 @@ use crate::text::escape::plain;
 use crate::text::lang::{Lang, tr};
 use crate::text::message::text;
 use crate::trace::breach::Breach;
-use crate::trace::lane::{Lane, collision, letter};
+use crate::trace::lane::{Collision, Lane, collision, letter};
 use crate::trace::ruler::Ruler;
 
 /// States the property that `violation` breaks, and how. Refers to operations by their lane
@@ -73,10 +73,12 @@ fn detail(
     let lang = ruler.lang();
     let length = ruler.length(breach.to - breach.from);
     let offender = letter(breach.lane);
-    let other =
-        || lanes.iter().enumerate().find(|(index, lane)| *index != breach.lane && lane.named);
-    let victim = other()
-        .map_or_else(|| lang.pick("another", "另一客户端").to_owned(), |(index, _)| letter(index));
+    let other = lanes.iter().enumerate().find(|(index, lane)| *index != breach.lane && lane.named);
+    let victim = match other {
+        Some((index, _)) => letter(index),
+        None => lang.pick("another", "另一客户端").to_owned(),
+    };
+
     Some(match violation.kind {
         ViolationKind::PermitOverIssue => {
             text!(lang, "trace-over-issue", offender, others = others(lanes, breach, lang))
@@ -85,32 +87,22 @@ fn detail(
             text!(lang, "trace-alternated", victim, offender)
         }
         kind if kind.is_overlap() && breach.to > breach.from => {
-            let ran_out = other().is_some_and(|(_, lane)| {
+            let victim_expired = other.is_some_and(|(_, lane)| {
                 lane.holds.iter().any(|hold| hold.valid_until() <= breach.from)
             });
-            let whose = match violation.within_lease {
+            let leases = match violation.within_lease {
                 Some(true) => text!(lang, "trace-leases-valid"),
                 None => text!(lang, "overlap-expiry-unrecorded"),
-                Some(false) if ran_out => {
-                    text!(lang, "trace-kept-working", victim)
-                }
-                Some(false) => {
-                    text!(lang, "trace-born-dead", offender)
-                }
+                Some(false) if victim_expired => text!(lang, "trace-kept-working", victim),
+                Some(false) => text!(lang, "trace-born-dead", offender),
             };
-            text!(lang, "trace-overlap", length, victim, offender, leases = whose)
+            text!(lang, "trace-overlap", length, victim, offender, leases)
         }
-        kind if kind.is_overlap() => {
-            text!(lang, "trace-late-write", offender, victim)
-        }
+        kind if kind.is_overlap() => text!(lang, "trace-late-write", offender, victim),
         ViolationKind::NonOwnerRelease => text!(lang, "trace-non-owner-release", victim, offender),
-        ViolationKind::GrantBornDead => {
-            text!(lang, "trace-born-dead", offender)
-        }
+        ViolationKind::GrantBornDead => text!(lang, "trace-born-dead", offender),
         ViolationKind::LostWakeUp => text!(lang, "trace-lost-wake-up", length, offender),
-        ViolationKind::Starvation => {
-            text!(lang, "trace-starved", offender, length)
-        }
+        ViolationKind::Starvation => text!(lang, "trace-starved", offender, length),
         kind if kind.is_damage() => damage(lanes, breach, lang)?,
         _ => return None,
     })
@@ -118,9 +110,9 @@ fn detail(
 
 /// Describes the lost update behind a data anomaly, if the resource's sequence numbers show one.
 fn damage(lanes: &[Lane], breach: &Breach, lang: Lang) -> Option<String> {
-    let (interval, step, other) = collision(lanes, breach.lane)?;
+    let Collision { interval, step, lane } = collision(lanes, breach.lane)?;
     let offender = letter(breach.lane);
-    let other = letter(other);
+    let other = letter(lane);
     Some(text!(
         lang,
         "trace-stale-read",

@@ -24,10 +24,12 @@ pub struct FaultWindow {
 impl FaultWindow {
     /// The `injections` that were active within `span` and affected a server or one of `lanes`.
     pub(crate) fn of(injections: &[Injection], lanes: &[Lane], span: (Nanos, Nanos)) -> Vec<Self> {
+        let (start, end) = span;
         let active = |it: &&Injection| {
-            it.active_interval().is_some_and(|(from, over)| from <= span.1 && span.0 <= over)
+            it.active_interval().is_some_and(|(from, over)| from <= end && start <= over)
         };
-        let windows = injections.iter().filter(active).filter_map(|it| Self::one(it, lanes));
+        let windows =
+            injections.iter().filter(active).filter_map(|it| Self::of_injection(it, lanes));
         windows.filter(Self::concerns_a_lane).collect()
     }
 
@@ -35,11 +37,11 @@ impl FaultWindow {
     /// `lanes`. Even a fault that has ended can explain a violation, because its effect may remain:
     /// a lost key, a shifted clock, an extra permit.
     pub(crate) fn last(injections: &[Injection], lanes: &[Lane], at: Nanos) -> Option<Self> {
-        let windows = injections.iter().filter_map(|it| Self::one(it, lanes));
+        let windows = injections.iter().filter_map(|it| Self::of_injection(it, lanes));
         windows.filter(|it| it.from <= at).max_by_key(|it| (it.concerns_a_lane(), it.from))
     }
 
-    fn one(injection: &Injection, lanes: &[Lane]) -> Option<Self> {
+    fn of_injection(injection: &Injection, lanes: &[Lane]) -> Option<Self> {
         let hit = |place: &usize| injection.concerns(lanes[*place].op.worker());
         Some(Self {
             fault: injection.fault.clone(),
@@ -114,11 +116,13 @@ mod tests {
             Lane::of((0, 0), true, vec![event]).expect("it did something")
         };
         let lanes = [lane(3), lane(9)];
+
         let windows = |injection: Injection| FaultWindow::of(&[injection], &lanes, (100, 200));
         let hit = |injection| windows(injection).remove(0).lanes;
         assert_eq!(hit(injection(Some(vec![(8, 9)]), 50, Some(150))), Some(vec![1]));
         assert_eq!(hit(injection(None, 120, Some(120))), None);
         assert_eq!(hit(injection(Some(vec![(3, 3)]), 50, None)), Some(vec![0]), "it stays dead");
+
         let elsewhere = [
             injection(Some(vec![(4, 5)]), 120, Some(150)),
             injection(None, 10, Some(90)),
@@ -129,6 +133,7 @@ mod tests {
         for injection in elsewhere {
             assert_eq!(windows(injection), []);
         }
+
         let earlier = [injection(None, 10, Some(20)), injection(Some(vec![(4, 5)]), 30, Some(40))];
         let last = |injections| FaultWindow::last(injections, &lanes, 100).map(|it| it.from);
         assert_eq!([last(&earlier), last(&earlier[1..]), last(&[])], [Some(10), Some(30), None]);

@@ -31,6 +31,7 @@ impl Lane {
             open.record(event);
         }
         open.close();
+
         let holds = open.parts().filter_map(OpenOperation::hold).collect();
         Some(Self { op: first.op, agent, instance, named, events, holds })
     }
@@ -72,11 +73,13 @@ impl Lane {
                 reads && event.key == written.key && event.seq != 0
             };
             let from = self.events.iter().find(is_access)?.seq;
-            let op = self.op;
-            let key = written.key;
-            let to = written.seq;
-            let at = written.at;
-            Some(ReadToWrite { op, key, from, to, at })
+            Some(ReadToWrite {
+                op: self.op,
+                key: written.key,
+                from,
+                to: written.seq,
+                at: written.at,
+            })
         })
     }
 }
@@ -99,17 +102,26 @@ pub(crate) struct ReadToWrite {
     pub(crate) at: Nanos,
 }
 
-/// Finds a write of another lane between the read and the write of the lane at `index`. Returns
-/// that interval, the sequence number of the other write, and the index of the other lane.
-pub(crate) fn collision(lanes: &[Lane], index: usize) -> Option<(ReadToWrite, u64, usize)> {
-    let others = |interval: ReadToWrite| {
+/// A write that made the read of another operation stale.
+pub(crate) struct Collision {
+    /// The interval from the stale read to the write that was based on it.
+    pub(crate) interval: ReadToWrite,
+    /// The sequence number of the write within that interval.
+    pub(crate) step: u64,
+    /// The index of the lane that made this write.
+    pub(crate) lane: usize,
+}
+
+/// Finds the first write of another lane between a read and a write of the lane at `index`.
+pub(crate) fn collision(lanes: &[Lane], index: usize) -> Option<Collision> {
+    lanes[index].read_to_write_intervals().find_map(|interval| {
         let writes = lanes
             .iter()
             .enumerate()
-            .filter_map(move |(other, lane)| Some((interval.first_write_of(&lane.events)?, other)));
-        writes.min().map(|(step, other)| (interval, step, other))
-    };
-    lanes[index].read_to_write_intervals().find_map(others)
+            .filter_map(|(other, lane)| Some((interval.first_write_of(&lane.events)?, other)));
+        let (step, lane) = writes.min()?;
+        Some(Collision { interval, step, lane })
+    })
 }
 
 impl ReadToWrite {

@@ -23,7 +23,8 @@ pub enum LeaseTerm {
 }
 
 impl LeaseTerm {
-    /// A noun phrase that follows "with" in English, and a clause in Chinese.
+    /// Describes the lease, as a noun phrase that follows "with" in English, and as a clause in
+    /// Chinese.
     pub(super) fn words(self, lang: Lang) -> String {
         match self {
             Self::Unknown => lang.pick("an unrecorded lease", "租约未记录").to_owned(),

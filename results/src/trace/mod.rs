@@ -1,6 +1,13 @@
 //! The trace of one violation: the operations involved, their timeline, and why it is a violation.
 //!
 //! Each operation is shown as one *lane* of the timeline.
+//!
+//! [`Trace::read`] builds a trace from the saved histories of a trial. `testimony` loads the
+//! operations involved as [`Lane`]s, and [`Breach`] locates the violation among them. `moment`
+//! describes their events as a timeline, or `requests` does if they are requests to an application.
+//! `explanation` says which property was broken, and `causes` how a fault led to that. `text`
+//! prints the result, and `swim_lanes` draws it. `wire` adds the commands and replies around the
+//! violation, if they were recorded.
 
 pub(crate) mod breach;
 mod causes;
@@ -36,6 +43,7 @@ use crate::trace::lane::Lane;
 use crate::trace::moment::moments;
 use crate::trace::reading::Reading;
 use crate::trace::ruler::Ruler;
+use crate::trace::testimony::Involved;
 
 pub use crate::trace::breach::Breach;
 pub use crate::trace::lease_term::LeaseTerm;
@@ -90,7 +98,7 @@ impl<'a> Trace<'a> {
     pub fn of(subject: Subject<'a>, lanes: Vec<Lane>, injections: &[Injection]) -> Self {
         let kind = subject.violation.kind.into();
         let reading = Reading { kind, term: LeaseTerm::Unknown, lang: Lang::En };
-        Self::with(subject, lanes, injections, None, reading)
+        Self::build(subject, lanes, injections, None, reading)
     }
 
     /// Builds the trace of `subject` from the histories in `directory`, and fails if they cannot be
@@ -123,20 +131,22 @@ impl<'a> Trace<'a> {
         reading: Reading<'_>,
     ) -> Result<Self, HistoryError> {
         let Reading { term, lang, .. } = reading;
-        let (lanes, omitted) = testimony::involved(directory, facts, subject.violation)?;
+        let Involved { lanes, omitted } = testimony::involved(directory, facts, subject.violation)?;
         let limit = testimony::resource_limit(facts, subject.violation);
-        let mut trace = Self::with(subject, lanes, &facts.injections, limit, reading);
-        // Times of different hosts are only estimates.
+        let mut trace = Self::build(subject, lanes, &facts.injections, limit, reading);
+
+        // Times of different hosts are only estimates, so they cannot prove a double grant.
         let Violation { kind, within_lease, .. } = subject.violation;
         if *kind == ViolationKind::MutualExclusion
             && within_lease.is_none()
             && facts.host.remote.is_empty()
+            && let Some(overlap) = trace.breach
+            && overlap.to > overlap.from
+            && causes::is_double_grant(&trace.lanes, overlap.from, term)
         {
-            let overlap = trace.breach.filter(|it| it.to > it.from);
-            if overlap.is_some_and(|it| causes::is_double_grant(&trace.lanes, it.from, term)) {
-                trace.add_sentence(&text!(lang, "trace-double-grant"));
-            }
+            trace.add_sentence(&text!(lang, "trace-double-grant"));
         }
+
         if let Some(record) = HttpRecord::of_trial(directory) {
             trace.moments = requests::moments(&trace.lanes, &record, lang);
             trace.add_sentence(&text!(lang, "trace-audit-explains"));
@@ -149,7 +159,7 @@ impl<'a> Trace<'a> {
 
     /// Builds the trace. `limit` is the resource's concurrency limit if the violation is that too
     /// many clients entered it, and `None` otherwise.
-    fn with(
+    fn build(
         subject: Subject<'a>,
         lanes: Vec<Lane>,
         injections: &[Injection],
@@ -161,30 +171,41 @@ impl<'a> Trace<'a> {
             None => Breach::of(subject.violation, &lanes),
         };
         let span = span(subject.violation, &lanes, breach.as_ref());
+
+        // A fault during the wait for the lock matters too, although it may precede the span.
         let requests = lanes.iter().filter_map(|lane| lane.asked(lane.events.first()?.key));
         let mut faults =
             FaultWindow::of(injections, &lanes, (requests.fold(span.0, Nanos::min), span.1));
+
         let zero = lanes.iter().map(Lane::begin).min().unwrap_or(span.0);
         let ruler = Ruler::new(zero, span.1 - span.0).with_lang(lang);
         let mut moments = moments(&lanes, &ruler, span.1, term);
-        if let Some(unmarked) =
-            breach.filter(|breach| moments.iter().all(|moment| !breach.is(moment.at, moment.lane)))
+        if let Some(breach) = breach
+            && moments.iter().all(|moment| !breach.is(moment.at, moment.lane))
         {
-            moments.push(Moment::of_violation(&unmarked, subject.violation, lang));
+            moments.push(Moment::of_violation(&breach, subject.violation, lang));
             moments.sort_by_key(|moment| (moment.at, moment.lane));
         }
+
         let why = match limit {
             Some(limit) => overcrowded(limit, &lanes, breach.as_ref(), lang),
             None => explain(kind, subject.violation, &lanes, breach.as_ref(), &ruler),
         };
-        let at = breach.map_or(if lanes.is_empty() { Nanos::MAX } else { span.1 }, |it| it.to);
         let mut sentences = vec![why];
+
+        // If no fault in the span had begun by the violation, an earlier one may still explain it.
+        let at = match breach {
+            Some(breach) => breach.to,
+            None if lanes.is_empty() => Nanos::MAX,
+            None => span.1,
+        };
         if faults.iter().all(|fault| fault.from > at)
             && let Some(last) = FaultWindow::last(injections, &lanes, at)
         {
             sentences.push(causes::earlier(&last, lang));
             faults.insert(0, last);
         }
+
         sentences.extend(causes::late_replies(&mut moments, &lanes, &faults, &ruler, term));
         let why = sentences.join(lang.pick(" ", ""));
         Self { subject, lanes, faults, moments, breach, span, ruler, why }
@@ -253,9 +274,9 @@ impl<'a> Trace<'a> {
 
 /// The time range to display: from the first acquisition or evidence event to the last event.
 fn span(violation: &Violation, lanes: &[Lane], breach: Option<&Breach>) -> (Nanos, Nanos) {
-    let evident = violation.evidence.iter().map(|event| event.at);
-    let broken = breach.into_iter().flat_map(|breach| [breach.from, breach.to]);
-    let instants: Vec<Nanos> = evident.chain(broken).collect();
+    let of_evidence = violation.evidence.iter().map(|event| event.at);
+    let of_breach = breach.into_iter().flat_map(|breach| [breach.from, breach.to]);
+    let instants: Vec<Nanos> = of_evidence.chain(of_breach).collect();
     let from = instants.iter().copied().chain(lanes.iter().map(Lane::begin)).min().unwrap_or(0);
     let to = instants.iter().copied().chain(lanes.iter().map(Lane::end)).max().unwrap_or(0);
     (from, to)

@@ -112,6 +112,20 @@ fn lease_ends(
     })
 }
 
+/// How an event is shown. The fields are those of [`Moment`].
+struct Description {
+    sign: Sign,
+    weight: u8,
+    label: &'static str,
+    words: String,
+}
+
+impl Description {
+    const fn new(sign: Sign, weight: u8, label: &'static str, words: String) -> Self {
+        Self { sign, weight, label, words }
+    }
+}
+
 /// An event, with the other events of its operation as context.
 struct EventContext<'a> {
     event: &'a Event,
@@ -123,7 +137,7 @@ struct EventContext<'a> {
 
 impl EventContext<'_> {
     fn moment(&self, lane: usize) -> Option<Moment> {
-        let (sign, weight, label, words) = match self.event.kind {
+        let Description { sign, weight, label, words } = match self.event.kind {
             EventKind::AcquireCall | EventKind::AcquireReturn | EventKind::Renew => {
                 self.of_lock()?
             }
@@ -135,8 +149,7 @@ impl EventContext<'_> {
             }
             _ => self.of_others()?,
         };
-        let at = self.event.at;
-        let key = self.event.key;
+
         // If the lease expiry was not recorded (`seq` is 0), the diagram cannot draw it, so the
         // label describes the lease instead.
         let label = if sign == Sign::Granted && self.event.seq == 0 {
@@ -145,24 +158,27 @@ impl EventContext<'_> {
         } else {
             label.to_owned()
         };
-        Some(Moment { at, lane, key, sign, words, label, weight })
+        Some(Moment { at: self.event.at, lane, key: self.event.key, sign, words, label, weight })
     }
 
-    fn of_lock(&self) -> Option<(Sign, u8, &'static str, String)> {
+    fn of_lock(&self) -> Option<Description> {
         let event = self.event;
         let key = self.event.key;
         let lang = self.ruler.lang();
         Some(match (event.kind, event.outcome) {
-            (EventKind::AcquireCall, _) => (
+            (EventKind::AcquireCall, _) => Description::new(
                 Sign::Asked,
                 6,
                 lang.pick("requests", "请求加锁"),
                 text!(lang, "trace-requests", count = key),
             ),
-            (EventKind::AcquireReturn, StepOutcome::Ok) => {
-                (Sign::Granted, 10, lang.pick("acquired", "加锁成功"), self.granted())
-            }
-            (EventKind::AcquireReturn, StepOutcome::Fail) => (
+            (EventKind::AcquireReturn, StepOutcome::Ok) => Description::new(
+                Sign::Granted,
+                10,
+                lang.pick("acquired", "加锁成功"),
+                self.granted(),
+            ),
+            (EventKind::AcquireReturn, StepOutcome::Fail) => Description::new(
                 Sign::Refused,
                 8,
                 lang.pick("denied", "被拒绝"),
@@ -170,15 +186,21 @@ impl EventContext<'_> {
             ),
             (EventKind::AcquireReturn, StepOutcome::Info) => {
                 let words = text!(lang, "trace-acquire-unanswered", count = key);
-                (Sign::Refused, 8, lang.pick("no answer", "无响应"), words)
+                Description::new(Sign::Refused, 8, lang.pick("no answer", "无响应"), words)
             }
-            (EventKind::Renew, StepOutcome::Info) => {
-                (Sign::Look, 3, lang.pick("renews", "续期"), text!(lang, "trace-renews"))
-            }
-            (EventKind::Renew, StepOutcome::Ok) => {
-                (Sign::Look, 4, lang.pick("renewed", "已续期"), text!(lang, "trace-renewed"))
-            }
-            (EventKind::Renew, StepOutcome::Fail) => (
+            (EventKind::Renew, StepOutcome::Info) => Description::new(
+                Sign::Look,
+                3,
+                lang.pick("renews", "续期"),
+                text!(lang, "trace-renews"),
+            ),
+            (EventKind::Renew, StepOutcome::Ok) => Description::new(
+                Sign::Look,
+                4,
+                lang.pick("renewed", "已续期"),
+                text!(lang, "trace-renewed"),
+            ),
+            (EventKind::Renew, StepOutcome::Fail) => Description::new(
                 Sign::Refused,
                 8,
                 lang.pick("not renewed", "续期失败"),
@@ -198,6 +220,7 @@ impl EventContext<'_> {
             }
             until => text!(lang, "trace-lease-over", time = self.ruler.length(at - until)),
         };
+
         match self.event.flags {
             mode if mode & flags::PERMIT != 0 => {
                 text!(lang, "trace-acquires-permit", count = key, lease)
@@ -209,18 +232,23 @@ impl EventContext<'_> {
         }
     }
 
-    fn of_resource(&self) -> Option<(Sign, u8, &'static str, String)> {
+    fn of_resource(&self) -> Option<Description> {
         let event = self.event;
         let lang = self.ruler.lang();
         let step = |words: String| match event.seq {
             0 => words,
             count => text!(lang, "trace-resource-step", words, count),
         };
+
         Some(match (event.kind, event.outcome) {
+            // An entry and a read in the same access are described together, at the read.
             (EventKind::Enter, StepOutcome::Ok) if self.next_is(EventKind::Read) => return None,
-            (EventKind::Enter, StepOutcome::Ok) => {
-                (Sign::Read, 6, lang.pick("enters", "进入"), step(enters(event.arg, lang)))
-            }
+            (EventKind::Enter, StepOutcome::Ok) => Description::new(
+                Sign::Read,
+                6,
+                lang.pick("enters", "进入"),
+                step(enters(event.arg, lang)),
+            ),
             (EventKind::Read, StepOutcome::Ok) => {
                 let entered = self
                     .before
@@ -231,9 +259,9 @@ impl EventContext<'_> {
                     Some(entry) => tr!(lang, "{entry}, and reads {value}", "{entry}，读到 {value}"),
                     None => tr!(lang, "reads {value}", "读到 {value}"),
                 };
-                (Sign::Read, 7, lang.pick("reads", "读取"), step(words))
+                Description::new(Sign::Read, 7, lang.pick("reads", "读取"), step(words))
             }
-            (EventKind::Write, StepOutcome::Ok) => (
+            (EventKind::Write, StepOutcome::Ok) => Description::new(
                 Sign::Write,
                 10,
                 lang.pick("writes", "写入"),
@@ -241,12 +269,18 @@ impl EventContext<'_> {
             ),
             (EventKind::Write, StepOutcome::Fail) => {
                 let label = lang.pick("write rejected", "写入被拒绝");
-                (Sign::Refused, 9, label, step(label.to_owned()))
+                Description::new(Sign::Refused, 9, label, step(label.to_owned()))
             }
             (EventKind::Write, StepOutcome::Info) => {
                 let words = text!(lang, "trace-write-unanswered");
-                (Sign::Refused, 9, lang.pick("write unanswered", "写入无响应"), words)
+                Description::new(
+                    Sign::Refused,
+                    9,
+                    lang.pick("write unanswered", "写入无响应"),
+                    words,
+                )
             }
+            // An exit in the same access as the previous event is not a step of its own.
             (EventKind::Exit, StepOutcome::Ok)
                 if self.before.last().is_some_and(|last| last.seq == event.seq) =>
             {
@@ -254,24 +288,25 @@ impl EventContext<'_> {
             }
             (EventKind::Exit, StepOutcome::Ok) => {
                 let label = lang.pick("leaves", "离开");
-                (Sign::Other, 3, label, step(label.to_owned()))
+                Description::new(Sign::Other, 3, label, step(label.to_owned()))
             }
             _ if event.flags & flags::STALE != 0 => {
                 let words = step(text!(lang, "trace-stale-token"));
-                (Sign::Refused, 9, lang.pick("rejected", "被资源拒绝"), words)
+                Description::new(Sign::Refused, 9, lang.pick("rejected", "被资源拒绝"), words)
             }
             _ => {
                 let words = text!(lang, "trace-resource-unanswered");
-                (Sign::Refused, 7, lang.pick("no answer", "无响应"), words)
+                Description::new(Sign::Refused, 7, lang.pick("no answer", "无响应"), words)
             }
         })
     }
 
+    /// Whether the next event has this `kind` and belongs to the same access to the resource.
     fn next_is(&self, kind: EventKind) -> bool {
         self.after.first().is_some_and(|next| next.kind == kind && next.seq == self.event.seq)
     }
 
-    fn of_release(&self) -> (Sign, u8, &'static str, String) {
+    fn of_release(&self) -> Description {
         let event = self.event;
         let lang = self.ruler.lang();
         let (label, words) = match (event.kind, event.outcome) {
@@ -298,30 +333,33 @@ impl EventContext<'_> {
                 _ => (lang.pick("answered", "已响应"), text!(lang, "trace-release-unverified")),
             },
         };
-        (Sign::Release, 8, label, words)
+        Description::new(Sign::Release, 8, label, words)
     }
 
-    fn of_others(&self) -> Option<(Sign, u8, &'static str, String)> {
+    fn of_others(&self) -> Option<Description> {
         let event = self.event;
         let lang = self.ruler.lang();
         Some(match event.kind {
-            EventKind::Start => (Sign::Other, 1, "", text!(lang, "trace-starts")),
-            EventKind::Token => {
-                (Sign::Other, 5, "token", text!(lang, "trace-token", count = event.arg))
-            }
-            EventKind::Check if event.outcome == StepOutcome::Ok => (
+            EventKind::Start => Description::new(Sign::Other, 1, "", text!(lang, "trace-starts")),
+            EventKind::Token => Description::new(
+                Sign::Other,
+                5,
+                "token",
+                text!(lang, "trace-token", count = event.arg),
+            ),
+            EventKind::Check if event.outcome == StepOutcome::Ok => Description::new(
                 Sign::Look,
                 7,
                 lang.pick("check: valid", "检查：有效"),
                 text!(lang, "trace-check-valid"),
             ),
-            EventKind::Check => (
+            EventKind::Check => Description::new(
                 Sign::Look,
                 9,
                 lang.pick("check: lost", "检查：已丢失"),
                 text!(lang, "trace-check-lost"),
             ),
-            EventKind::LostSignal => (
+            EventKind::LostSignal => Description::new(
                 Sign::Look,
                 9,
                 lang.pick("loss signal", "锁丢失通知"),
@@ -329,9 +367,14 @@ impl EventContext<'_> {
             ),
             EventKind::Finish => {
                 let outcome = outcome(event.arg, lang);
-                (Sign::Other, 2, "", tr!(lang, "ends: {outcome}", "结束：{outcome}"))
+                Description::new(
+                    Sign::Other,
+                    2,
+                    "",
+                    tr!(lang, "ends: {outcome}", "结束：{outcome}"),
+                )
             }
-            EventKind::Enqueued => (
+            EventKind::Enqueued => Description::new(
                 Sign::Other,
                 4,
                 lang.pick("queued", "已排队"),
@@ -339,9 +382,11 @@ impl EventContext<'_> {
             ),
             EventKind::PoolWait => {
                 let words = text!(lang, "trace-pool-wait", time = self.ruler.length(event.arg));
-                (Sign::Other, 2, "", words)
+                Description::new(Sign::Other, 2, "", words)
             }
-            EventKind::Point => (Sign::Other, 1, "", text!(lang, "trace-point", count = event.arg)),
+            EventKind::Point => {
+                Description::new(Sign::Other, 1, "", text!(lang, "trace-point", count = event.arg))
+            }
             _ => return None,
         })
     }

@@ -18,24 +18,8 @@ pub(super) fn moments(lanes: &[Lane], record: &HttpRecord, lang: Lang) -> Vec<Mo
     let moment = |lane: usize, event: &Event| {
         let (sign, label, words) = match event.kind {
             EventKind::Write => {
-                let mut request @ HttpRequest { buyer: count, instance, .. } =
-                    HttpRequest::of_event(event);
-                let count_instance = u32::from(instance) + 1;
-                let words = match record.users.get(&count) {
-                    Some(name) => {
-                        text!(lang, "trace-user-asks", name = plain(name), count_instance)
-                    }
-                    None => text!(lang, "trace-buyer-asks", count, count_instance),
-                };
-                let is_own = |other: &&Event| other.op == event.op && other.kind == EventKind::Read;
-                match record.invariants().zip(lanes[lane].events.iter().find(is_own)) {
-                    Some((log, read)) => {
-                        request.complete(read.arg);
-                        let name = log.name(request.call);
-                        (Sign::Asked, name, [plain(name), words].join(lang.colon()))
-                    }
-                    None => (Sign::Asked, lang.pick("request", "请求"), words),
-                }
+                let (label, words) = describe_request(&lanes[lane].events, event, record, lang);
+                (Sign::Asked, label, words)
             }
             EventKind::Finish if event.arg == Outcome::Granted as u64 => {
                 (Sign::Write, lang.pick("succeeded", "成功"), text!(lang, "trace-reply-sold"))
@@ -52,6 +36,34 @@ pub(super) fn moments(lanes: &[Lane], record: &HttpRecord, lang: Lang) -> Vec<Mo
         };
         Some(Moment { at: event.at, lane, key: 0, sign, words, label: plain(label), weight: 10 })
     };
+
     let events = lanes.iter().enumerate().flat_map(|(index, it)| repeat(index).zip(&it.events));
     events.filter_map(|(lane, event)| moment(lane, event)).sorted_by_key(|it| it.at).collect()
+}
+
+/// The label and the description of the request that `event` records. `operation` has all events of
+/// its lane.
+fn describe_request<'r>(
+    operation: &[Event],
+    event: &Event,
+    record: &'r HttpRecord,
+    lang: Lang,
+) -> (&'r str, String) {
+    let mut request = HttpRequest::of_event(event);
+    let count_instance = u32::from(request.instance) + 1;
+    let words = match record.users.get(&request.buyer) {
+        Some(name) => text!(lang, "trace-user-asks", name = plain(name), count_instance),
+        None => text!(lang, "trace-buyer-asks", count = request.buyer, count_instance),
+    };
+
+    // A workload with invariants has named requests, and a read event records which one was sent.
+    let is_own_read = |other: &&Event| other.op == event.op && other.kind == EventKind::Read;
+    match record.invariants().zip(operation.iter().find(is_own_read)) {
+        Some((log, read)) => {
+            request.complete(read.arg);
+            let name = log.name(request.call);
+            (name, [plain(name), words].join(lang.colon()))
+        }
+        None => (lang.pick("request", "请求"), words),
+    }
 }

@@ -83,16 +83,19 @@ impl Ruler {
         let step = step((to - from).max(1));
         let zero = i128::from(self.zero);
         let unit = self.unit.nanos();
+
+        // Ticks are at multiples of the step from the origin, which may be after `from`.
         let first = (i128::from(from) - zero).div_euclid(i128::from(step)) * i128::from(step);
         let places = (0_u64..).map(|place| first + i128::from(place * step));
         let instants = places.map(|offset| (offset, Nanos::try_from(zero + offset).ok()));
         let inside = instants.take_while(|(_, at)| at.is_none_or(|at| at <= to));
         let shown = inside.filter_map(|(offset, at)| Some((offset, at.filter(|at| *at >= from)?)));
+
+        // Use as few decimals as the step needs.
+        let decimals = (0..3).find(|digits| step.is_multiple_of(unit / 10_u64.pow(*digits)));
+        let decimals = decimals.unwrap_or(3) as usize;
         shown
             .map(|(offset, at)| {
-                let decimals =
-                    (0..3).find(|digits| step.is_multiple_of(unit / 10_u64.pow(*digits)));
-                let decimals = decimals.unwrap_or(3) as usize;
                 let amount = offset.unsigned_abs() as f64 / unit as f64;
                 let sign = if offset < 0 { "−" } else { "" };
                 (at, format!("{sign}{amount:.decimals$} {}", self.unit.name()))

@@ -32,7 +32,7 @@ pub fn lanes(
     facts: &TrialFacts,
     violation: &Violation,
 ) -> Result<Vec<Lane>, HistoryError> {
-    Ok(involved(directory, facts, violation)?.0)
+    Ok(involved(directory, facts, violation)?.lanes)
 }
 
 /// The resource's limit of concurrent clients, if `violation` exceeded that limit. `None` for any
@@ -46,12 +46,19 @@ pub(super) fn resource_limit(facts: &TrialFacts, violation: &Violation) -> Optio
     })
 }
 
-/// The [`lanes`], and the number omitted because of [`LANES_MAX`].
+/// The operations involved in a violation.
+pub(super) struct Involved {
+    pub(super) lanes: Vec<Lane>,
+    /// The number of operations left out because of [`LANES_MAX`].
+    pub(super) omitted: usize,
+}
+
+/// Like [`lanes`], and also counts the operations that it leaves out.
 pub(super) fn involved(
     directory: &Path,
     facts: &TrialFacts,
     violation: &Violation,
-) -> Result<(Vec<Lane>, usize), HistoryError> {
+) -> Result<Involved, HistoryError> {
     let named: Vec<OpId> = violation.evidence.iter().map(|event| event.op).collect();
     let mut lanes = Vec::new();
     each_operation(directory, facts, &mut |who, events| {
@@ -59,6 +66,8 @@ pub(super) fn involved(
             lanes.extend(Lane::of(who, true, events.to_vec()));
         }
     })?;
+
+    // If there were too many holders, add those that the evidence does not name.
     let overcrowded = resource_limit(facts, violation).is_some();
     if overcrowded || violation.kind.is_overlap() {
         let by_sequence = overcrowded || violation.proof == Some(Proof::Sequence);
@@ -69,22 +78,38 @@ pub(super) fn involved(
             lanes.extend(holders(directory, facts, &named, &last, by_sequence)?);
         }
     }
-    let damage = violation.kind.is_damage() && !overcrowded;
-    let suspects = if damage { writers(&lanes) } else { Vec::new() };
-    if suspects.iter().all(|index| collision(&lanes, *index).is_none()) {
-        for index in suspects {
-            let intervals: Vec<ReadToWrite> = lanes[index].read_to_write_intervals().collect();
-            if let Some(lane) = intervening_writer(directory, facts, &intervals)? {
-                lanes.push(lane);
-                break;
-            }
-        }
+
+    if violation.kind.is_damage() && !overcrowded {
+        lanes.extend(missing_writer(directory, facts, &lanes)?);
     }
+
+    // Named operations are the last to be left out.
     let omitted = lanes.len().saturating_sub(LANES_MAX);
     lanes.sort_by_key(|lane| (!lane.named, lane.begin(), lane.op));
     lanes.truncate(LANES_MAX);
     lanes.sort_by_key(|lane| (lane.begin(), lane.op));
-    Ok((lanes, omitted))
+    Ok(Involved { lanes, omitted })
+}
+
+/// An operation that made the read of one of `lanes` stale; `None` if there is none, or if `lanes`
+/// already contain one.
+fn missing_writer(
+    directory: &Path,
+    facts: &TrialFacts,
+    lanes: &[Lane],
+) -> Result<Option<Lane>, HistoryError> {
+    let suspects = writers(lanes);
+    if suspects.iter().any(|index| collision(lanes, *index).is_some()) {
+        return Ok(None);
+    }
+
+    for index in suspects {
+        let intervals: Vec<ReadToWrite> = lanes[index].read_to_write_intervals().collect();
+        if let Some(lane) = intervening_writer(directory, facts, &intervals)? {
+            return Ok(Some(lane));
+        }
+    }
+    Ok(None)
 }
 
 /// The operations besides the `named` ones that held the key when `last` acquired it. With
@@ -99,8 +124,9 @@ fn holders(
 ) -> Result<Vec<Lane>, HistoryError> {
     let mut found = Vec::new();
     each_operation(directory, facts, &mut |who, events| {
+        // Rule out most operations by their events, before building a lane for them.
         let of_key = || events.iter().filter(|event| event.key == last.key);
-        let went_on = if by_sequence {
+        let may_have_held = if by_sequence {
             let access = |it: &&Event| {
                 matches!(it.kind, EventKind::Read | EventKind::Write | EventKind::Exit)
             };
@@ -108,12 +134,18 @@ fn holders(
         } else {
             events[0].at <= last.start && of_key().next().is_some()
         };
-        if !went_on || named.contains(&events[0].op) {
+        if !may_have_held || named.contains(&events[0].op) {
             return;
         }
-        let held = |hold: &Hold| match hold.key == last.key {
-            true if by_sequence => (1..last.entered).contains(&hold.entered),
-            same => same && (hold.start..hold.end()).contains(&last.start),
+
+        let held = |hold: &Hold| {
+            if hold.key != last.key {
+                false
+            } else if by_sequence {
+                (1..last.entered).contains(&hold.entered)
+            } else {
+                (hold.start..hold.end()).contains(&last.start)
+            }
         };
         found.extend(Lane::of(who, false, events.to_vec()).filter(|it| it.holds.iter().any(held)));
     })?;
@@ -145,6 +177,8 @@ fn each_operation(
 ) -> Result<(), HistoryError> {
     for (header, reader) in readers(directory, facts)? {
         let who = (header.agent, header.instance);
+
+        // A worker runs one operation at a time, so its next operation completes the previous one.
         let mut open: HashMap<u32, Vec<Event>> = HashMap::new();
         for event in reader.filter(|event| !event.kind.is_news()) {
             let events = open.entry(event.op.worker()).or_default();
@@ -159,6 +193,7 @@ fn each_operation(
             }
             events.push(event);
         }
+
         open.values().filter(|events| !events.is_empty()).for_each(|events| each(who, events));
     }
     Ok(())

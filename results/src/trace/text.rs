@@ -30,10 +30,14 @@ pub(super) fn titled(trace: &Trace<'_>, title: String) -> String {
     let what = plain(&lang.show(&subject.violation.what));
     let mut lines = vec![title, trace.place(), what, String::new()];
     lines.extend(participants(trace));
+
     let replay = subject.replay.map(plain).map(|it| tr!(lang, "replay: {it}", "重放：{it}"));
     let why = &trace.why;
     let closing: Vec<String> =
         [String::new(), tr!(lang, "why: {why}", "原因：{why}")].into_iter().chain(replay).collect();
+
+    // The timeline gets the lines that remain, less a margin for its blank line and its count of
+    // omitted events.
     let most = LINES_MAX + LINES_PER_LANE * trace.lanes.len().saturating_sub(2);
     let room = most - lines.len() - closing.len() - 2;
     lines.extend(timeline(trace, room));
@@ -93,26 +97,29 @@ fn timeline(trace: &Trace<'_>, room: usize) -> Vec<String> {
         return Vec::new();
     }
     let lang = trace.lang();
+
     let mut rows = faults(trace);
     let shown = most_relevant(trace, room - 1 - rows.len());
-    let left = trace.moments.len() - shown.len();
-    let broken = shown.iter().position(|moment| is_violation(trace, moment));
+    let omitted = trace.moments.len() - shown.len();
+    let marked = shown.iter().position(|moment| is_violation(trace, moment));
     rows.extend(shown.iter().enumerate().map(|(place, moment)| {
         let mark = match trace.breach {
-            Some(breach) if broken == Some(place) => format!("   <-- {}", lang.show(breach.words)),
+            Some(breach) if marked == Some(place) => format!("   <-- {}", lang.show(breach.words)),
             _ => String::new(),
         };
         let words = format!("{}{mark}", moment.words);
         TimelineRow { at: moment.at, who: letter(moment.lane), words }
     }));
     rows.sort_by_key(|line| line.at);
+
     let instants: Vec<String> = rows.iter().map(|line| trace.ruler.instant(line.at)).collect();
     let width = instants.iter().map(|instant| instant.chars().count()).max().unwrap_or(0);
     let lines = rows.iter().zip(&instants);
     let lines = lines.map(|(line, at)| format!("  {at:>width$}  {}  {}", line.who, line.words));
     let mut lines: Vec<String> = std::iter::once(String::new()).chain(lines).collect();
-    if left > 0 {
-        lines.push(format!("  {}", text!(lang, "trace-events-omitted", count = left)));
+
+    if omitted > 0 {
+        lines.push(format!("  {}", text!(lang, "trace-events-omitted", count = omitted)));
     }
     lines
 }
@@ -126,8 +133,8 @@ fn faults(trace: &Trace<'_>) -> Vec<TimelineRow> {
         let line = |at, words| TimelineRow { at, who: "!".to_owned(), words };
         let lang = trace.lang();
         let fault = &window.fault;
-        let undone = window.to.filter(|_| !window.is_instant());
-        let over = undone.map(|at| line(at, tr!(lang, "{fault} ends", "{fault} 结束")));
+        let healed = if window.is_instant() { None } else { window.to };
+        let over = healed.map(|at| line(at, tr!(lang, "{fault} ends", "{fault} 结束")));
         let target = plain(&lang.show(&window.target));
         let words = tr!(lang, "{fault} affects {target}", "{fault} 命中：{target}");
         std::iter::once(line(window.from, words)).chain(over)
@@ -138,12 +145,16 @@ fn faults(trace: &Trace<'_>) -> Vec<TimelineRow> {
 /// The `most` entries that are most relevant, in time order.
 fn most_relevant<'t>(trace: &'t Trace<'_>, most: usize) -> Vec<&'t Moment> {
     let mut places: Vec<usize> = (0..trace.moments.len()).collect();
+
+    // The violation comes first. Of an operation that the evidence does not name, only the
+    // acquisition and the expiry rank with the rest.
     places.sort_by_key(|&place| {
         let moment = &trace.moments[place];
         let aside = !trace.lanes[moment.lane].named
             && !matches!(moment.sign, Sign::Granted | Sign::LeaseEnd);
         (!is_violation(trace, moment), aside, u8::MAX - moment.weight)
     });
+
     places.truncate(most);
     places.sort_unstable();
     places.into_iter().map(|place| &trace.moments[place]).collect()

@@ -25,12 +25,13 @@ pub const WIRE_FILE: &str = "wire.jsonl";
 pub const WIRE_MAX: u64 = 64 << 20;
 
 /// Up to this many requests are all shown.
-const FEW: usize = 20;
+const UNFILTERED_MAX: usize = 20;
 /// The most requests that are shown.
 const SHOWN_MAX: usize = 60;
 
-/// How the messages of Redis and the notifications of ZooKeeper begin.
-const UNASKED: [&str; 4] = ["[MESSAGE,", "[PMESSAGE,", "[SMESSAGE,", "(NODE"];
+/// The prefixes of what a server sends without a request: the messages of Redis and the
+/// notifications of ZooKeeper.
+const UNSOLICITED: [&str; 4] = ["[MESSAGE,", "[PMESSAGE,", "[SMESSAGE,", "(NODE"];
 
 /// A line of [`WIRE_FILE`].
 #[derive(Debug, Serialize, Deserialize)]
@@ -70,40 +71,33 @@ impl Wire {
             Err(error) if error.kind() == ErrorKind::NotFound => return Ok(None),
             file => file?,
         };
-        let evidence = &trace.subject.violation.evidence;
-        let names = match HttpRecord::of_trial(directory) {
-            Some(record) => evidence
-                .iter()
-                .map(|event| record.subject(&HttpRequest::of_event(event)))
-                .unique()
-                .collect_vec(),
-            None => evidence.iter().map(|event| event.key).unique().map(name).collect_vec(),
-        };
-        let events = trace.lanes.iter().flat_map(|lane| &lane.events).map(|it| it.at);
-        let marks = events.chain([trace.span.0, trace.span.1]).map(|at| at / 1_000).sorted();
-        let marks = marks.dedup().collect_vec();
+
+        let names = key_names(trace, directory, name);
+        let marks = event_times_us(trace);
         let window = marks[0]..=marks[marks.len() - 1];
         let wanted = |step: &Step| {
             window.contains(&step.at_us) && names.iter().any(|name| mentions(&step.text, name))
         };
+
         let lines = BufReader::new(file.take(2 * WIRE_MAX)).split(b'\n');
         // The last line is incomplete if the run was killed.
-        let (found, full) = lines.process_results(|lines| {
+        let (found, full_at_us) = lines.process_results(|lines| {
             exchanges(lines.filter_map(|line| serde_json::from_slice(&line).ok()), wanted)
         })?;
-        let shown = telling(&found, &marks);
+        let shown = worth_showing(&found, &marks);
+
         let lang = trace.lang();
-        let cut = full.filter(|at| at <= window.end()).map(|at| {
+        let truncated = full_at_us.filter(|at| at <= window.end()).map(|at| {
             let limit = WIRE_MAX >> 20;
             let at = trace.ruler.instant(at.saturating_mul(1_000));
             text!(lang, "wire-full", count = limit, at)
         });
-        let none = (found.is_empty() && cut.is_none()).then(|| text!(lang, "wire-empty"));
+        let empty = (found.is_empty() && truncated.is_none()).then(|| text!(lang, "wire-empty"));
         let omitted = (shown.len() < found.len()).then(|| {
             let path = plain(&path.to_string_lossy());
             text!(lang, "wire-omitted", count_shown = shown.len(), count = found.len(), path)
         });
-        let notes = [cut, none, omitted].into_iter().flatten().collect();
+        let notes = [truncated, empty, omitted].into_iter().flatten().collect();
         Ok(Some(Self { rows: rows(trace, &shown), notes, lang }))
     }
 
@@ -115,9 +109,38 @@ impl Wire {
     }
 }
 
+/// The names by which commands refer to the keys in the evidence of `trace`.
+fn key_names(trace: &Trace<'_>, directory: &Path, name: fn(u32) -> String) -> Vec<String> {
+    let evidence = &trace.subject.violation.evidence;
+    match HttpRecord::of_trial(directory) {
+        Some(record) => evidence
+            .iter()
+            .map(|event| record.subject(&HttpRequest::of_event(event)))
+            .unique()
+            .collect_vec(),
+        None => evidence.iter().map(|event| event.key).unique().map(name).collect_vec(),
+    }
+}
+
+/// The times of the events of `trace` and of both ends of its span, sorted and without duplicates.
+fn event_times_us(trace: &Trace<'_>) -> Vec<u64> {
+    let events = trace.lanes.iter().flat_map(|lane| &lane.events).map(|event| event.at);
+    let (start, end) = trace.span;
+    events.chain([start, end]).map(|at| at / 1_000).sorted().dedup().collect()
+}
+
 /// Whether `text` has `name`, and not just a name with a longer number.
 fn mentions(text: &str, name: &str) -> bool {
     text.split(name).skip(1).any(|rest| !rest.starts_with(|it: char| it.is_ascii_digit()))
+}
+
+/// The state of one recorded connection while its replies are matched with its commands.
+#[derive(Default)]
+struct Connection {
+    /// For each unanswered command, the index of its exchange, or `None` if it was not kept.
+    unanswered: VecDeque<Option<usize>>,
+    /// Whether the last command was kept.
+    kept_last: bool,
 }
 
 /// The exchanges of `records` that start with a `wanted` step, and when the file became full.
@@ -126,24 +149,30 @@ fn exchanges(
     wanted: impl Fn(&Step) -> bool,
 ) -> (Vec<Exchange>, Option<u64>) {
     let mut found = Vec::<Exchange>::new();
-    // For each connection, the places in `found` of its unanswered commands, and whether its last
-    // command was kept.
-    let mut connections = BTreeMap::<u64, (VecDeque<Option<usize>>, bool)>::new();
+    let mut connections = BTreeMap::<u64, Connection>::new();
     for record in records {
         let (number, step) = match record {
             Record::Step(number, step) => (number, step),
             Record::Full(at_us) => return (found, Some(at_us)),
         };
-        let (unanswered, kept) = connections.entry(number).or_default();
+        let connection = connections.entry(number).or_default();
+
         let word = step.text.split(' ').next().unwrap_or_default().to_ascii_uppercase();
         if step.kind == Kind::Request {
-            // These name no key, but report on the commands before them.
-            *kept = wanted(&step) || *kept && matches!(&*word, "EXEC" | "WAIT");
-            unanswered.push_back(kept.then_some(found.len()));
-            found.extend(kept.then_some(Exchange { first: step, reply: None }));
-        } else if UNASKED.iter().any(|it| word.starts_with(it)) {
-            found.extend(wanted(&step).then_some(Exchange { first: step, reply: None }));
-        } else if let Some(place) = unanswered.pop_front().flatten() {
+            // `EXEC` and `WAIT` name no key, but report on the commands before them.
+            let keep = wanted(&step) || connection.kept_last && matches!(&*word, "EXEC" | "WAIT");
+            connection.kept_last = keep;
+            if keep {
+                connection.unanswered.push_back(Some(found.len()));
+                found.push(Exchange { first: step, reply: None });
+            } else {
+                connection.unanswered.push_back(None);
+            }
+        } else if UNSOLICITED.iter().any(|prefix| word.starts_with(prefix)) {
+            if wanted(&step) {
+                found.push(Exchange { first: step, reply: None });
+            }
+        } else if let Some(place) = connection.unanswered.pop_front().flatten() {
             found[place].reply = Some(step);
         }
     }
@@ -151,8 +180,8 @@ fn exchanges(
 }
 
 impl Exchange {
-    /// What it shares with similar exchanges: its server, its command or script, and its reply
-    /// unless that is a value such as an owner or a time.
+    /// The key by which similar exchanges are grouped: the server, the command or script, and the
+    /// reply unless that is a value such as an owner or a time.
     fn shape(&self) -> (&str, Vec<&str>, Option<&str>) {
         let text = &self.first.text;
         let script = text.get(..4).is_some_and(|it| it.eq_ignore_ascii_case("EVAL"));
@@ -165,23 +194,26 @@ impl Exchange {
 
 /// The exchanges worth showing: between two `marks`, which are the times of the violation's events,
 /// the first and the last of each shape. That leaves out polling and the cycles of other clients.
-fn telling<'e>(found: &'e [Exchange], marks: &[u64]) -> Vec<&'e Exchange> {
-    if found.len() <= FEW {
+fn worth_showing<'e>(found: &'e [Exchange], marks: &[u64]) -> Vec<&'e Exchange> {
+    if found.len() <= UNFILTERED_MAX {
         return found.iter().collect();
     }
+
     let at = |place: usize| found[place].first.at_us;
     let similar = (0..found.len()).into_grouping_map_by(|it| {
         (marks.partition_point(|mark| *mark <= at(*it)), found[*it].shape())
     });
     let ends = similar.minmax().into_values().filter_map(itertools::MinMaxResult::into_option);
     let places: BTreeSet<usize> = ends.flat_map(<[usize; 2]>::from).collect();
+
     let distance = |place: &usize| marks.iter().map(|mark| mark.abs_diff(at(*place))).min();
     let nearest = places.into_iter().sorted_by_key(distance).take(SHOWN_MAX);
     nearest.sorted().map(|place| &found[place]).collect()
 }
 
-/// `exchanges` among the acquisitions and expiries of `trace`, with its times. A reply follows its
-/// command directly, because other commands may have been sent between them.
+/// Merges `exchanges` with the violation, the acquisitions and the expiries of `trace`, with times
+/// relative to its origin. A reply follows its command directly, even if other commands were sent
+/// between them.
 fn rows(trace: &Trace<'_>, exchanges: &[&Exchange]) -> Vec<Row> {
     let moments = trace.moments.iter().filter(|it| {
         let violates = trace.breach.is_some_and(|breach| breach.is(it.at, it.lane));
@@ -192,6 +224,7 @@ fn rows(trace: &Trace<'_>, exchanges: &[&Exchange]) -> Vec<Row> {
         let words = format!("{} {}", letter(it.lane), it.words);
         vec![Step::new(it.at / 1_000, Kind::Event, &agent_name(agent), words)]
     });
+
     let traffic =
         exchanges.iter().map(|it| [&it.first].into_iter().chain(&it.reply).cloned().collect_vec());
     let steps = traffic.chain(moments).sorted_by_key(|it| it[0].at_us).flatten().collect_vec();
@@ -202,7 +235,7 @@ fn rows(trace: &Trace<'_>, exchanges: &[&Exchange]) -> Vec<Row> {
     layout::rows(&steps, trace.lang()).into_iter().zip(&steps).map(timed).collect()
 }
 
-/// The client of the steps of `agent`.
+/// The name under which the steps of `agent` are shown.
 pub fn agent_name(agent: u32) -> String {
     format!("agent {agent}")
 }
@@ -258,8 +291,8 @@ mod tests {
         let polls = ["1 > SET k", "1 < (nil)"].repeat(500);
         let lines = [&polls[..], &["2 > DEL k", "2 < 1"], &polls].concat();
         let (found, _) = exchanges(records(&lines).into_iter(), |_| true);
-        let shown = telling(&found, &[0, 9_999]).into_iter().map(text).collect_vec();
+        let shown = worth_showing(&found, &[0, 9_999]).into_iter().map(text).collect_vec();
         assert_eq!(shown, ["SET k = (nil)", "DEL k = 1", "SET k = (nil)"]);
-        assert_eq!(telling(&found, &(0..2_000).collect_vec()).len(), SHOWN_MAX);
+        assert_eq!(worth_showing(&found, &(0..2_000).collect_vec()).len(), SHOWN_MAX);
     }
 }

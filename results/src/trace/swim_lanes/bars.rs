@@ -44,6 +44,7 @@ impl Bars<'_> {
         if to - from >= 1.0 {
             self.svg.line("wait", (from, level), (to, level));
         }
+
         let words = text!(self.ruler.lang(), "trace-waiting-since", at = self.ruler.instant(asked));
         if !self.frame.shows(asked) && width_of(&words) < to - from {
             // Without a recorded lease expiry, as with an external client library, the bar of the
@@ -69,12 +70,15 @@ impl Bars<'_> {
         if released_at.is_some() {
             return;
         }
-        let ends = self.frame.shows(over);
-        if ends {
+
+        let end_is_visible = self.frame.shows(over);
+        if end_is_visible {
             self.svg.line("lease-end", (to, level - 6.0), (to, level + 6.0));
         }
+
+        // Label the expiry to its right if there is room, and otherwise below the line.
         let words = text!(self.ruler.lang(), "trace-lease-until", at = self.ruler.instant(over));
-        if ends && to + 6.0 + width_of(&words) <= RIGHT {
+        if end_is_visible && to + 6.0 + width_of(&words) <= RIGHT {
             self.svg.text("lease-word", (to + 6.0, level + 4.0), &words);
         } else {
             let end = to.max(LEFT + width_of(&words));

@@ -43,6 +43,8 @@ pub(super) fn rows(svg: &mut Svg, trace: &Trace<'_>, frame: &Frame, mut top: f64
 fn row(svg: &mut Svg, window: &FaultWindow, (frame, ruler): (&Frame, &Ruler), level: f64) {
     let (from, width) = extent(window, frame);
     svg.rect("fault", (from, level - BAR + 4.0), (width, BAR), 2);
+
+    // The label gives the times only if the start of the fault is outside the diagram.
     let lang = ruler.lang();
     let begun = ruler.instant(window.from);
     let when = match window.to {
@@ -56,6 +58,8 @@ fn row(svg: &mut Svg, window: &FaultWindow, (frame, ruler): (&Frame, &Ruler), le
     let fault = &window.fault;
     let target = lang.show(&window.target);
     let words = tr!(lang, "{fault}: {target}{when}", "{fault}：{target}{when}");
+
+    // Put the label after the bar, or else before it, or else on it.
     let room = width_of(&words) * 1.1;
     let after = from + width + 8.0;
     if after + room <= RIGHT {

@@ -42,17 +42,17 @@ impl Placed {
 /// that do not fit are dropped.
 pub(super) fn place(mut wanted: Vec<Label>, line: Option<f64>) -> Vec<Placed> {
     wanted.sort_by(|one, other| other.weight.cmp(&one.weight).then(one.x.total_cmp(&other.x)));
+
     let mut placed: Vec<Placed> = Vec::new();
     for label in wanted.iter().filter(|label| !label.text.is_empty()) {
         let width = width_of(&label.text);
+
+        // Try the lowest row first, and in each row the centre, the right and the left.
         let sides = [label.x - width / 2.0, label.x + BESIDE, label.x - BESIDE - width];
         let spots = (0..ROWS).flat_map(|row| sides.map(|from| (row, from)));
         let found = spots.into_iter().find_map(|(row, from)| {
             let from = from.clamp(LEFT, RIGHT - width);
-            let x = label.x;
-            let to = from + width;
-            let text = label.text.clone();
-            let here = Placed { x, from, to, row, text };
+            let here = Placed { x: label.x, from, to: from + width, row, text: label.text.clone() };
             let crossed = line.is_some_and(|line| (here.from..here.to).contains(&line));
             (!crossed && placed.iter().all(|other| !here.overlaps(other))).then_some(here)
         });

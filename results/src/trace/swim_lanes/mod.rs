@@ -3,6 +3,10 @@
 //!
 //! The output is a self-contained SVG without scripts or external references. The same trace always
 //! gives the same bytes.
+//!
+//! `Frame` maps times to x coordinates. Each lane is laid out as a `Strip` before anything is
+//! drawn, because its height depends on the rows that its labels need. A strip draws its holds with
+//! `bars` and its events with `signs`. `faults` adds a row for each fault above the lanes.
 
 use crate::text::escape::plain;
 use crate::text::grid::hanging;
@@ -78,6 +82,7 @@ fn page(trace: &Trace<'_>, title: &str, height: f64, drawn: &str, style: &str) -
     ];
     // The language selects the Chinese forms of characters that Japanese shares.
     let chinese: Attributes<'_> = if lang == Lang::Zh { &[("xml:lang", &"zh-CN")] } else { &[] };
+
     svg.group("svg", &[attributes, chinese].concat(), |svg| {
         svg.words("title", &[], title);
         svg.words("desc", &[], &lang.show(&trace.subject.violation.what));
@@ -134,15 +139,19 @@ fn body(svg: &mut Svg, trace: &Trace<'_>, top: f64) -> f64 {
     let line = trace.breach.map(|breach| frame.x(breach.from));
     let strips: Vec<Strip<'_>> =
         (0..trace.lanes.len()).map(|place| Strip::of(trace, place, &frame, line)).collect();
+
     let mut bottom = top + faults::height(trace);
     if trace.faults.is_empty() {
         bottom -= BETWEEN;
     }
+    // The top and the height of each lane.
     let mut places = Vec::new();
     for strip in &strips {
         places.push((bottom + BETWEEN, strip.height()));
         bottom += BETWEEN + strip.height();
     }
+
+    // Later elements cover earlier ones, so draw from the back to the front.
     faults::background(svg, trace, top);
     for (strip, (top, _)) in strips.iter().zip(&places) {
         strip.background(svg, *top);
@@ -153,6 +162,7 @@ fn body(svg: &mut Svg, trace: &Trace<'_>, top: f64) -> f64 {
     for (strip, (top, _)) in strips.iter().zip(&places) {
         strip.draw(svg, trace, &frame, *top);
     }
+
     mark_violation(svg, trace, &frame, (top, bottom));
     legend::draw(svg, bottom + 54.0, trace.lang());
     bottom + 54.0
@@ -178,6 +188,7 @@ fn mark_violation(svg: &mut Svg, trace: &Trace<'_>, frame: &Frame, (top, bottom)
         svg.rect("breach", (from, top), (to - from, bottom - top), 0);
     }
     svg.line("breach-line", (from, top), (from, bottom));
+
     let lang = trace.lang();
     let at = trace.ruler.instant(breach.from);
     let what = lang.show(breach.words);
@@ -186,6 +197,7 @@ fn mark_violation(svg: &mut Svg, trace: &Trace<'_>, frame: &Frame, (top, bottom)
         words += lang.pick(", for ", "，持续 ");
         words += &trace.ruler.length(breach.to - breach.from);
     }
+
     let beyond = from + width_of(&words) * 1.3 > RIGHT;
     let class = if beyond { "breach-word end" } else { "breach-word" };
     svg.text(class, (from, top - 6.0), &words);

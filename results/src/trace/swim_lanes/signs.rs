@@ -46,6 +46,7 @@ impl<'t> Signs<'t> {
                 None => clusters.push(Cluster { x, moments: vec![moment] }),
             }
         }
+
         let labels = place(clusters.iter().map(|it| it.label(lang)).collect(), line);
         Self { clusters, labels }
     }
@@ -64,6 +65,7 @@ impl<'t> Signs<'t> {
             svg.line("lead", (label.x, y + 2.0), (label.x, *first));
             svg.text("label", (label.from, y), &label.text);
         }
+
         for cluster in &self.clusters {
             let key = cluster.heaviest().key;
             let top = tops.iter().find(|(known, _)| *known == key).map_or(first, |(_, top)| top);

@@ -42,14 +42,14 @@ impl<'t> Strip<'t> {
     }
 
     /// The offset of its first bar from its top.
-    fn first(&self) -> f64 {
+    fn first_bar(&self) -> f64 {
         PADDING + ROW * f64::from(self.signs.rows().max(1))
     }
 
     pub(super) fn height(&self) -> f64 {
         let bars = self.lane.holds.len().max(1) as f64;
         let named = PADDING + self.name.len() as f64 * LINE;
-        (self.first() + bars * HOLD).max(named) + PADDING
+        (self.first_bar() + bars * HOLD).max(named) + PADDING
     }
 
     /// Draws its background.
@@ -61,7 +61,8 @@ impl<'t> Strip<'t> {
     /// Draws the lane, starting at `top`.
     pub(super) fn draw(&self, svg: &mut Svg, trace: &Trace<'_>, frame: &Frame, top: f64) {
         self.draw_name(svg, top + PADDING);
-        let first = top + self.first();
+
+        let first = top + self.first_bar();
         let ruler = &trace.ruler;
         let mut bars = Bars { svg: &mut *svg, frame, ruler, lane: self.lane };
         let mut tops = Vec::new();
@@ -71,10 +72,12 @@ impl<'t> Strip<'t> {
             tops.push((hold.key, top));
         }
         if tops.is_empty() {
+            // An operation that acquired nothing has only its wait.
             let key = self.lane.events.first().map_or(0, |event| event.key);
             bars.wait(key, self.lane.end(), first);
             tops.push((key, first));
         }
+
         self.signs.draw(svg, ruler, &tops);
     }
 
@@ -84,6 +87,7 @@ impl<'t> Strip<'t> {
         let y = top + 13.0;
         svg.circle(badge, (x, y), 13);
         svg.text("letter middle", (x, y + 4.5), &letter(self.place));
+
         let mut y = top + 12.0;
         for (class, words) in &self.name {
             svg.text(class, (MARGIN + 36.0, y), words);
@@ -109,6 +113,7 @@ fn name(trace: &Trace<'_>, lane: &Lane) -> Vec<(&'static str, String)> {
             ),
         ),
     ];
+
     let keys: Vec<String> = lane.holds.iter().map(|hold| hold.key.to_string()).collect();
     if !keys.is_empty() {
         let keys = keys.join(trace.lang().pick(", ", "、"));
