@@ -11,6 +11,46 @@ use crate::run::CellResult;
 use crate::run::extension::serving::{DEADLOCK_MEDIAN_US, DEADLOCKED_SHARE};
 use crate::stats::percentiles::Percentile;
 
+/// The English names of the columns that a summary always shows, by workload.
+const ALWAYS: [&[&str]; 10] = [
+    &["sold", "oversold"],
+    &["admitted", "over limit"],
+    &[
+        "rebuilds",
+        "duplicate rebuilds",
+        "rebuilds per expiry",
+        "peak SQL/s",
+        "updates",
+        "longest stale",
+    ],
+    &["numbers drawn", "out of order"],
+    &["ticks run", "run twice"],
+    &["transitions", "stale transitions"],
+    &["transfers", "overwritten", "deadlocks"],
+    &["writes/s", "torn reads"],
+    &["peak concurrency", "permit limit"],
+    &["re-entered", "self-blocked"],
+];
+
+/// The English names of the columns that a summary shows only if one of its cells has a count other
+/// than 0.
+const UNLESS_ZERO: [&str; 14] = [
+    "orders stored twice",
+    "lost orders",
+    "deducted without order",
+    "orders of rejected buyers",
+    "undersold",
+    "stale overwrites",
+    "gaps",
+    "money missing",
+    "over permit limit",
+    "permits lost",
+    "surplus permits",
+    "lost updates",
+    "stale writes accepted",
+    "expired releases",
+];
+
 /// The number of violations of `kind`. `business` holds the results of the workload that the column
 /// belongs to; if it is `None`, the cell ran another workload and has no data.
 fn anomalies<T>(cell: &CellResult, business: Option<T>, kind: ViolationKind) -> Value {
@@ -31,41 +71,6 @@ fn writer_wait(cell: &CellResult) -> Value {
 /// The columns that the summary of `cells` shows: what each workload achieved, and every anomaly
 /// that occurred in one of them.
 pub(super) fn outcome_columns(cells: &[&CellResult]) -> Vec<&'static Column> {
-    const ALWAYS: [&[&str]; 10] = [
-        &["sold", "oversold"],
-        &["admitted", "over limit"],
-        &[
-            "rebuilds",
-            "duplicate rebuilds",
-            "rebuilds per expiry",
-            "peak SQL/s",
-            "updates",
-            "longest stale",
-        ],
-        &["numbers drawn", "out of order"],
-        &["ticks run", "run twice"],
-        &["transitions", "stale transitions"],
-        &["transfers", "overwritten", "deadlocks"],
-        &["writes/s", "torn reads"],
-        &["peak concurrency", "permit limit"],
-        &["re-entered", "self-blocked"],
-    ];
-    const UNLESS_ZERO: [&str; 14] = [
-        "orders stored twice",
-        "lost orders",
-        "deducted without order",
-        "orders of rejected buyers",
-        "undersold",
-        "stale overwrites",
-        "gaps",
-        "money missing",
-        "over permit limit",
-        "permits lost",
-        "surplus permits",
-        "lost updates",
-        "stale writes accepted",
-        "expired releases",
-    ];
     let occurred = |column: &Column| {
         cells.iter().any(|cell| matches!(column.value(cell), Value::Count(count) if count != 0))
     };
@@ -118,9 +123,8 @@ pub(super) const ORDERS: Column = Column {
         "每秒提交到数据库的订单数，取各轮中位数。",
     ],
     read: |cell| {
-        Value::number(
-            cell.sale.filter(|_| cell.head.has_database()).and_then(|it| it.orders_per_second),
-        )
+        let sale = if cell.head.has_database() { cell.sale } else { None };
+        Value::number(sale.and_then(|sale| sale.orders_per_second))
     },
 };
 

@@ -7,9 +7,9 @@ use crate::capacity::Settings;
 use crate::http::hold::TracedHold;
 use crate::report::group::Group;
 use crate::report::value::Value;
-use crate::run::RunResult;
 use crate::run::capacity::{Bottleneck, Capacity, ProbeResult, Scalability, Stage};
 use crate::run::wording::{duration, number, percentage};
+use crate::run::{CellResult, RunResult};
 use crate::text::lang::{Lang, tr};
 pub(super) use sizing::bottleneck;
 
@@ -26,18 +26,22 @@ pub(super) fn conclusion(
         "Capacity with {percentile} of all offered operations within {slo}:",
         "全部请求的 {percentile} 不超过 {slo} 时的容量："
     )];
+
+    // Strategies that need the same lease share a sentence.
     let mut leases: Vec<(String, Vec<&str>)> = Vec::new();
     for (group, cell) in
         groups.iter().flat_map(|group| group.cells.iter().map(move |cell| (group, cell)))
     {
-        let name =
-            if groups.len() > 1 { group.name(cell) } else { cell.head.strategy_label().to_owned() };
+        let strategy = cell.head.strategy_label();
+        let name = if groups.len() > 1 { group.name(cell) } else { strategy.to_owned() };
         let Some(found) = run.capacity.iter().find(|it| it.cell == cell.head.id) else {
-            lines.extend(
-                cell.head.applicable.then(|| {
-                    tr!(lang, "{name}: the search is unfinished.", "{name}：搜索尚未完成。")
-                }),
-            );
+            if cell.head.applicable {
+                lines.push(tr!(
+                    lang,
+                    "{name}: the search is unfinished.",
+                    "{name}：搜索尚未完成。"
+                ));
+            }
             continue;
         };
         if found.is_refuted(settings.percentile()) {
@@ -50,19 +54,10 @@ pub(super) fn conclusion(
             ));
             continue;
         }
+
         lines.push(format!("{name}{}{}", lang.pick(": ", "："), answer(found, lang)));
-        lines.extend(
-            found.hold.iter().flat_map(|hold| traced(hold, cell.head.has_hot_item(), lang)),
-        );
-        if let Some((sizing, shape)) = found.target.as_ref().zip(settings.cells.get(&found.cell)) {
-            lines.extend(sizing::advice(sizing, shape, lang));
-        }
-        let strategy = cell.head.strategy_label();
-        let family = &group.family;
-        lines.extend(found.scalability.iter().map(|fit| {
-            tr!(lang, "{strategy} ({family}): ", "{strategy}（{family}）：")
-                + &scalability(fit, lang)
-        }));
+        lines.extend(details(found, group, cell, settings, lang));
+
         if let Some(lease) = found.lease.as_ref().map(|it| duration(it.lease_us)) {
             match leases.iter_mut().find(|(known, _)| *known == lease) {
                 Some((_, names)) if names.contains(&strategy) => {}
@@ -71,6 +66,7 @@ pub(super) fn conclusion(
             }
         }
     }
+
     let pause = duration(settings.pause_us);
     lines.extend(leases.iter().map(|(lease, names)| {
         let names = lang.list(names);
@@ -85,13 +81,35 @@ pub(super) fn conclusion(
     lines
 }
 
+/// The lines that follow the capacity of `cell`: its traced hold, the advice for the target rate,
+/// and the scalability fit, as far as the search has them.
+fn details(
+    found: &Capacity,
+    group: &Group<'_>,
+    cell: &CellResult,
+    settings: &Settings,
+    lang: Lang,
+) -> Vec<String> {
+    let mut lines = Vec::new();
+    if let Some(hold) = &found.hold {
+        lines.extend(traced(hold, cell.head.has_hot_item(), lang));
+    }
+    if let Some((sizing, shape)) = found.target.as_ref().zip(settings.cells.get(&found.cell)) {
+        lines.extend(sizing::advice(sizing, shape, lang));
+    }
+    if let Some(fit) = &found.scalability {
+        let strategy = cell.head.strategy_label();
+        let family = &group.family;
+        let head = tr!(lang, "{strategy} ({family}): ", "{strategy}（{family}）：");
+        lines.push(head + &scalability(fit, lang));
+    }
+    lines
+}
+
+/// States the capacity, and what limited it.
 fn answer(found: &Capacity, lang: Lang) -> String {
     let rate = number(found.rate);
     let high = number(found.high.unwrap_or_default());
-    let limit = match &found.hold {
-        Some(hold) if found.limited_by == Bottleneck::HotKey => lock_name(hold, lang),
-        _ => bottleneck(found.limited_by, lang).to_owned(),
-    };
     if found.rate <= 0.0 {
         return if found.limited_by == Bottleneck::Violation {
             tr!(lang, "violations at every rate, down to {high}/s.", "低至 {high}/s 仍有违规。")
@@ -110,6 +128,11 @@ fn answer(found: &Capacity, lang: Lang) -> String {
             "{rate}/s；{high}/s 无法维持，未测到瓶颈。"
         );
     }
+
+    let limit = match &found.hold {
+        Some(hold) if found.limited_by == Bottleneck::HotKey => lock_name(hold, lang),
+        _ => bottleneck(found.limited_by, lang).to_owned(),
+    };
     let evidence = match found.utilisation.map(|it| (it * 100.0).round()) {
         Some(busy) => tr!(lang, " ({busy}% busy at {high}/s)", "（{high}/s 时利用率 {busy}%）"),
         None if found.limited_by == Bottleneck::Generator => {
@@ -143,6 +166,7 @@ fn traced(hold: &TracedHold, has_hot_item: bool, lang: Lang) -> Vec<String> {
     } else {
         lang.pick("all items together", "所有商品合计")
     };
+
     let mut lines = vec![tr!(
         lang,
         "A request that runs alone holds {lock} for {time}, which allows about {rate} sales/s for {scope}. The time from each command to the next:",
@@ -211,6 +235,7 @@ pub(super) fn probe(probe: &ProbeResult, lang: Lang) -> String {
             );
         }
     };
+
     let outcome = match probe {
         ProbeResult { passed: true, .. } => lang.pick("passed", "通过"),
         ProbeResult { violated: true, .. } => lang.pick("violated", "违规"),

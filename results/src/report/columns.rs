@@ -80,7 +80,7 @@ fn upper_bound(cell: &CellResult) -> Value {
 fn handoff(cell: &CellResult) -> Value {
     let counts = cell.hand_overs.unwrap_or_default();
     let serial = counts.overlapped <= counts.to_waiter.saturating_add(counts.barged);
-    Value::percentile(cell.hand_over_us.filter(|_| serial), Percentile::P50)
+    if serial { Value::percentile(cell.hand_over_us, Percentile::P50) } else { Value::NoData }
 }
 
 /// Returns `time`, marked if some key was never acquired again after a fault.
@@ -95,14 +95,15 @@ fn unless_stuck(cell: &CellResult, time: Value) -> Value {
 }
 
 fn outage(cell: &CellResult) -> Value {
-    let span = cell.impact.and_then(|it| it.outage);
-    span.map_or(Value::NoData, |_| unless_stuck(cell, Value::span(span)))
+    let Some(span) = cell.impact.and_then(|it| it.outage) else { return Value::NoData };
+    unless_stuck(cell, Value::span(Some(span)))
 }
 
 /// The share of requests served within the SLO. For a run that did not save it, uses `goodput` if
 /// the workload rejected no request, because the two are then equal.
 fn slo_attainment(cell: &CellResult) -> Value {
-    Value::share(cell.slo_attainment().or(cell.goodput.filter(|_| cell.rejected() == 0)))
+    let fallback = if cell.rejected() == 0 { cell.goodput } else { None };
+    Value::share(cell.slo_attainment().or(fallback))
 }
 
 pub(crate) const SERVED: Column = Column {
@@ -285,7 +286,7 @@ const SPEED: &[Column] = &[
             "Requests scheduled per second by an open-loop load.",
             "开环负载每秒计划发起的请求数。",
         ],
-        read: |cell| Value::number(cell.offered.filter(|_| cell.head.load != "closed")),
+        read: |cell| Value::number(if cell.head.load == "closed" { None } else { cell.offered }),
     },
     THROUGHPUT,
     Column {

@@ -27,6 +27,7 @@ pub fn reproduce(scenario: &Value, folder: &str, cell: &str, trial: Option<u32>)
     if AuditSettings::is_in(scenario) {
         return audit::command(scenario, Some(LOAD));
     }
+
     let target = SearchSettings::of(scenario).and_then(|search| search.target);
     let target = target.map(|rate| format!(" --target {rate}/s"));
     let flags = format!("--only {}{}", shell(cell), target.unwrap_or_default());
@@ -57,12 +58,14 @@ fn command(scenario: &Value, folder: &str, flags: &str, trial: Option<u32>) -> S
     // A run started with `--trial` saves that trial as number 1, so use the original number.
     let trial = invocation.trial.or(trial).map(|trial| format!(" --trial {trial}"));
     let trial = trial.unwrap_or_default();
+
     let mut words = vec![format!("lockbench {verb} {file} {flags}{trial}{}", hosts_flag(scenario))];
     words.extend(TraceWire::is_on(scenario).then(|| format!("--{TRACE_WIRE}")));
     words.extend(invocation.base.map(|base| format!("--base {}", shell(base))));
     words.extend(invocation.flags.iter().map(shell));
-    let exec = invocation.allow_exec || executes(scenario);
-    words.extend(exec.then(|| "--allow-exec".to_owned()));
+    if invocation.allow_exec || executes(scenario) {
+        words.push("--allow-exec".to_owned());
+    }
     words.join(" ")
 }
 

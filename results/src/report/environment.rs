@@ -18,15 +18,6 @@ use crate::text::lang::{Lang, tr};
 pub(super) fn facts(run: &RunResult, lang: Lang) -> Vec<(&'static str, String)> {
     let saved = &run.environment;
     let text = |key: &str| saved[key].as_str().map(str::to_owned);
-    let entries = |key: &str| saved[key].as_object().into_iter().flatten();
-    let servers = entries("servers").map(|(name, facts)| {
-        server(name.trim_end_matches(|c: char| c == '-' || c.is_ascii_digit()), facts, lang)
-    });
-    let mut servers = servers
-        .dedup_with_count()
-        .map(|(count, it)| if count > 1 { format!("{count} x {it}") } else { it });
-    let mut warmups = entries("server_warmup")
-        .filter_map(|(name, it)| Some(format!("{name} {:.1}s", it["seconds"].as_f64()?)));
     let comma = lang.pick(", ", "，");
     let mut facts = vec![
         ("lockbench", [text("lockbench"), text("revision")].into_iter().flatten().join(", ")),
@@ -38,49 +29,64 @@ pub(super) fn facts(run: &RunResult, lang: Lang) -> Vec<(&'static str, String)> 
             },
             host(saved, lang),
         ),
-        (lang.pick("Servers", "服务器"), servers.join(comma)),
+        (lang.pick("Servers", "服务器"), servers(saved, lang).join(comma)),
         (lang.pick("File system", "文件系统"), lang.show(&text("filesystem").unwrap_or_default())),
-        (lang.pick("Server warm-up", "服务端预热"), warmups.join(comma)),
+        (lang.pick("Server warm-up", "服务端预热"), warmups(saved).join(comma)),
     ];
+
     let hosts = HostMachines::of(saved).unwrap_or_default();
     let machines = hosts.iter().map(|(name, machine)| (&**machine, &**name)).into_group_map();
-    facts.extend(machines.into_iter().sorted().map(|(machine, names)| {
-        (
-            lang.pick("Load hosts", "施压主机"),
-            [lang.list(&names), lang.show(machine)].join(lang.colon()),
-        )
-    }));
+    for (machine, names) in machines.into_iter().sorted() {
+        let text = [lang.list(&names), lang.show(machine)].join(lang.colon());
+        facts.push((lang.pick("Load hosts", "施压主机"), text));
+    }
     let networks =
         saved["networks"].as_array().into_iter().flatten().filter_map(|it| network(it, lang));
     facts.extend(networks.map(|it| (lang.pick("Network", "网络"), it)));
-    facts.extend(run.calibrations.iter().map(|(name, it)| {
-        (
-            lang.pick("Upstream library", "原版客户端库"),
-            [name.as_str(), &lang.show(it)].join(lang.colon()),
-        )
-    }));
-    let drivers = run
-        .cells
-        .iter()
-        .filter_map(|cell| cell.driver.as_ref())
-        .unique_by(|it| (&it.library, &it.version));
-    facts.extend(drivers.map(|DriverFacts { library, version, call_us, .. }| {
-        (
-            lang.pick("Driver", "驱动"),
-            tr!(
-                lang,
-                "{library} {version}; an empty call takes {call_us} µs",
-                "{library} {version}；空调用耗时 {call_us} µs"
-            ),
-        )
-    }));
+
+    for (name, calibration) in &run.calibrations {
+        let text = [name.as_str(), &lang.show(calibration)].join(lang.colon());
+        facts.push((lang.pick("Upstream library", "原版客户端库"), text));
+    }
+    facts.extend(drivers(run, lang).map(|it| (lang.pick("Driver", "驱动"), it)));
     facts.extend(loaded_code(run).map(|it| (lang.pick("Code digest", "代码摘要"), it)));
     let base = Invocation::of(&run.scenario).and_then(|invocation| invocation.base);
     facts.extend(base.map(|it| (lang.pick("Base commit", "基准提交"), it)));
+
     facts.extend(controls(run, lang).into_iter().map(|it| (lang.pick("Control", "对照"), it)));
     facts.push((lang.pick("Selftest", "自检"), selftest(&saved["selftest"], lang)));
+
     facts.retain(|(_, value)| !value.is_empty());
     facts
+}
+
+/// Describes the servers. Consecutive nodes with the same description are counted, not repeated.
+fn servers(saved: &Value, lang: Lang) -> Vec<String> {
+    let each = saved["servers"].as_object().into_iter().flatten().map(|(name, facts)| {
+        server(name.trim_end_matches(|c: char| c == '-' || c.is_ascii_digit()), facts, lang)
+    });
+    each.dedup_with_count()
+        .map(|(count, it)| if count > 1 { format!("{count} x {it}") } else { it })
+        .collect()
+}
+
+/// The duration of each server warm-up.
+fn warmups(saved: &Value) -> Vec<String> {
+    let each = saved["server_warmup"].as_object().into_iter().flatten();
+    each.filter_map(|(name, it)| Some(format!("{name} {:.1}s", it["seconds"].as_f64()?))).collect()
+}
+
+/// One line for each client library that ran in a driver.
+fn drivers(run: &RunResult, lang: Lang) -> impl Iterator<Item = String> {
+    let drivers = run.cells.iter().filter_map(|cell| cell.driver.as_ref());
+    let distinct = drivers.unique_by(|driver| (&driver.library, &driver.version));
+    distinct.map(move |DriverFacts { library, version, call_us, .. }| {
+        tr!(
+            lang,
+            "{library} {version}; an empty call takes {call_us} µs",
+            "{library} {version}；空调用耗时 {call_us} µs"
+        )
+    })
 }
 
 /// Describes the machine of the controller.
@@ -121,7 +127,9 @@ fn server(name: &str, facts: &Value, lang: Lang) -> String {
     } else {
         version.to_owned()
     };
-    match text("persistence").filter(|_| name != "witness") {
+
+    let persistence = if name == "witness" { None } else { text("persistence") };
+    match persistence {
         Some("none") => {
             tr!(lang, "{name} {version} without persistence", "{name} {version}（无持久化）")
         }
@@ -149,6 +157,7 @@ fn network(network: &Value, lang: Lang) -> Option<String> {
         }
     });
     let links = links.collect_vec().join(lang.pick("; ", "；"));
+
     let asked = if rtt > 0.0 {
         tr!(lang, "round trips of {rtt:.0} µs ", "往返延迟 {rtt:.0} µs，")
     } else {

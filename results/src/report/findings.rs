@@ -12,30 +12,13 @@ use crate::text::quantity::quantity;
 pub(super) fn findings(cell: &CellResult, lang: Lang) -> Vec<String> {
     let mut notes = Vec::new();
     for (kind, finding) in found(cell, Verdict::Violated, true) {
-        let FindingSummary { count, within_lease, past_lease, .. } = *finding;
-        let kind = kind.name();
-        let violations = quantity(count, "violation");
-        let mut note = tr!(lang, "{kind}: {violations}", "{kind}：{count} 次违规");
-        if within_lease > 0 || past_lease > 0 {
-            note += &tr!(
-                lang,
-                ", {within_lease} with both leases valid, {past_lease} after a lease expired",
-                "，其中 {within_lease} 次双方租约均有效，{past_lease} 次发生在租约过期后"
-            );
+        notes.push(count_violations(kind, finding, lang));
+        if let Some(example) = finding.examples.first() {
+            let example = lang.show(example);
+            notes.push(tr!(lang, "for example: {example}", "例如：{example}"));
         }
-        for (proof, count) in &finding.proofs {
-            let proof = proof.name(lang);
-            note += &tr!(lang, "; {count} proved by {proof}", "；{count} 次由{proof}证明");
-        }
-        notes.push(note);
-        notes.extend(
-            finding
-                .examples
-                .first()
-                .map(|example| lang.show(example))
-                .map(|example| tr!(lang, "for example: {example}", "例如：{example}")),
-        );
     }
+
     let open = found(cell, Verdict::Unknown, true).map(|(kind, finding)| {
         let why = finding.reason.as_deref();
         (kind, why.map_or_else(|| text!(lang, "history-inconclusive"), |it| lang.show(it)))
@@ -44,9 +27,13 @@ pub(super) fn findings(cell: &CellResult, lang: Lang) -> Vec<String> {
         wording::by_reason(open)
             .map(|(kinds, why)| tr!(lang, "{kinds} unknown: {why}", "{kinds} 无法判定：{why}")),
     );
+
     let unchecked = cell.counted_kinds().filter(|kind| cell.finding_of(*kind).is_none());
     let kinds = unchecked.map(Kind::name).collect::<Vec<_>>().join(", ");
-    notes.extend((!kinds.is_empty()).then(|| tr!(lang, "not checked: {kinds}", "未校验：{kinds}")));
+    if !kinds.is_empty() {
+        notes.push(tr!(lang, "not checked: {kinds}", "未校验：{kinds}"));
+    }
+
     let guard = &cell.head.guard;
     let excused =
         found(cell, Verdict::Violated, false).map(|(kind, _)| match kind.like().promise() {
@@ -66,6 +53,27 @@ pub(super) fn findings(cell: &CellResult, lang: Lang) -> Vec<String> {
         tr!(lang, "{kinds} observed but not counted: {why}", "观察到 {kinds}，但不计入判定：{why}")
     }));
     notes
+}
+
+/// Counts the violations of `kind`, and breaks them down by the state of the leases and by proof.
+fn count_violations(kind: Kind<'_>, finding: &FindingSummary, lang: Lang) -> String {
+    let FindingSummary { count, within_lease, past_lease, .. } = *finding;
+    let kind = kind.name();
+    let violations = quantity(count, "violation");
+    let mut note = tr!(lang, "{kind}: {violations}", "{kind}：{count} 次违规");
+
+    if within_lease > 0 || past_lease > 0 {
+        note += &tr!(
+            lang,
+            ", {within_lease} with both leases valid, {past_lease} after a lease expired",
+            "，其中 {within_lease} 次双方租约均有效，{past_lease} 次发生在租约过期后"
+        );
+    }
+    for (proof, count) in &finding.proofs {
+        let proof = proof.name(lang);
+        note += &tr!(lang, "; {count} proved by {proof}", "；{count} 次由{proof}证明");
+    }
+    note
 }
 
 /// Each `wanted` kind of violation that occurred in `cell`, with its count: `oversell 3`.

@@ -14,9 +14,10 @@ use crate::text::lang::{Lang, tr};
 /// The most cells that are listed for one gate.
 const GATE_CELLS_MAX: usize = 10;
 
+/// The result of one gate, in the language of the report.
 pub(crate) struct Gate<'r> {
     pub(crate) passed: bool,
-    /// Whether it is undecided or skipped, and yet does not fail the run.
+    /// Whether the gate is undecided or skipped, and yet does not fail the run.
     pub(crate) is_open: bool,
     pub(crate) outcome: &'static str,
     pub(crate) rule: &'r str,
@@ -47,8 +48,12 @@ impl Plot {
             percent_change(low),
             percent_change(high)
         );
+
+        // Scale the bar so that the ratio furthest from 1 lies 5% from its end. It spans at least
+        // ±1%.
         let reach = ratios.iter().map(|ratio| (ratio - 1.0).abs()).fold(0.01, f64::max);
         let [low, estimate, high, limit] = ratios.map(|ratio| 50.0 + 45.0 * (ratio - 1.0) / reach);
+
         let status = match change.ruling {
             Ruling::Within => "valid",
             Ruling::Beyond => "violated",
@@ -89,6 +94,25 @@ fn summed_kinds(run: &RunResult, rule: &str, id: &str, lang: Lang) -> Option<Str
 }
 
 pub(super) fn gate<'r>(run: &RunResult, result: &'r GateResult, lang: Lang) -> Gate<'r> {
+    let changes = run.changes_of(result);
+    let outcome = match result.outcome {
+        GateOutcome::Pass => lang.pick("pass", "通过"),
+        GateOutcome::Fail => lang.pick("FAIL", "失败"),
+        GateOutcome::NoData => lang.pick("NO DATA", "无数据"),
+    };
+    let open = open_label(result, &changes, lang);
+    Gate {
+        passed: result.outcome == GateOutcome::Pass && open.is_none(),
+        is_open: open.is_some(),
+        outcome: open.unwrap_or(outcome),
+        rule: &result.rule,
+        notes: notes(run, result, &changes, lang),
+        plots: changes.iter().filter_map(Plot::of).collect(),
+    }
+}
+
+/// The notes below a gate: first the cells that do not pass, and then the changes of the others.
+fn notes(run: &RunResult, result: &GateResult, changes: &[RuleChange], lang: Lang) -> Vec<Note> {
     let note = |GateDetail { cell, measured, allowed, command, .. }: &GateDetail| {
         let kinds = summed_kinds(run, &result.rule, cell, lang);
         let kinds = kinds.map(|kinds| tr!(lang, " ({kinds})", "（{kinds}）")).unwrap_or_default();
@@ -103,12 +127,15 @@ pub(super) fn gate<'r>(run: &RunResult, result: &'r GateResult, lang: Lang) -> G
             command: (!command.is_empty()).then(|| run.command_here(command)),
         }
     };
-    let changes = run.changes_of(result);
-    let accepted = accepted(result, &changes, lang).into_iter().map(Note::from);
+
+    let accepted = accepted(result, changes, lang).into_iter().map(Note::from);
     let mut notes = result.details.iter().map(note).chain(accepted).collect_vec();
-    let more = notes.len().saturating_sub(GATE_CELLS_MAX);
-    notes.truncate(GATE_CELLS_MAX);
-    notes.extend((more > 0).then(|| tr!(lang, "and {more} more", "另有 {more} 个").into()));
+
+    if notes.len() > GATE_CELLS_MAX {
+        let more = notes.len() - GATE_CELLS_MAX;
+        notes.truncate(GATE_CELLS_MAX);
+        notes.push(tr!(lang, "and {more} more", "另有 {more} 个").into());
+    }
     if result.cells.is_empty() && result.outcome == GateOutcome::NoData {
         notes.push(
             lang.pick("No measured cell matches this gate.", "没有已测量的单元匹配此门禁。")
@@ -116,32 +143,21 @@ pub(super) fn gate<'r>(run: &RunResult, result: &'r GateResult, lang: Lang) -> G
                 .into(),
         );
     }
-    let outcome = match result.outcome {
-        GateOutcome::Pass => lang.pick("pass", "通过"),
-        GateOutcome::Fail => lang.pick("FAIL", "失败"),
-        GateOutcome::NoData => lang.pick("NO DATA", "无数据"),
-    };
-    let open = open_label(result, &changes, lang);
-    Gate {
-        passed: result.outcome == GateOutcome::Pass && open.is_none(),
-        is_open: open.is_some(),
-        outcome: open.unwrap_or(outcome),
-        rule: &result.rule,
-        notes,
-        plots: changes.iter().filter_map(Plot::of).collect(),
-    }
+    notes
 }
 
 /// A line for each cell that has a change and no detail, the undecided ones first.
 fn accepted(result: &GateResult, changes: &[RuleChange], lang: Lang) -> Vec<String> {
-    let own = changes
+    let passing = changes
         .iter()
         .filter(|change| result.details.iter().all(|detail| detail.cell != change.cell));
     let line =
         |change: &RuleChange| [&*change.cell, &lang.show(&change.summary())].join(lang.colon());
-    own.sorted_by_key(|change| change.ruling != Ruling::Undecided).map(line).collect()
+    passing.sorted_by_key(|change| change.ruling != Ruling::Undecided).map(line).collect()
 }
 
+/// The label of a gate that has the outcome `pass` although it is undecided or skipped; `None` for
+/// any other gate.
 fn open_label(result: &GateResult, changes: &[RuleChange], lang: Lang) -> Option<&'static str> {
     let is_skipped = result.unearned(changes)? == Ruling::Skipped;
     Some(if is_skipped {
@@ -156,6 +172,7 @@ pub fn listing(run: &RunResult, gate: &GateResult, lang: Lang) -> String {
     let changes = run.changes_of(gate);
     let label = open_label(gate, &changes, lang).unwrap_or(outcome_label(gate.outcome, lang));
     let mut lines = vec![format!("{label} {}", plain(&gate.rule))];
+
     let colon = lang.colon();
     let allows = lang.pick(", allowed ", "，要求 ");
     for detail in &gate.details {
@@ -166,6 +183,7 @@ pub fn listing(run: &RunResult, gate: &GateResult, lang: Lang) -> String {
         lines.push(format!("  {label} {cell}{colon}{measured}{allows}{allowed}"));
         lines.push(format!("           {}", plain(&run.command_here(&detail.command))));
     }
+
     lines.extend(
         accepted(gate, &changes, lang)
             .iter()

@@ -42,16 +42,19 @@ impl<'r> Group<'r> {
                 .chain(others.into_iter().flatten())
                 .join(", ")
         };
+
+        // The variant is part of a title only if some cells differ in nothing else.
         let by_variant = !cells
             .iter()
             .map(|cell| (axes(cell), cell.head.strategy_label(), &cell.head.swept))
             .all_unique();
+
         let mut groups: Vec<Self> = Vec::new();
         for cell in cells {
-            let family = [axes(cell)]
-                .iter()
-                .chain(cell.head.variant.iter().filter(|_| by_variant))
-                .join(", ");
+            let family = match &cell.head.variant {
+                Some(variant) if by_variant => format!("{}, {variant}", axes(cell)),
+                _ => axes(cell),
+            };
             let title = [&family].into_iter().chain(&cell.head.swept).join(", ");
             match groups.iter_mut().find(|group| group.title == title) {
                 Some(group) => group.cells.push(cell),
@@ -95,8 +98,10 @@ pub(crate) fn verdict(cell: &CellResult, lang: Lang) -> String {
     if let Some(text) = unavailable(cell, lang) {
         return text;
     }
+
     // Injections of faults that act together are not separate tests, so their count is not shown.
-    match (cell.verdict, cell.injections.filter(|_| !cell.has_joint_faults())) {
+    let injections = if cell.has_joint_faults() { None } else { cell.injections };
+    match (cell.verdict, injections) {
         _ if !cell.head.applicable => lang.pick("not applicable", "不适用").to_owned(),
         (None, _) => lang.pick("not run", "未运行").to_owned(),
         (Some(Verdict::Unknown), _) => lang.pick("unknown", "无法判定").to_owned(),
@@ -112,6 +117,7 @@ pub(crate) fn verdict(cell: &CellResult, lang: Lang) -> String {
                 let all = quantity(injections.proved, "injection");
                 return tr!(lang, "violated in {seen} of {all}", "{of} 次注入中 {seen} 次违规");
             }
+
             let Some(rate) = cell.broken_trials else {
                 return lang.pick("violated", "违规").to_owned();
             };

@@ -15,11 +15,10 @@ pub(super) fn summary(run: &RunResult, lang: Lang) -> Option<String> {
     let count = HostCount::of(&run.scenario)?;
     let hosts = merge(run.cells.iter().map(|cell| &cell.hosts));
     let worst = |of: fn(&HostLoad) -> Option<f64>| {
-        hosts
-            .values()
-            .map(of)
-            .fold_options(0.0, |most: f64, it| most.max(it.abs()))
-            .filter(|_| !hosts.is_empty())
+        if hosts.is_empty() {
+            return None;
+        }
+        hosts.values().map(of).fold_options(0.0, |most: f64, it| most.max(it.abs()))
     };
     let timing = timing(worst(|it| it.start_skew_us), worst(|it| it.clock_error_us), lang);
     Some(tr!(

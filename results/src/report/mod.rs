@@ -2,6 +2,16 @@
 //!
 //! A cell is one combination of strategy, workload, load and fault; a trial is one repetition of
 //! it.
+//!
+//! `Report::new` in `model` derives everything that a reader sees from a `RunResult`: the groups of
+//! cells that differ only in their strategy and so can be compared, the conclusion, the warnings,
+//! the gates, the decision matrix and the environment. For an audit, `audit` supplies the findings
+//! of each lock, grouped by their cause. Each metric is a `Column`, which has its name and
+//! definition in both languages and reads a `Value` from a cell.
+//!
+//! Every format in `reporters` renders that `Report`, and escapes its strings. The formats for
+//! programs ignore the derived parts and write only its run. The templates, the script and the
+//! vendored uPlot of the `html` format are in `results/templates/`.
 
 pub mod audit;
 pub(crate) mod business_columns;

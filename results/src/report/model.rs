@@ -112,6 +112,7 @@ impl<'r> Report<'r> {
         } else {
             conclusion(run, &groups, lang).into_iter().chain(hosts::summary(run, lang)).collect()
         };
+
         Self {
             run,
             lang,
@@ -162,23 +163,11 @@ impl<'r> Report<'r> {
         let lang = self.lang;
         let mut tables: Vec<Table<'_>> = Vec::new();
         for group in &self.groups {
-            // Under a fault, the longer verdict takes the space of the cost column. With a database
-            // that column would mislead, because it counts the order only for a row lock.
-            let first = group.cells[0];
-            let cost = first.head.fault == "none"
-                && !first.head.has_database()
-                && !first.head.is_application()
-                && first.deadlocks().is_none();
-            let optional = [&SLO_ATTAINMENT].into_iter().filter(|it| group.has(it));
-            let mut outcomes = outcome_columns(&self.cells_like(first));
+            let mut outcomes = outcome_columns(&self.cells_like(group.cells[0]));
             outcomes.retain(|column| group.has(column));
-            let columns = [group.headline()]
-                .into_iter()
-                .chain(optional)
-                .chain([&P50, &P99])
-                .chain(cost.then_some(&ROUND_TRIPS))
-                .chain(outcomes.iter().copied())
-                .collect_vec();
+            let mut columns = speed_columns(group);
+            columns.extend(&outcomes);
+
             let names = [lang.pick("strategy", "策略"), lang.pick("verdict", "判定")];
             let head =
                 names.into_iter().chain(columns.iter().map(|it| it.short_name(lang))).collect();
@@ -189,12 +178,15 @@ impl<'r> Report<'r> {
                     .chain(columns.iter().map(|it| it.value(cell).show(lang)))
                     .collect()
             };
+
             let part = (group.title.as_str(), group.cells.iter().map(row).collect());
             match tables.last_mut().filter(|table| table.head == head) {
                 Some(table) => table.groups.push(part),
                 None => tables.push(Table { head, outcomes: outcomes.len(), groups: vec![part] }),
             }
         }
+
+        // The named requests of an application get a table of their own.
         let named =
             self.groups.iter().map(|group| (&*group.title, requests::rows(&group.cells, lang)));
         let groups = named.filter(|(_, rows)| !rows.is_empty()).collect_vec();
@@ -204,7 +196,8 @@ impl<'r> Report<'r> {
         tables
     }
 
-    /// The cells whose summary has the same columns as that of `cell`, so that they can be compared.
+    /// The cells whose summary has the same columns as that of `cell`, so that they can be
+    /// compared.
     fn cells_like(&self, cell: &CellResult) -> Vec<&'r CellResult> {
         let like = |other: &&CellResult| {
             other.head.workload == cell.head.workload && other.head.fault == cell.head.fault
@@ -240,6 +233,7 @@ impl<'r> Report<'r> {
                 .map(|why| tr!(lang, "not applicable: {why}", "不适用：{why}").into())
                 .collect();
         }
+
         let caveats =
             warnings::caveats(cell, lang).into_iter().map(|it| format!("* {it}")).collect();
         let searches = self.run.capacity.iter().filter(|it| it.cell == cell.head.id);
@@ -254,6 +248,7 @@ impl<'r> Report<'r> {
             hosts::notes(cell, lang),
         ]
         .concat();
+
         let command =
             |en, zh, command| Note { text: lang.pick(en, zh).to_owned(), command: Some(command) };
         let evidence =
@@ -275,6 +270,7 @@ impl<'r> Report<'r> {
             .iter()
             .flat_map(|group| group.topics(lang))
             .flat_map(|(_, columns)| columns);
+
         let marks = [
             (
                 "≥",
@@ -291,4 +287,25 @@ impl<'r> Report<'r> {
         ];
         columns.map(|it: &Column| (it.name(lang), it.meaning(lang))).unique().chain(marks).collect()
     }
+}
+
+/// The columns of the summary of `group` that come before the results of its workload.
+fn speed_columns(group: &Group<'_>) -> Vec<&'static Column> {
+    let mut columns = vec![group.headline()];
+    if group.has(&SLO_ATTAINMENT) {
+        columns.push(&SLO_ATTAINMENT);
+    }
+    columns.extend([&P50, &P99]);
+
+    // Under a fault, the longer verdict takes the space of the cost column. With a database that
+    // column would mislead, because it counts the order only for a row lock.
+    let first = group.cells[0];
+    if first.head.fault == "none"
+        && !first.head.has_database()
+        && !first.head.is_application()
+        && first.deadlocks().is_none()
+    {
+        columns.push(&ROUND_TRIPS);
+    }
+    columns
 }

@@ -31,7 +31,8 @@ pub(super) struct Relative {
 
 impl Relative {
     pub(super) fn of(column: &Column, cell: &CellResult, base: &CellResult) -> Option<Self> {
-        // Runs of 0.1.0 have no `served`.
+        // Runs of 0.1.0 have no `served`. Without rejections and cache hits, `throughput` equals
+        // it.
         let served = if cell.per_trial.contains_key(serving::SERVED)
             || cell.rejected() > 0
             || cell.cache.is_some()
@@ -48,6 +49,7 @@ impl Relative {
         ];
         let (_, key) =
             keys.iter().find(|(known, _)| known.name(Lang::En) == column.name(Lang::En))?;
+
         let ratios = cell.relative_to(base, key).filter(|ratios| ratios.pairs >= TRIALS_MIN)?;
         let (low, high) = ratios.interval(Looks::Once)?;
         Some(Self { ratio: ratios.estimate(), low, high })
@@ -64,7 +66,11 @@ impl Relative {
 
     /// The ratio and its interval, with two significant digits or more.
     pub(super) fn show(self, lang: Lang) -> String {
-        let digits = 2 + usize::from(self.ratio < 0.1) + usize::from(self.ratio < 0.01);
+        let digits = match self.ratio {
+            ..0.01 => 4,
+            ..0.1 => 3,
+            _ => 2,
+        };
         let [ratio, low, high] =
             [self.ratio, self.low, self.high].map(|value| format!("{value:.digits$}"));
         let noise =
@@ -73,6 +79,7 @@ impl Relative {
     }
 }
 
+/// The metric by which cells are ranked.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Basis {
     Throughput,
@@ -111,8 +118,9 @@ impl Basis {
     }
 }
 
-/// Whether `cell` may be recommended: it ran without faults or mistakes, is not a control (a strategy that only
-/// validates the checkers), and its verdict is valid, or unknown only for lack of contention.
+/// Whether `cell` may be recommended: it ran without faults or mistakes, is not a control (a
+/// strategy that only validates the checkers), and its verdict is valid, or unknown only for lack
+/// of contention.
 pub(super) fn eligible(cell: &CellResult) -> bool {
     (cell.verdict == Some(Verdict::Valid) || cell.uncontended)
         && cell.head.fault == "none"
@@ -129,6 +137,7 @@ pub(super) fn conditions(cell: &CellResult) -> [&serde_json::Value; 4] {
 pub(super) fn rank<'r>(cells: &[&'r CellResult]) -> Option<Ranking<'r>> {
     let cells = cells.iter().copied().filter(|cell| eligible(cell)).collect_vec();
     let basis = Basis::of(&cells);
+
     let alike = cells.iter().map(|cell| conditions(cell)).all_equal();
     let saturated = |cell: &&CellResult| {
         cell.saturated.is_some_and(|it| it.generator == Some(true) || it.witness == Some(true))
@@ -139,14 +148,17 @@ pub(super) fn rank<'r>(cells: &[&'r CellResult]) -> Option<Ranking<'r>> {
     if cells.iter().any(|cell| (cell.trials as usize) < TRIALS_MIN) {
         return Some(Ranking::TooFewTrials);
     }
+
+    // Order the cells by their ratio to the first one, so that the best has the lowest score.
     let sign = if basis == Basis::Throughput { -1.0 } else { 1.0 };
     let scored = |cell| Some((sign * basis.relative(cell, cells[0])?.ratio, cell));
     let mut scored: Vec<_> = cells.iter().copied().map(scored).collect::<Option<_>>()?;
-    scored.sort_by(|one, other| one.0.total_cmp(&other.0));
-    let best = scored[0].1;
+    scored.sort_by(|(one, _), (other, _)| one.total_cmp(other));
+    let (_, best) = scored[0];
     if basis == Basis::Latency && !latency_is_complete(best) {
         return None;
     }
+
     let others = scored[1..].iter().map(|(_, cell)| Some((*cell, basis.relative(cell, best)?)));
     Some(Ranking::Ranked { basis, best, others: others.collect::<Option<_>>()? })
 }
@@ -168,11 +180,15 @@ pub(super) fn is_best(cells: &[&CellResult], column: &Column, cell: &CellResult)
             value => value.magnitude(),
         }
     };
+
+    // A latency cannot be the best if it is only a lower bound, or leaves out many failed
+    // operations.
     let is_time = match column.value(cell) {
         Value::Micros(_) if !many_failed(cell) => true,
         Value::Micros(_) | Value::AtLeastMicros(_) => return false,
         _ => false,
     };
+
     let mut rivals = cells
         .iter()
         .filter(|rival| rival.head.id != cell.head.id && score(rival).is_some())

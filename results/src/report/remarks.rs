@@ -54,6 +54,7 @@ fn faults(cell: &CellResult, lang: Lang) -> Option<String> {
         )
     });
     let several = several.unwrap_or_default();
+
     let stuck = match stuck {
         0 => String::new(),
         stuck => tr!(lang, "; keys that never recovered: {stuck}", "；始终未恢复的键：{stuck}"),
@@ -77,9 +78,9 @@ fn violations_by_fault(cell: &CellResult, lang: Lang) -> Option<String> {
 
 /// How many trials with faults were violated, with the confidence interval of that rate.
 fn violated_trials(cell: &CellResult, lang: Lang) -> Option<String> {
+    cell.injections?;
     let Rate { seen, of, low, high } = cell.broken_trials.filter(|rate| rate.of > 1)?;
     let [low, high] = [low, high].map(wording::percentage);
-    cell.injections?;
     Some(tr!(
         lang,
         "violated in {seen} of {of} trials (95% interval: {low} to {high})",
@@ -94,17 +95,19 @@ const ACQUISITIONS_EXPECTED_MIN: f64 = 5.0;
 /// The acquisition rate before, during and after the faults, with the total length of each phase.
 fn availability(cell: &CellResult, lang: Lang) -> Option<String> {
     let Availability { before, during, after } = cell.availability?;
-    let usual = [before, during, after].into_iter().filter_map(Phase::rate).fold(0.0, f64::max);
+    let highest_rate =
+        [before, during, after].into_iter().filter_map(Phase::rate).fold(0.0, f64::max);
     let shown = [
         (lang.pick("before", "故障前"), before),
         (lang.pick("during", "故障中"), during),
         (lang.pick("after", "故障后"), after),
     ]
     .into_iter();
+
     let shown = shown.filter_map(|(name, phase)| {
         let rate = phase.rate()?;
         let length = wording::duration(phase.ns as f64 / 1e3);
-        let long_enough = usual * phase.ns as f64 / 1e9 >= ACQUISITIONS_EXPECTED_MIN;
+        let long_enough = highest_rate * phase.ns as f64 / 1e9 >= ACQUISITIONS_EXPECTED_MIN;
         Some(if long_enough {
             let rate = wording::number(rate);
             tr!(lang, "{rate} {name} ({length})", "{name} {rate}（{length}）")
@@ -112,6 +115,7 @@ fn availability(cell: &CellResult, lang: Lang) -> Option<String> {
             tr!(lang, "{name} too short to tell ({length})", "{name}时间过短（{length}）")
         })
     });
+
     Some(format!(
         "{}{}",
         lang.pick("acquisitions/s around the faults: ", "故障前后每秒加锁次数："),
@@ -136,8 +140,8 @@ fn loss_notice(cell: &CellResult, lang: Lang) -> Option<String> {
 /// value. The resource then rejects every holder until the tokens catch up.
 fn fencing_after_token_reset(cell: &CellResult, lang: Lang) -> Option<String> {
     let refused = cell.fenced_off().filter(|refused| *refused > 0)?;
-    let fell = cell.finding(ViolationKind::TokenNotMonotonic)?.count > 0;
-    fell.then(|| {
+    let tokens_restarted = cell.finding(ViolationKind::TokenNotMonotonic)?.count > 0;
+    tokens_restarted.then(|| {
         tr!(
             lang,
             "fencing tokens restarted, so the {refused} rejections include valid holders",
@@ -176,6 +180,7 @@ fn unavoidable_anomalies(cell: &CellResult, lang: Lang) -> Vec<String> {
             lang.pick("values rebuilt again", "个值被再次重建"),
         ),
     ];
+
     let seen = counts.into_iter().filter_map(|(count, what)| {
         count.filter(|count| *count > 0).map(|count| format!("{count} {what}"))
     });

@@ -44,6 +44,7 @@ pub(super) fn caveats(cell: &CellResult, lang: Lang) -> Vec<&'static str> {
         .flatten()
         .flat_map(|it| Outcome::ALL.map(|outcome| *it.get(outcome)))
         .flatten();
+
     let all = [
         (saturated.generator == Some(true), "load generator saturated", "施压端已饱和"),
         (saturated.witness == Some(true), "resource store saturated", "资源存储已饱和"),
@@ -84,21 +85,41 @@ pub(super) fn many_failed(cell: &CellResult) -> bool {
 pub(super) fn warnings(run: &RunResult, groups: &[Group<'_>], lang: Lang) -> Vec<String> {
     let cells =
         || groups.iter().flat_map(|group| group.cells.iter().map(move |cell| (group, *cell)));
+
     let mut all = unknown(cells(), lang);
-    let idle = cells().filter(|it| it.1.uncontended).map(|it| it.0.name(it.1)).collect_vec();
+    let idle = cells()
+        .filter(|(_, cell)| cell.uncontended)
+        .map(|(group, cell)| group.name(cell))
+        .collect_vec();
     let idle = lang.list(&idle.iter().map(String::as_str).collect_vec());
     all.extend(run.unexercised().map(|notice| lang.show(&notice) + lang.colon() + &idle));
+
     all.extend(run.gates.iter().filter_map(|gate| weakness(&gate.rule, &run.scenario, lang)));
     all.extend(ungated(run, lang));
     all.extend(misleading_gates(run, lang));
+
     all.extend(estimated(run, lang));
     let caveats = cells().flat_map(|(_, cell)| caveats(cell, lang)).sorted().dedup_with_count();
     all.extend(caveats.map(|(count, caveat)| {
         let cells = quantity(count, "cell");
         tr!(lang, "{caveat} in {cells} (marked *)", "{caveat}：{count} 个单元（标有 *）")
     }));
+
     all.extend(run.warnings.iter().map(|it| lang.show(it)));
     all.extend(run.left_out.iter().map(|it| it.words_in(lang)));
+    all.extend(client_libraries(run, lang));
+
+    // Skip cells with faults, where failed requests are expected.
+    for (group, cell) in cells().filter(|(_, cell)| cell.injections.is_none()) {
+        let name = group.name(cell) + lang.colon();
+        all.extend(cell.request_errors.lines().iter().map(|it| name.clone() + &lang.show(it)));
+    }
+    all
+}
+
+/// Warns about what a driver leaves unchecked, and about Rust clients that stand in for an upstream
+/// library.
+fn client_libraries(run: &RunResult, lang: Lang) -> Vec<String> {
     let drivers = run.cells.iter().filter_map(|cell| cell.driver.as_ref()).map(|it| {
         let library = &it.library;
         let version = &it.version;
@@ -109,21 +130,17 @@ pub(super) fn warnings(run: &RunResult, groups: &[Group<'_>], lang: Lang) -> Vec
             "{library} {version} 在驱动中运行；未校验：{kinds}"
         )
     });
-    all.extend(drivers.unique());
+    let mut warnings = drivers.unique().collect_vec();
+
     if !run.calibrations.is_empty() {
         let names = lang.list(&run.calibrations.keys().map(String::as_str).collect_vec());
-        all.push(tr!(
+        warnings.push(tr!(
             lang,
             "{names}: Rust clients; the upstream libraries differ in speed",
             "{names}：使用 Rust 客户端，速度与原版客户端库不同"
         ));
     }
-    // Skip cells with faults, where failed requests are expected.
-    for (group, cell) in cells().filter(|(_, cell)| cell.injections.is_none()) {
-        let name = group.name(cell) + lang.colon();
-        all.extend(cell.request_errors.lines().iter().map(|it| name.clone() + &lang.show(it)));
-    }
-    all
+    warnings
 }
 
 /// One warning for each distinct reason for an `unknown` verdict, naming the cells that it applies
@@ -142,14 +159,19 @@ fn unknown<'a>(
             (why.unwrap_or(unchecked), group.name(cell))
         })
         .collect_vec();
+
     let line = |why: &str| {
-        let names = reasons.iter().filter(|it| it.0 == why).map(|it| it.1.as_str()).collect_vec();
+        let names = reasons
+            .iter()
+            .filter(|(reason, _)| *reason == why)
+            .map(|(_, name)| name.as_str())
+            .collect_vec();
         let are = if names.len() > 1 { "are" } else { "is" };
         let names = lang.list(&names);
         let why = lang.show(why);
         tr!(lang, "{names} {are} unknown: {why}", "{names} 无法判定：{why}")
     };
-    reasons.iter().map(|it| it.0).unique().map(line).collect()
+    reasons.iter().map(|(reason, _)| *reason).unique().map(line).collect()
 }
 
 /// Warns about gates (pass/fail rules) on `throughput` or `goodput` in cells with many rejections
@@ -162,7 +184,7 @@ fn misleading_gates(run: &RunResult, lang: Lang) -> Vec<String> {
         let rule = gate.rule.trim();
         let pairs = [("throughput", "served"), ("goodput", "slo-attainment")];
         let (metric, _) = Measure::of_rule(rule)?;
-        let (old, new) = pairs.into_iter().find(|it| it.0 == metric)?;
+        let (old, new) = pairs.into_iter().find(|(old, _)| *old == metric)?;
         let mut cells = run.cells.iter().filter(|cell| gate.cells.contains(&cell.head.id));
         let cell = cells.find(|it| distorted(it) && (old == "throughput" || it.cache.is_none()))?;
         let workload = &cell.head.workload;
@@ -175,6 +197,7 @@ fn misleading_gates(run: &RunResult, lang: Lang) -> Vec<String> {
     run.gates.iter().filter_map(warning).collect()
 }
 
+/// Warns if a served rate is only an estimate, which has no values for single trials.
 fn estimated(run: &RunResult, lang: Lang) -> Option<String> {
     let mut rates = run.cells.iter().filter_map(CellResult::served_or_estimate);
     let place = shell(run.place());

@@ -12,9 +12,9 @@ use crate::text::lang::{Lang, tr};
 
 /// One mistake, with the properties that it breaks.
 pub(crate) struct Cause {
-    /// Positions in the entries of its lock. The first shows it at its worst.
+    /// The indices of its defects in the entries of its lock, the worst first.
     pub(crate) failed: Vec<usize>,
-    /// Those that could not be tested because of it.
+    /// The indices of the entries that could not be tested because of this cause.
     pub(crate) skipped: Vec<usize>,
     pub(crate) consequence: Consequence,
     /// Whether it fails the audit.
@@ -34,6 +34,7 @@ pub(super) fn causes(entries: &[Entry], lang: Lang) -> Vec<Cause> {
     let rank = |finding: &Finding| {
         (Reverse(finding.consequence), finding.trigger, finding.property == LOAD)
     };
+
     let mut groups: Vec<Vec<usize>> = Vec::new();
     for index in defects.sorted_by_key(|index| rank(finding(index))) {
         match groups.iter_mut().find(|group| explains(&entries[group[0]], &entries[index])) {
@@ -44,7 +45,7 @@ pub(super) fn causes(entries: &[Entry], lang: Lang) -> Vec<Cause> {
     groups.into_iter().map(|failed| Cause::new(entries, failed, lang)).collect()
 }
 
-/// Whether the cause of `first` is that of `other` too.
+/// Whether `other` has the same cause as `first`, the worst entry of a group.
 fn explains(first: &Entry, other: &Entry) -> bool {
     let cause = |entry: &Entry| entry.advice.as_ref().map(|advice| advice.cause);
     let is_race = |Entry { finding, .. }: &Entry| {
@@ -68,27 +69,32 @@ impl Cause {
             |property: &str| members.iter().any(|entry| entry.finding.property == property);
         let skipped =
             entries.iter().positions(|entry| premise(entry).is_some_and(is_member)).collect_vec();
+
         let first = members[0];
-        let all = failed.iter().chain(&skipped).map(|index| &entries[*index]);
+        let affected = failed.iter().chain(&skipped).map(|index| &entries[*index]);
         let names = members.iter().map(|entry| &*entry.finding.property).join(", ");
         // The advice for the load only refers to the other defects.
         let advised =
             members.iter().filter(|entry| members.len() == 1 || entry.finding.property != LOAD);
         let fixes =
             advised.filter_map(|entry| entry.advice.as_ref()).map(|advice| advice.fix.of(lang));
+        let cause = match &first.advice {
+            Some(advice) => {
+                Fact::new(lang.pick("Usual cause", "常见原因"), [advice.cause.of(lang)])
+            }
+            None => Fact::new(lang.pick("Cause", "原因"), [unexplained(&first.finding, lang)]),
+        };
         let facts = [
             Fact::new(lang.pick("Breaks", "破坏的性质"), [names]),
-            first.advice.as_ref().map_or_else(
-                || Fact::new(lang.pick("Cause", "原因"), [unexplained(&first.finding, lang)]),
-                |advice| Fact::new(lang.pick("Usual cause", "常见原因"), [advice.cause.of(lang)]),
-            ),
+            cause,
             Fact::new(first.fix_label(lang), fixes.unique()),
             Fact::new(lang.pick("Not tested", "未测试"), not_tested(entries, &skipped, lang)),
-            Fact::new(lang.pick("Gate", "门禁"), standings(&all.clone().collect_vec(), lang)),
+            Fact::new(lang.pick("Gate", "门禁"), standings(&affected.clone().collect_vec(), lang)),
         ];
+
         Self {
             consequence: first.finding.consequence.unwrap_or(Consequence::Unsafe),
-            fails: all.clone().any(|entry| entry.finding.fails()),
+            fails: affected.clone().any(|entry| entry.finding.fails()),
             title: first.impact(lang).unwrap_or_default(),
             facts: facts.into_iter().filter(|fact| !fact.texts.is_empty()).collect(),
             failed,
@@ -131,6 +137,7 @@ fn standings(entries: &[&Entry], lang: Lang) -> Vec<String> {
     if let Ok(common) = standings.iter().all_equal_value() {
         return common.iter().cloned().collect();
     }
+
     let line = |standing: &Option<String>| {
         let own = entries.iter().zip(&standings).filter(|(_, own)| *own == standing);
         let names = lang.list(&own.map(|(entry, _)| &*entry.finding.property).collect_vec());

@@ -17,7 +17,7 @@ use crate::text::escape::{markdown, plain};
 use crate::text::grid::{grid, markdown_grid};
 use crate::text::lang::{Lang, tr};
 
-/// In the order in which they matter.
+/// The kinds of change, most important first.
 const CHANGES: [Change; 6] =
     [Change::New, Change::Worse, Change::Untested, Change::Fixed, Change::Better, Change::Same];
 
@@ -29,7 +29,7 @@ pub struct AuditComparison {
     runs: [String; 2],
     #[serde(skip)]
     warnings: Vec<String>,
-    /// How many properties both have tested.
+    /// How many properties both audits have tested.
     #[serde(skip)]
     common: usize,
 }
@@ -44,14 +44,18 @@ struct Page<'c> {
 impl AuditComparison {
     /// `None` unless both runs are audits.
     pub fn new(base: &RunResult, candidate: &RunResult) -> Option<Self> {
-        let pairs = (base.is_audit() && candidate.is_audit())
-            .then(|| base.as_baseline().pairs(&candidate.assessed_audit()))?;
+        if !base.is_audit() || !candidate.is_audit() {
+            return None;
+        }
+
+        let pairs = base.as_baseline().pairs(&candidate.assessed_audit());
         let results = |pair: &Pair| {
             [&pair.base, &pair.candidate]
                 .map(|side| side.as_ref().map_or(Outcome::NotApplicable, |brief| brief.result))
         };
         let common =
             pairs.iter().filter(|pair| !results(pair).contains(&Outcome::NotApplicable)).count();
+
         let shown = pairs.into_iter().filter(|pair| {
             pair.change != Change::Same || results(pair).iter().any(|result| result.fails())
         });
@@ -67,8 +71,8 @@ impl AuditComparison {
         })
     }
 
-    /// Whether the candidate is shown to be no worse: it has no new or worse finding, and has tested what the
-    /// base did.
+    /// Whether the candidate is shown to be no worse: it has no new or worse finding, and has
+    /// tested what the base did.
     pub fn passes(&self) -> bool {
         !self.is_worse() && self.is_whole()
     }
@@ -77,6 +81,8 @@ impl AuditComparison {
         self.findings.iter().any(|pair| pair.change.is_regression())
     }
 
+    /// Whether both audits are trusted and complete, share a tested property, and the candidate
+    /// tested all that the base did.
     fn is_whole(&self) -> bool {
         self.common > 0
             && self.warnings.is_empty()
@@ -100,6 +106,7 @@ impl AuditComparison {
                 "不作结论，因为两次审计测试的内容不同",
             )
         };
+
         let counts = CHANGES.into_iter().filter_map(|change| {
             let count = self.findings.iter().filter(|pair| pair.change == change).count();
             let label = change.label(lang);
@@ -112,6 +119,7 @@ impl AuditComparison {
             "共同测试的性质：{common} 项"
         )]);
         let counts = counts.collect_vec().join(lang.pick(", ", "，"));
+
         let sentence = tr!(lang, "{verdict} ({counts}).", "{verdict}（{counts}）。");
         [sentence]
             .into_iter()

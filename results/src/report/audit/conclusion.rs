@@ -29,7 +29,7 @@ pub(in crate::report) fn sentence(run: &RunResult, lock: &Lock, lang: Lang) -> S
     [result].into_iter().chain(measured.map(|one| sentences(one, lang))).join(lang.pick(" ", ""))
 }
 
-/// How many causes there are, and what they cost.
+/// Counts the causes of the defects of `lock`, by their consequence.
 fn found(lock: &Lock, lang: Lang) -> String {
     let costs = Consequence::ALL.into_iter().filter_map(|consequence| {
         let count = lock.causes.iter().filter(|cause| cause.consequence == consequence).count();
@@ -46,6 +46,7 @@ fn found(lock: &Lock, lang: Lang) -> String {
     tr!(lang, "{defects} found: {costs}", "发现 {count} 项缺陷：{costs}")
 }
 
+/// Says whether `lock` has defects, or why the audit cannot tell.
 fn verdict(run: &RunResult, lock: &Lock, lang: Lang) -> String {
     let count = |result| lock.with(result).count();
     let only = run.audited_only();
@@ -57,6 +58,7 @@ fn verdict(run: &RunResult, lock: &Lock, lang: Lang) -> String {
         only.map(|it| tr!(lang, "only {it} was tested", "只检查了 {it}"))
     };
     let gap = gap.as_deref();
+
     let undecided = |why| tr!(lang, "no verdict, because {why}", "不作结论，因为{why}");
     if !lock.causes.is_empty() {
         found(lock, lang)
@@ -94,6 +96,7 @@ fn counts(lock: &Lock, lang: Lang) -> String {
     let all = all
         .map(|(count, en, zh)| tr!(lang, "{count} {en}", "{count} 项{zh}"))
         .join(lang.pick(", ", "，"));
+
     let cases = lock.entries.iter().filter_map(|entry| entry.finding.cases);
     match cases.map(|cases| u64::from(cases.get())).sum::<u64>() {
         0 => all,
@@ -101,13 +104,15 @@ fn counts(lock: &Lock, lang: Lang) -> String {
     }
 }
 
-/// What `accept`, `--baseline` and `--fail-on` make of the findings; nothing without them.
+/// Sentences on how `accept`, `--baseline` and `--fail-on` treat the findings; none if the audit
+/// used none of them.
 pub(in crate::report) fn gate(run: &RunResult, lang: Lang) -> Vec<String> {
     let policy = run.audit_policy();
     let findings = run.assessed_audit();
     if policy == Policy::default() {
         return Vec::new();
     }
+
     let is_one_lock = findings.iter().map(|finding| &finding.strategy).all_equal();
     let name = |strategy: &str, property: &str| {
         if is_one_lock { property.to_owned() } else { format!("{property} ({strategy})") }
@@ -116,29 +121,32 @@ pub(in crate::report) fn gate(run: &RunResult, lang: Lang) -> Vec<String> {
         let names = names.join(lang.pick(", ", "、"));
         (!names.is_empty()).then(|| [head, lang.colon(), &names, lang.pick(".", "。")].concat())
     };
+
     let failing = findings.iter().filter(|finding| finding.fails());
     let failing = failing.map(|finding| name(&finding.strategy, &finding.property)).collect();
     let verdict = list(lang.pick("The audit fails for", "导致审计不通过的性质"), failing);
     let passes = lang.pick("No finding fails the audit.", "没有导致审计不通过的问题。");
     let mut lines = vec![verdict.unwrap_or_else(|| passes.to_owned())];
+
     if let Some(baseline) = &policy.baseline {
         let pairs = baseline.pairs(&findings);
         let earlier = &baseline.run;
+        // The conclusion says already that `--only` or an interrupt has left properties out.
+        let is_whole = run.audited_only().is_none() && !run.partial;
         for (change, head) in [
             (Change::Fixed, tr!(lang, "Fixed since {earlier}", "自 {earlier} 以来已修复")),
             (Change::Untested, tr!(lang, "Tested only in {earlier}", "只在 {earlier} 中测试过")),
         ] {
-            // The conclusion says already that `--only` or an interrupt has left properties out.
-            let is_whole = run.audited_only().is_none() && !run.partial;
-            let own = pairs
+            let changed = pairs
                 .iter()
                 .filter(|pair| pair.change == change && (is_whole || pair.candidate.is_some()));
             lines.extend(list(
                 &head,
-                own.map(|pair| name(&pair.strategy, &pair.property)).collect(),
+                changed.map(|pair| name(&pair.strategy, &pair.property)).collect(),
             ));
         }
     }
+
     let unused = policy.accept.iter().filter(|acceptance| is_unused(acceptance, &findings));
     let head = lang.pick(
         "Accepted, but no longer found; remove from `accept`",
@@ -148,6 +156,7 @@ pub(in crate::report) fn gate(run: &RunResult, lang: Lang) -> Vec<String> {
     lines
 }
 
+/// Whether `acceptance` names some findings, and all of them passed.
 fn is_unused(acceptance: &Acceptance, findings: &[Finding]) -> bool {
     let results = findings.iter().filter(|finding| acceptance.names(finding));
     results.map(|finding| finding.result).all_equal_value() == Ok(Outcome::Pass)

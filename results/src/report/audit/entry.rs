@@ -35,7 +35,7 @@ pub(crate) struct Fact {
     /// Sentences, or one command.
     pub(crate) texts: Vec<String>,
     pub(crate) is_command: bool,
-    /// Whether the conclusion says it too.
+    /// Whether the conclusion of the report repeats this fact.
     pub(crate) is_in_conclusion: bool,
 }
 
@@ -82,15 +82,18 @@ impl Entry {
         entry
     }
 
+    /// The parts of the explanation that suit the result of the finding. Some may be empty.
     fn explain(&self, run: &RunResult, lang: Lang) -> Vec<Fact> {
         let Self { finding, advice, claim, .. } = self;
         let command =
             |label, command: Option<String>| Fact { is_command: true, ..Fact::new(label, command) };
-        let concluded = |fact| Fact { is_in_conclusion: true, ..fact };
-        let said =
-            |label| Fact::new(label, finding.messages.chunks(1).map(|one| sentences(one, lang)));
-        let observed = said(lang.pick("Observed", "实际"));
-        let reason = said(lang.pick("Reason", "原因"));
+        let in_conclusion = |fact| Fact { is_in_conclusion: true, ..fact };
+        let messages_as = |label| {
+            Fact::new(label, finding.messages.chunks(1).map(|message| sentences(message, lang)))
+        };
+
+        let observed = messages_as(lang.pick("Observed", "实际"));
+        let reason = messages_as(lang.pick("Reason", "原因"));
         let expected = Fact::new(
             lang.pick("Expected", "预期"),
             Some(*claim).filter(|claim| !claim.is_empty()),
@@ -99,22 +102,23 @@ impl Entry {
         let fix =
             Fact::new(self.fix_label(lang), advice.as_ref().map(|advice| advice.fix.of(lang)));
         let standing = Fact::new(lang.pick("Gate", "门禁"), self.standing(lang));
+
         match finding.result {
             Outcome::Defect => vec![
-                concluded(Fact::new(lang.pick("Consequence", "后果"), self.impact(lang))),
+                in_conclusion(Fact::new(lang.pick("Consequence", "后果"), self.impact(lang))),
                 expected,
                 observed,
-                concluded(Fact::new(
+                in_conclusion(Fact::new(
                     lang.pick("Usual cause", "常见原因"),
                     advice.as_ref().map(|advice| advice.cause.of(lang)),
                 )),
-                concluded(fix),
-                concluded(standing),
+                in_conclusion(fix),
+                in_conclusion(standing),
                 command(lang.pick("Evidence", "查看证据"), evidence(run, finding)),
                 repeat,
             ],
             Outcome::Inconclusive => vec![expected, reason, standing, repeat],
-            Outcome::Inherent => vec![observed, fix, concluded(standing)],
+            Outcome::Inherent => vec![observed, fix, in_conclusion(standing)],
             Outcome::Pass => vec![observed],
             Outcome::NotApplicable => vec![reason],
         }
@@ -128,7 +132,8 @@ impl Entry {
         }
     }
 
-    /// What it costs and what it takes, such as `unsafe (two holders, or damaged data); takes a crash`.
+    /// The consequence and the trigger of the finding, such as `unsafe (two holders, or damaged
+    /// data); takes a crash`.
     pub(crate) fn impact(&self, lang: Lang) -> Option<String> {
         let consequence = self.finding.consequence?;
         let trigger = self.finding.trigger?.label(lang);
@@ -137,7 +142,7 @@ impl Entry {
         Some(tr!(lang, "{label} ({meaning}); {trigger}", "{label}（{meaning}）；{trigger}"))
     }
 
-    /// Why it does not fail the audit, or how it differs from the baseline.
+    /// Why the finding does not fail the audit, or how it differs from the baseline.
     pub(crate) fn standing(&self, lang: Lang) -> Option<String> {
         let regression = || match self.finding.change? {
             Change::New => {
@@ -151,11 +156,16 @@ impl Entry {
         self.finding.waiver.as_ref().map(|waiver| waiver.label(lang)).or_else(regression)
     }
 
-    /// The property whose finding kept it from being tested, if it says nothing else.
+    /// The property whose finding kept this one from being tested, if that is all that this finding
+    /// reports.
     pub(super) fn obstacle(&self) -> Option<&str> {
         let [message] = &self.finding.messages[..] else { return None };
-        let is_skipped = matches!(message.code, Code::DependsOn | Code::PreconditionFailed);
-        message.values.first().filter(|_| is_skipped).map(String::as_str)
+        match message.code {
+            Code::DependsOn | Code::PreconditionFailed => {
+                message.values.first().map(String::as_str)
+            }
+            _ => None,
+        }
     }
 
     pub(crate) fn picture(&self, lang: Lang) -> Option<Picture> {
@@ -196,6 +206,9 @@ impl Entry {
 
 /// The command that shows the first violation behind a finding of the contended load.
 fn evidence(run: &RunResult, finding: &Finding) -> Option<String> {
-    let mut cells = run.cells.iter().filter(|_| finding.property == LOAD);
-    commands::evidence(run, cells.find(|cell| cell.head.strategy_label() == finding.strategy)?)
+    if finding.property != LOAD {
+        return None;
+    }
+    let cell = run.cells.iter().find(|cell| cell.head.strategy_label() == finding.strategy)?;
+    commands::evidence(run, cell)
 }

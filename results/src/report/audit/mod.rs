@@ -1,4 +1,9 @@
 //! The findings of an audit, ordered and explained for every format.
+//!
+//! `locks` turns each finding into an `Entry`, which has its explanation as labelled `Fact`s.
+//! `causes` groups the defects of a `Lock` that have the same cause, so that one mistake is
+//! reported once. `conclusion` sums up each lock, and `text` writes all of it for a terminal or as
+//! Markdown. `changes` compares two audits.
 
 mod causes;
 pub(crate) mod changes;
@@ -41,6 +46,7 @@ pub(crate) fn locks(run: &RunResult, lang: Lang) -> Vec<Lock> {
     if !run.is_audit() {
         return Vec::new();
     }
+
     let findings = run.assessed_audit();
     let planned = run.cells.iter().map(|cell| audit_label(&cell.head)).collect_vec();
     let labels = planned
@@ -50,14 +56,16 @@ pub(crate) fn locks(run: &RunResult, lang: Lang) -> Vec<Lock> {
         .unique()
         .collect_vec();
     let libraries = labels.iter().map(|label| library(run, &findings, label)).collect_vec();
+
     let lock = |(label, library): (&&str, &Option<String>)| {
+        // A lock is named after its library, with its label if another lock has the same library.
         let name = match library {
             Some(name) if libraries.iter().filter(|it| *it == library).count() == 1 => name.clone(),
             Some(name) => format!("{name}, {label}"),
             None => (*label).to_owned(),
         };
-        let own = findings.iter().enumerate().filter(|(_, it)| it.strategy == *label);
-        let entries = own
+        let of_lock = findings.iter().enumerate().filter(|(_, it)| it.strategy == *label);
+        let entries = of_lock
             .sorted_by_key(|(_, it)| {
                 find(&it.property).map_or(usize::MAX, |(position, _)| position)
             })
@@ -68,7 +76,8 @@ pub(crate) fn locks(run: &RunResult, lang: Lang) -> Vec<Lock> {
     labels.iter().zip(&libraries).map(lock).collect()
 }
 
-/// What the driver of a user's own lock with this `label` calls itself.
+/// The library name that the driver of a user's own lock reports; `None` if the lock with this
+/// `label` is built in, or reports none.
 fn library(run: &RunResult, findings: &[Finding], label: &str) -> Option<String> {
     let cell = run.cells.iter().find(|it| it.head.strategy_label() == label)?;
     let of_load = || cell.driver.as_ref().map(|it| format!("{} {}", it.library, it.version));
@@ -79,8 +88,8 @@ fn library(run: &RunResult, findings: &[Finding], label: &str) -> Option<String>
         .filter(|it| cell.head.strategy == "external" && !it.trim().is_empty())
 }
 
-/// The entries of `locks` that need an explanation and belong to no cause: inconclusive and inherent ones. A
-/// pass follows if it has a timeline, which is its proof.
+/// The entries of `locks` that need an explanation and belong to no cause: inconclusive and
+/// inherent ones, and then the passes that have a timeline as their proof.
 pub(crate) fn others(locks: &[Lock]) -> impl Iterator<Item = &Entry> {
     let all = OUTCOMES[1..4].iter().flat_map(move |result| {
         locks.iter().flat_map(|lock| lock.with(*result).filter(|entry| !lock.has_cause(entry)))
@@ -95,6 +104,7 @@ pub(super) fn warnings(run: &RunResult) -> impl Iterator<Item = &String> {
 }
 
 impl Lock {
+    /// The entries with this `result`.
     pub(crate) fn with(&self, result: Outcome) -> impl Iterator<Item = &Entry> {
         self.entries.iter().filter(move |it| it.finding.result == result)
     }
@@ -122,7 +132,8 @@ impl Lock {
         self.entries.chunk_by(|a, b| a.area() == b.area()).map(|it| (it[0].area(), it))
     }
 
-    /// Each area with those of its `results` in one line, such as `DEFECT: late, delayed; pass: frees`.
+    /// Each area with one line that lists its properties by result, for these `results` only. For
+    /// example: `DEFECT: late, delayed; pass: frees`.
     fn overview(&self, results: &[Outcome], lang: Lang) -> Vec<(&str, String)> {
         let lines = self.areas().map(|(area, entries)| {
             let mut parts = results.iter().filter_map(|result| {

@@ -227,7 +227,8 @@ fn checks_that_one_defect_blocks_share_one_entry_in_the_summary() {
     }
 }
 
-/// A missing lock, as the audit of an application reports it, and a worse and a milder defect of other causes.
+/// A missing lock, as the audit of an application reports it, and a worse and a milder defect of
+/// other causes.
 fn application() -> RunResult {
     let found = |property, result, messages: &[Message]| {
         Finding::new("redis-set-nx", property, result, messages.to_vec())

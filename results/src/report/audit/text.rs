@@ -16,10 +16,12 @@ use crate::text::escape::{SENTENCE_MAX, clipped, code, markdown, markdown_clippe
 use crate::text::grid::{WIDTH, hanging, markdown_grid, rule};
 use crate::text::lang::{Lang, tr};
 
-/// The summary shows the timelines of this many causes, each with about this many steps. One cause then
-/// fits 60 lines.
+/// The summary shows the timelines of this many causes.
 const TIMELINES_MAX: usize = 3;
+/// A timeline in the summary has about this many steps, so that one cause fits in 60 lines.
 const STEPS: usize = 20;
+/// The width of the column of labels, without the gap after it.
+const LABEL_WIDTH: usize = 11;
 
 /// The conclusion for each of `locks` with its causes, and whether the audit passes.
 pub(in crate::report) fn conclusion(
@@ -34,19 +36,23 @@ pub(in crate::report) fn conclusion(
             .replace('\n', "\n  ")
             + "\n"
     };
+
     let mut text = String::new();
     for lock in locks {
         text += &paragraph(&sentence(run, lock, lang));
         for (number, cause) in (1..).zip(&lock.causes) {
             text.extend([format!("\n{number}. {}\n", cause.title), facts(&cause.facts, width)]);
         }
-        text += if lock.causes.is_empty() { "" } else { "\n" };
+        if !lock.causes.is_empty() {
+            text.push('\n');
+        }
     }
     text.extend(gate(run, lang).iter().map(|line| paragraph(line)));
     text.trim_end().to_owned() + "\n"
 }
 
-/// The conclusion of `run`, and each finding that fails it with its command; nothing unless it is an audit.
+/// The conclusion of `run`, and each finding that fails it with its command; nothing unless it is
+/// an audit.
 pub fn verdict(run: &RunResult, lang: Lang) -> String {
     let locks = locks(run, lang);
     let entries = locks.iter().flat_map(|lock| &lock.entries);
@@ -63,6 +69,7 @@ pub fn verdict(run: &RunResult, lang: Lang) -> String {
             [line].into_iter().chain(finding.command.iter().map(|command| format!("  {command}")))
         },
     );
+
     let head = (!locks.is_empty()).then(|| conclusion(run, &locks, lang, usize::MAX));
     head.into_iter().chain(lines.map(|line| clipped(&line, SENTENCE_MAX) + "\n")).collect()
 }
@@ -78,15 +85,19 @@ pub(in crate::report) fn terminal(
     let width = if details { usize::MAX } else { WIDTH };
     for lock in locks.iter().filter(|lock| !lock.entries.is_empty()) {
         writeln!(out, "\n{}", rule(&lock.name, WIDTH))?;
+
+        // The summary of a lock with defects omits the last outcome, "not applicable".
         let results =
             if details || lock.causes.is_empty() { &OUTCOMES[..] } else { &OUTCOMES[..4] };
         for (area, results) in lock.overview(results, lang) {
             write!(out, "{}", hanging(&padded(&plain(area)), &plain(&results), width))?;
         }
     }
+
     if !details {
         return summary(locks, lang, out);
     }
+
     let caused = locks.iter().flat_map(|lock| {
         lock.causes.iter().flat_map(|cause| lock.at(&cause.failed).chain(lock.at(&cause.skipped)))
     });
@@ -96,32 +107,19 @@ pub(in crate::report) fn terminal(
             write!(out, "\n{}", layout::text(&entry.timeline, width))?;
         }
     }
+
     let untested = untested(locks).collect_vec();
-    untested.first().map(|first| writeln!(out, "\n{}", rule(first.label, WIDTH))).transpose()?;
+    if let Some(first) = untested.first() {
+        writeln!(out, "\n{}", rule(first.label, WIDTH))?;
+    }
     untested.iter().try_for_each(|entry| writeln!(out, "{}", reason(entry, plain, lang)))
 }
 
-/// Writes the evidence for each cause that fails the audit, and what could not be decided. Inherent limits
-/// are explained for a lock without defects.
+/// Writes the evidence for each cause that fails the audit, and what could not be decided. Inherent
+/// limits are explained for a lock without defects.
 fn summary(locks: &[Lock], lang: Lang, out: &mut dyn io::Write) -> io::Result<()> {
-    let by_lock = locks.iter().map(|lock| {
-        let failing = lock.causes.iter().filter(|cause| cause.fails);
-        failing.map(|cause| lock.worst(cause)).collect_vec()
-    });
-    let by_lock = by_lock.collect_vec();
-    // The locks take turns.
-    let ranked = by_lock
-        .iter()
-        .flat_map(|own| own.iter().filter(|entry| !entry.timeline.is_empty()).enumerate());
-    let chosen = ranked.sorted_by_key(|(rank, _)| *rank).map(|(_, entry)| entry.number);
-    let chosen = chosen.take(TIMELINES_MAX).collect_vec();
-    for entry in by_lock.iter().flatten() {
-        let own = entry.facts.iter().filter(|fact| !fact.is_in_conclusion);
-        write!(out, "\n{}\n{}", rule(&entry.title(), WIDTH), facts(own, WIDTH))?;
-        if chosen.contains(&entry.number) {
-            write!(out, "\n{}", short_timeline(&entry.finding.timeline, lang))?;
-        }
-    }
+    failing_causes(locks, lang, out)?;
+
     let has_defects =
         |entry: &Entry| locks.iter().any(|lock| lock.name == entry.lock && !lock.causes.is_empty());
     let (skipped, others): (Vec<_>, Vec<_>) =
@@ -132,19 +130,15 @@ fn summary(locks: &[Lock], lang: Lang, out: &mut dyn io::Write) -> io::Result<()
             write!(out, "\n{}\n{}", rule(&entry.title(), WIDTH), facts(&entry.facts, WIDTH))?;
         }
     }
+
     for entry in locks.iter().flat_map(|lock| lock.with(Outcome::Pass)) {
         if entry.finding.messages.iter().any(|message| message.code == Code::NamesRejected) {
             write!(out, "\n{}\n{}", rule(&entry.title(), WIDTH), facts(&entry.facts, WIDTH))?;
         }
     }
-    let by_reason =
-        skipped.iter().into_group_map_by(|entry| (&entry.lock, entry.finding.detail_in(lang)));
-    for ((lock, reason), entries) in by_reason.into_iter().sorted_by_key(|(key, _)| key.clone()) {
-        let title = format!("{} ({lock})", entries[0].label);
-        let properties = entries.iter().map(|entry| &entry.finding.property).join(", ");
-        let lines = [reason, properties].map(|line| hanging("", &plain(&line), WIDTH));
-        write!(out, "\n{}\n{}", rule(&title, WIDTH), lines.concat())?;
-    }
+
+    skipped_by_reason(&skipped, lang, out)?;
+
     let mut entries = locks.iter().flat_map(|lock| &lock.entries);
     if entries.any(|entry| !entry.facts.is_empty()) {
         let hint = lang.pick(
@@ -156,16 +150,57 @@ fn summary(locks: &[Lock], lang: Lang, out: &mut dyn io::Write) -> io::Result<()
     Ok(())
 }
 
+/// Writes the worst entry of each cause that fails the audit, and the timelines of a few of them.
+fn failing_causes(locks: &[Lock], lang: Lang, out: &mut dyn io::Write) -> io::Result<()> {
+    let by_lock = locks.iter().map(|lock| {
+        let failing = lock.causes.iter().filter(|cause| cause.fails);
+        failing.map(|cause| lock.worst(cause)).collect_vec()
+    });
+    let by_lock = by_lock.collect_vec();
+
+    // Choose the first timeline of every lock before the second of any.
+    let ranked = by_lock
+        .iter()
+        .flat_map(|entries| entries.iter().filter(|entry| !entry.timeline.is_empty()).enumerate());
+    let chosen = ranked.sorted_by_key(|(rank, _)| *rank).map(|(_, entry)| entry.number);
+    let chosen = chosen.take(TIMELINES_MAX).collect_vec();
+
+    for entry in by_lock.iter().flatten() {
+        let not_yet_shown = entry.facts.iter().filter(|fact| !fact.is_in_conclusion);
+        write!(out, "\n{}\n{}", rule(&entry.title(), WIDTH), facts(not_yet_shown, WIDTH))?;
+        if chosen.contains(&entry.number) {
+            write!(out, "\n{}", short_timeline(&entry.finding.timeline, lang))?;
+        }
+    }
+    Ok(())
+}
+
+/// Lists the `skipped` properties, with one section for each lock and reason.
+fn skipped_by_reason(skipped: &[&Entry], lang: Lang, out: &mut dyn io::Write) -> io::Result<()> {
+    let by_reason =
+        skipped.iter().into_group_map_by(|entry| (&entry.lock, entry.finding.detail_in(lang)));
+    for ((lock, reason), entries) in by_reason.into_iter().sorted_by_key(|(key, _)| key.clone()) {
+        let title = format!("{} ({lock})", entries[0].label);
+        let properties = entries.iter().map(|entry| &entry.finding.property).join(", ");
+        let lines = [reason, properties].map(|line| hanging("", &plain(&line), WIDTH));
+        write!(out, "\n{}\n{}", rule(&title, WIDTH), lines.concat())?;
+    }
+    Ok(())
+}
+
 /// The steps of `timeline` that explain the most, each on one line.
 fn short_timeline(timeline: &[Step], lang: Lang) -> String {
     let mut steps = essentials(timeline, STEPS).into_iter().map(|(step, _)| step).collect_vec();
-    if let Some(last) = timeline.last().filter(|_| steps.len() < timeline.len()) {
+    if let Some(last) = timeline.last()
+        && steps.len() < timeline.len()
+    {
         steps.push(Step::event(last.at_us, "", Code::OnlyMainSteps.into()));
     }
     layout::lines(&layout::rows(&steps, lang), WIDTH)
 }
 
-/// `facts` in two columns, wrapped at `width`. A command stays on one line, so that it can be copied.
+/// `facts` in two columns, wrapped at `width`. A command stays on one line, so that it can be
+/// copied.
 pub(in crate::report) fn facts<'a>(
     facts: impl IntoIterator<Item = &'a Fact>,
     width: usize,
@@ -190,7 +225,8 @@ fn items(facts: &[Fact], indent: &str, lang: Lang) -> String {
     facts.iter().map(item).collect()
 }
 
-/// Writes the conclusion with its causes, the overview of each lock, and every explanation with its timeline.
+/// Writes the conclusion with its causes, the overview of each lock, and every explanation with its
+/// timeline.
 pub(in crate::report) fn document(
     run: &RunResult,
     locks: &[Lock],
@@ -212,6 +248,7 @@ pub(in crate::report) fn document(
         .iter()
         .try_for_each(|line| writeln!(out, "- {}", markdown_clipped(line, SENTENCE_MAX)))?;
     writeln!(out)?;
+
     for lock in locks.iter().filter(|lock| !lock.entries.is_empty()) {
         let rows = lock
             .overview(&OUTCOMES, lang)
@@ -220,6 +257,8 @@ pub(in crate::report) fn document(
         let head = [lang.pick("area", "类别"), &lock.name];
         writeln!(out, "{}\n", markdown_grid(&head, &rows.collect_vec()))?;
     }
+
+    // The worst entry of a cause heads a section, and its other entries are subsections.
     let caused = locks
         .iter()
         .flat_map(|lock| lock.causes.iter().flat_map(|cause| lock.at(&cause.failed).enumerate()));
@@ -232,6 +271,7 @@ pub(in crate::report) fn document(
         }
         writeln!(out)?;
     }
+
     let untested = untested(locks).collect_vec();
     if let Some(first) = untested.first() {
         let reasons =
@@ -255,5 +295,5 @@ fn reason(entry: &Entry, escape: fn(&str) -> String, lang: Lang) -> String {
 
 /// `label` as the first column.
 fn padded(label: &str) -> String {
-    format!("{label}{}", " ".repeat(11_usize.saturating_sub(display_width(label)) + 2))
+    format!("{label}{}", " ".repeat(LABEL_WIDTH.saturating_sub(display_width(label)) + 2))
 }

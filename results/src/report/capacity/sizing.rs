@@ -11,17 +11,20 @@ use crate::workload::segments::Segments;
 /// `run.json` instead.
 const SETTING_MAX: usize = 200;
 
+/// Says what the target rate of `sizing` needs, or why it was not reached.
 pub(super) fn advice(sizing: &Sizing, shape: &Shape, lang: Lang) -> Vec<String> {
     let rate = number(sizing.rate);
     let workers = sizing.workers;
     let each = sizing.workers / shape.instances.max(1);
     let clients = format!("`clients: {{ instances: {}, workers: {each} }}`", shape.instances);
+
     if let Some(hold) = &sizing.shorter_hold {
         return out_of_reach(sizing, hold, &clients, lang);
     }
     if let Some(failure) = not_reached(sizing, shape, lang) {
         return vec![failure];
     }
+
     let status = status(sizing, sizing.verified, lang);
     let Some(segments) = &sizing.segments else {
         return vec![if shape.skew.is_some() && sizing.keys != Some(shape.keys) {
@@ -40,12 +43,20 @@ pub(super) fn advice(sizing: &Sizing, shape: &Shape, lang: Lang) -> Vec<String> 
             )
         }];
     };
+    split_advice(sizing, segments, &clients, lang)
+}
+
+/// The advice to split the stock into `segments`. `clients` is the setting for the workers.
+fn split_advice(sizing: &Sizing, segments: &Segments, clients: &str, lang: Lang) -> Vec<String> {
+    let rate = number(sizing.rate);
+    let workers = sizing.workers;
+    let status = status(sizing, sizing.verified, lang);
     let which = describe_split(segments, lang);
-    let setting = Some(format!("`segments: {segments}`"))
-        .filter(|it| it.len() <= SETTING_MAX)
-        .unwrap_or_else(|| {
-            tr!(lang, "`target.segments` of run.json", "run.json 的 `target.segments`")
-        });
+    let mut setting = format!("`segments: {segments}`");
+    if setting.len() > SETTING_MAX {
+        setting = tr!(lang, "`target.segments` of run.json", "run.json 的 `target.segments`");
+    }
+
     let mut lines = vec![
         tr!(
             lang,
@@ -69,12 +80,16 @@ pub(super) fn advice(sizing: &Sizing, shape: &Shape, lang: Lang) -> Vec<String> 
     lines
 }
 
-/// The sentence for settings that are no advice: they failed at the target rate, are those that
-/// failed below it, or do not address the bottleneck.
+/// A sentence if the settings of `sizing` should not be recommended: they failed at the target
+/// rate, equal the settings that failed below it, or do not address the bottleneck.
 fn not_reached(sizing: &Sizing, shape: &Shape, lang: Lang) -> Option<String> {
-    let limit = sizing.limited_by.filter(|_| !sizing.verified)?;
+    if sizing.verified {
+        return None;
+    }
+    let limit = sizing.limited_by?;
     let rate = number(sizing.rate);
     let workers = sizing.workers;
+
     if sizing.attempts > 0 {
         let status = status(sizing, false, lang);
         let Some(segments) = &sizing.segments else {
@@ -92,6 +107,7 @@ fn not_reached(sizing: &Sizing, shape: &Shape, lang: Lang) -> Option<String> {
             "拆分库存（{which}）并使用 {workers} 个 worker，仍未能达到 {rate}/s（{status}）。"
         ));
     }
+
     let unchanged = sizing.segments.is_none() && workers == shape.workers;
     let beyond_sizing = matches!(
         limit,
@@ -124,6 +140,7 @@ fn describe_split(segments: &Segments, lang: Lang) -> String {
     }
 }
 
+/// Says that the target rate needs a shorter hold, and whether any was short enough.
 fn out_of_reach(sizing: &Sizing, hold: &ShorterHold, clients: &str, lang: Lang) -> Vec<String> {
     let rate = number(sizing.rate);
     let option = &hold.option;
@@ -133,6 +150,7 @@ fn out_of_reach(sizing: &Sizing, hold: &ShorterHold, clients: &str, lang: Lang) 
         us if (1.0..1e3).contains(&us) => format!("{us}us"),
         us => format!("{}ms", us / 1e3),
     };
+
     let status = status(sizing, hold.verified, lang);
     let remedy = if hold.work_us <= 0.0 && !hold.verified {
         tr!(
@@ -153,6 +171,7 @@ fn out_of_reach(sizing: &Sizing, hold: &ShorterHold, clients: &str, lang: Lang) 
             "持锁时间缩短到 {needed} 即可达到：请在工作负载中设置 `{option}: {work}`，并设置 {clients}（{status}）。"
         )
     };
+
     let verdict = tr!(
         lang,
         "{rate}/s is out of reach with a hold time of {now}: the hottest key cannot be split further.",

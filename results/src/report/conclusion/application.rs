@@ -24,8 +24,13 @@ fn by_finding(
     let measured = cells.filter(|(_, cell)| cell.verdict.is_some());
     let found = measured.filter_map(|(group, cell)| Some((finding(cell)?, group.name(cell))));
     let found = found.collect_vec();
-    let sentences = found.iter().map(|it| &it.0).unique().map(|finding| {
-        let names = found.iter().filter(|it| it.0 == *finding).map(|it| &*it.1).collect_vec();
+
+    let sentences = found.iter().map(|(finding, _)| finding).unique().map(|finding| {
+        let names = found
+            .iter()
+            .filter(|(other, _)| other == finding)
+            .map(|(_, name)| name.as_str())
+            .collect_vec();
         let first = names[0];
         let more = names.len() - 1;
         let names = if more < NAMES_MAX {
@@ -38,7 +43,7 @@ fn by_finding(
     sentences.collect()
 }
 
-/// What went wrong around a lock that did what it promises.
+/// Sentences about applications that use a correct lock wrongly.
 pub(super) fn mistakes(groups: &[Group<'_>], lang: Lang) -> Vec<String> {
     by_finding(groups, lang, |cell| mistake(cell, lang).map(str::to_owned))
 }
@@ -50,6 +55,7 @@ fn mistake(cell: &CellResult, lang: Lang) -> Option<&'static str> {
             "每个实例各有一把互斥锁，实例之间互不排斥。",
         ));
     }
+
     let damaged = cell.findings().any(|(kind, found)| kind.is_damage() && found.count > 0);
     Some(match &*cell.head.caller {
         RELEASE_BEFORE_COMMIT if damaged => lang.pick(
@@ -108,7 +114,7 @@ pub(super) fn deadlocks(groups: &[Group<'_>], lang: Lang) -> Vec<String> {
         lang.pick("an error or the end of the trial", "错误或本轮结束"),
     ];
     by_finding(groups, lang, |cell| {
-        let counts = cell.deadlocks()?.into_iter().zip(ends).filter(|it| it.0 > 0);
+        let counts = cell.deadlocks()?.into_iter().zip(ends).filter(|(count, _)| *count > 0);
         let each =
             counts.map(|(count, end)| tr!(lang, "{count} by {end}", "{count} 次由{end}解除"));
         let each = list(each, lang);

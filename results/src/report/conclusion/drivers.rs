@@ -17,9 +17,15 @@ pub(super) fn identical_code(run: &RunResult, lang: Lang) -> Vec<String> {
     let loaded = run.cells.iter().filter_map(|cell| Some((digests.get(&cell.head.id)?, cell)));
     let groups = loaded.filter(|(digests, _)| !digests.is_empty()).into_group_map();
     let groups = groups.into_iter().sorted_by_key(|(digests, _)| *digests);
+
     let sentences = groups.filter_map(|(_, same)| {
-        let mut pairs = same.iter().tuple_combinations();
-        pairs.find(|(one, other)| one.head.variant != other.head.variant && command(one) != command(other))?;
+        let differ = |(one, other): (&&CellResult, &&CellResult)| {
+            one.head.variant != other.head.variant && command(one) != command(other)
+        };
+        if !same.iter().tuple_combinations().any(differ) {
+            return None;
+        }
+
         let variants = same.iter().filter_map(|it| it.head.variant.as_deref()).unique();
         let names = lang.list(&variants.collect_vec());
         Some(tr!(
@@ -35,7 +41,7 @@ pub(super) fn identical_code(run: &RunResult, lang: Lang) -> Vec<String> {
 /// Names the locks whose speed is noticeably reduced by their driver, each with its worst cell.
 pub(super) fn socket_cost(cells: &[&CellResult], lang: Lang) -> Option<String> {
     let shares = cells.iter().filter_map(|cell| Some((*cell, socket_share(cell)?)));
-    let worst = shares.sorted_by(|a, b| b.1.total_cmp(&a.1));
+    let worst = shares.sorted_by(|(_, a), (_, b)| b.total_cmp(a));
     let each = worst.unique_by(|(cell, _)| cell.head.strategy_label()).map(|(cell, share)| {
         format!("{} ({})", among(&[cell], cells, lang), wording::percentage(share))
     });

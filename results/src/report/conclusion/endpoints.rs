@@ -1,4 +1,5 @@
-//! Sentences about what the users of an application suffered.
+//! Sentences about the violations that an application's users notice: lock-outs, stale reads and
+//! broken invariants.
 
 use crate::http::invariants::BROKEN_INVARIANT;
 use crate::http::limiter::shortfall::LOCK_OUT;

@@ -3,7 +3,7 @@
 
 use itertools::Itertools;
 
-use crate::comparison::pace::{SERVED_IN_FULL, permit_utilisation, shortfall, workers};
+use crate::comparison::pace::{SERVED_IN_FULL, Shortfall, permit_utilisation, shortfall, workers};
 use crate::metrics::saturation::{self, SATURATED};
 use crate::report::capacity::bottleneck;
 use crate::report::conclusion::names::first_few;
@@ -14,6 +14,10 @@ use crate::run::extension::serving::{SERVER_UTILISATION, WORKER_UTILISATION};
 use crate::run::wording::number;
 use crate::text::lang::{Lang, tr};
 
+/// Errors or timeouts are named as the bottleneck if they exceed one in this many operations.
+const FAILED_ONE_IN: u64 = 20;
+
+/// Every cell of `groups`, with its name in messages.
 fn named<'r>(groups: &[Group<'r>]) -> Vec<(String, &'r CellResult)> {
     groups
         .iter()
@@ -64,13 +68,15 @@ pub(super) fn ended_sales(groups: &[Group<'_>], lang: Lang) -> Option<String> {
 /// A sentence for each of the cells that fell furthest behind their open-loop load, those without
 /// faults first.
 pub(super) fn unserved_load(groups: &[Group<'_>], lang: Lang) -> Vec<String> {
+    let served_share = |rates: &Shortfall| rates.served / rates.offered;
     let behind = named(groups)
         .into_iter()
         .filter_map(|(name, cell)| Some((name, cell, shortfall(cell)?)))
-        .sorted_by(|a, b| (a.2.1 / a.2.0).total_cmp(&(b.2.1 / b.2.0)))
+        .sorted_by(|(.., a), (.., b)| served_share(a).total_cmp(&served_share(b)))
         .sorted_by_key(|(_, cell, _)| cell.head.fault != "none")
         .collect_vec();
-    let sentences = behind.iter().filter_map(|(name, cell, (offered, _))| {
+
+    let sentences = behind.iter().filter_map(|(name, cell, Shortfall { offered, .. })| {
         // Tables show the median, which a few slow trials do not lower.
         let rates = cell.served_or_estimate()?;
         let (served, when) = if rates.median < SERVED_IN_FULL * offered {
@@ -78,6 +84,7 @@ pub(super) fn unserved_load(groups: &[Group<'_>], lang: Lang) -> Vec<String> {
         } else {
             (rates.min, lang.pick(" in its slowest trial", "最慢一轮"))
         };
+
         let offered = number(*offered);
         let served = number(served);
         let why = if cell.head.fault == "none" {
@@ -92,6 +99,7 @@ pub(super) fn unserved_load(groups: &[Group<'_>], lang: Lang) -> Vec<String> {
             "{name} 每秒收到 {offered} 个请求，{when}只处理了 {served} 个{why}。"
         ))
     });
+
     first_few(sentences, |more| {
         tr!(
             lang,
@@ -106,15 +114,17 @@ pub(super) fn unserved_load(groups: &[Group<'_>], lang: Lang) -> Vec<String> {
 fn limit(cell: &CellResult, lang: Lang) -> String {
     let outcomes = cell.outcomes.unwrap_or_default();
     let failed = [outcomes.error, outcomes.unknown, cell.failed_releases.unwrap_or(0)];
-    if failed.into_iter().fold(0, u64::saturating_add) > outcomes.total() / 20 {
+    if failed.into_iter().fold(0, u64::saturating_add) > outcomes.total() / FAILED_ONE_IN {
         return lang.pick("errors", "错误").to_owned();
     }
+
     let busy = |share: Option<f64>| share >= Some(SATURATED);
     let saturated = cell.saturated.unwrap_or_default();
     let key = cell.time_split.map(|it| 1.0 - it.idle).or_else(|| permit_utilisation(cell));
     // Key utilisation is not measured for shared locks, so compare wait and hold times instead.
     let [wait, hold] = [cell.wait_us, cell.hold_us].map(|it| it?.granted?.p50);
     let workers_busy = busy(cell.trial_median(WORKER_UTILISATION));
+
     let known = |limit| bottleneck(limit, lang).to_owned();
     if saturated.witness == Some(true) {
         known(Bottleneck::ResourceStore)
@@ -136,7 +146,7 @@ fn limit(cell: &CellResult, lang: Lang) -> String {
             "too few workers: all {count} were busy{cpu}",
             "并发 worker 不足：{count} 个全部繁忙{cpu}"
         )
-    } else if cell.timeouts() > outcomes.total() / 20 {
+    } else if cell.timeouts() > outcomes.total() / FAILED_ONE_IN {
         lang.pick("acquire timeouts", "加锁超时").to_owned()
     } else {
         known(Bottleneck::Slo)

@@ -16,26 +16,28 @@ pub(super) fn sentences(run: &RunResult, groups: &[Group<'_>], lang: Lang) -> Ve
     let sentence = |limit: &str| {
         let met = |cell: &CellResult| limits(cell, lang).contains(&limit);
         if measured.iter().all(|cell| met(cell)) {
-            let mut letters = limit.chars();
-            return letters
-                .next()
-                .into_iter()
-                .flat_map(char::to_uppercase)
-                .chain(letters)
-                .collect();
+            return capitalised(limit);
         }
         let names = by_group(groups, met, lang);
         tr!(lang, "{names}: {limit}", "{names}：{limit}")
     };
+
     let found = measured.iter().flat_map(|cell| limits(cell, lang)).unique();
     found.map(sentence).chain(ceiling(run, lang)).collect()
 }
 
+fn capitalised(clause: &str) -> String {
+    let mut letters = clause.chars();
+    letters.next().into_iter().flat_map(char::to_uppercase).chain(letters).collect()
+}
+
+/// A clause for each limit of the scenario that sets a rate of `cell`.
 fn limits(cell: &CellResult, lang: Lang) -> Vec<&'static str> {
     // A sale that ended in the warm-up has a sentence of its own.
     if sale_ended_early(cell) {
         return Vec::new();
     }
+
     let database = cell.head.has_database();
     let pace = Pace::of(cell).filter(|pace| match pace {
         // A database is compared by its orders, and nothing else matters once they have run out.
@@ -83,7 +85,8 @@ const fn pace_clause(pace: Pace, lang: Lang) -> &'static str {
     }
 }
 
-/// A run records only as a warning that the load ceiling of a server delayed commands.
+/// A sentence if the load ceiling of a server delayed commands. A run records that only as a
+/// warning.
 fn ceiling(run: &RunResult, lang: Lang) -> Option<String> {
     let mut warnings = run.warnings.iter().filter_map(|warning| Message::of(warning));
     warnings.any(|warning| warning.contains("ceiling-delayed")).then(|| {

@@ -1,4 +1,9 @@
 //! What a run shows, in a few sentences.
+//!
+//! `conclusion` collects the sentences in the order in which they are shown: safety, what a verdict
+//! alone does not tell, where the run fell short of its scenario, and then capacity or speed. This
+//! file writes those about safety and speed, and each submodule those of one other subject. `names`
+//! names the cells in a sentence, so that no name fits a cell that the sentence does not mean.
 
 mod application;
 mod drivers;
@@ -24,7 +29,7 @@ use crate::text::quantity::quantity;
 
 /// Up to this many faults or single cells get a sentence each. More are summarised together.
 const SENTENCES_MAX: usize = 3;
-/// The same for rankings.
+/// Up to this many rankings get a sentence each. More are summarised by their winners.
 const RANKINGS_MAX: usize = 8;
 
 pub(super) fn conclusion(run: &RunResult, groups: &[Group<'_>], lang: Lang) -> Vec<String> {
@@ -34,30 +39,26 @@ pub(super) fn conclusion(run: &RunResult, groups: &[Group<'_>], lang: Lang) -> V
                 .to_owned(),
         ];
     }
+
     let measured = run.cells.iter().filter(|cell| cell.verdict.is_some()).collect_vec();
     let (healthy, faulted): (Vec<&CellResult>, Vec<_>) =
         measured.iter().partition(|cell| cell.head.fault == "none");
+
     let mut sentences = drivers::identical_code(run, lang);
     sentences.extend(safety(lang.pick("Without faults", "无故障时"), &healthy, lang));
-    let faults = faulted.iter().map(|cell| &cell.head.fault).unique().collect_vec();
-    if faults.len() > SENTENCES_MAX {
-        sentences.extend(safety(lang.pick("Under faults", "注入故障时"), &faulted, lang));
-    } else {
-        for fault in faults {
-            let cells =
-                faulted.iter().copied().filter(|cell| cell.head.fault == *fault).collect_vec();
-            sentences.extend(safety(&tr!(lang, "Under {fault}", "注入 {fault} 时"), &cells, lang));
-        }
-    }
+    sentences.extend(safety_under_faults(&faulted, lang));
     sentences.extend(preceding_faults(&faulted, lang).take(SENTENCES_MAX));
+
     sentences.extend(endpoints::sentences(groups, lang));
     sentences.extend(releases::expired_locks(&measured, lang));
     sentences.extend(releases::single_instances(&measured, lang));
     sentences.extend(application::mistakes(groups, lang));
     sentences.extend(application::rejected_transactions(groups, lang));
     sentences.extend(application::deadlocks(groups, lang));
+
     sentences.extend(gaps::missed_injections(groups, lang));
     sentences.extend(gaps::ended_sales(groups, lang));
+
     if let Some(settings) = Settings::of(&run.scenario) {
         sentences.extend(capacity::conclusion(run, groups, &settings, lang));
     } else {
@@ -69,10 +70,27 @@ pub(super) fn conclusion(run: &RunResult, groups: &[Group<'_>], lang: Lang) -> V
         sentences.extend(limits::sentences(run, groups, lang));
     }
     sentences.extend(drivers::socket_cost(&healthy, lang));
+
     if sentences.is_empty() {
         sentences.push(lang.pick("Nothing was measured.", "没有测量结果。").to_owned());
     }
     sentences
+}
+
+/// A sentence about safety under each fault, or one for all faults if there are many.
+fn safety_under_faults(faulted: &[&CellResult], lang: Lang) -> Vec<String> {
+    let faults = faulted.iter().map(|cell| &cell.head.fault).unique().collect_vec();
+    if faults.len() > SENTENCES_MAX {
+        return safety(lang.pick("Under faults", "注入故障时"), faulted, lang)
+            .into_iter()
+            .collect();
+    }
+
+    let sentences = faults.into_iter().filter_map(|fault| {
+        let cells = faulted.iter().copied().filter(|cell| cell.head.fault == *fault).collect_vec();
+        safety(&tr!(lang, "Under {fault}", "注入 {fault} 时"), &cells, lang)
+    });
+    sentences.collect()
 }
 
 /// For each sequence of different faults with violations, the faults that came just before them.
@@ -80,9 +98,13 @@ fn preceding_faults(cells: &[&CellResult], lang: Lang) -> impl Iterator<Item = S
     cells.iter().map(|cell| &cell.head.fault).unique().filter_map(move |sequence| {
         let outcomes = cells.iter().filter(|cell| cell.head.fault == *sequence);
         let outcomes = outcomes.flat_map(|cell| cell.fault_outcomes());
-        let violated = outcomes.filter(|(_, seen, _)| *seen > 0.0).map(|it| it.0);
+        let violated = outcomes.filter(|(_, seen, _)| *seen > 0.0).map(|(fault, ..)| fault);
         let faults = violated.unique().collect_vec();
-        let names = (!faults.is_empty()).then(|| lang.list(&faults))?;
+        if faults.is_empty() {
+            return None;
+        }
+
+        let names = lang.list(&faults);
         Some(tr!(
             lang,
             "In {sequence}, the violations followed {names}.",
@@ -91,7 +113,12 @@ fn preceding_faults(cells: &[&CellResult], lang: Lang) -> impl Iterator<Item = S
     })
 }
 
+/// Counts and names the `cells` that are violated or unknown. `when` begins the sentence.
 fn safety(when: &str, cells: &[&CellResult], lang: Lang) -> Option<String> {
+    if cells.is_empty() {
+        return None;
+    }
+
     let with =
         |verdict| cells.iter().copied().filter(|cell| cell.verdict == Some(verdict)).collect_vec();
     let violated = with(Verdict::Violated);
@@ -102,8 +129,8 @@ fn safety(when: &str, cells: &[&CellResult], lang: Lang) -> Option<String> {
     let all = quantity(cells.len(), "cell");
     let count = violated.len();
     let names = names::among(&violated, cells, lang);
+
     Some(match (count, unknown) {
-        _ if cells.is_empty() => return None,
         (0, 0) => tr!(
             lang,
             "{when}, no violation was found in {all}.",
@@ -127,9 +154,11 @@ fn safety(when: &str, cells: &[&CellResult], lang: Lang) -> Option<String> {
     })
 }
 
+/// Says which strategies were the fastest.
 fn speed(groups: &[Group<'_>], lang: Lang) -> Vec<String> {
     // A sale in a database is compared by its orders instead.
     let groups = groups.iter().filter(|group| !group.has_database()).collect_vec();
+
     let ranked = groups.iter().filter_map(|it| Some((*it, rank(&it.cells)?))).collect_vec();
     if ranked.is_empty() && groups.len() <= SENTENCES_MAX {
         return groups.iter().filter_map(|group| single_cell_speed(group, lang)).collect();
@@ -137,10 +166,15 @@ fn speed(groups: &[Group<'_>], lang: Lang) -> Vec<String> {
     if ranked.len() <= RANKINGS_MAX || ranked.iter().all(|(_, it)| *it == Ranking::TooFewTrials) {
         return ranked
             .iter()
-            .map(|(group, ranking)| sentence(group, ranking, lang))
+            .map(|(group, ranking)| ranking_sentence(group, ranking, lang))
             .unique()
             .collect();
     }
+    win_counts(&ranked, lang)
+}
+
+/// Summarises many rankings by how often each strategy had a clear lead.
+fn win_counts(ranked: &[(&Group<'_>, Ranking<'_>)], lang: Lang) -> Vec<String> {
     let winners = ranked
         .iter()
         .filter_map(|(_, ranking)| match ranking {
@@ -153,6 +187,7 @@ fn speed(groups: &[Group<'_>], lang: Lang) -> Vec<String> {
         })
         .sorted()
         .collect_vec();
+
     let of = ranked.len();
     let open = ranked.len() - winners.len();
     let wins = winners.iter().dedup_with_count().map(|(count, name)| {
@@ -162,14 +197,16 @@ fn speed(groups: &[Group<'_>], lang: Lang) -> Vec<String> {
             "{of} 组对比中，{name} 有 {count} 组在无违规的策略中最快。"
         )
     });
-    wins.chain((open > 0).then(|| {
-        tr!(
+
+    let mut sentences = wins.collect_vec();
+    if open > 0 {
+        sentences.push(tr!(
             lang,
             "{open} of {of} comparisons had no clear winner.",
             "{of} 组对比中有 {open} 组没有明显的领先者。"
-        )
-    }))
-    .collect()
+        ));
+    }
+    sentences
 }
 
 /// The speed of a cell that has nothing to be compared with.
@@ -177,9 +214,12 @@ fn single_cell_speed(group: &Group<'_>, lang: Lang) -> Option<String> {
     let cell = group.cells.iter().exactly_one().ok().filter(|cell| eligible(cell))?;
     let rate = SERVED.value(cell);
     let p99 = P99.value(cell);
+
+    // Other sentences explain a rate that the stock or an unserved load has set.
     let explained =
         gaps::sale_ended_early(cell) || Cap::is_stock(cell) || shortfall(cell).is_some();
     rate.magnitude().filter(|rate| *rate > 0.0 && !explained)?;
+
     let name = group.name(cell);
     let rate = rate.show(lang);
     let p99 = p99.show(lang);
@@ -190,13 +230,15 @@ fn single_cell_speed(group: &Group<'_>, lang: Lang) -> Option<String> {
     ))
 }
 
-fn sentence(group: &Group<'_>, ranking: &Ranking<'_>, lang: Lang) -> String {
+/// Describes the `ranking` of `group`: its best cell, and the others relative to it.
+fn ranking_sentence(group: &Group<'_>, ranking: &Ranking<'_>, lang: Lang) -> String {
     let excluded = group.cells.iter().any(|cell| cell.verdict.is_some() && !eligible(cell));
     let title = format!(
         "{}{}",
         group.title,
         if excluded { lang.pick(", among valid locks", "（仅通过校验的锁）") } else { "" }
     );
+
     match ranking {
         Ranking::TooFewTrials => tr!(
             lang,
@@ -216,6 +258,7 @@ fn sentence(group: &Group<'_>, ranking: &Ranking<'_>, lang: Lang) -> String {
                 format!("{} {}{}", cell.head.strategy_label(), relative.show(lang), trade(cell))
             });
             let others = others.join(lang.pick("; ", "；"));
+
             let trade = trade(best);
             let name = best.head.strategy_label();
             let value = basis.value(best).show(lang);

@@ -10,12 +10,15 @@ use crate::text::lang::{Lang, tr};
 
 /// The most alternatives that [`alternatives`] spells out.
 const ALTERNATIVES_MAX: usize = 3;
-/// The places in [`axes`], from the first to leave out of a name to the last. The variant goes
+/// The indices into [`axes`], in the order in which they are dropped from a name. The variant goes
 /// first, because tables show it only where nothing else tells cells apart.
 const DISPENSABLE: [usize; 7] = [5, 6, 2, 3, 4, 1, 0];
 
+/// The values of a cell on the [`axes`].
+type Position = [Option<String>; 7];
+
 /// The position of a cell on every axis but the strategy, in the order and words of a table title.
-fn axes(head: &CellHead, lang: Lang) -> [Option<String>; 7] {
+fn axes(head: &CellHead, lang: Lang) -> Position {
     let fault = match head.fault_label() {
         "none" => lang.pick("no fault", "无故障"),
         fault => fault,
@@ -50,6 +53,7 @@ pub(super) fn among(chosen: &[&CellResult], scope: &[&CellResult], lang: Lang) -
                 && cell.head.mistake() == first.head.mistake()
                 && base.iter().all(|part| protection(&cell.head).contains(part))
         });
+
         let place = |cell: &&CellResult| axes(&cell.head, lang);
         let places = distinctions(&own.map(place).collect_vec(), &others.map(place).collect_vec());
         match (base.join(" + "), alternatives(&places, lang)) {
@@ -61,23 +65,24 @@ pub(super) fn among(chosen: &[&CellResult], scope: &[&CellResult], lang: Lang) -
 }
 
 /// The positions of `own` on as few axes as tell them apart from all `others`.
-fn distinctions(own: &[[Option<String>; 7]], others: &[[Option<String>; 7]]) -> Vec<String> {
+fn distinctions(own: &[Position], others: &[Position]) -> Vec<String> {
     let mut kept = DISPENSABLE.into_iter().sorted().collect_vec();
     for axis in DISPENSABLE {
         let rest = kept.iter().copied().filter(|other| *other != axis).collect_vec();
-        let mut pairs = own.iter().cartesian_product(others);
-        if pairs
-            .all(|(one, other)| rest.iter().any(|at| one[*at].is_some() && one[*at] != other[*at]))
-        {
+        let differ = |(one, other): (&Position, &Position)| {
+            rest.iter().any(|at| one[*at].is_some() && one[*at] != other[*at])
+        };
+        if own.iter().cartesian_product(others).all(differ) {
             kept = rest;
         }
     }
+
     let places = own.iter().map(|one| kept.iter().filter_map(|at| one[*at].as_ref()).join(", "));
     places.unique().collect()
 }
 
-/// Names the measured cells that are `chosen`: by the title of their group where that is true of
-/// all of it.
+/// Names the measured cells that are `chosen`. A group in which all are chosen is named by its
+/// title alone.
 pub(super) fn by_group(
     groups: &[Group<'_>],
     chosen: impl Fn(&CellResult) -> bool,
@@ -118,6 +123,8 @@ pub(super) fn first_few(
     const SENTENCES_MAX: usize = 3;
     let mut shown = sentences.by_ref().take(SENTENCES_MAX).collect_vec();
     let more = sentences.count();
-    shown.extend((more > 0).then(|| rest(more)));
+    if more > 0 {
+        shown.push(rest(more));
+    }
     shown
 }

@@ -22,6 +22,7 @@ pub(super) fn expired_locks(measured: &[&CellResult], lang: Lang) -> Vec<String>
         .copied()
         .filter(|cell| cell.head.fault == "none" && cell.verdict != Some(Verdict::Violated));
     let found = quiet.filter_map(|cell| Some((cell, expired(cell)?))).collect_vec();
+
     let each = found.iter().map(|(cell, Releases { reported, not_held })| {
         let name = among(&[cell], measured, lang);
         let all = quantity(reported, "release");
@@ -40,8 +41,9 @@ pub(super) fn expired_locks(measured: &[&CellResult], lang: Lang) -> Vec<String>
     })
 }
 
-/// Names the cells whose only instance cannot overlap with itself. A driver's lock may be of that
-/// kind too, which is likely if it expired without an overlap.
+/// Names the cells that cannot show an overlap, because they have one instance and a lock that
+/// excludes its own workers locally. A driver's lock is assumed to do so if it expired without an
+/// overlap.
 pub(super) fn single_instances(measured: &[&CellResult], lang: Lang) -> Option<String> {
     let blind = |cell: &&CellResult| {
         let local = cell.head.locks_locally()
@@ -51,7 +53,11 @@ pub(super) fn single_instances(measured: &[&CellResult], lang: Lang) -> Option<S
             && cell.overlaps().is_some_and(|overlaps| overlaps.count == 0)
     };
     let cells = measured.iter().copied().filter(blind).collect_vec();
-    let names = (!cells.is_empty()).then(|| among(&cells, measured, lang))?;
+    if cells.is_empty() {
+        return None;
+    }
+
+    let names = among(&cells, measured, lang);
     Some(tr!(
         lang,
         "{names}: one instance cannot show an overlap of a lock that excludes its own workers \

@@ -3,6 +3,7 @@
 
 use itertools::Itertools;
 
+use crate::comparison::Better;
 use crate::comparison::pace::{Cap, masks_lock_speed};
 use crate::report::business_columns::{ORDERS, SELL_OUT};
 use crate::report::column::Column;
@@ -22,29 +23,17 @@ pub(super) fn comparisons(healthy: &[&CellResult], lang: Lang) -> Vec<String> {
     sets.sorted_by_key(position).filter_map(|set| comparison(&set, healthy, lang)).collect()
 }
 
+/// Compares the sales of `set` by their time to sell out. If none sold out and they used a
+/// database, compares their rate of orders, or their p99 if the scenario sets that rate.
 fn comparison(set: &[&CellResult], healthy: &[&CellResult], lang: Lang) -> Option<String> {
     let (title, scope) = title(set, healthy);
-    let ranked = |cells: &[&CellResult], column: &Column, sign: f64| {
-        let known = cells.iter().filter_map(|cell| Some((column.value(cell).magnitude()?, *cell)));
-        let mut best = None;
-        let each =
-            known.sorted_by(|a, b| (sign * a.0).total_cmp(&(sign * b.0))).map(|(_, cell)| {
-                let relative = best.and_then(|best| Relative::of(column, cell, best));
-                best.get_or_insert(cell);
-                let relative = relative
-                    .map(|relative| format!(" = ×{}", relative.show(lang)))
-                    .unwrap_or_default();
-                format!(
-                    "{} {}{relative}",
-                    among(&[cell], &scope, lang),
-                    column.value(cell).show(lang)
-                )
-            });
-        Some(list(each, lang)).filter(|list| !list.is_empty())
+    let ranked = |cells: &[&CellResult], column: &Column, better| {
+        ranking(cells, column, better, &scope, lang)
     };
+
     let (ended, open): (Vec<&CellResult>, Vec<_>) =
         set.iter().partition(|cell| Cap::of(cell) == Some(Cap::Stock));
-    if let Some(times) = ranked(&ended, &SELL_OUT, 1.0) {
+    if let Some(times) = ranked(&ended, &SELL_OUT, Better::Less) {
         let mut text = tr!(
             lang,
             "{title}: time to sell out without a violation: {times}.",
@@ -60,18 +49,19 @@ fn comparison(set: &[&CellResult], healthy: &[&CellResult], lang: Lang) -> Optio
         }
         return Some(text);
     }
+
     if !set[0].head.has_database() {
         return None;
     }
     Some(if set.iter().any(|cell| masks_lock_speed(cell)) {
-        let times = ranked(set, &P99, 1.0)?;
+        let times = ranked(set, &P99, Better::Less)?;
         tr!(
             lang,
             "{title}: p99 without a violation: {times}.",
             "{title}：无违规方案的 p99：{times}。"
         )
     } else {
-        let rates = ranked(set, &ORDERS, -1.0)?;
+        let rates = ranked(set, &ORDERS, Better::More)?;
         tr!(
             lang,
             "{title}: orders per second without a violation: {rates}.",
@@ -80,7 +70,33 @@ fn comparison(set: &[&CellResult], healthy: &[&CellResult], lang: Lang) -> Optio
     })
 }
 
-/// What the cells of `set` share and other conditions do not, and the cells that fit this title.
+/// Lists `cells` with their values in `column`, best first, and each later one also as a multiple
+/// of the best. The names tell them apart within `scope`. `None` if no cell has a value.
+fn ranking(
+    cells: &[&CellResult],
+    column: &Column,
+    better: Better,
+    scope: &[&CellResult],
+    lang: Lang,
+) -> Option<String> {
+    let sign = if better == Better::More { -1.0 } else { 1.0 };
+    let known =
+        cells.iter().filter_map(|cell| Some((sign * column.value(cell).magnitude()?, *cell)));
+    let sorted =
+        known.sorted_by(|(a, _), (b, _)| a.total_cmp(b)).map(|(_, cell)| cell).collect_vec();
+    let best = *sorted.first()?;
+
+    let each = sorted.iter().enumerate().map(|(place, cell)| {
+        let relative = if place == 0 { None } else { Relative::of(column, cell, best) };
+        let relative =
+            relative.map(|relative| format!(" = ×{}", relative.show(lang))).unwrap_or_default();
+        format!("{} {}{relative}", among(&[cell], scope, lang), column.value(cell).show(lang))
+    });
+    Some(list(each, lang))
+}
+
+/// A title for `set`, and the `healthy` cells that fit it. The title has the settings that the
+/// cells of `set` share, as far as they tell it apart from cells that ran under other conditions.
 fn title<'r>(set: &[&CellResult], healthy: &[&'r CellResult]) -> (String, Vec<&'r CellResult>) {
     let axes: [fn(&CellResult) -> Option<&str>; 4] = [
         |cell| Some(cell.head.workload_label()),
@@ -88,6 +104,7 @@ fn title<'r>(set: &[&CellResult], healthy: &[&'r CellResult]) -> (String, Vec<&'
         |cell| cell.head.swept.as_deref(),
         |cell| cell.head.variant.as_deref(),
     ];
+
     let mut parts = Vec::new();
     let mut scope = healthy.to_vec();
     for axis in axes {

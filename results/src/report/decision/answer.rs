@@ -16,6 +16,8 @@ impl Decision {
         [self.headline(run, lang), self.exclusions(run, lang)].concat()
     }
 
+    /// Whether the gates can rule out a strategy. The default gate, gates that cannot fail and
+    /// gates that expect violations cannot.
     fn has_requirements(&self, run: &RunResult) -> bool {
         let can_fail = |rule: &str| {
             weakness(rule, &run.scenario, Lang::En).is_none()
@@ -32,10 +34,11 @@ impl Decision {
         if !self.has_requirements(run) {
             return Vec::new();
         }
+
         let meeting = (self.strategies.iter().enumerate())
             .filter(|(_, it)| it.requirements == Some(GateOutcome::Pass))
             .map(|(index, it)| (self.reservations(index, run, lang), name(it, lang)))
-            .sorted_by(|a, b| a.0.cmp(&b.0))
+            .sorted_by(|(a, _), (b, _)| a.cmp(b))
             .collect_vec();
         if meeting.is_empty() {
             return vec![tr!(
@@ -44,9 +47,12 @@ impl Decision {
                 "没有策略被证实满足全部门禁。"
             )];
         }
+
+        // Strategies with the same reservations share a sentence.
         let sentence = |same: &[(String, String)]| {
-            let names = same.iter().map(|it| &it.1).join(lang.pick(", ", "、"));
-            match &same[0].0 {
+            let names = same.iter().map(|(_, name)| name).join(lang.pick(", ", "、"));
+            let (reservations, _) = &same[0];
+            match reservations {
                 but if but.is_empty() => {
                     tr!(lang, "All gates are met by {names}.", "满足全部门禁的策略：{names}。")
                 }
@@ -57,11 +63,11 @@ impl Decision {
                 ),
             }
         };
-        meeting.chunk_by(|a, b| a.0 == b.0).map(sentence).collect()
+        meeting.chunk_by(|(a, _), (b, _)| a == b).map(sentence).collect()
     }
 
     /// The test conditions, such as faults, under which the strategy at `index` had violations, a
-    /// double grant that is not one, or an unknown verdict.
+    /// double grant that did not count as a violation, or an unknown verdict.
     fn reservations(&self, index: usize, run: &RunResult, lang: Lang) -> String {
         let under = |wanted: &dyn Fn(&Entry) -> bool| {
             let rows = self.rows.iter();
@@ -73,6 +79,7 @@ impl Decision {
             let cell = run.cells.iter().find(|cell| entry.cell.as_ref() == Some(&cell.head.id));
             cell.is_some_and(|cell| cell.verdict == Some(Verdict::Violated))
         };
+
         let violated = under(&is_violated)
             .map(|rows| tr!(lang, "violations occurred ({rows})", "出现了违规（{rows}）"));
         // With a guard, only data anomalies decide the verdict.
@@ -85,6 +92,10 @@ impl Decision {
 
     /// Why each strategy that does not meet all gates falls short.
     pub(crate) fn exclusions(&self, run: &RunResult, lang: Lang) -> Vec<String> {
+        if !self.has_requirements(run) {
+            return Vec::new();
+        }
+
         let sentence = |candidate: &Candidate| {
             let name = &candidate.strategy;
             let decisive =
@@ -105,8 +116,7 @@ impl Decision {
                 None => tr!(lang, "No gate concerns {name}.", "没有适用于 {name} 的门禁。"),
             })
         };
-        let strategies = self.strategies.iter().filter(|_| self.has_requirements(run));
-        strategies.filter_map(sentence).collect()
+        self.strategies.iter().filter_map(sentence).collect()
     }
 }
 

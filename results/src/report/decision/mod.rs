@@ -1,5 +1,11 @@
 //! The decision matrix: the strategies of a run side by side, and which of them meet its gates (the
 //! pass/fail rules of the scenario).
+//!
+//! The columns are the strategies. Each group of cells is a *condition*, such as a fault, and
+//! `rows` makes a row for each metric under each condition, with entries from `safety` and
+//! `settings`. `requirements` applies the gates to each strategy, and `answer` puts the result into
+//! sentences. `run.json` saves the English matrix, and a report builds it again in its own
+//! language.
 
 mod answer;
 mod requirements;
@@ -14,6 +20,7 @@ use itertools::Itertools as _;
 
 use crate::report::column::Column;
 use crate::report::columns::SERVED;
+use crate::report::decision::rows::Condition;
 use crate::report::group::Group;
 use crate::run::RunResult;
 use crate::run::decision::{Candidate, Decision, Row, Safety};
@@ -50,10 +57,14 @@ fn decide(run: &RunResult, groups: &[Group<'_>], lang: Lang) -> Option<Decision>
     if !run.trusted || names.len() < 2 || run.cells.iter().all(|cell| cell.head.fault == "none") {
         return None;
     }
-    let conditions =
-        groups.iter().map(|group| (condition(group, groups, lang), group)).collect_vec();
+
+    let conditions = groups
+        .iter()
+        .map(|group| Condition { label: condition(group, groups, lang), group })
+        .collect_vec();
     let rows = rows::all(&conditions, &names, lang);
-    let first = |column: &Column, index: usize| {
+
+    let first_value = |column: &Column, index: usize| {
         rows.iter().find(|row| row.metric == column.name(lang))?.entries[index].value
     };
     let strategies = names.iter().enumerate().map(|(index, name)| {
@@ -61,8 +72,8 @@ fn decide(run: &RunResult, groups: &[Group<'_>], lang: Lang) -> Option<Decision>
         let mut candidate = Candidate {
             strategy: (*name).to_owned(),
             safety: cells.map(safety::classify).max().unwrap_or(Safety::Unknown),
-            throughput: first(&rows::ACQUISITIONS, index),
-            served: first(&SERVED, index),
+            throughput: first_value(&rows::ACQUISITIONS, index),
+            served: first_value(&SERVED, index),
             recovery: rows::worst_recovery(&conditions, &names, name),
             requirements: None,
             unmet: Vec::new(),

@@ -18,12 +18,24 @@ use crate::run::decision::{Entry, Row, Safety};
 use crate::run::{CellResult, wording};
 use crate::text::lang::Lang;
 
-/// A test condition: its label in the matrix, and the cells that ran under it, one per strategy.
-pub(super) type Condition<'a> = (String, &'a Group<'a>);
+/// A test condition, such as a fault.
+pub(super) struct Condition<'a> {
+    /// Its label in the matrix.
+    pub(super) label: String,
+    /// The cells that ran under it, one per strategy.
+    pub(super) group: &'a Group<'a>,
+}
+
+impl Condition<'_> {
+    fn fault(&self) -> &str {
+        &self.group.cells[0].head.fault
+    }
+}
 
 /// The `throughput` column, under the name that it has in the matrix rows of `run.json`.
 pub(super) const ACQUISITIONS: Column = Column { name: ["acquisitions/s"; 2], ..THROUGHPUT };
 
+/// The rows of the matrix while they are being added.
 struct Table<'a> {
     rows: Vec<Row>,
     strategies: &'a [&'a str],
@@ -31,11 +43,12 @@ struct Table<'a> {
 }
 
 impl Table<'_> {
+    /// Adds a row. `entry` gives its entry for each strategy that ran under the condition.
     fn add(
         &mut self,
         topic: &str,
         metric: &str,
-        (condition, group): &Condition<'_>,
+        Condition { label, group }: &Condition<'_>,
         entry: impl Fn(&CellResult, Lang) -> Entry,
     ) {
         let lang = self.lang;
@@ -52,12 +65,42 @@ impl Table<'_> {
             };
             Entry { cell: Some(cell.head.id.clone()), ..entry }
         });
+
         self.rows.push(Row {
             topic: topic.to_owned(),
             metric: metric.to_owned(),
-            condition: condition.clone(),
+            condition: label.clone(),
             entries: entries.collect(),
         });
+    }
+
+    /// Adds the row that says when the lock of each strategy expires. Its entry refers to the first
+    /// cell of the strategy that ran, preferring one of the `healthy` conditions, which have no
+    /// fault.
+    fn ownership(&mut self, conditions: &[Condition<'_>], healthy: &[&Condition<'_>]) {
+        let first = |name: &&str| {
+            healthy
+                .iter()
+                .copied()
+                .chain(conditions)
+                .find_map(|it| it.group.cell_of(name).filter(|cell| cell.trials > 0))
+        };
+        let firsts = Group {
+            title: String::new(),
+            family: String::new(),
+            cells: self.strategies.iter().filter_map(first).collect(),
+        };
+
+        self.add(
+            "mechanism",
+            self.lang.pick("held by", "持锁方式"),
+            &Condition { label: String::new(), group: &firsts },
+            |cell, lang| {
+                let cells = measured(conditions, cell).into_iter();
+                let mut each = cells.map(|cell| ownership(cell, lang)).unique();
+                Entry { text: each.join(lang.pick(", or ", "，或")), ..Entry::default() }
+            },
+        );
     }
 
     /// Adds a row for each of `conditions` that has a setting to list.
@@ -65,7 +108,8 @@ impl Table<'_> {
         let lang = self.lang;
         let listed = |cell: &CellResult| differences(cell, &measured(conditions, cell), lang);
         for condition in conditions {
-            if condition.1.cells.iter().any(|cell| cell.trials > 0 && !listed(cell).is_empty()) {
+            if condition.group.cells.iter().any(|cell| cell.trials > 0 && !listed(cell).is_empty())
+            {
                 self.add("settings", lang.pick("settings", "设置"), condition, |cell, _| {
                     let text = Some(listed(cell).join("; ")).filter(|text| !text.is_empty());
                     Entry { text: text.unwrap_or_else(|| wording::DASH.into()), ..Entry::default() }
@@ -76,13 +120,16 @@ impl Table<'_> {
 
     /// Adds a row for each of `columns` in which any strategy has a value.
     fn metrics(&mut self, topic: &str, columns: &[Column], condition: &Condition<'_>) {
-        for column in columns.iter().filter(|column| condition.1.has(column)) {
+        for column in columns.iter().filter(|column| condition.group.has(column)) {
             // Strip the `minority:` or `majority:` prefix, because the topic already names the
             // side.
             let name = column.name(self.lang).rsplit([':', '：']).next().unwrap_or_default().trim();
             self.add(topic, name, condition, |cell, lang| {
                 let value = column.value(cell);
-                let exact = value.magnitude().filter(|_| !matches!(value, Value::AtLeastMicros(_)));
+                let exact = match value {
+                    Value::AtLeastMicros(_) => None,
+                    _ => value.magnitude(),
+                };
                 Entry {
                     text: value.show(lang),
                     value: exact,
@@ -96,52 +143,35 @@ impl Table<'_> {
 
 /// The cells with the strategy of `cell` that ran, in the order of `conditions`.
 fn measured<'a>(conditions: &[Condition<'a>], cell: &CellResult) -> Vec<&'a CellResult> {
-    let cells =
-        conditions.iter().filter_map(|(_, group)| group.cell_of(cell.head.strategy_label()));
+    let cells = conditions.iter().filter_map(|it| it.group.cell_of(cell.head.strategy_label()));
     cells.filter(|cell| cell.trials > 0).collect()
 }
 
+/// All rows of the matrix, in the order in which they are shown.
 pub(super) fn all(conditions: &[Condition<'_>], strategies: &[&str], lang: Lang) -> Vec<Row> {
     let mut table = Table { rows: Vec::new(), strategies, lang };
-    let healthy = conditions.iter().filter(|it| it.1.cells[0].head.fault == "none").collect_vec();
-    let first = |name: &&str| {
-        healthy
-            .iter()
-            .copied()
-            .chain(conditions)
-            .find_map(|it| it.1.cell_of(name).filter(|cell| cell.trials > 0))
-    };
-    let firsts = Group {
-        title: String::new(),
-        family: String::new(),
-        cells: strategies.iter().filter_map(first).collect(),
-    };
-    table.add(
-        "mechanism",
-        lang.pick("held by", "持锁方式"),
-        &(String::new(), &firsts),
-        |cell, lang| {
-            let cells = measured(conditions, cell).into_iter();
-            let mut each = cells.map(|cell| ownership(cell, lang)).unique();
-            Entry { text: each.join(lang.pick(", or ", "，或")), ..Entry::default() }
-        },
-    );
+    let healthy = conditions.iter().filter(|it| it.fault() == "none").collect_vec();
+
+    table.ownership(conditions, &healthy);
     if let Some(first) = healthy.first() {
         table.metrics("mechanism", &[ROUND_TRIPS, FSYNCS], first);
     }
     table.settings(conditions);
+
     let speed = [ACQUISITIONS, P99, SERVED, SLO_ATTAINMENT];
     for (topic, columns) in [("throughput", &speed[..]), ("wake-up", &[HANDOFF, WAITING])] {
         for condition in &healthy {
             table.metrics(topic, columns, condition);
         }
     }
+
     for condition in conditions {
         table.add("consistency", lang.pick("violations", "违规"), condition, safety::consistency);
     }
-    for condition in conditions.iter().filter(|it| {
-        it.1.cells[0].head.fault.split('+').any(|fault| Property::CausesFailover.holds_for(fault))
-    }) {
+    let fails_over = |condition: &&Condition<'_>| {
+        condition.fault().split('+').any(|fault| Property::CausesFailover.holds_for(fault))
+    };
+    for condition in conditions.iter().filter(fails_over) {
         table.add(
             "failover",
             lang.pick("double grants", "重复授予"),
@@ -149,8 +179,9 @@ pub(super) fn all(conditions: &[Condition<'_>], strategies: &[&str], lang: Lang)
             safety::double_grants,
         );
     }
+
     for condition in conditions {
-        table.metrics("recovery", &[recovery(condition.1)], condition);
+        table.metrics("recovery", &[recovery(condition.group)], condition);
     }
     for (topic, columns) in [("minority", MINORITY), ("majority", MAJORITY)] {
         for condition in conditions {
@@ -175,15 +206,16 @@ pub(super) fn worst_recovery(
     strategy: &str,
 ) -> Option<Span> {
     let shared = conditions.iter().filter(|it| {
-        strategies.iter().all(|name| it.1.cell_of(name).is_some_and(|cell| cell.trials > 0))
+        strategies.iter().all(|name| it.group.cell_of(name).is_some_and(|cell| cell.trials > 0))
     });
     let values = shared
-        .filter_map(|(_, group)| Some(recovery(group).value(group.cell_of(strategy)?)))
+        .filter_map(|Condition { group, .. }| Some(recovery(group).value(group.cell_of(strategy)?)))
         .filter(|value| *value != Value::NoData)
         .collect_vec();
     if values.iter().any(|value| matches!(value, Value::Never | Value::Incomplete { .. })) {
         return None;
     }
+
     let spans = values.into_iter().map(|value| Span {
         us: value.magnitude().unwrap_or_default() as u64,
         at_least: !matches!(value, Value::Micros(_)),

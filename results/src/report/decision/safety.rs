@@ -28,11 +28,19 @@ pub(super) fn classify(cell: &CellResult) -> Safety {
     }
 }
 
-/// The number of fault injections with a confirmed effect, and the number that tested the lock.
-/// Faults that act together count once per trial.
-fn injections(cell: &CellResult) -> Option<(u64, u64)> {
-    let limit = if cell.has_joint_faults() { cell.trials.into() } else { u64::MAX };
-    cell.injections.map(|it| (it.proved.min(limit), it.hit.min(limit)))
+/// The number of fault injections with a confirmed effect.
+fn proved_injections(cell: &CellResult) -> Option<u64> {
+    Some(cell.injections?.proved.min(injections_max(cell)))
+}
+
+/// The number of fault injections that tested the lock.
+fn testing_injections(cell: &CellResult) -> Option<u64> {
+    Some(cell.injections?.hit.min(injections_max(cell)))
+}
+
+/// The most injections that count as separate tests. Faults that act together count once per trial.
+fn injections_max(cell: &CellResult) -> u64 {
+    if cell.has_joint_faults() { cell.trials.into() } else { u64::MAX }
 }
 
 /// An entry for observed violations: how many of the injections led to one, or else how many
@@ -42,22 +50,22 @@ fn observed(
     Overlaps { count, injections: seen }: Overlaps,
     lang: Lang,
 ) -> Entry {
-    let injections = injections(cell).map(|it| it.0);
-    match injections.filter(|_| seen > 0 && !cell.has_joint_faults()) {
-        Some(of) => Entry {
+    let injections = proved_injections(cell);
+    match injections {
+        Some(of) if seen > 0 && !cell.has_joint_faults() => Entry {
             text: tr!(lang, "{seen} of {of}", "{seen}/{of}"),
             value: Some(seen as f64),
             injections,
             ..Entry::default()
         },
-        None => Entry { text: format!("{count}×"), injections, ..Entry::default() },
+        _ => Entry { text: format!("{count}×"), injections, ..Entry::default() },
     }
 }
 
 /// An entry for a cell in which no violation was observed, with the upper confidence bound of the
 /// violation rate.
 fn not_observed(cell: &CellResult, lang: Lang) -> Entry {
-    let injections = injections(cell).map(|it| it.1);
+    let injections = testing_injections(cell);
     let of = injections.or_else(|| cell.exposures()).unwrap_or(0);
     let upper_bound = Rate::new(0, u32::try_from(of).unwrap_or(u32::MAX)).map(|rate| rate.high);
     let bound = wording::percentage(upper_bound.unwrap_or(1.0));
@@ -74,17 +82,19 @@ fn unknown(cell: &CellResult, lang: Lang) -> Entry {
     Entry {
         text: lang.pick("unknown", "无法判定").to_owned(),
         safety: Some(Safety::Unknown),
-        injections: injections(cell).map(|it| it.1),
+        injections: testing_injections(cell),
         ..Entry::default()
     }
 }
 
+/// The entry of the `consistency` row: what went wrong in `cell`, and how often.
 pub(super) fn consistency(cell: &CellResult, lang: Lang) -> Entry {
     let safety = classify(cell);
     let causes = cell.causes().unwrap_or_default();
     let violated =
         || cell.counted_findings().filter_map(|(kind, found)| (found.count > 0).then_some(kind));
     let named = |en, zh| lang.pick(en, zh).to_owned();
+
     let (what, entry) = match safety {
         Safety::NotApplicable | Safety::Unknown => return unknown(cell, lang),
         Safety::Valid => return Entry { safety: Some(safety), ..not_observed(cell, lang) },
@@ -104,6 +114,8 @@ pub(super) fn consistency(cell: &CellResult, lang: Lang) -> Entry {
             (violated().map(Kind::name).join(", "), observed(cell, all, lang))
         }
     };
+
+    // After an overlap, also show what it led to: releases by a non-owner, and data anomalies.
     let mut parts = vec![format!("{what}: {}", entry.text)];
     if matches!(safety, Safety::DoubleGrant | Safety::Overrun) {
         parts.extend(
@@ -121,6 +133,7 @@ pub(super) fn consistency(cell: &CellResult, lang: Lang) -> Entry {
     Entry { text: parts.join("; "), safety: Some(safety), ..entry }
 }
 
+/// The entry of the `failover` row, which counts only double grants.
 pub(super) fn double_grants(cell: &CellResult, lang: Lang) -> Entry {
     match cell.causes() {
         Some(it) if it.double_grants.count > 0 => {

@@ -17,40 +17,42 @@ pub(crate) const fn legend(lang: Lang) -> &'static str {
 pub(crate) type Section<'a> = (String, Vec<(String, &'a Row)>);
 
 impl Decision {
+    /// Splits the rows into sections: by topic, and for most topics also by condition.
     pub(crate) fn sections(&self, lang: Lang) -> Vec<Section<'_>> {
-        let by_condition =
-            |row: &Row| ["settings", "consistency", "failover", "recovery"].contains(&&*row.topic);
         let sections = self.rows.chunk_by(|a, b| {
             a.topic == b.topic
-                && (by_condition(a) || a.topic == "mechanism" || a.condition == b.condition)
+                && (is_by_condition(a) || a.topic == "mechanism" || a.condition == b.condition)
         });
-        sections
-            .map(|rows| {
-                let topic = topic(&rows[0].topic, lang);
-                let condition = &rows[0].condition;
-                if by_condition(&rows[0]) {
-                    (
-                        topic.to_owned(),
-                        rows.iter().map(|row| (row.condition.clone(), row)).collect(),
-                    )
-                } else {
-                    let heading = if condition.is_empty() {
-                        topic.to_owned()
-                    } else {
-                        tr!(lang, "{topic} ({condition})", "{topic}（{condition}）")
-                    };
-                    let label = |Row { metric, condition: own, .. }: &Row| {
-                        if own == condition {
-                            metric.clone()
-                        } else {
-                            tr!(lang, "{metric} ({own})", "{metric}（{own}）")
-                        }
-                    };
-                    (heading, rows.iter().map(|row| (label(row), row)).collect())
-                }
-            })
-            .collect()
+        sections.map(|rows| section(rows, lang)).collect()
     }
+}
+
+/// Whether the topic of `row` has one row for each condition, instead of one for each metric.
+fn is_by_condition(row: &Row) -> bool {
+    ["settings", "consistency", "failover", "recovery"].contains(&&*row.topic)
+}
+
+fn section(rows: &[Row], lang: Lang) -> Section<'_> {
+    let topic = topic(&rows[0].topic, lang);
+    if is_by_condition(&rows[0]) {
+        return (topic.to_owned(), rows.iter().map(|row| (row.condition.clone(), row)).collect());
+    }
+
+    // The heading names the condition of the first row, and a row with another one names its own.
+    let condition = &rows[0].condition;
+    let heading = if condition.is_empty() {
+        topic.to_owned()
+    } else {
+        tr!(lang, "{topic} ({condition})", "{topic}（{condition}）")
+    };
+    let label = |Row { metric, condition: own, .. }: &Row| {
+        if own == condition {
+            metric.clone()
+        } else {
+            tr!(lang, "{metric} ({own})", "{metric}（{own}）")
+        }
+    };
+    (heading, rows.iter().map(|row| (label(row), row)).collect())
 }
 
 fn topic(topic: &str, lang: Lang) -> &str {

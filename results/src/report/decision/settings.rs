@@ -31,23 +31,25 @@ pub(super) fn differences(cell: &CellResult, cells: &[&CellResult], lang: Lang) 
         let is_news = first.head.id == cell.head.id || value(first) != value(cell);
         (varies && is_news).then(|| value(cell))
     };
-    let mut all = listed(cells, &|cell| ownership(cell, lang)).into_iter().collect_vec();
+
+    let mut differing = listed(cells, &|cell| ownership(cell, lang)).into_iter().collect_vec();
     for section in ["lock", "clients", "network", "strategy", "workload", "load", "fault"] {
         let peers = cells.iter().copied();
-        let peers = peers.filter(|peer| label(peer, section) == label(cell, section)).collect_vec();
+        let peers = peers.filter(|peer| owner(peer, section) == owner(cell, section)).collect_vec();
         let keys = peers.iter().flat_map(|peer| settings(peer, section).into_keys()).unique();
-        all.extend(keys.filter_map(|key| {
+        differing.extend(keys.filter_map(|key| {
             listed(&peers, &|cell| match settings(cell, section).get(&key) {
                 Some(value) => format!("{key} {value}"),
                 None => tr!(lang, "{key} not set", "{key} 未设置"),
             })
         }));
     }
-    all
+    differing
 }
 
-/// What the options in `section` belong to. Only those of the same owner can be compared.
-fn label<'c>(cell: &'c CellResult, section: &str) -> Option<&'c str> {
+/// The workload, load or fault that the options in `section` belong to. Options can be compared
+/// only between cells with the same owner.
+fn owner<'c>(cell: &'c CellResult, section: &str) -> Option<&'c str> {
     match section {
         "workload" => Some(cell.head.workload_label()),
         "load" => Some(cell.head.load_label()),
@@ -60,20 +62,24 @@ fn label<'c>(cell: &'c CellResult, section: &str) -> Option<&'c str> {
 fn settings(cell: &CellResult, section: &str) -> BTreeMap<String, String> {
     let mut found = BTreeMap::new();
     flatten("", &cell.head.options[section], &mut found);
+
     found.retain(|key, value| match section {
-        // `ownership` shows leases and sessions, and the planner derives agents and links from the faults.
+        // `ownership` shows leases and sessions, and the planner derives agents and links from the
+        // faults.
         "lock" => !key.starts_with("lease"),
         "strategy" => key != "session-timeout",
         "clients" => key != "agents",
         "network" => key != "links" && value != "0s",
         _ => true,
     });
+
     if let Some(timeout) = found.remove("patience") {
         found.insert("acquire-timeout".to_owned(), timeout);
     }
     found
 }
 
+/// Adds each leaf of `value` to `found`, under its dotted path. A list without objects is one leaf.
 fn flatten(path: &str, value: &Value, found: &mut BTreeMap<String, String>) {
     let mut below = |key: &str, value: &Value| {
         flatten(format!("{path}.{key}").trim_start_matches('.'), value, found);

@@ -12,11 +12,11 @@ use crate::report::group::Group;
 use crate::report::model::Report;
 use crate::report::value::Value;
 use crate::run::CellResult;
-use crate::run::capacity::Stage;
+use crate::run::capacity::{Capacity, Stage};
 use crate::stats::intervals::union;
 use crate::stats::median::median;
 use crate::stats::percentiles::Percentile;
-use crate::text::lang::tr;
+use crate::text::lang::{Lang, tr};
 use crate::text::{duration, escape};
 
 /// The maximum number of points in a time series.
@@ -72,22 +72,36 @@ impl Line {
     }
 }
 
+/// The charts of `group` that have something to draw.
 pub(super) fn of_group(report: &Report<'_>, group: &Group<'_>) -> Vec<Chart> {
-    let lang = report.lang;
+    let charts = [latency_by_percentile(group, report.lang), rate_over_time(report, group)];
+    charts.into_iter().filter_map(Chart::drawable).collect()
+}
+
+fn latency_by_percentile(group: &Group<'_>, lang: Lang) -> Chart {
     let curve = |cell: &&CellResult| {
         Line::over_ticks(cell.head.strategy_label(), Percentile::ALL.map(|at| response(cell, at)))
     };
-    let latency = Chart {
+    Chart {
         title: lang.pick("Latency by percentile", "延迟百分位").to_owned(),
         ticks: ["p50", "p90", "p99", "p99.9", "max"].map(str::to_owned).to_vec(),
         latency: true,
         lines: group.cells.iter().map(curve).collect(),
         ..Chart::default()
-    };
+    }
+}
+
+/// The request rate during the first trial of each cell, with the fault windows.
+fn rate_over_time(report: &Report<'_>, group: &Group<'_>) -> Chart {
+    let lang = report.lang;
     let mut time = Chart::default();
-    let fine = group.cells.iter().all(|cell| cell.activity.is_some() || cell.series.is_empty());
+
+    // All lines must show the same metric, so use the activity charts only if every cell that ran
+    // has one.
+    let has_activity =
+        group.cells.iter().all(|cell| cell.activity.is_some() || cell.series.is_empty());
     for cell in &group.cells {
-        let points = if fine {
+        let points = if has_activity {
             activity(cell, &mut time.faults)
         } else {
             seconds(report, cell, &mut time.faults)
@@ -102,10 +116,16 @@ pub(super) fn of_group(report: &Report<'_>, group: &Group<'_>) -> Vec<Chart> {
             bounds: Vec::new(),
         });
     }
+
     // Merge overlapping fault windows.
     let faults = time.faults.iter().copied().sorted_by(|a, b| a.0.total_cmp(&b.0));
     time.faults = union(faults).collect();
-    let what = if fine { lang.pick("Served", "处理") } else { lang.pick("Successful", "成功") };
+
+    let what = if has_activity {
+        lang.pick("Served", "处理")
+    } else {
+        lang.pick("Successful", "成功")
+    };
     let shaded = if time.faults.is_empty() {
         ""
     } else {
@@ -116,9 +136,11 @@ pub(super) fn of_group(report: &Report<'_>, group: &Group<'_>) -> Vec<Chart> {
         "{what} requests per second, first trial{shaded}",
         "每秒{what}的请求数（第 1 轮）{shaded}"
     );
-    [latency, time].into_iter().filter_map(Chart::drawable).collect()
+    time
 }
 
+/// The served requests per second from the activity chart of `cell`. Adds its fault windows to
+/// `faults`.
 fn activity(cell: &CellResult, faults: &mut Vec<(f64, f64)>) -> Option<Vec<(f64, f64)>> {
     let activity = cell.activity.as_ref()?;
     let step = activity.step_us / 1e6;
@@ -141,6 +163,7 @@ fn seconds(
     let window = duration::read(report.run.scenario["measure"].as_str()?)?.0 / 1e9;
     let faulted = series.faults.iter().positions(|count| *count > 0);
     faults.extend(faulted.map(|second| (second as f64, window.min(second as f64 + 1.0))));
+
     let step = series.granted.len().div_ceil(POINTS_MAX).max(1);
     let points = series.granted.chunks(step).enumerate().map(|(index, counts)| {
         let from = (index * step) as f64;
@@ -150,58 +173,76 @@ fn seconds(
     Some(points.collect())
 }
 
-/// Charts of the headline rate and p99 against the first parameter that the scenario sweeps (runs at
-/// several values), with a line for each strategy and each value of the other swept parameters.
+/// A cell of a parameter sweep, as a point in a chart.
+struct SweepPoint<'a> {
+    /// The family of the cell's group.
+    family: &'a str,
+    /// The first swept parameter, which is the x axis.
+    key: &'a str,
+    /// The value of that parameter.
+    tick: &'a str,
+    /// The name of its line: the strategy, and the values of the other swept parameters.
+    line: String,
+    cell: &'a CellResult,
+}
+
+impl<'a> SweepPoint<'a> {
+    /// `None` if `cell` is not part of a sweep.
+    fn of(family: &'a str, cell: &'a CellResult) -> Option<Self> {
+        let sweep = cell.head.options["sweep"].as_object()?;
+        let mut swept = sweep.iter().filter_map(|(key, value)| Some((key, value.as_str()?)));
+        let (key, tick) = swept.next()?;
+        let line = [cell.head.strategy_label().to_owned()]
+            .into_iter()
+            .chain(swept.map(|(key, value)| format!("{key} {value}")))
+            .join(", ");
+        Some(Self { family, key, tick, line, cell })
+    }
+}
+
+/// Charts of the headline rate and p99 against the first parameter that the scenario sweeps (runs
+/// at several values), with a line for each strategy and each value of the other swept parameters.
 pub(super) fn sweeps(report: &Report<'_>) -> Vec<Chart> {
-    let cells =
-        report.groups.iter().flat_map(|group| group.cells.iter().map(move |cell| (group, *cell)));
-    let points = cells
-        .filter_map(|(group, cell)| {
-            let mut swept = cell.head.options["sweep"]
-                .as_object()?
-                .iter()
-                .filter_map(|(key, value)| Some((key, value.as_str()?)));
-            let (key, x) = swept.next()?;
-            let line = [cell.head.strategy_label().to_owned()]
-                .into_iter()
-                .chain(swept.map(|(key, value)| format!("{key} {value}")))
-                .join(", ");
-            Some(((&group.family, key), line, x, cell))
-        })
-        .collect_vec();
+    let mut all = Vec::new();
+    for group in &report.groups {
+        all.extend(group.cells.iter().filter_map(|cell| SweepPoint::of(&group.family, cell)));
+    }
+
     let mut charts = Vec::new();
-    for (family, key) in points.iter().map(|point| point.0).unique() {
-        let points = || points.iter().filter(|point| point.0 == (family, key));
-        let ticks = points().map(|(_, _, x, _)| (*x).to_owned()).unique().collect_vec();
-        let line = |column: &Column, name: &String| {
-            let at = |tick: &String| points().find(|(_, line, x, _)| line == name && x == tick);
-            Line::over_ticks(
-                name,
-                ticks
-                    .iter()
-                    .map(|tick| at(tick).map_or(Value::NoData, |(.., cell)| column.value(cell))),
-            )
-        };
-        let rate = report.groups.iter().find(|group| group.family == *family).map(Group::headline);
-        for (column, latency) in rate.map(|rate| (rate, false)).into_iter().chain([(&P99, true)]) {
-            let lines = points()
-                .map(|(_, line, ..)| line)
-                .unique()
-                .map(|name| line(column, name))
-                .collect();
+    for (family, key) in all.iter().map(|point| (point.family, point.key)).unique() {
+        let points =
+            all.iter().filter(|point| point.family == family && point.key == key).collect_vec();
+        let chart = |column: &Column, latency| {
             let metric = column.name(report.lang);
             let title = tr!(
                 report.lang,
                 "{family}: {metric} by {key}",
                 "{family}：{metric} 随 {key} 的变化"
             );
-            charts.extend(
-                Chart { title, ticks: ticks.clone(), latency, lines, ..Chart::default() }
-                    .drawable(),
-            );
+            Chart { title, latency, ..sweep_chart(&points, column) }.drawable()
+        };
+
+        if let Some(group) = report.groups.iter().find(|group| group.family == family) {
+            charts.extend(chart(group.headline(), false));
         }
+        charts.extend(chart(&P99, true));
     }
     charts
+}
+
+/// The ticks and the lines of `column` over the `points` of one sweep.
+fn sweep_chart(points: &[&SweepPoint<'_>], column: &Column) -> Chart {
+    let ticks = points.iter().map(|point| point.tick.to_owned()).unique().collect_vec();
+    let line = |name: &String| {
+        let values = ticks.iter().map(|tick| {
+            let point = points.iter().find(|point| point.line == *name && point.tick == tick);
+            point.map_or(Value::NoData, |point| column.value(point.cell))
+        });
+        Line::over_ticks(name, values)
+    };
+
+    let lines = points.iter().map(|point| &point.line).unique().map(line).collect();
+    Chart { ticks, lines, ..Chart::default() }
 }
 
 /// Latency against offered load for each group of a capacity search. A rate that was tried several
@@ -210,6 +251,7 @@ pub(super) fn capacity(report: &Report<'_>) -> Vec<Chart> {
     let Some(Settings { percentile, slo_us, .. }) = Settings::of(&report.run.scenario) else {
         return Vec::new();
     };
+
     let chart = |Group { title, cells, .. }: &Group<'_>| {
         let title = tr!(
             report.lang,
@@ -221,22 +263,29 @@ pub(super) fn capacity(report: &Report<'_>) -> Vec<Chart> {
             let Some(found) = report.run.capacity.iter().find(|it| it.cell == cell.head.id) else {
                 continue;
             };
-            let probes = found
-                .probes
-                .iter()
-                .filter(|it| matches!(it.spec.stage, Stage::Search | Stage::Confirm));
-            let probes = probes.sorted_by(|a, b| a.spec.rate.total_cmp(&b.spec.rate)).collect_vec();
-            let points = probes.chunk_by(|a, b| a.spec.rate >= b.spec.rate).filter_map(|same| {
-                Some((
-                    same[0].spec.rate,
-                    median(same.iter().map(|it| it.latency_us.unwrap_or(f64::INFINITY)).collect())?,
-                ))
-            });
             let name = cell.head.strategy_label().to_owned();
-            chart.knees.extend((found.rate > 0.0).then(|| (name.clone(), found.rate)));
-            chart.lines.push(Line { name, points: points.collect(), bounds: Vec::new() });
+            if found.rate > 0.0 {
+                chart.knees.push((name.clone(), found.rate));
+            }
+            chart.lines.push(Line { name, points: latency_by_rate(found), bounds: Vec::new() });
         }
         chart.drawable()
     };
     report.groups.iter().filter_map(chart).collect()
+}
+
+/// Each arrival rate that `search` tried, in ascending order, with the median latency of its
+/// probes. A probe without a latency counts as infinitely slow.
+fn latency_by_rate(search: &Capacity) -> Vec<(f64, f64)> {
+    let probes = search
+        .probes
+        .iter()
+        .filter(|probe| matches!(probe.spec.stage, Stage::Search | Stage::Confirm));
+    let probes = probes.sorted_by(|a, b| a.spec.rate.total_cmp(&b.spec.rate)).collect_vec();
+
+    let points = probes.chunk_by(|a, b| a.spec.rate >= b.spec.rate).filter_map(|same_rate| {
+        let latencies = same_rate.iter().map(|probe| probe.latency_us.unwrap_or(f64::INFINITY));
+        Some((same_rate[0].spec.rate, median(latencies.collect())?))
+    });
+    points.collect()
 }

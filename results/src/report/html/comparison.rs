@@ -71,6 +71,7 @@ impl Page<'_> {
                 || change.outcome == Outcome::Worse && cell.tolerates(change.figure);
             (if is_open { Outcome::NoData } else { change.outcome }, change.ratio, change.interval)
         });
+
         let changes = [(cell.violations.outcome, None, None)].into_iter().chain(metrics);
         let rows = table::rows(*cell, self.lang).into_iter().zip(changes);
         rows.map(|(texts, (outcome, ratio, interval))| Row {

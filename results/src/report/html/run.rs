@@ -58,6 +58,7 @@ impl<'a> Page<'a> {
         let names = run.cells.iter().map(|cell| cell.head.strategy_label()).unique().collect_vec();
         let entry = |index: usize, name: &str| Some((index, groups[index].cell_of(name)?));
         let titles = groups.iter().map(|group| group.title.as_str());
+
         if names.len() <= STRATEGIES_ACROSS.max(groups.len()) {
             let rows = titles.enumerate().map(|(index, title)| {
                 (title, names.iter().map(|name| entry(index, name)).collect())
@@ -68,6 +69,7 @@ impl<'a> Page<'a> {
                 columns: names,
             };
         }
+
         let rows = names
             .iter()
             .map(|name| (*name, (0..groups.len()).map(|index| entry(index, name)).collect()));
@@ -95,8 +97,11 @@ impl<'a> Page<'a> {
     #[expect(clippy::trivially_copy_pass_by_ref, reason = "templates pass references")]
     fn unit(&self, index: &usize) -> String {
         let group = &self.report.groups[*index];
-        let orders = group.has_database().then(|| format!(" {}", group.headline().name(self.lang)));
-        orders.unwrap_or_else(|| "/s".to_owned())
+        if group.has_database() {
+            format!(" {}", group.headline().name(self.lang))
+        } else {
+            "/s".to_owned()
+        }
     }
 
     /// The heading of the overview.
@@ -156,8 +161,9 @@ fn spread(group: &Group<'_>, cell: &CellResult) -> Option<(f64, Vec<f64>)> {
         let alone = Spread { median, min: median, max: median, per_trial: Vec::new() };
         Some(Spread::of(cell.trial_values(serving::ORDERS)).unwrap_or(alone))
     };
-    let all = group.cells.iter().filter_map(|cell| Some(rates(cell)?.max));
-    let top = all.fold(f64::MIN_POSITIVE, f64::max);
+
+    let maxima = group.cells.iter().filter_map(|cell| Some(rates(cell)?.max));
+    let top = maxima.fold(f64::MIN_POSITIVE, f64::max);
     let percent = |value: &f64| (1e3 * value / top).round() / 10.0;
     rates(cell).map(|rate| (percent(&rate.median), rate.per_trial.iter().map(percent).collect()))
 }

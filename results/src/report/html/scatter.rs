@@ -30,16 +30,21 @@ impl<'a> Scatter<'a> {
     pub(super) fn of(decision: &'a Decision, groups: &'a [Group<'a>]) -> Option<Self> {
         let mut healthy = groups.iter().filter(|group| group.cells[0].head.fault == "none");
         let group = healthy.find(|group| group.has(group.headline()))?;
+
         let rate = |name: &str| group.headline().value(group.cell_of(name)?).magnitude();
         let points = decision
             .strategies
             .iter()
             .filter_map(|it| Some((it.recovery?.us as f64, rate(&it.strategy)?, it)))
             .collect_vec();
-        let (width, x_ticks) =
-            axis(points.iter().map(|it| it.0).reduce(f64::max)?, wording::duration);
+
+        let (width, x_ticks) = axis(
+            points.iter().map(|(recovery, ..)| *recovery).reduce(f64::max)?,
+            wording::duration,
+        );
         let (height, y_ticks) =
-            axis(points.iter().map(|it| it.1).reduce(f64::max)?, wording::number);
+            axis(points.iter().map(|(_, rate, _)| *rate).reduce(f64::max)?, wording::number);
+
         let marks = points.into_iter().map(|(x, y, candidate)| {
             let values = format!(
                 "{}/s, {}",
@@ -55,6 +60,8 @@ impl<'a> Scatter<'a> {
 /// The length of an axis from zero to beyond `max`, and its round ticks.
 fn axis(max: f64, show: fn(f64) -> String) -> (f64, Vec<(f64, String)>) {
     let length = max.max(1.0) * 1.15;
+
+    // The step is the smallest round number of which five cover the axis.
     let unit = 10_f64.powf((length / 5.0).log10().floor());
     let step = unit
         * [1.0, 2.0, 5.0].into_iter().find(|factor| unit * factor * 5.0 >= length).unwrap_or(10.0);

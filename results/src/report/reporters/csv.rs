@@ -50,6 +50,7 @@ impl RowOf<'_> {
         let mut add = |name: &str, value: Option<String>| {
             fields.push((name.to_owned(), value.unwrap_or_default()));
         };
+
         let cell = self.cell;
         add("verdict", cell.and_then(|c| c.verdict).map(verdict));
         add("violations", count(cell.and_then(CellResult::violation_count)));
@@ -58,29 +59,35 @@ impl RowOf<'_> {
         let stale = cell.and_then(|c| c.stale_writes);
         add("stale_writes_accepted", count(stale.map(|stale| stale.accepted)));
         add("stale_writes_rejected", count(cell.and_then(CellResult::fenced_off)));
+
         add("trials", cell.map(|c| c.trials.to_string()));
         for outcome in Outcome::ALL {
             let outcomes = cell.and_then(|c| c.outcomes.as_ref());
             add(outcome.name(), count(outcomes.map(|outcomes| *outcomes.get(outcome))));
         }
+
         let throughput = cell.and_then(|c| c.throughput.as_ref());
         add("throughput_median", number(throughput.map(|spread| spread.median)));
         add("throughput_min", number(throughput.map(|spread| spread.min)));
         add("throughput_max", number(throughput.map(|spread| spread.max)));
         add("goodput", number(cell.and_then(|c| c.goodput)));
         add("offered", number(cell.and_then(|c| c.offered)));
+
         let fairness = cell.and_then(|c| c.fairness);
         add("jain", number(fairness.and_then(|f| f.jain)));
         add("overtakes", count(fairness.and_then(|f| f.overtakes)));
         add("longest_wait_us", number(fairness.and_then(|f| f.longest_wait_us)));
+
         let cost = cell.and_then(|c| c.cost);
         add("commands_per_grant", number(cost.and_then(|c| c.commands_per_grant)));
         add("bytes_per_grant", number(cost.and_then(|c| c.bytes_per_grant)));
         add("agent_cpu_us_per_grant", number(cost.and_then(|c| c.agent_cpu_us_per_grant)));
         add("server_cpu_us_per_grant", number(cost.and_then(|c| c.server_cpu_us_per_grant)));
+
         let saturated = cell.and_then(|c| c.saturated);
         add("generator_saturated", flag(saturated.and_then(|s| s.generator)));
         add("witness_saturated", flag(saturated.and_then(|s| s.witness)));
+
         self.latencies(&mut fields);
         self.kinds(&mut fields, Kind::released());
         self.caveats(&mut fields);
@@ -127,6 +134,7 @@ impl RowOf<'_> {
             ("recovery", whole(|c| &c.recovery_us)),
             ("loss_notice", whole(|c| &c.loss_notice_us)),
         ];
+
         for (name, latency) in all {
             for percentile in Percentile::ALL {
                 let value = number(latency.and_then(|latency| latency.at(percentile)));

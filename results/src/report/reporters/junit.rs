@@ -40,6 +40,7 @@ impl Reporter for Junit {
             suite("run", [run_case(run)], &skipped),
             suite("controls", run.controls.iter().map(control), &[]),
         ]);
+
         if run.is_audit() {
             report.add_test_suites(audit::locks(run, Lang::En).iter().map(lock));
         } else {
@@ -55,7 +56,7 @@ struct Case {
     class: String,
     name: String,
     outcome: GateOutcome,
-    /// Why it has not passed, if it still does not fail the run.
+    /// Set if the rule is undecided or skipped in this cell, which does not fail the run.
     open: Option<Ruling>,
     /// A one-line explanation.
     message: String,
@@ -70,6 +71,7 @@ fn suite(name: &str, cases: impl IntoIterator<Item = Case>, skipped: &[String]) 
         case.set_classname(xml_text(class));
         suite.add_test_case(case);
     };
+
     for case in cases {
         let mut status = match case.outcome {
             GateOutcome::Pass if case.open.is_some() => TestCaseStatus::skipped(),
@@ -77,6 +79,7 @@ fn suite(name: &str, cases: impl IntoIterator<Item = Case>, skipped: &[String]) 
             GateOutcome::NoData => TestCaseStatus::non_success(NonSuccessKind::Error),
             GateOutcome::Fail => TestCaseStatus::non_success(NonSuccessKind::Failure),
         };
+
         let message = xml_text(&case.message);
         status.set_description(format!("{message}\n{}", xml_text(&case.command)));
         let kind = match case.open {
@@ -87,12 +90,14 @@ fn suite(name: &str, cases: impl IntoIterator<Item = Case>, skipped: &[String]) 
         status.set_type(kind).set_message(message);
         add(&case.class, &case.name, status);
     }
+
     for rule in skipped {
         add(rule, "left out", TestCaseStatus::skipped());
     }
     suite
 }
 
+/// The suite of one audited lock, with a case for each property.
 fn lock(lock: &Lock) -> TestSuite {
     let mut suite = TestSuite::new(xml_text(&format!("audit of {}", lock.label)));
     for entry in &lock.entries {
@@ -104,11 +109,13 @@ fn lock(lock: &Lock) -> TestSuite {
             _ if finding.fails() => TestCaseStatus::non_success(NonSuccessKind::Failure),
             _ => TestCaseStatus::success(),
         };
+
         let parts = [
             audit::text::facts(&entry.facts, usize::MAX),
             layout::text(&entry.timeline, usize::MAX),
         ];
         let explanation = xml_lines(&parts.concat());
+
         let remarks = [entry.standing(Lang::En), entry.impact(Lang::En)].into_iter().flatten();
         let message: String =
             remarks.map(|remark| format!("[{remark}] ")).chain([finding.detail.clone()]).collect();
@@ -116,6 +123,7 @@ fn lock(lock: &Lock) -> TestSuite {
         if finding.is_failure() {
             status.set_description(&explanation);
         }
+
         let mut case = TestCase::new(xml_text(&finding.property), status);
         case.set_classname(xml_text(&lock.label));
         if finding.result == Outcome::Inherent {
@@ -143,7 +151,8 @@ fn run_case(run: &RunResult) -> Case {
 }
 
 fn control(control: &ControlResult) -> Case {
-    let [actual, expected] = [control.verdict, Some(control.expected)].map(wording::verdict);
+    let actual = wording::verdict(control.verdict);
+    let expected = wording::verdict(Some(control.expected));
     let outcome = match control {
         _ if control.right() => GateOutcome::Pass,
         _ if control.wrong() => GateOutcome::Fail,
@@ -174,7 +183,9 @@ fn gate(run: &RunResult, gate: &GateResult) -> Vec<Case> {
         let GateDetail { cell, outcome, measured, allowed, command } = detail;
         case(cell, *outcome, format!("{measured}, allowed {allowed}"), command)
     });
-    let passed = gate.cells.iter().filter(|cell| gate.details.iter().all(|one| one.cell != **cell));
+
+    let passed =
+        gate.cells.iter().filter(|cell| gate.details.iter().all(|detail| detail.cell != **cell));
     let changes = run.changes_of(gate);
     let passed = passed.map(|cell| {
         let open = changes.iter().find(|change| change.cell == *cell && change.is_open());
@@ -184,6 +195,7 @@ fn gate(run: &RunResult, gate: &GateResult) -> Vec<Case> {
         }
     });
     let mut cases: Vec<Case> = details.chain(passed).collect();
+
     // The worst test case must have the outcome of the gate, so that JUnit never looks better than
     // the run.
     if cases.iter().map(|case| case.outcome).max() != Some(gate.outcome) {

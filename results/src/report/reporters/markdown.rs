@@ -26,24 +26,16 @@ fn render(report: &Report<'_>, out: &mut dyn io::Write) -> io::Result<()> {
     for alert in &report.alerts {
         writeln!(out, "**{}**\n", markdown(alert))?;
     }
+
     if report.run.is_audit() {
         audit::text::document(report.run, &report.locks, lang, out)?;
-    } else {
-        for sentence in &report.conclusion {
-            writeln!(out, "- {}", markdown_clipped(sentence, SENTENCE_MAX))?;
+        if !report.warnings.is_empty() {
+            writeln!(out, "## {}\n", lang.pick("Warnings", "警告"))?;
         }
-        writeln!(out)?;
+    } else {
+        summary(report, out)?;
     }
-    if report.run.is_audit() && !report.warnings.is_empty() {
-        writeln!(out, "## {}\n", lang.pick("Warnings", "警告"))?;
-    }
-    for table in report.summary().into_iter().filter(|_| !report.run.is_audit()) {
-        let head = [vec![lang.pick("workload", "负载")], table.head].concat();
-        let rows = table.groups.into_iter().flat_map(|(title, rows)| {
-            rows.into_iter().map(move |row| [vec![title.to_owned()], row].concat())
-        });
-        writeln!(out, "{}\n", markdown_grid(&head, &rows.collect_vec()))?;
-    }
+
     for gate in &report.gates {
         writeln!(
             out,
@@ -57,7 +49,32 @@ fn render(report: &Report<'_>, out: &mut dyn io::Write) -> io::Result<()> {
     for warning in &report.warnings {
         writeln!(out, "- {}{}", lang.pick("warning: ", "警告："), markdown(warning))?;
     }
+
     report.decision.iter().try_for_each(|it| decision(report, it, out))?;
+    details(report, out)
+}
+
+/// Writes the conclusion and the summary tables.
+fn summary(report: &Report<'_>, out: &mut dyn io::Write) -> io::Result<()> {
+    for sentence in &report.conclusion {
+        writeln!(out, "- {}", markdown_clipped(sentence, SENTENCE_MAX))?;
+    }
+    writeln!(out)?;
+
+    for table in report.summary() {
+        let head = [vec![report.lang.pick("workload", "负载")], table.head].concat();
+        let rows = table.groups.into_iter().flat_map(|(title, rows)| {
+            rows.into_iter().map(move |row| [vec![title.to_owned()], row].concat())
+        });
+        writeln!(out, "{}\n", markdown_grid(&head, &rows.collect_vec()))?;
+    }
+    Ok(())
+}
+
+/// Writes every metric and note of each group, the environment, and the definitions.
+fn details(report: &Report<'_>, out: &mut dyn io::Write) -> io::Result<()> {
+    let lang = report.lang;
+    let colon = lang.colon();
     for group in &report.groups {
         let rows = report.metric_rows(group, &group.cells);
         writeln!(
@@ -71,10 +88,12 @@ fn render(report: &Report<'_>, out: &mut dyn io::Write) -> io::Result<()> {
             notes(&report.notes(cell), out)?;
         }
     }
+
     writeln!(out, "\n## {}\n", lang.pick("Environment", "环境"))?;
     for (label, fact) in &report.environment {
         writeln!(out, "- {label}{colon}{}", markdown(fact))?;
     }
+
     writeln!(out, "\n## {}\n", lang.pick("Definitions", "指标定义"))?;
     report.legend().iter().try_for_each(|(name, meaning)| writeln!(out, "- {name}{colon}{meaning}"))
 }
@@ -85,6 +104,7 @@ fn decision(report: &Report<'_>, decision: &Decision, out: &mut dyn io::Write) -
     for sentence in decision.answer(report.run, lang) {
         writeln!(out, "- {}", markdown_clipped(&sentence, SENTENCE_MAX))?;
     }
+
     let head =
         [""].into_iter().chain(decision.strategies.iter().map(|it| &*it.strategy)).collect_vec();
     writeln!(out, "\n{}", markdown_grid(&head, &[]))?;

@@ -140,12 +140,14 @@ impl Reporter for OpenMetrics {
             .filter(|cell| cell.head.applicable)
             .map(|cell| (cell, labels(&run.run, &cell.head)))
             .collect();
+
         for family in &FAMILIES {
             head(family.name, ("gauge", family.unit), family.help, out)?;
             for (cell, labels) in &cells {
                 sample(family.name, labels, (family.value)(cell), out)?;
             }
         }
+
         latencies(&cells, false, out)?;
         latencies(&cells, true, out)?;
         errors(&cells, out)?;
@@ -199,6 +201,7 @@ fn run_status(run: &RunResult, out: &mut dyn io::Write) -> io::Result<()> {
     let scenario = text(&run.scenario, "name");
     let version = text(&run.environment, "lockbench");
     writeln!(out, "lockbench_run_info{{{id},scenario=\"{scenario}\",version=\"{version}\"}} 1")?;
+
     let flags = [
         (
             "lockbench_trusted",
@@ -230,12 +233,14 @@ fn gates(run: &RunResult, out: &mut dyn io::Write) -> io::Result<()> {
         (GateOutcome::NoData, "no-data"),
         (GateOutcome::Fail, "fail"),
     ];
+
     // The `place` label distinguishes identical rules.
     let gates = run.gates.iter().enumerate().map(|(place, gate)| {
         let id = label(&run.run);
         let rule = label(&gate.rule);
         (gate, format!("run=\"{id}\",place=\"{place}\",rule=\"{rule}\""))
     });
+
     for (gate, labels) in gates.clone() {
         for (outcome, state) in states {
             let value = f64::from(u8::from(gate.outcome == outcome));
@@ -247,6 +252,7 @@ fn gates(run: &RunResult, out: &mut dyn io::Write) -> io::Result<()> {
             )?;
         }
     }
+
     if RuleChanges::is_in(&run.environment) {
         let name = "lockbench_gate_undecided";
         head(

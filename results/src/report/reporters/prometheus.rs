@@ -22,6 +22,9 @@ impl Reporter for Prometheus {
         let mut page = Vec::new();
         openmetrics::ENTRY.reporter.render(run, &mut page)?;
         let page = String::from_utf8_lossy(&page);
+
+        // The metadata of a family is rewritten at its first sample, which gives its name and its
+        // type. A family without samples is dropped.
         let mut help = None;
         for line in page.lines() {
             if line.starts_with("# HELP ") {

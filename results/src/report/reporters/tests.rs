@@ -194,6 +194,7 @@ fn hostile(text: &str) -> RunResult {
     run.scenario = serde_json::json!({ "name": text });
     run.environment =
         serde_json::json!({ "cpu_model": text, "servers": { text: { "version": text } } });
+
     for cell in &mut run.cells {
         let head = &mut cell.head;
         for field in [
@@ -214,6 +215,7 @@ fn hostile(text: &str) -> RunResult {
             finding.reason = Some(text.to_owned());
         }
     }
+
     for control in &mut run.controls {
         all(&mut control.workload);
         all(&mut control.control);

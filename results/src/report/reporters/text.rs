@@ -33,17 +33,29 @@ const GATE_CELLS_MAX: usize = 3;
 const SIDE_BY_SIDE: usize = 4;
 
 fn render(report: &Report<'_>, out: &mut dyn io::Write) -> io::Result<()> {
-    let lang = report.lang;
     writeln!(out, "{} ({})\n", plain(report.name), plain(&report.run.run))?;
     report.alerts.iter().try_for_each(|alert| paragraph(report, alert, out))?;
     if report.run.is_audit() {
         return audit(report, out);
     }
+
     report.conclusion.iter().try_for_each(|text| sentence(report, text, out))?;
-    matrix(report, out)?;
+    summary(report, out)?;
+    gates_and_warnings(report, out)?;
+
+    if report.details {
+        details(report, out)?;
+    }
+    report.decision.iter().try_for_each(|it| decision(report, it, out))
+}
+
+/// Writes the gates that need attention and the warnings, and counts the lines that are left out.
+fn gates_and_warnings(report: &Report<'_>, out: &mut dyn io::Write) -> io::Result<()> {
+    let lang = report.lang;
     let limit = |most| if report.details { usize::MAX } else { most };
+    let mut hidden = 0;
+
     writeln!(out, "\n{}", tally(&report.gates, lang))?;
-    let mut hidden = report.warnings.len().saturating_sub(limit(WARNINGS_MAX));
     for gate in
         report.gates.iter().filter(|gate| report.details || !gate.passed || !gate.notes.is_empty())
     {
@@ -51,22 +63,19 @@ fn render(report: &Report<'_>, out: &mut dyn io::Write) -> io::Result<()> {
         gate.notes.iter().take(limit(GATE_CELLS_MAX)).try_for_each(|it| note(report, it, out))?;
         hidden += gate.notes.len().saturating_sub(limit(GATE_CELLS_MAX));
     }
+
     warnings(report, report.warnings.iter().take(limit(WARNINGS_MAX)), out)?;
+    hidden += report.warnings.len().saturating_sub(limit(WARNINGS_MAX));
+
     if hidden > 0 {
-        writeln!(
-            out,
-            "{}",
-            tr!(
-                lang,
-                "{hidden} more not shown; use --details",
-                "另有 {hidden} 条未显示，请使用 --details"
-            )
-        )?;
+        let hint = tr!(
+            lang,
+            "{hidden} more not shown; use --details",
+            "另有 {hidden} 条未显示，请使用 --details"
+        );
+        writeln!(out, "{hint}")?;
     }
-    if report.details {
-        details(report, out)?;
-    }
-    report.decision.iter().try_for_each(|it| decision(report, it, out))
+    Ok(())
 }
 
 /// The findings of an audit. Its contended load is among the details.
@@ -76,6 +85,7 @@ fn audit(report: &Report<'_>, out: &mut dyn io::Write) -> io::Result<()> {
     if !report.details {
         warnings(report, audit::warnings(report.run).map(|it| report.lang.show(it)), out)?;
     }
+
     audit::text::terminal(&report.locks, report.lang, report.details, out)?;
     if report.details {
         writeln!(out)?;
@@ -96,6 +106,7 @@ fn warnings(
 fn decision(report: &Report<'_>, decision: &Decision, out: &mut dyn io::Write) -> io::Result<()> {
     const COLUMNS_MAX: usize = 5;
     let lang = report.lang;
+
     // If most cells ran without faults, show the fault-free rows only with `--details`.
     let healthy = report.run.cells.iter().filter(|cell| cell.head.fault == "none").count();
     let mut decision = decision.clone();
@@ -104,6 +115,7 @@ fn decision(report: &Report<'_>, decision: &Decision, out: &mut dyn io::Write) -
     }
     // Round trips are already in the summary.
     decision.rows.retain(|row| row.metric != ROUND_TRIPS.name(lang));
+
     writeln!(out, "\n{}", sentences::title(lang))?;
     for (index, strategies) in decision.strategies.chunks(COLUMNS_MAX).enumerate() {
         let head = [""].into_iter().chain(strategies.iter().map(|it| &*it.strategy));
@@ -112,17 +124,12 @@ fn decision(report: &Report<'_>, decision: &Decision, out: &mut dyn io::Write) -
             writeln!(out, "{}", rule(&heading, WIDTH))?;
             for (label, row) in rows {
                 let entries = row.entries.iter().skip(index * COLUMNS_MAX).take(COLUMNS_MAX);
-                writeln!(
-                    out,
-                    "{}",
-                    wrapped_row(
-                        &[&*label].into_iter().chain(entries.map(|it| &*it.text)).collect_vec(),
-                        WIDTH
-                    )
-                )?;
+                let texts = [&*label].into_iter().chain(entries.map(|it| &*it.text));
+                writeln!(out, "{}", wrapped_row(&texts.collect_vec(), WIDTH))?;
             }
         }
     }
+
     writeln!(out)?;
     paragraph(report, sentences::legend(lang), out)?;
     writeln!(out)?;
@@ -143,11 +150,13 @@ fn wrap(report: &Report<'_>, text: &str, out: &mut dyn io::Write) -> io::Result<
     if report.details {
         return writeln!(out, "{text}");
     }
+
     let options = Options::new(WIDTH)
         .subsequent_indent("  ")
         .break_words(false)
         .word_separator(WordSeparator::AsciiSpace)
         .word_splitter(WordSplitter::NoHyphenation);
+
     // Keep a command in backticks on one line, so that it can be copied: replace its spaces with
     // U+001F while wrapping. That character cannot otherwise occur, because `plain` escapes it.
     let mut parts = (text.split('`').enumerate())
@@ -164,9 +173,11 @@ fn note(report: &Report<'_>, note: &Note, out: &mut dyn io::Write) -> io::Result
 
 /// The lines of `table` with only its `columns`, of which the first `names` are left-aligned.
 fn lines(table: &Table<'_>, columns: &[usize], names: usize) -> Vec<String> {
+    // Lay out all groups in one grid, so that their columns align, and then insert their titles.
     let rows = table.groups.iter().flat_map(|(_, rows)| rows);
     let rows = rows.map(|row| columns.iter().map(|at| row[*at].clone()).collect()).collect_vec();
     let text = grid(&columns.iter().map(|at| table.head[*at]).collect_vec(), &rows, names);
+
     let mut body = text.lines().map(str::to_owned);
     let mut lines = body.next().into_iter().collect_vec();
     let width = lines.first().map_or(0, |head| display_width(head));
@@ -189,10 +200,12 @@ fn fitted(table: &Table<'_>) -> Vec<String> {
     [lines(table, speed, 2), vec![String::new()], lines(table, &outcomes, 1)].concat()
 }
 
-fn matrix(report: &Report<'_>, out: &mut dyn io::Write) -> io::Result<()> {
+/// Writes the summary tables, and how to read them.
+fn summary(report: &Report<'_>, out: &mut dyn io::Write) -> io::Result<()> {
     for table in report.summary() {
         writeln!(out, "\n{}", fitted(&table).join("\n"))?;
     }
+
     let legend = if report.run.cells.iter().all(|cell| cell.head.has_database()) {
         report.lang.pick(
             "Latency covers committed orders. Counts include unmeasured load, such as warm-up.",
@@ -214,6 +227,7 @@ fn matrix(report: &Report<'_>, out: &mut dyn io::Write) -> io::Result<()> {
         )
     };
     writeln!(out, "\n{legend}")?;
+
     if report.run.cells.iter().any(|cell| cell.head.load == "closed") {
         writeln!(
             out,
@@ -241,6 +255,7 @@ fn details(report: &Report<'_>, out: &mut dyn io::Write) -> io::Result<()> {
             report.notes(cell).iter().try_for_each(|it| note(report, it, out))?;
         }
     }
+
     writeln!(out)?;
     let colon = report.lang.colon();
     for (label, fact) in &report.environment {

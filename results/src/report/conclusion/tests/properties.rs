@@ -43,7 +43,8 @@ const SAFE: &[&str] = &[
 ];
 /// Sentences that count cells, trials or comparisons.
 const TALLIES: &[&str] = &["comparisons", "组对比", "not ranked", "未比较", "more of the", "另有"];
-/// Sentences in which a missing guard, caller or fault stands for any. A table title omits defaults.
+/// Sentences in which a missing guard, caller or fault stands for any. A table title omits
+/// defaults.
 const WITHOUT_TITLE: &[&str] = &[
     "had violations",
     "出现违规：",
@@ -205,6 +206,7 @@ fn read(sentence: &str) -> Reading {
     let words = text.split(|sign: char| !sign.is_ascii_alphanumeric() && !".-%µ;()".contains(sign));
     let words = words.map(|word| word.trim_end_matches('.')).filter(|word| !word.is_empty());
     let words = words.collect_vec();
+
     let mut shared = Vec::new();
     let mut names = Vec::<Name>::new();
     let mut numbers = Vec::new();

@@ -13,7 +13,8 @@ use crate::workload::jobs::Runs;
 use crate::workload::sale::Sale;
 use crate::workload::stale_writes::StaleWrites;
 
-/// A valid sale of one round of 100 units in MySQL, of which half were sold in each of three trials.
+/// A valid sale of one round of 100 units in MySQL, of which half were sold in each of three
+/// trials.
 fn sale(strategy: &str, variant: &str) -> CellResult {
     let mut cell = sample::run().cells.remove(0);
     cell.head = sample::head(strategy, "closed", "none");
