@@ -64,37 +64,48 @@ impl Backends {
             .filter_map(|kind| Some((kind, self.spec(kind)?)))
     }
 
+    /// The servers of the backend `kind`; `None` if the plan does not have it.
     pub(crate) fn spec(&self, kind: BackendKind) -> Option<BackendSpec> {
-        let base = Topology::default();
-        let redis = |nodes, persistence| Topology { nodes, persistence: Some(persistence), ..base };
+        // An external Sentinel deployment or Cluster is kept with the services.
+        let is_service = self.services.contains_key(&kind);
+
         let topology = match (kind, self.redis_servers(kind)) {
-            (BackendKind::RedisReplicated, _) if !self.services.contains_key(&kind) => {
+            (BackendKind::RedisReplicated, _) if !is_service => {
                 let ReplicatedBackend::Managed { replicas, sentinels, persistence } =
                     self.redis_replicated?;
-                Topology { sentinels: Some(sentinels), ..redis(replicas + 1, persistence) }
+                Topology { sentinels: Some(sentinels), ..redis_topology(replicas + 1, persistence) }
             }
-            (BackendKind::RedisCluster, _) if !self.services.contains_key(&kind) => {
+            (BackendKind::RedisCluster, _) if !is_service => {
                 let ClusterBackend::Managed { promotion, persistence } = self.redis_cluster?;
-                Topology { promotion: Some(promotion), ..redis(CLUSTER_NODES, persistence) }
-            }
-            (_, []) => match self.services.get(&kind)?.clone() {
-                ServiceBackend::Managed { nodes } => Topology { nodes, ..base },
-                ServiceBackend::Address { address, disposable, ceiling } => {
-                    return Some(BackendSpec::External(vec![External {
-                        address,
-                        disposable,
-                        ceiling,
-                    }]));
+                Topology {
+                    promotion: Some(promotion),
+                    ..redis_topology(CLUSTER_NODES, persistence)
                 }
-            },
-            (_, all @ [RedisBackend::Managed { persistence }, ..]) => {
-                redis(all.len(), *persistence)
             }
-            (_, all) => {
-                return Some(BackendSpec::External(all.iter().filter_map(external).collect()));
+            (_, []) => return self.services.get(&kind).map(service_spec),
+            (_, servers @ [RedisBackend::Managed { persistence }, ..]) => {
+                redis_topology(servers.len(), *persistence)
+            }
+            (_, servers) => {
+                return Some(BackendSpec::External(servers.iter().filter_map(external).collect()));
             }
         };
         Some(BackendSpec::Managed(topology))
+    }
+}
+
+fn redis_topology(nodes: usize, persistence: Persistence) -> Topology {
+    Topology { nodes, persistence: Some(persistence), ..Topology::default() }
+}
+
+fn service_spec(service: &ServiceBackend) -> BackendSpec {
+    match service.clone() {
+        ServiceBackend::Managed { nodes } => {
+            BackendSpec::Managed(Topology { nodes, ..Topology::default() })
+        }
+        ServiceBackend::Address { address, disposable, ceiling } => {
+            BackendSpec::External(vec![External { address, disposable, ceiling }])
+        }
     }
 }
 
@@ -113,6 +124,7 @@ impl fmt::Display for Topology {
             self.promotion.map(|it| format!("promotion {}", it.name())),
             self.persistence.map(|it| format!("persistence {}", it.name())),
         ];
+
         f.write_str("managed")?;
         parts.iter().flatten().try_for_each(|part| write!(f, ", {part}"))
     }
@@ -121,8 +133,13 @@ impl fmt::Display for Topology {
 impl fmt::Display for External {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}{}", self.address, if self.disposable { ", disposable" } else { "" })?;
-        self.ceiling.iter().try_for_each(|it| {
-            write!(f, ", at most {}/s and {} connections", it.operations, it.connections)
-        })
+        if let Some(ceiling) = &self.ceiling {
+            write!(
+                f,
+                ", at most {}/s and {} connections",
+                ceiling.operations, ceiling.connections
+            )?;
+        }
+        Ok(())
     }
 }

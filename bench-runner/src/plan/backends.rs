@@ -27,7 +27,8 @@ pub struct Backends {
     /// The independent Redis servers under test; empty if no cell needs them.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub redis_quorum: Vec<RedisBackend>,
-    /// Other backends under test, and external Sentinel deployments and Clusters; only those that a cell needs.
+    /// Other backends under test, and external Sentinel deployments and Clusters; only those that a
+    /// cell needs.
     #[serde(flatten, serialize_with = "traffic::assignment::kinds::serialize")]
     pub services: BTreeMap<BackendKind, ServiceBackend>,
     /// The resource store: the Redis that holds the protected resource.
@@ -45,7 +46,8 @@ pub struct CustomServer {
     pub(crate) config: Vec<(String, String)>,
 }
 
-/// The name of a server in results: its kind, followed by its 1-based number if the kind can have several servers.
+/// The name of a server in results: its kind, followed by its 1-based number if the kind can have
+/// several servers.
 pub fn server_name(kind: BackendKind, number: usize) -> String {
     match kind {
         BackendKind::Redis | BackendKind::Witness => kind.backend_name().to_owned(),
@@ -63,18 +65,26 @@ impl Backends {
     /// Whether every backend that `self` and `other` have in common is configured identically.
     pub(crate) fn agrees_with(&self, other: &Self) -> bool {
         self.specs().all(|(kind, spec)| {
-            other
-                .spec(kind)
-                .is_none_or(|it| it == spec && self.custom.get(&kind) == other.custom.get(&kind))
+            other.spec(kind).is_none_or(|other_spec| {
+                other_spec == spec && self.custom.get(&kind) == other.custom.get(&kind)
+            })
         })
     }
 
     /// Removes the backends that are not `needed`, except the resource store.
     pub(super) fn retain(&mut self, needed: impl Fn(BackendKind) -> bool) {
-        self.redis.take_if(|_| !needed(BackendKind::Redis));
-        self.redis_replicated.take_if(|_| !needed(BackendKind::RedisReplicated));
-        self.redis_cluster.take_if(|_| !needed(BackendKind::RedisCluster));
-        self.redis_quorum.retain(|_| needed(BackendKind::RedisQuorum));
+        if !needed(BackendKind::Redis) {
+            self.redis = None;
+        }
+        if !needed(BackendKind::RedisReplicated) {
+            self.redis_replicated = None;
+        }
+        if !needed(BackendKind::RedisCluster) {
+            self.redis_cluster = None;
+        }
+        if !needed(BackendKind::RedisQuorum) {
+            self.redis_quorum.clear();
+        }
         self.services.retain(|kind, _| needed(*kind));
     }
 
@@ -90,6 +100,7 @@ impl Backends {
         if self.redis_quorum.is_empty() {
             self.redis_quorum = other.redis_quorum;
         }
+
         for (kind, custom) in other.custom {
             self.custom.entry(kind).or_insert(custom);
         }

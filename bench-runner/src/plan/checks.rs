@@ -30,21 +30,24 @@ pub(crate) fn checks(cell: &ResolvedCell) -> Vec<Check> {
     if cell.application().is_some() {
         return workload.checks();
     }
-    let (exclusion, permits) = match workload.demand() {
-        Demand::Alone => (Check::MutualExclusion, false),
-        Demand::ReadWrite => (Check::ReaderWriterOverlap, false),
-        Demand::Permits(limit) => (Check::PermitOverIssue { limit: limit.get() }, true),
-    };
-    let mut checks = vec![exclusion];
+
+    let demand = workload.demand();
+    let has_permits = matches!(demand, Demand::Permits(_));
+    let mut checks = vec![match demand {
+        Demand::Alone => Check::MutualExclusion,
+        Demand::ReadWrite => Check::ReaderWriterOverlap,
+        Demand::Permits(limit) => Check::PermitOverIssue { limit: limit.get() },
+    }];
+
     // A lock of one instance has no server that could lose or keep a hold.
-    let local = cell.strategy.is_local();
-    if local {
+    let is_local = cell.strategy.is_local();
+    if is_local {
         checks.push(Check::Starvation);
     } else if entry.claims.mutual_exclusion && workload.lapses() {
         // In this workload clients neither release nor wait. They let their leases expire, so the
         // release and waiting checks do not apply.
         checks.extend([Check::GrantBornDead, Check::Leak]);
-    } else if entry.claims.mutual_exclusion && permits {
+    } else if entry.claims.mutual_exclusion && has_permits {
         // Skip the release and wake-up checks: a release cannot be attributed to a specific permit,
         // and the permits are never all free at once.
         checks.extend([Check::GrantBornDead, Check::Starvation, Check::Leak]);
@@ -57,18 +60,23 @@ pub(crate) fn checks(cell: &ResolvedCell) -> Vec<Check> {
         ]);
         checks.extend(wake_bound(cell).map(|bound_ns| Check::LostWakeUp { bound_ns }));
     }
-    if entry.role == Role::Lock && !workload.lapses() && !local {
-        checks.extend(ownership_checks(cell, entry, permits));
+
+    if entry.role == Role::Lock && !workload.lapses() && !is_local {
+        checks.extend(ownership_checks(cell, entry, has_permits));
     }
+
     if cell.faults.iter().any(|fault| fault.has(Property::SplitsCluster)) {
-        checks.extend((!permits).then_some(Check::SplitGrant));
+        if !has_permits {
+            checks.push(Check::SplitGrant);
+        }
         // A holder may release its own lock on one server after another server has granted it to a
         // different client, so `NonOwnerRelease` would report false violations.
         checks.retain(|check| *check != Check::NonOwnerRelease);
     }
-    if !permits {
-        checks.extend(guarded(cell, entry, workload));
+    if !has_permits {
+        checks.extend(fencing_checks(cell, entry, workload));
     }
+
     let unchecked = unchecked(cell);
     checks.retain(|check| !unchecked.contains(&kind(check)));
     checks.extend(workload.checks());
@@ -80,21 +88,24 @@ pub(crate) fn checks(cell: &ResolvedCell) -> Vec<Check> {
 pub(crate) fn unchecked(cell: &ResolvedCell) -> Vec<ViolationKind> {
     use ViolationKind as Kind;
     let Some(driver) = cell.strategy.driver() else { return Vec::new() };
+
     let mut kinds =
         vec![Kind::GrantBornDead, Kind::LostWakeUp, Kind::FifoInversion, Kind::LossUnnoticed];
     if !driver.verifies_release {
         kinds.extend([Kind::NonOwnerRelease, Kind::FalseRelease]);
     }
-    kinds.extend((!driver.no_leak).then_some(Kind::Leak));
+    if !driver.no_leak {
+        kinds.push(Kind::Leak);
+    }
     kinds
 }
 
 /// The checks of whether clients and server agree on who holds the lock, and who is next.
-fn ownership_checks(cell: &ResolvedCell, entry: &Entry, permits: bool) -> Vec<Check> {
+fn ownership_checks(cell: &ResolvedCell, entry: &Entry, has_permits: bool) -> Vec<Check> {
     let strategy = &*cell.strategy;
     let nanos = |duration: Duration| u64::try_from(duration.as_nanos()).unwrap_or(u64::MAX);
     let sleep = strategy.wake_bound(cell.lock.policy());
-    let fifo = entry.claims.fifo && !permits;
+    let fifo = entry.claims.fifo && !has_permits;
     let in_order = fifo && scarce_connections(strategy, cell.clients).is_none();
     let handoff = Handoff {
         expiry_ns: nanos(cell.lock.lease.max(sleep.unwrap_or_default()) + WAKE_SLACK),
@@ -103,24 +114,33 @@ fn ownership_checks(cell: &ResolvedCell, entry: &Entry, permits: bool) -> Vec<Ch
             && !entry.needs.contains(&BackendKind::RedisQuorum),
         fifo_timeout_ns: in_order.then(|| nanos(cell.lock.patience)),
     };
+
     let mut checks = vec![Check::PhantomHold(handoff)];
-    if !permits {
+    if !has_permits {
         checks.extend([Check::FalseRelease(handoff), Check::LossUnnoticed]);
     }
-    checks.extend(fifo.then_some(Check::FifoInversion));
+    if fifo {
+        checks.push(Check::FifoInversion);
+    }
     checks
 }
 
 /// The checks for stale writes and fencing tokens. Stale writes are not checked if the resource is
 /// protected by compare-and-swap (`cas`): a stale holder can then overwrite only a value that no
 /// other client has changed, which is harmless.
-fn guarded(cell: &ResolvedCell, entry: &Entry, workload: &dyn Workload) -> Vec<Check> {
+fn fencing_checks(cell: &ResolvedCell, entry: &Entry, workload: &dyn Workload) -> Vec<Check> {
     let by_holder = [Guard::None, Guard::Fence].map(Guard::name).contains(&cell.guard.as_str());
     // A database does not number its accesses.
     let numbered = workload.register() && workload.database().is_none();
-    let writes = entry.claims.mutual_exclusion && numbered && by_holder;
-    let stale = writes.then_some(Check::StaleWriteAccepted);
-    stale.into_iter().chain(entry.claims.tokens.then_some(Check::TokenNotMonotonic)).collect()
+
+    let mut checks = Vec::new();
+    if entry.claims.mutual_exclusion && numbered && by_holder {
+        checks.push(Check::StaleWriteAccepted);
+    }
+    if entry.claims.tokens {
+        checks.push(Check::TokenNotMonotonic);
+    }
+    checks
 }
 
 /// The longest a waiter may sleep while the lock is free, in nanoseconds; `None` if that is
@@ -134,8 +154,9 @@ fn wake_bound(cell: &ResolvedCell) -> Option<u64> {
     u64::try_from(bound.as_nanos()).ok()
 }
 
-/// The number of connections that the workers of an instance share, if it is less than the number of workers. A woken worker may
-/// then queue for a connection while the lock is free and has no record of that waiter.
+/// The number of connections that the workers of an instance share, if it is less than the number
+/// of workers. A woken worker may then queue for a connection while the lock is free and has no
+/// record of that waiter.
 pub fn scarce_connections(strategy: &dyn Strategy, clients: Clients) -> Option<u64> {
     let pooled = strategy.options()["connections"]["pool"].as_u64()?;
     (pooled < u64::from(clients.workers)).then_some(pooled)
@@ -148,6 +169,7 @@ pub(crate) fn counted(cell: &ResolvedCell) -> Vec<ViolationKind> {
     let rolled_back = cell.writes_in_lock() && !cell.faults.is_empty();
     let guarded = cell.guard != Guard::None.name() || rolled_back;
     let best_effort = cell.strategy.queue_positions_expire();
+
     checks(cell)
         .iter()
         .map(kind)
@@ -162,8 +184,11 @@ pub(crate) fn counted(cell: &ResolvedCell) -> Vec<ViolationKind> {
 fn claimed(kind: ViolationKind, entry: &Entry) -> bool {
     let Claims { no_leak, no_starvation, wake_up, fifo, .. } = entry.claims;
     // A control (a lock with a known verdict) tests mutual exclusion only.
-    let lock = !matches!(entry.role, Role::Control { .. });
-    lock && match kind {
+    if matches!(entry.role, Role::Control { .. }) {
+        return false;
+    }
+
+    match kind {
         ViolationKind::Leak => no_leak,
         ViolationKind::Starvation => no_starvation,
         ViolationKind::LostWakeUp => wake_up,

@@ -14,15 +14,16 @@ use workloads::register::guard::Guard;
 use crate::plan::resolved::ResolvedCell;
 use crate::plan::{Cell, Load};
 
-/// Commands per operation for backends that declare no command names, such as ZooKeeper: enqueue, list the queue, watch
-/// the predecessor, list again, release.
+/// Commands per operation for backends that declare no command names, such as ZooKeeper: enqueue,
+/// list the queue, watch the predecessor, list again, release.
 const DEFAULT_COMMANDS: usize = 5;
 
-/// The statements of one purchase without a retry: the pre-check, the opening of a round, and a transaction of five.
+/// The statements of one purchase without a retry: the pre-check, the opening of a round, and a
+/// transaction of five.
 const PURCHASE_STATEMENTS: usize = 7;
 
-/// The statements of a row lock in PostgreSQL: two that create the row, `BEGIN`, the `SELECT` with four that set and
-/// reset its timeouts, and `COMMIT`.
+/// The statements of a row lock in PostgreSQL: two that create the row, `BEGIN`, the `SELECT` with
+/// four that set and reset its timeouts, and `COMMIT`.
 const POSTGRES_ROW_LOCK_STATEMENTS: usize = 9;
 
 /// The estimated commands per second to each server of one kind.
@@ -37,27 +38,29 @@ pub struct Demand {
 }
 
 impl Demand {
-    /// The demand of `cell` on servers of `kind`; `None` for a closed-loop load without think time, whose rate is
-    /// unbounded.
+    /// The demand of `cell` on servers of `kind`; `None` for a closed-loop load without think time,
+    /// whose rate is unbounded.
     pub fn of(cell: &Cell, kind: BackendKind) -> Option<Self> {
         Self::of_resolved(&cell.resolve().ok()?, kind)
     }
 
     pub(crate) fn of_resolved(cell: &ResolvedCell, kind: BackendKind) -> Option<Self> {
         let operations = rate(cell)? * operations_per_arrival(cell);
+
         let resource = match kind {
             BackendKind::Witness => cell.register_commands().len(),
             _ if kind == cell.store() => purchase_statements(cell),
             _ => 0,
         };
         let (lock, waiting) = if cell.application().is_some() {
-            // Its commands are not known, and lockbench takes no lock.
+            // The commands of an application are not known, and lockbench takes no lock.
             (1, 0.0)
         } else if cell.needs.contains(&kind) {
             (lock_commands(cell), waiting(cell, operations))
         } else {
             (0, 0.0)
         };
+
         Some(Self { operations, commands: resource + lock, waiting })
     }
 
@@ -78,7 +81,8 @@ impl fmt::Display for Demand {
     }
 }
 
-/// The peak operations per second. A closed-loop client starts at most one operation per think time.
+/// The peak operations per second. A closed-loop client starts at most one operation per think
+/// time.
 fn rate(cell: &Cell) -> Option<f64> {
     match &cell.load {
         Load::Closed { think, .. } if !think.is_zero() => {
@@ -88,7 +92,8 @@ fn rate(cell: &Cell) -> Option<f64> {
     }
 }
 
-/// The most operations that one arrival can cause: the original, its retries and its duplicate submission.
+/// The most operations that one arrival can cause: the original, its retries and its duplicate
+/// submission.
 fn operations_per_arrival(cell: &Cell) -> f64 {
     let option = |name: &str| cell.head.options["workload"][name].as_f64().unwrap_or_default();
     1.0 + option("retries") + option("duplicates")
@@ -96,7 +101,7 @@ fn operations_per_arrival(cell: &Cell) -> f64 {
 
 /// The statements of one purchase, with those that its settings add.
 fn purchase_statements(cell: &ResolvedCell) -> usize {
-    // PostgreSQL takes the level in `BEGIN`.
+    // MySQL needs a statement for the isolation level; PostgreSQL takes it in `BEGIN`.
     let sets_isolation = cell.store() == Dialect::MySql.backend()
         && cell.head.options["workload"].get("isolation").is_some();
     let stores_token = cell.guard == Guard::Fence.name();
@@ -105,7 +110,8 @@ fn purchase_statements(cell: &ResolvedCell) -> usize {
     PURCHASE_STATEMENTS + extras.into_iter().filter(|extra| *extra).count()
 }
 
-/// The number of distinct commands that the lock uses, including those in scripts. An operation sends each about once.
+/// The number of distinct commands that the lock uses, including those in scripts. An operation
+/// sends each about once.
 fn lock_commands(cell: &ResolvedCell) -> usize {
     let on_postgres = cell.needs.contains(&Dialect::Postgres.backend());
     match cell.lock_commands().len() {
@@ -115,8 +121,8 @@ fn lock_commands(cell: &ResolvedCell) -> usize {
     }
 }
 
-/// Commands per second from waiters. A polling waiter retries after each pause; otherwise a release wakes one client
-/// per instance.
+/// Commands per second from waiters. A polling waiter retries after each pause; otherwise a release
+/// wakes one client per instance.
 fn waiting(cell: &ResolvedCell, operations: f64) -> f64 {
     if cell.lock.patience.is_zero() {
         return 0.0;
@@ -124,28 +130,31 @@ fn waiting(cell: &ResolvedCell, operations: f64) -> f64 {
     let Some(interval) = retry_interval(cell) else {
         return operations * f64::from(cell.clients.instances);
     };
+
     // An attempt that misses the quorum is also released on every node.
-    let each = if cell.needs.contains(&BackendKind::RedisQuorum) { 2.0 } else { 1.0 };
-    each * f64::from(cell.clients.total()) / interval.as_secs_f64()
+    let commands_per_attempt =
+        if cell.needs.contains(&BackendKind::RedisQuorum) { 2.0 } else { 1.0 };
+    commands_per_attempt * f64::from(cell.clients.total()) / interval.as_secs_f64()
 }
 
 /// The average retry interval of a spin lock, whose back-off grows from 1 ms.
 const SPIN: Duration = Duration::from_millis(10);
 
-/// The interval between attempts of a polling lock; `None` if it has none, as when waiters are notified.
+/// The interval between attempts of a polling lock; `None` if it has none, as when waiters are
+/// notified.
 fn retry_interval(cell: &ResolvedCell) -> Option<Duration> {
     use BackendKind::{Redis, RedisCluster, RedisReplicated};
     let strategy = &cell.strategy;
     let options = strategy.options();
     let Some(retry) = options.get("retry") else {
         let native = strategy.driver().is_none();
-        let on_redis = cell
-            .needs
-            .iter()
-            .any(|kind| *kind == Redis || native && matches!(kind, RedisReplicated | RedisCluster));
+        let on_redis = cell.needs.iter().any(|kind| {
+            *kind == Redis || (native && matches!(kind, RedisReplicated | RedisCluster))
+        });
         let spins = on_redis && strategy.channels("").is_empty();
         return strategy.poll_interval().or(spins.then_some(SPIN));
     };
+
     let retry: Retry = from_value(retry.clone()).ok()?;
     Some(retry.shortest()).filter(|interval| !interval.is_zero())
 }

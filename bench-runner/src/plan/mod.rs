@@ -3,6 +3,20 @@
 //! A *cell* is one combination of the scenario's axes: strategy, workload, load, client behaviour,
 //! resource-side protection and faults. A *trial* is one repetition of a cell. An *agent* is a
 //! process that generates load, and a *gate* is a pass/fail rule on the results.
+//!
+//! `planning` builds a [`Plan`], and a run saves it as `plan.json`. A [`Cell`] is therefore only
+//! data: names and JSON options. `Cell::resolve` builds its strategy and workload for the
+//! controller, while agents build theirs from their assignment. From the resolved cell, `checks`
+//! selects what its histories are checked for, and `demand` estimates its load on each server.
+//!
+//! [`Backends`] has separate fields for the Redis topologies because it is a released format. An
+//! external Sentinel deployment or Cluster is one address, and is kept with the `services`.
+//! `Backends::specs` hides these differences: it describes each backend as a `BackendSpec`, managed
+//! or external, which the provider of its product opens.
+//!
+//! Two modules group the cells for a run. `parts` splits a plan by the servers that its cells use.
+//! `blocks` finds the cells that are compared with each other, whose trials the run lets take
+//! turns.
 
 pub(crate) mod backend_spec;
 mod backends;
@@ -45,7 +59,8 @@ pub struct Plan {
     pub seed: u64,
     /// Prefix of every key on every server.
     pub prefix: String,
-    /// Whether the server under test and all agents have adjustable wall clocks, which clock faults need.
+    /// Whether the server under test and all agents have adjustable wall clocks, which clock faults
+    /// need.
     pub own_clocks: bool,
     /// Time before the measured window of each trial.
     pub warmup: Duration,
@@ -92,7 +107,8 @@ pub struct Network {
     pub rtt: Duration,
     /// The maximum deviation from `rtt`, in either direction.
     pub jitter: Duration,
-    /// Whether each agent has its own proxied links, as network faults require; otherwise all agents share them.
+    /// Whether each agent has its own proxied links, as network faults require; otherwise all
+    /// agents share them.
     pub apart: bool,
     /// The latency added to each round trip between servers; `None` if they connect directly.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -252,13 +268,15 @@ impl Fault {
         })
     }
 
-    /// The scheduled injections, as offsets into a window of this length. Includes only those that are undone before it
-    /// ends.
+    /// The scheduled injections, as offsets into a window of this length. Includes only those that
+    /// are undone before it ends.
     pub fn due(&self, window: Duration) -> Vec<Duration> {
         let every = self.every.unwrap_or(window);
-        let times = std::iter::successors(Some(self.at), |before| {
-            before.checked_add(every).filter(|_| !every.is_zero())
+        let times = std::iter::successors(Some(self.at), |previous| {
+            if every.is_zero() { None } else { previous.checked_add(every) }
         });
+
+        // One more than the limit is enough for validation to see that it is exceeded.
         times
             .take_while(|at| at.saturating_add(self.lasts) < window)
             .take(Self::INJECTIONS_MAX + 1)

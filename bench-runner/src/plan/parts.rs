@@ -16,9 +16,10 @@ impl Plan {
 
     /// The addresses of the external servers of all parts.
     pub(crate) fn addresses(&self) -> Vec<ServerAddress> {
-        let all =
+        let backends =
             self.cells.iter().filter_map(|cell| cell.backends.as_ref()).chain([&self.backends]);
-        all.flat_map(Backends::specs)
+        backends
+            .flat_map(Backends::specs)
             .flat_map(|(_, spec)| spec.external().to_vec())
             .map(|it| it.address)
             .unique_by(|it| it.reveal().to_owned())
@@ -39,29 +40,29 @@ impl Plan {
     pub(crate) fn parts(&self) -> Vec<(String, Self)> {
         let empty = Self { cells: Vec::new(), ..self.clone() };
         let mut parts = vec![(String::new(), empty.clone())];
+
         for cell in &self.cells {
             let backends = self.backends_of(cell);
             // An application leaves its schema, its rows and its queues on its servers.
-            let is_apart = backends.specs().all(|(_, spec)| spec.external().is_empty())
+            let needs_own_servers = backends.specs().all(|(_, spec)| spec.external().is_empty())
                 && cell.resolve().is_ok_and(|cell| cell.application().is_some());
             let fits = |part: &Self| {
                 part.backends == *backends
-                    && (!is_apart
+                    && (!needs_own_servers
                         || part.cells.iter().all(|other| other.head.variant == cell.head.variant))
             };
+
             if let Some((_, part)) = parts.iter_mut().find(|(_, part)| fits(part)) {
                 part.cells.push(cell.clone());
             } else {
                 let prefix = format!("{}/", cell.head.variant.as_deref().unwrap_or_default());
-                parts.push((
-                    prefix,
-                    Self {
-                        cells: vec![cell.clone()],
-                        controls: Vec::new(),
-                        backends: backends.clone(),
-                        ..empty.clone()
-                    },
-                ));
+                let part = Self {
+                    cells: vec![cell.clone()],
+                    controls: Vec::new(),
+                    backends: backends.clone(),
+                    ..empty.clone()
+                };
+                parts.push((prefix, part));
             }
         }
         parts
@@ -74,10 +75,14 @@ impl Plan {
             .collect()
     }
 
-    /// Gives the cells without proxies their own servers, if those of the others reach each other
+    /// Moves the cells without proxies to a new part, if the servers of this part reach each other
     /// through proxies.
     fn split_off_direct(&mut self) -> Option<Self> {
-        self.cells.iter().find_map(|cell| cell.network?.peer_rtt)?;
+        let has_peer_proxies = |cell: &Cell| cell.network.is_some_and(|it| it.peer_rtt.is_some());
+        if !self.cells.iter().any(has_peer_proxies) {
+            return None;
+        }
+
         let cells = self
             .cells
             .extract_if(.., |cell| cell.network.is_none() && cell.head.applicable)
@@ -103,14 +108,16 @@ impl Plan {
             };
             Some(format!("`{}` runs the command {:?}", cell.entry.name, words.first()?))
         });
-        let mut all = self.cells.iter().map(|cell| self.backends_of(cell)).chain([&self.backends]);
-        command.or_else(|| {
-            all.find_map(|it| {
-                Some(format!(
-                    "backends.{} has a `binary` or `config`, which can run any code",
-                    it.custom.keys().next()?.backend_name()
-                ))
-            })
-        })
+        if command.is_some() {
+            return command;
+        }
+
+        let mut backends =
+            self.cells.iter().map(|cell| self.backends_of(cell)).chain([&self.backends]);
+        let customised = backends.find_map(|backends| backends.custom.keys().next())?;
+        Some(format!(
+            "backends.{} has a `binary` or `config`, which can run any code",
+            customised.backend_name()
+        ))
     }
 }

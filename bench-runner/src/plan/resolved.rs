@@ -1,4 +1,5 @@
-//! A cell with its strategy and workload built. The controller turns a cell's names and options into objects only here.
+//! A cell with its strategy and workload built. The controller turns a cell's names and options
+//! into objects only here.
 
 use std::ops::Deref;
 
@@ -32,6 +33,7 @@ impl Cell {
             roster::find(&self.strategy.name).ok_or_else(|| unknown(&self.strategy.name))?;
         let workload = workloads::catalog::find(&self.workload.name)
             .ok_or_else(|| unknown(&self.workload.name))?;
+
         Ok(ResolvedCell {
             saved: self.clone(),
             entry,
@@ -87,8 +89,10 @@ impl ResolvedCell {
     /// the database.
     pub(crate) fn connections_to(&self, kind: BackendKind) -> u64 {
         let lock = if self.needs.contains(&kind) { self.connections() } else { 0 };
-        let apart = self.workload.database() == Some(kind) && !self.writes_in_lock();
-        lock + if apart { u64::from(self.clients.total() + self.contenders()) } else { 0 }
+        let has_own_connections = self.workload.database() == Some(kind) && !self.writes_in_lock();
+        let database =
+            if has_own_connections { self.clients.total() + self.contenders() } else { 0 };
+        lock + u64::from(database)
     }
 
     /// Under faults, each agent process also runs a contender, an extra client that competes for
@@ -107,6 +111,7 @@ impl ResolvedCell {
         if !self.workload.register() || self.workload.database().is_some() {
             return Vec::new();
         }
+
         let fence = if self.guard == Guard::Fence.name() { FENCE_COMMANDS } else { &[] };
         let books = if self.workload.books() { BOOK_COMMANDS } else { &[] };
         [COMMANDS, books, self.workload.commands(), fence].concat()

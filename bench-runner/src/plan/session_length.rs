@@ -1,4 +1,5 @@
-//! Session timeouts of session-based locks: the one that the client requested, and the one that the servers granted.
+//! Session timeouts of session-based locks: the one that the client requested, and the one that the
+//! servers granted.
 
 use std::time::Duration;
 
@@ -10,8 +11,9 @@ pub use traffic::assignment::session::granted;
 
 use crate::plan::Cell;
 
-/// `cell` with its session timeout replaced by the longest that the servers granted to `agents`. The granted timeout,
-/// not the requested one, determines how long clients wait for a crashed holder.
+/// `cell` with its session timeout replaced by the longest that the servers granted to `agents`.
+/// The granted timeout, not the requested one, determines how long clients wait for a crashed
+/// holder.
 pub fn as_granted(cell: &Cell, agents: &[AgentFacts]) -> Cell {
     let mut cell = cell.clone();
     let longest = agents.iter().filter_map(|agent| agent.session_timeout).max();

@@ -18,15 +18,18 @@ use crate::plan::{Cell, Load, Plan};
 const SETTLING_MIN: Duration = Duration::from_millis(5);
 /// A slice is at least this many times as long as its load takes to settle.
 pub(crate) const SLICE_PER_SETTLING: u32 = 5;
-/// The most agents and connections in a block.
+/// The most agents in a block that takes turns.
 const AGENTS_MAX: u32 = 32;
+/// The most connections of such a block to one backend.
 const CONNECTIONS_MAX: u64 = 1_000;
-/// The same on external servers. By default, ZooKeeper admits 60 from one host.
+/// The most connections in a block with external servers. By default, ZooKeeper admits 60 from one
+/// host.
 const EXTERNAL_CONNECTIONS_MAX: u64 = 50;
 
 /// Cells that differ only in their strategy or their variant.
 pub(crate) struct Peers<'p> {
     pub(crate) cells: Vec<&'p Cell>,
+    /// Whether their trials take turns in slices, instead of running one after another.
     pub(crate) is_sliced: bool,
 }
 
@@ -35,7 +38,7 @@ impl Peers<'_> {
         self.cells.iter().position(|peer| peer.head.id == cell.head.id)
     }
 
-    /// The most connections of all its clients to one backend.
+    /// The connections of all these cells together, to the backend that gets the most.
     pub(crate) fn connections(&self) -> u64 {
         let mut sums = BTreeMap::<_, u64>::new();
         for cell in self.cells.iter().flat_map(|cell| cell.resolve()) {
@@ -48,34 +51,43 @@ impl Peers<'_> {
     }
 }
 
-/// The sets of at least two cells of `plan` that are compared. Cells with faults are in none.
+/// The sets of at least two cells of `plan` that are compared. A cell with faults belongs to no
+/// set.
 pub(crate) fn peers(plan: &Plan) -> Vec<Peers<'_>> {
     if (plan.trials as usize) < RANKED_TRIALS_MIN || SearchSettings::is_in(&plan.effective) {
         return Vec::new();
     }
-    let mut seen = HashMap::<_, usize>::new();
+
+    let mut occurrences = HashMap::<_, usize>::new();
     let cells = plan.cells.iter().filter(|cell| cell.head.applicable && cell.faults.is_empty());
     let keyed = cells.map(|cell| {
         let head = &cell.head;
         let names = (&head.workload, &head.load, &head.caller, &head.guard, &head.swept);
         // Variants are paired by order if they have several workloads or loads of one name.
-        let place = seen.entry((names, &head.variant, head.strategy_label())).or_default();
-        *place += 1;
-        ((names, *place), cell)
+        let ordinal = occurrences.entry((names, &head.variant, head.strategy_label())).or_default();
+        *ordinal += 1;
+        ((names, *ordinal), cell)
     });
+
     let sets = keyed.into_group_map().into_values().flat_map(|cells| {
-        let all = together(plan, cells);
-        let by_strategy = all.cells.iter().copied().into_group_map_by(|cell| &cell.head.strategy);
-        let parts = by_strategy.into_values().map(|cells| together(plan, cells)).collect_vec();
+        let whole = as_peers(plan, cells);
+        let by_strategy = whole.cells.iter().copied().into_group_map_by(|cell| &cell.head.strategy);
+        let parts = by_strategy.into_values().map(|cells| as_peers(plan, cells)).collect_vec();
         // The variants of one lock may fit together where all locks do not.
-        if !all.is_sliced && parts.iter().any(|part| part.is_sliced) { parts } else { vec![all] }
+        if !whole.is_sliced && parts.iter().any(|part| part.is_sliced) {
+            parts
+        } else {
+            vec![whole]
+        }
     });
     sets.filter(|peers| peers.cells.len() > 1).collect()
 }
 
-fn together<'p>(plan: &Plan, cells: Vec<&'p Cell>) -> Peers<'p> {
+/// Groups `cells`, and decides whether they can take turns in slices.
+fn as_peers<'p>(plan: &Plan, cells: Vec<&'p Cell>) -> Peers<'p> {
     let peers = Peers { cells, is_sliced: false };
     let cells = || peers.cells.iter();
+
     let specs = cells().flat_map(|cell| plan.backends_of(cell).specs());
     let external = specs.flat_map(|(_, spec)| spec.external().to_vec()).collect_vec();
     let connections_max =
@@ -84,6 +96,7 @@ fn together<'p>(plan: &Plan, cells: Vec<&'p Cell>) -> Peers<'p> {
         settling_time(cell)
             .is_some_and(|time| 2 * SLICE_PER_SETTLING * time <= plan.measure_of(cell))
     };
+
     let is_sliced = cells().len() > 1
         && Slicing::of(&plan.effective) != Some(false)
         && plan.hosts().is_none()
@@ -101,9 +114,12 @@ fn together<'p>(plan: &Plan, cells: Vec<&'p Cell>) -> Peers<'p> {
 pub(crate) fn settling_time(cell: &Cell) -> Option<Duration> {
     let Load::Closed { think, .. } = cell.load else { return None };
     let cell = cell.resolve().ok()?;
-    let can_pause = cell.application().is_none() && !Operations::is_in(&cell.head.options);
-    let state = cell.workload.settling_time().filter(|_| can_pause)?;
-    Some(state.max(think + cell.workload.work()).max(SETTLING_MIN))
+    if cell.application().is_some() || Operations::is_in(&cell.head.options) {
+        return None;
+    }
+
+    let workload_time = cell.workload.settling_time()?;
+    Some(workload_time.max(think + cell.workload.work()).max(SETTLING_MIN))
 }
 
 #[cfg(test)]
