@@ -1,5 +1,6 @@
 //! Measures how the time and the memory of a check grow with the length of a trial:
-//! `cargo run --release -p results --example judge_speed [OPERATIONS] [KEYS] [HOSTS] [ROUNDS] [WORKLOAD]`.
+//! `cargo run --release -p results --example judge_speed [OPERATIONS] [KEYS] [HOSTS] [ROUNDS]
+//! [WORKLOAD]`.
 //!
 //! Writes a trial of a fenced lock in the temporary directory, and another a tenth as long. Each
 //! round checks both, each in a new process. The workload is `lock-only`, `seckill` or
@@ -38,6 +39,21 @@ const STOCK: u32 = 100;
 /// The histories of longer trials are compressed, because they would fill a small disk.
 const UNCOMPRESSED_MAX: u64 = 30_000_000;
 
+/// The size of a trial.
+#[derive(Clone, Copy)]
+struct Shape {
+    operations: u64,
+    keys: u32,
+    /// The number of load hosts; 0 for a local trial.
+    hosts: u32,
+}
+
+/// What one check cost.
+struct Cost {
+    seconds: f64,
+    peak_mib: f64,
+}
+
 fn main() -> Result<()> {
     let arguments: Vec<String> = std::env::args().skip(1).collect();
     if let [command, directory] = &arguments[..]
@@ -45,54 +61,65 @@ fn main() -> Result<()> {
     {
         return check(Path::new(directory));
     }
+
     let number = |at: usize, default| arguments.get(at).map_or(Ok(default), |it| it.parse::<u32>());
     let operations = u64::from(number(0, 30_000_000)?);
     let keys = number(1, 1)?;
     let hosts = number(2, 0)?.min(FILES);
     let rounds = number(3, 3)?;
     let workload = arguments.get(4).map_or("lock-only", String::as_str);
+
     let trials = [tempfile::tempdir()?, tempfile::tempdir()?];
     for (directory, length) in trials.iter().zip([operations / 10, operations]) {
-        write(directory.path(), (length, keys, hosts), workload, operations > UNCOMPRESSED_MAX)?;
+        let shape = Shape { operations: length, keys, hosts };
+        write(directory.path(), shape, workload, operations > UNCOMPRESSED_MAX)?;
     }
+
     for _ in 0..rounds {
         let short = measure(trials[0].path())?;
         let long = measure(trials[1].path())?;
-        println!("time {:.2}x, memory {:.2}x", long.0 / short.0, long.1 / short.1);
+        println!(
+            "time {:.2}x, memory {:.2}x",
+            long.seconds / short.seconds,
+            long.peak_mib / short.peak_mib
+        );
     }
     Ok(())
 }
 
-/// Checks a trial in a new process, and returns its seconds and its peak memory in MiB.
-fn measure(directory: &Path) -> Result<(f64, f64)> {
+/// Checks a trial in a new process, so that its peak memory is its own.
+fn measure(directory: &Path) -> Result<Cost> {
     let output = Command::new(std::env::current_exe()?).arg("check").arg(directory).output()?;
     let line = String::from_utf8(output.stdout)?;
     print!("{line}");
+
     let mut numbers = line.split(' ').filter_map(|word| word.parse().ok());
-    Ok(numbers.next().zip(numbers.next()).ok_or(String::from_utf8(output.stderr)?)?)
+    let (seconds, peak_mib) =
+        numbers.next().zip(numbers.next()).ok_or(String::from_utf8(output.stderr)?)?;
+    Ok(Cost { seconds, peak_mib })
 }
 
+/// Checks a trial in this process, and prints the line that `measure` parses.
 fn check(directory: &Path) -> Result<()> {
     let started = Instant::now();
     let result = check_trial(directory)?.result;
     let seconds = started.elapsed().as_secs_f64();
+
     let status = std::fs::read_to_string("/proc/self/status")?;
     let peak = status.lines().find_map(|line| line.strip_prefix("VmHWM:")).ok_or("no VmHWM")?;
     let peak = peak.trim().trim_end_matches(" kB").parse::<u64>()? / 1024;
+
     let violations: u64 = result.findings.iter().map(|it| it.count).sum();
     let acquisitions = result.figures.grants;
     println!("{seconds:.2} s, {peak} MiB: {acquisitions} acquisitions, {violations} violations");
     Ok(())
 }
 
-/// Workers take turns, and each waits for three others.
-fn write(
-    directory: &Path,
-    (length, keys, hosts): (u64, u32, u32),
-    workload: &str,
-    compressed: bool,
-) -> Result<()> {
-    let end = BEGIN + (length + 1) * STEP;
+/// Writes the files of a trial in which workers take turns, and each waits for three others.
+fn write(directory: &Path, shape: Shape, workload: &str, compressed: bool) -> Result<()> {
+    let Shape { operations, keys, hosts } = shape;
+    let turns = operations / u64::from(WORKERS);
+    let end = BEGIN + (operations + 1) * STEP;
     let mut facts = TrialFacts {
         workers: WORKERS,
         keys,
@@ -101,29 +128,34 @@ fn write(
         checks: checks(),
         ..TrialFacts::new("speed", "speed")
     };
-    let (aftermath, checks) = resource(workload, length / u64::from(WORKERS), keys)?;
+
+    let (aftermath, checks) = resource(workload, turns, keys)?;
     aftermath.save(&directory.join(AFTERMATH_FILE))?;
     let logged = !checks.is_empty();
     facts.checks.extend(checks);
     facts.host.remote = (0..hosts).map(|number| host(number, hosts, end)).collect();
+
     for agent in 0..FILES {
         let origin =
             Origin { run: "speed", cell: "speed", trial: 1, agent, instance: agent, strategy: "" };
         let name = format!("history-{agent}.lbh");
         let path = directory.join(&name);
         let mut writer = HistoryWriter::create(&path, &Header::of_this_process(&origin)?)?;
-        for turn in 0..length / u64::from(WORKERS) {
+
+        for turn in 0..turns {
             for worker in agent * WORKERS_PER_FILE..(agent + 1) * WORKERS_PER_FILE {
                 let op = OpId::new(worker, turn);
                 record(&mut writer, op, key(op, keys), logged);
             }
         }
         writer.finish()?;
+
         if compressed {
             compress(&path)?;
         }
         facts.agents.push(AgentFacts { agent, histories: vec![name], ..AgentFacts::default() });
     }
+
     Ok(std::fs::write(directory.join(TRIAL_FILE), serde_json::to_vec(&facts)?)?)
 }
 
@@ -141,11 +173,13 @@ fn resource(workload: &str, turns: u64, keys: u32) -> Result<(Aftermath, Vec<Che
     if workload == "lock-only" {
         return Ok(Default::default());
     }
+
     let mut logs = vec![Vec::new(); keys as usize];
     let ops = (0..turns).flat_map(|turn| (0..WORKERS).map(move |worker| OpId::new(worker, turn)));
     for op in ops.filter(|op| !number(*op).is_multiple_of(DENIED_EVERY)) {
         logs[key(op, keys) as usize].push(op);
     }
+
     let logs = (0..keys).zip(&logs);
     let mut aftermath = Aftermath::default();
     let checks = match workload {
@@ -184,6 +218,7 @@ fn pool(key: u32, takings: &[OpId]) -> Pool {
     }
 }
 
+/// Records the events of one operation. If `logged`, it also writes to the resource.
 fn record(writer: &mut HistoryWriter, op: OpId, key: u32, logged: bool) {
     let number = number(op);
     let at = BEGIN + number * STEP;
@@ -192,6 +227,7 @@ fn record(writer: &mut HistoryWriter, op: OpId, key: u32, logged: bool) {
     let mut push = |at, kind, outcome, (arg, seq)| {
         writer.push(Event { at, op, key, kind, outcome, flags: 0, arg, seq });
     };
+
     let ok = StepOutcome::Ok;
     push(called, EventKind::Start, ok, (called, called));
     push(called, EventKind::AcquireCall, ok, (0, 0));
@@ -199,6 +235,7 @@ fn record(writer: &mut HistoryWriter, op: OpId, key: u32, logged: bool) {
         push(at, EventKind::AcquireReturn, StepOutcome::Fail, (0, 0));
         return push(at, EventKind::Finish, ok, (Outcome::Denied as u64, 0));
     }
+
     push(at, EventKind::AcquireReturn, ok, (at - STEP / 4, at + 10_000_000_000));
     push(at, EventKind::Token, ok, (number, 0));
     if logged {

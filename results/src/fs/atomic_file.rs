@@ -15,9 +15,11 @@ pub(crate) fn write_with(
     path: &Path,
     produce: impl FnOnce(&mut File) -> io::Result<bool>,
 ) -> io::Result<()> {
-    let directory = path.parent().filter(|it| !it.as_os_str().is_empty()).unwrap_or(Path::new("."));
+    let directory =
+        path.parent().filter(|dir| !dir.as_os_str().is_empty()).unwrap_or(Path::new("."));
     let name = path.file_name().ok_or(io::ErrorKind::InvalidInput)?.display();
     let name = format!(".{name}.{}.tmp", std::process::id());
+
     // Use `File::create` instead of the default of `tempfile`, so that the umask applies and errors
     // keep their OS code.
     let mut file = tempfile::Builder::new()
@@ -27,9 +29,11 @@ pub(crate) fn write_with(
     if !produce(file.as_file_mut())? {
         return Ok(());
     }
+
     file.as_file().sync_all()?;
     file.persist(path)?;
-    // Makes the new name durable.
+
+    // The new name is durable only once its directory has been synced.
     File::open(directory)?.sync_all()
 }
 

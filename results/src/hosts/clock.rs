@@ -27,13 +27,20 @@ pub struct Probe {
 /// Converts a host's timestamps to estimates on the controller's clock, and preserves their order.
 #[derive(Debug, Clone)]
 pub struct ClockMap {
-    /// The knots: host times with their estimated offsets, ascending and never empty. Offsets in
-    /// between are interpolated.
-    knots: Vec<(u64, i64)>,
+    /// The knots in ascending order; never empty. Offsets between them are interpolated.
+    knots: Vec<Knot>,
     /// The largest error of a converted time between the first knot and the last.
     error: u64,
 }
 
+/// The estimated offset of the host's clock at host time `at`.
+#[derive(Debug, Clone, Copy)]
+struct Knot {
+    at: u64,
+    offset: i64,
+}
+
+/// At host time `at`, the offset of the host's clock was within `low..=high`.
 #[derive(Clone, Copy)]
 struct Bound {
     at: u64,
@@ -42,6 +49,7 @@ struct Bound {
 }
 
 impl Bound {
+    /// Narrows this bound to what `by` and the drift limit allow, and returns the result.
     fn tighten(&mut self, by: Self) -> Self {
         let drift = i128::from(drift(self.at.abs_diff(by.at)));
         self.low = self.low.max(by.low - drift);
@@ -62,36 +70,49 @@ impl ClockMap {
         };
         let mut bounds: Vec<Bound> = probes.iter().map(bound).collect();
         bounds.sort_by_key(|bound| bound.at);
+
         // Drift is limited, so the tight bounds of a fast probe also narrow those of slower probes
         // around it. Propagate the bounds forwards, then backwards.
         let first = *bounds.first()?;
         let last = bounds.iter_mut().fold(first, |before, bound| bound.tighten(before));
         let mut before = bounds.iter_mut().rfold(last, |after, bound| bound.tighten(after));
+
+        // Each estimate is the middle of its bound. A bound with `low` above `high` has no width,
+        // which means that the probes contradict each other.
         let mut knots = Vec::new();
         let mut error = 0;
         for bound in bounds {
-            let width = |it: Bound| u64::try_from(it.high - it.low).ok();
+            let width = |bound: Bound| u64::try_from(bound.high - bound.low).ok();
             let widest =
                 width(before)?.max(width(bound)?).checked_add(drift(bound.at - before.at))?;
             // The extra 3 ns cover rounding.
             error = error.max(widest / 2 + 3);
-            knots.push((bound.at, i64::try_from(bound.low.midpoint(bound.high)).ok()?));
+
+            let offset = i64::try_from(bound.low.midpoint(bound.high)).ok()?;
+            knots.push(Knot { at: bound.at, offset });
             before = bound;
         }
         Some(Self { knots, error })
     }
 
+    /// A map with a constant `offset` whose error is unknown.
     pub(super) fn unbounded(offset: i64) -> Self {
-        Self { knots: vec![(0, offset)], error: UNBOUNDED }
+        Self { knots: vec![Knot { at: 0, offset }], error: UNBOUNDED }
     }
 
     /// The estimated offset of the host's clock at host time `at`; positive if the host is ahead.
     pub fn offset(&self, at: u64) -> i64 {
-        let next = self.knots.partition_point(|knot| knot.0 <= at);
-        let (from, offset) = self.knots[next.saturating_sub(1)];
-        let Some((to, then)) = self.knots.get(next).filter(|_| next > 0) else { return offset };
-        let change = i128::from(then - offset) * i128::from(at - from) / i128::from(to - from);
-        offset + i64::try_from(change).unwrap_or(0)
+        // Before the first knot and after the last, the offset is constant.
+        let next = self.knots.partition_point(|knot| knot.at <= at);
+        if next == 0 {
+            return self.knots[0].offset;
+        }
+        let before = self.knots[next - 1];
+        let Some(after) = self.knots.get(next) else { return before.offset };
+
+        let change = i128::from(after.offset - before.offset) * i128::from(at - before.at)
+            / i128::from(after.at - before.at);
+        before.offset + i64::try_from(change).unwrap_or(0)
     }
 
     /// The controller's time for the host time `at`.
@@ -107,7 +128,10 @@ impl ClockMap {
 
     /// The largest error of a converted time in `from..=to`.
     pub(crate) fn error(&self, from: u64, to: u64) -> u64 {
-        let [first, last] = [0, self.knots.len() - 1].map(|knot| self.convert(self.knots[knot].0));
+        let first = self.convert(self.knots[0].at);
+        let last = self.convert(self.knots[self.knots.len() - 1].at);
+
+        // Outside the probed period, the clocks may have drifted further apart.
         let unprobed = first.saturating_sub(from).max(to.saturating_sub(last));
         self.error.saturating_add(drift(unprobed)).min(UNBOUNDED)
     }

@@ -1,4 +1,9 @@
 //! The load hosts of a distributed trial, and their clocks.
+//!
+//! Each host records its histories on its own monotonic clock. The controller takes [`Probe`]s of
+//! that clock, and saves them in the [`RemoteHost`]. When the trial is checked, a [`ClockMap`]
+//! built from the probes converts the host's times to the controller's clock, and bounds the error
+//! of that conversion. Checkers allow for the error whenever they compare times of two hosts.
 
 mod clock;
 

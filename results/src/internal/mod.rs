@@ -1,4 +1,8 @@
 //! Items for the other crates of this workspace. They may change in any release.
+//!
+//! A `pub` item anywhere else in this crate becomes part of the released API. So what only the
+//! workspace needs is defined in a private module and re-exported here, or wrapped in a function
+//! here if it is a private method of a released type. There is one file for each topic.
 
 pub mod audit;
 pub mod capacity;

@@ -19,7 +19,10 @@ pub fn add_replaced(summary: &mut CellSummary<'_>, trial: CheckedTrial) {
 pub fn control_reason(cell: &CellResult) -> Option<String> {
     let verdict = cell.verdict?;
     let (kind, found) = cell.counted_findings().find(|(_, found)| found.verdict == verdict)?;
-    let why = found.reason.as_ref().or_else(|| found.examples.first());
-    let why = why.map_or_else(|| quantity(found.count, "violation"), Clone::clone);
+
+    let why = match found.reason.as_ref().or_else(|| found.examples.first()) {
+        Some(text) => text.clone(),
+        None => quantity(found.count, "violation"),
+    };
     Some(format!("{}: {}", kind.name(), cell.request_errors.explain(why)))
 }

@@ -19,11 +19,13 @@ use crate::paging::scratch::Scratch;
 /// in order. It stays in memory if the thread has no [`Scratch`], or if the disk is full.
 pub(crate) struct Paged<T>(Storage<T>);
 
+/// Where the items of a `Paged` array are.
 enum Storage<T> {
     Memory(Vec<T>),
     File(Spilled),
 }
 
+/// Items in a memory-mapped scratch file.
 struct Spilled {
     scratch: Arc<Scratch>,
     file: File,
@@ -60,21 +62,26 @@ impl<T: Copy> Paged<T> {
                 Storage::Memory(items) if items.len() < items.capacity() => {
                     return items.push(item);
                 }
-                Storage::File(it) if (it.len + 1) * size_of::<T>() <= it.map.len() => {
-                    unsafe { it.map.as_mut_ptr().cast::<T>().add(it.len).write(item) };
-                    return it.len += 1;
+                Storage::File(spilled)
+                    if (spilled.len + 1) * size_of::<T>() <= spilled.map.len() =>
+                {
+                    unsafe { spilled.map.as_mut_ptr().cast::<T>().add(spilled.len).write(item) };
+                    spilled.len += 1;
+                    return;
                 }
                 _ => self.grow(),
             }
         }
     }
 
+    /// Makes room for more items. The array moves to a file once it fills a batch, and back to
+    /// memory if that file cannot grow.
     #[cold]
     fn grow(&mut self) {
         match &mut self.0 {
             Storage::Memory(items) => {
-                let scratch =
-                    Scratch::current().filter(|it| size_of_val(&**items) >= it.batch_bytes);
+                let scratch = Scratch::current()
+                    .filter(|scratch| size_of_val(&**items) >= scratch.batch_bytes);
                 match scratch.and_then(|scratch| Spilled::of(items, scratch).ok()) {
                     Some(spilled) => self.0 = Storage::File(spilled),
                     None => items.reserve(1),
@@ -103,10 +110,12 @@ impl<T: Copy + Send> Paged<T> {
             sort(&mut self, &key);
             return self;
         };
+
         let batch = spilled.scratch.batch_bytes.div_ceil(size_of::<T>());
         parallel::map(self.chunks_mut(batch), |items| sort(items, &key));
-        if (batch..self.len()).step_by(batch).all(|at| merge_in_place(&mut self, (at, batch), &key))
-        {
+
+        let mut boundaries = (batch..self.len()).step_by(batch);
+        if boundaries.all(|at| merge_in_place(&mut self, (at, batch), &key)) {
             return self;
         }
         merge(self.chunks(batch), key)
@@ -118,8 +127,8 @@ fn sort<T, K: Ord>(items: &mut [T], key: &impl Fn(&T) -> K) {
     items.sort_by_key(key);
 }
 
-/// Merges the two sorted batches that meet `at` an index, if only their ends overlap. That is so
-/// for items that arrived nearly in order.
+/// Merges the two sorted batches that meet at index `at`, if only their ends overlap, as is the
+/// case for items that arrived nearly in order. Returns whether it merged them.
 fn merge_in_place<T, K: Ord>(
     items: &mut [T],
     (at, batch): (usize, usize),
@@ -127,15 +136,19 @@ fn merge_in_place<T, K: Ord>(
 ) -> bool {
     let last = key(&items[at - 1]);
     let first = key(&items[at]);
-    let before = batch - items[at - batch..at].partition_point(|it| key(it) <= first);
-    let after = items[at..items.len().min(at + batch)].partition_point(|it| key(it) < last);
-    let short = before + after < batch;
-    if short {
-        sort(&mut items[at - before..at + after], key);
+
+    // Count the items on each side of the boundary that are out of order with the other side.
+    let before = batch - items[at - batch..at].partition_point(|item| key(item) <= first);
+    let after = items[at..items.len().min(at + batch)].partition_point(|item| key(item) < last);
+    if before + after >= batch {
+        return false;
     }
-    short
+
+    sort(&mut items[at - before..at + after], key);
+    true
 }
 
+/// Merges sorted `batches` into a new array. Items with equal keys keep the order of their batches.
 fn merge<'a, T: Copy + 'a, K: Ord>(
     batches: impl Iterator<Item = &'a [T]>,
     key: impl Fn(&T) -> K,
@@ -143,15 +156,19 @@ fn merge<'a, T: Copy + 'a, K: Ord>(
     // Copy a few items at a time, or the page of each would be evicted before the next is read.
     let read = |batch: &'a [T]| batch.chunks(128).flat_map(<[T]>::to_vec).peekable();
     let mut batches = batches.map(read).collect_vec();
+
+    // The heap has the next key of each batch that has items left, and the index of that batch.
     let heads = batches.iter_mut().enumerate();
     let mut heads: BinaryHeap<_> =
-        heads.filter_map(|(index, it)| Some(Reverse((key(it.peek()?), index)))).collect();
+        heads.filter_map(|(index, batch)| Some(Reverse((key(batch.peek()?), index)))).collect();
+
     let mut merged = Paged::default();
     while let Some(mut head) = heads.peek_mut() {
-        let batch = &mut batches[head.0.1];
+        let Reverse((_, index)) = *head;
+        let batch = &mut batches[index];
         merged.extend(batch.next());
         match batch.peek() {
-            Some(next) => head.0.0 = key(next),
+            Some(next) => *head = Reverse((key(next), index)),
             None => drop(PeekMut::pop(head)),
         }
     }
@@ -166,8 +183,8 @@ impl<T> Deref for Paged<T> {
     fn deref(&self) -> &[T] {
         match &self.0 {
             Storage::Memory(items) => items,
-            Storage::File(it) => unsafe {
-                std::slice::from_raw_parts(it.map.as_ptr().cast(), it.len)
+            Storage::File(spilled) => unsafe {
+                std::slice::from_raw_parts(spilled.map.as_ptr().cast(), spilled.len)
             },
         }
     }
@@ -179,8 +196,8 @@ impl<T> DerefMut for Paged<T> {
     fn deref_mut(&mut self) -> &mut [T] {
         match &mut self.0 {
             Storage::Memory(items) => items,
-            Storage::File(it) => unsafe {
-                std::slice::from_raw_parts_mut(it.map.as_mut_ptr().cast(), it.len)
+            Storage::File(spilled) => unsafe {
+                std::slice::from_raw_parts_mut(spilled.map.as_mut_ptr().cast(), spilled.len)
             },
         }
     }
@@ -206,9 +223,9 @@ impl<T: Copy> Extend<T> for Paged<T> {
 
 impl<T: Copy> FromIterator<T> for Paged<T> {
     fn from_iter<I: IntoIterator<Item = T>>(items: I) -> Self {
-        let mut all = Self::default();
-        all.extend(items);
-        all
+        let mut array = Self::default();
+        array.extend(items);
+        array
     }
 }
 

@@ -4,29 +4,39 @@ use crate::paging::array::Paged;
 
 /// Pairs of a number and a position in some array. Use it instead of a map with an entry per
 /// operation.
-pub(crate) struct Index(Paged<(u64, usize)>);
+pub(crate) struct Index(Paged<Entry>);
+
+#[derive(Clone, Copy)]
+struct Entry {
+    number: u64,
+    position: usize,
+}
 
 impl Index {
     /// Indexes the `items` that have a `number`.
     pub(crate) fn of<T>(items: &[T], number: impl Fn(&T) -> Option<u64>) -> Self {
-        let pairs = items.iter().enumerate().filter_map(|(at, item)| Some((number(item)?, at)));
-        Self(pairs.collect::<Paged<_>>().sorted_by_key(|pair| pair.0))
+        let entries = items
+            .iter()
+            .enumerate()
+            .filter_map(|(position, item)| Some(Entry { number: number(item)?, position }));
+        Self(entries.collect::<Paged<_>>().sorted_by_key(|entry| entry.number))
     }
 
     /// The position of the last item with `number`.
     pub(crate) fn last(&self, number: u64) -> Option<usize> {
-        let up_to = &self.0[..self.0.partition_point(|pair| pair.0 <= number)];
-        up_to.last().filter(|pair| pair.0 == number).map(|pair| pair.1)
+        let up_to = &self.0[..self.0.partition_point(|entry| entry.number <= number)];
+        up_to.last().filter(|entry| entry.number == number).map(|entry| entry.position)
     }
 
     /// All positions, by number and then by position.
     pub(crate) fn positions(&self) -> impl Iterator<Item = usize> {
-        self.0.iter().map(|pair| pair.1)
+        self.0.iter().map(|entry| entry.position)
     }
 
     /// The positions of each number.
     pub(crate) fn groups(&self) -> impl Iterator<Item = impl Iterator<Item = usize>> {
-        self.0.chunk_by(|one, next| one.0 == next.0).map(|group| group.iter().map(|pair| pair.1))
+        let groups = self.0.chunk_by(|one, next| one.number == next.number);
+        groups.map(|group| group.iter().map(|entry| entry.position))
     }
 }
 

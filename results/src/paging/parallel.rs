@@ -14,7 +14,7 @@ pub(crate) fn join<A: Send, B>(
 ) -> (A, B) {
     let mut first = None;
     let mut second = None;
-    both(Box::new(|| first = Some(aside())), Box::new(|| second = Some(here())));
+    run_both(Box::new(|| first = Some(aside())), Box::new(|| second = Some(here())));
     first.zip(second).expect("both have run")
 }
 
@@ -25,21 +25,31 @@ pub(crate) fn map<T, R: Send>(
 ) -> Vec<R> {
     let mut results: Vec<_> = (0..items.len()).map(|_| None).collect();
     let threads = thread::available_parallelism().map_or(1, NonZero::get).min(items.len());
+
+    // Each thread takes the next item, together with the slot for its result, until none is left.
     let items = Mutex::new(items.zip(&mut results));
     let next = || items.lock().unwrap_or_else(PoisonError::into_inner).next();
-    repeat(threads, &|| std::iter::from_fn(next).for_each(|(it, result)| *result = Some(work(it))));
+    run_on_threads(threads, &|| {
+        for (item, result) in std::iter::from_fn(next) {
+            *result = Some(work(item));
+        }
+    });
+
     drop(items);
     results.into_iter().flatten().collect()
 }
 
-fn repeat(threads: usize, work: &(dyn Fn() + Sync)) {
+/// Runs `work` once on each of `threads` threads, one of which is the current thread.
+fn run_on_threads(threads: usize, work: &(dyn Fn() + Sync)) {
     if threads <= 1 {
         return work();
     }
-    both(Box::new(|| repeat(threads - 1, work)), Box::new(work));
+    run_both(Box::new(|| run_on_threads(threads - 1, work)), Box::new(work));
 }
 
-fn both(aside: Box<dyn FnOnce() + Send + '_>, here: Box<dyn FnOnce() + '_>) {
+/// Runs `aside` on a new thread, which inherits the current [`Scratch`], and `here` on this one. A
+/// panic of `aside` is resumed here.
+fn run_both(aside: Box<dyn FnOnce() + Send + '_>, here: Box<dyn FnOnce() + '_>) {
     let scratch = Scratch::current();
     thread::scope(|scope| {
         let aside = scope.spawn(|| Scratch::enter(scratch, aside));

@@ -15,6 +15,7 @@ use nix::fcntl::posix_fallocate;
 const BATCH_BYTES: usize = 16 << 20;
 /// How much of the files may become resident before all of it is returned to the kernel.
 const RESIDENT_KIB: u64 = 128 << 10;
+/// How often the resident size is checked.
 const POLL_INTERVAL: Duration = Duration::from_millis(1);
 
 thread_local! {
@@ -25,7 +26,9 @@ thread_local! {
 pub(crate) struct Scratch {
     directory: PathBuf,
     pub(super) batch_bytes: usize,
+    /// The maps to evict. The references are weak, so that a dropped array frees its file.
     maps: Mutex<Vec<Weak<MmapRaw>>>,
+    /// Starts the eviction thread when the first file is mapped.
     evicting: Once,
 }
 
@@ -67,9 +70,11 @@ impl Scratch {
         let offset = |bytes: usize| bytes.try_into().map_err(io::Error::other);
         posix_fallocate(file, offset(from)?, offset(to - from)?)?;
         let map = Arc::new(MmapRaw::map_raw(file)?);
+
         let mut maps = self.maps.lock().unwrap_or_else(PoisonError::into_inner);
-        maps.retain(|it| it.strong_count() > 0);
+        maps.retain(|map| map.strong_count() > 0);
         maps.push(Arc::downgrade(&map));
+
         let scratch = Arc::downgrade(self);
         self.evicting.call_once(|| drop(thread::spawn(move || evict_while_in_use(&scratch))));
         Ok(map)
@@ -86,18 +91,21 @@ impl Scratch {
     }
 }
 
-/// Checkers read arrays in order, so they seldom return to an evicted page.
+/// Until `scratch` is dropped, evicts its pages whenever the resident file memory of the process is
+/// more than [`RESIDENT_KIB`] above its lowest value. Checkers read arrays in order, so they seldom
+/// return to an evicted page.
 fn evict_while_in_use(scratch: &Weak<Scratch>) {
-    let mut least = u64::MAX;
+    let mut lowest = u64::MAX;
     while let Some((scratch, resident)) = scratch.upgrade().zip(resident_file_kib()) {
-        least = least.min(resident);
-        if resident - least > RESIDENT_KIB {
+        lowest = lowest.min(resident);
+        if resident - lowest > RESIDENT_KIB {
             scratch.evict();
         }
         thread::park_timeout(POLL_INTERVAL);
     }
 }
 
+/// The resident size of all file mappings of this process.
 fn resident_file_kib() -> Option<u64> {
     let status = std::fs::read_to_string("/proc/self/status").ok()?;
     status.split_once("RssFile:")?.1.split_whitespace().next()?.parse().ok()
