@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use anyhow::Result;
 use results::history::trial::{AgentFacts, TrialFacts};
-use results::internal::http::{HttpRecord, Log, RECORD_FILE, requests};
+use results::internal::http::{HttpRecord, HttpRequest, Log, RECORD_FILE, requests};
 use results::text::message::text;
 use workloads::internal::{Briefing, HttpWorkload};
 
@@ -21,8 +21,9 @@ use crate::testbed::Testbed;
 use crate::trial::spec::TrialSpec;
 use crate::trial::stage::TrialContext;
 
-/// The fastest reply and the highest rate that the items of a closed loop are planned for.
+/// The fastest reply that the items of a closed-loop load are planned for.
 const REPLY_MIN: Duration = Duration::from_millis(1);
+/// The highest rate that the items of a closed-loop load are planned for.
 const CLOSED_RATE_MAX: f64 = 20_000.0;
 
 pub(super) struct ApplicationTrial<'a> {
@@ -32,6 +33,7 @@ pub(super) struct ApplicationTrial<'a> {
     supply: Supply,
 }
 
+/// Estimates how many requests the load of `job` sends, including its warm-up.
 fn demand(job: &TrialSpec) -> Demand {
     let requests = if let Load::Closed { think, .. } = job.cell.load {
         let rate = f64::from(job.cell.clients.total()) / (think + REPLY_MIN).as_secs_f64();
@@ -58,6 +60,7 @@ impl<'a> ApplicationTrial<'a> {
         let mut client = testbed.client(&job.cell, workload)?;
         let kind = kinds::of(workload);
         let supply @ Supply { items, stock, users, hot_buyers } = kind.supply(demand(job));
+
         let first_user = client.reset(users, kind.needs_new_users()).await?;
         client.log_in().await?;
         let mut record = client.offer(items, stock).await?;
@@ -66,19 +69,16 @@ impl<'a> ApplicationTrial<'a> {
         }
         // If the controller is killed, the trial can still be checked by its replies.
         write_json(&folder.join(RECORD_FILE), &record)?;
+
         let clients = job.cell.clients;
+        let is_open_loop = job.cell.load.arrivals().is_some();
         let mut briefing = Briefing {
             first_item: record.first_item,
             first_user,
             items,
             hot_buyers,
-            closed: job
-                .cell
-                .load
-                .arrivals()
-                .is_none()
-                .then_some((clients.instances, clients.workers)),
-            is_open_loop: job.cell.load.arrivals().is_some(),
+            closed: if is_open_loop { None } else { Some((clients.instances, clients.workers)) },
+            is_open_loop,
             ceiling: client.briefing.ceiling.map(|ceiling| ceiling.shared_by(clients.instances)),
             ..client.briefing.clone()
         };
@@ -87,6 +87,7 @@ impl<'a> ApplicationTrial<'a> {
             assignment.workload_options =
                 HttpWorkload::briefed(&assignment.workload_options, &briefing);
         }
+
         Ok(Some(Self { client, record, kind, supply }))
     }
 
@@ -107,7 +108,7 @@ impl<'a> ApplicationTrial<'a> {
         }
     }
 
-    /// Saves the rows or the rebuilds, and returns warnings.
+    /// Saves what the application stored or rebuilt during the load, and returns warnings.
     pub(super) async fn close(
         mut self,
         context: &mut TrialContext<'_>,
@@ -122,31 +123,35 @@ impl<'a> ApplicationTrial<'a> {
             self.record.error = Some(error.to_string().replace("\n ", ":"));
         }
         write_json(&folder.join(RECORD_FILE), &self.record)?;
+
+        Ok(Vec::from_iter(self.shortage(&requests)))
+    }
+
+    /// A warning if the load, which sent `requests`, ran out of users or items.
+    fn shortage(&self, requests: &[HttpRequest]) -> Option<String> {
         if self.supply.hot_buyers.is_some() {
             let count = self.client.briefing.users.count();
             let wanted = u64::from(self.supply.stock).min(requests.len() as u64);
-            let are_few = self
-                .client
-                .workload
-                .terms
-                .per_user()
-                .is_some_and(|limit| count * u64::from(limit) < wanted);
-            return Ok(Vec::from_iter(are_few.then(|| text!("app-users-ran-out", count))));
+            let per_user = self.client.workload.terms.per_user();
+            let are_few = per_user.is_some_and(|limit| count * u64::from(limit) < wanted);
+            return are_few.then(|| text!("app-users-ran-out", count));
         }
+
         let ran_out = (self.record.sale().is_some() || self.record.invariants().is_some())
             && requests.last().is_some_and(|last| last.item + 1 == self.supply.items);
-        Ok(Vec::from_iter(ran_out.then(|| text!("app-items-ran-out", count = self.supply.items))))
+        ran_out.then(|| text!("app-items-ran-out", count = self.supply.items))
     }
 }
 
-/// Ends what a fault has left of its effect on the application, and says why the run cannot go on: a
-/// connection was denied, or an instance has exited that no fault killed.
+/// Ends any remaining effect of a fault on the application. Returns why the run cannot continue, if
+/// so: a connection was denied, or an instance that no fault killed has exited.
 pub(super) async fn unexpected_exit(testbed: &Testbed, agents: &[AgentFacts]) -> Option<String> {
     let running = testbed.application().ok()?;
     running.release();
     if let Some(denials) = running.launch.denials() {
         return Some(denials.replace('\n', "; "));
     }
+
     let mut spared =
         running.instances.iter().zip(agents).filter(|(_, agent)| agent.obituary.is_none());
     let (instance, exit) = spared.find_map(|(instance, _)| Some((instance, instance.exit()?)))?;

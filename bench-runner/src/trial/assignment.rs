@@ -15,6 +15,7 @@ use crate::trial::spec::TrialSpec;
 use crate::trial::stage::TrialContext;
 use crate::trial::timing::{drain, nanos};
 
+/// One assignment for each agent of `job`. The instances are dealt out to the agents in turn.
 pub(super) fn assignments(
     testbed: &Testbed,
     run: &str,
@@ -24,7 +25,8 @@ pub(super) fn assignments(
     let cell = &job.cell.saved;
     let agents = cell.clients.agents.clamp(1, cell.clients.instances.max(1));
     let revealed = |address: &ServerAddress| address.reveal().to_owned();
-    let one = |agent: u32| {
+
+    let assignment_of = |agent: u32| {
         let endpoints = testbed.endpoints(&cell.needs, reach(job, agent));
         let driver = testbed.drivers.active.get(agent as usize);
         Assignment {
@@ -61,11 +63,11 @@ pub(super) fn assignments(
             drain_ns: nanos(drain(job)),
         }
     };
-    (0..agents).map(one).collect()
+    (0..agents).map(assignment_of).collect()
 }
 
-/// Controls (trials with a known verdict) bypass the simulated network: they need a fixed setup in
-/// which running without a lock is certain to cause violations.
+/// How `agent` reaches the servers. Controls (trials with a known verdict) bypass the simulated
+/// network: they need a fixed setup in which running without a lock is certain to cause violations.
 fn reach(job: &TrialSpec, agent: u32) -> Reach {
     if job.control || job.cell.network.is_none() {
         Reach::Direct

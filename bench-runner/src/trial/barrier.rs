@@ -57,6 +57,7 @@ pub(crate) async fn ready_within_ceilings(
         ready = ready(trial, agents, (testbed, signals)) => ready,
         ended = exceeded => ended,
     };
+
     if let Some(why) = guard.check_now() {
         return Err(Failure { exit: Exit::Partial, error: anyhow!(text!("stopped-because", why)) });
     }
@@ -64,6 +65,7 @@ pub(crate) async fn ready_within_ceilings(
         let message = testbed.in_real_names(&guard.in_real_names(&format!("{error:#}")));
         Failure { exit, error: anyhow!("{message}") }
     })?;
+
     guard.start_load().await;
     Ok(())
 }

@@ -58,6 +58,7 @@ pub(crate) fn end(folder: &Path) -> Result<()> {
 /// Whether the trial in `folder` may have left keys.
 pub(crate) fn is_uncleaned(folder: &Path) -> bool {
     let has = |name| folder.join(name).exists();
+    // A trial of an old release has no marker. It counts as cleaned if it ran to its end.
     let ended = has(RESULT_FILE) && !has(CUT_OFF);
     has(UNCLEANED) || folder.exists() && !ended && !has(CLEANED)
 }
@@ -101,11 +102,12 @@ fn keys_in_histories(
 ) -> Option<Vec<u32>> {
     let origin = Origin { run: "", cell: "", trial: 0, agent: 0, instance: 0, strategy: "" };
     let boot = Header::of_this_process(&origin).ok()?.boot_id;
+
     let mut seen = vec![false; key_count as usize];
     let mut keys = Vec::new();
-    for (agent, name) in
-        agents.iter().flat_map(|it| it.histories.iter().map(move |name| (it, name)))
-    {
+    let histories =
+        agents.iter().flat_map(|agent| agent.histories.iter().map(move |name| (agent, name)));
+    for (agent, name) in histories {
         let mut history = HistoryReader::open(&folder.join(name)).ok()?;
         let mut events = 0_usize;
         for event in history.by_ref() {
@@ -119,6 +121,7 @@ fn keys_in_histories(
                 }
             }
         }
+
         // On a full disk, recording stops at the end of a block while the load briefly continues,
         // so such a history may lack keys.
         let stopped = events > 0 && events.is_multiple_of(BLOCK_RECORDS);
@@ -127,10 +130,13 @@ fn keys_in_histories(
         // can be cut short.
         let intact =
             if remote { agent.obituary.is_some() } else { history.header().boot_id == boot };
-        if history.truncated().is_some() && !(history.unfinished() && intact && !stopped) {
+        let is_complete =
+            history.truncated().is_none() || history.unfinished() && intact && !stopped;
+        if !is_complete {
             return None;
         }
     }
+
     keys.sort_unstable();
     Some(keys)
 }

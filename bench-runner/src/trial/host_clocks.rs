@@ -110,7 +110,8 @@ impl HostClocks {
         self.last = now;
     }
 
-    /// Takes a reading after a time in which the controller had other work, which is no stall.
+    /// Takes a reading after the controller was busy with other work, without reporting the gap as
+    /// a stall.
     pub(crate) fn resume(&mut self) {
         let known = self.anomalies.len();
         self.look();
@@ -169,6 +170,7 @@ fn detect(before: Reading, now: Reading) -> Option<Anomaly> {
     let passed = now.monotonic - before.monotonic;
     let slept = now.with_sleep - before.with_sleep - passed;
     let set = now.wall - before.wall - passed - slept;
+
     if slept > SLEEP {
         return Some(Anomaly::Clocks(text!("run-host-suspended", time = seconds(slept))));
     }

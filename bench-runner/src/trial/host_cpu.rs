@@ -28,6 +28,7 @@ impl HostCpu {
         let read = |path| fs::read_to_string(path).unwrap_or_default();
         let allowed = sched_getaffinity(Pid::from_raw(0));
         let allowed = |cpu| allowed.and_then(|set| set.is_set(cpu)).unwrap_or(true);
+
         let cgroup = read("/sys/fs/cgroup/cpu.stat");
         let field = |name: &str| {
             cgroup.lines().find_map(|line| line.strip_prefix(name)?.parse().ok()).unwrap_or(0)
@@ -60,6 +61,7 @@ impl HostCpu {
     }
 }
 
+/// Sums the ticks of the `allowed` CPUs in `stat`, the content of `/proc/stat`.
 fn ticks(stat: &str, allowed: impl Fn(usize) -> bool) -> Usage {
     let mut usage = Usage::default();
     for (cpu, fields) in stat.lines().filter_map(|line| line.strip_prefix("cpu")?.split_once(' ')) {

@@ -29,6 +29,7 @@ use crate::trial::sampling::at_idle_moments;
 use crate::trial::spec::TrialSpec;
 use crate::trial::timing::{nanos, timetable};
 
+/// A load that is ready to start, on this host or on load hosts.
 pub(super) struct Load<'a> {
     pub(super) job: &'a TrialSpec,
     pub(super) assignments: &'a [Assignment],
@@ -39,6 +40,7 @@ pub(super) struct Load<'a> {
     pub(super) outline: TrialFacts,
 }
 
+/// What is known about a load that has ended.
 pub(super) struct Loaded {
     pub(super) timetable: Timetable,
     pub(super) watched: Watched,
@@ -85,12 +87,13 @@ impl Loaded {
         let Some(window_end) = early_end else { return self };
         self.timetable = self.timetable.ending_at(early_end);
         let length_ns = nanos(window_end.since(self.timetable.window_start));
+
         for (end, assignment) in self.ends.iter_mut().zip(assignments) {
             end.scheduled = due_within(assignment, length_ns);
         }
         for host in &mut self.watched.host.remote {
-            let own = self.ends.iter().filter(|end| host.agents.contains(&end.facts.agent));
-            host.scheduled = host.scheduled.and(own.map(|end| end.scheduled).sum());
+            let host_ends = self.ends.iter().filter(|end| host.agents.contains(&end.facts.agent));
+            host.scheduled = host.scheduled.and(host_ends.map(|end| end.scheduled).sum());
         }
         self
     }
@@ -122,21 +125,27 @@ impl Load<'_> {
     ) -> Result<(Agents, Guard), Failure> {
         let job = self.job;
         let shim = testbed.clocks_of_agents(&format!("clocks-{}-{}", job.tag, job.trial))?;
+
+        // Each agent shares a process group with its driver or with its instance of the
+        // application.
         let groups: Vec<_> = testbed.drivers.active.iter().map(DriverProcess::group).collect();
         let instances = testbed.application().into_iter().flat_map(|it| &it.instances);
         let instances = instances.filter_map(|it| Some(it.group()?.pid()));
         let joined: Vec<_> = groups.iter().copied().chain(instances).collect();
         let contender = !job.cell.faults.is_empty() && job.cell.application().is_none();
         let extras = Extras { groups: &joined, contender, sliced };
+
         let mut assignments = self.assignments.to_vec();
         let nodes: Vec<_> = testbed.backends().flat_map(Backend::nodes).map(|it| it.1).collect();
         let mut guard = Guard::open(&mut assignments, &nodes, &groups).await?;
         testbed.start_recording(&job.cell, self.folder).await?;
+
         let mut agents =
             Agents::spawn_in(program, &assignments, self.folder, shim.as_ref(), extras).await?;
         let trial = text!("trial-name", cell = job.cell.head.id, count = job.trial);
         ready_within_ceilings(&trial, &mut agents, (testbed, signals), &mut guard).await?;
         display.warn_once(guard.warnings());
+
         self.save_outline()?;
         debug!(agents = assignments.len(), "agents are ready; starting the load");
         Ok((agents, guard))
@@ -155,6 +164,7 @@ impl Load<'_> {
         agents.start(timetable.start).await;
         let window = (timetable.window_start, timetable.window_end);
         let probe = self.visitor.map(|visitor| visitor.probe(window)).transpose()?;
+
         let nemesis = Nemesis::following(self.schedule.iter(), &job.cell.faults, window, job.seed);
         let readings = at_idle_moments(timetable, &self.assignments[0]);
         let view = View { testbed, signals, display };

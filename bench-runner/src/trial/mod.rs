@@ -1,5 +1,18 @@
 //! Runs one trial: initialises the protected resource, starts the agents together, measures, saves
 //! the results, and deletes the trial's keys.
+//!
+//! A `TrialSpec` says what to run, and a `TrialContext` lends it the servers, the run directory and
+//! the display. `run_spec` shows the steps. `begin` checks that the trial's keys are unused and
+//! marks its folder, so that `footprint` can find the keys even after a crash. `measure` gives each
+//! agent its assignment and runs the load: `load.rs` on this host, or `remote/` on load hosts.
+//! Meanwhile `monitor` injects the faults and reads the server counters. If the scenario sets
+//! `operations`, a `Countdown` arms the faults and ends the window. `save` then reads the final
+//! state (`aftermath/`) and writes the facts, and `clean_up` deletes the keys whether or not the
+//! load succeeded.
+//!
+//! No history is checked here: the caller runs the checkers on the saved files. `sliced/` takes the
+//! same steps for a trial that shares its time with others, and `application.rs` adds the steps
+//! that an application needs.
 
 mod aftermath;
 mod application;
@@ -102,11 +115,13 @@ pub(crate) async fn run_spec(
 async fn begin(context: &mut TrialContext<'_>, job: &TrialSpec) -> Result<Names, Failure> {
     info!(cell = %job.cell.head.id, trial = job.trial, seed = job.seed, "starting trial");
     let names = Names::of(context, job)?;
+
     if footprint::is_uncleaned(&names.folder) {
         // Delete the keys of an earlier attempt now, before its histories are replaced.
         let keys = footprint::saved_keys(&names.folder, names.keys).await;
         delete(context, job, &names, &keys).await?;
     }
+
     let first: Vec<u32> = (0..names.keys.min(KEYS_CHECKED)).collect();
     let locks = Locks::new(&*job.cell.strategy, &names.lock_prefix, &first);
     context.testbed.claim(&job.cell.needs, locks.objects(), Attempt::First).await?;
@@ -120,9 +135,11 @@ async fn begin(context: &mut TrialContext<'_>, job: &TrialSpec) -> Result<Names,
     if !open_checks.is_empty() {
         write_json(&names.folder.join(OPEN_CHECKS_FILE), &open_checks)?;
     }
+
     Ok(names)
 }
 
+/// Deletes the keys of a trial, and warns if that fails. `taken` is `None` if the trial failed.
 async fn clean_up(
     context: &mut TrialContext<'_>,
     job: &TrialSpec,
@@ -133,13 +150,16 @@ async fn clean_up(
         Some(keys) => keys,
         None => footprint::saved_keys(&names.folder, names.keys).await,
     };
-    // An unreachable load host may still be writing keys, so keep the trial marked for `clean`.
-    let lost = taken.iter().flat_map(|it| &it.facts.host.remote).any(|it| it.lost.is_some());
+    let has_lost_host =
+        taken.iter().flat_map(|it| &it.facts.host.remote).any(|host| host.lost.is_some());
+
     debug!(keys = keys.len(), "deleting the keys of the trial");
-    let deleted = delete(context, job, &names, &keys).await;
-    if let Err(error) =
-        deleted.and_then(|()| if lost { Ok(()) } else { footprint::end(&names.folder) })
-    {
+    let mut cleaned = delete(context, job, &names, &keys).await;
+    // An unreachable load host may still be writing keys, so keep the trial marked for `clean`.
+    if !has_lost_host {
+        cleaned = cleaned.and_then(|()| footprint::end(&names.folder));
+    }
+    if let Err(error) = cleaned {
         context.warn_of_keys(&id(job), &error);
     }
 }
@@ -171,6 +191,8 @@ async fn delete(
     let locked = locked_keys(&job.cell, keys);
     let locks = Locks::new(&*job.cell.strategy, &names.lock_prefix, &locked);
     let deleted = testbed.delete_locks(&job.cell.needs, locks.objects(), signals).await;
+
+    // Delete the protected data even if the locks could not be deleted.
     if job.cell.workload.register() {
         let clearing = job.cell.workload.clear_keys(&names.register, keys);
         testbed.clean(&[job.cell.store()], signals, async |_| Ok(clearing.await?)).await?;
@@ -198,6 +220,7 @@ async fn measure(
     prepare_resource(job, names).await?;
     let visitor = visitor(context, job);
     let quiet = neighbour::quiet(visitor.as_ref(), context.signals).await?;
+
     let mut assignments =
         assignments(context.testbed, &context.directory.journal().run, job, names);
     let mut application =
@@ -211,19 +234,17 @@ async fn measure(
         visitor,
         outline: outline(context, job, names, timetable(job)),
     };
+
     let logs = context.directory.path().join("logs/hosts");
     let program = context.program;
     let view = context.view();
-    let mut loaded = match fleet {
-        Some(fleet) => Box::pin(remote::run(load, view, fleet, &logs)).await?,
-        None => {
-            Box::pin(ApplicationTrial::beside(
-                application.as_mut(),
-                load.run_locally(view, program),
-            ))
-            .await?
-        }
+    let mut loaded = if let Some(fleet) = fleet {
+        Box::pin(remote::run(load, view, fleet, &logs)).await?
+    } else {
+        let running = load.run_locally(view, program);
+        Box::pin(ApplicationTrial::beside(application.as_mut(), running)).await?
     };
+
     if let Some(facts) = neighbour::facts(quiet, loaded.probe.take()).await {
         write_json(&names.folder.join(NEIGHBOUR_FILE), &facts)?;
     }
@@ -250,18 +271,24 @@ async fn save(
     if !digests.is_empty() {
         write_json(&names.folder.join(DIGESTS_FILE), &digests)?;
     }
+
     // A driver that exceeded a ceiling was cut off, so its leftovers do not count against it.
     let cut_off = driver.is_some() && exceeded.is_some();
-    let keys = names.used.as_deref().filter(|_| !cut_off);
+    let keys = if cut_off { None } else { names.used.as_deref() };
     let errors = Box::pin(aftermath::save(context, job, names, keys)).await?;
     watched.troubles.extend(errors.permits.map(|error| text!("run-permits-uncounted", error)));
+
     let hopeless = hopeless(context, &watched, &ends).await.or(crash);
     // The remedy for an exceeded ceiling goes only into the error that stops the run.
-    let cause = exceeded.as_ref().map(|it| &it.cause).or(hopeless.as_ref());
-    let cause = cause.or(driver.as_ref().and_then(|it| it.failure.as_ref()));
-    let partial = partial::reasons(&watched, &ends, cause.map(String::as_str));
+    let ceiling_cause = exceeded.as_ref().map(|it| &it.cause);
+    let driver_failure = driver.as_ref().and_then(|it| it.failure.as_ref());
+    let cause = ceiling_cause.or(hopeless.as_ref()).or(driver_failure);
+    let mut partial = partial::reasons(&watched, &ends, cause.map(String::as_str));
+    if partial.is_none() && job.rehearsal {
+        partial = Some(text!("partial-only-warm-up"));
+    }
     let hopeless = exceeded.map(|it| it.to_string()).or(hopeless);
-    let partial = partial.or_else(|| job.rehearsal.then(|| text!("partial-only-warm-up")));
+
     let known =
         TrialFacts { partial, driver, driver_cpu_us, ..outline(context, job, names, timetable) };
     let facts = facts(context, job, known, &watched, &ends).await?;
@@ -269,12 +296,14 @@ async fn save(
         watched.troubles.extend(Box::pin(application.close(context, &names.folder, &facts)).await?);
     }
     write_json(&names.folder.join(TRIAL_FILE), &facts)?;
-    let told = |trouble: &String| format!("{}: {trouble}", id(job));
-    let warnings = watched.troubles.iter().map(told).collect();
+
+    let with_trial_name = |trouble: &String| format!("{}: {trouble}", id(job));
+    let warnings = watched.troubles.iter().map(with_trial_name).collect();
     Ok(Taken { facts, hopeless, warnings })
 }
 
-/// A lock that needs every server is unavailable while any is down.
+/// Marks each fault of a server process as an outage, if the lock needs every server: such a lock
+/// is unavailable while any of them is down.
 fn mark_outages(job: &TrialSpec, watched: &mut Watched) {
     if job.cell.strategy.needs_every_server() {
         for injection in &mut watched.harm.injections {
@@ -284,6 +313,7 @@ fn mark_outages(job: &TrialSpec, watched: &mut Watched) {
     }
 }
 
+/// The name of the trial in messages.
 fn id(job: &TrialSpec) -> String {
     text!("trial-name", cell = job.cell.head.id, count = job.trial)
 }
@@ -291,7 +321,11 @@ fn id(job: &TrialSpec) -> String {
 /// The probe that measures unrelated requests to the first lock server. `None` if it is disabled,
 /// for a control (a trial with a known verdict), or if the lock does not use Redis.
 fn visitor(context: &TrialContext<'_>, job: &TrialSpec) -> Option<Visitor> {
-    let neighbour = context.neighbour.filter(|_| !job.control)?;
+    if job.control {
+        return None;
+    }
+    let neighbour = context.neighbour?;
+
     let Endpoints { redis, redis_quorum, .. } =
         context.testbed.endpoints(&job.cell.needs, Reach::Direct);
     let server = redis.or_else(|| redis_quorum.into_iter().next())?;
@@ -308,10 +342,11 @@ fn outline(
 ) -> TrialFacts {
     let sessions = lock_supports(&*job.cell.strategy, &job.cell.needs, Capability::Sessions);
     let Lock { renewed, lease, .. } = job.cell.lock;
-    let lease = asked(&*job.cell.strategy).filter(|_| renewed).unwrap_or(lease);
+    let lease = if renewed { asked(&*job.cell.strategy).unwrap_or(lease) } else { lease };
+    let records_lease = (renewed || job.cell.strategy.driver().is_some()) && !sessions;
+
     TrialFacts {
-        renewed_lease_ns: ((renewed || job.cell.strategy.driver().is_some()) && !sessions)
-            .then(|| nanos(lease)),
+        renewed_lease_ns: records_lease.then(|| nanos(lease)),
         driver: None,
         driver_cpu_us: None,
         format: 1,
@@ -336,6 +371,7 @@ fn outline(
     }
 }
 
+/// Completes the `known` facts with what the agents, the servers and the host reported.
 async fn facts(
     context: &mut TrialContext<'_>,
     job: &TrialSpec,
@@ -346,12 +382,15 @@ async fn facts(
     let before = &watched.before;
     let after = &watched.after;
     let snapshots = (&before.counters, &after.counters);
-    let told = context.signals.spare(context.testbed.facts(&job.cell.needs, snapshots)).await;
-    let servers = told.unwrap_or_default();
+    let server_facts = context.testbed.facts(&job.cell.needs, snapshots);
+    let servers = context.signals.spare(server_facts).await.unwrap_or_default();
     let agents: Vec<AgentFacts> = ends.iter().map(|end| end.facts.clone()).collect();
+
     // Controls (locks with a known verdict) have no expiring lease, so clocks cannot affect them.
-    let anomaly = watched.host.anomaly.clone().filter(|_| !job.control);
+    let anomaly = if job.control { None } else { watched.host.anomaly.clone() };
     let clock_step_back_ns = context.clock_step_back_ns.max(watched.host.clock_step_back_ns);
+
+    // A server may grant another session timeout than the one that was requested.
     if agents.iter().any(|agent| agent.session_timeout.is_some()) {
         known.checks = checks(&as_granted(&job.cell, &agents).resolve()?);
     }
@@ -367,6 +406,8 @@ async fn facts(
     })
 }
 
+/// Why later trials would measure nothing, if so: a fault could not be healed, an agent had to stop
+/// recording, or a server does not respond.
 async fn hopeless(
     context: &mut TrialContext<'_>,
     watched: &Watched,
@@ -375,10 +416,12 @@ async fn hopeless(
     let stopped = ends.iter().find_map(|end| {
         end.recording_stopped.as_ref().map(|why| format!("agent {}: {why}", end.facts.agent))
     });
+
     // Nothing is measured after an interrupt, so it does not matter whether a server has recovered
     // from a fault.
     let stopping = context.signals.exit().is_some();
     let silent = if stopping { Vec::new() } else { context.testbed.silent().await };
     let gone = silent.first().map(|server| text!("partial-server-silent", server));
+
     watched.harm.broken.clone().or(stopped).or(gone)
 }

@@ -74,6 +74,13 @@ pub(crate) struct Monitored {
     pub(crate) early_end: Option<Moment>,
 }
 
+/// The progress of a local or remote load.
+pub(super) struct LoadState {
+    pub(super) has_ended: bool,
+    /// The acquisitions so far.
+    pub(super) granted: u64,
+}
+
 /// Counters of the servers.
 #[derive(Debug)]
 pub struct Look {
@@ -86,6 +93,39 @@ pub struct Look {
 impl Look {
     pub(super) const fn unread(at: Moment) -> Self {
         Self { at, counters: Snapshot::new() }
+    }
+}
+
+/// The readings that the controller takes at the start and at the end of the measured window.
+struct WindowReadings {
+    before: Option<Look>,
+    after: Option<Look>,
+    /// The host's CPU counters at the start of the window. Until then, they are those from the
+    /// start of the monitoring.
+    cpu_before: HostCpu,
+    cpu_percent: Option<u64>,
+}
+
+impl WindowReadings {
+    fn new() -> Self {
+        Self { before: None, after: None, cpu_before: HostCpu::now(), cpu_percent: None }
+    }
+
+    /// The scheduled times of the readings that are still missing.
+    fn pending(&self, timetable: Timetable) -> impl Iterator<Item = Moment> + use<> {
+        let start = self.before.is_none().then_some(timetable.window_start);
+        let end = self.after.is_none().then_some(timetable.window_end);
+        start.into_iter().chain(end)
+    }
+
+    fn record_start(&mut self, counters: Look) {
+        self.before = Some(counters);
+        self.cpu_before = HostCpu::now();
+    }
+
+    fn record_end(&mut self, counters: Look) {
+        self.after = Some(counters);
+        self.cpu_percent = HostCpu::now().percent_since(self.cpu_before);
     }
 }
 
@@ -153,84 +193,90 @@ impl View<'_> {
         timetable: Timetable,
         steering: Steering<'_>,
     ) -> Monitored {
-        self.watch_until(agents, timetable, steering, |agents| {
-            (agents.ended(), agents.progress().granted)
-        })
-        .await
+        let state = |agents: &Agents| LoadState {
+            has_ended: agents.ended(),
+            granted: agents.progress().granted,
+        };
+        self.watch_until(agents, timetable, steering, state).await
     }
 
-    /// Monitors a local or remote load. `state` returns whether the load has ended, and its
-    /// acquisitions so far.
+    /// Monitors a local or remote load, until `state` reports its end or the deadline has passed.
     pub(super) async fn watch_until(
         mut self,
         agents: &mut Agents,
         mut timetable: Timetable,
         Steering { mut nemesis, mut guard, mut countdown }: Steering<'_>,
-        state: impl Fn(&Agents) -> (bool, u64),
+        state: impl Fn(&Agents) -> LoadState,
     ) -> Monitored {
-        let mut before = None;
-        let mut after = None;
         let mut early_end = None;
         let mut interrupted = false;
+        // Whether the agents were told to stop, after an interrupt or an exceeded ceiling.
         let mut stopping = false;
-        let mut cpu = HostCpu::now();
-        let mut cpu_percent = None;
-        let tick = countdown.as_ref().map_or(TICK, |_| Countdown::POLL);
+        let mut readings = WindowReadings::new();
+
+        let tick = if countdown.is_some() { Countdown::POLL } else { TICK };
         if countdown.is_some() {
+            // The countdown arms the faults after the first acquisition.
             nemesis.disarm();
         }
+
         let mut clocks = HostClocks::begin();
-        while !state(agents).0 && Moment::now() < timetable.deadline {
-            let Timetable { window_start, window_end, deadline, .. } = timetable;
-            let readings =
-                [before.is_none().then_some(window_start), after.is_none().then_some(window_end)];
-            let due = readings.into_iter().flatten().chain(nemesis.next());
-            let next = due.fold(deadline.min(Moment::now() + tick), Moment::min);
+        while !state(agents).has_ended && Moment::now() < timetable.deadline {
+            // Wait for an agent or an interrupt, but only until the next reading, fault or tick.
+            let due = readings.pending(timetable).chain(nemesis.next());
+            let next = due.fold(timetable.deadline.min(Moment::now() + tick), Moment::min);
             tokio::select! {
                 news = agents.news_until(next) => if let Some(news) = news {
                     agents.note(news).await;
                 },
                 _ = self.signals.stop(), if !interrupted => interrupted = true,
             }
+
             if !stopping && (interrupted || guard.check().is_some()) {
                 stopping = true;
                 agents.stop().await;
-                timetable.deadline = deadline.min(Moment::now() + STOP_WITHIN);
+                timetable.deadline = timetable.deadline.min(Moment::now() + STOP_WITHIN);
             }
-            if let Some(countdown) = countdown.as_mut().filter(|_| !stopping) {
+            if !stopping && let Some(countdown) = &mut countdown {
                 early_end = countdown.advance(agents, &mut nemesis).await;
                 timetable = timetable.ending_at(early_end);
             }
+
             clocks.look();
             let now = Moment::now();
-            if before.is_none() && now >= timetable.window_start {
-                before = Some(self.read_counters(nemesis.next()).await);
-                cpu = HostCpu::now();
+            if readings.before.is_none() && now >= timetable.window_start {
+                readings.record_start(self.read_counters(nemesis.next()).await);
             }
-            if after.is_none() && now >= timetable.window_end {
-                after = Some(self.read_counters(nemesis.next()).await);
-                cpu_percent = HostCpu::now().percent_since(cpu);
+            if readings.after.is_none() && now >= timetable.window_end {
+                readings.record_end(self.read_counters(nemesis.next()).await);
             }
+
             // After an interrupt, end the faults so that the stop request can reach every agent.
             if stopping {
                 nemesis.stop(agents, self.testbed).await;
             }
             nemesis.act(agents, self.testbed).await;
             let doing = nemesis.doing();
+            // An agent that a fault keeps paused needs time to exit afterwards.
             if doing.is_some() && !stopping {
                 timetable.deadline = timetable.deadline.max(Moment::now() + CATCHES_UP_WITHIN);
             }
-            self.display.show(state(agents).1, now.since(timetable.start), doing);
+            self.display.show(state(agents).granted, now.since(timetable.start), doing);
         }
+
         let (exceeded, mut warnings) = guard.close();
-        warnings.extend(countdown.filter(|_| !stopping).as_ref().and_then(Countdown::shortfall));
+        if !stopping && let Some(countdown) = countdown {
+            warnings.extend(countdown.shortfall());
+        }
         let harm = self.heal(agents, nemesis).await;
+
         // Agents with think time may exit just before the window ends. The counters no longer
         // increase after that, so read them now.
-        if after.is_none() && !stopping {
-            after = Some(self.read_counters(None).await);
-            cpu_percent = HostCpu::now().percent_since(cpu);
+        if readings.after.is_none() && !stopping {
+            readings.record_end(self.read_counters(None).await);
         }
+
+        let WindowReadings { before, after, cpu_percent, .. } = readings;
         let (troubles, host) = clocks.end();
         let watched = Watched {
             before: before.unwrap_or_else(|| Look::unread(timetable.window_start)),
@@ -247,11 +293,15 @@ impl View<'_> {
     /// user has interrupted.
     async fn heal(&mut self, agents: &mut Agents, mut nemesis: Nemesis) -> Account {
         nemesis.stop(agents, self.testbed).await;
-        while let Some(next) = nemesis.next().filter(|_| self.signals.exit().is_none()) {
+        while let Some(next) = nemesis.next()
+            && self.signals.exit().is_none()
+        {
             sleep(next.since(Moment::now())).await;
             nemesis.act(agents, self.testbed).await;
         }
-        // A host whose agents were all killed ends early, and must not hold up the count of the others.
+
+        // A host whose agents were all killed ends early, and must not hold up the count of the
+        // others.
         agents.standing(Standing { has_healed: true, ..Standing::default() });
         nemesis.account()
     }

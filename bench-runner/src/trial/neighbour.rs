@@ -54,6 +54,7 @@ impl Visitor {
         let server = self.server.clone();
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
         let period = Duration::from_secs_f64(1.0 / self.neighbour.rate);
+
         let work = move || {
             let link = RedisLink::unopened(
                 &server,
@@ -68,6 +69,7 @@ impl Visitor {
                 {
                     break;
                 }
+
                 // If a slow response delayed this request, measure from its scheduled start. Any
                 // other delay is caused by lockbench, and is excluded.
                 let begun = if answered > due { due } else { Moment::now() };
@@ -79,9 +81,11 @@ impl Visitor {
                     Err(_) => samples.failed += 1,
                 }
             }
+
             // A dropped probe has no receiver.
             let _ = send.send(samples);
         };
+
         thread::Builder::new()
             .name("neighbour".into())
             .spawn(work)

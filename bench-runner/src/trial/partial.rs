@@ -46,17 +46,18 @@ pub fn reasons(watched: &Watched, ends: &[AgentEnd], hopeless: Option<&str>) -> 
     if watched.interrupted {
         reasons.push(text!("partial-interrupted"));
     }
+
     for AgentEnd { facts, .. } in ends {
-        reasons.extend(
-            facts
-                .lost
-                .iter()
-                .map(|how| text!("partial-agent-lost", count = facts.agent, what = how)),
-        );
-        let panics = facts.errors.get("panic");
-        reasons.extend(
-            panics.map(|n| text!("partial-workers-panicked", count = n, count_agent = facts.agent)),
-        );
+        if let Some(how) = &facts.lost {
+            reasons.push(text!("partial-agent-lost", count = facts.agent, what = how));
+        }
+        if let Some(panics) = facts.errors.get("panic") {
+            reasons.push(text!(
+                "partial-workers-panicked",
+                count = panics,
+                count_agent = facts.agent
+            ));
+        }
     }
     (!reasons.is_empty()).then(|| reasons.join("; "))
 }

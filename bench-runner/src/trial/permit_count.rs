@@ -50,25 +50,26 @@ pub(super) async fn try_count(
     pools: Vec<PermitPool>,
     census: Census,
 ) -> anyhow::Result<Vec<PermitPool>> {
-    let all: u64 = pools.iter().map(|pool| u64::from(pool.limit)).sum();
+    let permits: u64 = pools.iter().map(|pool| u64::from(pool.limit)).sum();
     if census.entry.one_process
         || !census.entry.claims.mutual_exclusion
-        || all > PERMITS_COUNTED_MAX
+        || permits > PERMITS_COUNTED_MAX
     {
         return Ok(pools);
     }
+
     let counted = tokio::task::spawn_blocking(move || {
         // The clients of a lock live on one thread, together with their background tasks.
         let runtime = Builder::new_current_thread().enable_all().build()?;
         let within = census.patience + PERMITS_COUNTED_WITHIN;
-        let counting = async { tokio::time::timeout(within, census.of_all(pools)).await };
+        let counting = async { tokio::time::timeout(within, census.count_pools(pools)).await };
         anyhow::Ok(LocalSet::new().block_on(&runtime, Box::pin(counting))??)
     });
     counted.await?
 }
 
 impl Census {
-    async fn of_all(&self, mut pools: Vec<PermitPool>) -> Result<Vec<PermitPool>, LockError> {
+    async fn count_pools(&self, mut pools: Vec<PermitPool>) -> Result<Vec<PermitPool>, LockError> {
         let setup = InstanceSetup {
             endpoints: self.endpoints.clone(),
             identity: format!("{}:count", self.locks).into(),
@@ -79,6 +80,7 @@ impl Census {
             .map_err(|_| LockError::Unsupported("previously validated options are invalid"))?;
         let instance: Box<dyn LockInstance> = strategy.open(&setup, Rc::new(Silent)).await?;
         let mut client = instance.client(0).await?;
+
         // A driver does not report when its leases end.
         let hidden = (strategy.driver().is_some() && strategy.lapses()).then(|| self.lease.ttl());
         let give_up = Moment::now() + self.patience;
@@ -91,6 +93,7 @@ impl Census {
             }
             pool.free = free;
         }
+
         drop(client);
         // The count is valid even if closing the instance fails.
         let _ = instance.close().await;
@@ -112,6 +115,7 @@ impl Census {
             patience: Duration::ZERO,
             lease: self.lease,
         };
+
         let started = Moment::now();
         let mut leases = Vec::new();
         while leases.len() < 2 * of.get() as usize {
@@ -120,6 +124,7 @@ impl Census {
                 Acquisition::Denied => break,
             }
         }
+
         let at_once = leases.iter().all(|lease| Moment::now() < lease.valid_until)
             && hidden.is_none_or(|length| Moment::now() < started + length);
         let free = at_once.then_some(leases.len() as u64);

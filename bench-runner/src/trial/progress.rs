@@ -19,6 +19,9 @@ use crate::trial::status::Standing;
 /// The minimum interval between lines when there is no terminal.
 const BETWEEN_LINES: Duration = Duration::from_secs(5);
 
+/// The line is formatted again at this interval, in milliseconds, if only the time has changed.
+const REFRESH_MS: u128 = 250;
+
 /// Whether progress is shown.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Loudness {
@@ -34,6 +37,7 @@ pub struct Display {
     output: Output,
     standing: watch::Sender<Standing>,
     so_far: watch::Sender<Option<Arc<RunResult>>>,
+    /// When the line was last replaced.
     last: Option<Moment>,
     warned: Vec<String>,
     /// Whether the current trial is that of an application.
@@ -126,12 +130,13 @@ impl Display {
 
     /// Updates the current trial's acquisition count, elapsed time and active fault.
     pub fn show(&mut self, granted: u64, since: Duration, fault: Option<String>) {
-        // This is called every few milliseconds under load, where formatting would compete for the CPU.
+        // This is called every few milliseconds under load, where formatting would compete for the
+        // CPU.
         let mut is_new = false;
         self.standing.send_modify(|standing| {
             is_new = standing.granted != granted
                 || standing.fault != fault
-                || standing.since.as_millis() / 250 != since.as_millis() / 250;
+                || standing.since.as_millis() / REFRESH_MS != since.as_millis() / REFRESH_MS;
             standing.granted = granted;
             standing.since = since;
             standing.fault = fault;
@@ -147,7 +152,7 @@ impl Display {
         self.replace_line(lang().show(english.as_ref()));
     }
 
-    /// Without a terminal, prints the line periodically.
+    /// Shows `text` as the progress line. Without a terminal, it is printed only periodically.
     fn replace_line(&mut self, text: String) {
         let now = Moment::now();
         if let (Output::Lines, Some(last)) = (&self.output, self.last)
@@ -155,6 +160,7 @@ impl Display {
         {
             return;
         }
+
         self.last = Some(now);
         match &self.output {
             Output::Bar(bar) => bar.set_message(text),
@@ -168,7 +174,7 @@ impl Display {
         terminal::tell(text);
     }
 
-    /// Shows those of `warnings` that it has not shown yet.
+    /// Shows those of `warnings` that have not been shown yet.
     pub(crate) fn warn_once(&mut self, warnings: Vec<String>) {
         for warning in warnings {
             if !self.warned.contains(&warning) {
@@ -200,6 +206,7 @@ fn line(standing: &Standing, counts_requests: bool) -> String {
     } else {
         text!(lang(), "progress", count, count_all, time, rate, violations)
     };
+
     let faults = standing.fault.as_deref().map(|it| injections(it, lang()));
     [metrics].into_iter().chain(faults).chain([lang().show(&standing.label)]).join(" | ")
 }
@@ -207,14 +214,14 @@ fn line(standing: &Standing, counts_requests: bool) -> String {
 /// Translates the targets in `english`, a list of faults that are each followed by their target.
 fn injections(english: &str, lang: Lang) -> String {
     // An item without a space is a further server of the previous target.
-    let each = english.split(", ").map(str::to_owned).coalesce(|first, next| {
+    let items = english.split(", ").map(str::to_owned).coalesce(|first, next| {
         if next.contains(' ') { Err((first, next)) } else { Ok(format!("{first}, {next}")) }
     });
-    each.map(|it| match it.split_once(' ') {
+    let translate = |item: String| match item.split_once(' ') {
         Some((fault, target)) => format!("{fault} {}", lang.show(target)),
-        None => it,
-    })
-    .join(", ")
+        None => item,
+    };
+    items.map(translate).join(", ")
 }
 
 fn bar(trials: usize) -> ProgressBar {

@@ -25,19 +25,24 @@ pub(crate) fn at_idle_moments(timetable: Timetable, assignment: &Assignment) -> 
     if window_start == start {
         window_start = Moment(start.0 - BEFORE_START_NS);
     }
+
     let schedules = (0..assignment.clients.instances).filter_map(|it| Schedule::of(assignment, it));
     let mut due: Vec<u64> =
         schedules.flatten().take(MANY).map(|arrival| start.0 + arrival.due).collect();
     if (1..MANY).contains(&due.len()) {
         due.extend([0, window_end.0]);
         due.sort_unstable();
-        let usual = (window_end.0 - start.0) / due.len() as u64;
-        let gaps = due.windows(2).filter(|pair| pair[1] - pair[0] >= usual / 2);
-        let reach = assignment.measure_ns / 4;
-        let lead = LEAD_NS.min(reach / 2);
+
+        // A gap qualifies if it is at least half as long as the average. Its idle moment is shortly
+        // before the operation that ends it.
+        let mean_gap = (window_end.0 - start.0) / due.len() as u64;
+        let gaps = due.windows(2).filter(|pair| pair[1] - pair[0] >= mean_gap / 2);
+        let max_shift = assignment.measure_ns / 4;
+        let lead = LEAD_NS.min(max_shift / 2);
         let idle = gaps.map(|pair| pair[1] - lead.min((pair[1] - pair[0]) / 4));
+
         for end in [&mut window_start, &mut window_end] {
-            let near = idle.clone().filter(|at| at.abs_diff(end.0) <= reach);
+            let near = idle.clone().filter(|at| at.abs_diff(end.0) <= max_shift);
             end.0 = near.min_by_key(|at| at.abs_diff(end.0)).unwrap_or(end.0);
         }
     }

@@ -54,6 +54,7 @@ pub fn schedule(plan: &Plan) -> Vec<Job<'_>> {
             });
         }
     }
+
     let most = plan.repeat.unwrap_or(plan.trials).max(plan.trials);
     jobs.extend(rounds(plan, 1..=most, |cell, trial| {
         cell.head.applicable && trial <= plan.trials_of(cell)
@@ -91,6 +92,7 @@ pub(crate) fn rounds(
             seed: seed_of(plan, trial),
         }));
     }
+
     // Cells that restart a JVM server go last, so that the cold JVM does not slow down the other
     // cells.
     jobs.sort_by_key(|job| restarts_jvm(job.cell));
@@ -105,7 +107,9 @@ fn restarts_jvm(cell: &Cell) -> bool {
 /// Reduces `plan` to a single trial that reproduces trial `trial`, with no repeats.
 pub fn keep_one(plan: &mut Plan, trial: u32) {
     plan.seed = plan.seed.wrapping_add(u64::from(trial - 1).wrapping_mul(BETWEEN_TRIALS));
-    (plan.trials, plan.repeat) = (1, None);
+    plan.trials = 1;
+    plan.repeat = None;
+
     if let Some(effective) = plan.effective.as_object_mut() {
         effective.insert("seed".to_owned(), plan.seed.into());
         effective.insert("trials".to_owned(), plan.trials.into());

@@ -78,7 +78,8 @@ impl TrialContext<'_> {
     }
 }
 
-/// The result of `work`, unless the user interrupts first.
+/// The result of `work`, unless the user interrupts first. `before` completes the error message
+/// that says at which point the run was stopped.
 pub(crate) async fn interruptible<T>(
     mut signals: Signals,
     before: &str,

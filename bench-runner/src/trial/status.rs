@@ -40,6 +40,7 @@ impl Standing {
     pub fn expose(&self, out: &mut dyn io::Write) -> io::Result<()> {
         let trial = format!("trial=\"{}\"", label(&self.label));
         let fault = self.fault.as_ref().map(|fault| format!("fault=\"{}\"", label(fault)));
+
         let gauges = [
             ("lockbench_progress_trials", "", "Planned trials.", self.trials as f64),
             ("lockbench_progress_trial", "", "Current trial, starting at 1.", self.current as f64),
@@ -54,6 +55,7 @@ impl Standing {
             head(name, ("gauge", unit), help, out)?;
             sample(name, "", Some(value), out)?;
         }
+
         let counters = [
             (
                 "lockbench_progress_grants",
@@ -70,6 +72,7 @@ impl Standing {
             head(name, ("counter", ""), help, out)?;
             sample(&format!("{name}_total"), "", Some(value as f64), out)?;
         }
+
         head("lockbench_progress_now", ("info", ""), "Current activity.", out)?;
         sample("lockbench_progress_now_info", &trial, Some(1.0), out)?;
         head("lockbench_progress_fault", ("info", ""), "Active fault.", out)?;

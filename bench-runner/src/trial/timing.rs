@@ -32,6 +32,7 @@ pub(crate) fn drain(job: &TrialSpec) -> Duration {
     patience.clamp(Duration::from_millis(200), Duration::from_secs(1)) + LAST_ANSWER
 }
 
+/// The timetable of a load that starts as soon as its agents can read the start command.
 pub(crate) fn timetable(job: &TrialSpec) -> Timetable {
     starting_at(job, Moment::now() + HEAD_START)
 }
@@ -39,15 +40,15 @@ pub(crate) fn timetable(job: &TrialSpec) -> Timetable {
 pub(crate) fn starting_at(job: &TrialSpec, start: Moment) -> Timetable {
     let window_start = start + job.warmup;
     let window_end = window_start + job.measure;
-    let driver = job
-        .cell
-        .strategy
-        .driver()
-        .map_or(Duration::ZERO, |_| job.cell.lock.patience + 2 * strategies::program::GRACE);
+    let driver_grace = if job.cell.strategy.driver().is_some() {
+        job.cell.lock.patience + 2 * strategies::program::GRACE
+    } else {
+        Duration::ZERO
+    };
     Timetable {
         start,
         window_start,
         window_end,
-        deadline: window_end + drain(job) + GRACE + driver,
+        deadline: window_end + drain(job) + GRACE + driver_grace,
     }
 }

@@ -30,8 +30,9 @@ use crate::trial::timing::nanos;
 /// How many keys are tried among those that have the same objects.
 const SAMPLE: usize = 16;
 
-/// How long a free lock may be denied on a busy machine, and how often.
+/// How long a free lock may be denied on a busy machine.
 const SETTLE: Duration = Duration::from_secs(1);
+/// How often a key must be denied before it can count as stuck.
 const DENIALS_MIN: u32 = 3;
 
 /// The longest lease whose end is awaited.
@@ -51,11 +52,18 @@ pub(super) struct Visit<'a> {
     pub(super) keys: &'a [u32],
 }
 
-/// The attempts on one key, with the time and number of the denials since its last acquisition.
+/// The attempts on one key.
 struct Progress {
     attempt: Attempt,
-    denials: Option<(Moment, u32)>,
+    /// The denials since the last acquisition, if any.
+    denials: Option<Denials>,
     done: bool,
+}
+
+#[derive(Clone, Copy)]
+struct Denials {
+    first: Moment,
+    count: u32,
 }
 
 /// The evidence for `cell` before any attempt; `None` if it has no driver.
@@ -73,6 +81,7 @@ impl Visit<'_> {
         if self.testbed.drivers.active.is_empty() {
             return Vec::new();
         }
+
         let mut found = self.look(self.keys).await.unwrap_or_default();
         if !evidence.declared {
             // A library's objects are known. Those without expiry are leaks, and an acquire might
@@ -80,6 +89,7 @@ impl Visit<'_> {
             let expiring = |it: &Leftover| it.expires_in_ms.is_some();
             found.retain(|it| it.expires() && it.objects.iter().all(expiring));
         }
+
         let progress = |attempt| Progress { attempt, denials: None, done: false };
         let mut keys = sample(found).map(progress).collect_vec();
         if !keys.is_empty()
@@ -101,18 +111,23 @@ impl Visit<'_> {
         let locks = Locks::new(strategy, self.prefix, keys);
         let left =
             self.testbed.list_leftovers(&self.cell.needs, locks.objects(), Duration::ZERO).await;
+
         let mut attempts = BTreeMap::new();
         let mut owners = HashMap::new();
         for &key in keys {
             let names = strategy.objects(&format!("{prefix}{key}"));
             let names = names.iter().map(|it| it.replace(&prefix, "")).collect_vec();
             let attempt: &mut Attempt = attempts.entry(key).or_default();
-            (attempt.key, attempt.marker) = (key, names.first().cloned().unwrap_or_default());
+            attempt.key = key;
+            attempt.marker = names.first().cloned().unwrap_or_default();
             owners.extend(names.into_iter().map(|name| (name, key)));
         }
+
         for object in left.context("the server did not list its objects")? {
+            if object.as_channel().is_some() {
+                continue;
+            }
             let key = owners.get(&object.name).copied().or_else(|| object.key());
-            let key = key.filter(|_| object.as_channel().is_none());
             if let Some(attempt) = key.and_then(|key| attempts.get_mut(&key)) {
                 attempt.objects.push(object);
             }
@@ -120,6 +135,7 @@ impl Visit<'_> {
         Ok(attempts.into_values().collect())
     }
 
+    /// Opens the new client, and tries `keys` in rounds until all are done.
     async fn try_all(&mut self, keys: &mut [Progress], evidence: &FreshClient) -> Result<()> {
         let mut endpoints = self.testbed.endpoints(&self.cell.needs, Reach::Direct);
         let _proxies = Guard::for_controller(std::slice::from_mut(&mut endpoints), true).await?;
@@ -127,8 +143,10 @@ impl Visit<'_> {
         let setup = InstanceSetup { endpoints, identity, workers: 2, seed: 0 };
         let instance = answer(self.cell.strategy.open(&setup, Rc::new(Silent))).await?;
         let mut workers = [instance.client(0).await?, instance.client(1).await?];
+
         while keys.iter().any(|it| !it.done) {
             for key in keys.iter_mut().filter(|it| !it.done) {
+                // The second worker takes over once the first has released the key.
                 let worker = &mut *workers[usize::from(key.attempt.released)];
                 self.try_once(worker, key, evidence).await?;
             }
@@ -139,6 +157,8 @@ impl Visit<'_> {
         Ok(instance.close().await?)
     }
 
+    /// Acquires and releases one key. The key is done after its second release, or if it is still
+    /// denied after its time limit.
     async fn try_once(
         &mut self,
         worker: &mut dyn LockClient,
@@ -146,23 +166,27 @@ impl Visit<'_> {
         evidence: &FreshClient,
     ) -> Result<()> {
         let mut denied_for = None;
-        if let Some((first, DENIALS_MIN..)) = *denials
+        if let Some(Denials { first, count }) = *denials
+            && count >= DENIALS_MIN
             && let waited = Moment::now().since(first)
-            && waited > patience(attempt, evidence)
+            && waited > retry_limit(attempt, evidence)
         {
             // The objects are read first, because one that blocks may expire just after a denial.
             attempt.objects = self.look(&[attempt.key]).await?.remove(0).objects;
-            denied_for = Some(waited).filter(|it| *it > patience(attempt, evidence));
+            denied_for = Some(waited).filter(|it| *it > retry_limit(attempt, evidence));
         }
+
         match answer(worker.acquire(&self.request(attempt.key))).await? {
             Acquisition::Granted(lease) => {
                 answer(worker.release(lease)).await?;
-                (*done, *denials) = (attempt.released, None);
+                *done = attempt.released;
+                *denials = None;
                 attempt.released = true;
             }
             Acquisition::Denied => {
-                denials.get_or_insert((Moment::now(), 0)).1 += 1;
-                (*done, attempt.denied_ns) = (denied_for.is_some(), denied_for.map(nanos));
+                denials.get_or_insert(Denials { first: Moment::now(), count: 0 }).count += 1;
+                *done = denied_for.is_some();
+                attempt.denied_ns = denied_for.map(nanos);
             }
         }
         Ok(())
@@ -186,7 +210,7 @@ impl Visit<'_> {
 
 /// How long a denied key is retried. An object without expiry may hold the end of a lease in its
 /// value, so it is a leak only if it still blocks after that.
-fn patience(attempt: &Attempt, evidence: &FreshClient) -> Duration {
+fn retry_limit(attempt: &Attempt, evidence: &FreshClient) -> Duration {
     let expiry = Duration::from_nanos(evidence.expiry_ns);
     let may_leak = evidence.declared && !attempt.released && !attempt.expires();
     if may_leak && expiry <= EXPIRY_MAX { expiry + SETTLE } else { SETTLE }
@@ -204,6 +228,7 @@ fn sample(keys: Vec<Attempt>) -> impl Iterator<Item = Attempt> {
     })
 }
 
+/// Awaits a call to the driver, with a timeout.
 async fn answer<T, E: Into<anyhow::Error>>(call: impl Future<Output = Result<T, E>>) -> Result<T> {
     timeout(GRACE, call).await.context("the driver did not answer")?.map_err(Into::into)
 }

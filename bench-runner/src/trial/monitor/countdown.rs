@@ -1,7 +1,7 @@
 //! Ends the window of a trial once its `operations` were served.
 //!
-//! Faults wait for the first acquisition, and the count waits for the faults to heal. A slow machine
-//! thus lengthens the trial, and keeps the order of its phases.
+//! Faults wait for the first acquisition, and the count waits for the faults to heal. A slow
+//! machine thus lengthens the trial, and keeps the order of its phases.
 
 use std::ops::Range;
 use std::time::Duration;
@@ -19,9 +19,10 @@ use crate::trial::spec::TrialSpec;
 
 /// The state of one process in a trial that ends by count.
 pub(crate) struct Countdown<'a> {
-    /// `None` on a load host, which leaves the decision to the controller.
+    /// The number of operations to serve. `None` on a load host, which leaves the decision to the
+    /// controller.
     target: Option<u64>,
-    /// The longest window.
+    /// The window if the target is never reached.
     window: Range<Moment>,
     neighbour: Option<&'a Probe>,
     has_faults: bool,
@@ -33,7 +34,8 @@ impl<'a> Countdown<'a> {
     /// How often to call [`Countdown::advance`].
     pub(super) const POLL: Duration = Duration::from_millis(10);
 
-    /// `None` if `job` ends by time. The probe `neighbour` ends with the window.
+    /// The countdown for `job`, or `None` if it ends by time. The probe `neighbour` is stopped when
+    /// the window ends.
     pub(crate) fn of(
         job: &TrialSpec,
         window_start: Moment,
@@ -49,6 +51,7 @@ impl<'a> Countdown<'a> {
         })
     }
 
+    /// Adapts the countdown to a load host, which ends its window when the controller does.
     pub(crate) const fn on_host(mut self) -> Self {
         self.target = None;
         self
@@ -60,36 +63,46 @@ impl<'a> Countdown<'a> {
         agents: &mut Agents,
         nemesis: &mut Nemesis,
     ) -> Option<Moment> {
-        let own = Standing {
+        let local = Standing {
             has_healed: nemesis.is_done(),
             has_ended: self.ended.is_some(),
             ..Standing::default()
         };
-        let all = agents.standing(own);
+        let overall = agents.standing(local);
         let now = Moment::now();
         if self.ended.is_some() || now >= self.window.end {
             return self.ended;
         }
-        if all.has_acquired {
+
+        if overall.has_acquired {
             nemesis.arm(now.since(self.window.start));
         }
-        if !self.is_counting && (all.has_healed || !self.has_faults) {
+        if !self.is_counting && (overall.has_healed || !self.has_faults) {
             self.is_counting = true;
             agents.cue(&Cue::Count(now.max(self.window.start).0), &[]).await;
         }
-        let is_reached = self.target.map_or(all.has_ended, |target| all.served >= target);
+
+        let is_reached = match self.target {
+            Some(target) => overall.served >= target,
+            None => overall.has_ended,
+        };
         if is_reached && now > self.window.start {
             self.ended = Some(now);
-            agents.standing(Standing { has_ended: true, ..own });
+            agents.standing(Standing { has_ended: true, ..local });
             agents.cue(&Cue::EndWindow, &[]).await;
-            self.neighbour.inspect(|probe| probe.stop());
+            if let Some(probe) = self.neighbour {
+                probe.stop();
+            }
         }
         self.ended
     }
 
     /// A warning if the window reached its time limit first.
     pub(super) fn shortfall(&self) -> Option<String> {
-        let count = self.target.filter(|_| self.ended.is_none())?;
+        if self.ended.is_some() {
+            return None;
+        }
+        let count = self.target?;
         Some(if self.is_counting {
             text!("run-operations-missed", count)
         } else {

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 
 use itertools::Itertools;
 use results::history::injection::Injection;
+use results::history::trial::DriverFacts;
 use results::hosts::{ClockMap, RemoteHost};
 use results::stats::intervals::union;
 use results::text::message::text;
@@ -18,95 +19,162 @@ use crate::fleet::protocol::TrialReport;
 use crate::trial::load::Loaded;
 use crate::trial::partial::placeholder_facts;
 
+/// One host's record of a fault injection.
+struct HostInjection {
+    injection: Injection,
+    /// Whether the host injected nothing: all its agents had been killed, or another host's client
+    /// reached the injection point first.
+    skipped: bool,
+}
+
+/// The driver of one host.
+struct HostDriver {
+    facts: DriverFacts,
+    cpu_us: Option<u64>,
+}
+
+/// A merge in progress. It collects what can be combined only once every host is known.
+struct Merger<'a> {
+    loaded: &'a mut Loaded,
+    assignments: &'a [Assignment],
+    placement: &'a Placement,
+    /// The hosts' records of each injection, by its number in the schedule.
+    injections: BTreeMap<usize, Vec<HostInjection>>,
+    /// The intervals in which a host stalled.
+    stalls: Vec<(u64, u64)>,
+    drivers: Vec<HostDriver>,
+}
+
+/// Adds the report of each of `hosts` to `loaded`. A host without a report counts as lost.
 pub(super) fn merge(
     loaded: &mut Loaded,
     hosts: Vec<(RemoteHost, anyhow::Result<TrialReport>)>,
     assignments: &[Assignment],
     placement: &Placement,
 ) {
-    let Loaded { watched, exceeded, ends, driver, driver_cpu_us, digests, .. } = loaded;
-    let all = &mut watched.host;
-    let harm = &mut watched.harm;
-    let mut injections = BTreeMap::<_, Vec<_>>::new();
-    let mut stalls = Vec::new();
-    let mut drivers = Vec::new();
+    let mut merger = Merger {
+        loaded,
+        assignments,
+        placement,
+        injections: BTreeMap::new(),
+        stalls: Vec::new(),
+        drivers: Vec::new(),
+    };
+
     for (index, (mut host, report)) in (0..).zip(hosts) {
         host.lost = report.as_ref().err().map(|error| format!("{error:#}"));
-        let named = |text: String| text!("host-says", name = host.name, what = text);
-        if let Ok(report) = report {
-            let clock = host.clock();
-            let killed = report.ends.iter().all(|it| it.facts.obituary.is_some());
-            for (number, injection) in placement.of(Some(index)).zip(report.injections) {
-                // Prefer other hosts' records if this host injected nothing: all its agents had
-                // been killed, or another host's client reached the injection point first.
-                let skipped = killed && injection.proof.is_none()
-                    || placement.is_race(number) && injection.missed.is_some();
-                injections
-                    .entry(number)
-                    .or_default()
-                    .push((skipped, converted(injection, &clock, &host.name)));
-            }
-            stalls.extend(
-                report
-                    .host
-                    .standstills
-                    .iter()
-                    .map(|(from, to)| (clock.convert(*from), clock.convert(*to))),
-            );
-            drivers.extend(report.driver.map(|it| (it, report.driver_cpu_us)));
-            digests.extend(report.digests);
-            watched.troubles.extend(report.warnings.into_iter().map(named));
-            let late = (report.late_ns > 0)
-                .then(|| text!("host-started-late", count = report.late_ns.div_ceil(1_000_000)));
-            watched.troubles.extend(late.map(named));
-            all.anomaly = all.anomaly.take().or(report.host.anomaly.map(named));
-            harm.broken = harm.broken.take().or(report.broken.map(named));
-            let own = report.exceeded.map(|it| Exceeded { cause: named(it.cause), ..it });
-            *exceeded = exceeded.take().or(own);
-            (host.late_ns, host.cpu_percent) = (report.late_ns, report.host.cpu_percent);
-            host.scheduled = report.ends.iter().map(|it| it.scheduled).sum();
-            // The controller later compresses or removes these files, so a host must not choose
-            // their names.
-            for (mut end, agent) in report.ends.into_iter().zip(&host.agents) {
-                end.facts.histories = assignments[*agent as usize].histories().collect();
-                ends.push(end);
-            }
-        } else {
-            let own = host.agents.iter().map(|agent| &assignments[*agent as usize]);
-            ends.extend(own.map(|it| AgentEnd {
-                facts: placeholder_facts(it),
-                scheduled: due_in_window(it),
-                recording_stopped: None,
-            }));
+        match report {
+            Ok(report) => merger.add_report(index, &mut host, report),
+            Err(_) => merger.add_lost_agents(&host),
         }
-        all.clock_step_back_ns = all.clock_step_back_ns.max(host.clock_step_back_ns);
-        all.remote.push(host);
+
+        let overall = &mut merger.loaded.watched.host;
+        overall.clock_step_back_ns = overall.clock_step_back_ns.max(host.clock_step_back_ns);
+        overall.remote.push(host);
     }
-    ends.sort_by_key(|end| end.facts.agent);
-    all.cpu_percent = all.remote.iter().filter_map(|it| it.cpu_percent).max();
-    all.standstills = union(stalls.into_iter().sorted()).collect();
-    harm.broken = all.remote.iter().find_map(|it| it.lost.clone()).or(harm.broken.take());
-    harm.injections.extend(injections.into_values().filter_map(|parts| {
-        parts
-            .into_iter()
-            .min_set_by_key(|(skipped, _)| *skipped)
-            .into_iter()
-            .map(|it| it.1)
-            .reduce(merge_injections)
-    }));
-    harm.injections.sort_by_key(|it| it.planned);
-    *driver_cpu_us = drivers.first().and(drivers.iter().map(|it| it.1).sum());
-    *driver = drivers
-        .into_iter()
-        .map(|it| it.0)
-        .max_by_key(|it| (it.failure.is_some(), it.warm == Some(false)));
+
+    merger.finish();
 }
 
+impl Merger<'_> {
+    /// Adds the report of host number `index`, and completes the facts of that `host`.
+    fn add_report(&mut self, index: u32, host: &mut RemoteHost, report: TrialReport) {
+        let Loaded { watched, exceeded, ends, digests, .. } = &mut *self.loaded;
+        let named = |text: String| text!("host-says", name = host.name, what = text);
+        let clock = host.clock();
+
+        let all_killed = report.ends.iter().all(|end| end.facts.obituary.is_some());
+        for (number, injection) in self.placement.of(Some(index)).zip(report.injections) {
+            let skipped = all_killed && injection.proof.is_none()
+                || self.placement.is_race(number) && injection.missed.is_some();
+            let injection = converted(injection, &clock, &host.name);
+            self.injections.entry(number).or_default().push(HostInjection { injection, skipped });
+        }
+
+        for (from, to) in report.host.standstills {
+            self.stalls.push((clock.convert(from), clock.convert(to)));
+        }
+        if let Some(facts) = report.driver {
+            self.drivers.push(HostDriver { facts, cpu_us: report.driver_cpu_us });
+        }
+        digests.extend(report.digests);
+
+        watched.troubles.extend(report.warnings.into_iter().map(named));
+        if report.late_ns > 0 {
+            let late = text!("host-started-late", count = report.late_ns.div_ceil(1_000_000));
+            watched.troubles.push(named(late));
+        }
+
+        // Only the first anomaly, unhealed fault and exceeded ceiling are kept.
+        watched.host.anomaly = watched.host.anomaly.take().or(report.host.anomaly.map(named));
+        watched.harm.broken = watched.harm.broken.take().or(report.broken.map(named));
+        let exceeded_here = report.exceeded.map(|it| Exceeded { cause: named(it.cause), ..it });
+        *exceeded = exceeded.take().or(exceeded_here);
+
+        host.late_ns = report.late_ns;
+        host.cpu_percent = report.host.cpu_percent;
+        host.scheduled = report.ends.iter().map(|end| end.scheduled).sum();
+
+        // The controller later compresses or removes the history files, so a host must not choose
+        // their names.
+        for (mut end, agent) in report.ends.into_iter().zip(&host.agents) {
+            end.facts.histories = self.assignments[*agent as usize].histories().collect();
+            ends.push(end);
+        }
+    }
+
+    /// Adds a placeholder for each agent of a `host` that did not report.
+    fn add_lost_agents(&mut self, host: &RemoteHost) {
+        for agent in &host.agents {
+            let assignment = &self.assignments[*agent as usize];
+            self.loaded.ends.push(AgentEnd {
+                facts: placeholder_facts(assignment),
+                scheduled: due_in_window(assignment),
+                recording_stopped: None,
+            });
+        }
+    }
+
+    /// Combines what was collected from all hosts.
+    fn finish(self) {
+        let Loaded { watched, ends, driver, driver_cpu_us, .. } = self.loaded;
+        ends.sort_by_key(|end| end.facts.agent);
+
+        let overall = &mut watched.host;
+        overall.cpu_percent = overall.remote.iter().filter_map(|host| host.cpu_percent).max();
+        overall.standstills = union(self.stalls.into_iter().sorted()).collect();
+
+        let harm = &mut watched.harm;
+        harm.broken =
+            overall.remote.iter().find_map(|host| host.lost.clone()).or(harm.broken.take());
+        harm.injections.extend(self.injections.into_values().filter_map(merge_records));
+        harm.injections.sort_by_key(|injection| injection.planned);
+
+        *driver_cpu_us = if self.drivers.is_empty() {
+            None
+        } else {
+            self.drivers.iter().map(|driver| driver.cpu_us).sum()
+        };
+        // The trial records one driver, so choose the worst: a failed one, or else a cold one.
+        let facts = self.drivers.into_iter().map(|driver| driver.facts);
+        *driver = facts.max_by_key(|it| (it.failure.is_some(), it.warm == Some(false)));
+    }
+}
+
+/// Merges all hosts' records of one injection. Those of hosts that skipped it are used only if
+/// every host did.
+fn merge_records(records: Vec<HostInjection>) -> Option<Injection> {
+    let relevant = records.into_iter().min_set_by_key(|record| record.skipped);
+    relevant.into_iter().map(|record| record.injection).reduce(merge_injections)
+}
+
+/// Converts the times of `injection` to the controller's clock, and names `host` in its messages.
 fn converted(mut injection: Injection, clock: &ClockMap, host: &str) -> Injection {
     let times = [&mut injection.begun, &mut injection.ended, &mut injection.back];
     for time in times.into_iter().flatten().chain([&mut injection.planned]) {
         *time = clock.convert(*time);
     }
+
     if injection.workers.is_some() {
         injection.target = text!("fault-target-on-host", what = injection.target, host);
     }

@@ -1,5 +1,9 @@
 //! Runs the load of a trial on remote hosts: prepares them, starts them together, and collects
 //! their results.
+//!
+//! Each host gets a `Share` of the agents, and a start time on its own clock. The controller runs
+//! the same monitoring loop as for a local load, but without agents. When every host has reported,
+//! it downloads their histories, and `merge` combines the reports into one `Loaded`.
 
 mod merge;
 
@@ -30,7 +34,7 @@ use crate::fleet::protocol::{Command, FaultOrder, Prepared, TrialOrder, TrialRep
 use crate::fleet::{Fleet, broker, bucket, exchange};
 use crate::trial::load::{Load, Loaded};
 use crate::trial::monitor::countdown::Countdown;
-use crate::trial::monitor::{Monitored, Steering, View};
+use crate::trial::monitor::{LoadState, Monitored, Steering, View};
 use crate::trial::timing;
 
 /// The delay between the start command and the start, in addition to the latency of the slowest
@@ -56,12 +60,7 @@ pub(super) async fn run(
 ) -> Result<Loaded, Failure> {
     let job = load.job;
     let folder = load.folder;
-    let hosts = fleet.hosts.iter().take(load.assignments.len()).enumerate();
-    let own =
-        |index| load.assignments.iter().skip(index).step_by(fleet.hosts.len()).cloned().collect();
-    let mut shares = hosts
-        .map(|(index, link)| Share::new(link, own(index), !job.cell.faults.is_empty()))
-        .collect_vec();
+    let mut shares = divide(&load, fleet);
     let count = u32::try_from(shares.len()).context("too many hosts")?;
     prepare(&load, &mut view, fleet, (&shares, count), logs).await?;
     load.outline.host.remote = shares.iter().map(|it| it.facts.clone()).collect();
@@ -71,11 +70,14 @@ pub(super) async fn run(
     let timetable = timing::starting_at(job, schedule_start(&mut shares));
     let window = (timetable.window_start, timetable.window_end);
     let probe = load.visitor.map(|visitor| visitor.probe(window)).transpose()?;
+
     let relay = Relay::default();
     let links = shares.iter().map(|it| it.link).collect_vec();
     let running = Cell::new(count);
     let mut signals = view.signals.clone();
     let mut no_agents = Agents::none().with_relay(relay.clone());
+
+    // A host that fails, cannot heal a fault or exceeds a ceiling stops all the others.
     let stop = || fleet.hosts.iter().for_each(HostLink::stop);
     let reports = join_all(shares.iter().map(async |share| {
         let report = share.link.order::<TrialReport>(Command::Run(share.facts.start)).await;
@@ -85,14 +87,19 @@ pub(super) async fn run(
         }
         report
     }));
-    let state = |_: &Agents| (running.get() == 0, shares.iter().map(|it| it.link.granted()).sum());
+
+    let state = |_: &Agents| LoadState {
+        has_ended: running.get() == 0,
+        granted: shares.iter().map(|share| share.link.granted()).sum(),
+    };
     let countdown = Countdown::of(job, timetable.window_start, probe.as_ref());
     let is_coordinated = countdown.is_some() || !job.cell.faults.is_empty();
     // The controller monitors no load limits (its `Guard` is empty), because each host enforces its
     // own share of the servers' command and connection limits.
-    let own =
+    let steering =
         Steering { nemesis: placement.nemesis(None, window), guard: Guard::default(), countdown };
-    let watching = view.watch_until(&mut no_agents, timetable, own, state);
+    let watching = view.watch_until(&mut no_agents, timetable, steering, state);
+
     let interrupt = async {
         signals.stop().await;
         stop();
@@ -106,16 +113,7 @@ pub(super) async fn run(
     watched.interrupted |= signals.exit().is_some();
 
     // Uploads begin only now, so that they cannot disturb a host that is still measuring.
-    let downloads = Semaphore::new(DOWNLOADS);
-    let collected = join_all(shares.into_iter().zip(reports).map(async |(mut share, report)| {
-        share.facts.probes = share.link.probes(PROBES_MAX / count as usize);
-        let report = match report {
-            Ok(report) => share.download(fleet, folder, &downloads).await.map(|()| report),
-            lost => lost,
-        };
-        share.save_logs(folder, logs).await;
-        (share.facts, report)
-    }));
+    let collected = collect(shares, reports, fleet, folder, logs).await;
     let mut loaded = Loaded {
         timetable,
         watched,
@@ -126,10 +124,47 @@ pub(super) async fn run(
         digests: std::collections::BTreeSet::new(),
         probe,
     };
-    merge::merge(&mut loaded, collected.await, load.assignments, &placement);
+    merge::merge(&mut loaded, collected, load.assignments, &placement);
     Ok(loaded.ending_at(early_end, load.assignments))
 }
 
+/// Deals the agents of `load` out to the hosts in turn. A host without an agent gets no share.
+fn divide<'a>(load: &Load<'_>, fleet: &'a Fleet) -> Vec<Share<'a>> {
+    let has_contenders = !load.job.cell.faults.is_empty();
+    let hosts = fleet.hosts.iter().take(load.assignments.len()).enumerate();
+    hosts
+        .map(|(index, link)| {
+            let assignments = load.assignments.iter().skip(index).step_by(fleet.hosts.len());
+            Share::new(link, assignments.cloned().collect(), has_contenders)
+        })
+        .collect()
+}
+
+/// Fetches the histories of each host into `folder`, and saves its logs. A failed download replaces
+/// the host's report with the error.
+async fn collect(
+    shares: Vec<Share<'_>>,
+    reports: Vec<Result<TrialReport>>,
+    fleet: &Fleet,
+    folder: &Path,
+    logs: &Path,
+) -> Vec<(RemoteHost, Result<TrialReport>)> {
+    let probes_per_host = PROBES_MAX / shares.len().max(1);
+    let downloads = Semaphore::new(DOWNLOADS);
+
+    join_all(shares.into_iter().zip(reports).map(async |(mut share, report)| {
+        share.facts.probes = share.link.probes(probes_per_host);
+        let report = match report {
+            Ok(report) => share.download(fleet, folder, &downloads).await.map(|()| report),
+            lost => lost,
+        };
+        share.save_logs(folder, logs).await;
+        (share.facts, report)
+    }))
+    .await
+}
+
+/// Sends each host its order for the trial, and waits until all are ready or the user interrupts.
 async fn prepare(
     load: &Load<'_>,
     view: &mut View<'_>,
@@ -139,6 +174,7 @@ async fn prepare(
 ) -> Result<(), Failure> {
     let cell = &load.job.cell.saved;
     let mut site = fleet.site.clone();
+
     // Only a resource store that no cell uses can be managed, and hosts cannot reach it.
     let external =
         view.testbed.backends().filter(|it| it.infos().values().all(|info| !info.managed));
@@ -153,6 +189,7 @@ async fn prepare(
         site.backends.iter_mut().flatten().map(|it| &mut it.1),
         fleet.hosts.len(),
     )?;
+
     let neighbour = load.visitor.as_ref().map(|it| (&it.server, it.neighbour.rate));
     let faults: Vec<_> = cell.faults.iter().map(FaultOrder::of).try_collect()?;
     let ready = join_all(shares.iter().zip(0..).map(async |(share, index)| {
@@ -167,6 +204,7 @@ async fn prepare(
             assignments,
             place: (index, count),
         };
+
         let named = |text: &String| text!("host-says", name = share.facts.name, what = text);
         let (exit, error) = match share.link.order(Command::Prepare(order.into())).await {
             Ok(Prepared::Ready(warnings)) => return Ok(warnings.iter().map(named).collect()),
@@ -177,6 +215,7 @@ async fn prepare(
         share.save_logs(load.folder, logs).await;
         Err(Failure { exit, error })
     }));
+
     let ready: Vec<Result<Vec<String>, Failure>> = tokio::select! {
         ready = ready => ready,
         exit = view.signals.stop() => return Err(Failure { exit, error: anyhow!(text!("host-interrupted")) }),
@@ -190,12 +229,14 @@ fn schedule_start(shares: &mut [Share<'_>]) -> Moment {
     let mut latency = 0;
     for Share { link, facts, .. } in shares.iter_mut() {
         let probes = link.recent_probes();
+        // The shortest round trip gives the tightest bound on the offset between the clocks.
         if let Some(best) = probes.iter().min_by_key(|it| it.received.saturating_sub(it.sent)) {
             facts.offset_ns =
                 best.host.wrapping_sub(best.sent.midpoint(best.received)).cast_signed();
             latency = latency.max(best.received.saturating_sub(best.sent));
         }
     }
+
     let start = Moment::now() + HEAD_START + Duration::from_nanos(2 * latency);
     for Share { facts, .. } in shares {
         facts.start = start.0.saturating_add_signed(facts.offset_ns);
@@ -223,17 +264,17 @@ impl<'a> Share<'a> {
     async fn download(&self, fleet: &Fleet, folder: &Path, downloads: &Semaphore) -> Result<()> {
         let prefix = fleet.new_object();
         self.link.order::<()>(Command::Upload(prefix.clone())).await?;
+
         let _turn = downloads.acquire().await?;
         for name in self.assignments.iter().flat_map(Assignment::histories) {
             let object = format!("{prefix}/{name}");
             let path = folder.join(&name);
-            let copied = self
-                .link
-                .unless_lost(Box::pin(bucket::download(&fleet.broker, &object, &path)))
-                .await;
-            copied
-                .inspect_err(|_| drop(fs::remove_file(&path)))
-                .with_context(|| text!("host-download-failed", name))?;
+            let downloading = Box::pin(bucket::download(&fleet.broker, &object, &path));
+            let copied = self.link.unless_lost(downloading).await;
+            if copied.is_err() {
+                let _ = fs::remove_file(&path);
+            }
+            copied.with_context(|| text!("host-download-failed", name))?;
         }
         Ok(())
     }
@@ -241,11 +282,15 @@ impl<'a> Share<'a> {
     /// Saves the logs of agents with the trial, and those of drivers with the run. No result
     /// depends on them.
     async fn save_logs(&self, trial: &Path, logs: &Path) {
-        let all: BTreeMap<String, String> =
+        let files: BTreeMap<String, String> =
             self.link.order(Command::Logs).await.unwrap_or_default();
-        for (name, text) in all.iter().filter(|(name, _)| {
-            name.strip_suffix(".log").is_some_and(|it| broker::name(it).is_ok())
-        }) {
+        for (name, text) in &files {
+            // The host chooses the name, and it becomes part of a path here.
+            let is_valid = name.strip_suffix(".log").is_some_and(|stem| broker::name(stem).is_ok());
+            if !is_valid {
+                continue;
+            }
+
             let directory =
                 if name.starts_with("agent-") { trial } else { &logs.join(&self.facts.name) };
             let _ =

@@ -1,4 +1,5 @@
-//! Resumes and pauses the agents of a sliced trial, and reads the server counters around each slice.
+//! Resumes and pauses the agents of a sliced trial, and reads the server counters around each
+//! slice.
 
 use std::mem::swap;
 use std::time::Duration;
@@ -30,6 +31,7 @@ pub(crate) struct SlicedLoad {
     agents: Agents,
     pub(crate) drivers: Vec<DriverProcess>,
     began: Moment,
+    /// The number of steps that the agents were given so far.
     step: u64,
     slices: Vec<Slice>,
     /// Two readings whose difference is the activity during the measured slices.
@@ -72,11 +74,14 @@ impl SlicedLoad {
         let cpu = HostCpu::now();
         self.turn(context, self.rhythm.lead_in().min(length), length).await;
         self.cpu.add_since(cpu);
+
+        // Shift the first reading by what the servers counted since the previous slice, so that the
+        // difference leaves out the turns of other trials.
         if let Some([first, last]) = &self.counters {
             before.at = first.at;
             for (name, now) in &mut before.counters {
-                let of = |look: &Look| *look.counters.get(name)?;
-                *now = now.and_then(|now| of(first)?.skipping(of(last)?, now));
+                let value_in = |look: &Look| *look.counters.get(name)?;
+                *now = now.and_then(|now| value_in(first)?.skipping(value_in(last)?, now));
             }
         }
         self.counters = Some([before, self.read_counters(context).await]);
@@ -89,6 +94,7 @@ impl SlicedLoad {
     }
 
     async fn read_counters(&mut self, context: &mut TrialContext<'_>) -> Look {
+        // The snapshot includes the testbed's active drivers, so lend it those of this trial.
         swap(&mut self.drivers, &mut context.testbed.drivers.active);
         let counters =
             context.signals.spare(context.testbed.slice_snapshot(&self.job.cell.needs)).await;
@@ -96,28 +102,34 @@ impl SlicedLoad {
         Look { at: Moment::now(), counters: counters.unwrap_or_default() }
     }
 
+    /// Runs the load unmeasured for `lead_in` and measured for `length`, then pauses it and waits
+    /// until it has drained.
     async fn turn(&mut self, context: &mut TrialContext<'_>, lead_in: Duration, length: Duration) {
         self.clocks.resume();
         let resumed = Moment::now();
         let start = resumed + lead_in;
         let end = resumed + lead_in + length;
-        self.take(context, Step::Run { start: start.0, end: end.0 }, end + drain(&self.job)).await;
+        self.run_step(context, Step::Run { start: start.0, end: end.0 }, end + drain(&self.job))
+            .await;
         // With think time, the last operation can end before the slice does.
         self.wait(context, end, Agents::ended).await;
+
         let paused = Moment::now();
-        self.take(context, Step::Pause, paused + DRAINS_WITHIN).await;
+        self.run_step(context, Step::Pause, paused + DRAINS_WITHIN).await;
         let drained = Moment::now();
+
         self.rhythm.record(paused.since(end), drained.since(paused));
-        let [start, end] = [start, end].map(|planned| planned.min(paused));
+        // An interrupt can end the turn before its planned times.
         self.slices.push(Slice {
             resumed: resumed.0,
-            start: start.0,
-            end: end.0,
+            start: start.min(paused).0,
+            end: end.min(paused).0,
             drained: drained.0,
         });
     }
 
-    async fn take(&mut self, context: &mut TrialContext<'_>, step: Step, deadline: Moment) {
+    /// Gives the agents `step`, and waits until all have completed it or `deadline` has passed.
+    async fn run_step(&mut self, context: &mut TrialContext<'_>, step: Step, deadline: Moment) {
         self.step += 1;
         let number = self.step;
         self.agents.cue(&Cue::Step(step), &[]).await;
@@ -153,21 +165,20 @@ impl SlicedLoad {
     pub(super) async fn end(mut self, context: &mut TrialContext<'_>) -> (Loaded, Vec<Slice>) {
         let planned = starting_at(&self.job, self.began);
         self.clocks.resume();
+
         if !self.is_stopped {
             // The final state is read right after load, before what a lock left behind can expire.
             self.turn(context, self.rhythm.lead_in(), Duration::ZERO).await;
             self.agents.cue(&Cue::EndWindow, &[]).await;
-            self.wait(
-                context,
-                Moment::now() + planned.deadline.since(planned.window_end),
-                Agents::ended,
-            )
-            .await;
+            let deadline = Moment::now() + planned.deadline.since(planned.window_end);
+            self.wait(context, deadline, Agents::ended).await;
         }
+
         let interrupted = self.is_stopped || context.signals.exit().is_some();
         self.stop().await;
         self.wait(context, Moment::now() + STOP_WITHIN, Agents::ended).await;
 
+        // The window spans from the first measured slice to the last.
         let mut measured = self.slices.iter().filter(|slice| slice.start < slice.end);
         let span = measured.clone().next().zip(measured.next_back());
         let timetable = span.map(|(first, last)| Timetable {
@@ -175,6 +186,7 @@ impl SlicedLoad {
             window_end: Moment(last.end),
             ..planned
         });
+
         let (troubles, host) = self.clocks.end();
         let [before, after] = self.counters.unwrap_or_else(|| [self.began; 2].map(Look::unread));
         let watched = Watched {
@@ -185,6 +197,7 @@ impl SlicedLoad {
             troubles,
             host: HostFacts { cpu_percent: self.cpu.percent_since(HostCpu::default()), ..host },
         };
+
         context.testbed.drivers.active = self.drivers;
         let loaded = Loaded::collect(
             context.testbed,
@@ -193,6 +206,7 @@ impl SlicedLoad {
             timetable.unwrap_or(planned),
             watched,
         );
-        (loaded.await, timetable.map(|_| self.slices).unwrap_or_default())
+        let slices = if timetable.is_some() { self.slices } else { Vec::new() };
+        (loaded.await, slices)
     }
 }

@@ -1,4 +1,9 @@
 //! A trial whose load runs in slices, so that it can take turns with other trials.
+//!
+//! A `SlicedTrial` begins, is saved and cleans up like any other trial, but its agents stay
+//! connected and run only when `SlicedLoad` tells them to. `Rhythm` sizes the slices. The measured
+//! window therefore has gaps, which are saved in `slices.json`; metrics ask a `Window` what was
+//! measured.
 
 mod load;
 pub(crate) mod rhythm;
@@ -21,15 +26,16 @@ use crate::trial::timing::{nanos, timetable};
 /// The window that agents are given. The controller ends it.
 const UNLIMITED: Duration = Duration::from_hours(365 * 24);
 
-/// A trial whose clients are connected. It must be ended with [`Self::close`], which deletes its keys.
+/// A trial whose clients are connected. It must be ended with [`Self::close`], which deletes its
+/// keys.
 pub(crate) struct SlicedTrial {
     names: Names,
     pub(crate) load: SlicedLoad,
 }
 
 impl SlicedTrial {
-    /// Connects the clients of `job` with the active drivers. It does not reset the servers, because
-    /// other trials may be using them.
+    /// Connects the clients of `job` with the active drivers. It does not reset the servers,
+    /// because other trials may be using them.
     pub(crate) async fn open(
         context: &mut TrialContext<'_>,
         job: &TrialSpec,
@@ -72,6 +78,7 @@ async fn connect(
     for assignment in &mut assignments {
         assignment.measure_ns = nanos(UNLIMITED);
     }
+
     let load = Load {
         job,
         assignments: &assignments,
@@ -80,6 +87,7 @@ async fn connect(
         visitor: None,
         outline: outline(context, job, names, timetable(job)),
     };
+
     let program = context.program;
     // No server of a sliced trial has a ceiling to guard.
     let (agents, _) = load.connect(&mut context.view(), program, true).await?;

@@ -7,37 +7,49 @@ use itertools::Itertools as _;
 use crate::plan::Cell;
 use crate::plan::blocks::{SLICE_PER_SETTLING, settling_time};
 
+/// How many of the latest slices the medians cover.
+const RECENT_SLICES: usize = 9;
+
 pub(crate) struct Rhythm {
     settling: Duration,
-    /// How long the operations in flight took to end after each slice: under load, and then without.
-    endings: Vec<[Duration; 2]>,
+    tails: Vec<Tail>,
+}
+
+/// How long the operations in flight took to end after one slice.
+struct Tail {
+    /// From the end of the slice until the load was paused.
+    under_load: Duration,
+    /// From then until the last operation had ended.
+    drain: Duration,
 }
 
 impl Rhythm {
     pub(super) fn of(cell: &Cell) -> Self {
-        Self { settling: settling_time(cell).unwrap_or_default(), endings: Vec::new() }
+        Self { settling: settling_time(cell).unwrap_or_default(), tails: Vec::new() }
     }
 
     pub(super) fn record(&mut self, under_load: Duration, drain: Duration) {
-        self.endings.push([under_load, drain]);
+        self.tails.push(Tail { under_load, drain });
     }
 
-    /// The medians of the last few endings, so that one stall of the host changes nothing.
-    fn usual_ending(&self) -> [Duration; 2] {
-        [0, 1].map(|part| {
-            let mut recent = self.endings.iter().rev().take(9).map(|ending| ending[part]).sorted();
+    /// The medians of the last few tails, so that one stall of the host changes nothing.
+    fn usual_tail(&self) -> Tail {
+        let median = |part: fn(&Tail) -> Duration| {
+            let mut recent = self.tails.iter().rev().take(RECENT_SLICES).map(part).sorted();
             recent.nth(recent.len().saturating_sub(1) / 2).unwrap_or_default()
-        })
+        };
+        Tail { under_load: median(|tail| tail.under_load), drain: median(|tail| tail.drain) }
     }
 
     /// The unmeasured load before a slice. Queues fill in about the time in which they drain.
     pub(super) fn lead_in(&self) -> Duration {
-        self.settling.max(self.usual_ending()[1])
+        self.settling.max(self.usual_tail().drain)
     }
 
-    /// The shortest slice that is long against the response times and the state of the workload.
+    /// The shortest slice that is long compared with the response times and with the time that the
+    /// workload needs to settle.
     pub(crate) fn shortest_slice(&self) -> Duration {
-        let [under_load, drain] = self.usual_ending();
+        let Tail { under_load, drain } = self.usual_tail();
         (self.settling * SLICE_PER_SETTLING).max(2 * (under_load + drain))
     }
 }
@@ -56,7 +68,7 @@ mod tests {
 
     #[test]
     fn slow_responses_lengthen_the_slices_and_one_stall_does_not() {
-        let mut rhythm = Rhythm { settling: 10 * MS, endings: Vec::new() };
+        let mut rhythm = Rhythm { settling: 10 * MS, tails: Vec::new() };
         rhythm.record(MS, MS);
         rhythm.record(900 * MS, 900 * MS);
         assert_eq!((rhythm.lead_in(), rhythm.shortest_slice()), (10 * MS, 50 * MS));
