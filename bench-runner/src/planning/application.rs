@@ -1,4 +1,5 @@
-//! What planning adds for an application: its backends, what its owner allows, and its faults.
+//! Plans the test of an application: finds its backends, checks the load and the statements against
+//! what their owners allow, and decides which faults apply.
 
 use itertools::Itertools as _;
 use results::gate::rule::Field;
@@ -14,6 +15,7 @@ use crate::backends::catalog::provider;
 use crate::faults::fault::Target;
 use crate::faults::{CLIENT, OF};
 use crate::plan::Load;
+use crate::plan::backend_spec::BackendSpec;
 use crate::planning::fit::{self, Misfit};
 use crate::scenario::Scenario;
 use crate::scenario::axes::Wanted;
@@ -31,6 +33,7 @@ pub(super) struct Subject<'a> {
     pub(super) workload: &'a Wanted,
 }
 
+/// The position of `option` in the block of `wanted`, or else of its name.
 fn place(wanted: &Wanted, option: &str) -> Place {
     let block = wanted.options.as_ref().filter(|it| it.get(option).is_some());
     block.map_or(wanted.place, |it| find(it, option))
@@ -42,6 +45,7 @@ impl Subject<'_> {
     pub(super) fn needs(&self, scenario: &Scenario) -> Result<Vec<BackendKind>, ValidationError> {
         let used = self.application.backends().filter_map(|it| named(it).ok());
         let mut kinds = used.chain(self.stores().filter_map(|(backend, _)| backend)).collect_vec();
+
         let mut stores = self.stores();
         if let Some((_, place)) = stores.find(|(backend, _)| backend.is_none()) {
             if !kinds.iter().any(|it| is_sql(*it)) {
@@ -52,6 +56,7 @@ impl Subject<'_> {
                     .remedy("use the variables of one database, as in \"{{mysql.jdbc}}\", or name one in `backends`"));
             }
         }
+
         if let Some(name) =
             kinds.iter().find(|it| provider(**it).is_none()).map(|it| it.backend_name())
         {
@@ -60,7 +65,8 @@ impl Subject<'_> {
         Ok(kinds.into_iter().sorted_by_key(|it| (is_sql(*it), *it)).dedup().collect())
     }
 
-    /// The backend of each statement and of the schema, with its position.
+    /// The backend of each statement and of each step of the schema, with its position. `None`
+    /// stands for the application's SQL database.
     fn stores(&self) -> impl Iterator<Item = (Option<BackendKind>, Place)> {
         let backends = self.application.schema().iter().flat_map(|step| match step {
             SchemaStep::Path(_) => vec![None],
@@ -74,11 +80,13 @@ impl Subject<'_> {
                 .collect(),
         });
         let schema = backends.map(|backend| (backend, place(self.strategy, "schema")));
+
         let statements = self.http.statements.iter();
         statements.map(|it| (it.backend, place(self.workload, it.option))).chain(schema)
     }
 
-    /// The statements that may not run on their server, and a load beyond the ceiling.
+    /// Validation errors for statements that may not run on their server, for options that the
+    /// servers do not support, and for a load beyond the ceiling.
     pub(super) fn errors(
         &self,
         scenario: &Scenario,
@@ -86,42 +94,55 @@ impl Subject<'_> {
     ) -> Vec<ValidationError> {
         let backends = scenario.backends.resolve(|kind| needs.contains(&kind));
         let database = needs.iter().copied().find(|it| is_sql(*it));
+
         let stores = self.stores().filter_map(|(kind, place)| Some((kind.or(database)?, place)));
-        let errors = stores.unique_by(|(kind, _)| *kind).filter_map(|(kind, place)| {
-            let name = kind.backend_name();
-            let spec = backends.spec(kind)?;
-            let (problem, remedy) = match spec.external().first() {
-                Some(server) if !server.disposable => (
-                    format!(
-                        "this would run on {name} at {}, which is not disposable",
-                        server.address
-                    ),
-                    "set disposable: true next to its address if all its data may be lost"
-                        .to_owned(),
-                ),
-                None if !self.application.is_started() => (
-                    format!("an application at `urls` cannot use a managed {name}"),
-                    format!("set backends: {{ {name}: {{ address: .., disposable: true }} }}"),
-                ),
-                _ => return None,
-            };
-            Some(ValidationError::at(place, problem).remedy(remedy))
-        });
+        let mut errors = stores
+            .unique_by(|(kind, _)| *kind)
+            .filter_map(|(kind, place)| self.unusable_store(kind, &backends.spec(kind)?, place))
+            .collect_vec();
+
         let is_managed = database
             .and_then(|kind| backends.spec(kind))
             .is_some_and(|spec| spec.external().is_empty());
-        let remedy =
-            "name one in `redirect` or in a variable; an external server has these in its address";
-        let problem = "`database` needs a managed MySQL or PostgreSQL";
-        let account = (self.application.database.is_some() && !is_managed)
-            .then(|| ValidationError::at(place(self.strategy, "database"), problem).remedy(remedy));
-        let rate = loads::highest_rate(&scenario.loads);
+        if self.application.database.is_some() && !is_managed {
+            let problem = "`database` needs a managed MySQL or PostgreSQL";
+            let remedy = "name one in `redirect` or in a variable; an external server has these in its address";
+            errors.push(
+                ValidationError::at(place(self.strategy, "database"), problem).remedy(remedy),
+            );
+        }
+
+        errors.extend(self.without_proxies());
+        errors.extend(self.too_many_connections(scenario));
+        errors.extend(self.too_fast(loads::highest_rate(&scenario.loads)));
         errors
-            .chain(account)
-            .chain(self.without_proxies())
-            .chain(self.too_many_connections(scenario))
-            .chain(self.too_fast(rate))
-            .collect()
+    }
+
+    /// An error if the statement at `place` may not run on the backend `kind`.
+    fn unusable_store(
+        &self,
+        kind: BackendKind,
+        spec: &BackendSpec,
+        place: Place,
+    ) -> Option<ValidationError> {
+        let name = kind.backend_name();
+        match spec.external().first() {
+            Some(server) if !server.disposable => {
+                let problem = format!(
+                    "this would run on {name} at {}, which is not disposable",
+                    server.address
+                );
+                let remedy = "set disposable: true next to its address if all its data may be lost";
+                Some(ValidationError::at(place, problem).remedy(remedy))
+            }
+            None if !self.application.is_started() => {
+                let problem = format!("an application at `urls` cannot use a managed {name}");
+                let remedy =
+                    format!("set backends: {{ {name}: {{ address: .., disposable: true }} }}");
+                Some(ValidationError::at(place, problem).remedy(remedy))
+            }
+            _ => None,
+        }
     }
 
     /// An error if the statements of a cache cannot be counted.

@@ -10,7 +10,7 @@ use crate::plan::Plan;
 /// Where the checkout is created, relative to the current directory.
 pub(crate) const BASE: &str = "base";
 
-/// Whether `path` is in the checkout, and there is none now.
+/// Whether `path` is in the checkout, and the checkout does not exist yet.
 pub(crate) fn is_pending(path: &str) -> bool {
     Path::new(path.trim_start_matches("./")).starts_with(BASE) && !Path::new(BASE).exists()
 }

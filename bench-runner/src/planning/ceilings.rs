@@ -21,8 +21,9 @@ pub(crate) fn describe_excess(
     kind: BackendKind,
     ceiling: Ceiling,
 ) -> Option<(String, &'static str)> {
-    let driver = cell.strategy.driver().is_some() && cell.needs.contains(&kind);
-    let (each, nodes) = connections_to(cell, kind);
+    let has_driver = cell.strategy.driver().is_some() && cell.needs.contains(&kind);
+
+    let Connections { per_node: each, nodes } = connections_to(cell, kind);
     let needed = each * nodes + CONNECTIONS_ASIDE;
     if needed > u64::from(ceiling.connections) {
         let spread = if nodes > 1 {
@@ -32,39 +33,54 @@ pub(crate) fn describe_excess(
         };
         let limit = ceiling.connections;
         let what = format!("{needed} connections are needed{spread}, but its ceiling is {limit}");
-        let remedy = match (driver, cell.strategy.connections_aside()) {
+        let remedy = match (has_driver, cell.strategy.connections_aside()) {
             (false, _) => "use fewer workers or shared connections",
             (true, 0) => "use fewer workers",
             (true, _) => "use fewer instances, or a `config` with smaller connection pools",
         };
         return Some((what, remedy));
     }
+
     let Some(demand) = Demand::of_resolved(cell, kind) else {
         let what = "a closed-loop load without `think` has no maximum rate, so it may exceed the \
             operations ceiling";
         let remedy = "use closed: { think: 10ms }, or an open-loop load such as `constant`";
         return Some((what.to_owned(), remedy));
     };
+
     let has_neighbour = cell.needs.contains(&kind) && supports(kind, Capability::Neighbour);
-    let probes = plan.neighbour.filter(|_| has_neighbour).map(|it| it.rate);
-    (demand.total() + probes.unwrap_or(0.0) > ceiling.operations).then(|| {
-        let probes = probes.map(|it| format!(" and {it}/s of the neighbour")).unwrap_or_default();
+    let probe_rate = if has_neighbour { plan.neighbour.map(|it| it.rate) } else { None };
+    if demand.total() + probe_rate.unwrap_or(0.0) > ceiling.operations {
+        let probes =
+            probe_rate.map(|it| format!(" and {it}/s of the neighbour")).unwrap_or_default();
         let what = format!("{demand}{probes} exceed its ceiling of {}/s", ceiling.operations);
-        let native = "lower the rate, use fewer clients, or increase the `retry` interval";
-        (what, if driver { "lower the rate, or use fewer clients" } else { native })
-    })
+        let remedy = if has_driver {
+            "lower the rate, or use fewer clients"
+        } else {
+            "lower the rate, use fewer clients, or increase the `retry` interval"
+        };
+        return Some((what, remedy));
+    }
+    None
 }
 
-/// The number of connections that `cell` opens to each node of a deployment, and the minimum number
-/// of nodes that it connects to.
-fn connections_to(cell: &ResolvedCell, kind: BackendKind) -> (u64, u64) {
+/// The connections that a cell opens to one deployment.
+struct Connections {
+    per_node: u64,
+    /// The minimum number of nodes that the cell connects to.
+    nodes: u64,
+}
+
+/// Estimates the connections of `cell` to the backend `kind`.
+fn connections_to(cell: &ResolvedCell, kind: BackendKind) -> Connections {
     let workers = cell.clients.total();
     // The pool sizes of a library with a user-supplied `config` are unknown, so assume one
     // connection per worker. The ceiling is still enforced at run time.
     let configured = cell.strategy.driver().is_some_and(|driver| driver.config.is_some());
-    if kind == BackendKind::Witness || configured && cell.needs.contains(&kind) {
-        return (workers.into(), 1);
+    if kind == BackendKind::Witness || (configured && cell.needs.contains(&kind)) {
+        return Connections { per_node: workers.into(), nodes: 1 };
     }
+
     // A library with connection pools fills them for masters and replicas alike. Other clients
     // connect to a master only when they use its keys.
     let pools = cell.strategy.driver().is_some() && cell.strategy.connections_aside() > 0;
@@ -76,7 +92,7 @@ fn connections_to(cell: &ResolvedCell, kind: BackendKind) -> (u64, u64) {
         BackendKind::RedisReplicated if pools => 2,
         _ => 1,
     };
-    (cell.connections_to(kind), nodes)
+    Connections { per_node: cell.connections_to(kind), nodes }
 }
 
 /// Whether a cell generates load on servers of this kind. Any cell without a database may use
@@ -89,15 +105,16 @@ pub(crate) fn uses(cell: &ResolvedCell, kind: BackendKind) -> bool {
 pub(crate) fn allows(plan: &Plan, cell: &ResolvedCell) -> bool {
     if cell
         .application()
-        .is_some_and(|(own, workload)| !application::allows(own, workload, &cell.load))
+        .is_some_and(|(app, workload)| !application::allows(app, workload, &cell.load))
     {
         return false;
     }
+
     let mut used = plan.backends_of(cell).specs().filter(|(kind, _)| uses(cell, *kind));
     used.all(|(kind, spec)| {
         spec.external()
             .iter()
-            .filter_map(|it| it.ceiling)
-            .all(|it| describe_excess(plan, cell, kind, it).is_none())
+            .filter_map(|server| server.ceiling)
+            .all(|ceiling| describe_excess(plan, cell, kind, ceiling).is_none())
     })
 }

@@ -18,8 +18,10 @@ use crate::planning::matrix::cells::planned_operations;
 const NAMES_PER_SECOND: f64 = 50_000.0;
 /// A rough estimate of the sequential requests per second.
 const ROUND_TRIPS_PER_SECOND: f64 = 5_000.0;
-/// Upper bounds for the protected resource of one key: the commands that read it, and its names.
-const RESOURCE: (f64, f64) = (5.0, 7.0);
+/// An upper bound on the commands that read the protected resource of one key.
+const RESOURCE_READS: f64 = 5.0;
+/// An upper bound on the names in the protected resource of one key.
+const RESOURCE_NAMES: f64 = 7.0;
 
 /// The cleanup time of one trial of `cell`, allowing for ceilings. It is rounded down to a tenth of
 /// a second, because the general per-trial overhead covers the rest.
@@ -29,34 +31,38 @@ pub(crate) fn of(cell: &Cell, backends: &Backends) -> Duration {
 }
 
 fn seconds(cell: &ResolvedCell, backends: &Backends) -> f64 {
-    let all = f64::from(cell.workload.keys(cell.clients.total()));
+    let key_space = f64::from(cell.workload.keys(cell.clients.total()));
     // The expected number of distinct keys under a uniform choice. A skewed one uses fewer.
-    let keys = all * (1.0 - (-planned_operations(cell) / all).exp());
+    let keys = key_space * (1.0 - (-planned_operations(cell) / key_space).exp());
     let batch = BATCH as f64;
+
     let external = |kind| backends.spec(kind).and_then(|it| it.external().first().cloned());
     // The time for `requests` requests under the ceiling of `kind`. Without a ceiling, they take
     // `unlimited` seconds.
-    let within = |kind, requests: f64, unlimited: f64| {
+    let time_for = |kind, requests: f64, unlimited: f64| {
         let ceiling = external(kind).and_then(|it| it.ceiling);
         ceiling.map_or(unlimited, |it| unlimited.max(requests / it.operations))
     };
+
     let mut seconds = 0.0;
     if cell.workload.register() && cell.workload.database().is_none() {
-        let reads = keys * RESOURCE.0;
-        let names = keys * RESOURCE.1;
+        let reads = keys * RESOURCE_READS;
+        let names = keys * RESOURCE_NAMES;
         let unlimited = (reads + names) / NAMES_PER_SECOND;
-        seconds += within(BackendKind::Witness, reads + names / batch, unlimited);
+        seconds += time_for(BackendKind::Witness, reads + names / batch, unlimited);
     }
+
     let Some(&kind) = cell.needs.first() else { return seconds };
     // Each name is looked up, then deleted.
     let names = 2.0 * keys * cell.strategy.objects("").len() as f64;
     let requests = if kind == BackendKind::RedisCluster { names } else { names / batch };
-    seconds += within(kind, requests, names / NAMES_PER_SECOND);
+    seconds += time_for(kind, requests, names / NAMES_PER_SECOND);
+
     if let Demand::Permits(limit) = cell.workload.demand() {
         // The leak check acquires and releases every permit once more.
-        let permits = Some(keys * f64::from(limit.get()));
-        let requests = 2.0 * permits.filter(|it| *it <= PERMITS_COUNTED_MAX as f64).unwrap_or(0.0);
-        let counting = within(kind, requests, requests / ROUND_TRIPS_PER_SECOND);
+        let permits = keys * f64::from(limit.get());
+        let requests = if permits <= PERMITS_COUNTED_MAX as f64 { 2.0 * permits } else { 0.0 };
+        let counting = time_for(kind, requests, requests / ROUND_TRIPS_PER_SECOND);
         seconds += counting.min(PERMITS_COUNTED_WITHIN.as_secs_f64());
     }
     seconds

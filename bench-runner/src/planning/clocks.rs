@@ -1,4 +1,5 @@
-//! Adjustable wall clocks. If any fault sets a clock, all cells of the scenario use them, so that they stay comparable.
+//! Adjustable wall clocks. If any fault sets a clock, all cells of the scenario use them, so that
+//! they stay comparable.
 
 use crate::faults::fault::Target;
 use crate::plan::Plan;
@@ -15,12 +16,13 @@ fn sets_any(scenario: &Scenario) -> bool {
         || scenario.versions.iter().any(|version| sets_any(&version.scenario))
 }
 
-/// Enables adjustable clocks if `scenario` needs them, and records that in each cell's options and in the plan's
-/// warnings.
+/// Enables adjustable clocks if `scenario` needs them, and records that in each cell's options and
+/// in the plan's warnings.
 pub fn provide(scenario: &Scenario, plan: &mut Plan) {
     if !sets_any(scenario) {
         return;
     }
+
     plan.own_clocks = true;
     plan.warnings.push(WARNING.to_owned());
     for cell in &mut plan.cells {

@@ -2,7 +2,6 @@
 //! libraries. They are needed only to start a driver, so they are not part of the plan.
 
 use std::cell::RefCell;
-use std::iter::repeat;
 use std::path::Path;
 
 use anyhow::{Result, anyhow};
@@ -15,9 +14,11 @@ use workloads::internal::secrets_in_cookies;
 
 use crate::drivers::inputs::DriverInputs;
 use crate::plan::Plan;
+use crate::plan::resolved::ResolvedCell;
 use crate::planning::base;
 use crate::planning::redisson_config::{Problem, Settings, is_properties};
 use crate::scenario::Scenario;
+use crate::scenario::axes::Wanted;
 use crate::scenario::backends::addresses::{Environment, expand};
 use crate::scenario::syntax::characters;
 use crate::scenario::syntax::diagnostic::{Place, ValidationError};
@@ -33,61 +34,95 @@ pub(crate) fn errors(
     resumed: &Value,
     is_skipped: fn(&str) -> bool,
 ) -> Vec<ValidationError> {
-    let found = Findings::of(&scenario.source.text).unwrap_or_default();
-    let exposed = found
-        .secrets
-        .iter()
-        .filter(|(_, it)| it.for_driver && !contains_value(resumed, it.value()));
-    let mut errors: Vec<_> = exposed
-        .map(|(place, secret)| {
-            let (reader, remedy) = if secret.for_application {
-                ("an application", "write \"${VARIABLE}\" in `env` or in a request, or put it in the `users` file")
-            } else {
-                ("a driver", "write env: { NAME: \"${VARIABLE}\" } beside command, and read NAME in the driver")
-            };
-            let problem = format!("this looks like a secret, and what {reader} is given is saved with the results");
-            ValidationError::at(*place, problem).remedy(format!("{remedy}; if it is no secret, rename it"))
-        })
-        .collect();
-    let versions = scenario.versions.iter().map(|it| &it.scenario);
-    let all = versions.chain(scenario.versions.is_empty().then_some(scenario));
-    for (version, wanted) in
-        all.flat_map(|it| repeat(it).zip(it.strategies.iter().chain(&it.workloads)))
-    {
-        let option = |name| wanted.options.as_ref()?.get(name).filter(|it| !it.is_empty());
-        for node in ["requests", "login", "update", "database"].into_iter().filter_map(option) {
-            check_references(node, environment, &mut errors);
-        }
-        match (wanted.name, option("env").or_else(|| option("headers")), option("config")) {
-            (
-                "external" | "app" | "http-sale" | "http-rate-limit" | "http-cache"
-                | "http-invariant",
-                Some(Node { shape: Shape::Map(pairs), .. }),
-                _,
-            ) => {
-                for node in pairs.iter().map(|it| &it.value) {
-                    if let Shape::Scalar(value) = &node.shape {
-                        expand(&value.text, node.place, environment, &mut errors);
-                    }
-                }
-            }
-            ("java-redisson", _, Some(Node { shape: Shape::Scalar(path), place }))
-                if !is_skipped(&path.text) =>
-            {
-                let kind = wanted.home.as_ref().map_or(BackendKind::Redis, |home| home.value);
-                let checked = settings(&path.text, environment)
-                    .and_then(|settings| settings.fit(kind, &version.backends));
-                errors.extend(checked.err().map(|problem| {
-                    ValidationError::at(*place, problem.located(&path.text)).remedy(problem.remedy)
-                }));
-            }
-            _ => {}
+    let mut errors = exposed_secrets(scenario, resumed);
+
+    let versions = if scenario.versions.is_empty() {
+        vec![scenario]
+    } else {
+        scenario.versions.iter().map(|version| &version.scenario).collect()
+    };
+    for version in versions {
+        for wanted in version.strategies.iter().chain(&version.workloads) {
+            check_options(wanted, version, environment, is_skipped, &mut errors);
         }
     }
     errors
 }
 
-/// Reports each `${NAME}` in and below `node` that is not set. In a path or a body, it is text then.
+/// An error for each literal secret that a driver or an application would be given, unless the
+/// `resumed` plan contains it.
+fn exposed_secrets(scenario: &Scenario, resumed: &Value) -> Vec<ValidationError> {
+    let found = Findings::of(&scenario.source.text).unwrap_or_default();
+    let mut errors = Vec::new();
+    for (place, secret) in &found.secrets {
+        if !secret.for_driver || contains_value(resumed, secret.value()) {
+            continue;
+        }
+
+        let (reader, remedy) = if secret.for_application {
+            (
+                "an application",
+                "write \"${VARIABLE}\" in `env` or in a request, or put it in the `users` file",
+            )
+        } else {
+            (
+                "a driver",
+                "write env: { NAME: \"${VARIABLE}\" } beside command, and read NAME in the driver",
+            )
+        };
+        let problem = format!(
+            "this looks like a secret, and what {reader} is given is saved with the results"
+        );
+        let remedy = format!("{remedy}; if it is no secret, rename it");
+        errors.push(ValidationError::at(*place, problem).remedy(remedy));
+    }
+    errors
+}
+
+/// Checks the variables and the configuration file that `wanted`, a strategy or workload of
+/// `version`, refers to.
+fn check_options(
+    wanted: &Wanted,
+    version: &Scenario,
+    environment: Environment<'_>,
+    is_skipped: fn(&str) -> bool,
+    errors: &mut Vec<ValidationError>,
+) {
+    let option = |name| wanted.options.as_ref()?.get(name).filter(|it| !it.is_empty());
+    for node in ["requests", "login", "update", "database"].into_iter().filter_map(option) {
+        check_references(node, environment, errors);
+    }
+
+    match (wanted.name, option("env").or_else(|| option("headers")), option("config")) {
+        (
+            "external" | "app" | "http-sale" | "http-rate-limit" | "http-cache" | "http-invariant",
+            Some(Node { shape: Shape::Map(pairs), .. }),
+            _,
+        ) => {
+            for node in pairs.iter().map(|pair| &pair.value) {
+                if let Shape::Scalar(value) = &node.shape {
+                    expand(&value.text, node.place, environment, errors);
+                }
+            }
+        }
+        ("java-redisson", _, Some(Node { shape: Shape::Scalar(path), place }))
+            if !is_skipped(&path.text) =>
+        {
+            let kind = wanted.home.as_ref().map_or(BackendKind::Redis, |home| home.value);
+            let checked = settings(&path.text, environment)
+                .and_then(|settings| settings.fit(kind, &version.backends));
+            if let Err(problem) = checked {
+                errors.push(
+                    ValidationError::at(*place, problem.located(&path.text)).remedy(problem.remedy),
+                );
+            }
+        }
+        _ => {}
+    }
+}
+
+/// Reports each `${NAME}` in and below `node` that is not set. The path and the body of a request
+/// are skipped, because an unset variable is sent as text there.
 fn check_references(node: &Node, environment: Environment<'_>, errors: &mut Vec<ValidationError>) {
     match &node.shape {
         Shape::Scalar(scalar) => {
@@ -139,6 +174,7 @@ fn config(path: &str) -> Result<String, Problem> {
         let message = format!("the file is longer than {} KiB", yaml::MAX_BYTES / 1024);
         return Err(Problem::of_file(message, "save the Redisson settings as a file of their own"));
     }
+
     let text = characters::decode(&bytes)
         .map_err(|error| Problem::of_file(error.message, error.remedy.unwrap_or_default()))?;
     Ok(text.trim_start_matches('\u{feff}').to_owned())
@@ -161,33 +197,15 @@ pub(crate) fn inputs(plan: &Plan, environment: Environment<'_>) -> Result<Driver
     let used_values = RefCell::new(Vec::new());
     let recorded =
         |name: &str| environment(name).inspect(|it| used_values.borrow_mut().push(it.clone()));
+
     for cell in plan.resolved() {
-        let driver = cell.strategy.driver();
-        let of_application = cell.application().into_iter();
-        let of_application = of_application.flat_map(|(own, workload)| {
-            let unset = workload.environment_names().filter(|name| environment(name).is_none());
-            let as_text = unset.map(|name| format!("${{{name}}}")).collect_vec();
-            let of_requests =
-                workload.expandable().filter(move |written| !as_text.contains(written));
-            own.expandable().cloned().chain(of_requests)
-        });
-        for written in
-            driver.into_iter().flat_map(|it| it.env.values().cloned()).chain(of_application)
-        {
-            let mut errors = Vec::new();
-            let value =
-                expand(&written, Place::default(), &recorded, &mut errors).ok_or_else(|| {
-                    anyhow!(
-                        errors
-                            .iter()
-                            .flat_map(|error| [&error.message].into_iter().chain(&error.remedy))
-                            .join("; ")
-                    )
-                })?;
+        for written in expandable_values(&cell, environment) {
+            let value = expanded(&written, &recorded)?;
             inputs.values.insert(written, value);
         }
-        if let Some(path) =
-            driver.and_then(|it| it.config.clone()).filter(|it| !inputs.configs.contains_key(it))
+
+        if let Some(path) = cell.strategy.driver().and_then(|driver| driver.config.clone())
+            && !inputs.configs.contains_key(&path)
         {
             let Settings { text, .. } = settings(&path, environment)
                 .map_err(|problem| anyhow!("{}; {}", problem.located(&path), problem.remedy))?;
@@ -195,6 +213,8 @@ pub(crate) fn inputs(plan: &Plan, environment: Environment<'_>) -> Result<Driver
             inputs.configs.insert(path, text);
         }
     }
+
+    // The value of any variable may be a secret, and so may the cookies or the password in it.
     let cookie_headers = cookie_headers(plan, &inputs);
     for value in used_values.take() {
         if cookie_headers.iter().any(|header| header.contains(&value)) {
@@ -206,6 +226,33 @@ pub(crate) fn inputs(plan: &Plan, environment: Environment<'_>) -> Result<Driver
     inputs.secrets.sort();
     inputs.secrets.dedup();
     Ok(inputs)
+}
+
+/// The values that may contain variables in the driver, the application and the requests of `cell`,
+/// as they are written.
+fn expandable_values(cell: &ResolvedCell, environment: Environment<'_>) -> Vec<String> {
+    let mut values = Vec::new();
+    if let Some(driver) = cell.strategy.driver() {
+        values.extend(driver.env.values().cloned());
+    }
+
+    if let Some((application, workload)) = cell.application() {
+        let unset = workload.environment_names().filter(|name| environment(name).is_none());
+        let sent_as_text = unset.map(|name| format!("${{{name}}}")).collect_vec();
+        values.extend(application.expandable().cloned());
+        values.extend(workload.expandable().filter(|written| !sent_as_text.contains(written)));
+    }
+    values
+}
+
+/// `written` with its variables expanded. The error joins all problems and their remedies.
+fn expanded(written: &str, environment: Environment<'_>) -> Result<String> {
+    let mut errors = Vec::new();
+    expand(written, Place::default(), environment, &mut errors).ok_or_else(|| {
+        let mut parts =
+            errors.iter().flat_map(|error| [&error.message].into_iter().chain(&error.remedy));
+        anyhow!(parts.join("; "))
+    })
 }
 
 /// The `Cookie` headers of the requests of `plan`, with their variables expanded.

@@ -7,39 +7,46 @@ use crate::scenario::syntax::diagnostic::{Place, ValidationError};
 
 /// Validation errors for values that would produce the same cells twice.
 pub fn duplicates(scenario: &Scenario, pairs: &[Vec<Option<Pair>>]) -> Vec<ValidationError> {
-    let mut found = Vec::new();
-    let row = |s: usize| {
-        pairs.get(s).map(|row| row.iter().map(Option::as_ref).map(essence).collect::<Vec<_>>())
+    let row = |strategy: usize| {
+        pairs
+            .get(strategy)
+            .map(|row| row.iter().map(Option::as_ref).map(essence).collect::<Vec<_>>())
     };
-    let column =
-        |w: usize| pairs.iter().map(|row| essence(row.get(w)?.as_ref())).collect::<Vec<_>>();
+    let column = |workload: usize| {
+        pairs.iter().map(|row| essence(row.get(workload)?.as_ref())).collect::<Vec<_>>()
+    };
+
     let strategies: Vec<_> = scenario
         .strategies
         .iter()
         .enumerate()
-        .map(|(s, wanted)| (wanted.place, (wanted.name, row(s))))
+        .map(|(strategy, wanted)| (wanted.place, (wanted.name, row(strategy))))
         .collect();
     let workloads: Vec<_> = scenario
         .workloads
         .iter()
         .enumerate()
-        .map(|(w, wanted)| (wanted.place, (wanted.name, column(w))))
+        .map(|(workload, wanted)| (wanted.place, (wanted.name, column(workload))))
         .collect();
-    let known = |(_, (_, pairs)): &(Place, (&str, Option<Vec<Option<_>>>))| {
+
+    // A pair that could not be built has no options to compare.
+    let is_built = |(_, (_, pairs)): &(Place, (&str, Option<Vec<Option<_>>>))| {
         pairs.as_ref().is_some_and(|pairs| pairs.iter().all(Option::is_some))
     };
-    if strategies.iter().all(known) {
-        repeated(scenario, "strategy", &strategies, &mut found);
-        repeated(scenario, "workload", &workloads, &mut found);
+    let mut found = Vec::new();
+    if strategies.iter().all(is_built) {
+        report_repeats(scenario, "strategy", &strategies, &mut found);
+        report_repeats(scenario, "workload", &workloads, &mut found);
     }
+
     let loads: Vec<_> = scenario.loads.iter().map(|load| (load.place, &load.value)).collect();
-    repeated(scenario, "load", &loads, &mut found);
+    report_repeats(scenario, "load", &loads, &mut found);
     let callers: Vec<_> = scenario.behaviours().iter().map(|it| (it.place, it.value)).collect();
-    repeated(scenario, "caller", &callers, &mut found);
+    report_repeats(scenario, "caller", &callers, &mut found);
     let guards: Vec<_> = scenario.guards.iter().map(|it| (it.place, it.value)).collect();
-    repeated(scenario, "guard", &guards, &mut found);
+    report_repeats(scenario, "guard", &guards, &mut found);
     let faults: Vec<_> = scenario.faults.iter().map(|it| (it.place, it.essence())).collect();
-    repeated(scenario, "fault", &faults, &mut found);
+    report_repeats(scenario, "fault", &faults, &mut found);
     found
 }
 
@@ -49,7 +56,7 @@ fn essence(
     pair.map(Pair::essence)
 }
 
-fn repeated<T: PartialEq>(
+fn report_repeats<T: PartialEq>(
     scenario: &Scenario,
     axis: &str,
     values: &[(Place, T)],
@@ -59,13 +66,10 @@ fn repeated<T: PartialEq>(
         let Some((first, _)) = values[..index].iter().find(|(_, earlier)| earlier == value) else {
             continue;
         };
+
         let (line, column) = scenario.source.line_and_column(first.start);
-        found.push(
-            ValidationError::at(
-                *place,
-                format!("duplicate cells: this {axis} is the same as an earlier one"),
-            )
-            .remedy(format!("already defined at {line}:{column} with the same options")),
-        );
+        let problem = format!("duplicate cells: this {axis} is the same as an earlier one");
+        let remedy = format!("already defined at {line}:{column} with the same options");
+        found.push(ValidationError::at(*place, problem).remedy(remedy));
     }
 }

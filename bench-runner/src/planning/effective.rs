@@ -18,6 +18,7 @@ use crate::scenario::{DEFAULT_LEASE, DEFAULT_PATIENCE, Scenario};
 /// Builds the effective scenario of `plan`, ignoring its existing `effective` field.
 pub fn effective(scenario: &Scenario, plan: &Plan, pairs: &[Vec<Option<Pair>>]) -> Value {
     let mut effective = common_fields(scenario, plan, pairs);
+
     // `repeat` is written only when set, so that `--resume` still matches plans that were saved
     // without this key.
     if let (Some(block), Some(repeat)) = (effective.as_object_mut(), plan.repeat) {
@@ -40,6 +41,7 @@ fn common_fields(scenario: &Scenario, plan: &Plan, pairs: &[Vec<Option<Pair>>]) 
         Keep::All => "all",
         Keep::Violations => "violations",
     };
+
     json!({
         "lockbench": env!("CARGO_PKG_VERSION"),
         "name": plan.name,

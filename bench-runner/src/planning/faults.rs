@@ -40,29 +40,29 @@ pub fn of_pair(
     found: &mut Vec<ValidationError>,
 ) -> Vec<(usize, Vec<Fault>)> {
     let mut faults = Vec::new();
-    for (place, at) in scenario.faults.iter().enumerate() {
+    for (axis_index, axis_value) in scenario.faults.iter().enumerate() {
         let mut resolved = Vec::new();
-        for wanted in &at.wanted {
+        for wanted in &axis_value.wanted {
             match resolve(scenario, wanted, pair) {
                 Ok(fault) => resolved.push((wanted, fault)),
-                Err(why) => found.push(ValidationError::at(at.place, why)),
+                Err(why) => found.push(ValidationError::at(axis_value.place, why)),
             }
         }
         let (wanted, together): (Vec<_>, Vec<_>) = resolved.into_iter().unzip();
+
         let schedule = FaultSchedule::of(&together, scenario.measure);
         for (index, (wanted, fault)) in wanted.into_iter().zip(&together).enumerate() {
             let times = schedule.iter().filter(|injection| injection.fault == index).count();
             let no_target = too_few_agents(scenario, wanted)
                 .or_else(|| unsuitable_servers(scenario, wanted, pair));
-            let problems = timing_problems(scenario, fault, times).into_iter().chain(no_target);
-            found
-                .extend(problems.map(|(problem, remedy)| {
-                    ValidationError::at(at.place, problem).remedy(remedy)
-                }));
+            for problem in timing_problems(scenario, fault, times).into_iter().chain(no_target) {
+                found.push(problem.at(axis_value.place));
+            }
         }
-        if together.len() == at.wanted.len() {
-            found.extend(schedule_errors(scenario, at.place, &together, &schedule));
-            faults.push((place, together));
+
+        if together.len() == axis_value.wanted.len() {
+            found.extend(schedule_errors(scenario, axis_value.place, &together, &schedule));
+            faults.push((axis_index, together));
         }
     }
     faults
@@ -88,8 +88,9 @@ fn schedule_errors(
              different targets",
         )
     });
-    let all = schedule.iter().map(|it| &faults[it.fault]);
-    let kills: Vec<_> = all.filter(|fault| fault.has(Property::KillsClient)).collect();
+
+    let injections = schedule.iter().map(|injection| &faults[injection.fault]);
+    let kills: Vec<_> = injections.filter(|fault| fault.has(Property::KillsClient)).collect();
     let agents = scenario.clients.agents;
     // A single agent is reported by `too_few_agents`.
     let all_killed = (agents > 1 && kills.len() >= agents as usize).then(|| {
@@ -98,6 +99,7 @@ fn schedule_errors(
         ValidationError::at(place, format!("{name} would kill {} of {all}", kills.len()))
             .remedy("at least one must survive: add agents, or increase `every`")
     });
+
     overlap.into_iter().chain(all_killed).collect()
 }
 
@@ -115,9 +117,11 @@ fn resolve(scenario: &Scenario, wanted: &WantedFault, pair: &Pair) -> Result<Fau
                 + isolate_leader::MARGIN
         }
         Some(Lasting::For(length)) => time("for", length)?,
-        // Undo it just before the window ends, so that the servers are available for the final checks.
+        // Undo it just before the window ends, so that the servers are available for the final
+        // checks.
         Some(Lasting::Rest) => scenario.measure.saturating_sub(at + Duration::from_millis(1)),
     };
+
     let servers = servers_of(scenario, wanted, pair);
     let independent = [Capability::Voting, Capability::Standalone]
         .into_iter()
@@ -127,26 +131,25 @@ fn resolve(scenario: &Scenario, wanted: &WantedFault, pair: &Pair) -> Result<Fau
         AUTO => "all",
         word => word,
     };
+
+    let every = wanted.every.map(|every| time("every", every)).transpose()?;
+    let mut settings = Vec::new();
+    for (name, setting) in &wanted.settings {
+        let value = if *name == NODES.name {
+            Setting::Word(nodes.to_owned())
+        } else {
+            setting_of(name, setting, &time)?
+        };
+        settings.push((*name, value));
+    }
+
     Ok(Fault {
         name: wanted.entry.name.to_owned(),
         at,
         lasts,
-        every: wanted.every.map(|every| time("every", every)).transpose()?,
+        every,
         point: wanted.point.map(|point| point.name().to_owned()),
-        settings: wanted
-            .settings
-            .iter()
-            .map(|(name, setting)| {
-                Ok((
-                    *name,
-                    if *name == NODES.name {
-                        Setting::Word(nodes.to_owned())
-                    } else {
-                        setting_of(name, setting, &time)?
-                    },
-                ))
-            })
-            .collect::<Result<_, String>>()?,
+        settings,
         strikes: nodes_meant(nodes, servers.len()),
         servers,
         commands: wanted.entry.commands,
@@ -180,19 +183,23 @@ fn backend_with(
 fn servers_of(scenario: &Scenario, wanted: &WantedFault, pair: &Pair) -> Vec<String> {
     let chooses = matches!(wanted.entry.target, Target::Link | Target::Process | Target::Leader);
     let database = pair.database();
-    if let Some(kind) = database.filter(|_| wanted.word(LINK.name) == Some(REGISTER)) {
+    if let Some(kind) = database
+        && wanted.word(LINK.name) == Some(REGISTER)
+    {
         // `LinkFault` affects the server that follows the resource store's name.
         return [BackendKind::Witness, kind].map(|it| server_name(it, 1)).into();
     }
-    let named =
+
+    let has_real_name =
         |kind| chooses || database.is_some() || !supports(kind, Capability::PlaceholderName);
     let Some((kind, spec)) =
-        backend_with(scenario, pair, Capability::Proxy).filter(|(kind, _)| named(*kind))
+        backend_with(scenario, pair, Capability::Proxy).filter(|(kind, _)| has_real_name(*kind))
     else {
         // This name is only a placeholder, but it must not change: `--resume` compares it with
         // saved plans.
         return vec![server_name(BackendKind::Redis, 1)];
     };
+
     let size = match spec.external() {
         [ensemble] if chooses => ensemble.address.hosts().count(),
         _ => spec.size(),
@@ -202,49 +209,60 @@ fn servers_of(scenario: &Scenario, wanted: &WantedFault, pair: &Pair) -> Vec<Str
 
 /// Why a fault does not apply to the cells of `pair`; `None` if it applies.
 pub fn nonsense(scenario: &Scenario, fault: &FaultAt, pair: &Pair) -> Option<&'static str> {
-    let one = |wanted| servers_of(scenario, wanted, pair).len() == 1;
+    let of_application = |wanted| application::unavailable(pair.strategy.application()?, wanted);
+    let faults = || fault.wanted.iter();
+    faults()
+        .find_map(of_application)
+        .or_else(|| faults().find_map(|wanted| why_inapplicable(scenario, wanted, pair)))
+}
+
+/// Why the lock, the workload or the servers of `pair` give `wanted` nothing to affect.
+fn why_inapplicable(
+    scenario: &Scenario,
+    wanted: &WantedFault,
+    pair: &Pair,
+) -> Option<&'static str> {
+    let has_one_server = || servers_of(scenario, wanted, pair).len() == 1;
     let unsupported = if pair.needs.iter().any(|kind| kind.is_lock_server()) {
         "this fault is not supported for its backend yet"
     } else {
         "it has no server under test"
     };
-    let of_application = |wanted| application::unavailable(pair.strategy.application()?, wanted);
-    if let Some(reason) = fault.wanted.iter().find_map(of_application) {
-        return Some(reason);
-    }
-    fault.wanted.iter().find_map(|wanted| match wanted.entry.target {
+
+    match wanted.entry.target {
         Target::Clock if wanted.word(OF.name) == Some(CLIENT) => {
-            let go = pair.strategy.driver()?.runs(Package::Redsync);
-            go.then_some("Go does not read its clock through libc, so that clock cannot be set")
+            let is_go = pair.strategy.driver()?.runs(Package::Redsync);
+            is_go.then_some("Go does not read its clock through libc, so that clock cannot be set")
         }
-        Target::Link if wanted.word(LINK.name) == Some(REGISTER) => (!pair.workload.register()
-            && pair.database().is_none())
-        .then_some("its workload has no protected resource"),
+        Target::Link if wanted.word(LINK.name) == Some(REGISTER) => {
+            let has_resource = pair.workload.register() || pair.database().is_some();
+            (!has_resource).then_some("its workload has no protected resource")
+        }
         Target::Scripts if !pair.needs.is_empty() && !sends_scripts(pair) => {
             Some("it does not use server-side scripts")
         }
         _ if wanted.point.is_some_and(|point| !has_point(pair, point)) => Some(NO_POINT),
-        _ if one(wanted)
+        _ if has_one_server()
             && wanted.word(NODES.name).is_some_and(|word| nodes_meant(word, 1) == 0) =>
         {
             Some("a single server has no minority")
         }
         target => {
             let mut needs = wanted.entry.needs().iter();
-            match needs.find(|need| backend_with(scenario, pair, **need).is_none()) {
-                Some(need) => Some(need.missing().unwrap_or(unsupported)),
-                None => (one(wanted) && matches!(target, Target::Ensemble | Target::Leader))
-                    .then_some("a single server has no leader election"),
+            if let Some(need) = needs.find(|need| backend_with(scenario, pair, **need).is_none()) {
+                return Some(need.missing().unwrap_or(unsupported));
             }
+            let needs_election = matches!(target, Target::Ensemble | Target::Leader);
+            (has_one_server() && needs_election).then_some("a single server has no leader election")
         }
-    })
+    }
 }
 
 fn has_point(pair: &Pair, point: Point) -> bool {
     match point {
         Point::AfterGrant | Point::BeforeRelease => true,
         Point::BeforeWrite => pair.workload.register() || pair.strategy.application().is_some(),
-        own => pair.strategy.points().contains(&own),
+        other => pair.strategy.points().contains(&other),
     }
 }
 
@@ -255,78 +273,91 @@ fn sends_scripts(pair: &Pair) -> bool {
         || (is_unknown && pair.needs(BackendKind::Redis))
 }
 
-/// The problems, with their remedies, of a fault that is due this many `times` in a trial.
-fn timing_problems(scenario: &Scenario, fault: &Fault, times: usize) -> Vec<(String, String)> {
+/// Why a fault cannot be injected, and how to fix that.
+struct Problem {
+    message: String,
+    remedy: String,
+}
+
+impl Problem {
+    fn new(message: String, remedy: impl Into<String>) -> Self {
+        Self { message, remedy: remedy.into() }
+    }
+
+    fn at(self, place: Place) -> ValidationError {
+        ValidationError::at(place, self.message).remedy(self.remedy)
+    }
+}
+
+/// The problems of a fault that is scheduled this many `times` in a trial.
+fn timing_problems(scenario: &Scenario, fault: &Fault, times: usize) -> Vec<Problem> {
     let name = &fault.name;
-    let mut found = Vec::new();
     if times > Fault::INJECTIONS_MAX {
-        return vec![(
+        return vec![Problem::new(
             format!(
                 "{name} would exceed the limit of {} injections per trial",
                 Fault::INJECTIONS_MAX
             ),
-            "increase `every`, or shorten `measure` and raise `repeat`".to_owned(),
+            "increase `every`, or shorten `measure` and raise `repeat`",
         )];
     }
+
+    let mut found = Vec::new();
     if times == 0 {
         let needed = show(fault.at + fault.lasts);
-        found.push((
+        // Starting earlier cannot help a fault that is as long as the window.
+        let alternative = if fault.lasts >= scenario.measure {
+            "shorten `for`"
+        } else {
+            "start the fault earlier"
+        };
+        found.push(Problem::new(
             format!(
                 "{name} ends {needed} into the measured window, but measure is {}",
                 show(scenario.measure)
             ),
-            format!(
-                "set measure to more than {}, or {}",
-                needed.replace(' ', ""),
-                // Starting earlier cannot help a fault that is as long as the window.
-                if fault.lasts >= scenario.measure {
-                    "shorten `for`"
-                } else {
-                    "start the fault earlier"
-                }
-            ),
+            format!("set measure to more than {}, or {}", needed.replace(' ', ""), alternative),
         ));
     }
+
     if fault.every.is_some_and(|every| every <= fault.lasts) {
-        found.push((
+        found.push(Problem::new(
             format!("{name} lasts {} and would repeat before it ends", show(fault.lasts)),
-            "make `every` longer than `for`".to_owned(),
+            "make `every` longer than `for`",
         ));
     }
     found
 }
 
 /// The problem and its remedy, if the scenario has too few agents for the fault.
-fn too_few_agents(scenario: &Scenario, wanted: &WantedFault) -> Option<(String, String)> {
+fn too_few_agents(scenario: &Scenario, wanted: &WantedFault) -> Option<Problem> {
     const REMEDY: &str = "set clients: { agents: 2 } or more, with as many instances";
     let name = wanted.entry.name;
     let agents = scenario.clients.agents;
+
     match wanted.entry.target {
-        Target::Client | Target::Session if agents < 2 => Some((
+        Target::Client | Target::Session if agents < 2 => Some(Problem::new(
             format!("{name} affects the only agent, leaving none to contend with it"),
-            REMEDY.to_owned(),
+            REMEDY,
         )),
-        Target::Link if agents < 2 && wanted.word(AGENTS.name) == Some(ONE) => Some((
+        Target::Link if agents < 2 && wanted.word(AGENTS.name) == Some(ONE) => Some(Problem::new(
             format!("{name} affects the links of the only agent, leaving none to contend with it"),
             format!("{REMEDY}, or set agents: all on the fault"),
         )),
         _ if Property::SplitsClients.holds_for(name)
             && agents.min(scenario.clients.instances) < 2 =>
         {
-            Some((format!("{name} needs an agent on each side"), REMEDY.to_owned()))
+            Some(Problem::new(format!("{name} needs an agent on each side"), REMEDY))
         }
         _ => None,
     }
 }
 
 /// The problem and its remedy, if the fault cannot be injected into the servers of `pair`.
-fn unsuitable_servers(
-    scenario: &Scenario,
-    wanted: &WantedFault,
-    pair: &Pair,
-) -> Option<(String, String)> {
+fn unsuitable_servers(scenario: &Scenario, wanted: &WantedFault, pair: &Pair) -> Option<Problem> {
     let entry = wanted.entry;
     let name = wanted.entry.name;
+
     let with = |capability| backend_with(scenario, pair, capability);
     let replicated = with(Capability::Replication).is_some();
     let external = with(Capability::Processes)
@@ -338,10 +369,12 @@ fn unsuitable_servers(
         with(Capability::Sentinels),
         Some((_, BackendSpec::Managed(it))) if it.sentinels == Some(0)
     );
+
     let needs_sentinels =
         entry.target == Target::Sentinels || Property::SplitsClients.holds_for(name);
     let of_client = wanted.word(OF.name) == Some(CLIENT);
-    let problem = |what: &str, remedy: &str| Some((format!("{name} {what}"), remedy.to_owned()));
+
+    let problem = |what: &str, remedy: &str| Some(Problem::new(format!("{name} {what}"), remedy));
     match entry.target {
         Target::Process | Target::Clock | Target::Leader | Target::Ensemble | Target::Session
             if !of_client && external.is_some() =>

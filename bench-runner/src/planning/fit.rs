@@ -8,8 +8,8 @@ use results::gate::rule::Field;
 use crate::scenario::Scenario;
 use crate::scenario::syntax::diagnostic::{Place, ValidationError};
 
-/// The one misfit that is never an error: it is a useful result that a lock never reaches a fault's
-/// injection point (the step of an operation that triggers the fault).
+/// The only misfit that is never an error. That a lock never reaches a fault's injection point (the
+/// step of an operation that triggers the fault) is a useful result.
 pub(super) const NO_POINT: &str = "its clients never pass this fault point";
 
 // Misfits that have a specific remedy.
@@ -31,17 +31,20 @@ struct Value {
     axis: Field,
     name: String,
     place: Place,
+    /// Whether some cell with this value is applicable, or lacks only a fault's injection point.
     fits: bool,
-    /// The first misfit that is attributed to this axis, or else the first misfit of any cell with this value.
+    /// The first misfit that is attributed to this axis, or else the first misfit of any cell with
+    /// this value.
     misfit: Option<Misfit>,
 }
 
 impl Value {
     fn note(&mut self, misfit: Option<Misfit>) {
         self.fits |= misfit.is_none_or(|it| it.reason == NO_POINT);
-        let own = |misfit: &Misfit| misfit.blamed == self.axis;
-        let known = self.misfit.filter(own);
-        self.misfit = known.or(misfit.filter(own)).or(self.misfit).or(misfit);
+
+        let blames_this_axis = |misfit: &Misfit| misfit.blamed == self.axis;
+        let known = self.misfit.filter(blames_this_axis);
+        self.misfit = known.or(misfit.filter(blames_this_axis)).or(self.misfit).or(misfit);
     }
 }
 
@@ -68,7 +71,7 @@ pub struct Fit([Vec<Value>; 6]);
 impl Fit {
     /// Starts with no cell recorded.
     pub fn new(scenario: &Scenario) -> Self {
-        fn values<'s>(axis: Field, all: impl Iterator<Item = (&'s str, Place)>) -> Vec<Value> {
+        fn values<'s>(axis: Field, names: impl Iterator<Item = (&'s str, Place)>) -> Vec<Value> {
             let value = |(name, place): (&str, Place)| Value {
                 axis,
                 name: name.to_owned(),
@@ -76,8 +79,9 @@ impl Fit {
                 fits: false,
                 misfit: None,
             };
-            all.map(value).collect()
+            names.map(value).collect()
         }
+
         Self([
             values(Field::Strategy, scenario.strategies.iter().map(|it| (it.name, it.place))),
             values(Field::Workload, scenario.workloads.iter().map(|it| (it.name, it.place))),
@@ -98,13 +102,14 @@ impl Fit {
         }
     }
 
-    /// One validation error for each value that applies to no cell. Default values are never reported. If no cell
-    /// applies at all, only the values that caused it are reported.
+    /// One validation error for each value that applies to no cell. Default values are never
+    /// reported. If no cell applies at all, only the values that caused it are reported.
     pub fn complaints(&self) -> Vec<ValidationError> {
         let nothing_fits = !self.0.iter().flatten().any(|value| value.fits);
         let exempt = |value: &Value, misfit: Misfit| {
             value.place == Place::default() || (nothing_fits && misfit.blamed != value.axis)
         };
+
         let error = |value: &Value| {
             let misfit = value.misfit.filter(|misfit| !value.fits && !exempt(value, *misfit))?;
             let Value { axis, name, .. } = value;

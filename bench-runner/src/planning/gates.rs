@@ -24,24 +24,25 @@ fn parse_error(scenario: &Scenario, gate: &Placed<String>, error: GateError) -> 
     // An offset in the rule maps directly to the file unless the rule is quoted or folded.
     let plain = scenario.source.text.get(start..end) == Some(gate.value.as_str());
     let at = if plain { (start + error.offset).min(end.saturating_sub(1)) } else { start };
-    let located = ValidationError::at(Place { start: at, end }, format!("gate: {}", error.message));
-    match error.remedy {
-        Some(remedy) => located.remedy(remedy),
-        None => located.remedy("`lockbench list gates` lists the metrics"),
-    }
+
+    let remedy =
+        error.remedy.unwrap_or_else(|| "`lockbench list gates` lists the metrics".to_owned());
+    ValidationError::at(Place { start: at, end }, format!("gate: {}", error.message)).remedy(remedy)
 }
 
-/// Validation errors for gates that match no cell of `plan`. They would never have data, so the run could not pass.
+/// Validation errors for gates that match no cell of `plan`. They would never have data, so the run
+/// could not pass.
 pub fn idle(scenario: &Scenario, plan: &Plan) -> Vec<ValidationError> {
     let heads: Vec<_> =
         plan.cells.iter().map(|cell| &cell.head).filter(|head| head.applicable).collect();
     // A rule that does not parse and a plan without cells are reported elsewhere.
-    let idle = |rule: &str| {
-        let gate = Gate::parse(rule).ok().filter(|_| !heads.is_empty());
-        gate.is_some_and(|gate| !heads.iter().any(|head| gate.matches(head)))
+    let matches_nothing = |rule: &str| {
+        !heads.is_empty()
+            && Gate::parse(rule).is_ok_and(|gate| !heads.iter().any(|head| gate.matches(head)))
     };
+
     let Some(gates) = &scenario.gates else {
-        let usual = idle(DEFAULT_GATE).then(|| {
+        let error = matches_nothing(DEFAULT_GATE).then(|| {
             ValidationError::of_file(format!(
                 "every cell has a fault, so the default gate matches none of them: \
                  {DEFAULT_GATE}"
@@ -51,9 +52,10 @@ pub fn idle(scenario: &Scenario, plan: &Plan) -> Vec<ValidationError> {
                  disable them; or add `none` to faults",
             )
         });
-        return usual.into_iter().collect();
+        return error.into_iter().collect();
     };
-    let unmatched = gates.iter().filter(|gate| idle(&gate.value));
+
+    let unmatched = gates.iter().filter(|gate| matches_nothing(&gate.value));
     let error = |gate: &Placed<String>| {
         let message = format!("no cell matches the gate `{}`", gate.value);
         ValidationError::at(gate.place, message).remedy(

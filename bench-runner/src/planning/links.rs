@@ -47,19 +47,20 @@ pub(super) fn mark_traced(scenario: &Scenario, plan: &mut Plan) {
 
 /// The network for the cells of `version`, which is `scenario` with one variant and one set of
 /// swept values applied. If any cell of the scenario needs a proxy, for latency or for a fault, all
-/// cells use proxies, so that they stay comparable, except those that the planner then spares.
+/// cells use proxies, so that they stay comparable. `spare_fault_free` makes the exceptions later.
 pub fn network(scenario: &Scenario, version: &Scenario) -> Option<Network> {
     let apart = is_traced(scenario)
         || any_version(scenario, |it| has_network_fault(it) || isolates_leader(it));
-    let peers = any_version(scenario, |it| {
+    let proxies_peers = any_version(scenario, |it| {
         isolates_leader(it) || it.network.is_some_and(|it| it.peer_rtt.is_some())
     });
-    let linked = apart || any_version(scenario, |version| version.network.is_some());
-    let own = version.network.unwrap_or(APART);
-    linked.then(|| Network {
+    let needs_proxies = apart || any_version(scenario, |version| version.network.is_some());
+
+    let written = version.network.unwrap_or(APART);
+    needs_proxies.then(|| Network {
         apart,
-        peer_rtt: peers.then(|| own.peer_rtt.unwrap_or_default()),
-        ..own
+        peer_rtt: proxies_peers.then(|| written.peer_rtt.unwrap_or_default()),
+        ..written
     })
 }
 
@@ -89,20 +90,23 @@ pub fn complaints(
     if network.is_none() {
         return Vec::new();
     }
+
     let (needers, omit) = if is_traced(scenario) {
         ("--trace-wire needs", "omit that flag")
     } else {
         ("`network` and network faults need", "remove them")
     };
-    let encrypted = scenario.backends.redis_servers().filter(|backend| {
-        matches!(&backend.value, RedisBackend::Address { address, .. } if address.is_encrypted())
-    });
+
+    let mut errors = Vec::new();
     let has_peer_latency = network.and_then(|it| it.peer_rtt).is_some_and(|rtt| !rtt.is_zero());
     let backends = scenario.backends.resolve(|kind| matrix.needs.contains(&kind));
-    let direct = backends.specs().filter_map(|(kind, spec)| {
+    for (kind, spec) in backends.specs() {
         let name = kind.backend_name();
         let external = spec.external();
         let can = |capability| supports(kind, capability);
+        let has_peers = can(Capability::Election) || can(Capability::Replication);
+        let can_proxy_peers = can(Capability::PeerProxy) && external.is_empty();
+
         if backends.services.contains_key(&kind)
             && external.iter().any(|it| it.address.is_encrypted())
         {
@@ -110,53 +114,57 @@ pub fn complaints(
                 "backends.{name}: a TLS address cannot be reached through a proxy, which {needers}: \
                  the certificate would not match the host"
             ));
-            return Some(error.remedy(format!("{omit}, or use an address without TLS")));
-        }
-        if external.iter().any(|it| can(Capability::Redirects) || it.address.socket().is_some()) {
+            errors.push(error.remedy(format!("{omit}, or use an address without TLS")));
+        } else if external
+            .iter()
+            .any(|it| can(Capability::Redirects) || it.address.socket().is_some())
+        {
             let error = ValidationError::of_file(format!(
                 "backends.{name}: a Unix socket, or an external Sentinel or Cluster, cannot be \
                  reached through a proxy, which {needers}"
             ));
-            return Some(error.remedy(format!("{omit}, or use a managed backend")));
-        }
-        let has_peers = can(Capability::Election) || can(Capability::Replication);
-        let proxied = can(Capability::PeerProxy) && external.is_empty();
-        (has_peer_latency && has_peers && !proxied).then(|| {
-            ValidationError::of_file(format!(
+            errors.push(error.remedy(format!("{omit}, or use a managed backend")));
+        } else if has_peer_latency && has_peers && !can_proxy_peers {
+            let error = ValidationError::of_file(format!(
                 "network.peer-rtt: the links between the servers of backends.{name} cannot be \
                  proxied"
-            ))
-            .remedy("remove it, or use a managed zookeeper, etcd or redis-replicated")
-        })
-    });
-    let encrypted = encrypted.map(|backend| {
-        ValidationError::at(
-            backend.place,
-            format!(
+            ));
+            errors.push(
+                error.remedy("remove it, or use a managed zookeeper, etcd or redis-replicated"),
+            );
+        }
+    }
+
+    for backend in scenario.backends.redis_servers() {
+        if matches!(&backend.value, RedisBackend::Address { address, .. } if address.is_encrypted())
+        {
+            let problem = format!(
                 "a rediss:// address cannot be reached through a proxy, which {needers}: the \
                  certificate would not match the host"
-            ),
-        )
-        .remedy(format!("{omit}, or use a redis:// address"))
-    });
-    direct.chain(encrypted).collect()
+            );
+            let remedy = format!("{omit}, or use a redis:// address");
+            errors.push(ValidationError::at(backend.place, problem).remedy(remedy));
+        }
+    }
+    errors
 }
 
 /// The network as it is stored; `null` for none.
 pub fn network_value(network: Option<Network>) -> Value {
-    network.map_or(Value::Null, |Network { rtt, jitter, apart, peer_rtt }| {
-        let mut block = json!({ "rtt": show(rtt), "jitter": show(jitter) });
-        if let Some(rtt) = peer_rtt {
-            block["peer-rtt"] = show(rtt).into();
-        }
-        if apart {
-            block["links"] = "one per agent".into();
-        }
-        block
-    })
+    let Some(Network { rtt, jitter, apart, peer_rtt }) = network else { return Value::Null };
+
+    let mut block = json!({ "rtt": show(rtt), "jitter": show(jitter) });
+    if let Some(rtt) = peer_rtt {
+        block["peer-rtt"] = show(rtt).into();
+    }
+    if apart {
+        block["links"] = "one per agent".into();
+    }
+    block
 }
 
-/// Sets the network of `cell`, and records it in the options so that the cell is not compared with an unproxied one.
+/// Sets the network of `cell`, and records it in the options so that the cell is not compared with
+/// an unproxied one.
 pub fn provide(cell: &mut Cell, network: Option<Network>) {
     cell.network = network;
     if network.is_some()
@@ -171,6 +179,7 @@ pub(super) fn spare_fault_free(plan: &mut Plan) {
     if TraceWire::is_on(&plan.effective) || plan.networks().into_iter().any(Network::has_latency) {
         return;
     }
+
     for cell in
         plan.cells.iter_mut().filter(|cell| cell.faults.is_empty() && cell.network.is_some())
     {
@@ -187,8 +196,6 @@ pub(super) fn spare_fault_free(plan: &mut Plan) {
 /// The warning on every result of a run that uses proxies.
 pub fn warning(plan: &Plan) -> Option<String> {
     let networks = plan.networks();
-    let mut lengths: Vec<String> = networks.iter().map(|network| show(network.rtt)).collect();
-    lengths.dedup();
     let slowest = networks.last()?;
     if slowest.rtt.is_zero() {
         let traced = TraceWire::is_on(&plan.effective);
@@ -200,10 +207,14 @@ pub fn warning(plan: &Plan) -> Option<String> {
             text!("plan-proxies-for-faults")
         });
     }
+
+    let mut lengths: Vec<String> = networks.iter().map(|network| show(network.rtt)).collect();
+    lengths.dedup();
     Some(text!("plan-proxies-for-latency", what = lengths.join(" or ")))
 }
 
-/// Corrects that warning in `resumed`, whose saved networks may differ from the `planned` ones.
+/// Corrects the [`warning`] about proxies in `resumed`, whose saved networks may differ from the
+/// `planned` ones.
 pub(crate) fn renew_warning(planned: &Plan, resumed: &mut Plan) {
     let before = warning(planned);
     let after = warning(resumed);

@@ -45,6 +45,7 @@ fn exceeds_window(scenario: &Scenario, load: &LoadAt) -> Option<ValidationError>
         }
         _ => return None,
     };
+
     (needed > scenario.measure).then(|| {
         let measure = show(scenario.measure);
         ValidationError::at(
@@ -69,6 +70,7 @@ pub fn load_value(load: &Load) -> Value {
             json!({ "rates": rates.iter().map(rate).collect::<Vec<_>>(), "each": show(*each) })
         }
     };
+
     if let (Some(arrivals), Some(block)) = (load.arrivals(), block.as_object_mut()) {
         block.insert("arrivals".into(), arrivals.name().into());
     }

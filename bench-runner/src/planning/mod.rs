@@ -1,8 +1,20 @@
-//! Turns a scenario into a plan, or into a list of validation errors.
+//! Turns a scenario into a plan, or into the list of all its validation errors.
 //!
 //! The axes of the scenario expand into *cells*, each of which runs for several *trials*.
 //! *Controls* are extra cells with a known verdict. A *version* is the scenario with one variant
 //! and one combination of swept values applied.
+//!
+//! [`Plan::from_scenario`] drafts a plan for each version. `matrix` builds every strategy with
+//! every workload, and combines these pairs with the other axes. A combination that cannot run
+//! stays in the plan as an inapplicable cell, with the reason from `sense`, `application` or
+//! `faults`. The target and the options of a fault determine the capabilities that it needs, and
+//! `faults` compares them with those that the provider of the backend declares. `fit` reports a
+//! value that no applicable cell uses.
+//!
+//! The drafts are then merged, and what concerns the whole run is settled: the trials that
+//! comparisons need (`versus`), adjustable clocks (`clocks`), the pace of the controls, and the
+//! proxies (`links`). Each step adds to one list of errors and continues where it can, so that a
+//! user sees them all at once.
 
 pub(crate) mod application;
 pub(crate) mod base;
@@ -54,7 +66,8 @@ pub const OVERHEAD: Duration = Duration::from_millis(500);
 /// The default time limit for warming up a backend.
 const SERVER_WARMUP: Duration = Duration::from_secs(90);
 
-/// The same if the scenario has an application, whose JVMs may keep compiling for minutes.
+/// The default time limit for warming up if the scenario has an application, whose JVMs may keep
+/// compiling for minutes.
 const APPLICATION_WARMUP: Duration = Duration::from_secs(20);
 
 impl Plan {
@@ -67,24 +80,9 @@ impl Plan {
             all_versions(scenario, &mut errors)
         };
         if let Some(plan) = &mut plan {
-            versus::settle(scenario, plan, &mut errors);
-            clocks::provide(scenario, plan);
-            plan.controls = plan.controls.iter().map(|control| control.within(plan)).collect();
-            for kind in scenario.backends.named() {
-                if !plan.resolved().any(|cell| cell.uses(kind)) {
-                    plan.warnings.push(text!("plan-unused-backend", name = kind.backend_name()));
-                }
-            }
-            links::mark_traced(scenario, plan);
-            links::spare_fault_free(plan);
-            plan.warnings.extend(links::warning(plan));
-            plan.warnings.extend(links::too_far(plan));
-            // Report unmatched gates only if there is no other error: a gate may refer to a value
-            // that was misspelt or rejected.
-            if errors.is_empty() {
-                errors.extend(gates::idle(scenario, plan));
-            }
+            complete(scenario, plan, &mut errors);
         }
+
         errors.sort_by(|a, b| (a.place, &a.message).cmp(&(b.place, &b.message)));
         errors.dedup();
         match plan {
@@ -95,8 +93,8 @@ impl Plan {
 
     /// The estimated duration of the run, including controls.
     pub fn duration(&self) -> Duration {
-        self.of_trials(self.quiet() + self.warmup + OVERHEAD)
-            + self.of_controls(OVERHEAD)
+        self.time_of_trials(self.quiet() + self.warmup + OVERHEAD)
+            + self.time_of_controls(OVERHEAD)
             + self.cleanup()
     }
 
@@ -104,23 +102,27 @@ impl Plan {
     pub(crate) fn cleanup(&self) -> Duration {
         let cells = self.cells.iter().filter(|cell| cell.head.applicable);
         cells
-            .map(|it| cleanup_time::of(it, self.backends_of(it)).saturating_mul(self.trials_of(it)))
+            .map(|cell| {
+                cleanup_time::of(cell, self.backends_of(cell)).saturating_mul(self.trials_of(cell))
+            })
             .fold(Duration::ZERO, Duration::saturating_add)
     }
 
-    /// The time for further trials while a rule against a base is undecided; zero without such a rule.
+    /// The time for further trials while a rule against a base is undecided; zero without such a
+    /// rule.
     pub fn second_look(&self) -> Duration {
         second_look::budget(self)
     }
 
-    /// The simulated networks between clients and servers, lowest latency first; empty if clients connect directly.
+    /// The simulated networks between clients and servers, lowest latency first; empty if clients
+    /// connect directly.
     pub fn networks(&self) -> BTreeSet<Network> {
         self.cells.iter().filter_map(|cell| cell.network).collect()
     }
 
     /// The number of trials of `cell`.
     pub fn trials_of(&self, cell: &Cell) -> u32 {
-        self.repeat.filter(|_| !cell.faults.is_empty()).unwrap_or(self.trials)
+        if cell.faults.is_empty() { self.trials } else { self.repeat.unwrap_or(self.trials) }
     }
 
     /// The estimated duration of one trial.
@@ -130,7 +132,7 @@ impl Plan {
 
     /// The total time for which the run generates load.
     pub fn loaded(&self) -> Duration {
-        self.of_trials(self.warmup) + self.of_controls(Duration::ZERO)
+        self.time_of_trials(self.warmup) + self.time_of_controls(Duration::ZERO)
     }
 
     /// The measured window of `cell`.
@@ -139,7 +141,7 @@ impl Plan {
     }
 
     /// The time of all trials, if each takes `extra` besides its measured window.
-    fn of_trials(&self, extra: Duration) -> Duration {
+    fn time_of_trials(&self, extra: Duration) -> Duration {
         let cells = self.cells.iter().filter(|cell| cell.head.applicable);
         cells
             .map(|cell| (self.measure_of(cell) + extra).saturating_mul(self.trials_of(cell)))
@@ -147,7 +149,7 @@ impl Plan {
     }
 
     /// The time of all controls, if each takes `extra` besides its load.
-    fn of_controls(&self, extra: Duration) -> Duration {
+    fn time_of_controls(&self, extra: Duration) -> Duration {
         self.controls.iter().map(|control| Control::WARMUP + control.measure() + extra).sum()
     }
 
@@ -159,10 +161,10 @@ impl Plan {
 
     /// The estimated history size of the whole run in bytes, including further trials.
     pub fn history_bytes(&self) -> u64 {
-        let cells = self.cells.iter().filter(|cell| cell.head.applicable);
-
-        let all = |cell: &Cell| cell.history_bytes.saturating_mul(self.trials_of(cell).into());
-        let cells = cells.map(all).fold(0, u64::saturating_add);
+        let applicable = self.cells.iter().filter(|cell| cell.head.applicable);
+        let of_all_trials =
+            |cell: &Cell| cell.history_bytes.saturating_mul(self.trials_of(cell).into());
+        let cells = applicable.map(of_all_trials).fold(0, u64::saturating_add);
         let controls: u64 = self.controls.iter().map(|control| control.cell.history_bytes).sum();
         cells.saturating_add(controls).saturating_add(second_look::history_bytes(self))
     }
@@ -182,9 +184,34 @@ fn all_versions(scenario: &Scenario, errors: &mut Vec<ValidationError>) -> Optio
         }
         plans.push((version, plan));
     }
+
     let mut plan = versions::merged(plans)?;
     plan.effective = effective::varied(plan.effective, scenario);
     Some(plan)
+}
+
+/// Applies to `plan` what depends on all versions of `scenario` together.
+fn complete(scenario: &Scenario, plan: &mut Plan, errors: &mut Vec<ValidationError>) {
+    versus::settle(scenario, plan, errors);
+    clocks::provide(scenario, plan);
+    plan.controls = plan.controls.iter().map(|control| control.within(plan)).collect();
+
+    for kind in scenario.backends.named() {
+        if !plan.resolved().any(|cell| cell.uses(kind)) {
+            plan.warnings.push(text!("plan-unused-backend", name = kind.backend_name()));
+        }
+    }
+
+    links::mark_traced(scenario, plan);
+    links::spare_fault_free(plan);
+    plan.warnings.extend(links::warning(plan));
+    plan.warnings.extend(links::too_far(plan));
+
+    // Report unmatched gates only if there is no other error: a gate may refer to a value that was
+    // misspelt or rejected.
+    if errors.is_empty() {
+        errors.extend(gates::idle(scenario, plan));
+    }
 }
 
 /// Plans one version of a scenario. The plan is valid only if `errors` stays empty.
@@ -197,6 +224,7 @@ fn draft(
         errors.push(error);
         return None;
     }
+
     let pairs = all_pairs(scenario, errors);
     errors.extend(duplicates::duplicates(scenario, &pairs));
     let mut matrix = expand(scenario, &pairs, errors);
@@ -204,11 +232,13 @@ fn draft(
     matrix
         .needs
         .extend(controls.iter().filter_map(|it| it.cell.resolve().ok()?.workload.database()));
+
     let gates = gates::rules(scenario, errors);
     check_ceilings(scenario, errors);
     errors.extend(stores_left_out(scenario, &pairs));
     errors.extend(loads::misfits(scenario));
     errors.extend(links::complaints(scenario, network, &matrix));
+
     let operations = scenario.operations();
     for cell in &mut matrix.cells {
         links::provide(cell, network);
@@ -216,10 +246,12 @@ fn draft(
             Operations::set(&mut cell.head.options, operations);
         }
     }
+
     let name = scenario.name.as_ref()?;
     if name.value.trim().is_empty() {
         errors.push(ValidationError::at(name.place, "the name is empty"));
     }
+
     let mut plan = Plan {
         name: name.value.clone(),
         slug: names::slug(&name.value),
@@ -243,11 +275,20 @@ fn draft(
         left_out: None,
         effective: Value::Null,
     };
-    let of_cells = plan.cells.iter().flat_map(|cell| warnings_of(&plan, cell));
-    let of_controls = (!scenario.controls).then(|| text!("plan-controls-off"));
-    plan.warnings = of_cells.chain(of_controls).collect::<BTreeSet<_>>().into_iter().collect();
+
+    plan.warnings = sorted_warnings(scenario, &plan);
     plan.effective = effective::effective(scenario, &plan, &pairs);
     Some(plan)
+}
+
+/// The distinct warnings about the cells and the controls of `plan`.
+fn sorted_warnings(scenario: &Scenario, plan: &Plan) -> Vec<String> {
+    let mut warnings: BTreeSet<_> =
+        plan.cells.iter().flat_map(|cell| warnings_of(plan, cell)).collect();
+    if !scenario.controls {
+        warnings.insert(text!("plan-controls-off"));
+    }
+    warnings.into_iter().collect()
 }
 
 fn default_warmup(pairs: &[Vec<Option<Pair>>]) -> Duration {
@@ -256,7 +297,8 @@ fn default_warmup(pairs: &[Vec<Option<Pair>>]) -> Duration {
     if has_application { APPLICATION_WARMUP } else { SERVER_WARMUP }
 }
 
-/// Pairs every strategy with every workload. If one axis is empty, the other is still built to collect its validation errors.
+/// Pairs every strategy with every workload. If one axis is empty, the other is still built to
+/// collect its validation errors.
 fn all_pairs(scenario: &Scenario, errors: &mut Vec<ValidationError>) -> Vec<Vec<Option<Pair>>> {
     let placeholders =
         Yardsticks { lease: Some(Duration::from_secs(1)), work: Some(Duration::from_secs(1)) };
@@ -272,6 +314,7 @@ fn all_pairs(scenario: &Scenario, errors: &mut Vec<ValidationError>) -> Vec<Vec<
             entries::build(wanted, placeholders, entry.build, errors);
         }
     }
+
     let row = |strategy, errors: &mut Vec<ValidationError>| {
         scenario
             .workloads
@@ -290,19 +333,21 @@ fn controls_of(
     if !scenario.controls {
         return Vec::new();
     }
+
     let blocks: Vec<_> =
         scenario.workloads.iter().map(|wanted| (wanted.name, wanted.written.as_ref())).collect();
     let labels = names::labels(&blocks);
-    let mut all = Vec::new();
+
+    let mut all_controls = Vec::new();
     for (index, wanted) in scenario.workloads.iter().enumerate() {
         let Some(pair) = pairs.iter().find_map(|row| row.get(index)?.as_ref()) else { continue };
         match controls::controls(wanted.name, &labels[index], pair.workload.as_ref(), wanted.place)
         {
-            Ok(controls) => all.extend(controls),
+            Ok(controls) => all_controls.extend(controls),
             Err(error) => errors.push(error),
         }
     }
-    all
+    all_controls
 }
 
 /// An error for each workload whose database is not in this build.
@@ -321,6 +366,7 @@ fn check_ceilings(scenario: &Scenario, errors: &mut Vec<ValidationError>) {
     let redis = scenario.backends.redis_servers().map(|redis| (redis.value.ceiling(), redis.place));
     let services = scenario.backends.services.values();
     let services = services.map(|service| (service.value.ceiling(), service.place));
+
     for (ceiling, place) in redis.chain(services) {
         errors.extend(pairs::ceiling_complaint(ceiling, callers, rate, place));
     }

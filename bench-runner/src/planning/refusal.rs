@@ -17,7 +17,8 @@ struct UnknownName<'e> {
 }
 
 impl<'e> UnknownName<'e> {
-    /// Extracts the name between `before` and `after` in `message`. Serde lists the valid names after it, in backticks.
+    /// Extracts the name between `before` and `after` in `message`. Serde lists the valid names
+    /// after it, in backticks.
     fn between(message: &'e str, before: &str, after: char) -> Option<Self> {
         let (_, rest) = message.split_once(before)?;
         let (written, rest) = rest.split_once(after)?;
@@ -46,6 +47,7 @@ pub fn explain(wanted: &Wanted, error: &OptionError) -> (String, ValidationError
     if let Some(key) = UnknownName::key(&error.message) {
         return unknown_key(wanted, &error.path, key);
     }
+
     let path = error.path.clone();
     let words = plain_message(&error.message);
     let value = UnknownName::value(&words);
@@ -54,6 +56,7 @@ pub fn explain(wanted: &Wanted, error: &OptionError) -> (String, ValidationError
         || format!("`lockbench explain {}` shows its options", wanted.name),
         |meant| format!("did you mean `{meant}`?"),
     );
+
     let inner = value.and_then(|value| key_place(wanted, &format!("{path}.{}", value.written)));
     let place = inner.unwrap_or_else(|| place(wanted, &path));
     let subject = if path.is_empty() { String::new() } else { format!("{path}: ") };
@@ -69,6 +72,7 @@ fn unknown_key(wanted: &Wanted, path: &str, key: UnknownName<'_>) -> (String, Va
     if block.is_empty() {
         known.extend(common_keys(wanted.name));
     }
+
     let place = key_place(wanted, &path).unwrap_or_else(|| place(wanted, &path));
     let message = format!("unknown key `{written}` in {}", wanted.name);
     (path, ValidationError::at(place, message).suggest(written, &known))
@@ -79,11 +83,13 @@ fn common_keys(name: &str) -> Vec<&'static str> {
     let strategy = strategies::catalog::find(name);
     let has_backend_option =
         strategy.is_some_and(|entry| entry.needs.iter().any(|kind| homes::HOMES.contains(kind)));
-    Overrides::KEYS
-        .into_iter()
-        .chain([ACQUIRE_TIMEOUT])
-        .chain(has_backend_option.then_some(homes::KEY))
-        .collect()
+
+    let mut keys = Overrides::KEYS.to_vec();
+    keys.push(ACQUIRE_TIMEOUT);
+    if has_backend_option {
+        keys.push(homes::KEY);
+    }
+    keys
 }
 
 /// Replaces serde's type terminology with plain words.
@@ -111,8 +117,10 @@ fn plain_message(message: &str) -> String {
 
 /// The position of the value at `path` in the block of `wanted`, or else of the entry's name.
 fn place(wanted: &Wanted, path: &str) -> Place {
-    let block = wanted.options.as_ref().filter(|_| !path.is_empty());
-    block.map_or(wanted.place, |block| find(block, path))
+    match &wanted.options {
+        Some(block) if !path.is_empty() => find(block, path),
+        _ => wanted.place,
+    }
 }
 
 /// The position of the key at `path` in the block of `wanted`, if present.

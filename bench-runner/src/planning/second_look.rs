@@ -53,6 +53,7 @@ fn compared_cells<'p>(gate: &Gate, plan: &'p Plan) -> Vec<&'p str> {
     let heads = plan.cells.iter().map(|cell| &cell.head).filter(|head| head.applicable);
     let (bases, others): (Vec<&CellHead>, Vec<&CellHead>) =
         heads.partition(|head| base.is_some() && head.variant.as_ref() == base);
+
     let candidates: Vec<&CellHead> = others.into_iter().filter(|head| gate.matches(head)).collect();
     let points: HashSet<_> = candidates.iter().map(|head| point(head)).collect();
     let bases = bases.into_iter().filter(|head| points.contains(&point(head)));

@@ -12,15 +12,17 @@ use crate::plan::{Cell, Plan};
 use crate::planning::links;
 use crate::planning::matrix::warnings::warnings_of;
 
-/// Keeps only the cells whose ids match `pattern`, in which `*` matches any text and `?` one character. Drops the gates
-/// that need the other cells. Fails if no applicable cell matches.
+/// Keeps only the cells whose ids match `pattern`, in which `*` matches any text and `?` one
+/// character. Drops the gates that need the other cells. Fails if no applicable cell matches.
 pub fn select(plan: &mut Plan, pattern: &str) -> Result<(), String> {
-    let of_all = links::warning(plan).into_iter().chain(links::too_far(plan)).collect::<Vec<_>>();
+    let proxy_warnings =
+        links::warning(plan).into_iter().chain(links::too_far(plan)).collect::<Vec<_>>();
     let selected = |cell: &Cell| matches(pattern, &cell.head.id);
     let (cells, others): (Vec<Cell>, Vec<Cell>) = plan.cells.drain(..).partition(selected);
-    let of_others: Vec<String> =
-        others.iter().flat_map(|cell| warnings_of(plan, cell)).chain(of_all).collect();
+    let stale_warnings: Vec<String> =
+        others.iter().flat_map(|cell| warnings_of(plan, cell)).chain(proxy_warnings).collect();
     let others: Vec<String> = others.into_iter().map(|cell| cell.head.id).collect();
+
     if !cells.iter().any(|cell| cell.head.applicable) {
         let all: Vec<String> = cells.into_iter().map(|cell| cell.head.id).chain(others).collect();
         return Err(format!(
@@ -28,27 +30,34 @@ pub fn select(plan: &mut Plan, pattern: &str) -> Result<(), String> {
             all.join(", ")
         ));
     }
+
     plan.cells = cells;
     if others.is_empty() {
         return Ok(());
     }
+
+    // Drop the warnings that only the other cells caused. The remaining cells may share some of
+    // them, or need a different one about proxies.
     let kept = plan.cells.iter().flat_map(|cell| warnings_of(plan, cell));
     let kept: Vec<String> = kept.chain(links::warning(plan)).chain(links::too_far(plan)).collect();
-    plan.warnings.retain(|warning| !of_others.contains(warning) && !kept.contains(warning));
+    plan.warnings.retain(|warning| !stale_warnings.contains(warning) && !kept.contains(warning));
     plan.warnings.extend(kept.into_iter().unique());
+
     let (gates, dropped) = plan.gates.drain(..).partition(|rule| can_evaluate(rule, &plan.cells));
     plan.gates = gates;
     plan.left_out = Some(LeftOut { only: pattern.to_owned(), cells: others, gates: dropped });
     Ok(())
 }
 
-/// Whether `rule` matches any of `cells` and, if it compares variants, its base variant is among them.
+/// Whether `rule` matches any of `cells` and, if it compares variants, its base variant is among
+/// them.
 fn can_evaluate(rule: &str, cells: &[Cell]) -> bool {
     let Ok(gate) = Gate::parse(rule) else { return true };
     let heads = || cells.iter().map(|cell| &cell.head).filter(|head| head.applicable);
     let Some(Base::Variant(base)) = gate.base() else {
         return heads().any(|head| gate.matches(head));
     };
+
     let is_base = |head: &CellHead| head.variant.as_ref() == Some(base);
     heads().any(is_base) && heads().any(|head| !is_base(head) && gate.matches(head))
 }

@@ -28,6 +28,7 @@ pub fn nonsense(
     let misfit = |blamed, reason| Some(Misfit::of(blamed, reason));
     let unsupported_guard =
         || workload.supports(guard).err().and_then(|why| misfit(Field::Guard, why));
+
     if entry.role == Role::NoLock {
         return match guard {
             Guard::None => misfit(Field::Strategy, fit::COVERED_BY_CONTROL),
@@ -36,12 +37,14 @@ pub fn nonsense(
             Guard::Cas | Guard::Atomic => unsupported_guard(),
         };
     }
+
     if guard == Guard::Fence && !entry.claims.tokens {
         return misfit(Field::Guard, fit::NO_TOKENS);
     }
     if guard == Guard::Atomic {
         return misfit(Field::Guard, fit::NEEDS_NO_LOCK);
     }
+
     // `LostSignal` needs a client that can detect a lost lock, which it does only while renewing. A
     // control (a lock with a known verdict) never loses its lease.
     if caller == Caller::LostSignal && !(lock.renewed && entry.renews && entry.role == Role::Lock) {
@@ -53,6 +56,7 @@ pub fn nonsense(
     if entry.one_process && clients.agents > 1 {
         return misfit(Field::Strategy, fit::ONE_PROCESS);
     }
+
     unsupported_guard()
 }
 

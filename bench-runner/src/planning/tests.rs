@@ -288,6 +288,7 @@ fn sweep_and_variant_errors_have_a_position() {
         let text = plan(&format!("{MINIMAL}{extra}\n")).expect_err(extra);
         assert!(text.contains(words), "{extra}: {text}");
     }
+
     let many: Vec<String> = (1..1000).map(|count| count.to_string()).collect();
     let text = format!("{MINIMAL}sweep: {{ clients.workers: [{}] }}\n", many.join(", "));
     assert!(plan(&text).expect_err("too many").contains("more than 500 versions"));
@@ -391,8 +392,8 @@ fn value_that_applies_to_no_cell_is_rejected() {
     }
 }
 
-/// The rendered validation error of a scenario with these strategies, workloads and extra lines. Asserts that there is
-/// exactly one.
+/// The rendered validation error of a scenario with these strategies, workloads and extra lines.
+/// Asserts that there is exactly one.
 fn only_error(strategies: &str, workloads: &str, extra: &str) -> String {
     let text = format!("name: x\nstrategies: [{strategies}]\nworkloads: [{workloads}]\n{extra}\n");
     let message = plan(&text).expect_err(&text);

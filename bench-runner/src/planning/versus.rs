@@ -14,21 +14,22 @@ use crate::scenario::syntax::diagnostic::{Place, ValidationError};
 /// The fewest trials that a comparison with a base gets by default.
 const DEFAULT_TRIALS: u32 = 5;
 
-/// Reports unknown base variants and ensures that there are enough trials. The default count is raised; an explicit
-/// count that is too low is a validation error.
+/// Reports unknown base variants and ensures that there are enough trials. The default count is
+/// raised; an explicit count that is too low is a validation error.
 pub fn settle(scenario: &Scenario, plan: &mut Plan, errors: &mut Vec<ValidationError>) {
-    let mut place = None;
+    let mut first_place = None;
     let mut cells = 0;
     let mut only_counts = true;
     for written in scenario.gates.iter().flatten() {
         let Ok(gate) = Gate::parse(&written.value) else { continue };
         let Some(base) = gate.base() else { continue };
-        errors.extend(unknown(base, scenario, written.place));
+        errors.extend(invalid_base(base, scenario, written.place));
         only_counts &= gate.compares_counts();
         cells = cells.max(candidates(&gate, base, plan));
-        place.get_or_insert(written.place);
+        first_place.get_or_insert(written.place);
     }
-    let Some(place) = place else { return };
+    let Some(place) = first_place else { return };
+
     if let Some(implied) = scenario.implied_gates() {
         ImpliedGates::set(&mut plan.effective, &implied);
     }
@@ -39,19 +40,18 @@ pub fn settle(scenario: &Scenario, plan: &mut Plan, errors: &mut Vec<ValidationE
                 .remedy("use `trials` instead of `repeat`"),
         );
     }
+
     let needed = u32::try_from(trials_needed(cells)).unwrap_or(u32::MAX);
     match scenario.trials {
-        Some(trials) if trials < needed && !only_counts => errors.push(
-            ValidationError::at(
-                place,
-                format!(
-                    "{} cannot detect a change in {}",
-                    quantity(trials, "trial"),
-                    quantity(cells, "cell")
-                ),
-            )
-            .remedy(format!("set trials: {needed}, or omit it")),
-        ),
+        Some(trials) if trials < needed && !only_counts => {
+            let problem = format!(
+                "{} cannot detect a change in {}",
+                quantity(trials, "trial"),
+                quantity(cells, "cell")
+            );
+            let remedy = format!("set trials: {needed}, or omit it");
+            errors.push(ValidationError::at(place, problem).remedy(remedy));
+        }
         Some(_) => {}
         None => {
             plan.trials = needed.max(DEFAULT_TRIALS).max(plan.trials);
@@ -72,11 +72,13 @@ fn candidates(gate: &Gate, base: &Base, plan: &Plan) -> usize {
         .count()
 }
 
-fn unknown(base: &Base, scenario: &Scenario, place: Place) -> Option<ValidationError> {
+/// An error if `base` is a variant that does not exist, or that has no other to be compared with.
+fn invalid_base(base: &Base, scenario: &Scenario, place: Place) -> Option<ValidationError> {
     let Base::Variant(name) = base else { return None };
     let mut names: Vec<&str> =
         scenario.versions.iter().filter_map(|version| version.variant.as_deref()).collect();
     names.dedup();
+
     if !names.contains(&name.as_str()) {
         let error = ValidationError::at(place, format!("there is no variant `{name}`"));
         return Some(error.suggest(name, &names));

@@ -53,8 +53,8 @@ pub struct Point {
     pub work: Duration,
 }
 
-/// Builds the cell at `point`. `options` are the strategy and workload options, including defaults; `nonsense` is the reason for
-/// skipping the cell, if any.
+/// Builds the cell at `point`. `options` are the strategy and workload options, including defaults;
+/// `nonsense` is the reason for skipping the cell, if any.
 pub fn cell(
     point: &Point,
     (strategy, workload): (Chosen, Chosen),
@@ -69,6 +69,7 @@ pub fn cell(
             map.insert("fault".into(), faults_value(&point.faults));
         }
     }
+
     let head = CellHead {
         id: point.id.clone(),
         strategy: strategy.name.clone(),
@@ -83,6 +84,7 @@ pub fn cell(
         applicable: nonsense.is_none(),
         reason: nonsense.map(str::to_owned),
     };
+
     let entry = strategies::catalog::roster::find(&strategy.name);
     let mut cell = Cell {
         head,
@@ -124,18 +126,19 @@ pub(crate) fn planned_operations(cell: &Cell) -> f64 {
 
 /// Estimates the maximum number of operations in a trial.
 fn operations(point: &Point) -> f64 {
-    let most =
+    let capped =
         |per_second: f64, length: Duration| per_second.min(MOST_PER_SECOND) * length.as_secs_f64();
     let window = point.warmup + point.measure;
+
     match &point.load {
         Load::Closed { think, .. } => {
-            let each = (*think + point.work + OVERHEAD).as_secs_f64();
-            most(f64::from(point.clients.total()) / each, window)
+            let seconds_per_operation = (*think + point.work + OVERHEAD).as_secs_f64();
+            capped(f64::from(point.clients.total()) / seconds_per_operation, window)
         }
         scheduled => {
             let legs = scheduled.legs(point.warmup, point.measure);
             let wanted: f64 = legs.iter().map(Leg::operations).sum();
-            wanted.min(most(MOST_PER_SECOND, window))
+            wanted.min(capped(MOST_PER_SECOND, window))
         }
     }
 }
@@ -167,6 +170,7 @@ fn fault_value(fault: &Fault) -> Value {
     if let Some(point) = &fault.point {
         block["point"] = point.clone().into();
     }
+
     for (option, setting) in &fault.settings {
         block[option] = match setting {
             Setting::Word(word) => word.as_str().into(),
@@ -181,7 +185,8 @@ pub fn clients_value(clients: Clients) -> Value {
     json!({ "agents": clients.agents, "instances": clients.instances, "workers": clients.workers })
 }
 
-/// The history bytes of a trial of this `length` if closed-loop operations skip their work, as cache hits and rejections do.
+/// The history bytes of a trial of this `length` if closed-loop operations skip their work, as
+/// cache hits and rejections do.
 #[allow(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "the cast saturates")]
 pub(crate) fn history_bytes_at_full_speed(cell: &Cell, length: Duration) -> u64 {
     let Load::Closed { think, .. } = cell.load else { return cell.history_bytes };

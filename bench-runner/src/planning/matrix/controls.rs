@@ -24,17 +24,19 @@ const LOCK: Lock =
     Lock { lease: Duration::from_secs(5), renewed: false, patience: Duration::from_secs(1) };
 const CLIENTS: Clients = Clients { agents: 1, instances: 1, workers: 8 };
 
-/// The controls of `workload`, named `label` in cell ids: one agent, several workers, one key, no fault.
+/// The controls of `workload`, named `label` in cell ids: one agent, several workers, one key, no
+/// fault.
 pub fn controls(
     name: &'static str,
     label: &str,
     workload: &dyn Workload,
     place: Place,
 ) -> Result<Vec<Control>, ValidationError> {
-    // The probe of an application takes their place.
+    // An application has no controls: its probe takes their place.
     if over_http(workload).is_some() {
         return Ok(Vec::new());
     }
+
     let exposed = workload.exposed();
     let entry = workloads::catalog::find(name)
         .ok_or_else(|| ValidationError::at(place, format!("unknown workload `{name}`")))?;
@@ -42,7 +44,8 @@ pub fn controls(
         ValidationError::at(place, format!("could not set up {name} for its controls: {error}"))
             .remedy("set controls: false to skip them")
     })?;
-    let mut all = Vec::new();
+
+    let mut controls = Vec::new();
     for control in CONTROLS {
         let Some(entry) = strategies::catalog::find(control) else { continue };
         let Role::Control { guilty } = entry.role else { continue };
@@ -50,6 +53,7 @@ pub fn controls(
         if built.database().is_some() && !entry.backends().is_empty() {
             continue;
         }
+
         let strategy = (entry.build)(&Value::Null).map_err(|error| {
             ValidationError::at(place, format!("{control} cannot be built: {error}"))
         })?;
@@ -66,11 +70,12 @@ pub fn controls(
             measure: Control::MEASURE,
             work: built.work(),
         };
+
         let options = json!({ "strategy": strategy.options(), "workload": built.options() });
         let strategy = Chosen { name: control.to_owned(), options: Value::Null };
         let workload = Chosen { name: name.to_owned(), options: exposed.clone() };
         let cell: Cell = cell(&point, (strategy, workload), options, None);
-        all.push(Control { cell, guilty });
+        controls.push(Control { cell, guilty });
     }
-    Ok(all)
+    Ok(controls)
 }

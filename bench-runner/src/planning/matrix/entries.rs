@@ -13,39 +13,29 @@ use crate::scenario::syntax::diagnostic::ValidationError;
 /// The most errors reported for one block.
 const MAX_ERRORS: usize = 30;
 
-/// The option block of `wanted` as JSON, and the entry built from it; `None` if it has validation errors.
+/// The option block of `wanted` as JSON, and the entry built from it; `None` if it has validation
+/// errors.
 pub fn build<T>(
     wanted: &Wanted,
     yardsticks: Yardsticks,
     build: fn(&Value) -> Result<T, OptionError>,
     errors: &mut Vec<ValidationError>,
 ) -> Option<(Value, T)> {
-    let before = errors.len();
-    let options = match &wanted.options {
-        Some(block) => {
-            let mut json = to_json(block, yardsticks, errors);
-            if wanted.name == "external" {
-                digits::keep(block, &mut json);
-            }
-            json
-        }
-        None => Value::Null,
-    };
-    // A block that held only lock settings, such as `lease`, is empty by now and counts as absent.
-    let options = if options.as_object().is_some_and(serde_json::Map::is_empty) {
-        Value::Null
-    } else {
-        options
-    };
+    let errors_before = errors.len();
+    let options = options_of(wanted, yardsticks, errors);
+
+    // A build stops at its first error, so remove each invalid option in turn to find the next.
     let mut rest = options.clone();
     for _ in 0..MAX_ERRORS {
         match build(&rest) {
-            Ok(made) if errors.len() == before => return Some((options, made)),
+            Ok(entry) if errors.len() == errors_before => return Some((options, entry)),
             Ok(_) => return None,
             Err(error) => {
                 let error = located(error, &rest, build);
                 let (path, explained) = explain(wanted, &error);
-                // Do not report an error that is caused by the earlier removal of an invalid option.
+
+                // Do not report an error that is caused by the earlier removal of an invalid
+                // option.
                 let caused_by_removal =
                     wanted.options.as_ref().is_some_and(|block| lacks(block, &rest, &path));
                 if !caused_by_removal {
@@ -60,6 +50,18 @@ pub fn build<T>(
     None
 }
 
+/// The option block of `wanted` as JSON; `null` if it has none.
+fn options_of(wanted: &Wanted, yardsticks: Yardsticks, errors: &mut Vec<ValidationError>) -> Value {
+    let Some(block) = &wanted.options else { return Value::Null };
+    let mut options = to_json(block, yardsticks, errors);
+    if wanted.name == "external" {
+        digits::keep(block, &mut options);
+    }
+
+    // A block that held only lock settings, such as `lease`, is empty here and counts as absent.
+    if options.as_object().is_some_and(serde_json::Map::is_empty) { Value::Null } else { options }
+}
+
 /// Returns `error` with the path of the offending option. If the path is missing, finds the option
 /// by omitting each in turn.
 fn located<T>(
@@ -70,6 +72,7 @@ fn located<T>(
     if !error.path.is_empty() || is_unknown_key(&error) {
         return error;
     }
+
     let mut paths = Vec::new();
     leaves(block, "", &mut paths);
     let offending = paths.into_iter().find(|path| {
@@ -80,6 +83,7 @@ fn located<T>(
     OptionError { path: offending.unwrap_or_default(), ..error }
 }
 
+/// Adds to `paths` the dotted path of each value in and below `value` that is not an object.
 fn leaves(value: &Value, path: &str, paths: &mut Vec<String>) {
     match value {
         Value::Object(map) => {

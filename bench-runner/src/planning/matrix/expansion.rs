@@ -19,6 +19,7 @@ use crate::planning::matrix::names::{cell_id, labels};
 use crate::planning::matrix::pairs::Pair;
 use crate::planning::sense::{endless, impossible, modeless, nonsense};
 use crate::scenario::Scenario;
+use crate::scenario::axes::Wanted;
 use crate::scenario::faults::FaultAt;
 use crate::scenario::syntax::diagnostic::ValidationError;
 use crate::scenario::syntax::yaml::Node;
@@ -62,9 +63,11 @@ pub fn expand(
     errors: &mut Vec<ValidationError>,
 ) -> Matrix {
     let mut fit = Fit::new(scenario);
-    let names = axis_labels(scenario);
+    let labels = axis_labels(scenario);
     let behaviours = scenario.behaviours();
     let mut matrix = Matrix::default();
+
+    // Each letter is an index into one axis: strategy, workload, load, caller, guard and fault.
     for (s, row) in pairs.iter().enumerate() {
         for (w, pair) in row.iter().enumerate() {
             let Some(pair) = pair else { continue };
@@ -75,14 +78,19 @@ pub fn expand(
                 };
                 for (indices, point) in points(scenario, pair, &load, &faults) {
                     let [c, g, f] = indices;
-                    let labels = [&names.0[s], &names.1[w], &names.2[l]].map(String::as_str);
-                    let [strategy, workload, load] = labels;
                     let behaviour = behaviours[c].value;
                     let caller = behaviour.name();
-                    let guard = point.guard.name();
-                    let id = cell_id(&[strategy, workload, load, caller, guard, &names.3[f]]);
+                    let id = cell_id(&[
+                        &labels.strategies[s],
+                        &labels.workloads[w],
+                        &labels.loads[l],
+                        caller,
+                        point.guard.name(),
+                        &labels.faults[f],
+                    ]);
                     let point = Point { id, ..point };
-                    let misfit = misfit(scenario, pair, (&point, &scenario.faults[f]))
+
+                    let misfit = misfit(scenario, pair, &point, &scenario.faults[f])
                         .or_else(|| impossible(behaviour.mistake?, pair));
                     fit.note([s, w, l, c, g, f], misfit);
                     if misfit.is_none() {
@@ -90,14 +98,24 @@ pub fn expand(
                             .needs
                             .extend(pair.needs.iter().copied().chain(pair.workload.database()));
                     }
+
                     let reason = misfit.map(|misfit| misfit.reason);
-                    let mut cell = make(scenario, &point, (s, w, pair), reason);
-                    (cell.caller, cell.head.caller) = (caller.to_owned(), caller.to_owned());
+                    let mut cell = cell_of_pair(
+                        pair,
+                        &scenario.strategies[s],
+                        &scenario.workloads[w],
+                        &point,
+                        reason,
+                    );
+                    // `Point::caller` cannot hold a mistake, so the name is taken from the axis.
+                    caller.clone_into(&mut cell.caller);
+                    caller.clone_into(&mut cell.head.caller);
                     matrix.cells.push(cell);
                 }
             }
         }
     }
+
     // Report unused values only if there is no other error: a value may look unused just because
     // its counterpart was misspelt or rejected.
     if errors.is_empty() {
@@ -114,7 +132,7 @@ fn points(
     load: &Load,
     faults: &[(usize, Vec<Fault>)],
 ) -> Vec<([usize; 3], Point)> {
-    let mut all = Vec::new();
+    let mut points = Vec::new();
     for (c, caller) in scenario.callers.iter().enumerate() {
         for (g, guard) in scenario.guards.iter().enumerate() {
             for (f, together) in faults {
@@ -130,20 +148,20 @@ fn points(
                     measure: scenario.measure,
                     work: pair.workload.work(),
                 };
-                all.push(([c, g, *f], point));
+                points.push(([c, g, *f], point));
             }
         }
     }
-    all
+    points
 }
 
 /// Why the cell at `point` is inapplicable; `None` if it applies.
-fn misfit(scenario: &Scenario, pair: &Pair, (point, fault): (&Point, &FaultAt)) -> Option<Misfit> {
-    let terms = (point.caller, point.guard);
+fn misfit(scenario: &Scenario, pair: &Pair, point: &Point, fault: &FaultAt) -> Option<Misfit> {
     let workload = pair.workload.as_ref();
     if let Some(misfit) = application::misfit(&*pair.strategy, workload) {
         return Some(misfit);
     }
+
     if pair.strategy.application().is_some() && point.caller != Caller::Naive {
         return Some(Misfit::of(Field::Caller, "an application has its own callers"));
     }
@@ -153,42 +171,42 @@ fn misfit(scenario: &Scenario, pair: &Pair, (point, fault): (&Point, &FaultAt)) 
             "a driver reports neither the end nor the loss of a lease",
         ));
     }
-    nonsense(
-        &pair.strategy_entry.refined(&*pair.strategy),
-        workload,
-        terms,
-        pair.lock,
-        scenario.clients,
-    )
-    .or_else(|| endless(pair.strategy.as_ref(), workload))
-    .or_else(|| modeless(pair.strategy.as_ref(), workload))
-    .or_else(|| {
-        let reason = faults::nonsense(scenario, fault, pair)?;
-        Some(Misfit::of(Field::Fault, reason))
-    })
+
+    let entry = pair.strategy_entry.refined(&*pair.strategy);
+    nonsense(&entry, workload, (point.caller, point.guard), pair.lock, scenario.clients)
+        .or_else(|| endless(pair.strategy.as_ref(), workload))
+        .or_else(|| modeless(pair.strategy.as_ref(), workload))
+        .or_else(|| {
+            let reason = faults::nonsense(scenario, fault, pair)?;
+            Some(Misfit::of(Field::Fault, reason))
+        })
 }
 
-fn make(
-    scenario: &Scenario,
+/// The cell of `pair`, which was built from `strategy` and `workload`, at `point`. It has a
+/// `reason` if it is inapplicable.
+fn cell_of_pair(
+    pair: &Pair,
+    strategy: &Wanted,
+    workload: &Wanted,
     point: &Point,
-    (s, w, pair): (usize, usize, &Pair),
     reason: Option<&str>,
 ) -> Cell {
-    let strategy = Chosen {
-        name: scenario.strategies[s].name.to_owned(),
-        options: pair.strategy_options.clone(),
-    };
-    let workload = Chosen {
-        name: scenario.workloads[w].name.to_owned(),
-        options: pair.workload_options.clone(),
-    };
+    let strategy =
+        Chosen { name: strategy.name.to_owned(), options: pair.strategy_options.clone() };
+    let workload =
+        Chosen { name: workload.name.to_owned(), options: pair.workload_options.clone() };
     let options =
         json!({ "strategy": pair.all_strategy_options(), "workload": pair.workload.options() });
     Cell { needs: pair.needs.clone(), ..cell(point, (strategy, workload), options, reason) }
 }
 
-/// Labels of strategies, workloads, loads and faults.
-type Labels = (Vec<String>, Vec<String>, Vec<String>, Vec<String>);
+/// The part of a cell's id for each value of the axes that have options.
+struct Labels {
+    strategies: Vec<String>,
+    workloads: Vec<String>,
+    loads: Vec<String>,
+    faults: Vec<String>,
+}
 
 fn axis_labels(scenario: &Scenario) -> Labels {
     let strategies: Vec<(&str, Option<&Node>)> =
@@ -199,5 +217,11 @@ fn axis_labels(scenario: &Scenario) -> Labels {
         scenario.loads.iter().map(|load| (load.value.name(), load.written.as_ref())).collect();
     let faults: Vec<(&str, Option<&Node>)> =
         scenario.faults.iter().map(|fault| (&*fault.name, fault.written.as_ref())).collect();
-    (labels(&strategies), labels(&workloads), labels(&loads), labels(&faults))
+
+    Labels {
+        strategies: labels(&strategies),
+        workloads: labels(&workloads),
+        loads: labels(&loads),
+        faults: labels(&faults),
+    }
 }

@@ -6,6 +6,7 @@ use strategies::strategy::{BackendKind, Entry, Strategy};
 
 use crate::scenario::axes::Wanted;
 use crate::scenario::syntax::diagnostic::ValidationError;
+use crate::scenario::syntax::fields::Placed;
 use crate::scenario::syntax::yaml::{Node, Shape};
 
 /// The backends that the lock of `wanted` uses: those of its catalogue entry, or the one that
@@ -21,16 +22,19 @@ pub fn needs(entry: &Entry, wanted: &Wanted) -> Result<Vec<BackendKind>, Validat
                 .remedy("set `backend: redis-quorum`")
         });
     }
+
     let Some(home) = &wanted.home else { return Ok(entry.backends().to_vec()) };
-    let in_cluster = home.value == BackendKind::RedisCluster;
     if runs_on(entry, home.value) {
         return Ok(vec![home.value]);
     }
-    let needed: Vec<&str> = entry.backends().iter().map(|kind| kind.backend_name()).collect();
+    Err(unsupported_backend(entry, home))
+}
+
+/// The error for a lock that cannot run on the backend `home`.
+fn unsupported_backend(entry: &Entry, home: &Placed<BackendKind>) -> ValidationError {
     let name = entry.name;
-    let needed = needed.join(", ");
-    Err(if entry.backends().contains(&BackendKind::RedisQuorum) {
-        let problem = if in_cluster {
+    if entry.backends().contains(&BackendKind::RedisQuorum) {
+        let problem = if home.value == BackendKind::RedisCluster {
             format!(
                 "in a Cluster each key belongs to one master, so all votes of {name} would come from one server"
             )
@@ -40,15 +44,18 @@ pub fn needs(entry: &Entry, wanted: &Wanted) -> Result<Vec<BackendKind>, Validat
                 home.value.backend_name()
             )
         };
-        ValidationError::at(home.place, problem)
-            .remedy("it needs independent servers: remove `backend`")
-    } else if needed.is_empty() {
-        ValidationError::at(home.place, format!("{name} does not use a server"))
-            .remedy("remove `backend`")
+        return ValidationError::at(home.place, problem)
+            .remedy("it needs independent servers: remove `backend`");
+    }
+
+    let needed: Vec<&str> = entry.backends().iter().map(|kind| kind.backend_name()).collect();
+    let needed = needed.join(", ");
+    let problem = if needed.is_empty() {
+        format!("{name} does not use a server")
     } else {
-        ValidationError::at(home.place, format!("{name} runs only on {needed}"))
-            .remedy("remove `backend`")
-    })
+        format!("{name} runs only on {needed}")
+    };
+    ValidationError::at(home.place, problem).remedy("remove `backend`")
 }
 
 /// Returns a validation error if `wanted` selects a Cluster and the keys of one lock hash to
@@ -59,6 +66,7 @@ pub fn scattered(wanted: &Wanted, strategy: &dyn Strategy) -> Option<ValidationE
     let objects = strategy.objects("LOCK");
     let lock = objects.first()?;
     let apart = objects.iter().find(|object| slot_of(object) != slot_of(lock))?;
+
     let name = wanted.name;
     let problem = format!(
         "{name} uses {apart} as well as its lock key {lock}, and in a Cluster they may be on different servers"

@@ -1,4 +1,11 @@
 //! Expands the axes of a scenario into cells.
+//!
+//! `pairs` builds each strategy with each workload, because their options and lock settings may
+//! depend on each other, as in `2x work`. It uses `entries` for the option blocks and `homes` for
+//! the backend. `expansion` combines every `Pair` with the loads, client behaviours, guards and
+//! faults, and `cells` turns each such `Point` into a cell, with an id from `names`. `controls`
+//! adds the cells with a known verdict, and `versions` merges the plans of all variants and swept
+//! values.
 
 pub mod cells;
 mod control_pace;

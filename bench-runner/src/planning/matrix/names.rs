@@ -7,17 +7,26 @@ use crate::scenario::syntax::yaml::{Node, Shape};
 
 /// Longest slug before its hash, in characters.
 const SLUG: usize = 60;
+/// The longest word in a cell id, in characters.
+const WORD: usize = 40;
+/// The longest list of differing options in a label. A longer one is replaced by its hash.
+const SUFFIX: usize = 48;
+/// The characters that a dash and a [`hash`] add to a truncated name.
+const HASH_SUFFIX: usize = 9;
 /// Longest cell id, in characters.
 const CELL: usize = 150;
 
-/// `name` as lower-case ASCII words joined by dashes, at most 69 characters; with a hash of `name` if anything had to change.
+/// `name` as lower-case ASCII words joined by dashes, at most 69 characters; with a hash of `name`
+/// if anything had to change.
 pub fn slug(name: &str) -> String {
     let plain = kebab_case(name, SLUG);
+    // Windows reserves the names of its devices, and `latest` is the link to the newest run.
     let reserved = matches!(plain.as_str(), "" | "con" | "prn" | "aux" | "nul" | "latest")
         || (plain.len() == 4 && (plain.starts_with("com") || plain.starts_with("lpt")));
     if plain == name && !reserved {
         return plain;
     }
+
     let stem = if plain.is_empty() { "scenario" } else { &plain };
     format!("{stem}-{}", hash(name))
 }
@@ -26,7 +35,11 @@ pub fn slug(name: &str) -> String {
 /// and ends in a hash.
 pub fn word(text: &str) -> String {
     let plain = kebab_case(text, usize::MAX);
-    if plain.len() <= 40 { plain } else { format!("{}-{}", kebab_case(text, 31), hash(text)) }
+    if plain.len() <= WORD {
+        plain
+    } else {
+        format!("{}-{}", kebab_case(text, WORD - HASH_SUFFIX), hash(text))
+    }
 }
 
 fn kebab_case(text: &str, longest: usize) -> String {
@@ -59,22 +72,26 @@ pub fn cell_id(labels: &[&str]) -> String {
     if id.len() <= CELL {
         return id;
     }
-    let cut = &id[..CELL - 9];
+    let cut = &id[..CELL - HASH_SUFFIX];
     format!("{}-{}", cut.trim_end_matches(['-', '.', '+']), hash(&id))
 }
 
-/// One label for each value of an axis: its name, followed by the options that differ if the name appears more than
-/// once.
+/// One label for each value of an axis: its name, followed by the options that differ if the name
+/// appears more than once.
 pub fn labels(values: &[(&str, Option<&Node>)]) -> Vec<String> {
     let options: Vec<Vec<String>> = values.iter().map(|(_, block)| option_words(*block)).collect();
     let mut labels: Vec<String> = Vec::new();
-    for ((name, block), own) in values.iter().zip(&options) {
-        let same = values.iter().zip(&options).filter(|((other, _), _)| other == name);
-        let alone = same.clone().count() == 1;
-        let differing = own.iter().filter(|part| !same.clone().all(|(_, all)| all.contains(part)));
-        let is_unique = |own: &String| {
-            same.clone().filter(|((_, other), _)| http_words(*other).contains(own)).count() == 1
+    for ((name, block), own_words) in values.iter().zip(&options) {
+        let namesakes = values.iter().zip(&options).filter(|((other, _), _)| other == name);
+        let alone = namesakes.clone().count() == 1;
+        let differing = own_words
+            .iter()
+            .filter(|word| !namesakes.clone().all(|(_, words)| words.contains(word)));
+        let is_unique = |word: &String| {
+            namesakes.clone().filter(|((_, other), _)| http_words(*other).contains(word)).count()
+                == 1
         };
+
         let label = match http_words(*block).into_iter().find(is_unique) {
             _ if alone => (*name).to_owned(),
             Some(endpoint) => format!("{name}+{endpoint}"),
@@ -90,8 +107,8 @@ pub fn labels(values: &[(&str, Option<&Node>)]) -> Vec<String> {
     labels
 }
 
-/// What names an HTTP workload better than its many options: its endpoints, or else the names of its
-/// requests or of its invariants.
+/// Candidates for the label of an HTTP workload, which has too many options to list: its endpoints,
+/// the names of its requests, and the names of its invariants.
 fn http_words(block: Option<&Node>) -> Vec<String> {
     const OPTION: &str = "request";
     let [requests, never] =
@@ -101,11 +118,13 @@ fn http_words(block: Option<&Node>) -> Vec<String> {
             }
             _ => Vec::new(),
         });
-    let all = block.into_iter().chain(requests.iter().map(|pair| &pair.value));
-    let endpoints = all.filter_map(|block| match &block.get(OPTION)?.shape {
+
+    let blocks = block.into_iter().chain(requests.iter().map(|pair| &pair.value));
+    let endpoints = blocks.filter_map(|block| match &block.get(OPTION)?.shape {
         Shape::Scalar(request) => Some(endpoint(&request.text)),
         _ => None,
     });
+
     let names = [&requests, &never].map(|named| named.iter().map(|pair| &pair.key).join(" "));
     [endpoints.unique().join(" ")]
         .iter()
@@ -117,7 +136,7 @@ fn http_words(block: Option<&Node>) -> Vec<String> {
 
 fn suffix<'p>(words: impl Iterator<Item = &'p String>) -> String {
     let whole = words.fold(String::new(), |whole, part| whole + "+" + part);
-    if whole.len() <= 48 { whole } else { format!("+{}", hash(&whole)) }
+    if whole.len() <= SUFFIX { whole } else { format!("+{}", hash(&whole)) }
 }
 
 /// Returns one kebab-case string per option value in `block`, made of the option's path and the
@@ -127,7 +146,7 @@ fn option_words(block: Option<&Node>) -> Vec<String> {
     if let Some(block) = block {
         flatten("", block, &mut words);
     }
-    words.iter().map(|part| kebab_case(part, 40)).collect()
+    words.iter().map(|part| kebab_case(part, WORD)).collect()
 }
 
 fn flatten(path: &str, node: &Node, words: &mut Vec<String>) {

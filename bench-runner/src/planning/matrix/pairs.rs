@@ -1,5 +1,5 @@
-//! Combines one strategy with one workload, and resolves their options and lock settings, which can depend on each
-//! other.
+//! Combines one strategy with one workload, and resolves their options and lock settings, which can
+//! depend on each other.
 
 use std::time::Duration;
 
@@ -56,9 +56,9 @@ impl Pair {
 
     /// The SQL backend that stores the resource of its workload or its application.
     pub(crate) fn database(&self) -> Option<BackendKind> {
-        let own =
+        let of_application =
             self.strategy.application().and(self.needs.iter().copied().find(|it| is_sql(*it)));
-        self.workload.database().or(own)
+        self.workload.database().or(of_application)
     }
 
     /// The options of the strategy with every default, plus `backend` if it is not the usual one.
@@ -90,39 +90,44 @@ pub fn pair(
     let workload_entry: &workload::Entry = workloads::catalog::find(workload.name)?;
     let asked = scenario.lock.under(&workload.overrides).under(&strategy.overrides);
     let lease = asked.lease.as_ref().map_or(DEFAULT_LEASE, |lease| lease.value);
-    let known = match lease.length {
+
+    // The work may be a multiple of a fixed lease, or the lease a multiple of the work. So the
+    // workload is built first, then the lease is resolved, and then whatever may refer to both.
+    let fixed_lease = match lease.length {
         Length::Fixed(duration) => Some(duration),
         _ => None,
     };
-    let yardsticks = Yardsticks { lease: known, work: None };
+    let yardsticks = Yardsticks { lease: fixed_lease, work: None };
     let built_workload = build(workload, yardsticks, workload_entry.build, errors);
     let work = built_workload.as_ref().map(|(_, workload)| workload.work());
     let lease_length = resolve(
         "lease",
-        (lease.length, place(asked.lease.as_ref().map(|lease| lease.place), workload)),
+        (lease.length, lease_place(&asked, workload)),
         Yardsticks { lease: None, work },
         Bounds::from(SHORTEST_LEASE),
         errors,
     );
+
     let yardsticks = Yardsticks { lease: lease_length, work };
     let built_strategy = build(strategy, yardsticks, strategy_entry.build, errors);
-    let patience = resolve(
-        "patience",
-        (
-            asked.patience.as_ref().map_or(DEFAULT_PATIENCE, |patience| patience.value),
-            place(asked.patience.as_ref().map(|patience| patience.place), workload),
-        ),
-        yardsticks,
-        Bounds::from(Duration::ZERO),
-        errors,
-    );
+    let patience = match &asked.patience {
+        Some(patience) => (patience.value, patience.place),
+        None => (DEFAULT_PATIENCE, workload.place),
+    };
+    let patience = resolve("patience", patience, yardsticks, Bounds::from(Duration::ZERO), errors);
+
+    // Give up only here, so that errors in the workload, the lease, the strategy and the acquire
+    // timeout are reported together.
     let (workload_options, built_workload) = built_workload?;
     let lock = Lock { lease: lease_length?, renewed: lease.renewed, patience: patience? };
     let warning = short_lease(strategy_entry, &asked, (lock, work?), workload, errors);
     let mut needs = needs(strategy_entry, strategy).map_err(|why| errors.push(why)).ok()?;
     let (strategy_options, built_strategy) = with_session(strategy_entry, built_strategy?, lock)?;
-    let unsuited = built_strategy.suits(lock.policy()).err();
-    errors.extend(unsuited.map(|error| explain(strategy, &error).1));
+
+    if let Err(error) = built_strategy.suits(lock.policy()) {
+        let (_, explained) = explain(strategy, &error);
+        errors.push(explained);
+    }
     errors.extend(scattered(strategy, built_strategy.as_ref()));
     if let Some((application, http)) = built_strategy.application().zip(over_http(&*built_workload))
     {
@@ -130,6 +135,7 @@ pub fn pair(
         needs = subject.needs(scenario).map_err(|why| errors.push(why)).ok()?;
         errors.extend(subject.errors(scenario, &needs));
     }
+
     Some(Pair {
         strategy_entry,
         needs,
@@ -142,7 +148,8 @@ pub fn pair(
     })
 }
 
-/// Rebuilds a session-based strategy with the lease as its session timeout, unless its options set one.
+/// Rebuilds a session-based strategy with the lease as its session timeout, unless its options set
+/// one.
 fn with_session(
     entry: &strategy::Entry,
     (mut options, strategy): (Value, Box<dyn Strategy>),
@@ -152,6 +159,7 @@ fn with_session(
     else {
         return Some((options, strategy));
     };
+
     if options.is_null() {
         options = json!({});
     }
@@ -160,10 +168,12 @@ fn with_session(
     Some((options, strategy))
 }
 
-fn place(place: Option<Place>, workload: &Wanted) -> Place {
-    place.unwrap_or(workload.place)
+/// The position of the lease, or of `workload` if the lease is the default.
+fn lease_place(asked: &Overrides, workload: &Wanted) -> Place {
+    asked.lease.as_ref().map_or(workload.place, |lease| lease.place)
 }
 
+/// Converts the `length` of the setting `what` to a duration within `bounds`.
 fn resolve(
     what: &str,
     (length, place): (Length, Place),
@@ -178,6 +188,7 @@ fn resolve(
     if yardsticks.lease.is_none() && matches!(length, Length::Leases(_)) {
         return None;
     }
+
     let resolved = match yardsticks.resolve(length) {
         Ok(resolved) => resolved,
         Err(why) => {
@@ -185,10 +196,11 @@ fn resolve(
             return None;
         }
     };
-    let error = bounds.check(what, resolved, place);
-    let good = error.is_none();
-    errors.extend(error);
-    good.then_some(resolved)
+    if let Some(error) = bounds.check(what, resolved, place) {
+        errors.push(error);
+        return None;
+    }
+    Some(resolved)
 }
 
 /// Reports a fixed lease that is no longer than the work: as a validation error, or as the returned
@@ -205,8 +217,9 @@ fn short_lease(
     if asked.allow_short_lease == Some(true) {
         return Some(text!("plan-short-lease-allowed", name = entry.name, what = words));
     }
+
     errors.push(
-        ValidationError::at(place(asked.lease.as_ref().map(|lease| lease.place), workload), words)
+        ValidationError::at(lease_place(asked, workload), words)
             .remedy("increase the lease, or set allow-short-lease: true if this is intended"),
     );
     None
@@ -221,6 +234,7 @@ pub(super) fn lease_too_short(
     if entry.role != Role::Lock || lock.renewed || lock.lease > work {
         return None;
     }
+
     let is_shorter = lock.lease < work;
     let lease = show(lock.lease);
     let work = show(work);
@@ -249,6 +263,7 @@ pub fn ceiling_complaint(
             .remedy("lower the rate, or ask the server's owner for a higher ceiling"),
         );
     }
+
     (callers > ceiling.connections).then(|| {
         ValidationError::at(
             place,

@@ -20,15 +20,17 @@ pub fn merged(plans: Vec<(&Version, Plan)>) -> Option<Plan> {
     for (version, mut plan) in plans {
         for cell in &mut plan.cells {
             record_version(cell, version);
-            cell.measure =
-                whole.as_ref().filter(|whole| whole.measure != plan.measure).map(|_| plan.measure);
+            let has_own_window = whole.as_ref().is_some_and(|whole| whole.measure != plan.measure);
+            cell.measure = has_own_window.then_some(plan.measure);
         }
         plan.cells.retain(|cell| ids.insert(cell.head.id.clone()));
+
         match &mut whole {
             None => whole = Some(plan),
             Some(whole) => add(whole, plan),
         }
     }
+
     let mut whole = whole?;
     whole.warnings.sort();
     whole.warnings.dedup();
@@ -43,6 +45,7 @@ fn add(whole: &mut Plan, mut plan: Plan) {
             cell.backends = Some(plan.backends.clone());
         }
     }
+
     whole.cells.extend(plan.cells);
     for control in plan.controls {
         if whole.controls.iter().all(|known| known.cell.head.id != control.cell.head.id) {
@@ -60,7 +63,10 @@ fn record_version(cell: &mut Cell, version: &Version) {
     parts.extend(version.variant.as_deref());
     parts.extend(label.as_deref());
     let id = cell_id(&parts);
-    if let Some(options) = cell.head.options.as_object_mut().filter(|_| !swept.is_empty()) {
+
+    if !swept.is_empty()
+        && let Some(options) = cell.head.options.as_object_mut()
+    {
         options.insert("sweep".into(), values(&swept));
     }
     cell.head.id = id;
@@ -79,16 +85,17 @@ fn affects(swept: &Swept, cell: &Cell) -> bool {
     }
 }
 
-/// A short label of the swept values, such as `workers-16+lease-1s`. Uses the whole path if its last key is ambiguous.
+/// A short label of the swept values, such as `workers-16+lease-1s`. Uses the whole path if its
+/// last key is ambiguous.
 fn label(swept: &[&Swept]) -> Option<String> {
     let last = |path: &str| path.rsplit('.').next().unwrap_or_default().to_owned();
     let parts: Vec<String> = swept
         .iter()
-        .map(|one| {
-            let short = last(&one.path);
+        .map(|setting| {
+            let short = last(&setting.path);
             let ambiguous = swept.iter().filter(|other| last(&other.path) == short).count() > 1;
-            let name = if ambiguous { one.path.as_str() } else { short.as_str() };
-            word(&format!("{name} {}", one.value))
+            let name = if ambiguous { setting.path.as_str() } else { short.as_str() };
+            word(&format!("{name} {}", setting.value))
         })
         .collect();
     (!parts.is_empty()).then(|| parts.join("+"))
@@ -96,7 +103,7 @@ fn label(swept: &[&Swept]) -> Option<String> {
 
 fn values(swept: &[&Swept]) -> Value {
     let map: Map<String, Value> =
-        swept.iter().map(|one| (one.path.clone(), one.value.clone().into())).collect();
+        swept.iter().map(|setting| (setting.path.clone(), setting.value.clone().into())).collect();
     map.into()
 }
 

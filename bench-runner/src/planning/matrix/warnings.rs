@@ -14,12 +14,14 @@ pub(crate) fn warnings_of(plan: &Plan, cell: &Cell) -> Vec<String> {
     let Ok(cell) = cell.resolve() else { return Vec::new() };
     let name = cell.entry.name;
     let window = plan.measure_of(&cell);
+
     let mut warnings: Vec<String> = digits::warnings(&cell.saved.strategy.options).collect();
     if let Some(what) =
         lease_too_short(cell.entry, cell.lock, cell.workload.work(), &cell.head.workload)
     {
         warnings.push(text!("plan-short-lease-allowed", name, what));
     }
+
     if let Some(count_pooled) = scarce_connections(&*cell.strategy, cell.clients)
         && cell.entry.claims.wake_up
     {
@@ -30,6 +32,7 @@ pub(crate) fn warnings_of(plan: &Plan, cell: &Cell) -> Vec<String> {
             count_pooled
         ));
     }
+
     if cell.lock.patience > window {
         warnings.push(text!(
             "plan-timeout-beyond-window",
@@ -37,9 +40,12 @@ pub(crate) fn warnings_of(plan: &Plan, cell: &Cell) -> Vec<String> {
             window = show(window)
         ));
     }
-    for kind in cell.needs.iter().filter(|kind| plan.neighbour.is_some() && kind.is_lock_server()) {
-        if !supports(*kind, Capability::Neighbour) {
-            warnings.push(text!("plan-neighbour-unsupported", name = kind.backend_name()));
+
+    if plan.neighbour.is_some() {
+        for kind in cell.needs.iter().filter(|kind| kind.is_lock_server()) {
+            if !supports(*kind, Capability::Neighbour) {
+                warnings.push(text!("plan-neighbour-unsupported", name = kind.backend_name()));
+            }
         }
     }
     warnings

@@ -39,6 +39,7 @@ pub(super) fn parse(text: &str) -> Result<Vec<Node>, Problem> {
             "check the indentation, and quote a value that starts with a symbol",
         )
     })?;
+
     match documents.iter().find(|document| !matches!(document.shape, Shape::Map(_))) {
         Some(other) => Err(Problem::at(
             line_at(text, other.place.start),

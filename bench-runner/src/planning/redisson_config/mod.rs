@@ -53,6 +53,7 @@ impl Settings {
             Some(documents) => spring::block(&documents, environment)?,
             None => resolve(&text, environment, None),
         };
+
         let section = match &parse(&text)?[..] {
             [] => return Err(Problem::of_file("no Redisson settings", OTHER_FILE)),
             [root] => section(root, &text)?,

@@ -4,7 +4,7 @@ use super::properties::{Property, find};
 use crate::scenario::backends::addresses::Environment;
 use crate::scenario::syntax::yaml::MAX_BYTES;
 
-/// Properties may refer to each other in a cycle.
+/// The limit on rounds of replacement, because properties may refer to each other in a cycle.
 const MAX_NESTING: usize = 8;
 
 /// Replaces the placeholders that have a value or a default. The others stay, because the settings
@@ -15,15 +15,22 @@ pub(super) fn resolve(
     properties: Option<&[Property]>,
 ) -> String {
     let value = |inner: &str| {
-        let (name, default) =
-            inner.split_once(':').map_or((inner, None), |(name, default)| (name, Some(default)));
+        let (name, mut default) = match inner.split_once(':') {
+            Some((name, default)) => (name, Some(default)),
+            None => (inner, None),
+        };
+        if !is_name(name) {
+            return None;
+        }
         // For Spring, the hyphen of `${NAME:-1}` is part of the default.
-        let default = default
-            .map(|text| text.strip_prefix('-').filter(|_| properties.is_none()).unwrap_or(text));
+        if properties.is_none() {
+            default = default.map(|text| text.strip_prefix('-').unwrap_or(text));
+        }
+
         let property = || Some(find(properties?, |other| other == name)?.value.clone());
-        let name = Some(name).filter(|name| is_name(name))?;
         environment(name).or_else(property).or_else(|| default.map(str::to_owned))
     };
+
     (0..MAX_NESTING).fold(text.to_owned(), |text, _| replace_innermost(&text, value))
 }
 
@@ -33,16 +40,20 @@ pub(super) fn is_name(name: &str) -> bool {
         && name.chars().all(|sign| sign.is_ascii_alphanumeric() || "_.-".contains(sign))
 }
 
-/// Stops at a length that the parser rejects.
+/// Replaces each placeholder that contains no other by its `value`, if it has one. Stops replacing
+/// once the text is so long that the parser will reject it.
 fn replace_innermost(text: &str, value: impl Fn(&str) -> Option<String>) -> String {
     let mut pieces = text.split("${");
     let mut replaced = pieces.next().unwrap_or_default().to_owned();
     for piece in pieces {
-        let closed = piece.split_once('}').filter(|(inner, _)| !inner.contains(['{', '\n']));
-        let closed = closed.filter(|_| replaced.len() <= MAX_BYTES);
-        match closed.and_then(|(inner, rest)| Some((value(inner)?, rest))) {
-            Some((value, rest)) => replaced.extend([&*value, rest]),
-            None => replaced.extend(["${", piece]),
+        if replaced.len() <= MAX_BYTES
+            && let Some((inner, rest)) = piece.split_once('}')
+            && !inner.contains(['{', '\n'])
+            && let Some(value) = value(inner)
+        {
+            replaced.extend([&*value, rest]);
+        } else {
+            replaced.extend(["${", piece]);
         }
     }
     replaced

@@ -31,6 +31,7 @@ pub(super) fn flatten(node: &Node, text: &str) -> Vec<Property> {
         Shape::Scalar(scalar) => scalar.text.clone(),
         Shape::List(_) | Shape::Map(_) => String::new(),
     };
+
     let mut found = Vec::new();
     for pair in pairs {
         let inner = flatten(&pair.value, text);
@@ -39,10 +40,12 @@ pub(super) fn flatten(node: &Node, text: &str) -> Vec<Property> {
                 Shape::List(items) => items.iter().map(scalar).join(","),
                 _ => scalar(&pair.value),
             };
+
+            // The text of a block scalar starts on the line after its key.
             let after_key = text.get(pair.place.end..).unwrap_or_default();
             let is_block = after_key.trim_start_matches([':', ' ']).starts_with(['|', '>']);
             let line = line_at(text, pair.place.start);
-            let value_line = line + usize::from(is_block);
+            let value_line = if is_block { line + 1 } else { line };
             found.push(Property { name: pair.key.clone(), line, value, value_line });
         }
         found.extend(inner.into_iter().map(|property| Property {
@@ -78,15 +81,21 @@ pub(super) fn documents(text: &str) -> Vec<Vec<Property>> {
         if first.is_empty() || is_comment(first) {
             continue;
         }
+
+        // An odd number of backslashes at the end of a line continues the entry on the next one.
         let mut entry = first.to_owned();
         let mut value_line = line;
         let mut last = first;
         while (last.len() - last.trim_end_matches('\\').len()) % 2 == 1 {
             entry.pop();
-            value_line += usize::from(value_line == line && split(&entry).1.is_empty());
+            let (_, value_so_far) = split(&entry);
+            if value_line == line && value_so_far.is_empty() {
+                value_line += 1;
+            }
             last = lines.next().map_or("", |(next, _)| next);
             entry.push_str(last);
         }
+
         let (name, value) = split(&entry);
         current.push(Property { name: name.to_owned(), line, value: unescape(value), value_line });
     }
@@ -102,10 +111,12 @@ fn split(entry: &str) -> (&str, &str) {
 }
 
 fn unescape(value: &str) -> String {
+    // A `\u` escape is a UTF-16 code unit, so one character may take two of them.
     let mut units = Vec::new();
     let mut signs = value.chars();
     while let Some(sign) = signs.next() {
-        let plain = match (sign == '\\').then(|| signs.next()).flatten() {
+        let escaped = if sign == '\\' { signs.next() } else { None };
+        let plain = match escaped {
             Some('u') => {
                 let digits: String = signs.by_ref().take(4).collect();
                 units.push(u16::from_str_radix(&digits, 16).unwrap_or(0xfffd));
@@ -114,7 +125,7 @@ fn unescape(value: &str) -> String {
             Some('n') => '\n',
             Some('r') => '\r',
             Some('t') => '\t',
-            escaped => escaped.unwrap_or(sign),
+            _ => escaped.unwrap_or(sign),
         };
         units.extend_from_slice(plain.encode_utf16(&mut [0; 2]));
     }

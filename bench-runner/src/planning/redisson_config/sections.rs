@@ -44,6 +44,7 @@ impl Section {
             BackendKind::RedisReplicated => &[SENTINEL, MASTER_SLAVE],
             _ => &[SINGLE],
         };
+
         if served.contains(&name) {
             return Ok(());
         }
@@ -59,6 +60,7 @@ impl Section {
 pub(super) fn section(root: &Node, text: &str) -> Result<Option<Section>, Problem> {
     reject_misplaced(&flatten(root, text), true)?;
     let Shape::Map(pairs) = &root.shape else { return Ok(None) };
+
     let mut found = None;
     for pair in pairs.iter().filter(|pair| !pair.value.is_empty()) {
         let key = &pair.key;
@@ -76,6 +78,7 @@ pub(super) fn section(root: &Node, text: &str) -> Result<Option<Section>, Proble
             }
             continue;
         };
+
         if !has_keys {
             return Err(Problem::at(
                 line,
@@ -103,16 +106,19 @@ pub(super) fn reject_misplaced(properties: &[Property], is_native: bool) -> Resu
             let key = key.replace(['-', '_'], "");
             Some((depth, SECTIONS.iter().find(|(name, _)| name.eq_ignore_ascii_case(&key))?.0))
         });
-        let message = match found {
-            None => continue,
-            Some((0, section)) if is_native && keys[0] == section => continue,
-            Some((0, _)) => "Redisson does not read its settings in this form".to_owned(),
-            Some((depth, _)) => format!(
+        let Some((depth, section)) = found else { continue };
+        if depth == 0 && is_native && keys[0] == section {
+            continue;
+        }
+
+        let message = if depth == 0 {
+            "Redisson does not read its settings in this form".to_owned()
+        } else {
+            format!(
                 "the Redisson settings are under `{}`, where only an application's own code reads them",
                 keys[..depth].join(".")
-            ),
+            )
         };
-        let section = found.map_or(SINGLE, |(_, section)| section);
         let remedy = format!(
             "save them as a YAML file with `{section}` at the top level and keys in camel case, and \
              set `config` to that file"

@@ -13,9 +13,11 @@ pub(super) fn documents(path: &str, text: &str) -> Result<Option<Vec<Vec<Propert
     if is_properties(path, text) {
         return Ok(Some(properties::documents(text)));
     }
+
     let text = without_maven_filters(text);
     let documents: Result<Vec<_>, _> =
         parse(&text).map(|all| all.iter().map(|document| flatten(document, &text)).collect());
+
     let is_spring =
         |line: &str| matches!(line.split(['.', ':', ' ']).next(), Some("spring" | "redisson"));
     let has_block = documents.iter().flatten().any(|document| has_settings(document));
@@ -55,12 +57,15 @@ pub(super) fn block(
     let Some(Property { line, value, value_line, .. }) = entry else {
         return Err(no_block(&documents.concat()));
     };
+
     let block = resolve(value, environment, Some(&properties));
     let word = block.trim();
     if word.is_empty() || word.contains(|sign: char| sign.is_whitespace() || sign == '{') {
         return Ok("\n".repeat(value_line - 1) + &block);
     }
-    // Anything but the name of a file may be a secret.
+
+    // A single word refers to another file. The message quotes it only if it looks like a file
+    // name, because anything else may be a secret.
     let file = word.rsplit(':').next().unwrap_or_default();
     let is_file = Path::new(file).extension().is_some_and(|extension| {
         ["yml", "yaml", "json"].iter().any(|known| extension.eq_ignore_ascii_case(known))
@@ -89,7 +94,7 @@ fn active(
     documents: &[Vec<Property>],
     environment: Environment<'_>,
 ) -> Result<Vec<Property>, Problem> {
-    let several = documents.iter().filter(|document| has_settings(document)).count() > 1;
+    let has_several_blocks = documents.iter().filter(|document| has_settings(document)).count() > 1;
     let mut merged: Vec<Property> = Vec::new();
     for document in documents {
         let condition = find(document, |name| {
@@ -99,6 +104,7 @@ fn active(
             merged.extend_from_slice(document);
             continue;
         };
+
         let profiles = |property: Option<&Property>| -> Vec<String> {
             let names = property.map_or("default", |property| &property.value);
             let names = resolve(names, environment, Some(&merged));
@@ -106,24 +112,30 @@ fn active(
         };
         let wanted = profiles(Some(condition));
         let active = profiles(find(&merged, |name| name == "spring.profiles.active"));
+
+        // Expressions, groups and included profiles are not evaluated.
         let is_indirect = |name: &str| {
             let key = name.strip_prefix("spring.profiles.").unwrap_or_default();
             ["include", "group", "default"].iter().any(|start| key.starts_with(start))
         };
         let is_plain = wanted.iter().chain(&active).all(|name| name.is_empty() || is_name(name))
             && find(&merged, is_indirect).is_none();
-        if several && has_settings(document) && !is_plain {
+        if has_several_blocks && has_settings(document) && !is_plain {
             return Err(Problem::at(
                 condition.line,
                 "cannot tell whether this profile is active",
                 "save the Redisson block to test as a file of its own",
             ));
         }
-        if (!several && has_settings(document)) || wanted.iter().any(|name| active.contains(name)) {
+
+        if (!has_several_blocks && has_settings(document))
+            || wanted.iter().any(|name| active.contains(name))
+        {
             merged.extend_from_slice(document);
         }
     }
-    if several && !has_settings(&merged) {
+
+    if has_several_blocks && !has_settings(&merged) {
         let remedy = "set `spring.profiles.active` in the file";
         return Err(Problem::of_file("no active profile has a Redisson block", remedy));
     }
