@@ -60,14 +60,17 @@ pub struct Cleaned {
 pub async fn clean(directory: &RunDirectory, plan: &Plan) -> Result<Cleaned> {
     let plan = &ceilings::metered(plan)?;
     let mut cleaned = Cleaned::default();
-    let mut failed = Ok(());
+    // Keeps the first error. The clean-up continues after it, because a server that is down must
+    // not keep the others from being cleaned.
+    let mut outcome = Ok(());
+
     // An aborted probe (a trial of a capacity search) may have used more keys than its planned
     // cell, and may have saved nothing yet. So work out which probe was running.
     let probe = Settings::of(&plan.effective).map(|it| probes::next(plan, &it, directory.path()));
     let probe = probe.transpose().map_err(|failure| failure.error)?.flatten();
+
     let cells = plan.cells.iter().enumerate().map(|(number, cell)| (number.to_string(), cell));
     let controls = plan.controls.iter().enumerate().map(|(n, it)| (format!("c{n}"), &it.cell));
-    // A server that is down must not keep the others from being cleaned.
     for (tag, cell) in cells.chain(controls) {
         let (marker, prefix) = warmup_names(directory, &tag);
         if marker.exists() {
@@ -76,11 +79,14 @@ pub async fn clean(directory: &RunDirectory, plan: &Plan) -> Result<Cleaned> {
             let deleted = delete(plan.backends_of(cell), &cell.needs, locks.objects()).await;
             cleaned.locks += deleted.as_ref().unwrap_or(&0);
             let done = deleted.and_then(|_| footprint::unmark(&marker));
-            failed = failed.and(done.with_context(|| format!("{}, warm-up", cell.head.id)));
+            outcome = outcome.and(done.with_context(|| format!("{}, warm-up", cell.head.id)));
         }
+
         let deleted = clean_checks(directory, (cell, &tag), plan).await;
         cleaned.locks += deleted.as_ref().unwrap_or(&0);
-        failed = failed.and(deleted.map(drop).with_context(|| format!("{}, audit", cell.head.id)));
+        outcome =
+            outcome.and(deleted.map(drop).with_context(|| format!("{}, audit", cell.head.id)));
+
         for trial in uncleaned_trials(&directory.path().join("cells").join(&cell.head.id)) {
             let probe = probe.as_ref().filter(|it| it.tag == tag && it.trial == trial);
             let cell = probe.map_or(cell, |it| &it.cell.saved);
@@ -88,14 +94,16 @@ pub async fn clean(directory: &RunDirectory, plan: &Plan) -> Result<Cleaned> {
             let measure = plan.measure;
             let tag = tag.clone();
             let job = Job { cell, control: false, trial, tag, warmup, measure, seed: 0 };
+
             let deleted = clean_trial(directory, &job, plan.backends_of(cell)).await;
             cleaned.locks += deleted.as_ref().unwrap_or(&0);
             cleaned.trials += 1;
             let done = deleted.with_context(|| format!("{}, trial {trial}", cell.head.id));
-            failed = failed.and(done.map(|_| ()));
+            outcome = outcome.and(done.map(|_| ()));
         }
     }
-    failed.and(clean_preflight(directory, plan).await).map(|()| cleaned)
+
+    outcome.and(clean_preflight(directory, plan).await).map(|()| cleaned)
 }
 
 /// Deletes the keys that the checks of an audit used for `cell`, and returns how many were there.
@@ -125,11 +133,13 @@ async fn clean_trial(directory: &RunDirectory, job: &Job<'_>, backends: &Backend
     let names = TrialNames::of(&directory.journal().prefix, job, workload);
     let folder = directory.trial(&job.cell.head.id, job.trial);
     let keys = footprint::saved_keys(&folder, names.keys).await;
+
     let locked = locked_keys(&cell, &keys);
     let locks = Locks::new(&*cell.strategy, &names.lock_prefix, &locked);
     let deleted = delete(backends, &job.cell.needs, locks.objects()).await;
+
     let store = workload.database().unwrap_or(BackendKind::Witness);
-    let witness = backends.spec(store).filter(|_| workload.register());
+    let witness = if workload.register() { backends.spec(store) } else { None };
     for External { address, .. } in witness.iter().flat_map(BackendSpec::external) {
         let clearing = either(address, async |it| {
             let prefix = names.register_prefix.clone();
@@ -137,6 +147,7 @@ async fn clean_trial(directory: &RunDirectory, job: &Job<'_>, backends: &Backend
         });
         clearing.await.with_context(|| unusable(address))?;
     }
+
     deleted.and_then(|locks| footprint::end(&folder).map(|()| locks))
 }
 
@@ -158,12 +169,14 @@ async fn clean_preflight(directory: &RunDirectory, plan: &Plan) -> Result<()> {
     if !marker.exists() {
         return Ok(());
     }
+
     // On a Sentinel deployment or a Cluster, the preflight appends the lowest number that makes the
     // key hash to a slot of the master being checked. That number is not saved, so delete a whole
     // batch of candidate names.
     let suffixes = std::iter::once(String::new()).chain((0..BATCH - 1).map(|it| format!("-{it}")));
     let names: Vec<String> = suffixes.map(|it| format!("{prefix}:preflight{it}")).collect();
     let objects = LockObjects { prefix, keys: 1, of: &|_| names.clone(), kept: &|_| Vec::new() };
+
     for (_, part) in plan.parts() {
         let kinds = part.backends.specs().map(|(kind, _)| kind);
         let redis =
@@ -215,9 +228,11 @@ pub fn hint(out: &Path) -> Option<String> {
     let run: PathBuf = fs::canonicalize(out.join("latest")).ok()?;
     let journal: Journal = read_json(&run.join(JOURNAL_FILE)).ok()?;
     let plan: Value = read_json(&run.join("plan.json")).ok()?;
+
     let owners = plan["cells"].as_array().into_iter().flatten().chain([&plan]);
     let servers = owners.flat_map(|it| external_servers(&it["backends"]));
     let servers = servers.filter_map(|(_, it)| it["address"].as_str()).unique().collect_vec();
+
     let cells = fs::read_dir(run.join("cells")).into_iter().flatten().flatten();
     let trials: usize = cells.map(|cell| uncleaned_trials(&cell.path()).len()).sum();
     let files = fs::read_dir(&run).ok()?.flatten().map(|it| it.file_name()).collect_vec();
@@ -228,6 +243,7 @@ pub fn hint(out: &Path) -> Option<String> {
         0 => return None,
         _ => text!("run-aborted-in-trials", count = trials),
     };
+
     // A run that is still in progress cleans up after itself.
     if servers.is_empty() || RunDirectory::is_busy(&run) {
         return None;

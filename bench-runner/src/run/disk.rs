@@ -93,26 +93,25 @@ fn uncompressed_peak(plan: &Plan) -> u64 {
 pub(crate) fn caveats(plan: &Plan) -> Vec<String> {
     let size = |bytes| ByteSize(bytes).display().iec();
     let cells = plan.cells.iter().filter(|cell| cell.head.applicable);
-    let more = cells.map(|cell| {
-        (history_bytes_at_full_speed(cell, plan.warmup + plan.measure_of(cell))
-            - cell.history_bytes)
-            .saturating_mul(plan.trials_of(cell).into())
+    let extra_bytes = cells.map(|cell| {
+        let at_full_speed = history_bytes_at_full_speed(cell, plan.warmup + plan.measure_of(cell));
+        (at_full_speed - cell.history_bytes).saturating_mul(plan.trials_of(cell).into())
     });
-    let most = more.fold(plan.history_bytes(), u64::saturating_add);
-    let faster = (most > plan.history_bytes()).then(|| {
-        format!(
+    let most = extra_bytes.fold(plan.history_bytes(), u64::saturating_add);
+
+    let mut notes = Vec::new();
+    if most > plan.history_bytes() {
+        notes.push(format!(
             "disk: {} if closed-loop operations skip their work (cache hits, rejections), \
              assuming at most {MOST_PER_SECOND}/s",
             size(most)
-        )
-    });
-    faster
-        .into_iter()
-        .chain([format!(
-            "disk: plus about {} until a trial is compressed",
-            size(uncompressed_peak(plan))
-        )])
-        .collect()
+        ));
+    }
+    notes.push(format!(
+        "disk: plus about {} until a trial is compressed",
+        size(uncompressed_peak(plan))
+    ));
+    notes
 }
 
 #[cfg(test)]

@@ -23,14 +23,17 @@ pub(crate) fn distribute(plan: &mut Plan, hosts: u32) -> Result<(), Misuse> {
             problems.iter().unique().join("\n  ")
         )));
     }
+
     for cell in plan.cells.iter_mut().filter(|cell| is_distributed(cell)) {
         let Clients { agents, instances, .. } = cell.clients;
         cell.clients.agents = agents.next_multiple_of(hosts).min(instances);
         cell.head.options["clients"] = clients_value(cell.clients);
     }
+
     let guilty = plan.controls.iter().filter(|control| control.guilty && hosts > 1);
     let across = guilty.map(|control| across_hosts(control, hosts).within(plan)).collect_vec();
     plan.controls.extend(across);
+
     HostCount::set(&mut plan.effective, &hosts);
     Ok(())
 }
@@ -39,6 +42,7 @@ fn is_distributed(cell: &Cell) -> bool {
     cell.head.applicable && cell.resolve().is_ok_and(|it| !it.entry.one_process)
 }
 
+/// The reasons why `plan` cannot run on this many `hosts`, each with its remedy.
 fn problems(plan: &Plan, hosts: u32) -> Vec<String> {
     let mut problems = Vec::new();
     for (_, part) in plan.parts() {
@@ -54,6 +58,7 @@ fn problems(plan: &Plan, hosts: u32) -> Vec<String> {
             )
         }));
     }
+
     for cell in plan.cells.iter().filter(|cell| is_distributed(cell)) {
         if cell.strategy.name == "control-flock" {
             problems

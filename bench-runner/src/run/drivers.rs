@@ -64,25 +64,24 @@ pub(super) async fn prepare(
 ) -> Result<()> {
     let cell = &*job.cell;
     context.testbed.drivers.check_out(cell).await?;
-    let mut cold = false;
-    for process in context
-        .testbed
-        .drivers
-        .active
-        .iter_mut()
-        .filter(|it| it.facts.warm.is_none() && jit::compile_time(it.pid).is_some())
-    {
-        (process.facts.warm, cold) = (Some(false), true);
+
+    let mut has_new_jvm = false;
+    for process in &mut context.testbed.drivers.active {
+        if process.facts.warm.is_none() && jit::compile_time(process.pid).is_some() {
+            process.facts.warm = Some(false);
+            has_new_jvm = true;
+        }
     }
-    let Some(endpoints) =
-        warmup_endpoints(context, plan, cell).filter(|_| cold && !runs_cold(cell))
-    else {
+    let Some(endpoints) = warmup_endpoints(context, plan, cell) else { return Ok(()) };
+    if !has_new_jvm || runs_cold(cell) {
         return Ok(());
-    };
+    }
+
     let (marker, prefix) = warmup_names(context.directory, &job.tag);
     let limit =
         plan.server_warmup / if are_renewed(plan, cell) { RENEWED_WARMUP_DIVISOR } else { 1 };
     tracing::info!(strategy = %cell.head.strategy, ?limit, "warming up drivers");
+
     let began = Moment::now();
     let mut idle = 0;
     while idle < IDLE_ROUNDS && Moment::now().since(began) < limit {
@@ -93,16 +92,13 @@ pub(super) async fn prepare(
             count_most = limit.as_secs()
         ));
         footprint::mark(&marker)?;
-        let rounds = context
-            .testbed
-            .drivers
-            .active
-            .iter()
-            .map(|process| round(process, cell, &endpoints, &prefix));
+        let processes = context.testbed.drivers.active.iter();
+        let rounds = processes.map(|process| round(process, cell, &endpoints, &prefix));
         let compiling = LocalSet::new().run_until(try_join_all(rounds)).await;
         idle = if compiling?.contains(&true) { 0 } else { idle + 1 };
         tracing::debug!(idle_rounds = idle, "driver warm-up round ended");
     }
+
     tracing::info!(warm = idle >= IDLE_ROUNDS, "driver warm-up ended");
     for process in &mut context.testbed.drivers.active {
         process.facts.warm = Some(idle >= IDLE_ROUNDS);
@@ -117,6 +113,7 @@ pub(super) async fn clean_warmup(context: &mut TrialContext<'_>, job: &TrialSpec
         // Kill the drivers first, because a call still in progress could recreate its key.
         context.testbed.drivers.active.clear();
     }
+
     let (marker, prefix) = warmup_names(context.directory, &job.tag);
     if !marker.exists() {
         return;
@@ -144,6 +141,7 @@ pub(super) async fn warm_remote(
     {
         return Ok(());
     }
+
     let round = job.warm_up_round([JVM_ROUND; IDLE_ROUNDS].iter().sum())?;
     tracing::info!(strategy = %job.cell.head.strategy, "warming up drivers on the hosts");
     let deadline = Moment::now() + plan.server_warmup;
@@ -152,6 +150,7 @@ pub(super) async fn warm_remote(
         name = job.cell.head.strategy,
         count = plan.server_warmup.as_secs()
     ));
+
     while Moment::now() < deadline && context.signals.exit().is_none() {
         let Taken { facts, hopeless, .. } = run_spec(context, &round, Some(fleet)).await?;
         let driver = facts.driver.unwrap_or_default();
@@ -165,6 +164,7 @@ pub(super) async fn warm_remote(
             break;
         }
     }
+
     context.display.relabel(label);
     Ok(())
 }
@@ -184,6 +184,7 @@ fn warmup_endpoints(
     if specs.all(|spec| spec.external().iter().all(|it| it.ceiling.is_none())) {
         return Some(context.testbed.endpoints(&cell.needs, Reach::Direct));
     }
+
     let witness = Some(context.testbed.witness())
         .filter(|it| it.info.managed && cell.needs == [BackendKind::Redis])?;
     Some(Endpoints { redis: Some(witness.address.clone()), ..Endpoints::default() })
@@ -200,13 +201,9 @@ async fn round(
     let endpoints = Endpoints { folder: Some(process.directory()), ..endpoints.clone() };
     let before = jit::compile_time(process.pid);
     let began = Moment::now();
-    let done = timeout(
-        ROUND_TIMEOUT,
-        warmup::load::round(&*cell.strategy, prefix, endpoints, CLIENTS, JVM_ROUND),
-    )
-    .await
-    .with_context(|| text!("driver-hung"))
-    .flatten();
+
+    let load = warmup::load::round(&*cell.strategy, prefix, endpoints, CLIENTS, JVM_ROUND);
+    let done = timeout(ROUND_TIMEOUT, load).await.with_context(|| text!("driver-hung")).flatten();
     done.map_err(|error| {
         anyhow!(text!(
             "driver-failed-in-warm-up",
@@ -215,6 +212,7 @@ async fn round(
             path = process.log.display()
         ))
     })?;
+
     let compiled = jit::compile_time(process.pid)
         .zip(before)
         .and_then(|(now, before)| now.checked_sub(before));

@@ -88,6 +88,7 @@ impl Environment {
         let processes = testbed.pids().clone();
         let observing = tokio::task::spawn_blocking(|| Self::observe(servers));
         let environment = observing.await.context("could not inspect this machine")?;
+
         let transport = Transport::of(testbed);
         let networks = testbed.networks();
         let mut warnings = environment.warnings;
@@ -163,6 +164,7 @@ pub fn clock_step_back() -> Option<u64> {
     if thread::available_parallelism().ok()?.get() < 2 {
         return None;
     }
+
     // The lowest bit of the timestamp tells which thread wrote it.
     let timestamp = AtomicU64::new(1);
     let deadline = Moment::now() + CLOCK_CHECK_TIMEOUT;
@@ -173,6 +175,8 @@ pub fn clock_step_back() -> Option<u64> {
     })
 }
 
+/// Runs one `side` (0 or 1) of the clock check on the core with that number. Returns the largest
+/// backward step that it saw, or `None` if the thread could not be pinned.
 fn exchange_timestamps(timestamp: &AtomicU64, side: u64, deadline: Moment) -> Option<u64> {
     let pinned = pin(usize::try_from(side).ok()?);
     let mut worst = 0;
@@ -186,6 +190,7 @@ fn exchange_timestamps(timestamp: &AtomicU64, side: u64, deadline: Moment) -> Op
             std::hint::spin_loop();
             seen = timestamp.load(Ordering::Acquire);
         }
+
         let now = Moment::now().0;
         worst = worst.max((seen & !1).saturating_sub(now));
         timestamp.store((now & !1) | side, Ordering::Release);

@@ -74,6 +74,7 @@ pub(crate) async fn execute_with(
         limits::raise_open_files(&widest(order.plan))?;
         return Box::pin(execute_on(None, order, signals, view)).await;
     };
+
     let failure = |error: anyhow::Error| {
         if error.is::<Misuse>() { Failure::usage(error) } else { error.into() }
     };
@@ -84,6 +85,7 @@ pub(crate) async fn execute_with(
     exit
 }
 
+/// Runs `order` from start to end, with the load on `fleet` if there is one.
 async fn execute_on(
     fleet: Option<&Fleet>,
     order: Order<'_>,
@@ -94,17 +96,15 @@ async fn execute_on(
         Display::new(order.loudness, source::planned(order.plan).len(), order.plan.duration());
     let _metrics = serve_metrics(&order, &display).await?;
     preflight::check_isolation(order.plan).map_err(Failure::environment)?;
+
     let directory = open(&order)?;
-    let mut plan = ceilings::metered(&directory.with_saved_rules(order.plan)?)?;
-    links::renew_warning(order.plan, &mut plan);
-    let warnings = [ceilings::warnings(&plan), preflight::warnings(&plan)].concat();
-    display.warn_once(warnings.clone());
-    plan.warnings.extend(warnings);
+    let plan = effective_plan(&order, &directory, &mut display)?;
     let order = Order { plan: &plan, ..order };
     if let Some(warning) = disk::warning(order.plan, directory.path()) {
         terminal::warn(&warning);
     }
     let reserve = Reserve::new(directory.path());
+
     let starting = async {
         drivers::build(order.plan, &mut display, fleet).await?;
         Testbeds::start(order.plan, &order.program, &directory, "logs").await
@@ -112,6 +112,7 @@ async fn execute_on(
     let started = interruptible(signals.clone(), "anything was measured", starting).await;
     cleanup::after_interrupt(&directory, order.plan, &signals).await;
     let mut testbeds = started?;
+
     let mut environment = Environment::of(testbeds.first()).await?;
     environment.hosts = fleet.map(Fleet::machines);
     let mut interrupt = signals.clone();
@@ -129,6 +130,7 @@ async fn execute_on(
         ledger.save(&run_file)?;
     }
     directory.become_latest();
+
     let mut trials = Trials {
         plan: order.plan,
         directory: &directory,
@@ -145,6 +147,7 @@ async fn execute_on(
         Ok(()) => Box::pin(explore::run(&mut trials, &mut ledger)).await.err(),
         Err(failure) => Some(failure),
     };
+
     display.end();
     let interrupted = signals.exit();
     ledger.warn(testbeds.end().await);
@@ -152,6 +155,22 @@ async fn execute_on(
     drop(reserve);
     ledger.warn(stopped.iter().map(as_warning).collect());
     conclude(&directory, &ledger, stopped, interrupted, view)
+}
+
+/// The plan that the run follows: that of `order`, with the rules that were saved in `directory`
+/// and with the meters of its ceilings. Shows the warnings about ceilings and applications.
+fn effective_plan(
+    order: &Order<'_>,
+    directory: &RunDirectory,
+    display: &mut Display,
+) -> Result<Plan, Failure> {
+    let mut plan = ceilings::metered(&directory.with_saved_rules(order.plan)?)?;
+    links::renew_warning(order.plan, &mut plan);
+
+    let warnings = [ceilings::warnings(&plan), preflight::warnings(&plan)].concat();
+    display.warn_once(warnings.clone());
+    plan.warnings.extend(warnings);
+    Ok(plan)
 }
 
 /// A warning is one line, but an error may quote a driver's log on indented lines.
@@ -172,6 +191,7 @@ async fn serve_metrics(
     Ok(Some(server))
 }
 
+/// Opens the directory of the run to resume, or creates a new one with the scenario and the plan.
 fn open(order: &Order<'_>) -> Result<RunDirectory, Failure> {
     let plan = serde_json::to_value(order.plan).context("could not serialize the plan")?;
     if let Some(run) = order.resume {
@@ -179,6 +199,7 @@ fn open(order: &Order<'_>) -> Result<RunDirectory, Failure> {
         directory.must_have_plan(&plan)?;
         return Ok(directory);
     }
+
     if let Some(hint) = cleanup::hint(order.out.unwrap_or(Path::new(DEFAULT_OUT))) {
         terminal::warn(&hint);
     }
@@ -188,6 +209,8 @@ fn open(order: &Order<'_>) -> Result<RunDirectory, Failure> {
     Ok(directory)
 }
 
+/// Saves and prints the final result, and returns the exit status. `stopped` is the failure that
+/// ended the run early, if any.
 fn conclude(
     directory: &RunDirectory,
     ledger: &Ledger<'_>,
@@ -198,11 +221,13 @@ fn conclude(
     let complete = stopped.is_none() && interrupted.is_none();
     let (run, mut exit, written) = ledger.close(&directory.path().join(RUN_FILE), complete);
     output::present(&run, directory.path(), view, stopped.as_ref().map(as_warning).as_deref())?;
+
     match written {
         // The disk is still full, but the finished trials and the previous run.json are intact.
         Err(failure) if failure.is_disk_full() && stopped.is_some() => exit = exit.or(failure.exit),
         other => other?,
     }
+
     if let Some(failure) = stopped {
         terminal::error(&failure.error);
         // Earlier measurements are still useful, so the run counts as partial.

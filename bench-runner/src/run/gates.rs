@@ -76,19 +76,19 @@ impl Gates {
     /// Replaces the baseline of every rule with `baseline`. Adds the default rules if no rule names
     /// a baseline.
     pub fn against(self, baseline: &str) -> anyhow::Result<Self> {
-        let saved = |gate: &Gate| matches!(gate.base(), Some(Base::Baseline(_)));
+        let names_baseline = |gate: &Gate| matches!(gate.base(), Some(Base::Baseline(_)));
         let mut rules = self.rules;
         let run = self::baseline(baseline);
-        if !rules.iter().any(saved) {
+        if !rules.iter().any(names_baseline) {
             // Add the `served` rule only if the baseline has that metric; version 0.1.0 did not
             // measure it.
-            let served = run
-                .as_ref()
-                .is_ok_and(|run| run.cells.iter().any(|cell| cell.served().is_some()))
-                .then_some("served -5% versus baseline RUN");
-            let usual = DEFAULT_BASELINE_RULES.into_iter().chain(served);
-            rules.extend(usual.map(Gate::parse).collect::<Result<Vec<_>, _>>()?);
+            let has_served =
+                run.as_ref().is_ok_and(|run| run.cells.iter().any(|cell| cell.served().is_some()));
+            let served = has_served.then_some("served -5% versus baseline RUN");
+            let defaults = DEFAULT_BASELINE_RULES.into_iter().chain(served);
+            rules.extend(defaults.map(Gate::parse).collect::<Result<Vec<_>, _>>()?);
         }
+
         let moved = |gate: Gate| gate.against(baseline).unwrap_or(gate);
         let rules = rules.into_iter().map(moved).collect();
         Ok(Self { rules, baselines: [(baseline.to_owned(), run)].into() })

@@ -19,7 +19,8 @@ impl Compilers {
         Self(threads.flatten().flatten().filter(compiles).collect())
     }
 
-    /// Waits until none is running, and takes that time from `allowance`.
+    /// Waits until no compiler thread is running, for at most `allowance`, and deducts the wait
+    /// from it.
     pub(super) async fn wait(&self, allowance: &mut Duration) {
         while !allowance.is_zero()
             && self.0.iter().flat_map(Task::stat).any(|stat| stat.state == 'R')

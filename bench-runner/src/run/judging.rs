@@ -72,6 +72,7 @@ pub fn drop_clean_histories(
     if !clean || result.partial.is_some() || result.imbalance.is_some() {
         return Ok(());
     }
+
     let histories = facts.agents.iter().flat_map(|agent| &agent.histories);
     let wire = Some(folder.join(WIRE_FILE)).filter(|it| it.exists());
     for path in histories.map(|name| folder.join(name)).chain(wire) {
@@ -88,12 +89,14 @@ pub struct Ledger<'a> {
     environment: Value,
     warnings: Vec<String>,
     cores: Option<f64>,
+    /// The folder of each recorded trial, by cell id and trial number.
     trials: BTreeMap<String, BTreeMap<u32, PathBuf>>,
     /// Cells with trials that are not merged yet.
     stale: BTreeMap<String, Cell>,
     next_checkpoint: Moment,
     cells: BTreeMap<String, CellResult>,
     partial_reasons: Vec<String>,
+    /// The first inconsistency in the records of a trial, which is a bug in lockbench.
     imbalance: Option<String>,
     gates: Gates,
     /// The run directory, if this is a capacity search.
@@ -153,11 +156,15 @@ impl<'a> Ledger<'a> {
     /// Like [`Ledger::add`], but leaves the merge to a later checkpoint.
     pub(crate) fn record(&mut self, cell: &Cell, folder: &Path, result: &TrialResult) {
         let name = text!("trial-name", cell = result.cell, count = result.trial);
-        let partial = result.partial.iter().filter(|_| !reuse::is_replaced(folder));
-        self.partial_reasons.extend(partial.map(|why| format!("{name}: {why}")));
+        if let Some(why) = &result.partial
+            && !reuse::is_replaced(folder)
+        {
+            self.partial_reasons.push(format!("{name}: {why}"));
+        }
         if self.imbalance.is_none() {
             self.imbalance = result.imbalance.as_ref().map(|what| format!("{name}: {what}"));
         }
+
         let id = &cell.head.id;
         if let Ok(loaded) = read_json(&folder.join(DIGESTS_FILE)) {
             digests::add(&mut self.environment, id, loaded);
@@ -178,6 +185,7 @@ impl<'a> Ledger<'a> {
         if Settings::of(&self.plan.effective).is_none() {
             return Ok(());
         }
+
         self.search = Some(directory.to_owned());
         for cell in &self.plan.cells {
             for trial in 1..=u32::MAX {
@@ -253,6 +261,7 @@ impl<'a> Ledger<'a> {
         let mut warnings = self.warnings.clone();
         warnings.extend(self.partial_reasons.iter().cloned());
         warnings.extend(self.imbalance.iter().map(|what| text!("run-internal-error", what)));
+
         let mut run = RunResult {
             format: FORMAT,
             run: self.run.clone(),
@@ -270,8 +279,9 @@ impl<'a> Ledger<'a> {
             capacity: Vec::new(),
             decision: None,
         };
-        if let Some(Err(error)) =
-            self.search.as_ref().map(|directory| capacity::attach(&mut run, directory))
+
+        if let Some(directory) = &self.search
+            && let Err(error) = capacity::attach(&mut run, directory)
         {
             run.partial = true;
             run.warnings.push(text!("run-probes-unreadable", error));
@@ -318,7 +328,7 @@ pub fn control_result(head: &CellHead, guilty: bool, found: Option<&CellResult>)
         verdict,
         expected,
         throughput: found.and_then(|cell| Some(cell.throughput.as_ref()?.median)),
-        reason: found.filter(|_| verdict != Some(expected)).and_then(control_reason),
+        reason: if verdict == Some(expected) { None } else { found.and_then(control_reason) },
     }
 }
 
@@ -328,12 +338,14 @@ pub fn exit(run: &RunResult) -> Exit {
     if run.partial {
         exit = exit.or(Exit::Partial);
     }
+
     // Missing data is expected in a partial run.
     let passes =
         |outcome| outcome == GateOutcome::Pass || (run.partial && outcome == GateOutcome::NoData);
     if !run.gates.iter().all(|gate| passes(gate.outcome)) || audit::fails(run) {
         exit = exit.or(Exit::Gate);
     }
+
     // A control is a strategy whose verdict is known in advance. Any run fails if a control got the
     // opposite verdict. A complete run also fails if a control has no definite verdict, or if the
     // run's own records are inconsistent.

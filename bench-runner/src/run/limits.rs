@@ -24,8 +24,12 @@ use crate::scenario::syntax::diagnostic::{Source, ValidationError};
 /// Files that a process opens besides its connections: libraries, pipes, logs, timers.
 const EXTRA_FILES: u64 = 64;
 
-/// The connections to each server that are allowed for in an instance of an application.
+/// The connections that an instance of an application is assumed to open to each server.
 const APPLICATION_POOL: u64 = 120;
+
+/// The soft limit of open files is raised to this multiple of the need, because clients may connect
+/// to every node of a deployment whose size is not known yet.
+const HEADROOM: u64 = 32;
 
 /// Connections over all agents that a cell opens to the Redis under test.
 pub fn connections(cell: &Cell) -> u64 {
@@ -61,6 +65,7 @@ pub fn raise_open_files(plan: &Plan) -> Result<(), Failure> {
         })
         .max()
         .unwrap_or_default();
+
     // With proxies, the supervisor holds both ends of every connection to each node and to the
     // resource store.
     let nodes = plan
@@ -71,6 +76,7 @@ pub fn raise_open_files(plan: &Plan) -> Result<(), Failure> {
         .map(|backends| backends.redis_quorum.len() as u64)
         .fold(1, u64::max);
     let both_ends = if plan.networks().is_empty() { 1 } else { 2 * (nodes + 1) };
+
     raise(busiest_agent.max(both_ends * most_connections(plan)) + EXTRA_FILES)
 }
 
@@ -82,15 +88,11 @@ fn raise(needed: u64) -> Result<(), Failure> {
             "this run needs {needed} open files per process, but the hard limit is {hard}; raise it (`ulimit -Hn {needed}` as root, or LimitNOFILE=), or use fewer workers or shared connections"
         )));
     }
-    // Leave ample headroom, because clients may connect to every node of a deployment whose size is
-    // not known yet.
-    setrlimit(Resource::RLIMIT_NOFILE, soft.max(needed.saturating_mul(32)).min(hard), hard).map_err(
-        |error| {
-            Failure::environment(anyhow!(
-                "cannot raise the limit of open files to {needed}: {error}"
-            ))
-        },
-    )
+
+    let raised = soft.max(needed.saturating_mul(HEADROOM)).min(hard);
+    setrlimit(Resource::RLIMIT_NOFILE, raised, hard).map_err(|error| {
+        Failure::environment(anyhow!("cannot raise the limit of open files to {needed}: {error}"))
+    })
 }
 
 /// Soft and hard limit of open files.
@@ -118,6 +120,7 @@ fn first_excess(plan: &Plan) -> Option<(BackendKind, ValidationError)> {
         let mut cells = plan.resolved().filter(|cell| uses(cell, kind));
         let ((what, remedy), cell) =
             cells.find_map(|cell| Some((describe_excess(plan, &cell, kind, ceiling)?, cell)))?;
+
         let is_control = plan.controls.iter().any(|control| control.cell.head.id == cell.head.id);
         let remedy = if is_control {
             "ask the server's owner for a higher ceiling, or set `controls: false`"

@@ -1,4 +1,20 @@
 //! A whole run, from its first trial to run.json.
+//!
+//! `execute` has the main sequence. It opens the run directory, builds the drivers, starts and
+//! warms up the `Testbeds`, and hands over to `Trials`, the trial loop. That loop asks each
+//! `TrialSource` for batches, which the source chooses from the results so far. The planned
+//! schedule, the further trials of an undecided rule and the capacity search are sources. An audit
+//! runs its checks before the first batch, and `explore/` after the last.
+//!
+//! A trial usually runs alone. Trials of cells that are compared with each other (`plan/blocks/`
+//! finds them) form a block instead, and `trials/block.rs` lets them take turns in short slices
+//! (docs/decisions/0024-slices.md). Comparisons later pair the trials by their index in
+//! `per_trial`.
+//!
+//! Each saved trial is checked and entered into the `Ledger`, which merges the trials of each cell,
+//! applies the gates and rewrites run.json at checkpoints. A resumed run goes through the same
+//! loop, and skips the trials that `judging/reuse.rs` keeps. `rejudging` and `cleanup` work
+//! afterwards from the saved files.
 
 pub(crate) mod capacity;
 pub mod cleanup;
@@ -10,7 +26,6 @@ pub mod execute;
 mod explore;
 pub(crate) mod filesystem;
 pub mod gates;
-
 pub(crate) mod jit;
 pub mod judging;
 pub mod limits;

@@ -23,11 +23,13 @@ pub(crate) fn present(
     view: View,
     cause: Option<&str>,
 ) -> Result<()> {
+    // Show the folder relative to the current directory, if it is inside it.
     let here = std::env::current_dir().ok();
     let relative = here.and_then(|here| folder.strip_prefix(here).ok());
     let folder = relative.filter(|it| !it.as_os_str().is_empty()).unwrap_or(folder);
     let run = RunResult { folder: Some(folder.display().to_string()), ..run.clone() };
     let mut report = Report::new(&run, view);
+
     let mut text = Vec::new();
     let without_cause = cause.map(|cause| {
         let mut run = run.clone();
@@ -52,6 +54,7 @@ pub(crate) fn present(
             terminal::note(&(text!(view.lang, "report-not-written", path, why) + "\n"));
         }
     }
+
     if !view.details {
         step(
             "Details: ",
@@ -59,6 +62,7 @@ pub(crate) fn present(
             format!("lockbench report {quoted} --details{}", view.lang.pick("", " --lang zh")),
         );
     }
+
     if run.partial {
         let (en, zh) = if run.is_audit() {
             ("Repeat:  ", "重新审计：")
@@ -67,6 +71,7 @@ pub(crate) fn present(
         };
         step(en, zh, commands::resume(&run.scenario, run.place()));
     }
+
     Ok(terminal::print(&format!("{}\n{}", String::from_utf8_lossy(&text), steps.concat()))?)
 }
 

@@ -34,6 +34,7 @@ pub fn completed(saved: &SavedRun) -> Result<RunResult> {
     if !run.partial {
         return Ok(run);
     }
+
     for cell in saved.cells() {
         let trials = saved.trials_of(cell)?;
         let behind = |it: &CellResult| it.head.id == cell && (it.trials as usize) < trials.len();
@@ -68,6 +69,7 @@ fn recompute(saved: &SavedRun, before: RunResult, scope: Scope) -> Result<RunRes
         partial: false,
         counts_match: true,
     };
+
     let mut run = before;
     run.cells = rejudging.cells("cells", "", trials)?;
     let controls = rejudging.cells("controls", "/cell", Control::TRIALS.into())?;
@@ -78,9 +80,11 @@ fn recompute(saved: &SavedRun, before: RunResult, scope: Scope) -> Result<RunRes
         .zip(guilty)
         .map(|(cell, guilty)| control_result(&cell.head, guilty, Some(cell)))
         .collect();
+
     // The checks of an audit leave no trials, so only its earlier result tells whether all ran.
     run.partial = rejudging.partial || run.is_audit() && run.partial;
     run.trusted = rejudging.counts_match && run.controls.iter().all(ControlResult::right);
+
     results::capacity::attach(&mut run, saved.path())?;
     Gates::of_run(saved)?.apply(&mut run);
     decision::attach(&mut run);
@@ -118,12 +122,14 @@ impl Rejudging<'_> {
         let counted: Vec<ViolationKind> =
             serde_json::from_value(part("counted")).context("a cell of plan.json")?;
         let trials = self.saved.trials_of(&head.id)?;
+
         let faulted = part("faults").as_array().is_some_and(|faults| !faults.is_empty());
-        let planned = self.repeat.filter(|_| faulted).unwrap_or(planned);
+        let planned = if faulted { self.repeat.unwrap_or(planned) } else { planned };
         let measured = trials.iter().filter(|trial| !reuse::is_replaced(&trial.folder));
         // A capacity search chooses its number of trials, and reports whether it is finished.
         let searched = at.is_empty() && Settings::of(&self.saved.plan()["effective"]).is_some();
         self.partial |= head.applicable && !searched && (measured.count() as u64) < planned;
+
         let mut summary = CellSummary::new(&head, &counted, self.cores);
         for trial in &trials {
             let checked = trial_result(trial, self.scope, self.drops_histories)?;
@@ -138,6 +144,8 @@ impl Rejudging<'_> {
     }
 }
 
+/// The result of one trial: checked again if `scope` and its histories allow that, or else as it
+/// was saved.
 fn trial_result(trial: &SavedTrial, scope: Scope, drops_histories: bool) -> Result<CheckedTrial> {
     let folder = &trial.folder;
     if !trial.is_judged() {
@@ -149,6 +157,7 @@ fn trial_result(trial: &SavedTrial, scope: Scope, drops_histories: bool) -> Resu
         fs::write(&marker, "").with_context(|| format!("could not write {}", marker.display()))?;
         return judge(folder);
     }
+
     let mut histories = trial.facts.agents.iter().flat_map(|agent| &agent.histories);
     let dropped = drops_histories && !histories.all(|name| folder.join(name).exists());
     if dropped || scope == Scope::Missing {

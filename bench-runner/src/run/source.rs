@@ -55,14 +55,17 @@ impl Batch {
     }
 }
 
-/// Splits `jobs` into those that run together. Trials of peers move up to the first of them.
+/// Splits `jobs` into those that run together. The trials of peers (cells that are compared) with
+/// the same number move up to the first of them.
 pub(super) fn blocks<'j>(plan: &Plan, jobs: &'j [TrialSpec]) -> Vec<Vec<&'j TrialSpec>> {
     let peers = peers(plan);
+    // Peers share the key `Ok((set, trial))`. Every other job has a key of its own, `Err(index)`.
     let keyed = jobs.iter().enumerate().map(|(index, job)| {
         let set = peers.iter().position(|set| set.position(&job.cell).is_some());
         (set.map(|set| (set, job.trial)).ok_or(index), index)
     });
     let blocks = keyed.into_group_map().into_iter().sorted_by_key(|(_, members)| members[0]);
+
     let groups = blocks.flat_map(|(key, members)| {
         let members = members.into_iter().map(|index| &jobs[index]);
         match key.ok().map(|(set, _)| &peers[set]).filter(|set| set.is_sliced) {
@@ -79,13 +82,13 @@ pub(crate) fn of_run<'a>(
     plan: &'a Plan,
     directory: &'a RunDirectory,
 ) -> [Box<dyn TrialSource + 'a>; 2] {
-    let then: Box<dyn TrialSource> = match Settings::of(&plan.effective) {
+    let follow_up: Box<dyn TrialSource> = match Settings::of(&plan.effective) {
         Some(settings) => {
             Box::new(Search { plan, settings, directory: directory.path(), last: None })
         }
         None => Box::new(Undecided { plan, directory, trial: plan.trials, deadline: None }),
     };
-    [Box::new(Scheduled(Some(plan))), then]
+    [Box::new(Scheduled(Some(plan))), follow_up]
 }
 
 /// The trials that are known beforehand: in a capacity search, only the controls.
@@ -99,6 +102,7 @@ struct Search<'a> {
     plan: &'a Plan,
     settings: Settings,
     directory: &'a Path,
+    /// The label of the previous probe.
     last: Option<String>,
 }
 
@@ -107,6 +111,9 @@ impl TrialSource for Search<'_> {
         let Some(trial) = probes::next(self.plan, &self.settings, self.directory)? else {
             return Ok(None);
         };
+
+        // The same probe is chosen twice if its trial was cut short, so stop instead of repeating
+        // it.
         let label = trial.label();
         if self.last.replace(label.clone()).is_some_and(|last| last == label) {
             return Err(Failure {
@@ -146,11 +153,13 @@ impl TrialSource for Undecided<'_> {
         if begins {
             self.deadline = Some(now + budget);
         }
+
         self.trial += 1;
         let has_time = now < self.deadline.unwrap_or(now + budget) && self.trial <= TRIALS_MAX;
         let undecided = if has_time { done.suspects() } else { BTreeSet::new() };
         let is_wanted = |cell: &Cell, _| undecided.contains(&cell.head.id) || is_saved(cell);
         let jobs = rounds(self.plan, self.trial..=self.trial, is_wanted);
+
         let reason = begins.then(|| text!("progress-undecided", time = show(budget)));
         Ok(Batch::of(jobs)?.map(|batch| Batch { is_additional: true, reason, ..batch }))
     }

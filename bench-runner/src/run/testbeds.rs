@@ -28,8 +28,8 @@ pub(super) struct Testbeds(Vec<Servers>);
 
 /// One testbed, with the part of the plan that runs on it.
 pub(super) struct Servers {
+    /// The prefix of its server names and warnings in the results, and the name of its log folder.
     prefix: String,
-
     plan: Plan,
     pub(super) testbed: Testbed,
     /// The process ids of its servers at the time of the warm-up, by name. A different id later
@@ -46,17 +46,20 @@ impl Testbeds {
         logs: &str,
     ) -> Result<Self, Failure> {
         let for_checks = if AuditSettings::is_in(&whole.effective) { CONNECTIONS } else { 0 };
-        let mut all = Vec::new();
         let connections = limits::most_connections(&widest(whole)).max(for_checks);
         tracing::info!(directory = %directory.path().display(), "starting the servers of the run");
         let inputs = inputs(whole, &|name| std::env::var(name).ok())?;
+
+        // Starting a testbed runs its preflight, which writes a test key.
         let marker = directory.path().join(cleanup::PREFLIGHT);
         footprint::mark(&marker)?;
+        let mut testbeds = Vec::new();
         for (prefix, plan) in whole.parts() {
             let plan = plan.narrowed();
             let logs = directory.path().join(logs).join(&prefix);
             std::fs::create_dir_all(&logs)
                 .with_context(|| format!("could not create {}", logs.display()))?;
+
             let mut testbed = Testbed::start(Setup {
                 plan: &plan,
                 program,
@@ -68,10 +71,10 @@ impl Testbeds {
             testbed.drivers.inputs = inputs.clone();
             testbed.applications.files = Files::read(&plan)?;
             testbed.applications.schemas.file = Some(directory.path().join(LOADED_FILE));
-            all.push(Servers { prefix, plan, processes: testbed.pids().clone(), testbed });
+            testbeds.push(Servers { prefix, plan, processes: testbed.pids().clone(), testbed });
         }
         footprint::unmark(&marker)?;
-        Ok(Self(all))
+        Ok(Self(testbeds))
     }
 
     pub(super) fn first(&self) -> &Testbed {
@@ -86,6 +89,7 @@ impl Testbeds {
         environment
             .warnings
             .extend(environment.server_warmup.iter().filter_map(|(kind, it)| it.warning(*kind)));
+
         for Servers { prefix, plan, testbed, .. } in others {
             let warmed = warmup::warm(testbed, plan, display).await;
             let mut warnings: Vec<_> =

@@ -49,8 +49,8 @@ pub(super) struct Trials<'a> {
 }
 
 impl Trials<'_> {
-    /// Runs all trials (planned ones, then further ones or a capacity search), until one fails or the
-    /// user interrupts.
+    /// Runs all trials (planned ones, then further ones or a capacity search), until one fails or
+    /// the user interrupts.
     pub(super) async fn run(&mut self, ledger: &mut Ledger<'_>) -> Result<(), Failure> {
         if let Some(settings) = AuditSettings::of(&self.plan.effective) {
             Box::pin(self.check_properties(&settings, ledger)).await?;
@@ -62,9 +62,12 @@ impl Trials<'_> {
                 if is_additional {
                     self.display.more(trials.len(), self.plan.each_trial());
                 }
-                if let Some(reason) = reason.filter(|_| self.loudness == Loudness::Normal) {
+                if let Some(reason) = reason
+                    && self.loudness == Loudness::Normal
+                {
                     self.display.note(&reason);
                 }
+
                 let outcome = self.run_batch(&trials, ledger).await;
                 // Merge the finished trials even if the batch stopped early.
                 let merged = ledger.merge();
@@ -86,6 +89,7 @@ impl Trials<'_> {
             if self.signals.exit().is_some() {
                 break;
             }
+
             let (mut context, _) = self.context(cell, None);
             let tag = number.to_string();
             let resolved = cell.resolve()?;
@@ -123,6 +127,8 @@ impl Trials<'_> {
         (context, processes)
     }
 
+    /// Runs the `jobs` that are not saved yet, block by block. A block with several of them runs in
+    /// slices.
     async fn run_batch(
         &mut self,
         jobs: &[TrialSpec],
@@ -140,12 +146,17 @@ impl Trials<'_> {
                 if self.signals.exit().is_some() {
                     return Ok(());
                 }
+
                 let (mut context, _) = self.context(&job.cell, None);
                 wanted.extend(Box::pin(unmeasured(&mut context, plan, job, ledger)).await?);
+
+                // The display subtracts this estimate from the remaining time when the next trial
+                // begins.
                 let quiet = if job.control { Duration::ZERO } else { plan.quiet() };
                 previous_duration = quiet + job.warmup + job.measure + OVERHEAD;
                 previous_duration += cleanup_time::of(&job.cell, plan.backends_of(&job.cell));
             }
+
             match &wanted[..] {
                 [] => {}
                 [job] => Box::pin(self.run_whole(job, ledger)).await?,
@@ -170,6 +181,7 @@ impl Trials<'_> {
         let context = &mut self.context(&job.cell, None).0;
         ledger.warn(Box::pin(warmup::application::prepare(context, plan, job)).await?);
         ledger.warn(context.testbed.company().await);
+
         if let Some(fleet) = fleet {
             Box::pin(drivers::warm_remote(context, plan, job, fleet)).await?;
         } else {
@@ -182,7 +194,8 @@ impl Trials<'_> {
         Ok(())
     }
 
-    /// Puts the drivers of a saved trial away, checks the trial, and records its result.
+    /// Returns the drivers of a saved trial to their pool, checks the trial, and records its
+    /// result.
     async fn check(
         &mut self,
         job: &TrialSpec,
@@ -192,19 +205,21 @@ impl Trials<'_> {
         let plan = self.plan;
         let (context, processes) = self.context(&job.cell, None);
         let folder = context.directory.trial(&job.cell.head.id, job.trial);
+
         if drivers::are_renewed(plan, &job.cell) {
             context.testbed.drivers.active.clear();
         }
         context.testbed.drivers.check_in(&job.cell);
+
         ledger.warn(warnings);
+        let failovers = context.testbed.take_failovers();
         ledger.warn_first(
-            context
-                .testbed
-                .take_failovers()
+            failovers
                 .iter()
                 .map(|it| text!("run-during-trial", what = it, what_trial = job.label())),
         );
         ledger.warn(Vec::from_iter(warmup::restart_warning(context.testbed, processes, &job.cell)));
+
         debug!("checking the histories");
         let checked = judging::judge_aside(&folder).await?;
         if !job.control && job.cell.entry.role != Role::NoLock {
@@ -213,6 +228,7 @@ impl Trials<'_> {
         if plan.keep == Keep::Violations {
             judging::drop_clean_histories(&folder, &facts, &checked)?;
         }
+
         ledger.record(&job.cell, &folder, &checked.result);
         if let Some(run) = ledger.checkpoint(&context.directory.path().join(RUN_FILE))? {
             context.display.measured(run);
@@ -220,6 +236,7 @@ impl Trials<'_> {
         if context.signals.exit().is_none() {
             context.signals.spare(disk::compress(&folder, &facts)).await;
         }
+
         match hopeless {
             // With the disk full or a server gone, further trials would measure nothing.
             Some(why) => {
@@ -242,14 +259,18 @@ async fn unmeasured(
     while job.probe.is_none() {
         let next = ledger.last_trial(&job.cell) + 1;
         if !job.control && next > job.trial {
-            (job.trial, job.seed) = (next, seed_of(plan, next));
+            job.trial = next;
+            job.seed = seed_of(plan, next);
         }
+
         let folder = context.directory.trial(&job.cell.head.id, job.trial);
         let Some(checked) = reuse::keep(&folder, &job.cell, job.control)? else { break };
         ledger.record(&job.cell, &folder, &checked.result);
         if checked.result.partial.is_none() {
             return Ok(None);
         }
+
+        // The saved trial ended early and is replaced, so try the next number.
         trial::delete_left_keys(context, &job).await?;
     }
     Ok(Some(job))

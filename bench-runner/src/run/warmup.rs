@@ -87,7 +87,8 @@ pub(crate) async fn warm(
     };
     let kinds: Vec<BackendKind> =
         managed.map(Backend::kind).filter(|kind| kind.is_lock_server() && used(kind)).collect();
-    let mut all = BTreeMap::new();
+
+    let mut warmups = BTreeMap::new();
     for kind in kinds {
         tracing::info!(backend = %kind.backend_name(), limit = ?plan.server_warmup, "warming up");
         let mut warmup = Warmup::default();
@@ -95,13 +96,16 @@ pub(crate) async fn warm(
         if let Err(error) = LocalSet::new().run_until(rounds).await {
             warmup.error = Some(format!("{error:#}"));
         }
+
         let Warmup { rounds, warm, error, .. } = &warmup;
         tracing::info!(rounds = rounds.len(), warm, error, "warm-up ended");
-        all.insert(kind, warmup);
+        warmups.insert(kind, warmup);
     }
-    all
+    warmups
 }
 
+/// Runs rounds on the servers of `kind` until they are warm or the time limit is reached, and
+/// records them in `warmup`.
 async fn rounds(
     testbed: &mut Testbed,
     plan: &Plan,
@@ -109,9 +113,11 @@ async fn rounds(
     display: &mut Display,
     warmup: &mut Warmup,
 ) -> Result<()> {
+    // The rounds cycle through one cell for each strategy.
     let mut strategies = BTreeSet::new();
     let cells = plan.cells.iter().filter(|cell| cell.head.applicable && cell.needs.contains(&kind));
     let cells: Vec<&Cell> = cells.filter(|cell| strategies.insert(&cell.strategy.name)).collect();
+
     let began = Moment::now();
     let mut idle = 0;
     for cell in cells.iter().cycle() {
@@ -119,6 +125,7 @@ async fn rounds(
         if left.is_zero() || warmup.warm {
             break;
         }
+
         let (length, clients) = round_settings(kind, cell);
         let length = length.min(left);
         let compiled = compile_seconds(testbed, kind);
@@ -128,6 +135,7 @@ async fn rounds(
         let acquisitions = timeout(length + GRACE, round)
             .await
             .with_context(|| text!("run-warm-up-timed-out"))??;
+
         // Also warm up the server code for the requests that the controller sends between trials.
         testbed.snapshot().await;
         testbed.refresh(cell.network).await.map_err(|failure| failure.error)?;
@@ -143,12 +151,14 @@ async fn rounds(
         } else {
             0
         };
+
         let rate = (acquisitions as f64 / length.as_secs_f64()).round();
         tracing::debug!(strategy = %cell.strategy.name, per_second = rate, "warm-up round ended");
         warmup.rounds.push(rate);
         warmup.seconds = Moment::now().since(began).as_secs_f64();
         warmup.warm =
             warmup.rounds.len() >= cells.len() && (!runs_on_jvm(kind) || idle >= IDLE_ROUNDS);
+
         if runs_on_jvm(kind) {
             display.status(text!(
                 "progress-warming",

@@ -19,23 +19,32 @@ use crate::plan::{Arrivals, Cell, Load, Plan};
 use crate::planning::ceilings::allows;
 use crate::scenario::syntax::values::MOST_PER_SECOND;
 
+/// The highest rate at which a search starts.
+const START_MAX: f64 = 1000.0;
+
+/// The factor by which a rate is lowered until the servers' load limits allow it.
+const RATE_STEP: f64 = 0.99;
+
 /// Keeps one open-loop cell for each fault-free configuration. Stores `settings` in the plan, with
 /// the search parameters (`Shape`) of each cell.
 pub(crate) fn convert(plan: &mut Plan, mut settings: Settings) -> Result<()> {
     let constant = plan.cells.iter().find(|cell| matches!(cell.load, Load::Constant { .. }));
     let arrivals = constant.and_then(|cell| cell.load.arrivals()).unwrap_or(Arrivals::Poisson);
+
     let (cells, faulted): (Vec<_>, Vec<_>) =
         plan.cells.drain(..).partition(|cell| cell.faults.is_empty());
     if !faulted.is_empty() {
         plan.warnings.push(text!("plan-capacity-without-faults", count = faulted.len()));
     }
+
     let mut ids = BTreeSet::new();
     settings.cells.clear();
-    for mut cell in cells
-        .into_iter()
-        .map(|cell| open_loop(cell, arrivals))
-        .filter(|cell| ids.insert(cell.head.id.clone()))
-    {
+    for cell in cells {
+        let mut cell = open_loop(cell, arrivals);
+        if !ids.insert(cell.head.id.clone()) {
+            continue;
+        }
+
         let resolved = cell.resolve().map_err(|failure| failure.error)?;
         if resolved.application().is_some() && settings.target.is_some() {
             return Err(Misuse(
@@ -62,6 +71,23 @@ pub(crate) fn convert(plan: &mut Plan, mut settings: Settings) -> Result<()> {
         )
         .into());
     }
+
+    keep_applicable_gates(plan)?;
+
+    // A search chooses the length of its trials.
+    let options = plan.cells.iter_mut().map(|cell| &mut cell.head.options);
+    if options.chain([&mut plan.effective]).filter_map(Operations::take).count() > 0 {
+        plan.warnings.push(text!("plan-capacity-without-operations"));
+    }
+    plan.trials = 1;
+    plan.repeat = None;
+    SearchSettings::set(&mut plan.effective, &settings);
+    Ok(())
+}
+
+/// Keeps the gates on capacity, and those that match a remaining cell without comparing it with a
+/// base. Each other gate becomes a warning.
+fn keep_applicable_gates(plan: &mut Plan) -> Result<()> {
     for rule in std::mem::take(&mut plan.gates) {
         let gate = Gate::parse(&rule)?;
         if gate.base().is_none() && plan.cells.iter().any(|cell| gate.matches(&cell.head))
@@ -72,13 +98,6 @@ pub(crate) fn convert(plan: &mut Plan, mut settings: Settings) -> Result<()> {
             plan.warnings.push(text!("plan-capacity-skipped-gate", rule));
         }
     }
-    // A search chooses the length of its trials.
-    let options = plan.cells.iter_mut().map(|cell| &mut cell.head.options);
-    if options.chain([&mut plan.effective]).filter_map(Operations::take).count() > 0 {
-        plan.warnings.push(text!("plan-capacity-without-operations"));
-    }
-    (plan.trials, plan.repeat) = (1, None);
-    SearchSettings::set(&mut plan.effective, &settings);
     Ok(())
 }
 
@@ -98,20 +117,26 @@ fn open_loop(mut cell: Cell, arrivals: Arrivals) -> Cell {
         head.swept = None;
         head.options["sweep"].take();
     }
-    (head.id, head.load) = (parts.join("."), "constant".to_owned());
+
+    head.id = parts.join(".");
+    "constant".clone_into(&mut head.load);
     head.options["load"] = json!({ "constant": { "arrivals": arrivals.name() } });
     cell
 }
 
+/// The search parameters of `cell`: the first rate, and the limits that the servers' ceilings set.
+/// `target` is the rate to verify, if any.
 fn shape(plan: &Plan, mut cell: ResolvedCell, target: Option<f64>) -> Shape {
     let clients = cell.clients;
     let mut allowed = |load, workers| {
-        (cell.saved.load, cell.saved.clients.workers) = (load, workers);
+        cell.saved.load = load;
+        cell.saved.clients.workers = workers;
         allows(plan, &cell)
     };
+
     let at = |rate| Load::Constant { rate, arrivals: Arrivals::Uniform };
     let mut rates =
-        std::iter::successors(Some(MOST_PER_SECOND), |rate| Some((rate * 0.99).floor()))
+        std::iter::successors(Some(MOST_PER_SECOND), |rate| Some((rate * RATE_STEP).floor()))
             .take_while(|rate| *rate >= 1.0);
     // If no rate is allowed, the later check of the servers' load limits rejects the plan and gives
     // the reason.
@@ -120,6 +145,7 @@ fn shape(plan: &Plan, mut cell: ResolvedCell, target: Option<f64>) -> Shape {
         (1..=WORKERS_MAX).rev().find(|all| allowed(at(rate), all.div_ceil(clients.instances)))
     });
     let unlimited = allowed(CLOSED, clients.workers);
+
     let keys = cell.workload.keys(clients.total());
     let workers = clients.total();
     // Start at a third of the throughput that the keys would allow if each operation held its lock
@@ -127,12 +153,15 @@ fn shape(plan: &Plan, mut cell: ResolvedCell, target: Option<f64>) -> Shape {
     let guess = f64::from(keys.min(workers)) / (cell.workload.work().as_secs_f64() + 1e-3) / 3.0;
     let has_holds = cell.application().is_none();
     let guess = if has_holds { guess } else { APPLICATION_START };
+
     let lease = match (cell.strategy.session_option(), cell.strategy.lapses(), cell.lock.renewed) {
         (Some(_), ..) | (_, true, true) => Some(Lease::Renewed),
         (None, expires, _) => expires.then_some(Lease::Fixed),
     };
+    let has_lease = has_holds && cell.needs.iter().any(|kind| kind.is_lock_server());
+
     Shape {
-        start: if guess > 1.0 { guess.floor().min(1000.0).min(max_rate) } else { guess },
+        start: if guess > 1.0 { guess.floor().min(START_MAX).min(max_rate) } else { guess },
         max_rate,
         target_workers_max: target_workers_max.unwrap_or(0),
         keys,
@@ -145,7 +174,7 @@ fn shape(plan: &Plan, mut cell: ResolvedCell, target: Option<f64>) -> Shape {
         workers,
         pool: scarce_connections(&*cell.strategy, clients)
             .map(|pool| pool * u64::from(clients.instances)),
-        lease: lease.filter(|_| has_holds && cell.needs.iter().any(|kind| kind.is_lock_server())),
+        lease: if has_lease { lease } else { None },
         closed_loop: unlimited && !cell.head.options["sweep"]["clients.workers"].is_null(),
     }
 }

@@ -30,6 +30,7 @@ pub(crate) fn next(
         else {
             continue;
         };
+
         // Base the duration on the scenario's work time, so that a probe that shortens the work is
         // not measured for a shorter time.
         let work = cell.resolve()?.workload.work();
@@ -40,6 +41,7 @@ pub(crate) fn next(
                 cell = cell.head.id
             ))));
         }
+
         let Timing { warmup, measure, .. } = Timing::of(probe, settings, work);
         return Ok(Some(TrialSpec {
             cell: Rc::new(cell),
@@ -56,6 +58,8 @@ pub(crate) fn next(
     Ok(None)
 }
 
+/// `cell` with the load and the workers of `probe`, and with the workload `option` that the probe
+/// changes.
 fn with_load(
     cell: &Cell,
     probe: ProbeSpec,

@@ -16,7 +16,7 @@ const TAIL: u64 = 700;
 /// The trials of a written scenario, and the runs that measure how often it fails.
 pub(super) const RUNS: u32 = 5;
 
-/// Times are in milliseconds.
+/// A load and the faults to inject into it. Times are in milliseconds.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Candidate {
     pub(super) seed: u32,

@@ -50,6 +50,7 @@ impl<'a> Generator<'a> {
         candidate
     }
 
+    /// Repeats `draw` until the planner accepts its candidate; `None` if it rejects every attempt.
     fn accepted(&mut self, mut draw: impl FnMut(&mut Self) -> Candidate) -> Option<Candidate> {
         let space = self.space;
         (0..ATTEMPTS).map(|_| draw(self)).find(|it| space.plan(it).is_some())
@@ -59,6 +60,7 @@ impl<'a> Generator<'a> {
         values[self.random.random_range(0..values.len())]
     }
 
+    /// Draws a load without injections.
     fn load(&mut self) -> Candidate {
         // Servers enforce a minimum for sessions.
         let sessions = self.space.has(Capability::Sessions);
@@ -85,20 +87,24 @@ impl<'a> Generator<'a> {
             Some(last) if self.random.random_bool(0.3) => self.random.random_range(last.at..=end),
             Some(_) => end + self.random.random_range(50..=50 + lease / 2),
         };
+
         // Clients have timeouts of their own, for replies and for replicas, whatever the lease.
         let lasts = if entry.target == Target::Replicas || self.random.random_bool(0.1) {
             self.random.random_range(1500..=3500)
         } else {
             self.length(lease)
         };
+
         let mut options = choice.options.clone();
         for option in entry.options {
             let fixed = [LINK.name, WHICH.name].contains(&option.name)
                 || (option.name == NODES.name && !choice.several_servers)
                 || options.iter().any(|(name, _)| *name == option.name);
-            let value = if fixed { None } else { self.value(option, lease) };
-            options.extend(value.map(|it| (option.name, it)));
+            if !fixed && let Some(value) = self.value(option, lease) {
+                options.push((option.name, value));
+            }
         }
+
         Injection { fault: entry.name, at, lasts: entry.lasts.map(|_| lasts), options }
     }
 

@@ -1,5 +1,11 @@
 //! `lockbench audit --explore`: runs random schedules of faults against each lock of an audit, and
 //! saves those that show a defect as scenarios.
+//!
+//! The `Generator` draws a `Candidate`, a load with a few injections, from the `Space` of the lock.
+//! Each candidate is written as a scenario, so the planner decides what applies. The `Runner` runs
+//! it as a trial on a testbed of its own. `symptom.rs` lists the violations that are defects. When
+//! a candidate shows one, the `Search` reduces it to the fewest injections that still do, and
+//! measures how often that schedule fails.
 
 mod candidate;
 mod generator;
@@ -30,6 +36,9 @@ use crate::run::judging::Ledger;
 use crate::run::trials::Trials;
 use crate::store::run_directory::{RUN_FILE, RunDirectory, SCENARIO_FILE};
 
+/// The most warnings about incomplete schedules that are reported for one lock.
+const TROUBLES_MAX: usize = 3;
+
 /// Explores each lock, if the run is an audit with `--explore`.
 pub(super) async fn run(audit: &mut Trials<'_>, ledger: &mut Ledger<'_>) -> Result<(), Failure> {
     let Trials { plan, directory, .. } = *audit;
@@ -38,14 +47,17 @@ pub(super) async fn run(audit: &mut Trials<'_>, ledger: &mut Ledger<'_>) -> Resu
     else {
         return Ok(());
     };
+
     let file = directory.path().join(SCENARIO_FILE);
     let text =
         fs::read_to_string(&file).with_context(|| format!("could not read {}", file.display()))?;
     let share = Duration::from_secs(seconds).div_f64(plan.cells.len() as f64);
+
     for (index, cell) in plan.cells.iter().enumerate() {
         if audit.signals.exit().is_some() {
             break;
         }
+
         let end = Moment::now() + share.mul_f64((plan.cells.len() - index) as f64);
         let space =
             Space::new(cell, &text, index, Some(Path::new(&target)).filter(|it| it.is_dir()))?;
@@ -54,20 +66,17 @@ pub(super) async fn run(audit: &mut Trials<'_>, ledger: &mut Ledger<'_>) -> Resu
         let mut run = async |it: &Candidate, trial, label: &str| runner.run(it, trial, label).await;
         let explored = Box::pin(search.explore(&space, (seed, share), &mut run)).await;
         runner.end().await;
+
         let lock = cell.head.strategy_label();
-        ledger.warn(
-            search
-                .troubles
-                .iter()
-                .take(3)
-                .map(|it| text!("explore-trouble", lock, what = it))
-                .collect(),
-        );
+        let troubles = search.troubles.iter().take(TROUBLES_MAX);
+        ledger.warn(troubles.map(|it| text!("explore-trouble", lock, what = it)).collect());
         if search.schedules > 0 {
             let exec = plan.executes().is_some();
             ledger.found(finding(&search, (&space, index), seed, directory, exec)?);
             ledger.save(&directory.path().join(RUN_FILE))?;
         }
+
+        // An interrupt also ends the exploration with an error, which is not reported.
         if audit.signals.exit().is_none() {
             explored?;
         }
@@ -87,6 +96,7 @@ fn finding(
     let mut command = None;
     let here = std::env::current_dir().unwrap_or_default();
     let folder = directory.path().strip_prefix(here).unwrap_or(directory.path());
+
     for defect in search.defects() {
         let name = format!("explore-{}-{}.yaml", index + 1, defect.symptom.metric());
         directory.write(&name, scenario(space, defect, seed).as_bytes())?;
@@ -99,9 +109,12 @@ fn finding(
             runs => Code::ExploreRepeated.with([name, defect.failed.to_string(), runs.to_string()]),
         });
     }
+
     let result = match (&command, search.hit) {
         (Some(_), _) => {
-            messages.extend(space.is_masked().then(|| Code::ExploreMasked.into()));
+            if space.is_masked() {
+                messages.push(Code::ExploreMasked.into());
+            }
             Outcome::Defect
         }
         (None, 0) => {
@@ -111,6 +124,7 @@ fn finding(
         (None, _) => Outcome::Pass,
     };
     messages.push(Code::Explored.with([seed, search.schedules.into(), search.proved, search.hit]));
+
     let mut finding = Finding::new(space.cell.head.strategy_label(), EXPLORE, result, messages);
     finding.command = command;
     Ok(finding)
@@ -128,6 +142,7 @@ fn cause(defect: &Defect) -> Message {
     Code::ExploreReduced.with([metric.to_owned(), faults].into_iter().chain(counts))
 }
 
+/// The text of the scenario file that reproduces `defect`.
 fn scenario(space: &Space, defect: &Defect, seed: u64) -> String {
     let Defect { symptom, schedule, candidate, runs, failed, .. } = defect;
     let lock = plain(space.cell.head.strategy_label());

@@ -70,16 +70,19 @@ impl<'a, 'b> Runner<'a, 'b> {
         let (mut context, _) = self.audit.context(&job.cell, Some(&mut self.testbeds));
         context.display.more(1, self.end.since(Moment::now()).max(job.measure));
         context.display.begin(format!("{}: {label}", job.cell.head.strategy), Duration::ZERO);
+
         let preparing = async { Ok(context.testbed.drivers.check_out(&job.cell).await?) };
         interruptible(context.signals.clone(), "the drivers were ready", preparing).await?;
         let Taken { hopeless, .. } = trial::run_spec(&mut context, &job, None).await?;
         context.testbed.drivers.check_in(&job.cell);
+
         let folder = context.directory.trial(&job.cell.head.id, job.trial);
         let checked = judging::judge_aside(&folder).await?;
         if !footprint::is_uncleaned(&folder) {
             fs::remove_dir_all(&folder)
                 .with_context(|| format!("could not remove {}", folder.display()))?;
         }
+
         match hopeless.or_else(|| context.signals.exit().map(|_| text!("partial-interrupted"))) {
             Some(why) => Err(Failure {
                 exit: Exit::Partial,

@@ -26,11 +26,13 @@ const CONFIRMATIONS: u32 = 2;
 #[derive(Debug, Default)]
 pub(super) struct Search {
     pub(super) schedules: u32,
+    /// The injections that were proved to have taken effect.
     pub(super) proved: u64,
     /// The proved injections that were opportunities for a violation.
     pub(super) hit: u64,
-    /// A group of symptoms can have several, until one reproduces in most runs.
-    all: Vec<Defect>,
+    /// Every defect that was pursued. A group of symptoms can have several, until one reproduces in
+    /// most runs.
+    pursued: Vec<Defect>,
     /// Why schedules were incomplete.
     pub(super) troubles: Vec<String>,
 }
@@ -44,8 +46,9 @@ pub(super) struct Defect {
     pub(super) injections: usize,
     /// The smallest schedule known to show it.
     pub(super) candidate: Candidate,
-    /// The later runs of that schedule, and those of them that showed it.
+    /// How often that schedule was repeated.
     pub(super) runs: u32,
+    /// How many of those runs showed the defect.
     pub(super) failed: u32,
 }
 
@@ -73,17 +76,22 @@ impl Search {
             let result =
                 run(&candidate, 1, &text!("explore-schedule", count = self.schedules + 1)).await?;
             self.count(&result);
+
             let shown = |it: &&Symptom| it.counts_for(space, &candidate) && it.is_in(&result);
             for group in GROUPS {
-                let settled = self.best(group).is_some_and(|it| 2 * self.all[it].failed > RUNS);
-                if let Some(&symptom) = group.iter().find(shown).filter(|_| !settled) {
+                let settled = self.best(group).is_some_and(|it| 2 * self.pursued[it].failed > RUNS);
+                if let Some(&symptom) = group.iter().find(shown)
+                    && !settled
+                {
                     self.pursue(symptom, &candidate, run).await?;
                 }
             }
         }
+
+        // Reduce the defects that will be reported although they did not recur at once.
         for group in GROUPS {
-            if let Some(rare) = self.best(group).filter(|it| self.all[*it].runs == 0) {
-                self.all[rare].reduce(run).await?;
+            if let Some(rare) = self.best(group).filter(|it| self.pursued[*it].runs == 0) {
+                self.pursued[rare].reduce(run).await?;
             }
         }
         Ok(())
@@ -91,13 +99,13 @@ impl Search {
 
     /// The defects to report: one for each group of symptoms.
     pub(super) fn defects(&self) -> impl Iterator<Item = &Defect> {
-        GROUPS.into_iter().filter_map(|group| Some(&self.all[self.best(group)?]))
+        GROUPS.into_iter().filter_map(|group| Some(&self.pursued[self.best(group)?]))
     }
 
     /// The index of the defect of `group` that reproduces most often.
     fn best(&self, group: &[Symptom]) -> Option<usize> {
-        let own = self.all.iter().positions(|it| group.contains(&it.symptom));
-        own.max_by_key(|it| (self.all[*it].failed, self.all[*it].runs))
+        let in_group = self.pursued.iter().positions(|it| group.contains(&it.symptom));
+        in_group.max_by_key(|it| (self.pursued[*it].failed, self.pursued[*it].runs))
     }
 
     fn count(&mut self, result: &TrialResult) {
@@ -113,8 +121,8 @@ impl Search {
         }
     }
 
-    /// Records the `symptom` that `failing` showed, unless it is timed and does not recur. Reduces it
-    /// now only if it recurs, because a later schedule may show it more reliably.
+    /// Records the `symptom` that `failing` showed, unless it is timed and does not recur. Reduces
+    /// it now only if it recurs, because a later schedule may show it more reliably.
     async fn pursue(
         &mut self,
         symptom: Symptom,
@@ -126,15 +134,19 @@ impl Search {
         let candidate = failing.clone();
         let label = text!("explore-confirming", count = schedule);
         let defect = Defect { symptom, schedule, injections, candidate, runs: 0, failed: 0 };
-        for _ in (0..CONFIRMATIONS).filter(|_| symptom.is_timed()) {
-            if !defect.is_in(failing, 1, &label, run).await? {
-                return Ok(());
+
+        if symptom.is_timed() {
+            for _ in 0..CONFIRMATIONS {
+                if !defect.is_in(failing, 1, &label, run).await? {
+                    return Ok(());
+                }
             }
         }
-        let index = self.all.len();
-        self.all.push(defect);
-        if symptom.is_timed() || self.all[index].is_in(failing, 1, &label, run).await? {
-            self.all[index].reduce(run).await?;
+
+        let index = self.pursued.len();
+        self.pursued.push(defect);
+        if symptom.is_timed() || self.pursued[index].is_in(failing, 1, &label, run).await? {
+            self.pursued[index].reduce(run).await?;
         }
         Ok(())
     }
@@ -152,14 +164,18 @@ impl Defect {
                 break;
             }
         }
+
         let label = text!("explore-repeating", count = self.schedule);
         for trial in 1..=RUNS {
-            self.failed += u32::from(self.is_in(&self.candidate, trial, &label, run).await?);
+            if self.is_in(&self.candidate, trial, &label, run).await? {
+                self.failed += 1;
+            }
             self.runs += 1;
         }
         Ok(())
     }
 
+    /// Runs `candidate`, and returns whether it shows this defect's symptom.
     async fn is_in(
         &self,
         candidate: &Candidate,

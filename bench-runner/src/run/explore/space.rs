@@ -23,7 +23,7 @@ pub(super) struct Choice {
     pub(super) options: Vec<(&'static str, String)>,
     /// Whether it has more than one server to choose from.
     pub(super) several_servers: bool,
-    /// How often a round of injections has it.
+    /// How often it occurs in each round of the generator.
     pub(super) weight: usize,
 }
 
@@ -35,6 +35,7 @@ impl Choice {
     }
 }
 
+/// The faults that can be explored for one lock, and the scenario text to run them with.
 pub(super) struct Space {
     /// The lock's cell in the audit.
     pub(super) cell: Cell,
@@ -54,6 +55,8 @@ impl Space {
     ) -> Result<Self> {
         let lock = one_lock(text, index, directory).context("the saved scenario is damaged")?;
         let mut space = Self { cell: cell.clone(), lock, choices: Vec::new() };
+
+        // Offer each fault to the planner, without an injection point and with each one.
         let mut choices = Vec::new();
         for entry in ALL_FAULTS.iter().copied().filter(|it| space.is_survivable(it)) {
             let points =
@@ -64,6 +67,7 @@ impl Space {
                 let point = point.map(|it| ("point", it.name().to_owned()));
                 let options = clock.into_iter().chain(point).collect();
                 let choice = Choice { entry, options, several_servers: false, weight };
+
                 if let Some(plan) = space.plan(&space.plain().with(vec![choice.injection()])) {
                     let several_servers = plan.cells[0].faults[0].servers.len() > 1;
                     choices.push(Choice { several_servers, ..choice });
@@ -74,7 +78,8 @@ impl Space {
         Ok(space)
     }
 
-    /// Whether a correct lock keeps its holds through this fault. Of clocks, only a client's is set.
+    /// Whether a correct lock keeps its holds through this fault. A clock fault counts as
+    /// survivable, because exploration sets only the clock of a client.
     fn is_survivable(&self, fault: &Entry) -> bool {
         let has = |property: Property| property.holds_for(fault.name);
         let loses_memory = has(Property::RestartsServer) || has(Property::CausesFailover);

@@ -11,6 +11,7 @@ use crate::backends::capability::Capability;
 use crate::run::explore::candidate::Candidate;
 use crate::run::explore::space::Space;
 
+/// A kind of violation that shows a defect of the lock.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Symptom {
     SurplusPermits,
@@ -79,10 +80,11 @@ impl Symptom {
         !inherent && self.kind().is_none_or(|it| space.cell.counted.contains(&it))
     }
 
+    /// Whether the trial with this `result` shows the symptom.
     pub(super) fn is_in(self, result: &TrialResult) -> bool {
         let metrics = &result.figures;
         let mut findings = result.findings.iter();
-        let own = |it: &&Finding| Some(it.kind) == self.kind();
+        let is_of_kind = |it: &&Finding| Some(it.kind) == self.kind();
         match self {
             Self::DoubleGrant => {
                 metrics.impact.is_some_and(|it| it.double_grants.count > 0)
@@ -93,11 +95,11 @@ impl Symptom {
             Self::LostPermits => {
                 metrics.business.permits.and_then(|it| it.lost) > Some(0)
                     && findings
-                        .filter(own)
+                        .filter(is_of_kind)
                         .flat_map(|it| &it.violations)
                         .any(|it| it.evidence.is_empty())
             }
-            _ => findings.filter(own).any(|it| it.count > 0),
+            _ => findings.filter(is_of_kind).any(|it| it.count > 0),
         }
     }
 }

@@ -33,6 +33,7 @@ pub fn finished(folder: &Path, cell: Option<&Cell>) -> Result<Option<CheckedTria
         };
         return Ok(load(folder)?.filter(kept));
     }
+
     // Either the trial never began, or lockbench was killed before it had checked it.
     let checked = cell.and_then(|_| checked_trial::check_trial(folder).ok()).filter(violated);
     if let Some(checked) = &checked {
@@ -42,8 +43,8 @@ pub fn finished(folder: &Path, cell: Option<&Cell>) -> Result<Option<CheckedTria
     Ok(checked)
 }
 
-/// Like [`finished`], and marks a trial that ended early as replaced. A `control` without a
-/// definite verdict is not kept, because the run could never be trusted.
+/// Like [`finished`], but also marks a kept trial that ended early as replaced. A `control` without
+/// a definite verdict is not kept, because the run could never be trusted.
 pub(crate) fn keep(folder: &Path, cell: &Cell, control: bool) -> Result<Option<CheckedTrial>> {
     let kept = finished(folder, (!control).then_some(cell))?;
     if kept.as_ref().is_some_and(|checked| checked.result.partial.is_some()) {
@@ -88,6 +89,7 @@ fn load(folder: &Path) -> Result<Option<CheckedTrial>> {
         Err(error @ CheckError::Format { .. }) => return Err(error.into()),
         loaded => loaded.ok(),
     };
+
     let recorded = fs::read_dir(folder)?
         .flatten()
         .any(|file| file.file_name().to_string_lossy().starts_with("history-"));
@@ -107,6 +109,7 @@ fn load(folder: &Path) -> Result<Option<CheckedTrial>> {
         }
         None => text!("run-result-repeated", path),
     };
+
     terminal::warn(&warning);
     fs::remove_file(folder.join(RESULT_FILE))
         .with_context(|| text!("run-cannot-save-trial", path))?;

@@ -32,11 +32,14 @@ impl Trials<'_> {
             ));
             self.take_turns(&mut trials, &jobs[0]).await;
         }
+
         if outcome.is_err() || self.signals.exit().is_some() {
             for trial in &mut trials {
                 trial.load.stop().await;
             }
         }
+
+        // Close every trial, also after a failure, because that deletes its keys.
         for (job, trial) in jobs.iter().zip(trials) {
             let closing = async {
                 let taken = trial.close(&mut self.context(&job.cell, None).0).await?;
@@ -62,6 +65,7 @@ impl Trials<'_> {
             drivers.push(std::mem::take(&mut testbed.drivers.active));
             testbed.refresh(job.cell.network).await?;
         }
+
         for (job, drivers) in jobs.iter().zip(drivers) {
             let (mut context, _) = self.context(&job.cell, None);
             context.testbed.drivers.active = drivers;
@@ -73,24 +77,24 @@ impl Trials<'_> {
     /// Gives each trial one turn in every round: first its warm-up, then its slices.
     async fn take_turns(&mut self, trials: &mut [SlicedTrial], first: &TrialSpec) {
         let mut loads = trials.iter_mut().map(|trial| &mut trial.load).collect_vec();
-        let compilers = Compilers::of(
-            loads
-                .iter()
-                .filter(|_| !self.compile_allowance.is_zero())
-                .flat_map(|load| {
-                    let servers = self.testbeds.of(&load.job.cell).testbed.pids().values().copied();
-                    servers.chain(load.drivers.iter().map(|driver| driver.pid)).collect_vec()
-                })
-                .unique(),
-        );
+        let mut pids = Vec::new();
+        if !self.compile_allowance.is_zero() {
+            for load in &loads {
+                pids.extend(self.testbeds.of(&load.job.cell).testbed.pids().values().copied());
+                pids.extend(load.drivers.iter().map(|driver| driver.pid));
+            }
+        }
+        let compilers = Compilers::of(pids.into_iter().unique());
+
         let mut random = Xoshiro256PlusPlus::seed_from_u64(first.seed);
         let began = Moment::now();
         let mut left = first.measure;
+        // The first round has no slice: it is the warm-up.
         let mut slice = None;
         while !left.is_zero() {
             loads.shuffle(&mut random);
             for load in &mut loads {
-                // What one cell gave a JVM to compile must not slow down the next.
+                // JIT compilation that the previous turn triggered must not slow down this one.
                 self.signals.spare(compilers.wait(&mut self.compile_allowance)).await;
                 let (mut context, _) = self.context(&load.job.cell, None);
                 match slice {
@@ -99,9 +103,12 @@ impl Trials<'_> {
                     None => load.warm_up(&mut context).await,
                 }
             }
+
             left = left.saturating_sub(slice.unwrap_or_default());
+            // All trials get slices of the same length, which must suit the slowest of them.
             let shortest = loads.iter().map(|load| load.rhythm.shortest_slice()).max();
             slice = shortest.map(|shortest| next_slice(left, shortest));
+
             let granted = loads.iter().map(|load| load.granted()).sum();
             self.display.show(granted, Moment::now().since(began), None);
         }

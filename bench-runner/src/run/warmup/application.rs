@@ -19,6 +19,7 @@ use crate::trial::run_spec;
 use crate::trial::spec::TrialSpec;
 use crate::trial::stage::{TrialContext, interruptible};
 
+/// Completes the message that says at which point an interrupt stopped the run.
 const READY: &str = "the application was ready";
 
 const ROUND: Duration = Duration::from_secs(4);
@@ -26,8 +27,9 @@ const ROUND: Duration = Duration::from_secs(4);
 /// The instances are warm if their compilers use less than this share of a round.
 const COMPILER_IDLE: f64 = 0.05;
 
-/// Starts, probes and warms up the application of `job`, if it has one, and returns warnings. The probe needs
-/// the taps. If nothing else does, the instances start again without them, because they cost speed.
+/// Starts, probes and warms up the application of `job`, if it has one, and returns warnings. The
+/// probe needs the taps. If nothing else does, the instances start again without them, because they
+/// cost speed.
 pub(crate) async fn prepare(
     context: &mut TrialContext<'_>,
     plan: &Plan,
@@ -36,6 +38,9 @@ pub(crate) async fn prepare(
     let cell = &*job.cell;
     let applications = &mut context.testbed.applications;
     context.display.counts_requests = cell.application().is_some();
+
+    // A capacity search of a sale first times the application without load, which needs the taps.
+    // Instances that run without them are therefore started again.
     let is_sale = cell.application().is_some_and(|(_, workload)| workload.terms.stock().is_some());
     let needs_timing =
         is_sale && job.probe.is_some() && !applications.unloaded.contains_key(&cell.head.id);
@@ -47,6 +52,7 @@ pub(crate) async fn prepare(
         let timed = interruptible(context.signals.clone(), READY, Box::pin(timing)).await?;
         context.testbed.applications.unloaded.insert(cell.head.id.clone(), timed);
     }
+
     if let Ok(running) = context.testbed.application_mut()
         && running.is_tapped
         && !keeps_taps(plan)
@@ -54,6 +60,7 @@ pub(crate) async fn prepare(
         warnings.extend(running.remove_taps());
         start(context, cell).await?;
     }
+
     warnings.extend(warm(context, plan, job).await?);
     Ok(warnings)
 }
@@ -66,7 +73,8 @@ async fn start(
     interruptible(context.signals.clone(), READY, starting).await
 }
 
-/// A run without warm-up does not measure speed, and is spared the second start.
+/// Whether the instances stay behind their taps for the trials. A run without warm-up does not
+/// measure speed, so it skips the second start.
 fn keeps_taps(plan: &Plan) -> bool {
     let is_watched = |cell: ResolvedCell| {
         cell.application().is_some_and(|(_, workload)| {
@@ -94,15 +102,18 @@ async fn warm(
         let times = pids.iter().filter_map(|pid| jit::compile_time(pid.unsigned_abs()));
         times.reduce(|sum, time| sum + time)
     };
+
     // An instance that is killed in every trial would be warmed up for each.
     let kills = job.cell.faults.iter().any(|it| it.has(Property::KillsClient));
     if kills || compiled().is_none() || std::mem::replace(&mut running.warmed, true) {
         return Ok(None);
     }
+
     let round = job.warm_up_round(ROUND)?;
     let deadline = Moment::now() + plan.server_warmup;
     let count = plan.server_warmup.as_secs();
     let label = context.display.relabel(text!("app-progress-warming", count));
+
     let mut is_warm = false;
     while !is_warm && Moment::now() < deadline && context.signals.exit().is_none() {
         let before = compiled().unwrap_or_default();
@@ -110,6 +121,7 @@ async fn warm(
         is_warm =
             compiled().unwrap_or_default().saturating_sub(before) < ROUND.mul_f64(COMPILER_IDLE);
     }
+
     context.display.relabel(label);
     Ok((!is_warm).then(|| text!("app-not-warm", count)))
 }

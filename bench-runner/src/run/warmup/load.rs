@@ -36,24 +36,25 @@ pub(crate) async fn round(
         };
         let instance = strategy.open(&setup, Rc::new(Silent)).await?;
         for worker in 0..clients.workers {
-            let key = format!(
-                "{prefix}:{}",
-                if worker % 2 == 0 {
-                    number * clients.workers + worker
-                } else {
-                    worker % (2 * clients.instances)
-                }
-            );
+            let key = if worker % 2 == 0 {
+                number * clients.workers + worker
+            } else {
+                // Every instance uses this key.
+                worker % (2 * clients.instances)
+            };
+            let key = format!("{prefix}:{key}");
             callers.push((instance.client(worker).await?, key));
         }
         instances.push(instance);
     }
+
     let end = Moment::now() + length;
     let mut workers = JoinSet::new();
     for (client, key) in callers {
         workers.spawn_local(work(client, key, end));
     }
     let acquisitions = workers.join_all().await.into_iter().sum();
+
     for instance in instances {
         instance.close().await?;
     }
