@@ -64,13 +64,15 @@ pub(crate) struct Phases {
 impl Phases {
     /// The phases of a trial; `None` if no fault took effect within its window.
     pub(crate) fn of(injections: &[Injection], window: Window<'_>) -> Option<Self> {
-        let mut all: Vec<(Nanos, Nanos)> =
+        let mut active: Vec<(Nanos, Nanos)> =
             injections.iter().filter_map(Injection::active_interval).collect();
-        all.retain(|(from, _)| window.holds(*from));
-        all.sort_unstable();
-        let first = all.first()?.0;
-        let clipped = all.into_iter().map(|(from, to)| (from, to.min(window.end)));
+        active.retain(|(from, _)| window.holds(*from));
+        active.sort_unstable();
+        let (first, _) = *active.first()?;
+
+        let clipped = active.into_iter().map(|(from, to)| (from, to.min(window.end)));
         let faults: Vec<(Nanos, Nanos)> = union(clipped).collect();
+
         let before = first - window.start;
         let during = faults.iter().map(|(from, to)| to - from).sum();
         let phase = |ns| Phase { grants: 0, ns };

@@ -32,7 +32,7 @@ pub(crate) struct Deadlocks {
 
 /// How a wait ended.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum End {
+enum WaitOutcome {
     Granted,
     Rejected,
     TimedOut,
@@ -46,7 +46,7 @@ struct Attempt {
     awaited: u32,
     from: Nanos,
     to: Nanos,
-    end: End,
+    end: WaitOutcome,
     /// The end of the lease, if the wait ended in one.
     valid_until: Nanos,
 }
@@ -59,33 +59,47 @@ struct NestedWait {
     awaited: u32,
     from: Nanos,
     to: Nanos,
-    end: End,
+    end: WaitOutcome,
 }
 
 /// The waits of operations that already held a lock, by their start.
 fn nested_waits(history: &History) -> Paged<NestedWait> {
-    let granted = history.holds().iter().map(|it| {
-        let from = it.wait_start();
-        let to = it.start;
-        let valid_until = it.valid_until();
-        Attempt { op: it.op, awaited: it.key, from, to, end: End::Granted, valid_until }
+    let granted = history.holds().iter().map(|hold| Attempt {
+        op: hold.op,
+        awaited: hold.key,
+        from: hold.wait_start(),
+        to: hold.start,
+        end: WaitOutcome::Granted,
+        valid_until: hold.valid_until(),
     });
-    let others = history.waits().iter().map(|it| {
-        let end = match it.flags {
-            flags if flags & flags::ABORTED != 0 => End::Rejected,
-            flags if it.perhaps || flags & flags::ACQUIRE_FAILED != 0 => End::Failed,
-            _ => End::TimedOut,
+    let others = history.waits().iter().map(|wait| {
+        let end = if wait.flags & flags::ABORTED != 0 {
+            WaitOutcome::Rejected
+        } else if wait.perhaps || wait.flags & flags::ACQUIRE_FAILED != 0 {
+            WaitOutcome::Failed
+        } else {
+            WaitOutcome::TimedOut
         };
-        Attempt { op: it.op, awaited: it.key, from: it.from, to: it.to, end, valid_until: 0 }
+        Attempt {
+            op: wait.op,
+            awaited: wait.key,
+            from: wait.from,
+            to: wait.to,
+            end,
+            valid_until: 0,
+        }
     });
     let attempts = granted.chain(others).collect::<Paged<_>>().sorted_by_key(|it| it.op);
+
+    // An operation holds the first key that it acquires while it waits for any other.
     let mut nested = Paged::default();
-    for of_op in attempts.chunk_by(|one, next| one.op == next.op) {
-        let granted = of_op.iter().filter(|it| it.end == End::Granted);
+    for op_attempts in attempts.chunk_by(|one, next| one.op == next.op) {
+        let granted = op_attempts.iter().filter(|it| it.end == WaitOutcome::Granted);
         let Some(first) = granted.min_by_key(|it| it.to) else { continue };
         let held = first.awaited;
         let valid_until = first.valid_until;
-        for &Attempt { awaited, from, to, end, .. } in of_op.iter().filter(|it| it.awaited != held)
+        for &Attempt { awaited, from, to, end, .. } in
+            op_attempts.iter().filter(|it| it.awaited != held)
         {
             nested.push(NestedWait { held, valid_until, awaited, from, to, end });
         }
@@ -120,30 +134,47 @@ impl Deadlocks {
         let mut lengths = Vec::new();
         let mut covered = 0;
         let mut covered_until = 0;
+
         for wait in &*waits {
             by_held.insert(wait.held, wait);
             let Some(members) = cycle(wait, &by_held) else { continue };
+
             let until = members.iter().map(|it| it.to).min().unwrap_or(wait.to);
-            let any = |end| members.iter().any(|it| it.end == end);
-            let expired = members.iter().any(|it| it.end == End::Granted && it.to == until)
-                && members.iter().any(|it| it.valid_until <= until);
-            let count = match () {
-                () if any(End::Rejected) => &mut found.detected,
-                () if expired => &mut found.expired,
-                () if any(End::TimedOut) => &mut found.timed_out,
-                () if any(End::Failed) => &mut found.other,
-                // All were granted at once, so the lock does not exclude.
-                () => continue,
-            };
+            let Some(count) = found.counter_for(&members, until) else { continue };
             if window.holds(wait.from) {
                 *count += 1;
                 lengths.push((until - wait.from) as f64 / 1e3);
             }
+
+            // Time in which several deadlocks existed counts once.
             covered += window.share(wait.from.max(covered_until), until.max(covered_until));
             covered_until = covered_until.max(until);
         }
+
         let share = covered as f64 / window.length().max(1) as f64;
         Self { median_us: median(lengths), share, ..found }
+    }
+
+    /// The counter for whatever ended the cycle of `members` at `until`; `None` if the cycle was
+    /// not a deadlock.
+    fn counter_for(&mut self, members: &[&NestedWait], until: Nanos) -> Option<&mut u64> {
+        let any_ended = |end| members.iter().any(|wait| wait.end == end);
+        let expired =
+            members.iter().any(|wait| wait.end == WaitOutcome::Granted && wait.to == until)
+                && members.iter().any(|wait| wait.valid_until <= until);
+
+        if any_ended(WaitOutcome::Rejected) {
+            Some(&mut self.detected)
+        } else if expired {
+            Some(&mut self.expired)
+        } else if any_ended(WaitOutcome::TimedOut) {
+            Some(&mut self.timed_out)
+        } else if any_ended(WaitOutcome::Failed) {
+            Some(&mut self.other)
+        } else {
+            // All were granted at once, so the lock does not exclude.
+            None
+        }
     }
 }
 
@@ -155,7 +186,7 @@ mod tests {
 
     const MS: Nanos = 1_000_000;
 
-    /// Each worker holds the key with its number, and waits for `(key, from, to, flags)` in vain.
+    /// Each worker holds the key with its number, and has a failed wait `(key, from, to, flags)`.
     fn deadlocks(waits: &[(u32, Nanos, Nanos, u16)]) -> Deadlocks {
         let op = |worker| OpId::new(worker, 0);
         let holds = (0..).zip(waits).map(|(worker, _)| Hold::begun(op(worker), worker, MS));

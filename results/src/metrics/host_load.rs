@@ -37,30 +37,40 @@ pub struct HostLoad {
     pub(crate) lost: bool,
 }
 
-/// The hosts of several trials, by name.
+impl HostLoad {
+    /// Adds the load of the same host in another trial.
+    fn add_trial(&mut self, trial: &Self) {
+        self.workers = self.workers.max(trial.workers);
+        self.seconds += trial.seconds;
+        self.scheduled =
+            self.scheduled.zip(trial.scheduled).map(|(sum, more)| sum.saturating_add(more));
+        self.operations = self.operations.saturating_add(trial.operations);
+        self.acquisitions = self.acquisitions.saturating_add(trial.acquisitions);
+        self.cpu_percent = self.cpu_percent.max(trial.cpu_percent);
+        self.saturated |= trial.saturated;
+        self.start_skew_us = further_from_zero(self.start_skew_us, trial.start_skew_us);
+        self.clock_error_us = further_from_zero(self.clock_error_us, trial.clock_error_us);
+        self.lost |= trial.lost;
+    }
+}
+
+/// The value with the larger magnitude; `None` if either is unknown.
+fn further_from_zero(one: Option<f64>, other: Option<f64>) -> Option<f64> {
+    let one = one?;
+    let other = other?;
+    Some(if one.abs() < other.abs() { other } else { one })
+}
+
+/// Merges the hosts of several trials by name.
 pub(crate) fn merge<'a>(
     trials: impl Iterator<Item = &'a BTreeMap<String, HostLoad>>,
 ) -> BTreeMap<String, HostLoad> {
-    let worst = |one: Option<f64>, other| {
-        one.zip(other)
-            .map(|(one, other): (f64, f64)| if one.abs() < other.abs() { other } else { one })
-    };
-    let mut all = BTreeMap::new();
-    for (name, more) in trials.flatten() {
-        let add = |sum: &mut HostLoad| {
-            sum.workers = sum.workers.max(more.workers);
-            sum.seconds += more.seconds;
-            sum.scheduled =
-                sum.scheduled.zip(more.scheduled).map(|(sum, more)| sum.saturating_add(more));
-            sum.operations = sum.operations.saturating_add(more.operations);
-            sum.acquisitions = sum.acquisitions.saturating_add(more.acquisitions);
-            sum.cpu_percent = sum.cpu_percent.max(more.cpu_percent);
-            sum.saturated |= more.saturated;
-            sum.start_skew_us = worst(sum.start_skew_us, more.start_skew_us);
-            sum.clock_error_us = worst(sum.clock_error_us, more.clock_error_us);
-            sum.lost |= more.lost;
-        };
-        all.entry(name.clone()).and_modify(add).or_insert_with(|| more.clone());
+    let mut hosts: BTreeMap<String, HostLoad> = BTreeMap::new();
+    for (name, load) in trials.flatten() {
+        hosts
+            .entry(name.clone())
+            .and_modify(|sum| sum.add_trial(load))
+            .or_insert_with(|| load.clone());
     }
-    all
+    hosts
 }

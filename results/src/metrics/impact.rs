@@ -92,9 +92,9 @@ impl Side {
             served: self.served.saturating_add(other.served),
             new_acquisitions: self.new_acquisitions.saturating_add(other.new_acquisitions),
             granting_injections: self.granting_injections.saturating_add(other.granting_injections),
-            outage: either(self.outage, other.outage, Span::worst),
-            recovery: either(self.recovery, other.recovery, Span::worst),
-            loss_notice: either(self.loss_notice, other.loss_notice, Span::worst),
+            outage: merge_options(self.outage, other.outage, Span::worst),
+            recovery: merge_options(self.recovery, other.recovery, Span::worst),
+            loss_notice: merge_options(self.loss_notice, other.loss_notice, Span::worst),
         }
     }
 }
@@ -106,13 +106,14 @@ impl Impact {
             overruns: self.overruns.merge(other.overruns),
             unattributed: self.unattributed.merge(other.unattributed),
             refused: self.refused.saturating_add(other.refused),
-            outage: either(self.outage, other.outage, Span::worst),
-            minority: either(self.minority, other.minority, Side::merge),
-            majority: either(self.majority, other.majority, Side::merge),
+            outage: merge_options(self.outage, other.outage, Span::worst),
+            minority: merge_options(self.minority, other.minority, Side::merge),
+            majority: merge_options(self.majority, other.majority, Side::merge),
         }
     }
 }
 
-fn either<T>(one: Option<T>, other: Option<T>, merge: fn(T, T) -> T) -> Option<T> {
+/// Merges two values if both are present, and otherwise returns the one that is.
+fn merge_options<T>(one: Option<T>, other: Option<T>, merge: fn(T, T) -> T) -> Option<T> {
     one.into_iter().chain(other).reduce(merge)
 }

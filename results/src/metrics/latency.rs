@@ -130,11 +130,17 @@ impl Tag {
             None => (text, None),
         };
         let kind = LatencyKind::ALL.into_iter().find(|known| known.name() == kind)?;
+
+        // Only a kind that is split by outcome has one, except that any kind can be unfinished.
         if kind.by_outcome() != outcome.is_some() && outcome != Some(Outcome::Cancelled.name()) {
             return None;
         }
-        let known = |name| Outcome::ALL.into_iter().find(|known| known.name() == name);
-        Some(Self { kind, outcome: outcome.map(|name| known(name).ok_or(())).transpose().ok()? })
+
+        let outcome = match outcome {
+            Some(name) => Some(Outcome::ALL.into_iter().find(|known| known.name() == name)?),
+            None => None,
+        };
+        Some(Self { kind, outcome })
     }
 }
 
@@ -193,9 +199,9 @@ impl Latencies {
 
     /// A copy with `count` extra samples that rank above all others.
     pub(crate) fn with_endless(&self, count: u64) -> Self {
-        let mut all = self.clone();
-        all.histogram.saturating_record_n(LONGEST, count);
-        Self { max: Some(Nanos::MAX), ..all }
+        let mut copy = self.clone();
+        copy.histogram.saturating_record_n(LONGEST, count);
+        Self { max: Some(Nanos::MAX), ..copy }
     }
 
     /// Number of samples.
@@ -231,17 +237,21 @@ impl Latencies {
         }
     }
 
+    /// The value at `quantile` in microseconds; `None` if there are too few samples for
+    /// `percentile`.
     fn at(&self, percentile: Percentile, quantile: f64) -> Option<f64> {
         let count = self.count();
         let kept = self.histogram.len();
         if count < percentile.samples_needed() {
             return None;
         }
+
         // Clipped samples rank last, so rescale the quantile to the samples in the histogram.
         let among_kept = quantile * count as f64 / kept as f64;
         if kept == 0 || among_kept > 1.0 {
             return Some(micros(LONGEST));
         }
+
         // The upper bound of a bucket can exceed the largest sample.
         let value = self.histogram.value_at_quantile(among_kept).min(self.max.unwrap_or(LONGEST));
         Some(micros(value))

@@ -1,4 +1,11 @@
 //! Latency, cost and availability.
+//!
+//! These are the metrics that `result.json` and `run.json` contain, and the accumulators behind
+//! them. While a trial is checked, each operation is added to a
+//! [`LatencySet`](latency::LatencySet), a `ServiceTally` and, under faults, the `Phases` of its
+//! availability. Deadlocks and saturation are computed afterwards, from the history and from the
+//! counters of servers and processes. The summary of a cell then combines the trials. It merges
+//! their histograms, and computes the percentiles from the result.
 
 pub mod availability;
 pub(crate) mod cell_metrics;

@@ -1,5 +1,5 @@
-//! The findings of open kinds. A trial and a cell carry them in their `Activity`, which alone of
-//! their parts can grow.
+//! The findings of open kinds. A trial and a cell carry them in their `Activity`, which is
+//! non-exhaustive and so can gain fields without breaking the released API.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -13,7 +13,7 @@ use crate::metrics::finding_summary::FindingSummary;
 pub(crate) struct OpenFinding {
     #[serde(flatten)]
     pub(crate) kind: OpenKind,
-    /// Has the kind whose rules `kind` follows.
+    /// The finding. Its own `kind` is the released kind whose rules the open kind follows.
     pub(crate) finding: Finding,
 }
 

@@ -29,6 +29,7 @@ pub(crate) fn generator(
     if let Some(lag) = lag.and_then(|lag| lag.p99).filter(|lag| *lag > LAG_MAX_US) {
         reasons.push(text!("saturated-pacer-lag", count = format_args!("{:.1}", lag / 1e3)));
     }
+
     // Operations assigned to a dead agent never start, which is not saturation.
     let all_alive = !facts.agents.iter().any(AgentFacts::gone);
     let missed = |scheduled: &u64| all_alive && (begun as f64) < BEGUN_MIN * *scheduled as f64;

@@ -50,23 +50,35 @@ pub struct Service {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Releases {
     pub(crate) reported: u64,
-    /// Those that found that their client no longer held the lock.
+    /// The releases that found that their client no longer held the lock.
     pub(crate) not_held: u64,
 }
 
+/// Accumulates the [`Service`] of a trial, one operation at a time.
 pub(crate) struct ServiceTally<'a> {
     window: Window<'a>,
     slo: Option<Nanos>,
     workers: u32,
+    /// Whether the lock itself is the rate limiter.
     lapse: bool,
+    /// The CPU time or the fsync time of the busiest lock server, whichever is larger.
     server_busy_us: Option<u64>,
+    /// Operations that were served within the window, whenever they were scheduled.
     in_window: u64,
     in_time: u64,
+    /// The response times of the served operations that were scheduled within the window.
     served: Latencies,
     busy_ns: f64,
     releases: Releases,
-    /// The sum and count of response times in each quarter of the window.
-    quarters: [(f64, f64); 4],
+    /// The response times in each quarter of the window.
+    quarters: [Mean; 4],
+}
+
+/// The running mean of some response times.
+#[derive(Clone, Copy, Default)]
+struct Mean {
+    sum: f64,
+    count: f64,
 }
 
 impl<'a> ServiceTally<'a> {
@@ -79,7 +91,9 @@ impl<'a> ServiceTally<'a> {
             slo: facts.slo_response_ns,
             workers: facts.workers,
             lapse,
-            server_busy_us: servers.filter_map(|(_, it)| it.cpu_us.max(it.sync_us)).max(),
+            server_busy_us: servers
+                .filter_map(|(_, server)| server.cpu_us.max(server.sync_us))
+                .max(),
             in_window: 0,
             in_time: 0,
             served: Latencies::new(),
@@ -91,45 +105,58 @@ impl<'a> ServiceTally<'a> {
 
     pub(crate) fn count(&mut self, operation: &Operation) {
         let served = operation.was_served(self.lapse);
-        self.in_window += u64::from(served && self.window.holds(operation.counted_at()));
+        if served && self.window.holds(operation.counted_at()) {
+            self.in_window += 1;
+        }
+
         if let Some(reply @ (Released::Removed | Released::NotHeld)) = operation.release {
             self.releases.reported += 1;
-            self.releases.not_held += u64::from(reply == Released::NotHeld);
+            if reply == Released::NotHeld {
+                self.releases.not_held += 1;
+            }
         }
+
         // With a backlog, workers spend the window on operations that were scheduled before it.
         if operation.op.worker() < self.workers {
             let taken = operation.taken.max(operation.intended);
             self.busy_ns += self.window.share(taken, operation.finished) as f64;
         }
+
         if !self.window.holds(operation.intended) {
             return;
         }
         let response = operation.finished.saturating_sub(operation.intended);
         let quarter = self.window.offset(operation.intended) / self.window.length().div_ceil(4);
-        let (sum, count) = &mut self.quarters[usize::try_from(quarter).unwrap_or_default()];
-        (*sum, *count) = (*sum + response as f64, *count + 1.0);
+        let mean = &mut self.quarters[usize::try_from(quarter).unwrap_or_default()];
+        mean.sum += response as f64;
+        mean.count += 1.0;
+
         if served {
             self.served.record(response);
-            self.in_time += u64::from(Some(response) <= self.slo);
+            if self.slo.is_some_and(|slo| response <= slo) {
+                self.in_time += 1;
+            }
         }
     }
 
+    /// `offered` is the number of operations that were scheduled within the window.
     pub(crate) fn finish(self, offered: u64) -> Service {
-        let [first, second, third, last] = self.quarters.map(|(sum, count)| sum / count);
         let length = self.window.length().max(1) as f64;
+        let unserved = offered.saturating_sub(self.served.count());
+
+        // Response times must rise from the first quarter to the third, and from the second to the
+        // fourth. A single stall cannot cause both.
+        let [first, second, third, last] = self.quarters.map(|mean| mean.sum / mean.count);
+        let rise = (third - first).min(last - second);
+        let backlog_grew = rise > RISE_MIN_NS.max(BACKLOG_SLOPE * length / 2.0);
+
         Service {
             deadlocks: None,
             releases: Some(self.releases),
             served: Some(self.in_window),
             in_time: self.in_time,
-            response: self
-                .served
-                .with_endless(offered.saturating_sub(self.served.count()))
-                .percentiles(),
-            // Response times must rise from the first quarter to the third, and from the second to
-            // the fourth. A single stall cannot cause both.
-            backlog_grew: (third - first).min(last - second)
-                > RISE_MIN_NS.max(BACKLOG_SLOPE * length / 2.0),
+            response: self.served.with_endless(unserved).percentiles(),
+            backlog_grew,
             busy_workers: self.busy_ns / length,
             worker_utilisation: Some(self.busy_ns / length / f64::from(self.workers.max(1))),
             server_utilisation: self.server_busy_us.map(|us| cores(us, self.window.counted())),

@@ -46,15 +46,15 @@ pub struct Activity {
     /// Whether different faults ran one after another; in a cell, whether they did in every trial.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) sequential: bool,
-    /// Those of a trial; read them with `findings_of`.
+    /// A trial's findings of open kinds; read them with `findings_of`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(skip)]
     pub(crate) open_findings: Vec<OpenFinding>,
-    /// What only an application's trial counts, by the keys that a cell has for them in `per_trial`.
+    /// The counts that only an application's trial has, by their keys in a cell's `per_trial`.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(skip)]
     pub(crate) counts: BTreeMap<String, u64>,
-    /// Those of a cell, which saves them as a field of its own.
+    /// A cell's findings of open kinds. The cell saves them as a field of its own.
     #[serde(skip)]
     pub(crate) open_violations: Vec<OpenSummary>,
 }

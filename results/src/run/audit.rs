@@ -25,8 +25,8 @@ impl RunResult {
     /// The pattern of `--only`, if this is an audit of some properties.
     pub(crate) fn audited_only(&self) -> Option<String> {
         let settings = AuditSettings::of(&self.scenario)?;
-        let is_some = settings.only.is_some() && !settings.patterns().contains(&"*");
-        is_some.then(|| settings.patterns().join(", "))
+        let is_restricted = settings.only.is_some() && !settings.patterns().contains(&"*");
+        is_restricted.then(|| settings.patterns().join(", "))
     }
 
     pub(crate) fn audit_policy(&self) -> Policy {
@@ -45,7 +45,7 @@ impl RunResult {
         AuditFindings::of(&self.environment).unwrap_or_default()
     }
 
-    /// The same, with consequences also if the run was saved without them.
+    /// Like [`Self::audit`], but adds the consequences if the run was saved without them.
     pub(crate) fn assessed_audit(&self) -> Vec<Finding> {
         self.audit().into_iter().map(Finding::assessed).collect()
     }
@@ -56,11 +56,13 @@ impl RunResult {
         if !self.is_audit() {
             return;
         }
+
         findings.retain(|it| it.property != LOAD);
-        findings.extend(self.cells.iter().filter(|it| it.trials > 0).map(of_load));
+        findings.extend(self.cells.iter().filter(|it| it.trials > 0).map(load_finding));
         for finding in findings.iter_mut().filter(|it| it.result != Outcome::NotApplicable) {
             finding.command.get_or_insert_with(|| command(&self.scenario, Some(&finding.property)));
         }
+
         self.audit_policy().apply(&mut findings);
         AuditFindings::set(&mut self.environment, &findings);
     }
@@ -71,26 +73,37 @@ pub(crate) fn command(scenario: &Value, property: Option<&str>) -> String {
     let settings = AuditSettings::of(scenario).unwrap_or_default();
     let AuditSettings { target, explore, thorough, .. } = &settings;
     let mut words = vec![format!("lockbench audit {}", shell(target))];
-    let patterns =
-        property.map_or_else(|| settings.patterns().collect(), |property| vec![property]);
+
+    let patterns = match property {
+        Some(property) => vec![property],
+        None => settings.patterns().collect(),
+    };
     words.extend(patterns.iter().map(|only| format!("--only {}", shell(only))));
-    let explore = explore.filter(|_| property.is_none_or(|property| property == EXPLORE));
-    words.extend(explore.map(|it| format!("--explore {}s --seed {}", it.seconds, it.seed)));
-    words.extend(thorough.then(|| "--thorough".to_owned()));
-    let exec = Invocation::of(scenario).is_some_and(|invocation| invocation.allow_exec);
-    words.extend(exec.then(|| "--allow-exec".to_owned()));
+
+    if let Some(explore) = explore
+        && property.is_none_or(|property| property == EXPLORE)
+    {
+        words.push(format!("--explore {}s --seed {}", explore.seconds, explore.seed));
+    }
+    if *thorough {
+        words.push("--thorough".to_owned());
+    }
+    if Invocation::of(scenario).is_some_and(|invocation| invocation.allow_exec) {
+        words.push("--allow-exec".to_owned());
+    }
     words.join(" ")
 }
 
-fn of_load(cell: &CellResult) -> Finding {
+/// The audit's finding for the load that `cell` ran.
+fn load_finding(cell: &CellResult) -> Finding {
     let found = cell.counted_findings();
     let (result, messages) = match cell.verdict {
         Some(Verdict::Valid) => (Outcome::Pass, Vec::new()),
         Some(Verdict::Violated) => {
             let violated = found.filter(|(_, it)| it.count > 0);
-            let said = violated
+            let messages = violated
                 .map(|(kind, it)| Code::LoadViolated.with([&it.count.to_string(), kind.name()]));
-            (Outcome::Defect, said.collect())
+            (Outcome::Defect, messages.collect())
         }
         _ if lacks_only_release_reports(cell) => (Outcome::Pass, vec![Code::NoReport.into()]),
         _ => (Outcome::Inconclusive, vec![Code::LoadUndecided.into()]),
@@ -100,8 +113,8 @@ fn of_load(cell: &CellResult) -> Finding {
 
 /// Whether every check of `cell` is valid, except that its driver never said what a release found.
 fn lacks_only_release_reports(cell: &CellResult) -> bool {
-    let open = cell.counted_findings().filter(|(_, it)| it.verdict != Verdict::Valid);
-    let open = open.map(|(kind, it)| (kind.name(), it.exposures)).collect_vec();
+    let not_valid = cell.counted_findings().filter(|(_, it)| it.verdict != Verdict::Valid);
+    let not_valid = not_valid.map(|(kind, it)| (kind.name(), it.exposures)).collect_vec();
     cell.driver.as_ref().is_some_and(|it| it.failure.is_none())
-        && open == [(ViolationKind::NonOwnerRelease.name(), 0)]
+        && not_valid == [(ViolationKind::NonOwnerRelease.name(), 0)]
 }

@@ -58,7 +58,7 @@ impl CellHead {
         self.is_local_only() || ["java-spring", "redis-pubsub-lock"].contains(&&*self.strategy)
     }
 
-    /// Whether its lock does no more than that.
+    /// Whether its lock excludes only the workers of one instance, and uses no server at all.
     pub(crate) fn is_local_only(&self) -> bool {
         self.strategy == "local-mutex"
     }

@@ -24,12 +24,14 @@ pub(crate) fn ranked(
     let Some(unfinished) = set.get(Tag::unfinished(kind)) else {
         return Some(finished.percentiles());
     };
+
+    // Compare the two extremes: the unfinished operations end at once, or never.
     let mut earliest = finished.clone();
     earliest.merge(unfinished);
     let low = earliest.percentiles();
     let high = finished.with_endless(unfinished.count()).percentiles();
-    let open = Percentile::ALL.into_iter().filter(|point| low.at(*point) != high.at(*point));
-    bounds.extend(open.map(|point| name(kind.name(), point)));
+    let inexact = Percentile::ALL.into_iter().filter(|point| low.at(*point) != high.at(*point));
+    bounds.extend(inexact.map(|point| name(kind.name(), point)));
     Some(Percentiles { count: finished.count(), ..low })
 }
 

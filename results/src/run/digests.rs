@@ -13,7 +13,7 @@ pub const DIGESTS_FILE: &str = "driver-digests.json";
 
 /// Adds to the digests of `cell` in the `environment` of a run.
 pub fn add(environment: &mut Value, cell: &str, digests: BTreeSet<String>) {
-    let mut all = DriverDigests::of(environment).unwrap_or_default();
-    all.entry(cell.to_owned()).or_default().extend(digests);
-    DriverDigests::set(environment, &all);
+    let mut by_cell = DriverDigests::of(environment).unwrap_or_default();
+    by_cell.entry(cell.to_owned()).or_default().extend(digests);
+    DriverDigests::set(environment, &by_cell);
 }

@@ -104,6 +104,7 @@ pub fn parse(json: &[u8]) -> Result<RunResult, Unfit> {
     if version.format != u64::from(FORMAT) {
         return Err(Unfit::Format { found: version.format });
     }
+
     let mut run: RunResult = serde_json::from_slice(json).map_err(Unfit::Malformed)?;
     if run.is_audit() {
         let Audit { audit } = serde_json::from_slice(json).map_err(Unfit::Malformed)?;
@@ -112,16 +113,19 @@ pub fn parse(json: &[u8]) -> Result<RunResult, Unfit> {
     scenario::validate(&run.scenario)
         .and_then(|()| environment::validate(&run.environment))
         .map_err(|error| Unfit::Malformed(serde::de::Error::custom(error)))?;
+
     let Extras { changes, messages } = serde_json::from_slice(json).map_err(Unfit::Malformed)?;
     run.reword(&messages);
     if let Some(changes) = changes {
         RuleChanges::set(&mut run.environment, &changes);
     }
+
     let sizes =
         [(run.cells.len(), "cells"), (run.controls.len(), "controls"), (run.gates.len(), "gates")];
     if let Some((_, what)) = sizes.into_iter().find(|(size, _)| *size > ENTRIES_MAX) {
         return Err(Unfit::TooMany { what });
     }
+
     // Mark violation kinds that are newer than the file as not checked.
     for cell in &mut run.cells {
         for kind in ViolationKind::ALL {

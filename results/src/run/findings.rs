@@ -90,11 +90,12 @@ impl CellResult {
     /// past its lease, or unknown. Overlaps from trials without `impact` data are classified only
     /// by whether both leases were still valid.
     pub(crate) fn causes(&self) -> Option<Impact> {
-        let all = self.overlaps()?;
+        let overlaps = self.overlaps()?;
         let mut impact = self.impact.unwrap_or_default();
-        impact.double_grants.count = impact.double_grants.count.max(all.within_lease);
-        impact.overruns.count = impact.overruns.count.max(all.past_lease);
-        let rest = all
+        impact.double_grants.count = impact.double_grants.count.max(overlaps.within_lease);
+        impact.overruns.count = impact.overruns.count.max(overlaps.past_lease);
+
+        let rest = overlaps
             .count
             .saturating_sub(impact.double_grants.count)
             .saturating_sub(impact.overruns.count);

@@ -49,7 +49,8 @@ mod tests {
     #[test]
     fn a_baseline_may_have_more_cells_only_if_they_were_left_out_on_purpose() {
         let mut whole = run();
-        (whole.trusted, whole.partial) = (true, false);
+        whole.trusted = true;
+        whole.partial = false;
         whole.scenario["trials"] = 5.into();
         whole.cells.truncate(2);
         whole.cells[1].head.id.push_str(".other");

@@ -57,7 +57,7 @@ impl Measure {
         Some((NAMES.iter().find(|name| Self::named(name) == Some(metric))?, metric))
     }
 
-    /// The released metric, if it is one. Every latency is.
+    /// The released metric, if this is one. Every latency is a released metric.
     pub(crate) const fn released(self) -> Option<Metric> {
         if let Self::Released(metric) = self { Some(metric) } else { None }
     }
@@ -107,7 +107,10 @@ impl Measure {
     }
 
     pub(crate) fn doubt(self, cell: &CellResult) -> Option<String> {
-        self.released().map_or_else(|| cell.undecided(&self.kinds(cell)), |it| it.doubt(cell))
+        match self.released() {
+            Some(metric) => metric.doubt(cell),
+            None => cell.undecided(&self.kinds(cell)),
+        }
     }
 
     pub(crate) fn exposures(self, cell: &CellResult) -> Option<u64> {

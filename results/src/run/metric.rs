@@ -176,22 +176,22 @@ impl Metric {
             "error-share" => return Some(Self::ErrorShare),
             _ => {}
         }
+
         let kind = |name| ViolationKind::ALL.into_iter().find(|kind| kind.name() == name);
         if let Some(kind) = kind(name) {
             return Some(Self::Kind(kind));
         }
-        let (latency, percentile) = name.split_once('.')?;
-        if percentile == TRIALS {
-            let any = latency == "violations";
-            return if any {
-                Some(Self::BrokenTrials(None))
-            } else {
-                kind(latency).map(Some).map(Self::BrokenTrials)
-            };
+
+        // The remaining names are `KIND.trials` and `LATENCY.PERCENTILE`.
+        let (subject, suffix) = name.split_once('.')?;
+        if suffix == TRIALS {
+            let kind = if subject == "violations" { None } else { Some(kind(subject)?) };
+            return Some(Self::BrokenTrials(kind));
         }
-        let percentile = if percentile == "p99.9" { "p999" } else { percentile };
+
+        let percentile = if suffix == "p99.9" { "p999" } else { suffix };
         Some(Self::Latency(
-            Latency::ALL.into_iter().find(|known| known.name() == latency)?,
+            Latency::ALL.into_iter().find(|known| known.name() == subject)?,
             Percentile::ALL.into_iter().find(|known| known.name() == percentile)?,
         ))
     }
@@ -218,6 +218,7 @@ impl Metric {
                 .into_iter()
                 .map(move |percentile| format!("{}.{}", latency.name(), percentile.name()))
         });
+
         single.into_iter().chain(kinds).map(str::to_owned).chain(broken).chain(latencies).collect()
     }
 
@@ -305,6 +306,7 @@ impl Metric {
         if let Self::Latency(latency, percentile) = self {
             return latency.unfinished(percentile, cell);
         }
+
         if self == Self::Outage && cell.impact?.outage?.at_least {
             return Some(text!("metric-outage-unfinished"));
         }
@@ -316,6 +318,7 @@ impl Metric {
         if self == Self::DoubleGrants && cell.causes().is_some_and(|it| it.unattributed.count > 0) {
             return Some(text!("metric-overlap-unattributed"));
         }
+
         let kinds = self.kinds(cell);
         cell.undecided(&kinds).or_else(|| match self {
             Self::Violations | Self::BrokenTrials(None) if kinds.is_empty() => {
@@ -330,8 +333,8 @@ impl Metric {
     pub fn exposures(self, cell: &CellResult) -> Option<u64> {
         match self {
             Self::Kind(_) | Self::BrokenTrials(Some(_)) | Self::Damage => {
-                let of = |kind| Some(cell.finding_of(kind)?.exposures);
-                self.kinds(cell).into_iter().filter_map(of).min()
+                let exposures_of = |kind| Some(cell.finding_of(kind)?.exposures);
+                self.kinds(cell).into_iter().filter_map(exposures_of).min()
             }
             _ => cell.exposures(),
         }

@@ -3,6 +3,15 @@
 //! Durations are in microseconds, rates per second, and shares between 0 and 1. A value that was
 //! not measured is `null`, never 0. Fields are added but never renamed. The JSON Schema is
 //! `docs/run.schema.json`.
+//!
+//! A [`RunResult`] has a [`CellResult`] for each cell, which summarises that cell's trials. Two
+//! cells are compared trial by trial, and their trials are paired by their index in `per_trial`.
+//! Gates read a cell through a [`Metric`](metric::Metric), or through a `Measure` if the released
+//! enum lacks the metric. Released types cannot gain fields either, so newer values travel in their
+//! JSON fields and maps, and `extension` gives them types.
+//!
+//! [`file`](mod@file) saves and loads a run. Messages are saved in English, together with their
+//! codes and values, so that a later build can still translate them for display.
 
 pub mod audit;
 pub mod capacity;
@@ -129,9 +138,11 @@ impl RunResult {
 
     /// Why the run is untrusted; `None` if it is trusted.
     pub fn distrust(&self) -> Option<&'static str> {
-        let why = if self.trusted {
+        if self.trusted {
             return None;
-        } else if self.controls.iter().any(ControlResult::wrong) {
+        }
+
+        let why = if self.controls.iter().any(ControlResult::wrong) {
             "a control had an unexpected verdict"
         } else if self.controls.iter().all(ControlResult::right) {
             "its histories do not match what its agents did"

@@ -71,6 +71,7 @@ fn measured(strategy: &str, load: &str, count: u64, verdict: Verdict) -> CellRes
     cell.violations.insert(ViolationKind::Oversell, Some(finding(0, 12, Verdict::Valid)));
     cell.damage = Some(0);
     cell.trials = 3;
+
     cell.outcomes = Some(PerOutcome { granted: 12_000, denied: 300, ..PerOutcome::default() });
     cell.throughput = Some(Spread {
         median: 402.5,
@@ -87,14 +88,18 @@ fn measured(strategy: &str, load: &str, count: u64, verdict: Verdict) -> CellRes
     .map(|(name, trials)| (name.to_owned(), trials.map(Some).to_vec()))
     .into();
     cell.offered = Some(410.0);
+
     let latency = Some(PerOutcome {
         granted: Some(points(12_000, 1_834.0)),
         denied: Some(points(300, 500_000.0)),
         ..PerOutcome::default()
     });
-    (cell.response_us, cell.wait_us) = (latency, latency);
-    (cell.hold_us, cell.release_us) = (latency, latency);
+    cell.response_us = latency;
+    cell.wait_us = latency;
+    cell.hold_us = latency;
+    cell.release_us = latency;
     cell.hand_over_us = Some(Percentiles { count: 60, p50: Some(231.0), ..points(60, 231.0) });
+
     cell.hand_overs = Some(HandOvers { to_waiter: 60, barged: 5, idle: 3, overlapped: count });
     cell.fairness =
         Some(Fairness { jain: Some(0.97), overtakes: Some(40), longest_wait_us: Some(48_000.0) });
@@ -111,6 +116,7 @@ fn cells() -> Vec<CellResult> {
     lost.goodput = None;
     lost.per_trial.remove(SLO_ATTAINMENT);
     lost.notes = vec!["trial 2 is partial: agent 1 was killed".to_owned()];
+
     let mut saturated = measured("redis-lua", "constant", 0, Verdict::Valid);
     saturated.saturated = Some(Saturation { generator: Some(true), witness: None });
     saturated.notes = vec!["trial 1: generator saturated: pacer-lag p99 was 12.3ms".to_owned()];
@@ -122,6 +128,7 @@ fn cells() -> Vec<CellResult> {
         ..Percentiles::default()
     };
     saturated.response_us = Some(PerOutcome { granted: Some(clipped), ..PerOutcome::default() });
+
     let mut inapplicable = CellResult::empty(head("redis-lua", "closed", "fence"), Vec::new());
     inapplicable.head.applicable = false;
     inapplicable.head.reason = Some("redis-lua has no tokens for a fence".to_owned());

@@ -17,6 +17,7 @@ pub(crate) const LONGEST_US: f64 = 120e6;
 
 /// Formats a duration given in microseconds, choosing the unit.
 pub(crate) fn duration(micros: f64) -> String {
+    // A threshold just below a power of ten is where the format below would round up to it.
     match micros {
         us if us >= LONGEST_US => format!("{:.0}s", us / 1e6),
         us if us >= 999_500.0 => format!("{:.2}s", us / 1e6),

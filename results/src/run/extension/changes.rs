@@ -72,11 +72,16 @@ impl RuleChange {
         else {
             return text!("gate-violations-skipped");
         };
-        let [base, candidate] = [base, candidate].map(|value| measure.show(value));
+        let base = measure.show(base);
+        let candidate = measure.show(candidate);
+
         let (Some(ratio), Some((low, high))) = (self.ratio, self.interval) else {
             return text!("gate-count-changed", metric, count_base = base, count = candidate);
         };
-        let [change, low, high] = [ratio, low, high].map(percent_change);
+
+        let change = percent_change(ratio);
+        let low = percent_change(low);
+        let high = percent_change(high);
         let measured = text!(
             "gate-change",
             count_change = change,
@@ -91,12 +96,13 @@ impl RuleChange {
 
     /// What an undecided rule cannot exclude, and what would decide it.
     pub(crate) fn doubt(&self) -> Option<String> {
-        let (low, high) = self.interval.filter(|_| self.ruling == Ruling::Undecided)?;
-        let worst = percent_change(if Measure::of_rule(&self.rule)?.1.more_is_better() {
-            low
-        } else {
-            high
-        });
+        if self.ruling != Ruling::Undecided {
+            return None;
+        }
+
+        let (low, high) = self.interval?;
+        let (_, measure) = Measure::of_rule(&self.rule)?;
+        let worst = percent_change(if measure.more_is_better() { low } else { high });
         Some(match self.needed {
             Some((count, seconds)) => text!(
                 "gate-undecided-until",
@@ -112,15 +118,18 @@ impl RuleChange {
 impl RunResult {
     /// The changes that `gate` measured.
     pub(crate) fn changes_of(&self, gate: &GateResult) -> Vec<RuleChange> {
-        let all = RuleChanges::of(&self.environment).into_iter().flatten();
-        all.filter(|change| change.rule == gate.rule)
+        let changes = RuleChanges::of(&self.environment).into_iter().flatten();
+        changes
+            .filter(|change| change.rule == gate.rule)
             .unique_by(|change| change.cell.clone())
             .collect()
     }
 }
 
 impl GateResult {
-    /// Why it exits 0 without having passed, if it does, given its `changes`.
+    /// The reason why this gate has the outcome `pass` although its `changes` do not show that it
+    /// holds: one of them is undecided, or all of its cells were skipped. `None` for any other
+    /// gate.
     pub(crate) fn unearned(&self, changes: &[RuleChange]) -> Option<Ruling> {
         let count = |ruling| changes.iter().filter(|change| change.ruling == ruling).count();
         match self.outcome {

@@ -1,6 +1,10 @@
 //! Values that a released type has no field for, and that it carries in a JSON value or a map.
 //!
-//! ARCHITECTURE.md lists each of them with its carrier.
+//! A type that implements `Extension` gives one key of such a JSON value its type, and is the only
+//! way to access that key. Other files add methods that read a cell's `per_trial` map or the
+//! options of its workload.
+//!
+//! ARCHITECTURE.md lists each of these values with its carrier.
 
 pub(crate) mod changes;
 pub(crate) mod environment;

@@ -50,7 +50,8 @@ mod tests {
     #[test]
     fn a_sequence_is_not_joint_even_if_its_violations_have_no_times() {
         let mut cell = sample::run().cells.remove(0);
-        (cell.head.fault, cell.violated_injections) = ("delay+evict".to_owned(), None);
+        cell.head.fault = "delay+evict".into();
+        cell.violated_injections = None;
         assert!(cell.has_joint_faults());
         cell.activity.get_or_insert_default().sequential = true;
         assert!(!cell.has_joint_faults());

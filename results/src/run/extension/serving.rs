@@ -18,7 +18,8 @@ pub(crate) const ORDERS: &str = "orders";
 /// In an application: units deducted without an order, and orders of buyers who were only rejected.
 pub(crate) const UNORDERED: &str = "deducted-without-order";
 pub(crate) const REJECTED_ORDERS: &str = "orders-of-rejected";
-/// In an application's cache: the expiries with a rebuild, and the peak of SQL statements per second.
+/// In an application's cache: the expiries with a rebuild, and the peak of SQL statements per
+/// second.
 pub(crate) const EXPIRIES: &str = "expiries";
 pub(crate) const PEAK_STATEMENTS: &str = "peak-statements";
 /// With updates: those that were acknowledged, and the longest time for which a reader missed one.
@@ -34,7 +35,8 @@ pub(crate) const DEADLOCKS: [&str; 4] =
     ["deadlocks.detected", "deadlocks.timed-out", "deadlocks.expired", "deadlocks.other"];
 pub(crate) const DEADLOCK_MEDIAN_US: &str = "deadlocks.median-us";
 pub(crate) const DEADLOCKED_SHARE: &str = "deadlocks.share";
-/// For each of an application's `requests`: its rate by outcome, and the response time of those that were done.
+/// For each of an application's `requests`: its rate by outcome, and the response time of those
+/// that were done.
 pub(crate) const REQUEST_RATES: [(&str, Outcome); 4] = [
     ("done", Outcome::Granted),
     ("refused", Outcome::Refused),
@@ -77,10 +79,9 @@ impl CellResult {
     /// trial is complete, or if a trial was checked by version 0.1.0, which did not record this
     /// rate.
     pub fn served(&self) -> Option<Spread> {
-        let rates = self.trial_values(SERVED);
-        Spread::of(rates).filter(|it| {
-            self.throughput.as_ref().is_some_and(|all| all.per_trial.len() == it.per_trial.len())
-        })
+        let served = Spread::of(self.trial_values(SERVED))?;
+        let complete_trials = self.throughput.as_ref()?.per_trial.len();
+        (served.per_trial.len() == complete_trials).then_some(served)
     }
 
     /// The fraction of offered requests that were served within the SLO. `None` without an SLO.
@@ -106,6 +107,7 @@ impl CellResult {
             if self.rejected() == 0 && self.cache.is_none() {
                 return Some(throughput.clone());
             }
+
             let outcomes = self.outcomes?;
             let answered = outcomes.granted.saturating_add(self.rejected());
             let rate = self.offered? * answered as f64 / outcomes.total().max(1) as f64;
@@ -126,12 +128,19 @@ impl CellResult {
 
     /// Requests that did not acquire the lock in time.
     pub(crate) fn timeouts(&self) -> u64 {
-        self.outcomes.filter(|_| !self.lock_is_rate_limiter()).map_or(0, |it| it.denied)
+        match self.outcomes {
+            Some(outcomes) if !self.lock_is_rate_limiter() => outcomes.denied,
+            _ => 0,
+        }
     }
 
     /// The fraction of the answered requests that never called acquire.
     pub(crate) fn unlocked_share(&self) -> Option<f64> {
-        let outcomes = self.outcomes.filter(|_| !self.head.is_application())?;
+        let outcomes = self.outcomes?;
+        if self.head.is_application() {
+            return None;
+        }
+
         let answered = outcomes.granted.saturating_add(self.rejected());
         let waits = self.wait_us.iter().flat_map(|it| [it.granted, it.refused]).flatten();
         let locked =

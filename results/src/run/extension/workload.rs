@@ -83,17 +83,19 @@ pub fn endpoint(request: &str) -> String {
 /// What an audit calls the cell `head`: the endpoint of an application, or else its strategy.
 pub fn audit_label(head: &CellHead) -> String {
     let strategy = head.strategy_label();
-    let request = head.endpoints();
-    let Some(request) = request else { return strategy.to_owned() };
-    // The label of a workload has its endpoint, unless another one has the same.
-    let method = request.split(' ').next().unwrap_or_default().to_lowercase();
-    let workload = head.workload_label();
-    let options = workload.split_once('+').map(|it| it.1).filter(|it| !it.starts_with(&method));
-    let others = Some(strategy).filter(|it| *it != head.strategy).into_iter().chain(options);
-    match (request, others.format(", ").to_string()) {
-        (endpoint, others) if others.is_empty() => endpoint,
-        (endpoint, others) => format!("{endpoint} ({others})"),
-    }
+    let Some(endpoint) = head.endpoints() else { return strategy.to_owned() };
+
+    // A workload's label normally has its endpoint after the `+`, and that is not repeated here. If
+    // another workload has the same endpoint, the label has other options, which are shown.
+    let method = endpoint.split(' ').next().unwrap_or_default().to_lowercase();
+    let options = head.workload_label().split_once('+').map(|(_, options)| options);
+    let options = options.filter(|options| !options.starts_with(&method));
+
+    // The strategy is named only if its label has options.
+    let strategy = (strategy != head.strategy).then_some(strategy);
+
+    let others = strategy.into_iter().chain(options).join(", ");
+    if others.is_empty() { endpoint } else { format!("{endpoint} ({others})") }
 }
 
 impl CellHead {
@@ -113,16 +115,12 @@ impl CellHead {
 
     /// The endpoints of its application.
     fn endpoints(&self) -> Option<String> {
-        let several = || {
-            Some(
-                self.workload_option::<NamedRequest>()?
-                    .values()
-                    .map(|named| endpoint(&named.request))
-                    .unique()
-                    .join(" + "),
-            )
-        };
-        self.workload_option::<Request>().as_deref().map(endpoint).or_else(several)
+        if let Some(request) = self.workload_option::<Request>() {
+            return Some(endpoint(&request));
+        }
+
+        let requests = self.workload_option::<NamedRequest>()?;
+        Some(requests.values().map(|named| endpoint(&named.request)).unique().join(" + "))
     }
 
     /// The names in the `requests` of its application.

@@ -52,9 +52,11 @@ impl RunResult {
             }
         };
         texts!(self, iter_mut, values_mut, mut).for_each(reword);
-        // These repeat some of the run's warnings, and an audit's report matches the two.
-        let of_machine = self.environment.get_mut("warnings").and_then(Value::as_array_mut);
-        for warning in of_machine.into_iter().flatten() {
+
+        // The environment repeats some of the run's warnings, and an audit's report matches the
+        // two.
+        let machine_warnings = self.environment.get_mut("warnings").and_then(Value::as_array_mut);
+        for warning in machine_warnings.into_iter().flatten() {
             if let Value::String(text) = warning {
                 reword(text);
             }

@@ -35,11 +35,18 @@ pub(crate) struct SavedRun<'r> {
 impl RunResult {
     /// The run as `run.json` has it.
     pub(crate) fn saved(&self) -> SavedRun<'_> {
+        // These values move from the environment to the top level. The run is cloned only if it has
+        // one of them.
         let mut run = Cow::Borrowed(self);
-        let found = AuditFindings::is_in(&self.environment);
-        let audit = found.then(|| AuditFindings::take(&mut run.to_mut().environment)).flatten();
-        let compared = RuleChanges::is_in(&self.environment);
-        let changes = compared.then(|| RuleChanges::take(&mut run.to_mut().environment)).flatten();
+        let mut audit = None;
+        if AuditFindings::is_in(&self.environment) {
+            audit = AuditFindings::take(&mut run.to_mut().environment);
+        }
+        let mut changes = None;
+        if RuleChanges::is_in(&self.environment) {
+            changes = RuleChanges::take(&mut run.to_mut().environment);
+        }
+
         SavedRun { run, audit, changes, messages: self.messages() }
     }
 }

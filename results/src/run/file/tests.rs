@@ -65,6 +65,7 @@ fn cell_has_the_released_fields() {
     ] {
         assert!(cell.get(field).is_some(), "{field}");
     }
+
     assert_eq!(cell["response_us"]["granted"]["p50"], json!(1834.0));
     assert_eq!(cell["response_us"]["granted"]["p999"], Value::Null);
     assert_eq!(cell["throughput"]["per_trial"], json!([388.0, 402.5, 410.0]));
