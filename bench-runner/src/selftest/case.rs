@@ -125,31 +125,29 @@ impl LockCase {
     /// they match, and a description of the actual result.
     pub fn compare(&self, cell: &Cell, checked: &CheckedTrial) -> (bool, String) {
         let findings = &checked.result.findings;
+        if let Answer::Caught(kind) = self.answer {
+            return compare_detection(findings, kind);
+        }
+
+        // Every other answer requires a trial without counted violations and with consistent
+        // records.
         let counted = |found: &&Finding| cell.counted.contains(&found.kind);
         let violated =
             findings.iter().filter(counted).find(|found| found.verdict == Verdict::Violated);
-        let exclusion = findings.iter().find(|found| found.kind.is_overlap());
-        let verdict = exclusion.map_or(Verdict::Unknown, |found| found.verdict);
-        let grants = checked.result.figures.grants;
-        if let Answer::Caught(kind) = self.answer {
-            let found = findings.iter().find(|found| found.kind == kind);
-            return match found {
-                Some(found) if found.verdict == Verdict::Violated => {
-                    (true, describe_violations(found))
-                }
-                Some(found) => (false, format!("{} not found: {}", kind.name(), state(found))),
-                None => (false, format!("{} was not checked", kind.name())),
-            };
-        }
         if let Some(found) = violated {
             return (false, format!("false positive: {}", describe_violations(found)));
         }
         if let Some(imbalance) = &checked.result.imbalance {
             return (false, format!("inconsistent records: {imbalance}"));
         }
+
+        let exclusion = findings.iter().find(|found| found.kind.is_overlap());
+        let verdict = exclusion.map_or(Verdict::Unknown, |found| found.verdict);
+        let grants = checked.result.figures.grants;
         let exposures = quantity(exclusion.map_or(0, |found| found.exposures), "exposure");
         let grants_said = quantity(grants, "acquisition");
         let said = format!("exclusion {}, {grants_said}, {exposures}", name(verdict));
+
         let right = match self.answer {
             Answer::Cleared => verdict == Verdict::Valid && checked.result.partial.is_none(),
             Answer::Unharmed => verdict != Verdict::Violated && grants > 0,
@@ -165,6 +163,15 @@ impl LockCase {
             Answer::Caught(_) => false,
         };
         (right, said)
+    }
+}
+
+/// Whether `findings` has a violation of `kind`, and a description of what was found.
+fn compare_detection(findings: &[Finding], kind: ViolationKind) -> (bool, String) {
+    match findings.iter().find(|found| found.kind == kind) {
+        Some(found) if found.verdict == Verdict::Violated => (true, describe_violations(found)),
+        Some(found) => (false, format!("{} not found: {}", kind.name(), state(found))),
+        None => (false, format!("{} was not checked", kind.name())),
     }
 }
 

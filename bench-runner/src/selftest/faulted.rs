@@ -78,6 +78,7 @@ fn on_one_server() -> Vec<LockCase> {
         guard,
         ..case(name, ("redis-lua-fenced", TWO_AGENTS), pause(Point::BeforeWrite), answer)
     };
+
     vec![
         case(
             "killed-after-setnx",
@@ -131,6 +132,7 @@ fn on_a_quorum() -> Vec<LockCase> {
             answer,
         )
     };
+
     // Two clients that start together may split the nodes between them, so the first holder may
     // have only three, and restarting two nodes could then break even a correct lock. Its second
     // acquisition is uncontended, because the other client retries rarely, so it gets all five
@@ -144,6 +146,7 @@ fn on_a_quorum() -> Vec<LockCase> {
             answer,
         )
     };
+
     vec![
         slow_nodes("mutant-never-late", Answer::Caught(ViolationKind::GrantBornDead)),
         slow_nodes("redlock", Answer::Unharmed),

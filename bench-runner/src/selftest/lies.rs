@@ -128,8 +128,11 @@ static WIDENS_HOLDS: Lie = Lie {
             for event in &mut recording.events {
                 if event.kind == EventKind::AcquireCall {
                     called.insert(event.op, event.at);
-                } else if let Some(at) = called.get(&event.op).filter(|_| is_grant(event)) {
-                    (event.at, event.arg) = (*at, *at);
+                } else if let Some(at) = called.get(&event.op)
+                    && is_grant(event)
+                {
+                    event.at = *at;
+                    event.arg = *at;
                 }
             }
             move_releases(&mut recording.events, |_, answered| answered);
@@ -153,6 +156,7 @@ static TOUCHING: Lie = Lie {
             }
             evidence
         };
+
         // A hold is the period in which a client has the lock. Holds that only touch must pass.
         // Holds that overlap by just over the checker's resolution must not.
         let touching = stretched(&evidence, 0);
@@ -183,9 +187,9 @@ static DROPS_RECORDS: Lie = Lie {
     what: "the writer drops one record in ten thousand",
     about: About::Long,
     tell: |mut evidence, folder| {
-        // A slow host may record fewer.
-        let mut seen = 0_usize;
+        // A slow host may record fewer events than one period, so shorten it if necessary.
         let period = (evidence.events().count() / 2).min(9_973);
+        let mut seen = 0_usize;
         for recording in &mut evidence.histories {
             recording.events.retain(|_| {
                 seen += 1;
@@ -228,6 +232,7 @@ static MISCOUNTS: Lie = Lie {
     tell: |evidence, folder| {
         let Ok(checked) = evidence.judge(folder)? else { return Ok(None) };
         checked_trial::save(folder, &checked)?;
+
         let path = folder.join(RESULT_FILE);
         let mut result: Value = read_json(&path)?;
         let latencies = result["figures"]["latencies"].as_object_mut();
@@ -235,6 +240,7 @@ static MISCOUNTS: Lie = Lie {
         let count = &mut points.context("the result contains no latency")?["count"];
         *count = (count.as_u64().unwrap_or_default() + 1).into();
         write_json(&path, &result)?;
+
         Ok(checked_trial::load(folder)
             .err()
             .map(|error| format!("{error}").replace(&*folder.to_string_lossy(), "")))
@@ -285,7 +291,8 @@ static WRONG_VICTIM: Lie = Lie {
         let other = |worker: u32| (worker + workers / 2) % workers;
         for injection in &mut evidence.facts.injections {
             for (first, last) in injection.workers.iter_mut().flatten() {
-                (*first, *last) = (other(*first), other(*last));
+                *first = other(*first);
+                *last = other(*last);
             }
         }
         let Ok(checked) = evidence.judge(folder)? else { return Ok(None) };
@@ -300,7 +307,8 @@ static FALSE_KILL_REPORT: Lie = Lie {
     about: About::Clean,
     tell: |mut evidence, folder| {
         let slow = evidence.facts.agents.last_mut().context("the trial has no agent")?;
-        (slow.obituary, slow.finished) = (Some("was killed by SIGKILL".to_owned()), None);
+        slow.obituary = Some("was killed by SIGKILL".to_owned());
+        slow.finished = None;
         let checked = evidence.judge(folder)?;
         Ok(checked.map_or_else(|error| Some(error.to_string()), |checked| checked.result.partial))
     },
@@ -348,8 +356,14 @@ fn next_grants(evidence: &mut Evidence) -> BTreeMap<(u32, u64), u64> {
     let mut grants: Vec<(u32, u64, u64)> =
         grants.map(|event| (event.key, event.at, event.op.0)).collect();
     grants.sort_unstable();
-    let pairs = grants.windows(2).filter(|pair| pair[0].0 == pair[1].0);
-    pairs.map(|pair| ((pair[0].0, pair[0].2), pair[1].1)).collect()
+
+    let mut next = BTreeMap::new();
+    for (&(key, _, op), &(next_key, next_at, _)) in grants.iter().zip(grants.iter().skip(1)) {
+        if key == next_key {
+            next.insert((key, op), next_at);
+        }
+    }
+    next
 }
 
 /// Moves each release call to the time that `to` computes from the call and the time of its reply.
@@ -357,6 +371,7 @@ fn next_grants(evidence: &mut Evidence) -> BTreeMap<(u32, u64), u64> {
 fn move_releases(events: &mut [Event], to: impl Fn(&Event, u64) -> u64) {
     let answers = events.iter().filter(|event| event.kind == EventKind::ReleaseReturn);
     let answers: BTreeMap<_, _> = answers.map(|event| (event.op, event.at)).collect();
+
     let mut moved = BTreeMap::new();
     for event in events {
         match event.kind {

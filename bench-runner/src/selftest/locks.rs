@@ -123,6 +123,7 @@ fn broken_locks() -> Vec<LockCase> {
             _ => case,
         })
     });
+
     let in_a_sale = [
         ("control-none", Shape::CONTENDED, ViolationKind::MutualExclusion),
         ("control-none", Shape::CONTENDED, ViolationKind::LostUpdate),
@@ -133,6 +134,7 @@ fn broken_locks() -> Vec<LockCase> {
         workload: seckill(1),
         ..plain(strategy, shape, Answer::Caught(kind))
     });
+
     mutants.chain(in_a_sale).collect()
 }
 
@@ -184,6 +186,7 @@ fn correct_locks() -> Vec<LockCase> {
         workload,
         ..plain(strategy, TWO_AGENTS, Answer::Cleared)
     };
+
     vec![
         shared("control-witness", documents()),
         shared("control-witness", resource()),

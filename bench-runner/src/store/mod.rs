@@ -1,5 +1,10 @@
 //! Run directories and other saved state.
 //!
+//! A run writes its files through a `RunDirectory`, which locks the folder against other lockbench
+//! processes and replaces each file atomically. The offline commands read the folder as a
+//! `SavedRun`, and `traces.rs` rebuilds the trace of a violation from its histories. The score of
+//! the selftest belongs to a build, so it is kept in the user's cache instead.
+//!
 //! The files of a trial, in `cells/<cell>/<trial>/`:
 //!
 //! - `history-<instance>.lbh`: the history, compressed once its trial is checked; `keep:

@@ -36,7 +36,8 @@ pub struct RunDirectory {
     _lock: File,
 }
 
-/// The content of `journal.json`: what is needed to find the keys that this run left on external servers.
+/// The content of `journal.json`: what is needed to find the keys that this run left on external
+/// servers.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Journal {
     /// Version of this file: 1.
@@ -58,6 +59,7 @@ impl RunDirectory {
             .map_err(|error| unusable(&out, &error))?;
         let path = parent.join(&name);
         let lock = lock(&path)?;
+
         let id = format!("{:08x}", rand::random::<u32>());
         let prefix = format!("{prefix}:{id}");
         let journal = Journal { format: 1, id, run: name.clone(), prefix };
@@ -123,37 +125,42 @@ impl RunDirectory {
         let saved: Value = read_json(&self.path.join("plan.json"))?;
         let mut plan = plan.clone();
         plan.default_gates = saved["default_gates"] == true;
+
+        // The budget is the one setting that the resumed run takes from the new plan.
         let budget = Budget::of(&plan.effective);
         plan.effective = saved["effective"].clone();
         match budget {
             Some(budget) => Budget::set(&mut plan.effective, &budget),
             None => drop(Budget::take(&mut plan.effective)),
         }
+
         let current = env!("CARGO_PKG_VERSION");
         if let Some(first) = plan.effective["lockbench"].as_str().filter(|it| *it != current) {
             let note = text!("run-resumed-by-other-version", first, current);
             plan.warnings.insert(0, note);
         }
+
         for (index, cell) in plan.cells.iter_mut().enumerate() {
             cell.counted = Vec::deserialize(&saved["cells"][index]["counted"])
                 .with_context(|| format!("plan.json: invalid `counted` of {}", cell.head.id))?;
             let saved = &saved["cells"][index];
             if let (None, Ok(network)) = (cell.network, Network::deserialize(&saved["network"])) {
                 cell.network = Some(network);
-
                 cell.head.options["network"] = saved["head"]["options"]["network"].clone();
             }
         }
         Ok(plan)
     }
 
-    /// Fails, naming the first difference, if `plan` differs from the plan that this run started with.
+    /// Fails, naming the first difference, if `plan` differs from the plan that this run started
+    /// with.
     pub fn must_have_plan(&self, plan: &Value) -> Result<(), Failure> {
         let saved: Value = read_json(&self.path.join("plan.json")).map_err(Failure::usage)?;
         let mut plan = plan.clone();
         if !saved.to_string().contains(r#""numbers":["#) {
             round_decimals(&mut plan);
         }
+
         match difference("", &inputs(saved), &inputs(plan)) {
             None => Ok(()),
             Some(what) => Err(Failure::usage(anyhow!(
@@ -172,7 +179,8 @@ pub fn write_json<T: Serialize>(path: &Path, value: &T) -> anyhow::Result<()> {
     write_atomically(path, &content)
 }
 
-/// The maximum number of bytes read from a JSON file. A longer file is truncated and fails to parse.
+/// The maximum number of bytes read from a JSON file. A longer file is truncated and fails to
+/// parse.
 const JSON_MAX: u64 = 256 << 20;
 
 /// Reads a JSON file.
@@ -204,7 +212,8 @@ fn unusable(out: &Path, error: &io::Error) -> Failure {
     ))
 }
 
-/// Locks the run in `path` against writes by other lockbench processes until the returned file is dropped.
+/// Locks the run in `path` against writes by other lockbench processes until the returned file is
+/// dropped.
 pub fn lock(path: &Path) -> Result<File, Failure> {
     let lock = File::options()
         .create(true)
@@ -238,7 +247,8 @@ fn point_latest(out: &Path, name: &str) {
     }
 }
 
-/// Creates the directory `name` in `parent`, or `name-2` and so on if other runs started in the same second. Returns the name used.
+/// Creates the directory `name` in `parent`, or `name-2` and so on if other runs started in the
+/// same second. Returns the name used.
 fn create_unique(parent: &Path, name: &str) -> io::Result<String> {
     let mut number = 1;
     loop {
@@ -264,6 +274,7 @@ fn inputs(mut plan: Value) -> Value {
             map.retain(|key, _| !keys.contains(&key.as_str()));
         }
     }
+
     remove(&mut plan, "", &["warnings", "default_gates", "server_warmup"]);
     // `variants` and `sweep` can be ignored, because the cells reflect them. Releases also mask the
     // secrets in them differently.
@@ -272,11 +283,13 @@ fn inputs(mut plan: Value) -> Value {
         "/effective",
         &["lockbench", INVOCATION, Budget::KEY, ImpliedGates::KEY, "variants", "sweep"],
     );
+
     for (list, cell) in [("cells", ""), ("controls", "/cell")] {
         for entry in plan.get_mut(list).and_then(Value::as_array_mut).into_iter().flatten() {
             remove(entry, cell, &["counted", "history_bytes"]);
             remove(entry, &format!("{cell}/head"), &["reason"]);
-            // Releases differ in whether these use the proxies that only the faults of others need.
+            // Releases differ in whether a cell without faults uses the proxies that only the
+            // faults of other cells need.
             if entry["faults"] == json!([])
                 && Network::deserialize(&entry["network"])
                     .is_ok_and(|network| !network.has_latency())
@@ -301,6 +314,7 @@ fn round_decimals(value: &mut Value) {
             }
         }
     }
+
     match value {
         Value::Object(map) => map.values_mut().for_each(round_decimals),
         Value::Array(items) => items.iter_mut().for_each(round_decimals),
@@ -308,6 +322,7 @@ fn round_decimals(value: &mut Value) {
     }
 }
 
+/// Describes the first difference between `old` and `new`, which are the values at `path`.
 fn difference(path: &str, old: &Value, new: &Value) -> Option<String> {
     match (old, new) {
         (Value::Object(old), Value::Object(new)) => {

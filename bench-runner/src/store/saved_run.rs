@@ -71,7 +71,8 @@ impl SavedRun {
         HostCount::of(&self.plan["effective"]).filter(|hosts| *hosts > 0)
     }
 
-    /// Opens the run in `path`. Also accepts a run name as shown in reports, resolved in the default output directory.
+    /// Opens the run in `path`. Also accepts a run name as shown in reports, resolved in the
+    /// default output directory.
     pub fn open(path: &Path) -> anyhow::Result<Self> {
         let kept = Path::new(DEFAULT_OUT).join(path);
         let path = if !path.is_dir() && kept.is_dir() { kept } else { path.to_owned() };
@@ -83,7 +84,8 @@ impl SavedRun {
         Ok(Self { path, plan, journal: OnceCell::new(), write_lock: None })
     }
 
-    /// Opens a run for writing and locks it until dropped. Fails with [`Misuse`] if another lockbench holds the lock.
+    /// Opens a run for writing and locks it until dropped. Fails with [`Misuse`] if another
+    /// lockbench holds the lock.
     pub fn open_alone(path: &Path) -> anyhow::Result<Self> {
         let saved = Self::open(path)?;
         let write_lock = lock(&saved.path).map_err(|failure| Misuse(failure.to_string()))?;
@@ -130,6 +132,7 @@ impl SavedRun {
             };
             return Err(Misuse(format!("{path} has no {RUN_FILE}: {remedy}")).into());
         }
+
         let result = match run_file::load(&self.path.join(RUN_FILE)) {
             Err(error) if is_corrupt(&error) && self.has_trials().unwrap_or(false) => {
                 let path = shell(self.path.display());
@@ -143,8 +146,8 @@ impl SavedRun {
         Ok(RunResult { folder: Some(self.path.display().to_string()), ..result })
     }
 
-    /// Reads the result. If it is missing or truncated but trials exist, builds a skeleton from the plan, without metrics or
-    /// machine details.
+    /// Reads the result. If it is missing or truncated but trials exist, builds a skeleton from the
+    /// plan, without metrics or machine details.
     pub fn result_or_frame(&self) -> anyhow::Result<RunResult> {
         let file = self.path.join(RUN_FILE);
         let rebuilt = match run_file::load(&file) {
@@ -155,6 +158,7 @@ impl SavedRun {
         if !self.has_trials()? {
             return self.result();
         }
+
         let part = |name: &str| self.plan.get(name).cloned().unwrap_or_default();
         let mut warnings: Vec<String> = serde_json::from_value(part("warnings"))?;
         warnings.push(rebuilt);
@@ -197,7 +201,8 @@ impl SavedRun {
         ids("cells", "/head/id").chain(ids("controls", "/cell/head/id")).collect()
     }
 
-    /// Loads trial `trial` of `cell`. Fails with [`Misuse`] if the run has no such cell or never reached that trial.
+    /// Loads trial `trial` of `cell`. Fails with [`Misuse`] if the run has no such cell or never
+    /// reached that trial.
     pub fn trial(&self, cell: &str, trial: u32) -> anyhow::Result<SavedTrial> {
         let cells = self.cells();
         // Accept only ids from the plan, because the id becomes part of a path.
@@ -208,10 +213,12 @@ impl SavedRun {
             );
             return Err(Misuse(format!("the run has no cell `{cell}`; {hint}")).into());
         }
+
         let folder = self.path.join("cells").join(cell).join(trial.to_string());
         let facts: TrialFacts = read_json(&folder.join(TRIAL_FILE)).map_err(|error| {
             Misuse(format!("there is no trial {trial} of `{cell}` in this run: {error:#}"))
         })?;
+
         let journal = self.journal()?;
         if (&*facts.run, &*facts.cell, facts.trial) != (&*journal.run, cell, trial) {
             return Err(Misuse(format!(
@@ -236,7 +243,8 @@ impl SavedRun {
             .map_err(|error| Misuse(format!("cannot identify the run of these trials: {error}")))
     }
 
-    /// Loads the saved trials of `cell` in order, except one that another lockbench is still running.
+    /// Loads the saved trials of `cell` in order, except one that another lockbench is still
+    /// running.
     pub fn trials_of(&self, cell: &str) -> anyhow::Result<Vec<SavedTrial>> {
         let folder = self.path.join("cells").join(cell);
         let trials = (1..)
@@ -244,13 +252,17 @@ impl SavedRun {
             .filter(|number| folder.join(number.to_string()).join(TRIAL_FILE).exists())
             .map(|number| self.trial(cell, number));
         let mut trials = trials.collect::<anyhow::Result<Vec<SavedTrial>>>()?;
+
         let in_progress = self.write_lock.is_none() && RunDirectory::is_busy(&self.path);
-        trials.retain(|trial| !in_progress || trial.is_judged());
+        if in_progress {
+            trials.retain(SavedTrial::is_judged);
+        }
         Ok(trials)
     }
 }
 
-/// Whether a result file is invalid JSON. Valid JSON may come from another version and must not be replaced.
+/// Whether a result file is invalid JSON. Valid JSON may come from another version and must not be
+/// replaced.
 fn is_corrupt(error: &RunFileError) -> bool {
     matches!(error, RunFileError::Unfit { why: Unfit::Malformed(why), .. } if why.is_eof() || why.is_syntax())
 }

@@ -30,6 +30,7 @@ impl SavedRun {
         show: impl FnOnce(&TitledTrace<'_>) -> T,
     ) -> Result<T> {
         trial.require_histories()?;
+
         let replay = replay(self, &trial.facts.cell, trial.facts.trial);
         let run = self.path().display().to_string();
         let subject = Subject {
@@ -53,6 +54,7 @@ impl SavedRun {
         let mut cells = self.planned("cells").ok()?.iter().chain(controls);
         let cell = cells.find(|cell| cell["head"]["id"] == facts.cell)?;
         let cell = serde_json::from_value::<Cell>(cell.clone()).ok()?.resolve().ok()?;
+
         let granted = facts.agents.iter().filter_map(|agent| agent.session_timeout).max();
         let driver = cell.strategy.driver().is_some();
         // A driver (an external client process) uses sessions if the trial recorded no lease
@@ -62,6 +64,7 @@ impl SavedRun {
         let length = facts.renewed_lease_ns.map_or(cell.lock.lease, Duration::from_nanos);
         let renews = cell.lock.renewed && cell.entry.renews && !driver;
         let expires = cell.strategy.lapses() || cell.strategy.driver().is_some_and(|it| it.no_leak);
+
         Some(if sessions {
             let granted = granted.map(|it| Duration::from_micros(it.granted_us));
             LeaseTerm::Session(granted.or_else(|| asked(&*cell.strategy)))
@@ -110,8 +113,11 @@ fn replay(run: &SavedRun, cell: &str, trial: u32) -> Option<String> {
     if SearchSettings::is_in(&run.plan()["effective"]) {
         return None;
     }
+
+    // Controls are not listed in `cells`.
     let cells = run.plan().get("cells")?.as_array()?;
     cells.iter().find(|known| known.pointer("/head/id").is_some_and(|id| id == cell))?;
+
     let folder = run.path().display().to_string();
     let seed = run.plan().get("seed")?;
     let command = commands::reproduce(&run.plan()["effective"], &folder, cell, Some(trial));
