@@ -48,7 +48,7 @@ impl Counters {
     /// [`Self::since`] then leaves out.
     pub(crate) fn skipping(self, from: Self, to: Self) -> Option<Self> {
         let skipped = to.since(from);
-        let plus = |own: Option<u64>, more: Option<u64>| own?.checked_add(more?);
+        let plus = |counter: Option<u64>, more: Option<u64>| counter?.checked_add(more?);
         Some(Self {
             process: self.process,
             commands: self.commands.checked_add(skipped.commands?)?,
@@ -66,9 +66,8 @@ impl Counters {
         if self.process != before.process {
             return ServerFacts::default();
         }
-        let increase = |after: Option<u64>, before| {
-            after.zip(before).and_then(|(a, b): (u64, u64)| a.checked_sub(b))
-        };
+
+        let increase = |after: Option<u64>, before: Option<u64>| after?.checked_sub(before?);
         ServerFacts {
             commands: self.commands.checked_sub(before.commands),
             bytes: increase(self.bytes, before.bytes),
@@ -84,7 +83,13 @@ impl Counters {
 
 /// The commands and bytes that lockbench has spent on reading the counters, by server process.
 #[derive(Debug)]
-pub(crate) struct ReadOverhead(BTreeMap<u32, (u64, u64)>);
+pub(crate) struct ReadOverhead(BTreeMap<u32, ReadCost>);
+
+#[derive(Debug, Default)]
+struct ReadCost {
+    commands: u64,
+    bytes: u64,
+}
 
 impl ReadOverhead {
     pub(crate) const NONE: Self = Self(BTreeMap::new());
@@ -92,11 +97,13 @@ impl ReadOverhead {
     /// Subtracts the cost of all earlier readings from `counters`, and records the cost of this
     /// reading: one command and `bytes`.
     pub(crate) fn deduct(&mut self, mut counters: Counters, bytes: u64) -> Counters {
-        let own = self.0.entry(counters.process).or_default();
-        counters.commands = counters.commands.saturating_sub(own.0);
-        counters.requests = counters.requests.map(|all| all.saturating_sub(own.0));
-        counters.bytes = counters.bytes.map(|all| all.saturating_sub(own.1));
-        *own = (own.0 + 1, own.1 + bytes);
+        let spent = self.0.entry(counters.process).or_default();
+        counters.commands = counters.commands.saturating_sub(spent.commands);
+        counters.requests = counters.requests.map(|total| total.saturating_sub(spent.commands));
+        counters.bytes = counters.bytes.map(|total| total.saturating_sub(spent.bytes));
+
+        spent.commands += 1;
+        spent.bytes += bytes;
         counters
     }
 }
@@ -155,7 +162,7 @@ pub trait Backend: Debug {
     /// The counters of its servers.
     async fn counters(&mut self) -> Snapshot;
 
-    /// Those of its counters that are always up to date, and so can be attributed to a short slice.
+    /// The counters that are always up to date, and so can be attributed to a short slice of load.
     #[doc(hidden)]
     async fn prompt_counters(&mut self) -> Snapshot {
         self.counters().await

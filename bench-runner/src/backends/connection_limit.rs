@@ -12,12 +12,12 @@ use crate::plan::{Cell, Plan};
 #[derive(Clone, Copy)]
 pub(super) struct Demand {
     pub(super) count: u64,
-    /// Whether it is that high because compared cells take turns, and all stay connected.
+    /// Whether `count` is so high because compared cells take turns, and all stay connected.
     is_of_slices: bool,
 }
 
 impl Demand {
-    /// That of `plan`, in which each cell opens `count` connections.
+    /// The demand of `plan`, in which each cell opens `count` connections.
     pub(super) fn of(plan: &Plan, count: impl Fn(&ResolvedCell) -> u64) -> Self {
         let alone = plan.resolved().map(|cell| count(&cell)).max().unwrap_or(0);
         let sum = |peers: Peers<'_>| -> u64 {
@@ -34,7 +34,8 @@ impl Demand {
         Self::of(plan, |cell| if cell.uses(kind) { count(cell) } else { 0 })
     }
 
-    /// The message `why` that it does not fit, with a further remedy if slices cause it.
+    /// Adds a further remedy to `why`, the message about too many connections, if slices cause the
+    /// demand.
     pub(super) fn explain(self, why: String) -> String {
         if self.is_of_slices { text!("server-connections-of-slices", why) } else { why }
     }

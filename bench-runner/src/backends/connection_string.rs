@@ -22,7 +22,7 @@ pub(super) const NEEDS_PEM: &str = "give the certificates as PEM files in tls: {
 /// One option, as written.
 pub(super) struct Setting {
     pub(super) pair: String,
-    /// Its name in lower case, without `-` and `_`. Clients differ only in those.
+    /// Its name in lower case, without `-` and `_`, because clients differ in how they use those.
     pub(super) key: String,
     /// Its decoded value.
     pub(super) value: String,
@@ -72,6 +72,7 @@ impl ConnectionString {
         let (base, options) = split_options(url);
         let (scheme, rest) = split_scheme(base);
         let scheme = if is_jdbc(url) { jdbc_scheme(scheme, protocol)? } else { scheme.to_owned() };
+
         let (login, servers) = rest.rsplit_once('@').unwrap_or(("", rest));
         let database = servers.split_once('/').unwrap_or_default().1;
         if database.contains('=') || (database.contains('#') && !options.is_empty()) {
@@ -80,8 +81,11 @@ impl ConnectionString {
                 "write host:port/database?name=value&name=value",
             ));
         }
-        let (user, password) =
-            login.split_once(':').map_or((login, None), |(user, rest)| (user, Some(rest)));
+
+        let (user, password) = match login.split_once(':') {
+            Some((user, password)) => (user, Some(password)),
+            None => (login, None),
+        };
         let address = Self {
             product: protocol.product,
             scheme,
@@ -94,11 +98,14 @@ impl ConnectionString {
             rejected: Vec::new(),
             notes: Vec::new(),
         };
+
         // XML escapes the separator, and a saved scenario may have `***` in the place of options.
         let options = options.replace("&amp;", "&");
-        let all = options.split('&').filter(|pair| !pair.is_empty()).map(Setting::new);
-        let settings =
-            all.filter(|setting| setting.is("password") || !setting.pair.contains("***"));
+        let settings = options
+            .split('&')
+            .filter(|pair| !pair.is_empty())
+            .map(Setting::new)
+            .filter(|setting| setting.is("password") || !setting.pair.contains("***"));
         Ok((address, settings.collect()))
     }
 
@@ -107,7 +114,8 @@ impl ConnectionString {
         if setting.is("user username") {
             self.user = encode(&setting.value);
         } else if setting.is("password") {
-            // Drivers differ in whether they decode it. As written, it is tried both ways.
+            // Drivers differ in whether they decode the password. Keep it as written, so that
+            // the login tries it both ways.
             self.password = setting.pair.split_once('=').map(|(_, value)| value.to_owned());
         }
         setting.is("user username password")
@@ -152,6 +160,7 @@ impl ConnectionString {
             let options = self.ignored.iter().unique().join(", ");
             self.note(text!("address-options-ignored", name = self.product, options));
         }
+
         let login = match (&*self.user, &self.password) {
             ("", None) => String::new(),
             (user, None) => format!("{user}@"),
@@ -167,8 +176,9 @@ impl ConnectionString {
 fn jdbc_scheme(written: &str, protocol: &Protocol) -> Result<String, Rejection> {
     let written = written.to_lowercase();
     let parts = written.trim_end_matches("://").split(':').skip(1);
-    let own = parts.filter(|part| !WRAPPERS.split(' ').any(|wrapper| wrapper == *part));
-    let scheme = own.exactly_one().ok().filter(|scheme| protocol.canonical(scheme).is_some());
+    let unwrapped = parts.filter(|part| !WRAPPERS.split(' ').any(|wrapper| wrapper == *part));
+    let scheme = unwrapped.exactly_one().ok().filter(|scheme| protocol.canonical(scheme).is_some());
+
     scheme.map(|scheme| format!("{scheme}://")).ok_or_else(|| {
         let scheme = protocol.schemes.last().unwrap_or(&protocol.product);
         Rejection::new(

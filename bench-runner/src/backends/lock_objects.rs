@@ -44,11 +44,13 @@ impl LockObjects<'_> {
     /// client library may put its own prefix before the trial's.
     #[cfg(feature = "etcd")]
     pub(crate) fn ranges(&self) -> std::collections::BTreeSet<String> {
-        let own = format!("{}:", self.prefix);
-        let names = (self.of)(&own);
-        let others =
-            names.iter().filter_map(|name| Some(name.split_once(&own)?.0.to_owned() + &own));
-        others.chain([own.clone()]).collect()
+        let prefix = format!("{}:", self.prefix);
+        let names = (self.of)(&prefix);
+        let longer_prefixes = names.iter().filter_map(|name| {
+            let (library_prefix, _) = name.split_once(&prefix)?;
+            Some(library_prefix.to_owned() + &prefix)
+        });
+        longer_prefixes.chain([prefix.clone()]).collect()
     }
 
     /// One of the names, for messages.

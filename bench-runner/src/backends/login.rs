@@ -16,12 +16,14 @@ pub(crate) async fn either<T, E: Classified>(
     mut open: impl AsyncFnMut(&ServerAddress) -> Result<T, E>,
 ) -> Result<T, E> {
     let first = address.with_option(ALTERNATIVE, None).with_option(SENTINEL_ALTERNATIVE, None);
-    let own = address
-        .option(ALTERNATIVE)
-        .map(|it| first.with_login(&first.login().0.unwrap_or_default(), &it));
-    let second = own.or_else(|| {
-        Some(first.with_option(SENTINEL_LOGIN[1], Some(&address.option(SENTINEL_ALTERNATIVE)?)))
-    });
+    let second = if let Some(password) = address.option(ALTERNATIVE) {
+        let (user, _) = first.login();
+        Some(first.with_login(&user.unwrap_or_default(), &password))
+    } else {
+        let password = address.option(SENTINEL_ALTERNATIVE);
+        password.map(|password| first.with_option(SENTINEL_LOGIN[1], Some(&password)))
+    };
+
     match (Box::pin(open(&first)).await, second) {
         (Err(error), Some(second)) if error.cause() == Cause::Login => {
             tracing::debug!(%address, "login rejected; trying the other decoding of the password");

@@ -1,5 +1,23 @@
 //! The servers under test, one folder for each product. A managed server is one that lockbench
 //! starts itself; an external server is one that the user provides.
+//!
+//! `catalog` lists a `Provider` for each kind of backend. A provider opens a `BackendSpec`, managed
+//! or external, as a `Backend`: it starts the servers if they are managed, and runs the preflight,
+//! the checks before any load. A `Refusal` explains why a server cannot be used. Through the
+//! `Backend`, trials then read counters and count and delete their `LockObjects`, and faults reach
+//! the process of a managed server as an `OwnServer`.
+//!
+//! A provider also declares its list of `Capability`. The target and the options of a fault
+//! determine the capabilities that it needs, and the planner compares the two. A `Protocol`, from
+//! `strategies`, describes the addresses of a product; its provider supplies the ping and any
+//! further rules for URLs.
+//!
+//! The products other than Redis are *services*, which share one scenario syntax and the
+//! `ServiceProvider`. The Redis topologies have their own syntax, and `plan::Backends`,
+//! `WantedBackends`, `Endpoints` and `Assignment` have separate fields for Redis because they are
+//! released formats. An external Sentinel or Cluster is one address, which is kept with the
+//! `services`. MySQL has a borrowed `BackendKind` (see `docs/decisions/0018-mysql.md`), so always
+//! name a kind with `backend_name`.
 
 pub mod backend;
 pub(crate) mod capability;

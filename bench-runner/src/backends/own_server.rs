@@ -40,6 +40,7 @@ pub(crate) async fn wait_until_ready(
 ) -> Result<()> {
     const SECONDS: u64 = 30;
     let deadline = Instant::now() + Duration::from_secs(SECONDS);
+
     for (number, server) in (1..).zip(servers) {
         while !server.serves().await {
             if let Some(how) = link.status(server.pid()).await? {
@@ -66,6 +67,7 @@ pub(crate) async fn run_to_end(
     let log = command.log.clone();
     let name = program.file_name().unwrap_or_default().display();
     let log = log.display();
+
     let pid = link.start_with(command, manners).await?;
     let deadline = Instant::now() + timeout;
     loop {

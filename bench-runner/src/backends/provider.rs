@@ -139,9 +139,11 @@ impl Provider for ServiceProvider {
             backend.check_connection_limit(cx.setup.plan).await?;
             return Ok(backend);
         }
+
         let order = Order { link: cx.supervisor, servers: spec.size(), connections, logs };
-        let started =
-            self.entry.service.start_with(order, cx.peers.filter(|_| spec.size() > 1)).await?;
+        // A single server has no peers to reach through proxies.
+        let peers = if spec.size() > 1 { cx.peers } else { None };
+        let started = self.entry.service.start_with(order, peers).await?;
         cx.pids.extend(started.pids);
         Ok(started.backend)
     }
@@ -157,9 +159,13 @@ impl Provider for ServiceProvider {
     }
 
     fn access_rules(&self, plan: &Plan, address: Option<&ServerAddress>) -> Option<String> {
-        let rights = (self.entry.rights)(address?, &plan.prefix);
+        let mut rights = (self.entry.rights)(address?, &plan.prefix);
+
         let has_tables = plan.resolved().any(|it| it.has_tables_on(self.kind()));
-        let tables = self.entry.service.table_rights().filter(|_| has_tables);
-        Some([&*rights].into_iter().chain(tables).collect::<Vec<_>>().join("\n"))
+        if has_tables && let Some(table_rights) = self.entry.service.table_rights() {
+            rights.push('\n');
+            rights.push_str(table_rights);
+        }
+        Some(rights)
     }
 }

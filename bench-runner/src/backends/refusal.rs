@@ -56,10 +56,10 @@ pub(crate) trait Classified {
 
 impl Classified for anyhow::Error {
     fn cause(&self) -> Cause {
-        let refusal = self.chain().find_map(|it| it.downcast_ref::<Refusal>());
-        let of_resource_store =
-            || self.downcast_ref::<RegisterError>().map_or(Cause::Other, Classified::cause);
-        refusal.map_or_else(of_resource_store, |it| it.cause)
+        if let Some(refusal) = self.chain().find_map(|it| it.downcast_ref::<Refusal>()) {
+            return refusal.cause;
+        }
+        self.downcast_ref::<RegisterError>().map_or(Cause::Other, Classified::cause)
     }
 }
 
@@ -129,7 +129,10 @@ impl Expected {
     }
 
     fn down(self, message: &str) -> Refusal {
-        let hint = self.encrypted.then(|| format!("; {}", text!("server-port-without-tls")));
-        Refusal::down(format!("{message}{}", hint.unwrap_or_default()))
+        if self.encrypted {
+            Refusal::down(format!("{message}; {}", text!("server-port-without-tls")))
+        } else {
+            Refusal::down(message)
+        }
     }
 }

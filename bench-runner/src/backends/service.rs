@@ -146,8 +146,10 @@ pub(crate) fn mark_managed(
     ready_ms: Option<u64>,
 ) {
     settings.extend(tuning.map(str::to_owned));
-    (info.managed, info.same_host) = (true, true);
-    (info.settings, info.ready_ms) = (settings, ready_ms);
+    info.managed = true;
+    info.same_host = true;
+    info.settings = settings;
+    info.ready_ms = ready_ms;
 }
 
 /// Runs `check` with the zero-based index of each host of an external `address`. Returns the
@@ -171,18 +173,18 @@ pub(crate) async fn check_each<T>(
 /// writes, and the servers with `failures`.
 pub(crate) fn unchecked(kind: BackendKind, failures: &[Failure]) -> Vec<String> {
     let name = kind.backend_name();
-    let fsync = text!("server-fsync-unchecked", name);
-    [fsync]
-        .into_iter()
-        .chain(failures.iter().map(|it| text!("could-not-check", what = it)))
-        .collect()
+    let mut warnings = vec![text!("server-fsync-unchecked", name)];
+    warnings.extend(failures.iter().map(|it| text!("could-not-check", what = it)));
+    warnings
 }
 
 /// Implements [`Backend::company`] for a service that cannot list its clients: returns a warning
 /// that other clients may have gone unnoticed, unless the service is `managed`.
 pub(crate) fn unknown_company(kind: BackendKind, managed: bool) -> Vec<String> {
-    let warning = text!("server-clients-unchecked", name = kind.backend_name());
-    (!managed).then_some(warning).into_iter().collect()
+    if managed {
+        return Vec::new();
+    }
+    vec![text!("server-clients-unchecked", name = kind.backend_name())]
 }
 
 /// Implements [`Backend::company`] for an external database, on which `count` counts the other
@@ -192,9 +194,11 @@ pub(crate) async fn company(
     kind: BackendKind,
     mut count: impl AsyncFnMut() -> anyhow::Result<u64>,
 ) -> Vec<String> {
+    const POLLS_MAX: u32 = 10;
+
     let name = kind.backend_name();
     // The last trial's connections have just closed, and may still be listed.
-    for _ in 0..10 {
+    for _ in 0..POLLS_MAX {
         match count().await {
             Ok(0) => return Vec::new(),
             Ok(_) => sleep(Duration::from_millis(50)).await,

@@ -14,8 +14,8 @@ pub async fn count<'b, B: Backend + ?Sized + 'b>(
     objects: LockObjects<'_>,
 ) -> Result<u64> {
     let mut sum = 0;
-    for one in all {
-        sum += one.count(objects).await?;
+    for backend in all {
+        sum += backend.count(objects).await?;
     }
     Ok(sum)
 }
@@ -27,8 +27,8 @@ pub async fn delete<'b, B: Backend + ?Sized + 'b>(
 ) -> Result<u64> {
     // A server that is down must not keep the others from being cleaned.
     let mut deleted = Vec::new();
-    for one in all {
-        deleted.push(one.delete(objects).await);
+    for backend in all {
+        deleted.push(backend.delete(objects).await);
     }
     deleted.into_iter().sum()
 }
@@ -38,8 +38,8 @@ pub async fn counters<'b, B: Backend + ?Sized + 'b>(
     all: impl IntoIterator<Item = &'b mut B>,
 ) -> Snapshot {
     let mut counters = Snapshot::new();
-    for one in all {
-        counters.extend(one.counters().await);
+    for backend in all {
+        counters.extend(backend.counters().await);
     }
     counters
 }
@@ -50,8 +50,8 @@ pub async fn facts<'b, B: Backend + ?Sized + 'b>(
     (before, after): (&Snapshot, &Snapshot),
 ) -> BTreeMap<String, ServerFacts> {
     let mut facts = BTreeMap::new();
-    for one in all {
-        facts.extend(one.facts(before, after).await);
+    for backend in all {
+        facts.extend(backend.facts(before, after).await);
     }
     facts
 }
@@ -61,8 +61,8 @@ pub async fn silent<'b, B: Backend + ?Sized + 'b>(
     all: impl IntoIterator<Item = &'b mut B>,
 ) -> Vec<String> {
     let mut silent = Vec::new();
-    for one in all {
-        silent.extend(one.silent().await);
+    for backend in all {
+        silent.extend(backend.silent().await);
     }
     silent
 }

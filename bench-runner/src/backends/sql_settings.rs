@@ -37,16 +37,16 @@ impl SqlSettings {
             name.strip_prefix("tx_")
                 .is_some_and(|rest| self.values.contains_key(&format!("transaction_{rest}")))
         };
-        let all = settings(self.dialect).iter().filter(move |setting| !is_alias(setting.name));
-        all.filter_map(|setting| Some((setting, self.values.get(setting.name)?.as_str())))
+        let known = settings(self.dialect).iter().filter(move |setting| !is_alias(setting.name));
+        known.filter_map(|setting| Some((setting, self.values.get(setting.name)?.as_str())))
     }
 
-    /// Those whose value is not known to be benign.
+    /// The settings whose value is not known to be benign.
     fn suspects(&self) -> impl Iterator<Item = (&'static Setting, &str)> {
         self.present().filter(|(setting, value)| !setting.benign.contains(value))
     }
 
-    /// `name=value` for those that are saved with the results.
+    /// The settings that are saved with the results, as `name=value`.
     pub(super) fn recorded(&self) -> Vec<String> {
         let matters = |setting: &Setting| {
             !matches!(setting.treatment, Treatment::Harmless | Treatment::Overridden)
@@ -75,6 +75,7 @@ impl SqlSettings {
         warnings.collect()
     }
 
+    /// The warning about one setting, if its `value` affects any of `cells`.
     fn warning(
         &self,
         about: &Setting,
@@ -85,14 +86,17 @@ impl SqlSettings {
         let setting = about.name;
         let locks = || cells.iter().filter(|cell| cell.needs.contains(&self.dialect.backend()));
         let has_row_lock = locks().any(|cell| cell.strategy.is_transaction());
+
         match about.treatment {
             Treatment::LimitsWaits(unit) => {
-                // The waiters of a lease poll, and only those of a row lock wait for a table.
+                // Clients of a lease poll instead of waiting, so no limit affects them. Only
+                // clients of a row lock wait on a table.
                 let waits = |cell: &ResolvedCell| {
                     let lock = &cell.strategy;
                     if about.only_for_tables { lock.is_transaction() } else { !lock.lapses() }
                 };
                 let waiting = locks().filter(|cell| waits(cell));
+
                 let timeout = Period(waiting.map(|cell| cell.lock.patience).max()?);
                 let limit = time(value, unit).filter(|limit| *limit < timeout)?;
                 Some(text!("sql-setting-limits-waits", setting, limit, timeout))
@@ -101,6 +105,7 @@ impl SqlSettings {
                 let length = |cell: &&ResolvedCell| {
                     plan.warmup + cell.measure.unwrap_or(plan.measure) + cell.lock.patience
                 };
+
                 let longest = cells.iter().map(length).max()?;
                 let limit = time(value, unit).filter(|limit| limit.0 <= longest)?;
                 Some(text!("sql-setting-closes-sessions", setting, limit))

@@ -62,7 +62,7 @@ impl Tables {
         .await
     }
 
-    /// The number of their rows.
+    /// The number of rows in the tables.
     pub(super) async fn count(&self) -> Result<u64> {
         let mut rows = 0;
         for table in &self.names {
@@ -72,12 +72,12 @@ impl Tables {
         Ok(rows)
     }
 
-    /// Drops them, and returns the number of their rows.
+    /// Drops the tables, and returns the number of their rows.
     pub(super) async fn drop(&self) -> Result<u64> {
         let rows = self.count().await?;
         if !self.names.is_empty() {
-            let all = self.names.iter().join(", ");
-            self.session.query(&format!("DROP TABLE IF EXISTS {all}")).await?;
+            let tables = self.names.iter().join(", ");
+            self.session.query(&format!("DROP TABLE IF EXISTS {tables}")).await?;
         }
         Ok(rows)
     }
@@ -99,6 +99,8 @@ impl Tables {
                 }));
                 continue;
             }
+
+            // Locking all rows times out if another session still holds one.
             match self.ask(&lock_all_rows(self.session.dialect(), table)).await {
                 Err(error) if error.cause == Cause::Timeout => {
                     held.push(Leftover { name: format!("a row of {table}"), expires_in_ms: None });
@@ -121,9 +123,11 @@ pub(super) async fn check_writes(
     if cells.is_empty() {
         return Ok(());
     }
+
     let table = names::table(&uuid::Uuid::new_v4().to_string(), "preflight");
     let removal = format!("DROP TABLE IF EXISTS {table}");
     let update = format!("UPDATE {table} SET m = m + 1 WHERE n = 1");
+
     // Try to drop it first, so that a user who may only create tables leaves none. One request
     // does the rest, so that an interrupt leaves none either.
     let mut statements = vec![
@@ -132,6 +136,7 @@ pub(super) async fn check_writes(
         format!("INSERT INTO {table} VALUES (1, 1)"),
         update.clone(),
     ];
+
     // Whether MySQL can log a write depends on its isolation level.
     if dialect == Dialect::MySql {
         let stores = cells.iter().filter(|cell| cell.store() == dialect.backend());
@@ -140,6 +145,7 @@ pub(super) async fn check_writes(
         statements.extend(begins.unique().map(|begin| format!("{begin}; {update}; COMMIT")));
     }
     statements.push(removal.clone());
+
     let Err(error) = send(address, &statements.join("; ")).await else { return Ok(()) };
     if matches!(error, ConnectionError::Server { .. }) {
         let _ = send(address, &removal).await;

@@ -29,6 +29,7 @@ impl Rejection {
             });
             quoted.unique().join(", ")
         };
+
         let all = options.iter().collect_vec();
         let (problem, remedy) = match options {
             [] => return Ok(()),
@@ -125,6 +126,7 @@ pub(super) fn check_hosts(address: &ServerAddress) -> Result<(), String> {
                 .to_owned(),
         );
     }
+
     for host in address.hosts() {
         if split_host(host).0.is_empty() {
             return Err("the address has no host".to_owned());
@@ -145,6 +147,7 @@ fn invalid_port(host: &str) -> Option<&str> {
     if is_ipv6(host) {
         return None;
     }
+
     let bracketed = host.strip_prefix('[').and_then(|rest| rest.split_once(']'));
     let bare = host.rsplit_once(':').filter(|(name, _)| is_ipv6(name));
     let (_, port) = bare.or_else(|| bracketed.map_or(host, |(_, rest)| rest).split_once(':'))?;
@@ -161,12 +164,14 @@ pub(crate) fn stray_password(servers: &str) -> Option<usize> {
         let rest = repeated.map_or(piece, |(_, rest)| rest).trim_start();
         let end = rest.find(['/', '?', '#']);
         let host = rest[..end.unwrap_or(rest.len())].trim_end_matches(',').trim_end();
+
         let is_mistyped_port = host.rsplit_once(':').is_some_and(|(name, port)| {
             (name == "localhost" || name.trim_matches(['[', ']']).parse::<IpAddr>().is_ok())
                 && port.bytes().all(|byte| byte.is_ascii_digit())
         });
+
         offset += piece.len();
-        if let Some(port) = invalid_port(host).filter(|_| !is_mistyped_port) {
+        if !is_mistyped_port && let Some(port) = invalid_port(host) {
             return Some(offset - rest.len() + host.len() - port.len());
         }
         if end.is_some() {
@@ -202,19 +207,22 @@ pub(crate) fn split_scheme(url: &str) -> (&str, &str) {
 /// Splits `url` at the `?` of its options. A password before the host may contain `?`, and an
 /// option may contain `@`: `user` and `password` in any URL, and any other in a JDBC URL.
 pub(crate) fn split_options(url: &str) -> (&str, &str) {
-    let last = url.rfind('@').unwrap_or(0);
-    let encloses_last = |start: usize| {
-        let mut names = url[start + 1..last].split(['&', ';']).filter_map(option_name);
+    let last_at_sign = url.rfind('@').unwrap_or(0);
+
+    // Whether the `?` at `start` begins options, one of which contains the last `@`.
+    let encloses_at_sign = |start: usize| {
+        let mut names = url[start + 1..last_at_sign].split(['&', ';']).filter_map(option_name);
         let servers = split_scheme(&url[..start]).1.rsplit('@').next().unwrap_or_default();
         names.any(|name| is_jdbc(url) || ["user", "password"].contains(&name))
             && stray_password(servers).is_none()
     };
+
     let mut starts = url.match_indices('?').map(|(start, _)| start);
-    let start = starts.find(|start| *start >= last || encloses_last(*start));
+    let start = starts.find(|start| *start >= last_at_sign || encloses_at_sign(*start));
     start.map_or((url, ""), |start| (&url[..start], &url[start + 1..]))
 }
 
 /// Whether `name` is a TLS setting and `address` uses TLS.
 pub(super) fn is_tls_option(name: &str, address: &ServerAddress) -> bool {
-    address.is_encrypted() && tls::OPTIONS.iter().any(|it| it.1 == name)
+    address.is_encrypted() && tls::OPTIONS.iter().any(|(_, option)| *option == name)
 }

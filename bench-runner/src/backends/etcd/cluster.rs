@@ -92,10 +92,10 @@ pub async fn status(address: &ServerAddress, place: usize) -> Result<StatusRespo
 
 /// `leader` or `follower`; `None` for a member that knows no leader.
 pub fn role(status: &StatusResponse) -> Option<String> {
-    let own = status.header().map_or(0, ResponseHeader::member_id);
+    let own_id = status.header().map_or(0, ResponseHeader::member_id);
     match status.leader() {
         0 => None,
-        leader if leader == own => Some("leader".to_owned()),
+        leader if leader == own_id => Some("leader".to_owned()),
         _ => Some("follower".to_owned()),
     }
 }
@@ -135,11 +135,14 @@ impl EtcdCluster {
         let mut found = Vec::new();
         for key in self.keys(objects).await? {
             let lease = key.lease();
+
+            // Keys may share a lease, so ask for each TTL only once. Lease 0 means none.
             if lease != 0 && !leases.contains_key(&lease) {
                 let answer = self.ask(async |client| client.lease_time_to_live(lease, None).await);
                 let seconds = u64::try_from(answer.await?.ttl()).unwrap_or_default();
                 leases.insert(lease, Some(seconds * 1000));
             }
+
             let name = String::from_utf8_lossy(key.key()).into_owned();
             let name = name.strip_prefix(objects.prefix).unwrap_or(&name);
             found.push(Leftover {
@@ -159,6 +162,7 @@ impl EtcdMember {
         let count = |name| sum(&page, name).map(to_count);
         let received = count("etcd_network_client_grpc_received_bytes_total");
         let sent = count("etcd_network_client_grpc_sent_bytes_total");
+
         Some(Counters {
             process: pid,
             commands: count("grpc_server_msg_received_total")?,
@@ -210,11 +214,14 @@ impl Backend for EtcdCluster {
         if !self.is_managed() {
             return Ok(());
         }
-        let all = DeleteOptions::new().with_all_keys();
-        let deleted = self.ask(async |client| client.delete("", Some(all.clone())).await).await?;
-        let now = deleted.header().map_or(0, ResponseHeader::revision);
+
+        let all_keys = DeleteOptions::new().with_all_keys();
+        let deleted =
+            self.ask(async |client| client.delete("", Some(all_keys.clone())).await).await?;
+
+        let revision = deleted.header().map_or(0, ResponseHeader::revision);
         let compacted = async |client: &mut Client| {
-            match client.compact(now, Some(CompactionOptions::new().with_physical())).await {
+            match client.compact(revision, Some(CompactionOptions::new().with_physical())).await {
                 // No writes since the last compaction.
                 Err(Error::GRpcStatus(status)) if status.message().contains("compacted") => Ok(()),
                 done => done.map(|_| ()),
@@ -277,6 +284,7 @@ impl Backend for EtcdCluster {
         if !self.is_managed() {
             return Ok(0);
         }
+
         let mut client = self.client.lease_client();
         let mut revoked = 0;
         for lease in answered_by_any(async || client.leases().await).await?.leases() {

@@ -60,6 +60,7 @@ pub(super) fn diagnose_write_error(error: &anyhow::Error) -> Refusal {
         Some(Error::GRpcStatus(status)) => (status.code() as i32, status.message()),
         Some(_) => (0, ""),
     };
+
     // Several errors share a code. etcd's own client tells them apart by these fixed messages.
     match (code, message.trim_start_matches("etcdserver: ")) {
         (DEADLINE_EXCEEDED, _) => timed_out.into(),

@@ -69,6 +69,7 @@ pub(super) async fn launch(
     let program = server_setup::etcd::find()?;
     let tuning = peers.is_some().then_some(PRE_VOTE);
     let cluster = server_setup::etcd::members(servers, peers.is_some())?;
+
     if let Some(peers) = peers {
         // A member receives Raft streams over connections that it dials, so each ordered pair needs
         // a link.
@@ -80,6 +81,7 @@ pub(super) async fn launch(
             peers.open(link, Some(from), format!("etcd-{to}"), port, adapter).await?;
         }
     }
+
     let mut members = Vec::new();
     for (number, Member { port, arguments, .. }) in (1..).zip(cluster) {
         let command = service::command(format!("etcd-{number}"), program.clone(), arguments, logs);
@@ -87,6 +89,7 @@ pub(super) async fn launch(
         let address = format!("127.0.0.1:{port}");
         members.push(ManagedMember { pid, address, command, tuning });
     }
+
     wait_until_ready(link, "etcd", &members).await?;
     Ok(members)
 }

@@ -19,6 +19,7 @@ pub async fn fetch(address: &str, path: &str) -> Result<String> {
         let mut stream = TcpStream::connect(address).await?;
         let request = format!("GET {path} HTTP/1.0\r\nHost: {address}\r\n\r\n");
         stream.write_all(request.as_bytes()).await?;
+
         let mut answer = Vec::new();
         check_reply_size(stream.take(REPLY_MAX as u64 + 1).read_to_end(&mut answer).await?)?;
         let answer = String::from_utf8_lossy(&answer);
@@ -35,7 +36,11 @@ pub async fn fetch(address: &str, path: &str) -> Result<String> {
 pub fn sum(page: &str, name: &str) -> Option<f64> {
     let values = page.lines().filter_map(|line| {
         let (labels, value) = line.strip_prefix(name)?.rsplit_once(' ')?;
-        (labels.is_empty() || labels.starts_with('{')).then(|| value.parse::<f64>().ok())?
+        // Skip metrics whose names merely start with `name`.
+        if !labels.is_empty() && !labels.starts_with('{') {
+            return None;
+        }
+        value.parse::<f64>().ok()
     });
     values.reduce(|sum, sample| sum + sample)
 }

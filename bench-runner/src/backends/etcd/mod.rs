@@ -1,4 +1,8 @@
 //! `etcd`: a cluster of etcd.
+//!
+//! `managed` starts the members. `preflight` checks those, or the members at an external address,
+//! and returns the `EtcdCluster` that implements `Backend`. The counters of a managed member come
+//! from its HTTP `metrics` page.
 
 pub mod cluster;
 mod errors;

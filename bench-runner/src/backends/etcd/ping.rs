@@ -15,6 +15,7 @@ pub(super) fn connect(address: &ServerAddress) -> Connecting<'_> {
 #[async_trait]
 impl Ping for Client {
     async fn ping(&mut self) -> bool {
+        // An error that comes from the server counts as a reply.
         self.status().await.err().is_none_or(|error| error.to_string().contains("etcdserver:"))
     }
 }

@@ -35,6 +35,7 @@ pub async fn check_ours(
         found.process = Some(member);
         checked.push(found);
     }
+
     let connected = answered_by_any(async || connect(&address, PATIENCE).await).await;
     let client = connected.map_err(Failure::environment)?;
     Ok(EtcdCluster::new(address, checked, client))
@@ -47,11 +48,13 @@ pub async fn check(address: ServerAddress, probe: &str) -> Result<EtcdCluster, F
     for member in &mut found {
         member.info.address = Some(member.address.clone());
     }
+
     let warnings = &mut found[0].info.warnings;
     warnings.extend(unchecked(BackendKind::Etcd, &refusals));
     if !address.path().is_empty() {
         warnings.push(text!("etcd-path-ignored"));
     }
+
     let leaderless =
         found.iter().all(|member| member.info.role.is_none() && member.info.version.is_some());
     if leaderless || found.len() <= refusals.len() {
@@ -61,6 +64,7 @@ pub async fn check(address: ServerAddress, probe: &str) -> Result<EtcdCluster, F
         };
         return Err(refuse(&address, what));
     }
+
     let connected = answered_by_any(async || connect(&address, PATIENCE).await).await;
     let mut client = connected.map_err(|error| refuse(&address, diagnose_write_error(&error)))?;
     check_write_access(&mut client, probe)
@@ -76,12 +80,14 @@ async fn check_member(address: &ServerAddress, place: usize) -> Result<EtcdMembe
     let host = url.split_once("://").map_or(url.as_str(), |(_, host)| host).to_owned();
     let expected = expected(address);
     let fail = |why: Refusal| why.at(&name, &host);
+
     tracing::debug!(server = %name, address = %host, "preflight: reading the status");
     match timeout(PATIENCE, TcpStream::connect(&host)).await {
         Ok(Ok(_)) => {}
         Ok(Err(error)) => return Err(fail(expected.io(&error))),
         Err(_) => return Err(fail(expected.silent())),
     }
+
     let status = match status(address, place).await {
         Ok(status) => Some(status),
         // Some etcd versions report their status only to the root user, so a denial is not an
@@ -94,6 +100,7 @@ async fn check_member(address: &ServerAddress, place: usize) -> Result<EtcdMembe
             ));
         }
     };
+
     let info = ServerInfo {
         product: Some("etcd".to_owned()),
         version: status.as_ref().map(|it| it.version().to_owned()),

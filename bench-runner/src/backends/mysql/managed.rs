@@ -14,7 +14,7 @@ use crate::backends::service::{self, Order};
 use crate::supervisor::client::SupervisorLink;
 use crate::supervisor::protocol::{Account, Farewell, Manners, ServerCommand};
 
-/// MySQL writes and syncs its system tables.
+/// Initialization is slow, because MySQL writes and syncs its system tables.
 const INITIALIZATION_TIMEOUT: Duration = Duration::from_mins(2);
 
 /// The name of the one server.
@@ -35,7 +35,8 @@ pub(super) struct ManagedServer {
     pub(super) address: ServerAddress,
     /// Its settings, recorded in the result.
     pub(super) settings: Vec<String>,
-    /// The address that shows whether it serves. At first there is only `root`, and no database.
+    /// The address at which to check whether it serves. Until `SETUP` has run, there is only the
+    /// user `root`, and no database.
     root: ServerAddress,
     command: ServerCommand,
     manners: Manners,
@@ -64,6 +65,7 @@ pub(super) async fn launch(order: Order<'_>) -> Result<ManagedServer> {
     let account = mysql::account()?.map(|(user, group)| Account { user, group });
     let program = mysql::find()?;
     let manners = Manners { account, farewell: Farewell::None };
+
     let (initializer, arguments) = mysql::initializer(&program)?;
     run_to_end(link, command(initializer, arguments), manners, INITIALIZATION_TIMEOUT).await?;
 
@@ -82,8 +84,10 @@ pub(super) async fn launch(order: Order<'_>) -> Result<ManagedServer> {
         settings,
         manners,
     };
+
     server.launch(link).await?;
     wait_until_ready(link, "mysql", std::slice::from_ref(&server)).await?;
+
     SqlSession::new(&server.root, RESPONSE_TIMEOUT)?.query(SETUP).await?;
     server.root = server.address.clone();
     Ok(server)

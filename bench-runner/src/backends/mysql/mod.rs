@@ -1,4 +1,8 @@
 //! `mysql`: a MySQL or MariaDB server.
+//!
+//! `url` translates the connection strings of other clients when a scenario is read. `managed`
+//! initializes and starts a server. `MySqlServer` connects to that or to an external one, runs the
+//! `preflight`, and implements `Backend`.
 
 mod managed;
 mod ping;
@@ -47,6 +51,7 @@ fn rights(address: &ServerAddress) -> String {
     let grant = |on| format!("GRANT SELECT, INSERT, UPDATE, CREATE, DROP ON `{on}`.* TO lockbench");
     // In a grant, `_` and `%` are wildcards, unless the server has `partial_revokes`.
     let pattern = database.replace('_', "\\_").replace('%', "\\%");
+
     let mut lines = vec![
         format!("CREATE DATABASE IF NOT EXISTS `{database}`;"),
         "CREATE USER lockbench IDENTIFIED BY 'PASSWORD';".to_owned(),
@@ -72,10 +77,10 @@ impl Service for MySql {
     async fn start(&self, order: Order<'_>) -> Result<Started, Failure> {
         let launch = async { Ok(vec![managed::launch(order).await?]) };
         service::start(launch, async |mut started, ready_ms| {
-            let own = started.remove(0);
-            let mut server = MySqlServer::connect(&own.address).await?;
-            service::mark_managed(&mut server.info, own.settings.clone(), None, ready_ms);
-            server.own = Some(own);
+            let process = started.remove(0);
+            let mut server = MySqlServer::connect(&process.address).await?;
+            service::mark_managed(&mut server.info, process.settings.clone(), None, ready_ms);
+            server.process = Some(process);
             Ok(server)
         })
         .await

@@ -34,12 +34,12 @@ const WITH_NOWAIT: [Version; 2] = [[8, 0, 1], [10, 3, 0]];
 
 type Version = [u32; 3];
 
-/// Whether the server is older than its product's entry in `versions`.
-fn is_older(info: &ServerInfo, versions: [Version; 2]) -> bool {
+/// Whether the server is older than the given version of its product.
+fn is_older(info: &ServerInfo, [mysql, mariadb]: [Version; 2]) -> bool {
     let numbers = info.version.iter().flat_map(|version| version.split('.'));
-    let own: Vec<u32> = numbers.map_while(|number| number.parse().ok()).collect();
-    let least = versions[usize::from(info.product.as_deref() == Some("mariadb"))];
-    own.len() >= least.len() && own[..] < least[..]
+    let version: Vec<u32> = numbers.map_while(|number| number.parse().ok()).collect();
+    let least = if info.product.as_deref() == Some("mariadb") { mariadb } else { mysql };
+    version.len() >= least.len() && version[..] < least[..]
 }
 
 /// The warning that `plan` needs `NOWAIT`, if the server lacks it.
@@ -68,6 +68,7 @@ pub(super) async fn describe(
     tracing::debug!(%address, "preflight: connecting and reading the settings");
     let encrypted = address.is_encrypted();
     let expected = Expected { product: "MySQL", limit: "max_connections", encrypted };
+
     // The session shows what `init_connect` has set, but hides the values that it replaced itself.
     let replaced = settings(Dialect::MySql).iter().filter(|setting| setting.is_set_by_sessions());
     let statements = format!(
@@ -76,6 +77,7 @@ pub(super) async fn describe(
         SqlSettings::names(Dialect::MySql),
         replaced.map(|setting| setting.name).join("', '")
     );
+
     let asking = async { connection::connect(address).await?.query(&statements).await };
     let reply = timeout(TIMEOUT, asking).await.map_err(|_| refuse(address, expected.silent()))?;
     let reply = reply.map_err(|error| refuse(address, diagnose(expected, &error, address)))?;
@@ -83,6 +85,7 @@ pub(super) async fn describe(
     let Some(([version, _], variables)) = rows.as_deref().and_then(<[_]>::split_first) else {
         return Err(refuse(address, expected.foreign()));
     };
+
     let settings =
         SqlSettings::new(Dialect::MySql, variables.iter().cloned().map(Into::into).collect());
     let info = ServerInfo {
@@ -93,6 +96,7 @@ pub(super) async fn describe(
         settings: settings.recorded(),
         ..ServerInfo::default()
     };
+
     if is_older(&info, OLDEST) {
         return Err(refuse(address, text!("mysql-too-old", version)));
     }
@@ -111,14 +115,19 @@ pub(super) async fn check_connection_limit(
     let statements = "SELECT @@max_connections, @@max_user_connections; \
         SELECT count(*), 0 FROM information_schema.processlist WHERE user = SUBSTRING_INDEX(USER(), '@', 1)";
     let limits = session.query(statements).await.ok().and_then(|it| it.values::<u64, 2>());
-    let Some(&[[all, own_limit], [own, _]]) = limits.as_deref() else { return Ok(Vec::new()) };
+    let Some(&[[server_limit, user_limit], [user_used, _]]) = limits.as_deref() else {
+        return Ok(Vec::new());
+    };
     let status = session.query("SHOW GLOBAL STATUS LIKE 'Threads_connected'").await.ok();
-    let used = status.and_then(|it| it.rows.first()?.get(1)?.parse().ok()).unwrap_or(own);
+    let server_used =
+        status.and_then(|it| it.rows.first()?.get(1)?.parse().ok()).unwrap_or(user_used);
+
     let needed = Demand::on(plan, BackendKind::MYSQL, |it| it.connections_to(BackendKind::MYSQL));
     let mut warnings = Vec::new();
-    for (setting, value, used) in
-        [("max_connections", all, used), ("max_user_connections", own_limit, own)]
-    {
+    for (setting, value, used) in [
+        ("max_connections", server_limit, server_used),
+        ("max_user_connections", user_limit, user_used),
+    ] {
         // 0 means no limit.
         if value > 0 {
             let warning = Limit { setting, value, used }.admits(needed, needed)?;
@@ -139,6 +148,7 @@ fn diagnose(expected: Expected, error: &ConnectionError, address: &ServerAddress
         ConnectionError::Io(io) if io.kind() != ErrorKind::Unsupported => return expected.io(io),
         _ => return Refusal::login(error.to_string()),
     };
+
     let with = |remedy: &str| text!("server-with-reply", what = remedy, reply = error);
     match code {
         "1698" => Refusal::login(with(&text!("mysql-socket-login"))),

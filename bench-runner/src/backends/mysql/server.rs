@@ -51,7 +51,7 @@ const CLIENTS: &str = "SHOW GLOBAL STATUS LIKE 'Threads_connected'; \
 pub(super) struct MySqlServer {
     address: ServerAddress,
     /// Its process, if it is managed.
-    pub(super) own: Option<ManagedServer>,
+    pub(super) process: Option<ManagedServer>,
     pub(super) info: ServerInfo,
     pub(super) session: SqlSession,
     /// Why named locks do not work, as on some Galera clusters.
@@ -68,7 +68,7 @@ impl MySqlServer {
             settings,
             no_named_locks: None,
             address: address.clone(),
-            own: None,
+            process: None,
             session: SqlSession::new(address, TIMEOUT).map_err(Failure::environment)?,
             overhead: ReadOverhead::NONE,
         })
@@ -94,11 +94,15 @@ impl MySqlServer {
             if names.is_empty() {
                 continue;
             }
+
             let holders = names.iter().map(|it| format!("IS_USED_LOCK('{it}') AS h")).join(", ");
             let holders = self.ask(&format!("SELECT {holders}")).await?.rows.into_iter().flatten();
-            held.extend(
-                names.into_iter().zip(holders).filter_map(|it| Some((it.0, it.1.parse().ok()?))),
-            );
+            for (name, holder) in names.into_iter().zip(holders) {
+                // A free lock has no session id.
+                if let Ok(session) = holder.parse() {
+                    held.push((name, session));
+                }
+            }
         }
         Ok(held)
     }
@@ -113,14 +117,16 @@ impl MySqlServer {
     async fn end_sessions_from(&self, selected: impl Fn(u16) -> bool) -> Result<usize> {
         let list = async || {
             let rows = self.ask(SESSIONS).await?.values::<String, 2>().unwrap_or_default();
-            let own = rows.iter().filter(|[_, host]| split_host(host).1.is_some_and(&selected));
-            anyhow::Ok(own.filter_map(|[id, _]| id.parse().ok()).collect::<BTreeSet<u64>>())
+            let chosen = rows.iter().filter(|[_, host]| split_host(host).1.is_some_and(&selected));
+            anyhow::Ok(chosen.filter_map(|[id, _]| id.parse().ok()).collect::<BTreeSet<u64>>())
         };
+
         let ids = list().await?;
         let deadline = Moment::now() + TIMEOUT;
         for id in &ids {
             self.kill(*id).await;
         }
+
         while !ids.is_empty() && !list().await?.is_disjoint(&ids) {
             ensure!(Moment::now() < deadline, "{}: killed sessions do not end", self.place());
             sleep(Duration::from_millis(2)).await;
@@ -131,28 +137,33 @@ impl MySqlServer {
     /// The number of connections other than those of this process and of replicas.
     async fn other_clients(&self) -> Result<u64> {
         let rows = self.ask(CLIENTS).await?.values::<String, 2>().unwrap_or_default();
-        let ([_, all], sessions) =
+        let ([_, connected], sessions) =
             rows.split_first().context("Threads_connected is not reported")?;
-        // Each variant with servers of its own has a session here too.
+
+        // This process may have several sessions: each variant with its own backends has one.
         let port = self.address.hosts().find_map(|host| split_host(host).1);
         let port = port.unwrap_or_else(|| self.address.default_port());
         let ports = Process::now(std::process::id()).and_then(|me| local_ports::to(port, me).ok());
         let is_own = |host: &str| {
             split_host(host).1.is_some_and(|from| ports.iter().flatten().contains(&from))
         };
+
         let known = sessions.iter().filter(|[host, known]| known == "1" || is_own(host)).count();
-        Ok(all.parse::<u64>()?.saturating_sub(known as u64))
+        Ok(connected.parse::<u64>()?.saturating_sub(known as u64))
     }
 
     async fn read_counters(&mut self) -> Option<Counters> {
-        let process = self.own.as_ref()?.pid();
+        let process = self.process.as_ref()?.pid();
         let rows = self.ask(STATUS).await.ok()?.values::<String, 2>()?;
         let value = |name: &str| rows.iter().find(|it| it[0] == name)?[1].parse::<u64>().ok();
+
         let counters = Counters {
             process,
             commands: value("Questions")?,
             requests: value("Questions"),
-            bytes: value("Bytes_received").zip(value("Bytes_sent")).map(|it| it.0 + it.1),
+            bytes: value("Bytes_received")
+                .zip(value("Bytes_sent"))
+                .map(|(received, sent)| received + sent),
             cpu_us: cpu_us(process),
             syncs: value("Innodb_data_fsyncs"),
             ..Counters::default()
@@ -185,6 +196,7 @@ impl Backend for MySqlServer {
         self.info.warnings.extend(warnings.map_err(refuse)?);
         self.info.warnings.extend(self.settings.warnings(plan));
         self.info.warnings.extend(preflight::missing_nowait(&self.info, plan));
+
         let is_named = |name: &String| kind_of_table(name).is_none();
         let mut locks = plan.resolved().filter(|cell| cell.needs.contains(&BackendKind::MYSQL));
         if let Some(why) = &self.no_named_locks
@@ -192,6 +204,7 @@ impl Backend for MySqlServer {
         {
             return Err(refuse(why.into()));
         }
+
         let written = tables::check_writes(&self.address, Dialect::MySql, plan, &self.settings);
         written.await.map_err(refuse)
     }
@@ -219,7 +232,7 @@ impl Backend for MySqlServer {
     /// these locks.
     async fn delete(&mut self, objects: LockObjects<'_>) -> Result<u64> {
         let held = self.held(objects).await?;
-        for id in held.iter().map(|it| it.1).unique() {
+        for id in held.iter().map(|(_, session)| *session).unique() {
             self.kill(id).await;
         }
         Ok(held.len() as u64 + Tables::of(&self.address, objects)?.drop().await?)
@@ -233,12 +246,8 @@ impl Backend for MySqlServer {
         let tables = Tables::of(&self.address, objects)?;
         let prefix = format!("{}:", objects.prefix);
         let named = async || {
-            Ok(self
-                .held(objects)
-                .await?
-                .iter()
-                .map(|(name, _)| name.replace(&prefix, ""))
-                .collect())
+            let held = self.held(objects).await?;
+            Ok(held.iter().map(|(name, _)| name.replace(&prefix, "")).collect())
         };
         tables.leftovers(patience, named).await
     }
@@ -260,13 +269,23 @@ impl Backend for MySqlServer {
     }
 
     fn own_server(&mut self, name: &str) -> Option<&mut dyn OwnServer> {
-        Some(self.own.as_mut().filter(|_| name == SERVER)?)
+        if name != SERVER {
+            return None;
+        }
+        Some(self.process.as_mut()?)
     }
 
-    async fn expire_sessions(&self, _: Process, own: &BTreeSet<(u16, u16)>) -> Result<usize> {
-        let port = self.address.hosts().find_map(|it| split_host(it).1);
-        let Some(port) = port.filter(|_| self.info.managed) else { return Ok(0) };
-        let ports = local_ports::select(port, own);
+    async fn expire_sessions(
+        &self,
+        _: Process,
+        connections: &BTreeSet<(u16, u16)>,
+    ) -> Result<usize> {
+        if !self.info.managed {
+            return Ok(0);
+        }
+
+        let Some(port) = self.address.hosts().find_map(|it| split_host(it).1) else { return Ok(0) };
+        let ports = local_ports::select(port, connections);
         self.end_sessions_from(|it| ports.contains(&it)).await
     }
 }

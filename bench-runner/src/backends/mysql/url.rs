@@ -24,7 +24,7 @@ impl UrlRules for Rules {
         Ok(())
     }
 
-    /// `translate` has rejected the others.
+    /// Honours every option, because `translate` has already rejected the unsupported ones.
     fn honours(&self, _: (&str, &str), _: &ServerAddress) -> bool {
         true
     }

@@ -29,6 +29,7 @@ pub(super) fn check(limits: &[Row], plan: &Plan) -> Result<Vec<String>, Refusal>
     let least = Demand::on(plan, BackendKind::Postgres, |cell| {
         if cell.strategy.options()["level"] == "session" { cell.clients.total().into() } else { 0 }
     });
+
     let mut warnings = Vec::new();
     for row in limits {
         // -1 means no limit.

@@ -64,19 +64,23 @@ async fn launch(
     let manners = Manners { account, farewell: Farewell::Quit };
     let command =
         |program, arguments| service::command("postgres".to_owned(), program, arguments, logs);
+
     // The data need not survive a host crash, and skipping the final sync cuts the time to a third.
     let initdb = command(program.with_file_name("initdb"), LAYOUT.map(str::to_owned).to_vec());
     run_to_end(link, initdb, manners, STARTUP_TIMEOUT).await?;
+
     let port = free_port()?;
     let mut settings: Vec<String> = SETTINGS.map(str::to_owned).to_vec();
     settings.push(format!("max_connections={}", connections + RESERVED_CONNECTIONS));
     if counts_statements(program) {
         settings.push(format!("shared_preload_libraries={STATISTICS_EXTENSION}"));
     }
+
     let command = command(program.to_owned(), postgres::arguments(port, &settings));
     let log = command.log.clone();
     let pid = link.start_with(command, manners).await?;
     let address = ServerAddress::new(format!("postgres://lockbench@127.0.0.1:{port}/postgres"));
+
     let deadline = Moment::now() + STARTUP_TIMEOUT;
     while !answers(&address).await {
         if let Some(how) = link.status(pid).await? {

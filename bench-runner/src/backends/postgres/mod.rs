@@ -1,4 +1,8 @@
 //! `postgres`: a PostgreSQL server.
+//!
+//! `url` translates the connection strings of other clients when a scenario is read. `managed`
+//! initializes and starts a server. `preflight` checks that or an external one, and returns the
+//! `PostgresServer` that implements `Backend`.
 
 mod connection_limit;
 pub mod managed;

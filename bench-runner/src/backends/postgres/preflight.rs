@@ -33,6 +33,7 @@ pub async fn check_ours(started: ManagedServer) -> Result<PostgresServer, Failur
             .warnings
             .push(text!("postgres-no-cost-metrics", error = format!("{error:#}"))),
     }
+
     server.processes = Some(Family::of(pid));
     server.info.managed = true;
     server.info.same_host = true;
@@ -43,12 +44,12 @@ pub async fn check_ours(started: ManagedServer) -> Result<PostgresServer, Failur
 /// Checks the external server at `address` by acquiring and releasing the lock `probe`.
 pub async fn check(address: &ServerAddress, probe: &str) -> Result<PostgresServer, Failure> {
     let mut server = connect_and_check(address).await?;
+
     tracing::debug!(lock = probe, "preflight: acquiring a lock");
-    let tried = server
-        .connection
-        .ask(&TEST_LOCK_QUERY.replace("$1", &format!("'{}'", probe.replace(['\'', '\\'], ""))), &[])
-        .await;
+    let literal = format!("'{}'", probe.replace(['\'', '\\'], ""));
+    let tried = server.connection.ask(&TEST_LOCK_QUERY.replace("$1", &literal), &[]).await;
     tried.map_err(|error| refuse(address, text!("sql-lock-failed", why = format!("{error:#}"))))?;
+
     server.info.address = Some(address.to_string());
     Ok(server)
 }
@@ -62,14 +63,17 @@ async fn connect_and_check(address: &ServerAddress) -> Result<PostgresServer, Fa
         Ok(Err(error)) => return Err(refuse(address, diagnose_connect_error(expected, &error))),
         Err(_) => return Err(refuse(address, expected.silent())),
     };
+
     let rows = connection
         .ask(SERVER_INFO_QUERY, &[])
         .await
         .map_err(|error| refuse(address, format!("{error:#}")))?;
     let [row] = rows.as_slice() else { return Err(refuse(address, expected.foreign())) };
-    if row.get(0) {
+    let is_in_recovery: bool = row.get(0);
+    if is_in_recovery {
         return Err(refuse(address, text!("postgres-standby")));
     }
+
     let setting = |column: usize, name: &str| format!("{name}={}", row.get::<_, &str>(column));
     let info = ServerInfo {
         product: Some("postgresql".to_owned()),

@@ -48,8 +48,8 @@ const TERMINATE_OTHERS: &str = "SELECT pg_terminate_backend(pid) FROM pg_stat_ac
 const TERMINATE_BY_PORT: &str = "SELECT pid FROM pg_stat_activity
     WHERE CASE WHEN client_port = ANY($1) THEN pg_terminate_backend(pid, 1000) END";
 
-/// Counts the sessions of other clients, which needs no privilege. A pooler keeps idle ones under the
-/// name of their last client.
+/// Counts the sessions of other clients, which needs no privilege. Idle sessions with lockbench's
+/// application name do not count, because a pooler keeps them under the name of their last client.
 const OTHER_CLIENTS: &str = "SELECT count(*) FROM pg_stat_activity
     WHERE datid IS NOT NULL AND usesysid IS NOT NULL AND pid <> pg_backend_pid()
     AND (application_name = current_setting('application_name') AND state = 'idle') IS NOT TRUE";
@@ -97,18 +97,20 @@ impl PostgresConnection {
                 self.client.query(query, values).await
             }
         };
+
         let lift = self.limits.lift_locally();
         let asking = async {
             if lift.is_empty() {
                 return asking.await;
             }
-            // The three are sent together, so a timeout cannot leave the transaction open.
+            // The three requests are sent together, so a timeout cannot leave the transaction open.
             let begin = format!("BEGIN; {lift}");
             let begin = self.client.batch_execute(&begin);
             let end = self.client.batch_execute("COMMIT");
             let (lifted, rows, _) = join3(begin, asking, end).await;
             lifted.and(rows)
         };
+
         match timeout(PATIENCE, Box::pin(asking)).await {
             Ok(answer) => answer.map_err(Into::into),
             Err(_) => Err(anyhow!("no answer within {} s", PATIENCE.as_secs())),
@@ -156,10 +158,9 @@ impl PostgresServer {
             self.info.version.as_ref().and_then(|it| {
                 it.split(|it: char| !it.is_ascii_digit()).next()?.parse::<u32>().ok()
             });
-        let rows = self
-            .ask(if major >= Some(18) { SYNCS_18 } else { SYNCS }, &[])
-            .await
-            .unwrap_or_default();
+        let query = if major >= Some(18) { SYNCS_18 } else { SYNCS };
+
+        let rows = self.ask(query, &[]).await.unwrap_or_default();
         let column_value =
             |place| rows.first()?.get::<_, Option<i64>>(place).map(i64::unsigned_abs);
         (column_value(0), column_value(1))
@@ -168,16 +169,14 @@ impl PostgresServer {
     /// The locks of a trial that are held, and the sessions that hold them.
     async fn held(&mut self, objects: LockObjects<'_>) -> Result<BTreeMap<String, i32>> {
         let rows = self.ask(LOCKED, &[]).await?;
-        let all: BTreeMap<String, i32> =
+        let holders: BTreeMap<String, i32> =
             rows.iter().map(|row| (row.get::<_, i64>(0).to_string(), row.get(1))).collect();
-        if all.is_empty() {
-            return Ok(all);
+        if holders.is_empty() {
+            return Ok(holders);
         }
-        let names = objects.batches().flatten();
-        Ok(names
-            .filter_map(|name| all.get_key_value(&name))
-            .map(|(n, p)| (n.clone(), *p))
-            .collect())
+
+        let held = objects.batches().flatten().filter_map(|name| holders.get_key_value(&name));
+        Ok(held.map(|(name, session)| (name.clone(), *session)).collect())
     }
 }
 
@@ -203,9 +202,11 @@ impl Backend for PostgresServer {
         let settings = self.settings().await.map_err(Failure::environment)?;
         self.info.settings = settings.recorded();
         self.info.warnings.extend(settings.warnings(plan));
+
         let limits = self.connection.ask(connection_limit::QUERY, &[]).await.unwrap_or_default();
         let refuse = |it: Refusal| it.at("postgres", self.address.servers());
         self.info.warnings.extend(connection_limit::check(&limits, plan).map_err(refuse)?);
+
         tables::check_writes(&self.address, Dialect::Postgres, plan, &settings)
             .await
             .map_err(refuse)
@@ -266,7 +267,7 @@ impl Backend for PostgresServer {
         snapshot
     }
 
-    /// A session publishes its syncs up to seconds later.
+    /// Omits the syncs, which a session may publish only seconds later.
     async fn prompt_counters(&mut self) -> Snapshot {
         let mut counters = None;
         if self.counts
@@ -293,14 +294,19 @@ impl Backend for PostgresServer {
         format!("postgres at {}", self.address.servers())
     }
 
-    async fn expire_sessions(&self, _: Process, own: &BTreeSet<(u16, u16)>) -> Result<usize> {
+    async fn expire_sessions(
+        &self,
+        _: Process,
+        connections: &BTreeSet<(u16, u16)>,
+    ) -> Result<usize> {
         if self.processes.is_none() {
             return Ok(0);
         }
+
         let port = self.address.hosts().find_map(|host| host.rsplit_once(':')?.1.parse().ok());
         let port = port.with_context(|| format!("{} has no port", self.place()))?;
         let client_ports: Vec<i32> =
-            local_ports::select(port, own).into_iter().map(i32::from).collect();
+            local_ports::select(port, connections).into_iter().map(i32::from).collect();
         Ok(self.connection.ask(TERMINATE_BY_PORT, &[&client_ports]).await?.len())
     }
 }

@@ -27,12 +27,14 @@ impl RedisServer {
     pub async fn break_connections(&mut self, nth: usize) -> Result<usize> {
         let me: u64 = self.ask(&["CLIENT", "ID"]).await?;
         let clients: String = self.ask(&["CLIENT", "LIST", "TYPE", "normal"]).await?;
+
         let is_target = |client: &&str| is_other(client, me) && !client.contains("name=sentinel-");
         let id = |client: &str| {
             client.split(' ').find_map(|it| it.strip_prefix("id=")).map(str::to_owned)
         };
         let chosen: Vec<String> =
             clients.lines().filter(is_target).filter_map(id).step_by(nth).collect();
+
         for client in &chosen {
             self.ask::<u64>(&["CLIENT", "KILL", "ID", client]).await?;
         }

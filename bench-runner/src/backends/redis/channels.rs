@@ -22,6 +22,7 @@ pub async fn channels_left(connection: &mut MultiplexedConnection, prefix: &str)
     let deadline = Moment::now() + DISCONNECT_TIMEOUT;
     let pattern = format!("*{}*", pattern(prefix));
     let key_prefix = format!("{prefix}:");
+
     loop {
         let asked = ask(connection, &["PUBSUB", "CHANNELS", &pattern]).await;
         let open: Vec<String> = asked.unwrap_or_default();

@@ -38,12 +38,14 @@ impl RedisCluster {
     /// rest replicates one of them. Waits until all nodes agree.
     pub async fn form(mut nodes: Vec<Replica>, promotion: Promotion) -> Result<Self> {
         introduce(&mut nodes).await?;
+
         let mut replicas = nodes.split_off(nodes.len() / 2);
         // Assign all replicas before waiting for any, so that their slow initial syncs overlap.
         for (master, replica) in nodes.iter_mut().zip(&mut replicas) {
             master.hurry().await?;
             assign(replica, master.port()?).await?;
         }
+
         let mut parts = Vec::new();
         for (master, replica) in nodes.into_iter().zip(replicas) {
             let successors = match promotion {
@@ -52,6 +54,7 @@ impl RedisCluster {
             };
             parts.push(RedisReplicated::new(vec![master, replica], successors).await?);
         }
+
         let mut cluster = Self { parts, struck: 0 };
         cluster.settle().await?;
         Ok(cluster)
@@ -130,6 +133,7 @@ async fn introduce(nodes: &mut [Replica]) -> Result<()> {
             node.server.ask::<()>(&command).await?;
         }
     }
+
     for (index, node) in nodes.iter_mut().enumerate() {
         for (_, port) in ports.iter().enumerate().filter(|(other, _)| *other != index) {
             let port = port.to_string();

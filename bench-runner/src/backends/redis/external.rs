@@ -75,6 +75,7 @@ impl ExternalTopology {
         cx: &mut Provision<'_>,
     ) -> Result<Self, Failure> {
         let mut topology = Self { patience: FAILOVER_TIMEOUT, ..Self::new(kind, address) };
+
         for (number, (host, slots)) in (1..).zip(discovery::masters(address).await?) {
             let node = address.node(&host);
             if !has_ceiling && !node.is_local() {
@@ -84,11 +85,14 @@ impl ExternalTopology {
                     host
                 ))));
             }
+
             let mut needs = Needs::of_locks(cx.setup.plan, kind, server_name(kind, number));
+            // The preflight's test key must hash to a slot of this master.
             let mut suffixes = (0..1_000_000).map(|it| format!("-{it}"));
             needs.probe_suffix = suffixes
                 .find(|it| owns(&slots, &format!("{}:preflight{it}", cx.setup.prefix)))
                 .unwrap_or_default();
+
             let (server, _) =
                 cx.setup.server(cx.supervisor, Origin::External(&node), needs, None).await?;
             topology.infos.extend(server.infos());
@@ -117,13 +121,14 @@ impl ExternalTopology {
         } else {
             self.address.clone()
         };
+
         let mut masters = Vec::new();
-        for (number, (host, slots)) in
-            (1..).zip(discovery::masters(&address).await.map_err(|it| it.error)?)
-        {
+        let current = discovery::masters(&address).await.map_err(|it| it.error)?;
+        for (number, (host, slots)) in (1..).zip(current) {
             let mut server =
                 reconnect(self.kind, server_name(self.kind, number), address.node(&host)).await?;
             server.info.mode = address.is_cluster().then(|| "cluster".to_owned());
+
             let role: Vec<Value> = server.ask(&["ROLE"]).await?;
             ensure!(
                 role.first() == Some(&Value::BulkString("master".into())),
@@ -136,6 +141,7 @@ impl ExternalTopology {
 
     async fn update_masters(&mut self) -> Result<()> {
         let before = self.hosts();
+
         let deadline = Moment::now() + std::mem::take(&mut self.patience);
         self.masters = loop {
             match self.current_masters().await {
@@ -146,6 +152,7 @@ impl ExternalTopology {
             }
         };
         self.patience = FAILOVER_TIMEOUT;
+
         if before != self.hosts() {
             self.failovers.push(text!(
                 "redis-had-failover",
@@ -214,19 +221,15 @@ impl Backend for ExternalTopology {
     }
 
     async fn count(&mut self, objects: LockObjects<'_>) -> Result<u64> {
-        Ok(self
-            .for_each_master(objects, async |server, own| server.count(own).await)
-            .await?
-            .iter()
-            .sum())
+        let counts =
+            self.for_each_master(objects, async |server, objects| server.count(objects).await);
+        Ok(counts.await?.iter().sum())
     }
 
     async fn delete(&mut self, objects: LockObjects<'_>) -> Result<u64> {
-        Ok(self
-            .for_each_master(objects, async |server, own| server.delete(own).await)
-            .await?
-            .iter()
-            .sum())
+        let counts =
+            self.for_each_master(objects, async |server, objects| server.delete(objects).await);
+        Ok(counts.await?.iter().sum())
     }
 
     async fn leftovers(
@@ -235,12 +238,10 @@ impl Backend for ExternalTopology {
         patience: Duration,
     ) -> Result<Vec<Leftover>> {
         let deadline = Moment::now() + patience;
-        Ok(self
-            .for_each_master(objects, async |server, own| {
-                server.leftovers(own, deadline.since(Moment::now())).await
-            })
-            .await?
-            .concat())
+        let leftovers = self.for_each_master(objects, async |server, objects| {
+            server.leftovers(objects, deadline.since(Moment::now())).await
+        });
+        Ok(leftovers.await?.concat())
     }
 
     async fn counters(&mut self) -> Snapshot {
@@ -248,9 +249,10 @@ impl Backend for ExternalTopology {
     }
 
     async fn silent(&mut self) -> Vec<String> {
-        Vec::from_iter(
-            self.update_masters().await.err().map(|_| self.kind.backend_name().to_owned()),
-        )
+        match self.update_masters().await {
+            Ok(()) => Vec::new(),
+            Err(_) => vec![self.kind.backend_name().to_owned()],
+        }
     }
 
     fn place(&self) -> String {

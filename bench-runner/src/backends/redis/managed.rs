@@ -102,24 +102,28 @@ pub(super) async fn start_custom(
             })?
         }
     };
+
     for attempt in 1..=ATTEMPTS {
         let port = if order.cluster.is_some() { free_port_of_node() } else { free_port() };
         let port = port.map_err(Failure::environment)?;
         let folder = format!("{}-{attempt}", order.name);
-        let own = link.folder().join(&folder);
+        let directory = link.folder().join(&folder);
         let command = ServerCommand {
             folder,
             program: program.clone(),
-            arguments: [arguments(order, port), custom_arguments(custom, port, &own)?].concat(),
+            arguments: [arguments(order, port), custom_arguments(custom, port, &directory)?]
+                .concat(),
             environment: environment(order.clock),
             log: order.log.to_owned(),
         };
+
         let pid = link.start_server(command.clone()).await.map_err(Failure::environment)?;
         let address = ServerAddress::new(format!("redis://127.0.0.1:{port}"));
         if wait_until_ready(link, pid, &address).await.map_err(Failure::environment)? {
             return Ok(ManagedRedis { pid, address, command, announced: None });
         }
     }
+
     Err(Failure::environment(anyhow!(text!(
         "redis-not-started",
         name = program.display(),
@@ -142,14 +146,15 @@ impl ManagedRedis {
 
     /// Configures the next start: as a replica of the port `master`, or as a master if `None`.
     pub(super) fn restart_as(&mut self, master: Option<u16>) {
+        // The arguments from this option on were added by an earlier call, and are replaced.
         const FIRST: &str = "--repl-diskless-sync-delay";
         let arguments = &mut self.command.arguments;
-        arguments
-            .truncate(arguments.iter().position(|word| word == FIRST).unwrap_or(arguments.len()));
-        arguments.extend(
-            [FIRST, "0", "--replica-announce-port", &self.announced.unwrap_or(0).to_string()]
-                .map(str::to_owned),
-        );
+        if let Some(position) = arguments.iter().position(|word| word == FIRST) {
+            arguments.truncate(position);
+        }
+
+        let announced = self.announced.unwrap_or(0).to_string();
+        arguments.extend([FIRST, "0", "--replica-announce-port", &announced].map(str::to_owned));
         if let Some(port) = master {
             arguments.extend(["--replicaof", "127.0.0.1", &port.to_string()].map(str::to_owned));
         }
@@ -206,6 +211,7 @@ fn custom_arguments(custom: &CustomServer, port: u16, directory: &Path) -> io::R
             words.extend(value.split(' ').map(str::to_owned));
         }
     }
+
     if !words.is_empty() {
         let fixed = format!(
             "--port,{port},--bind,127.0.0.1,--daemonize,no,--supervised,no,--replicaof,no,one"

@@ -59,6 +59,7 @@ impl RedisServer {
         let original = self.memory().await?;
         let before = evicted(self).await?;
         let restricted = Memory { policy: policy.to_owned(), ..Memory::none() };
+
         // Send one batch, because a lock client's write that ran while the limit is lowered would
         // fail with OOM.
         let mut batch: Vec<&[&str]> = Vec::new();
@@ -67,6 +68,7 @@ impl RedisServer {
         batch.extend(restricted.iter().map(<[&str; 4]>::as_slice));
         batch.push(&["PING"]);
         batch.extend(original.iter().rev().map(<[&str; 4]>::as_slice));
+
         let sent_at = Moment::now();
         self.ask_together::<()>(&batch).await?;
         Ok((sent_at, evicted(self).await?.saturating_sub(before)))

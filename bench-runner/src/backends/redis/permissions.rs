@@ -48,30 +48,37 @@ pub struct Permissions {
 impl Permissions {
     /// The permissions `plan` needs on lock servers of this kind.
     pub fn on_locks(plan: &Plan, kind: BackendKind) -> Self {
-        let faults =
-            plan.resolved().flat_map(|cell| cell.saved.faults).flat_map(|fault| fault.commands);
-        let faults = faults.copied().filter(|_| kind == BackendKind::Redis);
+        // Faults that send commands of their own apply only to a standalone server.
+        let mut fault_commands = Vec::new();
+        if kind == BackendKind::Redis {
+            for fault in plan.resolved().flat_map(|cell| cell.saved.faults) {
+                fault_commands.extend_from_slice(fault.commands);
+            }
+        }
         let routing: &[&str] = match kind {
             BackendKind::RedisReplicated => &["ROLE", "INFO", "WAIT"],
             BackendKind::RedisCluster => &["ROLE", "INFO", "WAIT", "CLUSTER|SLOTS", "ASKING"],
             _ => &[],
         };
-        let mut permissions =
-            Self::new(plan, lock_commands(plan, kind).chain(faults).chain(routing.iter().copied()));
-        let all = format!("{}:*", pattern(&plan.prefix));
+        let commands =
+            lock_commands(plan, kind).chain(fault_commands).chain(routing.iter().copied());
+        let mut permissions = Self::new(plan, commands);
+
+        let run_keys = format!("{}:*", pattern(&plan.prefix));
         for lock in locks_on(plan, kind) {
-            // The pattern `all` already covers names under the run's prefix. Add patterns for the
-            // names outside it that the lock derives from its key.
-            let names = lock.objects(&all).into_iter().chain(lock.passing(&all));
-            permissions.keys.extend(names.filter(|name| !name.starts_with(&all)));
+            // `run_keys` already covers names under the run's prefix. Add patterns for the names
+            // outside it that the lock derives from its key.
+            let names = lock.objects(&run_keys).into_iter().chain(lock.passing(&run_keys));
+            permissions.keys.extend(names.filter(|name| !name.starts_with(&run_keys)));
             // Redisson also passes a channel in a script's key list, so the server checks it as a
             // key.
-            permissions.keys.extend(lock.channels(&all));
-            permissions.channels.extend(lock.channels(&all));
+            permissions.keys.extend(lock.channels(&run_keys));
+            permissions.channels.extend(lock.channels(&run_keys));
             if let Some(driver) = lock.driver() {
-                permissions.add_driver(driver, kind, &all);
+                permissions.add_driver(driver, kind, &run_keys);
             }
         }
+
         permissions.commands = permissions.commands.into_iter().unique().collect();
         for patterns in [&mut permissions.keys, &mut permissions.channels] {
             let mut seen = BTreeSet::new();
@@ -87,14 +94,9 @@ impl Permissions {
     }
 
     fn new(plan: &Plan, commands: impl Iterator<Item = &'static str>) -> Self {
-        let mut all = Vec::new();
-        for command in commands.chain(CONTROLLER.iter().copied()) {
-            if !all.contains(&command) {
-                all.push(command);
-            }
-        }
+        let commands = commands.chain(CONTROLLER.iter().copied()).unique().collect();
         let keys = vec![format!("{}:*", pattern(&plan.prefix))];
-        Self { commands: all, keys, ..Self::default() }
+        Self { commands, keys, ..Self::default() }
     }
 
     /// The command that grants `user` exactly these permissions. The operator fills in the
@@ -118,6 +120,7 @@ impl Permissions {
         let selects = address.is_some_and(|it| dial::settings(it).is_ok_and(|it| it.db() != 0));
         let mut lines =
             vec![format!("{}{}", self.acl(user), if selects { " +select" } else { "" })];
+
         let identity = self.sends_setinfo.then_some(("7.2", "+client|setinfo"));
         for (version, rules) in self.since.iter().copied().chain(identity) {
             lines.push(format!("# on Redis {version} or later, also\nACL SETUSER {user} {rules}"));
@@ -131,10 +134,10 @@ impl Permissions {
     /// The ACL rules for Sentinels. They are printed as `#` comments, so that the output can be
     /// piped to a master.
     pub(super) fn sentinel_rules(&self, user: &str) -> String {
-        let own = ["PING", "SENTINEL|GET-MASTER-ADDR-BY-NAME"];
+        let discovery = ["PING", "SENTINEL|GET-MASTER-ADDR-BY-NAME"];
         let rules = format!(
             "# on every sentinel with authentication: ACL SETUSER {user} reset on >PASSWORD -@all {}",
-            allow(own.iter().chain(&self.sentinel))
+            allow(discovery.iter().chain(&self.sentinel))
         );
         if !self.sends_setinfo {
             return rules;

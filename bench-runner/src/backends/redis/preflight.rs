@@ -53,13 +53,16 @@ pub async fn check(
     let server = candidate.name;
     tracing::debug!(%server, address = %candidate.address, "preflight: connecting");
     let mut connection = candidate.connect().await?;
+
     tracing::debug!(%server, "preflight: reading INFO and CONFIG");
     let (info, save) = candidate.info(&mut connection).await?;
     if let Some(info) = &info {
         candidate.check_suitability(info)?;
     }
+
     tracing::debug!(%server, commands = %candidate.commands.join(","), "preflight: trying commands");
     candidate.try_commands(&mut connection).await?;
+
     let mut server =
         info.map(|info| ServerInfo::from_info(&info, save.as_deref())).unwrap_or_default();
     server.warnings = server.precondition_warnings(candidate.name);
@@ -89,6 +92,7 @@ impl Candidate<'_> {
         if let Some(io) = diagnosis::io_cause(error) {
             return expected.io(io);
         }
+
         let login = matches!(error.code(), Some("NOAUTH" | "WRONGPASS"))
             || error.kind() == ErrorKind::AuthenticationFailed;
         match error.code() {
@@ -113,9 +117,7 @@ impl Candidate<'_> {
             "NOPERM" => text!("redis-permission-denied", details),
             "READONLY" => REPLICA.to_owned(),
             "MASTERDOWN" => text!("redis-master-down"),
-            "LOADING" => {
-                text!("redis-loading")
-            }
+            "LOADING" => text!("redis-loading"),
             "BUSY" => text!("redis-busy"),
             "CLUSTERDOWN" if self.name.starts_with(BackendKind::RedisCluster.backend_name()) => {
                 text!("redis-cluster-down")
@@ -152,6 +154,7 @@ impl Candidate<'_> {
             Ok(connection) => return Ok(connection),
             Err(error) => error,
         };
+
         let answered = error.code().is_some() || error.kind() == ErrorKind::AuthenticationFailed;
         // After a TLS timeout, skip the TLS diagnosis: its handshake would time out too.
         let tls_timed_out = error.is_timeout() && self.address.is_encrypted();
@@ -188,6 +191,7 @@ impl Candidate<'_> {
             }
             reply => reply.and_then(Result::ok).map(|text| Info::parse(&text)),
         };
+
         // Many servers deny this, which leaves snapshot persistence unknown.
         let save = self
             .try_command::<Vec<String>>(connection, &["CONFIG", "GET", "save"])
@@ -221,15 +225,18 @@ impl Candidate<'_> {
 
     /// Tries every command once on `probe_key` and reports all that are unavailable.
     async fn try_commands(&self, connection: &mut MultiplexedConnection) -> Result<(), Failure> {
-        let mut missing = Vec::new();
+        let mut denied = Vec::new();
         let mut unknown = Vec::new();
-        let mut keys = false;
+        let mut is_key_denied = false;
+
         let mut commands = self.commands.to_vec();
         commands.sort_by_key(|command| probe_order(command));
         for command in commands {
-            if missing.contains(&REMOVE) || unknown.contains(&REMOVE) || keys {
+            // Stop if the test key cannot be deleted or accessed.
+            if denied.contains(&REMOVE) || unknown.contains(&REMOVE) || is_key_denied {
                 break;
             }
+
             let words = samples::sample(command, self.probe_key);
             let undo = connection.clone();
             let reply = self.try_command::<Value>(connection, &words);
@@ -237,33 +244,34 @@ impl Candidate<'_> {
             else {
                 // A missing `SCRIPT LOAD` is acceptable if the run uses `EVAL`, which also loads
                 // scripts.
-                unknown.extend(
-                    Some(command)
-                        .filter(|it| *it != "SCRIPT|LOAD" || !self.commands.contains(&"EVAL")),
-                );
+                let is_optional = command == "SCRIPT|LOAD" && self.commands.contains(&"EVAL");
+                if !is_optional {
+                    unknown.push(command);
+                }
                 continue;
             };
+
             let Err(error) = reply else { continue };
             let details = error.detail().unwrap_or_default();
             match error.code() {
                 // `NOPERM` is returned for both denied keys and denied commands.
-                Some("NOPERM") if details.contains("to access") => keys = true,
-                Some("NOPERM") => missing.push(command),
+                Some("NOPERM") if details.contains("to access") => is_key_denied = true,
+                Some("NOPERM") => denied.push(command),
                 // An unknown script, a wrong type: the command was understood and allowed.
                 Some("NOSCRIPT" | "WRONGTYPE") => {}
                 Some("ERR") if is_argument_error(details) => {}
-
                 _ => return Err(self.refuse(self.answer(&error))),
             }
         }
         let _ = ask::<Value>(connection, &[REMOVE, self.probe_key]).await;
+
         if !unknown.is_empty() {
             return Err(self.refuse(text!("redis-commands-unknown", commands = unknown.join(", "))));
         }
-        if !missing.is_empty() {
-            return Err(self.refuse(text!("redis-commands-denied", commands = missing.join(", "))));
+        if !denied.is_empty() {
+            return Err(self.refuse(text!("redis-commands-denied", commands = denied.join(", "))));
         }
-        if keys {
+        if is_key_denied {
             return Err(self.refuse(text!("redis-keys-denied", key = self.probe_key)));
         }
         Ok(())

@@ -57,15 +57,19 @@ impl Redis {
             };
             cx.setup.server(cx.supervisor, origin, needs, cx.clocks.get(&name)).await
         };
+
         let (mut server, process) = match spec {
             BackendSpec::Managed(it) => {
                 open(Origin::Managed(it.persistence.unwrap_or(Persistence::None))).await?
             }
-            BackendSpec::External(all) => {
-                either(&all[index].address, async |it| open(Origin::External(it)).await).await?
+            BackendSpec::External(servers) => {
+                either(&servers[index].address, async |it| open(Origin::External(it)).await).await?
             }
         };
-        cx.pids.extend(process.as_ref().map(|process| (name, process.pid)));
+
+        if let Some(process) = &process {
+            cx.pids.insert(name, process.pid);
+        }
         server.process = process;
         Ok(server)
     }
@@ -94,6 +98,7 @@ impl Redis {
                 (opened, _) => up.push(opened?),
             }
         }
+
         up[0].info.warnings.splice(..0, warnings);
         let mut quorum = RedisQuorum::new(up)?;
         quorum.down = down;
@@ -156,6 +161,7 @@ impl Provider for Redis {
             };
             return Ok(Box::new(either(&server.address, open).await?));
         }
+
         let unplanned = "the plan has no such server";
         Ok(match self {
             Self::Standalone | Self::Witness => Box::new(self.server(spec, 0, &mut cx).await?),
@@ -197,6 +203,7 @@ impl Provider for Redis {
         };
         let user = |name: Option<String>| name.unwrap_or_else(|| "lockbench".to_owned());
         let rules = permissions.rules(&user(address.and_then(|it| it.login().0)), address);
+
         Some(match self {
             Self::Replicated => format!(
                 "# on the master and every replica\n{rules}\n{}",

@@ -97,6 +97,7 @@ impl Backend for RedisQuorum {
         let mut found: BTreeMap<String, Option<u64>> = BTreeMap::new();
         for node in &mut self.nodes {
             for left in node.leftovers(objects, patience).await? {
+                // `None` means no expiry, which outlasts any TTL.
                 let known = found.entry(left.name).or_insert(Some(0));
                 *known = known.zip(left.expires_in_ms).map(|(known, more)| known.max(more));
             }

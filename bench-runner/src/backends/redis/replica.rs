@@ -140,8 +140,10 @@ impl Replication {
         };
         let known = info.count("connected_slaves").unwrap_or_default();
         let offset = if replica { "slave_repl_offset" } else { "master_repl_offset" };
+        let master_port = if replica { info.text("master_port") } else { None };
+
         Self {
-            follows: info.text("master_port").filter(|_| replica).and_then(|it| it.parse().ok()),
+            follows: master_port.and_then(|port| port.parse().ok()),
             connected: !replica || info.text("master_link_status") == Some("up"),
             offset: info.count(offset).unwrap_or_default(),
             followers: (0..known).filter(online).count() as u64,

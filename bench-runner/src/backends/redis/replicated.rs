@@ -60,6 +60,7 @@ impl RedisReplicated {
             replica.follow(Some(port)).await?;
         }
         group.settle().await?;
+
         // Update the server information, which was collected before replication was set up.
         let followers = group.members.len() - 1;
         group.master().server.info.replicas = Some(followers as u64);
@@ -156,11 +157,13 @@ impl RedisReplicated {
             }
             return Ok(false);
         }
+
         let port = self.master().port()?;
         let former = self.former().context("there is no former master")?;
         if Process::now(former.process.pid()).is_none() {
             former.raise(port, supervisor).await?;
         }
+
         let serves = former.process.serves().await;
         if serves {
             former.hurry().await?;
@@ -194,9 +197,12 @@ impl RedisReplicated {
         {
             self.has_successor().await?;
         }
+
         if !self.is_announced().await? {
             return Ok(Some(text!("redis-master-unannounced")));
         }
+
+        // Every replica must follow the master, and the master must list each as online.
         let port = self.master().port()?;
         let followers = self.members.len() - 1;
         for replica in self.replicas() {
@@ -208,6 +214,7 @@ impl RedisReplicated {
                 return Ok(Some(text!("redis-not-replicating", name = replica.server.name)));
             }
         }
+
         let online = self.master().replication().await?.followers;
         if online != followers as u64 {
             return Ok(Some(text!(
@@ -216,6 +223,7 @@ impl RedisReplicated {
                 count_all = followers
             )));
         }
+
         let others = self.sentinels().len().saturating_sub(1);
         let agreed = Opinion { master: Some(port), replicas: Some(followers), others };
         for sentinel in self.sentinels() {
@@ -224,6 +232,7 @@ impl RedisReplicated {
                 return Ok(Some(format!("the sentinel at {} sees {opinion:?}", sentinel.at)));
             }
         }
+
         self.former = None;
         Ok(None)
     }
@@ -242,8 +251,8 @@ impl RedisReplicated {
         ServerAddress::new(if self.sentinels().is_empty() {
             format!("{REPLICATED}{}", self.hosts().collect::<Vec<_>>().join(","))
         } else {
-            let all: Vec<&str> = self.sentinels().iter().map(|it| it.at.as_str()).collect();
-            format!("{SENTINEL}{}/{MASTER}", all.join(","))
+            let hosts: Vec<&str> = self.sentinels().iter().map(|it| it.at.as_str()).collect();
+            format!("{SENTINEL}{}/{MASTER}", hosts.join(","))
         })
     }
 }

@@ -37,6 +37,7 @@ pub(super) async fn start_with(
     let Some(backend) = setup.plan.backends.redis_replicated else { return Ok(None) };
     let ReplicatedBackend::Managed { replicas, sentinels, persistence } = backend;
     let began = Moment::now();
+
     let mut members = Vec::new();
     for number in 1..=replicas + 1 {
         let name = server_name(BackendKind::RedisReplicated, number);
@@ -45,6 +46,7 @@ pub(super) async fn start_with(
             setup.server(link, Origin::Managed(persistence), needs, None).await?;
         server.info.settings.push(format!("sentinels={sentinels}"));
         let mut member = Replica::new(server, process.context("managed server has no process")?);
+
         if let Some(peers) = &mut peers {
             let adapter = Adapter::on_port(free_port().map_err(Failure::environment)?);
             let proxy =
@@ -53,6 +55,7 @@ pub(super) async fn start_with(
         }
         members.push(member);
     }
+
     let mut watching = Vec::new();
     for number in 1..=sentinels {
         let port = members[0].port()?;
@@ -61,6 +64,7 @@ pub(super) async fn start_with(
                 .await;
         watching.push(started.map_err(Failure::environment)?);
     }
+
     if sentinels > 0 && (replicas > 1 || peers.is_some()) {
         for sentinel in &watching {
             sentinel.set_down_after(sentinel::STABLE_DOWN_AFTER).await?;
@@ -72,6 +76,7 @@ pub(super) async fn start_with(
             ));
         }
     }
+
     let successors = match watching.as_slice() {
         [] => Successors::ByOperator,
         _ => Successors::BySentinels(watching),
@@ -90,6 +95,7 @@ pub async fn start_cluster(
     let Some(backend) = setup.plan.backends.redis_cluster else { return Ok(None) };
     let ClusterBackend::Managed { promotion, persistence } = backend;
     let began = Moment::now();
+
     let mut nodes = Vec::new();
     for number in 1..=NODES {
         let name = server_name(BackendKind::RedisCluster, number);
@@ -99,6 +105,7 @@ pub async fn start_cluster(
         server.info.settings.push(format!("promotion={}", promotion.name()));
         nodes.push(Replica::new(server, process.context("managed server has no process")?));
     }
+
     let group = RedisCluster::form(nodes, promotion).await;
     let mut group = group.context("redis-cluster").map_err(Failure::environment)?;
     record_startup_time(group.parts().iter_mut().flat_map(RedisReplicated::members), began);

@@ -73,30 +73,26 @@ pub async fn start(
 
 pub(super) async fn start_with(
     link: &mut SupervisorLink,
-    (number, of): (usize, usize),
+    (number, group_size): (usize, usize),
     port: u16,
     logs: &Path,
     mut peers: Option<&mut PeerLinks>,
 ) -> Result<Sentinel> {
     let program = managed::find().map_err(|failure| failure.error)?;
     for attempt in 1..=ATTEMPTS {
-        let own = free_port()?;
-        let folder = format!("sentinel-{number}-{attempt}");
+        let own_port = free_port()?;
         let announced = match &mut peers {
             Some(peers) => {
-                peers
-                    .open(
-                        link,
-                        None,
-                        format!("sentinel-{number}"),
-                        own,
-                        Adapter::on_port(free_port()?),
-                    )
-                    .await?
+                let adapter = Adapter::on_port(free_port()?);
+                peers.open(link, None, format!("sentinel-{number}"), own_port, adapter).await?
             }
-            None => own,
+            None => own_port,
         };
-        write_settings(&link.folder().join(&folder), own, announced, port, of / 2 + 1)?;
+
+        let folder = format!("sentinel-{number}-{attempt}");
+        let quorum = group_size / 2 + 1;
+        write_settings(&link.folder().join(&folder), own_port, announced, port, quorum)?;
+
         let command = ServerCommand {
             folder,
             program: program.clone(),
@@ -105,11 +101,13 @@ pub(super) async fn start_with(
             log: logs.join(format!("sentinel-{number}.log")),
         };
         let pid = link.start_server(command).await?;
-        let address = ServerAddress::new(format!("redis://127.0.0.1:{own}"));
+
+        let address = ServerAddress::new(format!("redis://127.0.0.1:{own_port}"));
         if wait_until_ready(link, pid, &address).await? {
-            return Ok(Sentinel { at: format!("127.0.0.1:{own}"), address });
+            return Ok(Sentinel { at: format!("127.0.0.1:{own_port}"), address });
         }
     }
+
     bail!("could not start sentinel {number} after {ATTEMPTS} attempts")
 }
 
@@ -133,6 +131,7 @@ fn write_settings(
     for line in lines {
         writeln!(text, "sentinel {line}")?;
     }
+
     DirBuilder::new().recursive(true).mode(0o700).create(folder)?;
     fs::write(folder.join("sentinel.conf"), text).with_context(|| {
         format!("could not write the sentinel configuration in {}", folder.display())
@@ -165,17 +164,9 @@ async fn wait_until_ready(
 
 impl Sentinel {
     pub(super) async fn set_down_after(&self, timeout: Duration) -> Result<()> {
-        ask_once(
-            &self.address,
-            &[
-                "SENTINEL",
-                "SET",
-                MASTER,
-                "down-after-milliseconds",
-                &timeout.as_millis().to_string(),
-            ],
-        )
-        .await
+        let millis = timeout.as_millis().to_string();
+        ask_once(&self.address, &["SENTINEL", "SET", MASTER, "down-after-milliseconds", &millis])
+            .await
     }
 
     /// Its current view of the deployment.
@@ -185,11 +176,13 @@ impl Sentinel {
             ask(&mut connection, &["SENTINEL", "MASTER", MASTER]).await?;
         let replicas: Vec<HashMap<String, String>> =
             ask(&mut connection, &["SENTINEL", "REPLICAS", MASTER]).await?;
+
         let field = |name: &str| master.get(name).map(String::as_str).unwrap_or_default();
         let promotable = |replica: &&HashMap<String, String>| {
             let is = |name: &str, word: &str| replica.get(name).is_some_and(|it| it == word);
             is("flags", "slave") && is("master-link-status", "ok")
         };
+
         Ok(Opinion {
             master: field("port").parse().ok(),
             replicas: (field("flags") == "master")

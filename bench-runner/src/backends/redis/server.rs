@@ -117,6 +117,7 @@ impl RedisServer {
         for words in commands {
             pipeline.cmd(words[0]).arg(&words[1..]);
         }
+
         let mut answer = pipeline.query_async(&mut self.connection).await;
         // An earlier fault may have restarted the server. `answers` connects again.
         if answer.as_ref().is_err_and(RedisError::is_unrecoverable_error) && self.answers().await {
@@ -195,11 +196,13 @@ impl Backend for RedisServer {
         if self.info.managed {
             return Vec::new();
         }
+
         let others = match self.other_clients().await {
             Some(0) => None,
             Some(_) => Some(text!("redis-other-clients")),
             None => Some(text!("redis-client-list-denied")),
         };
+
         let denied =
             self.kind != BackendKind::Witness && !tells_channels(&mut self.connection).await;
         let channels = denied.then(|| text!("redis-pubsub-denied"));
@@ -283,7 +286,10 @@ impl Backend for RedisServer {
     }
 
     fn own_server(&mut self, name: &str) -> Option<&mut dyn OwnServer> {
-        Some(self.process.as_mut().filter(|_| self.name == name && self.kind.is_lock_server())?)
+        if self.name != name || !self.kind.is_lock_server() {
+            return None;
+        }
+        Some(self.process.as_mut()?)
     }
 
     fn as_any(&self) -> Option<&dyn Any> {

@@ -53,6 +53,7 @@ impl SlotMigration {
                 self.carry(cluster, &key).await?;
             }
         }
+
         let to = node_id(cluster, self.to).await?;
         // Tell the new owner first, or the slot would briefly have no owner.
         let others = (0..cluster.parts().len()).filter(|index| *index != self.to);

@@ -81,6 +81,7 @@ impl Setup<'_> {
         clock: Option<&WallClock>,
     ) -> Result<(RedisServer, Option<ManagedRedis>), Failure> {
         let Needs { kind, name, commands, cluster, probe_suffix } = needs;
+
         let began = Moment::now();
         let (address, managed) = match origin {
             Origin::Managed(persistence) => {
@@ -99,7 +100,8 @@ impl Setup<'_> {
             }
             Origin::External(address) => (address.clone(), None),
         };
-        let ready_ms = managed.as_ref().and_then(|_| millis_since(began));
+        let ready_ms = if managed.is_some() { millis_since(began) } else { None };
+
         let probe_key = format!("{}:preflight{probe_suffix}", self.prefix);
         let candidate = Candidate {
             name: &name,
@@ -108,6 +110,7 @@ impl Setup<'_> {
             commands: &commands,
         };
         let (connection, mut info) = preflight::check(candidate).await?;
+
         info.managed = managed.is_some();
         info.ready_ms = ready_ms;
         info.same_host = info.managed || address.is_local();
@@ -117,6 +120,7 @@ impl Setup<'_> {
         } else {
             info.address = Some(address.to_string());
         }
+
         let mut server = RedisServer::new((kind, name), address, info, connection);
         if managed.is_none() {
             tracing::debug!(server = %server.name, "preflight: checking key names and maxclients");
@@ -137,6 +141,7 @@ async fn check_connection_limit(server: &mut RedisServer, plan: &Plan) -> Result
     let Some((value, used)) = info.count("maxclients").zip(info.count("connected_clients")) else {
         return Ok(());
     };
+
     let workers = |cell: &ResolvedCell| u64::from(cell.clients.total());
     let least = Demand::on(plan, server.kind, |cell| {
         if cell.strategy.options()["connections"] == "per-worker" { workers(cell) } else { 0 }
@@ -147,6 +152,7 @@ async fn check_connection_limit(server: &mut RedisServer, plan: &Plan) -> Result
         let for_lock = if cell.uses(server.kind) { cell.connections() } else { 0 };
         for_lock.max(for_resource)
     });
+
     let admitted = Limit { setting: "maxclients", value, used }.admits(least, most);
     let warning = admitted.map_err(|it| it.at(&server.name, &server.address))?;
     server.info.warnings.extend(warning.map(|it| format!("{}: {it}", server.name)));

@@ -12,19 +12,22 @@ const SLOW_COMMAND_CHARS: usize = 120;
 pub(crate) fn counters(info: &Info) -> Option<Counters> {
     let cpu = info.micros("used_cpu_sys").zip(info.micros("used_cpu_user"));
     let bytes = info.count("total_net_input_bytes").zip(info.count("total_net_output_bytes"));
+
+    let has_no_replicas = info.count("connected_slaves") == Some(0);
+    let requests = if has_no_replicas { info.count("total_reads_processed") } else { None };
+
     Some(Counters {
         process: u32::try_from(info.count("process_id")?).ok()?,
         commands: info.count("total_commands_processed")?,
         bytes: bytes.map(|(input, output)| input + output),
         cpu_us: cpu.map(|(system, user)| system + user),
-        requests: info
-            .count("total_reads_processed")
-            .filter(|_| info.count("connected_slaves") == Some(0)),
+        requests,
         ..Counters::default()
     })
 }
 
 pub(crate) fn slow_command(entry: Vec<Value>) -> Option<SlowCommand> {
+    // An entry starts with its id and its timestamp.
     let mut fields = entry.into_iter().skip(2);
     let micros = u64::from_redis_value(fields.next()?).ok()?;
     let words = Vec::<String>::from_redis_value(fields.next()?).ok()?;

@@ -26,11 +26,13 @@ pub(super) async fn check<'a>(
     if address.is_encrypted() || plan.hosts().is_some() {
         return Ok(());
     }
+
     let demand = Demand::on(plan, BackendKind::ZooKeeper, |cell| {
-        let own = cell.strategy.driver().is_some_and(|it| it.command().is_some());
-        if own { 0 } else { cell.clients.instances.into() }
+        let has_user_driver = cell.strategy.driver().is_some_and(|it| it.command().is_some());
+        if has_user_driver { 0 } else { cell.clients.instances.into() }
     });
     let needed = demand.count;
+
     let mut admitted = 0;
     for server in servers {
         // The timeout is shorter than the 10 s after which a server closes a connection without a
@@ -45,7 +47,7 @@ pub(super) async fn check<'a>(
 
 /// How many of `wanted` idle connections `server` keeps open; `None` if that is unknown.
 async fn admitted_by(server: &str, wanted: u64) -> Option<u64> {
-    let mut all = Vec::new();
+    let mut streams = Vec::new();
     for number in 1..=wanted {
         if number == wanted || number % 10 == 0 {
             // The server counts connections on a separate thread, so a burst can exceed the limit.
@@ -53,16 +55,20 @@ async fn admitted_by(server: &str, wanted: u64) -> Option<u64> {
             let _ = ask(server, "srvr").await;
         }
         match TcpStream::connect(server).await {
-            // The server resets a connection above its limit, sometimes before this task runs again.
+            // The server resets a connection above its limit, sometimes before this task resumes.
             Err(error) if is_closed(&error) => {}
-            connected => all.push(connected.ok()?.into_std().ok()?),
+            connected => streams.push(connected.ok()?.into_std().ok()?),
         }
     }
+
     // The server accepts connections in order. Once it answers or closes this one, it has accepted
     // or closed all earlier ones.
     let _ = ask(server, "srvr").await;
-    all.retain(|it| it.peek(&mut [0]).is_err_and(|error| error.kind() == ErrorKind::WouldBlock));
-    Some(all.len() as u64)
+
+    // A read would block only on a connection that is still open.
+    streams
+        .retain(|it| it.peek(&mut [0]).is_err_and(|error| error.kind() == ErrorKind::WouldBlock));
+    Some(streams.len() as u64)
 }
 
 #[cfg(test)]

@@ -83,6 +83,7 @@ impl ZooKeeperEnsemble {
             let answer = timeout(PATIENCE, request(client)).await;
             answer.unwrap_or(Err(Error::Timeout))
         };
+
         let connected = self.client.state() == SessionState::SyncConnected;
         let answer = if connected { once(&self.client).await } else { Err(Error::ConnectionLoss) };
         let answer = match answer {
@@ -119,8 +120,8 @@ impl ZooKeeperServer {
 
 /// The number of watches triggered, over all event types, according to an `mntr` reply.
 fn watches_triggered(answer: &str) -> Option<u64> {
-    let of = |event| figure(answer, &format!("sum_node_{event}_watch_count"));
-    ["created", "deleted", "changed", "children"].into_iter().map(of).sum()
+    let count = |event| figure(answer, &format!("sum_node_{event}_watch_count"));
+    ["created", "deleted", "changed", "children"].into_iter().map(count).sum()
 }
 
 #[async_trait(?Send)]
@@ -227,14 +228,19 @@ impl Backend for ZooKeeperEnsemble {
             && connect(node).await?.check_stat(&format!("/{marker}")).await?.is_some())
     }
 
-    async fn expire_sessions(&self, _: Process, own: &BTreeSet<(u16, u16)>) -> Result<usize> {
+    async fn expire_sessions(
+        &self,
+        _: Process,
+        connections: &BTreeSet<(u16, u16)>,
+    ) -> Result<usize> {
         let mut ended = 0;
         for server in self.servers.iter().filter(|server| server.process.is_some()) {
             // A server that is down has no connections.
-            let Ok(connections) = ask(&server.address, "cons").await else { continue };
+            let Ok(listing) = ask(&server.address, "cons").await else { continue };
             let port = server.address.rsplit_once(':').and_then(|(_, port)| port.parse().ok());
             let port = port.with_context(|| format!("{} has no port", server.name))?;
-            for session in sessions(&connections, &local_ports::select(port, own)) {
+
+            for session in sessions(&listing, &local_ports::select(port, connections)) {
                 evict(&server.address, session).await?;
                 ended += 1;
             }

@@ -34,8 +34,10 @@ pub async fn evict(address: &str, session: i64) -> Result<()> {
             alive,
             text!("zookeeper-unknown-session", address, session = format_args!("{session:#x}"))
         );
+
         stream.write_all(&CLOSE).await?;
         frame(&mut stream).await?;
+
         let (_, alive) = take_over(address, session).await?;
         ensure!(
             !alive,
@@ -52,13 +54,14 @@ const CLOSE: [u8; 12] = [0, 0, 0, 8, 0, 0, 0, 1, 0xff, 0xff, 0xff, 0xf5];
 /// Connects as the client of `session`, and also returns whether the session is still alive.
 async fn take_over(address: &str, session: i64) -> Result<(TcpStream, bool)> {
     let mut stream = TcpStream::connect(address).await?;
-    let mut request = vec![0, 0, 0, 44];
+    let mut request = vec![0, 0, 0, 44]; // Length of the rest.
     request.extend([0; 12]); // Protocol version and last seen transaction id.
     request.extend(10_000_i32.to_be_bytes()); // Timeout in milliseconds.
     request.extend(session.to_be_bytes());
-    request.extend(16_i32.to_be_bytes());
+    request.extend(16_i32.to_be_bytes()); // Length of the password.
     request.extend(password(session));
     stream.write_all(&request).await?;
+
     let answer = frame(&mut stream).await?;
     // The negotiated timeout follows the version, and is zero for an expired session.
     let alive = answer.get(4..8).is_some_and(|granted| granted != [0; 4]);

@@ -93,12 +93,14 @@ pub(super) async fn launch(
         tuning.unwrap_or_default()
     );
     let config = Config { tick: TICK, lines, ..Config::default() };
+
     let name = |number| format!("zookeeper-{number}");
     let folders: Vec<_> = (1..=servers).map(|number| link.folder().join(name(number))).collect();
     let ports = match peers {
         Some(peers) => config.write_routed(&folders, &route(link, peers, servers).await?),
         None => config.write(&folders),
     };
+
     let mut started = Vec::new();
     for (number, port) in (1..).zip(ports.context("could not configure ZooKeeper")?) {
         let command = service::command(name(number), java()?, config.arguments()?, logs);
@@ -106,6 +108,7 @@ pub(super) async fn launch(
         let address = format!("127.0.0.1:{port}");
         started.push(ManagedServer { pid, address, command, tuning });
     }
+
     wait_until_ready(link, "zookeeper", &started).await?;
     Ok(started)
 }
@@ -119,16 +122,24 @@ async fn route(
 ) -> Result<Vec<Vec<(u16, u16)>>> {
     let routes = (0..size).map(|_| peer_ports(size)).collect::<Result<Vec<_>, _>>()?;
     let name = |index: usize| format!("zookeeper-{}", index + 1);
+
+    // `routes[from][to]` has the ports at which `from` reaches `to`, so a server's own ports are
+    // on the diagonal.
     for (from, to) in iproduct!(0..size, 0..size).filter(|(from, to)| from != to) {
-        let real = routes[to][to];
-        let proxy = routes[from][to];
+        let (quorum_port, election_port) = routes[to][to];
+        let (quorum_proxy, election_proxy) = routes[from][to];
+
         // The proxy retries, because a follower may connect before the new leader listens.
-        let quorum = Adapter::on_port(proxy.0).retrying();
+        let quorum = Adapter::on_port(quorum_proxy).retrying();
+
         // A server with a higher id closes the connection and connects back to the address in the
         // greeting, so that address is rewritten to lead through a proxy too.
-        let rewrite = Rewrite::Greeting(routes[from][from].1, routes[to][from].1);
-        let election = Adapter::on_port(proxy.1).rewriting(rewrite);
-        for (port, adapter) in [(real.0, quorum), (real.1, election)] {
+        let (_, greeted_port) = routes[from][from];
+        let (_, return_proxy) = routes[to][from];
+        let election = Adapter::on_port(election_proxy)
+            .rewriting(Rewrite::Greeting(greeted_port, return_proxy));
+
+        for (port, adapter) in [(quorum_port, quorum), (election_port, election)] {
             peers.open(link, Some(name(from)), name(to), port, adapter).await?;
         }
     }

@@ -1,4 +1,8 @@
 //! `zookeeper`: an ensemble of ZooKeeper servers.
+//!
+//! `managed` starts the servers. `preflight` checks those, or the servers at an external address,
+//! and returns the `ZooKeeperEnsemble` that implements `Backend`. Roles, counters and connections
+//! come from the `four_letter_words`, and `eviction` ends a client's session for a fault.
 
 mod connection_limit;
 pub mod ensemble;

@@ -30,6 +30,7 @@ pub async fn check_ours(
         found.process = Some(server);
         checked.push(found);
     }
+
     let client = connect(&address).await.map_err(Failure::environment)?;
     Ok(ZooKeeperEnsemble::new(address, checked, client))
 }
@@ -38,22 +39,22 @@ pub async fn check_ours(
 pub async fn check(address: ServerAddress, probe: &str) -> Result<ZooKeeperEnsemble, Failure> {
     let check = async |index, host: &str| check_server(&address, (index + 1, host)).await;
     let (found, refusals) = check_each(&address, check).await?;
-    let (mut servers, said): (Vec<_>, Vec<_>) = found.into_iter().unzip();
-    if let Some(what) = without_quorum(&said) {
+    let (mut servers, replies): (Vec<_>, Vec<_>) = found.into_iter().unzip();
+    if let Some(what) = without_quorum(&replies) {
         return Err(refuse(&address, what));
     }
+
     for server in &mut servers {
         server.info.address = Some(server.address.clone());
     }
     let first = &mut servers[0];
     first.info.warnings.extend(unchecked(BackendKind::ZooKeeper, &refusals));
+
     let client = match connect(&address).await {
         Ok(client) => client,
         Err(error) => {
-            return Err(refuse(
-                &address,
-                diagnose_session_error(&address, &first.address, &error).await,
-            ));
+            let why = diagnose_session_error(&address, &first.address, &error).await;
+            return Err(refuse(&address, why));
         }
     };
     check_write_access(&client, probe)
@@ -63,14 +64,15 @@ pub async fn check(address: ServerAddress, probe: &str) -> Result<ZooKeeperEnsem
 }
 
 /// The reason, if any, why servers with these `srvr` replies cannot serve locks.
-fn without_quorum(said: &[Srvr]) -> Option<&'static str> {
+fn without_quorum(replies: &[Srvr]) -> Option<&'static str> {
     let only_reads = |srvr: &Srvr| matches!(srvr, Srvr::Serves { mode, .. } if mode == "read-only");
-    if said.iter().all(|srvr| *srvr == Srvr::Waits) {
-        return Some("not serving requests: there is no quorum; start more servers");
+    if replies.iter().all(|srvr| *srvr == Srvr::Waits) {
+        Some("not serving requests: there is no quorum; start more servers")
+    } else if replies.iter().all(|srvr| *srvr == Srvr::Waits || only_reads(srvr)) {
+        Some("writes are rejected: there is no quorum; start more servers")
+    } else {
+        None
     }
-    said.iter()
-        .all(|srvr| *srvr == Srvr::Waits || only_reads(srvr))
-        .then_some("writes are rejected: there is no quorum; start more servers")
 }
 
 /// Checks one server of `ensemble`, and returns it with its `srvr` reply.
@@ -80,37 +82,47 @@ async fn check_server(
 ) -> Result<(ZooKeeperServer, Srvr), Failure> {
     let name = format!("zookeeper-{number}");
     let address = with_port(host);
-    let expected = expected(ensemble);
-    let fail = |why: Refusal| why.at(&name, &address);
+
     tracing::debug!(server = %name, %address, "preflight: reading the status");
-    let said = if is_encrypted(ensemble) {
-        // Four-letter words work only without TLS.
-        reach(&address).await.map(|()| Ok(Srvr::Withheld))
-    } else {
-        ask(&address, "srvr").await.map(|answer| match &*answer {
-            "" => Err(expected.closed()),
-            answer => Srvr::read(answer).map_err(|_| NOT_ZOOKEEPER.into()),
-        })
-    };
-    let said = said.unwrap_or_else(|error| {
-        Err(error.downcast_ref().map_or_else(|| expected.silent(), |io| expected.io(io)))
-    });
-    let said = match said {
-        Ok(said) => said,
+    let status = match read_status(ensemble, &address).await {
+        Ok(status) => status,
         Err(why) => {
             let tls = diagnosis::probe(&ensemble.at(ensemble.scheme(), host)).await;
-            return Err(fail(tls.map_or(why, Refusal::from)));
+            return Err(tls.map_or(why, Refusal::from).at(&name, &address));
         }
     };
+
     let mut info = ServerInfo { product: Some("zookeeper".to_owned()), ..ServerInfo::default() };
-    match &said {
+    match &status {
         Srvr::Serves { version, mode } => {
-            (info.version, info.role) = (Some(version.clone()), Some(mode.clone()));
+            info.version = Some(version.clone());
+            info.role = Some(mode.clone());
         }
         Srvr::Waits => {}
         Srvr::Withheld => info.warnings.push(text!("zookeeper-no-srvr", name)),
     }
-    Ok((ZooKeeperServer { name, address, process: None, info }, said))
+    Ok((ZooKeeperServer { name, address, process: None, info }, status))
+}
+
+/// Sends `srvr` to the server of `ensemble` at `address`. With TLS, only checks that the server
+/// accepts a connection, because four-letter words work only without TLS.
+async fn read_status(ensemble: &ServerAddress, address: &str) -> Result<Srvr, Refusal> {
+    let expected = expected(ensemble);
+    let explain = |error: Error| match error.downcast_ref() {
+        Some(io) => expected.io(io),
+        None => expected.silent(),
+    };
+
+    if is_encrypted(ensemble) {
+        reach(address).await.map_err(explain)?;
+        return Ok(Srvr::Withheld);
+    }
+
+    let answer = ask(address, "srvr").await.map_err(explain)?;
+    if answer.is_empty() {
+        return Err(expected.closed());
+    }
+    Srvr::read(&answer).map_err(|_| NOT_ZOOKEEPER.into())
 }
 
 const NOT_ZOOKEEPER: &str =

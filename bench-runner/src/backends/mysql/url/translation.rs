@@ -88,6 +88,7 @@ pub(super) fn translate(text: &str, has_tls_block: bool) -> Result<Translation, 
     let mut is_insecure = url != text;
     let dsn = if is_jdbc(url) { None } else { from_go(url)? };
     let (mut address, settings) = ConnectionString::read(dsn.as_deref().unwrap_or(url), &MYSQL)?;
+
     let mut tls = Tls::default();
     for setting in settings {
         if setting.is(CLIENT_ONLY) {
@@ -96,6 +97,7 @@ pub(super) fn translate(text: &str, has_tls_block: bool) -> Result<Translation, 
             tls.read(setting, &mut address);
         }
     }
+
     let asked = tls.level(&address);
     let has_ca = tls.files.iter().any(|(name, _)| *name == FILES[0].0);
     match asked {
@@ -108,9 +110,12 @@ pub(super) fn translate(text: &str, has_tls_block: bool) -> Result<Translation, 
         Some(Level::Encrypted | Level::Trusted) => address.note_stricter_tls(),
         _ => {}
     }
+
     tls.apply(&mut address, asked > Some(Level::Off), has_tls_block);
     let mut translation = address.finish()?;
-    translation.url.extend(is_insecure.then_some(INSECURE));
+    if is_insecure {
+        translation.url.push_str(INSECURE);
+    }
     Ok(translation)
 }
 
@@ -127,6 +132,7 @@ impl Tls {
             }
             return;
         }
+
         match (&*setting.key, setting.flag()) {
             ("sslmode", _) => match mode(&setting) {
                 Some(level) => self.mode = self.mode.max(Some(level)),
@@ -174,14 +180,18 @@ impl Tls {
         self.mode.max(by_flags).or(has_files.then_some(Level::Verified))
     }
 
+    /// Writes the TLS options into `address`, and ignores or rejects those that cannot apply.
+    /// `is_asked` says whether the address itself asks for TLS.
     fn apply(self, address: &mut ConnectionString, is_asked: bool, has_tls_block: bool) {
         let is_on = is_asked || has_tls_block;
         if is_on {
             address.set("sslmode", "verify-full");
         }
+
         for (name, setting) in &self.files {
             if is_on { address.set(name, &setting.value) } else { address.ignore(setting) }
         }
+
         for setting in &self.foreign_files {
             if is_asked && !has_tls_block {
                 address.reject(setting, NEEDS_PEM);
@@ -189,6 +199,7 @@ impl Tls {
                 address.ignore(setting);
             }
         }
+
         for setting in &self.versions {
             if is_on && !setting.value.contains("1.2") {
                 address.reject(setting, "remove this; lockbench negotiates TLS 1.2 or 1.3");
@@ -214,6 +225,8 @@ fn mode(setting: &Setting) -> Option<Level> {
 /// The URL for `user:password@tcp(host:port)/database?options`; `None` for any other form.
 fn from_go(text: &str) -> Result<Option<String>, Rejection> {
     let (scheme, dsn) = split_scheme(text);
+
+    // A password may contain `@`, so try each possible end of the login, from the last one.
     let mut starts = dsn.rmatch_indices('@').map(|(at, _)| at + 1).chain([0]);
     let parts = starts.find_map(|start| {
         let (network, rest) = dsn[start..].split_once('(')?;
@@ -223,6 +236,7 @@ fn from_go(text: &str) -> Result<Option<String>, Rejection> {
             && !format!("{server}{}", rest.split('?').next()?).contains('@');
         is_dsn.then_some((&dsn[..start], network, server, rest))
     });
+
     let Some((login, network, server, rest)) = parts else { return Ok(None) };
     if !["", "tcp", "tcp4", "tcp6"].contains(&network) {
         return Err(Rejection::new(
@@ -230,12 +244,16 @@ fn from_go(text: &str) -> Result<Option<String>, Rejection> {
             "write user:password@tcp(host:3306)/database",
         ));
     }
+
     // Go reads the login literally, but tools that put a scheme before it decode it.
     let mut login = login.to_owned();
-    if let Some(both) = login.strip_suffix('@').filter(|_| scheme.is_empty()) {
-        let (user, password) = both.split_once(':').unwrap_or((both, ""));
+    if scheme.is_empty()
+        && let Some(credentials) = login.strip_suffix('@')
+    {
+        let (user, password) = credentials.split_once(':').unwrap_or((credentials, ""));
         login = format!("{}:{}@", encode(user), encode(password));
     }
+
     let scheme = if scheme.is_empty() { "mysql://" } else { scheme };
     Ok(Some(format!("{scheme}{login}{server}{}", rest.replace('@', "%40"))))
 }

@@ -35,6 +35,7 @@ const RENAMED: [(&str, &str); 4] = [
 
 /// The values of `sslmode`, weakest first. TLS is used from `require` on.
 const MODES: [&str; 6] = ["disable", "allow", "prefer", "require", "verify-ca", "verify-full"];
+const DISABLE: usize = 0;
 const PREFER: usize = 2;
 const REQUIRE: usize = 3;
 const VERIFY_FULL: usize = 5;
@@ -56,6 +57,7 @@ pub(super) fn translate(text: &str, has_tls_block: bool) -> Result<Translation, 
     let url = keywords.as_deref().unwrap_or(text);
     let (mut address, settings) = ConnectionString::read(url, &POSTGRES)?;
     let is_foreign = address.is_jdbc || keywords.is_some();
+
     let mut combined = Combined::default();
     for setting in &settings {
         if setting.is(CLIENT_ONLY) {
@@ -67,9 +69,10 @@ pub(super) fn translate(text: &str, has_tls_block: bool) -> Result<Translation, 
     if !combined.arguments.is_empty() {
         address.set("options", &combined.arguments.join(" "));
     }
+
     let mode = match combined.ssl {
         Some(true) => combined.mode.filter(|mode| *mode >= REQUIRE).or(Some(VERIFY_FULL)),
-        Some(false) => combined.mode.or(Some(0)),
+        Some(false) => combined.mode.or(Some(DISABLE)),
         None => combined.mode,
     };
     match mode {
@@ -80,6 +83,7 @@ pub(super) fn translate(text: &str, has_tls_block: bool) -> Result<Translation, 
         Some(REQUIRE..) if combined.accepts_any_certificate => address.note_stricter_tls(),
         _ => {}
     }
+
     if let Some(mode) = mode {
         address.set("sslmode", MODES[mode]);
     }
@@ -87,6 +91,7 @@ pub(super) fn translate(text: &str, has_tls_block: bool) -> Result<Translation, 
 }
 
 impl Combined {
+    /// Records, applies, ignores or rejects one `setting`.
     fn read(&mut self, setting: &Setting, address: &mut ConnectionString) {
         let value = &setting.value;
         let lower = setting.value.to_lowercase();
@@ -154,9 +159,10 @@ fn from_keywords(text: &str) -> Result<Option<String>, Rejection> {
             "write name=value name=value, with single quotes around a value that has a space",
         )
     };
+
     let mut database = String::new();
     let mut options = Vec::new();
-    // Only single quotes have a meaning.
+    // Only single quotes have a meaning, so double quotes are hidden from `shlex` as NUL bytes.
     for word in shlex::split(&text.replace('"', "\0")).ok_or_else(malformed)? {
         let name = option_name(&word).ok_or_else(malformed)?;
         let value = encode(&word[name.len() + 1..].replace('\0', "\""));

@@ -25,6 +25,7 @@ pub(super) async fn masters(address: &ServerAddress) -> Result<Masters, Failure>
     } else {
         address.sentinels().collect()
     };
+
     let mut asked: FuturesUnordered<_> = seeds
         .iter()
         .map(|seed| {
@@ -38,6 +39,7 @@ pub(super) async fn masters(address: &ServerAddress) -> Result<Masters, Failure>
             })
         })
         .collect();
+
     let mut failures = Vec::new();
     while let Some(reply) = asked.next().await {
         match reply {
@@ -45,6 +47,7 @@ pub(super) async fn masters(address: &ServerAddress) -> Result<Masters, Failure>
             Err(failure) => failures.push(failure),
         }
     }
+
     // An error reply is more informative than a connection failure.
     Err(failures
         .into_iter()
@@ -58,14 +61,17 @@ async fn of_sentinel(sentinel: Candidate<'_>, name: &str) -> Result<Masters, Fai
         &["SENTINEL", "GET-MASTER-ADDR-BY-NAME", name],
     )
     .await;
-    Err(sentinel.refuse(match reply {
+
+    let refusal = match reply {
         Ok(Some((host, port))) => {
+            // The one master has all keys.
             return Ok([(format!("{host}:{port}"), Vec::from([0..=SLOTS - 1]))].into());
         }
         Ok(None) => text!("redis-unknown-master", name).into(),
         Err(error) if error.code() == Some("ERR") => text!("redis-not-sentinel").into(),
         Err(error) => sentinel.answer(&error),
-    }))
+    };
+    Err(sentinel.refuse(refusal))
 }
 
 async fn of_cluster(node: Candidate<'_>) -> Result<Masters, Failure> {
@@ -76,6 +82,7 @@ async fn of_cluster(node: Candidate<'_>) -> Result<Masters, Failure> {
                 _ => node.refuse(node.answer(&error)),
             }
         })?;
+
     let mut masters = Masters::new();
     for (slots, host) in read_slots(&reply).unwrap_or_default() {
         if host.starts_with("?:") {
@@ -83,9 +90,11 @@ async fn of_cluster(node: Candidate<'_>) -> Result<Masters, Failure> {
         }
         masters.entry(node.address.resolve(&host)).or_default().push(slots);
     }
-    if masters.values().flatten().map(ExactSizeIterator::len).sum::<usize>() < SLOTS.into()
-        || masters.values().flatten().any(|it| it.is_empty() || *it.end() >= SLOTS)
-    {
+
+    let covered: usize = masters.values().flatten().map(ExactSizeIterator::len).sum();
+    let has_invalid_range =
+        masters.values().flatten().any(|it| it.is_empty() || *it.end() >= SLOTS);
+    if covered < usize::from(SLOTS) || has_invalid_range {
         return Err(node.refuse(text!("redis-slots-uncovered")));
     }
     Ok(masters)

@@ -7,12 +7,14 @@ use strategies::strategy::BackendKind::{self, RedisCluster, RedisReplicated};
 use super::Permissions;
 
 impl Permissions {
-    /// Adds what `driver` needs on `kind`. `all` is the pattern of the run's keys.
-    pub(super) fn add_driver(&mut self, driver: &Driver, kind: BackendKind, all: &str) {
+    /// Adds what `driver` needs on `kind`. `run_keys` is the pattern of the run's keys.
+    pub(super) fn add_driver(&mut self, driver: &Driver, kind: BackendKind, run_keys: &str) {
         match &driver.package {
-            Some((Package::Redisson, version)) => self.add_redisson(version, kind, all),
+            Some((Package::Redisson, version)) => self.add_redisson(version, kind, run_keys),
             Some((Package::RedisPy, _)) => {
-                self.commands.extend((kind == RedisCluster).then_some("COMMAND"));
+                if kind == RedisCluster {
+                    self.commands.push("COMMAND");
+                }
                 self.sentinel.push("SENTINEL|MASTERS");
                 self.sends_setinfo = true;
             }
@@ -39,15 +41,19 @@ impl Permissions {
         }
     }
 
-    fn add_redisson(&mut self, version: &str, kind: BackendKind, all: &str) {
+    fn add_redisson(&mut self, version: &str, kind: BackendKind, run_keys: &str) {
         // Releases up to 3.37 always send `EVAL`. Newer ones cache scripts and need it only if
         // their configuration turns caching off, so there it is granted but not required.
-        let uncached = series(version) <= (3, 37);
-        self.commands.extend(uncached.then_some("EVAL"));
+        if series(version) <= (3, 37) {
+            self.commands.push("EVAL");
+        }
         self.unchecked.extend(["EVAL", "EXISTS", "CLIENT|SETNAME"]);
+
         // The keys of its scripts differ between releases, but are all named after the lock.
-        let tagged = if all.contains('{') { all.to_owned() } else { format!("{{{all}") };
+        let tagged =
+            if run_keys.contains('{') { run_keys.to_owned() } else { format!("{{{run_keys}") };
         self.keys.extend([format!("redisson_*:{tagged}"), tagged]);
+
         self.sentinel.extend(["SENTINEL|SENTINELS", "SENTINEL|SLAVES", "CLIENT|SETNAME"]);
         if kind == RedisCluster {
             self.commands.push("CLUSTER|NODES");

@@ -22,6 +22,7 @@ pub(super) fn connect(address: &ServerAddress) -> Connecting<'_> {
 #[async_trait]
 impl Ping for MultiplexedConnection {
     async fn ping(&mut self) -> bool {
+        // An error with a code is a reply from the server.
         ask::<redis::Value>(self, &["PING"]).await.err().is_none_or(|error| error.code().is_some())
     }
 }

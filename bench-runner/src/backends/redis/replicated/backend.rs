@@ -62,6 +62,7 @@ impl Backend for RedisReplicated {
         for replica in self.replicas() {
             replica.server.ask::<()>(&["SLOWLOG", "RESET"]).await?;
         }
+
         let replicas = (self.members.len() - 1).to_string();
         let reached: u64 = self.master().server.ask(&["WAIT", &replicas, "4000"]).await?;
         if reached.to_string() != replicas {

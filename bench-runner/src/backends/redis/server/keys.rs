@@ -42,6 +42,7 @@ impl RedisServer {
                 return reply;
             }
         }
+
         // A Cluster or a sharding proxy rejects a command whose keys are in different slots.
         Ok(self.per_key::<u64>(verb, names).await?.iter().sum())
     }
@@ -56,6 +57,7 @@ impl RedisServer {
             names.retain(|name| !kept.contains(name));
             return Ok(names);
         }
+
         for mut batch in objects.batches() {
             batch.retain(|name| !kept.contains(name));
             // On a Cluster, EXISTS costs as much as the per-key check that it would avoid.

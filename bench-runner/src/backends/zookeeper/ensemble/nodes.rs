@@ -25,6 +25,14 @@ enum Read {
     Data,
 }
 
+/// The result of listing the children of some nodes.
+struct Listing {
+    /// The paths of the listed nodes that exist.
+    existing: Vec<String>,
+    /// The paths of all their children.
+    children: Vec<String>,
+}
+
 impl Read {
     async fn batched(
         self,
@@ -63,7 +71,7 @@ impl ZooKeeperEnsemble {
         self.ask(async |client| client.list_children("/").await).await
     }
 
-    /// Those of `paths` that exist, each with its reply.
+    /// Reads `paths`, and returns those that exist, each with its reply.
     async fn read(
         &mut self,
         what: Read,
@@ -81,6 +89,7 @@ impl ZooKeeperEnsemble {
                 replies.extend(self.ask(async |client| what.batched(client, batch).await).await?);
             }
         }
+
         let mut found = Vec::new();
         for (path, reply) in paths.iter().zip(replies) {
             match reply {
@@ -92,17 +101,15 @@ impl ZooKeeperEnsemble {
         Ok(found)
     }
 
-    /// Those of `paths` that exist, and the paths of all their children.
-    async fn children(&mut self, paths: &[String]) -> Result<(Vec<String>, Vec<String>)> {
-        let mut parents = Vec::new();
-        let mut below = Vec::new();
+    async fn list(&mut self, paths: &[String]) -> Result<Listing> {
+        let mut listing = Listing { existing: Vec::new(), children: Vec::new() };
         for (path, reply) in self.read(Read::Children, paths).await? {
             if let MultiReadResult::Children { children } = reply {
-                below.extend(children.iter().map(|child| format!("{path}/{child}")));
+                listing.children.extend(children.iter().map(|child| format!("{path}/{child}")));
             }
-            parents.push(path);
+            listing.existing.push(path);
         }
-        Ok((parents, below))
+        Ok(listing)
     }
 
     /// The paths of locks that may exist. On a managed ensemble, these are simply the top-level
@@ -113,11 +120,13 @@ impl ZooKeeperEnsemble {
             let matching = names.filter(|name| name.starts_with(objects.prefix));
             return Ok(matching.map(|name| format!("/{name}")).collect());
         }
+
         // With many locks, list the root to skip those that do not exist. A failure is ignored,
         // because the root may be unreadable or too large to list.
         let listed =
             if objects.keys > LIST_ROOT_THRESHOLD { self.top_level().await.ok() } else { None };
         let listed: Option<HashSet<String>> = listed.map(HashSet::from_iter);
+
         let paths = objects.batches().flatten().filter_map(|name| {
             let name = name.trim_start_matches('/');
             let top = name.split('/').next()?;
@@ -132,10 +141,11 @@ impl ZooKeeperEnsemble {
         let mut nodes = Vec::new();
         while !paths.is_empty() {
             paths.retain(|path| seen.insert(path.clone()));
-            let (parents, below) = self.children(&paths).await?;
-            nodes.extend(parents);
-            paths = below;
+            let listing = self.list(&paths).await?;
+            nodes.extend(listing.existing);
+            paths = listing.children;
         }
+
         // Children before their parents.
         nodes.sort_by_key(|path| Reverse(path.len()));
         let mut deleted = 0;
@@ -145,7 +155,7 @@ impl ZooKeeperEnsemble {
                 // The server removes empty containers and the nodes of expired sessions itself,
                 // usually several at once. So check which nodes still exist before retrying.
                 batch.remove(gone);
-                batch = self.children(&batch).await?.0;
+                batch = self.list(&batch).await?.existing;
             }
             deleted += batch.len() as u64;
         }
@@ -164,13 +174,15 @@ impl ZooKeeperEnsemble {
         let mut nodes = Vec::new();
         while !paths.is_empty() {
             paths.retain(|path| seen.insert(path.clone()));
-            let below = self.children(paths).await?.1.into_iter();
+            let below = self.list(paths).await?.children.into_iter();
             let (containers, others): (Vec<_>, Vec<_>) = below.partition(|it| kept.contains(it));
             nodes.extend(others);
             *paths = containers;
         }
+
         let parents = nodes.iter().filter_map(|node| Some(node.rsplit_once('/')?.0.to_owned()));
         paths.extend(parents.unique());
+
         let leftover = |(node, reply): (String, MultiReadResult)| {
             let ephemeral =
                 matches!(reply, MultiReadResult::Data { stat, .. } if stat.ephemeral_owner != 0);
