@@ -79,6 +79,7 @@ fn take(fields: &mut Fields<'_>, errors: &mut Vec<ValidationError>) -> Overrides
     let lease = fields
         .take(lease_key)
         .and_then(|node| lease(node, errors).map(|value| Placed { value, place: node.place }));
+
     let alias = fields.take_pair(ACQUIRE_TIMEOUT);
     let patience = fields.take_pair(timeout_key);
     if let Some(both) = alias.and(patience) {
@@ -94,6 +95,7 @@ fn take(fields: &mut Fields<'_>, errors: &mut Vec<ValidationError>) -> Overrides
         length(key, Bounds::from(Duration::ZERO), node, errors)
             .map(|value| Placed { value, place: node.place })
     });
+
     let allow_short_lease = fields.take(allow_key).and_then(|node| flag(allow_key, node, errors));
     Overrides { lease, patience, allow_short_lease }
 }
@@ -111,6 +113,7 @@ fn lease(node: &Node, errors: &mut Vec<ValidationError>) -> Option<Lease> {
         return reject_lease_multiple(node, length, errors)
             .map(|length| Lease { length, renewed: true });
     }
+
     let length = length("lease", bounds, node, errors)?;
     reject_lease_multiple(node, length, errors).map(|length| Lease { length, renewed: false })
 }

@@ -37,45 +37,47 @@ pub(super) struct Item<'n> {
     pub(super) block: Option<&'n Node>,
 }
 
-/// The strategies or workloads of the list `node`. `what` is the kind of entry, `known` their names.
+/// The strategies or workloads of the list `node`. `what` is the kind of entry, `known` their
+/// names.
 pub fn wanted(
     what: &'static str,
     known: &[&'static str],
     node: &Node,
     errors: &mut Vec<ValidationError>,
 ) -> Vec<Wanted> {
-    let mut all = Vec::new();
+    let mut entries = Vec::new();
     for item in items(what, node, errors) {
-        let Some(name) = known.iter().find(|name| **name == item.name) else {
-            errors.push(unknown(what, &item, known));
-            continue;
-        };
-        let mut overrides = Overrides::default();
-        let mut home = None;
-        let options = item.block.map(|block| {
-            let Shape::Map(pairs) = &block.shape else { return block.clone() };
-            let (lock, own): (Vec<Pair>, Vec<Pair>) = pairs
-                .iter()
-                .cloned()
-                .partition(|pair| Overrides::KEYS.contains(&canonical(&pair.key)));
-            overrides = read_overrides(&lock, errors);
-            let mut own = own;
-            if what == "strategy" {
-                home = read_home(&own, errors);
-                own.retain(|pair| pair.key != homes::KEY);
-            }
-            Node { shape: Shape::Map(own), place: block.place }
-        });
-        all.push(Wanted {
-            name,
-            place: item.place,
-            options,
-            overrides,
-            home,
-            written: item.block.cloned(),
-        });
+        match known.iter().find(|name| **name == item.name) {
+            Some(name) => entries.push(read_entry(what, name, &item, errors)),
+            None => errors.push(unknown(what, &item, known)),
+        }
     }
-    all
+    entries
+}
+
+/// Splits the block of `item` into its lock settings, its `backend` and the options of the entry
+/// `name` itself.
+fn read_entry(
+    what: &str,
+    name: &'static str,
+    item: &Item<'_>,
+    errors: &mut Vec<ValidationError>,
+) -> Wanted {
+    let mut overrides = Overrides::default();
+    let mut home = None;
+    let mut options = item.block.cloned();
+
+    if let Some(Node { shape: Shape::Map(pairs), .. }) = &mut options {
+        let is_lock_setting = |pair: &mut Pair| Overrides::KEYS.contains(&canonical(&pair.key));
+        let lock_settings: Vec<Pair> = pairs.extract_if(.., is_lock_setting).collect();
+        overrides = read_overrides(&lock_settings, errors);
+        if what == "strategy" {
+            home = read_home(pairs, errors);
+            pairs.retain(|pair| pair.key != homes::KEY);
+        }
+    }
+
+    Wanted { name, place: item.place, options, overrides, home, written: item.block.cloned() }
 }
 
 /// Reads a `callers` axis (client behaviour) that names no mistake.
@@ -88,13 +90,14 @@ pub fn guards(node: &Node, errors: &mut Vec<ValidationError>) -> Vec<Placed<Guar
     named("guard", Guard::ALL.map(|guard| (guard.name(), guard)).as_slice(), node, errors)
 }
 
+/// Reads an axis whose values are `choices` without options.
 pub(super) fn named<T: Copy>(
     what: &'static str,
     choices: &[(&'static str, T)],
     node: &Node,
     errors: &mut Vec<ValidationError>,
 ) -> Vec<Placed<T>> {
-    let mut all = Vec::new();
+    let mut values = Vec::new();
     for item in items(what, node, errors) {
         if let Some(block) = item.block {
             errors.push(ValidationError::at(block.place, format!("a {what} has no options")));
@@ -105,13 +108,15 @@ pub(super) fn named<T: Copy>(
             errors.push(unknown(what, &item, &names));
             continue;
         };
-        all.push(Placed { value: *value, place: item.place });
+        values.push(Placed { value: *value, place: item.place });
     }
-    all
+    values
 }
 
+/// The error for an `item` whose name is not among the `known` ones.
 pub(super) fn unknown(what: &str, item: &Item<'_>, known: &[&str]) -> ValidationError {
-    if let Some(feature) = strategies::catalog::feature_of(item.name).filter(|_| what == "strategy")
+    if what == "strategy"
+        && let Some(feature) = strategies::catalog::feature_of(item.name)
     {
         return left_out(item.place, item.name, feature);
     }
@@ -121,6 +126,7 @@ pub(super) fn unknown(what: &str, item: &Item<'_>, known: &[&str]) -> Validation
             format!("`{}` is deliberately broken and only for `lockbench selftest`", item.name),
         );
     }
+
     // For a product name such as `etcd`, suggest its usual lock, `etcd-mutex`.
     let usual = ["mutex", "lock", "lua", "advisory-lock", "get-lock"]
         .map(|it| format!("{}-{it}", item.name.to_lowercase()));
@@ -173,6 +179,7 @@ pub(super) fn item<'n>(
         );
         return None;
     }
+
     let name = scalar(what, "a name", node, errors)?;
     Some(Item { name: &name.text, place: node.place, block: None })
 }

@@ -64,6 +64,7 @@ pub(crate) fn find(name: &str) -> Result<&'static str, Misuse> {
     if let Some((_, text)) = SCENARIOS.iter().find(|(known, _)| *known == name) {
         return Ok(text);
     }
+
     let names: Vec<&str> = SCENARIOS.iter().map(|(name, _)| *name).collect();
     let hint =
         nearest(name, &names).map(|it| format!(" (did you mean `{it}`?)")).unwrap_or_default();

@@ -17,12 +17,14 @@ pub(crate) fn keep(block: &Node, json: &mut Value) {
             numbers.push(pointer);
         }
     }
+
     if !numbers.is_empty() {
         json["numbers"] = numbers.into();
     }
 }
 
-/// A warning for each decimal that [`keep`] listed, because the driver's JSON parser may still drop its digits.
+/// A warning for each decimal that [`keep`] listed, because the driver's JSON parser may still drop
+/// its digits.
 pub(crate) fn warnings(json: &Value) -> impl Iterator<Item = String> {
     json["numbers"].as_array().into_iter().flatten().filter_map(|pointer| {
         let pointer = pointer.as_str()?;
@@ -33,6 +35,7 @@ pub(crate) fn warnings(json: &Value) -> impl Iterator<Item = String> {
     })
 }
 
+/// The JSON pointer and the text of each decimal in and below `node` that would lose digits.
 fn decimals(node: &Node) -> Vec<(String, &str)> {
     let children: Vec<(String, &Node)> = match &node.shape {
         Shape::Scalar(scalar) if loses_digits(scalar) => {
@@ -47,6 +50,7 @@ fn decimals(node: &Node) -> Vec<(String, &str)> {
             pairs.iter().map(|pair| (step(&pair.key), &pair.value)).collect()
         }
     };
+
     let below = children.into_iter().flat_map(|(step, child)| {
         decimals(child).into_iter().map(move |(rest, text)| (format!("/{step}{rest}"), text))
     });

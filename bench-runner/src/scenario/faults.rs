@@ -105,10 +105,11 @@ pub fn name_of<'n>(names: impl Iterator<Item = &'n str>) -> String {
     if names.is_empty() { NONE.to_owned() } else { names.join("+") }
 }
 
-/// Reads the list `node`. Each item is a name with its block, or a nested list of faults to inject in the same trial.
+/// Reads the list `node`. Each item is a name with its block, or a nested list of faults to inject
+/// in the same trial.
 pub fn faults(node: &Node, errors: &mut Vec<ValidationError>) -> Vec<FaultAt> {
-    let points = match &node.shape {
-        Shape::List(points) if !points.is_empty() => points.as_slice(),
+    let values = match &node.shape {
+        Shape::List(values) if !values.is_empty() => values.as_slice(),
         // `items` reports the error for any other shape.
         _ => {
             return items("fault", node, errors)
@@ -117,7 +118,7 @@ pub fn faults(node: &Node, errors: &mut Vec<ValidationError>) -> Vec<FaultAt> {
                 .collect();
         }
     };
-    points.iter().filter_map(|point| fault_at(point, errors)).collect()
+    values.iter().filter_map(|value| fault_at(value, errors)).collect()
 }
 
 /// Reads one value of the axis.
@@ -127,18 +128,20 @@ fn fault_at(node: &Node, errors: &mut Vec<ValidationError>) -> Option<FaultAt> {
         let wanted: Vec<_> = items.iter().filter_map(|it| wanted(it, errors)).collect();
         let name = name_of(wanted.iter().map(|it| it.entry.name));
         // `wanted` has already reported the error of any fault that it dropped.
-        let whole = wanted.len() == items.len() && !wanted.is_empty();
-        return whole.then(|| FaultAt {
+        let is_complete = wanted.len() == items.len() && !wanted.is_empty();
+        return is_complete.then(|| FaultAt {
             name,
             wanted,
             place: node.place,
             written: Some(node.clone()),
         });
     }
+
     let item = item("fault", node, errors)?;
     if item.name == NONE && item.block.is_none() {
         return Some(FaultAt::none(item.place));
     }
+
     let name = item.name.to_owned();
     let place = item.place;
     let written = item.block.cloned();
@@ -164,14 +167,13 @@ fn lasting(node: &Node, errors: &mut Vec<ValidationError>) -> Option<Lasting> {
     length("for", NON_ZERO, node, errors).map(Lasting::For)
 }
 
+/// Reads one fault.
 fn wanted(item: &Item<'_>, errors: &mut Vec<ValidationError>) -> Option<WantedFault> {
     if item.name == NONE {
-        let (place, why) = item
-            .block
-            .map_or((item.place, "`none` cannot be combined with other faults"), |block| {
-                (block.place, "none has no options")
-            });
-        errors.push(ValidationError::at(place, why));
+        errors.push(match item.block {
+            Some(block) => ValidationError::at(block.place, "none has no options"),
+            None => ValidationError::at(item.place, "`none` cannot be combined with other faults"),
+        });
         return None;
     }
     let Some(entry) = faults::find(item.name) else {
@@ -180,8 +182,9 @@ fn wanted(item: &Item<'_>, errors: &mut Vec<ValidationError>) -> Option<WantedFa
         errors.push(unknown("fault", item, &known));
         return None;
     };
+
     let settings = entry.options.iter().map(|option| (option.name, default_setting(option)));
-    let mut wanted = WantedFault {
+    let defaults = WantedFault {
         entry,
         at: DEFAULT_AT,
         lasts: default_duration(entry),
@@ -189,9 +192,22 @@ fn wanted(item: &Item<'_>, errors: &mut Vec<ValidationError>) -> Option<WantedFa
         point: None,
         settings: settings.collect(),
     };
-    let Some(block) = item.block else { return Some(wanted) };
+    match item.block {
+        Some(block) => read_block(defaults, block, errors),
+        None => Some(defaults),
+    }
+}
+
+/// `wanted` with its defaults replaced by the values in `block`; `None` if one of them is invalid.
+fn read_block(
+    mut wanted: WantedFault,
+    block: &Node,
+    errors: &mut Vec<ValidationError>,
+) -> Option<WantedFault> {
+    let entry = wanted.entry;
     let mut fields = Fields::open(block, entry.name, errors)?;
     let known_errors = errors.len();
+
     let at =
         fields.take("at").and_then(|it| length("at", Bounds::from(Duration::ZERO), it, errors));
     wanted.at = at.unwrap_or(wanted.at);
@@ -207,6 +223,7 @@ fn wanted(item: &Item<'_>, errors: &mut Vec<ValidationError>) -> Option<WantedFa
         let points = Point::ALL.map(|point| (point.name(), point));
         wanted.point = choice("point", &points, node, errors);
     }
+
     let mut explicit = Vec::new();
     for (option, (name, setting)) in entry.options.iter().zip(&mut wanted.settings) {
         let Some(node) = fields.take(name) else { continue };
@@ -215,11 +232,13 @@ fn wanted(item: &Item<'_>, errors: &mut Vec<ValidationError>) -> Option<WantedFa
             explicit.push((option, node.place));
         }
     }
+
     let has_bad_value = errors.len() > known_errors;
     fields.finish(errors);
     if has_bad_value {
         return None;
     }
+
     for (option, place) in explicit {
         errors.extend(unmet_requirement(&wanted, option, place));
     }
@@ -256,7 +275,8 @@ fn read_setting(
     }
 }
 
-/// Returns a validation error if `option` requires another option to have a value that it does not have.
+/// Returns a validation error if `option` requires another option to have a value that it does not
+/// have.
 fn unmet_requirement(
     wanted: &WantedFault,
     option: &FaultOption,

@@ -9,7 +9,8 @@ use crate::scenario::syntax::fields::{Fields, Placed};
 use crate::scenario::syntax::values::scalar;
 use crate::scenario::syntax::yaml::{Node, Shape};
 
-/// The rules in the list `node`. A block becomes one rule for violations and one for each of its metrics.
+/// The rules in the list `node`. A block becomes one rule for violations and one for each of its
+/// metrics.
 pub fn read_gates(node: &Node, errors: &mut Vec<ValidationError>) -> Vec<Placed<String>> {
     read_items(node, errors).concat()
 }
@@ -26,6 +27,7 @@ pub(super) fn read_items(
         );
         return Vec::new();
     };
+
     let mut rules = Vec::new();
     for item in items {
         if let Shape::Map(_) = item.shape {
@@ -55,6 +57,7 @@ fn block(node: &Node, errors: &mut Vec<ValidationError>) -> Option<Vec<Placed<St
         Some(format!(" where {}", scalar("where", "conditions", node, errors)?.text))
     });
     let condition = condition.unwrap_or_default();
+
     let mut limits = vec![("violations".to_owned(), node.place)];
     for metric in gated() {
         let Some(node) = fields.take(metric.name) else { continue };
@@ -64,6 +67,7 @@ fn block(node: &Node, errors: &mut Vec<ValidationError>) -> Option<Vec<Placed<St
         limits.push((format!("{} {}", metric.name, limit.text), node.place));
     }
     fields.finish(errors);
+
     let Some((place, base)) = base else {
         errors.push(
             ValidationError::at(node.place, "this gate block has no `versus`")
@@ -72,6 +76,7 @@ fn block(node: &Node, errors: &mut Vec<ValidationError>) -> Option<Vec<Placed<St
         return None;
     };
     let base = base?;
+
     let rule = |(limit, at): (String, Place)| Placed {
         value: format!("{limit} versus {base}{condition}"),
         place: if limit == "violations" { place } else { at },
@@ -79,9 +84,10 @@ fn block(node: &Node, errors: &mut Vec<ValidationError>) -> Option<Vec<Placed<St
     Some(limits.into_iter().map(rule).collect())
 }
 
+/// Reads the value of `versus`, and returns it as a rule writes it, such as `variant NAME`.
 fn base(node: &Node, errors: &mut Vec<ValidationError>) -> Option<String> {
     let mut fields = Fields::open(node, "versus", errors)?;
-    let mut one = |key: &'static str| {
+    let mut read_base = |key: &'static str| {
         let node = fields.take(key)?;
         let name = &scalar(key, "a name", node, errors)?.text;
         if name.is_empty() || name.contains(|c: char| c.is_whitespace() || "<>=!".contains(c)) {
@@ -93,8 +99,9 @@ fn base(node: &Node, errors: &mut Vec<ValidationError>) -> Option<String> {
         }
         Some(format!("{key} {name}"))
     };
-    let bases = [one("variant"), one("baseline")];
+    let bases = [read_base("variant"), read_base("baseline")];
     fields.finish(errors);
+
     match bases {
         [Some(base), None] | [None, Some(base)] => Some(base),
         [Some(_), Some(_)] => {

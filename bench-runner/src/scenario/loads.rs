@@ -68,7 +68,7 @@ const MAX_STEPS: usize = 100;
 
 /// The loads of the list `node`.
 pub fn loads(node: &Node, errors: &mut Vec<ValidationError>) -> Vec<LoadAt> {
-    let mut all = Vec::new();
+    let mut loads = Vec::new();
     for item in items("load", node, errors) {
         let load = match item.name {
             "closed" => closed(&item, errors),
@@ -81,11 +81,11 @@ pub fn loads(node: &Node, errors: &mut Vec<ValidationError>) -> Vec<LoadAt> {
                 None
             }
         };
-        let place = item.place;
-        let written = item.block.cloned();
-        all.extend(load.map(|value| LoadAt { value, place, written }));
+        if let Some(value) = load {
+            loads.push(LoadAt { value, place: item.place, written: item.block.cloned() });
+        }
     }
-    all
+    loads
 }
 
 fn unknown_load(item: &Item<'_>) -> ValidationError {
@@ -99,17 +99,18 @@ fn unknown_load(item: &Item<'_>) -> ValidationError {
 fn closed(item: &Item<'_>, errors: &mut Vec<ValidationError>) -> Option<WantedLoad> {
     let mut think = Some(Length::Fixed(Duration::ZERO));
     let mut spread = Some(Spread::None);
+
     if let Some(block) = item.block {
         let mut fields = Fields::open(block, "closed", errors)?;
-        let asked = fields.take("think");
-        if let Some(node) = asked {
+        let think_node = fields.take("think");
+        if let Some(node) = think_node {
             think = length("think", Bounds::from(Duration::ZERO), node, errors);
         }
         if let Some(node) = fields.take("spread") {
             let choices =
                 [Spread::None, Spread::Jitter, Spread::Exponential].map(|it| (it.name(), it));
             spread = choice("spread", &choices, node, errors);
-            if asked.is_none() {
+            if think_node.is_none() {
                 errors.push(
                     ValidationError::at(node.place, "`spread` requires a think time")
                         .remedy("write closed: { think: 5ms, spread: exponential }"),
@@ -134,6 +135,7 @@ fn ramp(item: &Item<'_>, errors: &mut Vec<ValidationError>) -> Option<WantedLoad
     let from = required(&mut fields, item, "from");
     let to = required(&mut fields, item, "to");
     fields.finish(errors);
+
     let from = from.and_then(|node| rate("from", node, errors));
     let to = to.and_then(|node| rate("to", node, errors));
     Some(WantedLoad::Scheduled(Load::Ramp { from: from?, to: to?, arrivals: arrivals? }))
@@ -149,6 +151,7 @@ fn spike(item: &Item<'_>, errors: &mut Vec<ValidationError>) -> Option<WantedLoa
     let lasts = required(&mut fields, item, "for")
         .and_then(|node| duration("for", PHASE_BOUNDS, node, errors));
     fields.finish(errors);
+
     Some(WantedLoad::Scheduled(Load::Spike {
         base: base?,
         peak: peak?,
@@ -198,6 +201,7 @@ fn steps(item: &Item<'_>, errors: &mut Vec<ValidationError>) -> Option<WantedLoa
     let each = required(&mut fields, item, "each")
         .and_then(|node| duration("each", PHASE_BOUNDS, node, errors));
     fields.finish(errors);
+
     let rates = rates(asked?, errors)?;
     Some(WantedLoad::Scheduled(Load::Steps { rates, each: each?, arrivals: arrivals? }))
 }
@@ -233,6 +237,7 @@ fn open_block<'n>(
         );
         return None;
     };
+
     let mut fields = Fields::open(block, what, errors)?;
     let arrivals = fields.take("arrivals").map_or(Some(Arrivals::Uniform), |node| {
         let choices = [Arrivals::Uniform, Arrivals::Poisson].map(|it| (it.name(), it));

@@ -37,12 +37,15 @@ const LOAD_KEYS: [&str; 21] = [
     "gates",
 ];
 
-/// Those of them that describe an application: its requests, and its lease.
-const SALE_KEYS: [&str; 2] = ["workloads", "lock"];
+/// The keys among `LOAD_KEYS` that are kept for an application, because they describe its requests
+/// and its lease.
+const APPLICATION_KEYS: [&str; 2] = ["workloads", "lock"];
 
 fn names_application(root: &Node) -> bool {
-    let Some(Node { shape: Shape::List(all), .. }) = root.get("strategies") else { return false };
-    all.iter().any(|it| it.get("app").is_some())
+    let Some(Node { shape: Shape::List(strategies), .. }) = root.get("strategies") else {
+        return false;
+    };
+    strategies.iter().any(|it| it.get("app").is_some())
 }
 
 impl Scenario {
@@ -60,21 +63,26 @@ impl Scenario {
             return Self::parse(&source.file, &source.text, environment);
         };
         normalise::scenario(&mut root, &mut errors);
+
         let is_application = names_application(&root);
         if let Shape::Map(pairs) = &mut root.shape {
-            let is_kept =
-                |key: &str| !LOAD_KEYS.contains(&key) || is_application && SALE_KEYS.contains(&key);
+            let is_kept = |key: &str| {
+                !LOAD_KEYS.contains(&key) || (is_application && APPLICATION_KEYS.contains(&key))
+            };
             pairs.retain(|it| is_kept(&it.key));
             pairs.extend(load.into_iter().filter(|it| !is_kept(&it.key)));
         }
         if let Some(directory) = directory {
             locate(&mut root, directory, false);
         }
+
         let mut scenario = Self::empty(&source.file, &source.text);
         scenario.read(&root, environment, &mut errors);
         scenario.complaints = errors;
-        for strategy in scenario.strategies.iter_mut().filter(|_| !is_application) {
-            strategy.overrides = Overrides::default();
+        if !is_application {
+            for strategy in &mut scenario.strategies {
+                strategy.overrides = Overrides::default();
+            }
         }
         scenario
     }
@@ -88,16 +96,19 @@ pub(crate) fn one_lock(text: &str, index: usize, directory: Option<&Path>) -> Op
     if let Some(directory) = directory {
         locate(&mut root, directory, false);
     }
+
     let Shape::Map(mut pairs) = root.shape else { return None };
     pairs.retain(|it| !LOAD_KEYS.contains(&&*it.key) && it.key != "seed");
+
     let strategies = pairs.iter_mut().find(|it| it.key == "strategies")?;
-    let Shape::List(all) = &mut strategies.value.shape else { return None };
-    *all = vec![all.get(index)?.clone()];
-    if let Shape::Map(named) = &mut all[0].shape
+    let Shape::List(items) = &mut strategies.value.shape else { return None };
+    *items = vec![items.get(index)?.clone()];
+    if let Shape::Map(named) = &mut items[0].shape
         && let Shape::Map(options) = &mut named.first_mut()?.value.shape
     {
         options.retain(|it| !Overrides::KEYS.contains(&canonical(&it.key)));
     }
+
     Some(pairs.iter().map(|it| [&it.key, ": ", &flow(&it.value), "\n"].concat()).collect())
 }
 
@@ -111,31 +122,31 @@ fn flow(node: &Node) -> String {
         }
         escape::json(&Value::from(text).to_string())
     };
+
     match &node.shape {
         _ if node.is_empty() => "null".to_owned(),
         Shape::Scalar(scalar) => word(&scalar.text, scalar.plain),
         Shape::List(items) => format!("[{}]", items.iter().map(flow).join(", ")),
         Shape::Map(pairs) => {
-            let mut all =
+            let mut entries =
                 pairs.iter().map(|it| format!("{}: {}", word(&it.key, true), flow(&it.value)));
-            format!("{{ {} }}", all.join(", "))
+            format!("{{ {} }}", entries.join(", "))
         }
     }
 }
 
-/// Prefixes `directory` to each word of an option for paths, such as `command`, that names a file in it.
+/// Prefixes `directory` to each word of an option for paths, such as `command`, that names a file
+/// in it.
 fn locate(node: &mut Node, directory: &Path, is_path: bool) {
     match &mut node.shape {
         Shape::Map(pairs) => {
-            for pair in pairs
-                .iter_mut()
-                .filter(|it| !matches!(&*it.key, "options" | "env" | "json" | "form"))
-            {
-                locate(
-                    &mut pair.value,
-                    directory,
-                    matches!(&*pair.key, "command" | "config" | "schema" | "users" | "ca"),
-                );
+            for pair in pairs {
+                if matches!(&*pair.key, "options" | "env" | "json" | "form") {
+                    continue;
+                }
+                let holds_paths =
+                    matches!(&*pair.key, "command" | "config" | "schema" | "users" | "ca");
+                locate(&mut pair.value, directory, holds_paths);
             }
         }
         Shape::List(items) => items.iter_mut().for_each(|it| locate(it, directory, is_path)),

@@ -1,4 +1,15 @@
 //! Reads a scenario from YAML and fills in the defaults.
+//!
+//! `syntax` parses the text into a tree in which every key and value knows its position in the
+//! file. `normalise` rewrites the tree into its canonical spelling, guided by the JSON Schema from
+//! `schema`, so that no later step deals with other spellings. `versions` makes a copy of the tree
+//! for each variant and combination of swept values. Each tree is then read into a [`Scenario`],
+//! with one module for each block, such as `axes`, `loads`, `faults` and `backends`.
+//!
+//! A reader adds its validation errors to a shared list and returns what it could read, so that all
+//! errors are reported at once. A key that no reader asks for is an error too. What depends on a
+//! combination of values is left to `planning`: the options of strategies and workloads stay YAML,
+//! and durations such as `2x lease` stay relative.
 
 pub mod asked;
 pub mod axes;
@@ -112,7 +123,8 @@ pub struct Scenario {
     pub gates: Option<Vec<Placed<String>>>,
     /// The scenarios that `variants` and `sweep` expand to. If any, they run instead of this one.
     pub versions: Vec<Version>,
-    /// `variants`, `sweep` and the keys without a field as written, and `callers` if it names a mistake.
+    /// `variants`, `sweep` and the keys without a field as written, and `callers` if it names a
+    /// mistake.
     pub varied: Vec<Pair>,
 }
 
@@ -137,6 +149,13 @@ pub const DEFAULT_TRIALS: u32 = 3;
 /// The pass/fail rule that applies if a scenario has no `gates`.
 pub const DEFAULT_GATE: &str = results::gate::DEFAULT_GATE;
 
+/// The limit on the workers of all instances together.
+const CLIENTS_MAX: u64 = 100_000;
+/// By default each instance has an agent of its own, up to this many agents.
+const DEFAULT_AGENTS_MAX: u64 = 8;
+/// The longest `prefix`, in bytes.
+const PREFIX_MAX: usize = 40;
+
 impl Scenario {
     /// Reads the file `path`. Fails only on I/O errors; validation errors go to `complaints`.
     pub fn open(path: &Path, environment: Environment<'_>) -> anyhow::Result<Self> {
@@ -150,11 +169,14 @@ impl Scenario {
                     .with_context(|| format!("could not open the scenario {file}"))?,
             )
         };
-        // Reading one byte beyond the limit detects an oversized file, and bounds the read of `/dev/zero`.
+
+        // Reading one byte beyond the limit detects an oversized file, and bounds the read of
+        // `/dev/zero`.
         handle
             .take(yaml::MAX_BYTES as u64 + 1)
             .read_to_end(&mut bytes)
             .with_context(|| format!("could not read the scenario {file}"))?;
+
         Ok(match syntax::characters::decode(&bytes) {
             Ok(text) => Self::parse(&file, &text, environment),
             Err(error) => Self {
@@ -191,15 +213,21 @@ impl Scenario {
         environment: Environment<'_>,
         errors: &mut Vec<ValidationError>,
     ) {
-        let before = errors.len();
+        let errors_before = errors.len();
         let trees = versions(root, errors);
-        let mut own = Vec::new();
-        self.fill(root, environment, &mut own);
+
+        // If there are versions, they run instead of this scenario, so only their errors count.
+        let mut own_errors = Vec::new();
+        self.fill(root, environment, &mut own_errors);
         if trees.is_empty() {
-            errors.append(&mut own);
+            errors.append(&mut own_errors);
         }
+
         // Skip versions built from an invalid `variants` or `sweep`: their errors would mislead.
-        for Tree { variant, swept, root } in if errors.len() == before { trees } else { vec![] } {
+        if errors.len() != errors_before {
+            return;
+        }
+        for Tree { variant, swept, root } in trees {
             let mut scenario = Self::empty(&self.source.file, "");
             let mut found = Vec::new();
             scenario.fill(&root, environment, &mut found);
@@ -209,6 +237,7 @@ impl Scenario {
         }
     }
 
+    /// A scenario in which every key has its default.
     fn empty(file: &str, text: &str) -> Self {
         let nowhere = Place::default();
         Self {
@@ -243,6 +272,7 @@ impl Scenario {
         }
     }
 
+    /// Reads all top-level keys of `root`.
     fn fill(
         &mut self,
         root: &Node,
@@ -250,6 +280,7 @@ impl Scenario {
         errors: &mut Vec<ValidationError>,
     ) {
         let Some(mut fields) = Fields::open(root, "the scenario", errors) else { return };
+
         self.name = fields.take("name").and_then(|node| {
             let text = &scalar("name", "a string", node, errors)?.text;
             Some(Placed { value: text.clone(), place: node.place })
@@ -259,12 +290,14 @@ impl Scenario {
         {
             self.seed = seed;
         }
+
         for key in ["name", "strategies", "workloads"] {
             fields.need(key, || {
                 ValidationError::of_file(format!("the scenario has no `{key}`"))
                     .remedy("name, strategies and workloads are required")
             });
         }
+
         self.fill_axes(&mut fields, errors);
         if let Some(clients) = fields.take("clients").and_then(|node| clients(node, errors)) {
             self.clients = clients;
@@ -273,6 +306,7 @@ impl Scenario {
             self.lock = read_lock(node, errors);
         }
         self.network = fields.take("network").and_then(|node| read_network(node, errors));
+
         self.fill_run(&mut fields, errors);
         if let Some(node) = fields.take("backends") {
             self.backends = read_backends(node, environment, errors);
@@ -280,6 +314,7 @@ impl Scenario {
         if let Some(gates) = fields.take_pair("gates") {
             self.fill_gates(gates, errors);
         }
+
         let varied = ["variants", "sweep"].into_iter().filter_map(|key| fields.take_pair(key));
         self.varied.extend(varied.cloned());
         fields.finish(errors);
@@ -308,6 +343,7 @@ impl Scenario {
         }
     }
 
+    /// Reads the keys that say how long and how often cells run, and what is measured and kept.
     fn fill_run(&mut self, fields: &mut Fields<'_>, errors: &mut Vec<ValidationError>) {
         if let Some(warmup) = fields
             .take("warmup")
@@ -318,8 +354,10 @@ impl Scenario {
         self.server_warmup = fields
             .take("server-warmup")
             .and_then(|node| duration("server-warmup", Bounds::from(Duration::ZERO), node, errors));
+
         self.fill_window(fields, errors);
         self.fill_comparing(fields, errors);
+
         let mut times = |key, errors: &mut Vec<ValidationError>| {
             let times = fields.take(key).and_then(|node| count(key, (1, 1000), node, errors));
             times.and_then(|times| u32::try_from(times).ok())
@@ -331,10 +369,12 @@ impl Scenario {
         {
             self.controls = controls;
         }
+
         if let Some(node) = fields.take("slo") {
             (self.slo_response, self.slo_percentile) = slo::read(node, errors);
         }
         self.neighbour = fields.take("neighbour").and_then(|node| read_neighbour(node, errors));
+
         if let Some(prefix) = fields.take("prefix").and_then(|node| prefix(node, errors)) {
             self.prefix = prefix;
         }
@@ -349,25 +389,30 @@ impl Scenario {
 
 fn clients(node: &Node, errors: &mut Vec<ValidationError>) -> Option<Clients> {
     let mut fields = Fields::open(node, "clients", errors)?;
-    let mut one = |key: &'static str, max: u64, errors: &mut Vec<ValidationError>| {
+    let mut read_count = |key: &'static str, max: u64, errors: &mut Vec<ValidationError>| {
         let node = fields.take(key)?;
         Some((node, count(key, (1, max), node, errors)))
     };
-    let instances = one("instances", 10_000, errors);
-    let workers = one("workers", 100_000, errors);
-    let agents = one("agents", 256, errors);
+    let instances = read_count("instances", 10_000, errors);
+    let workers = read_count("workers", 100_000, errors);
+    let agents = read_count("agents", 256, errors);
     fields.finish(errors);
+
     let instances_count = instances.map_or(Some(2), |(_, count)| count)?;
     let workers_count = workers.map_or(Some(8), |(_, count)| count)?;
-    let agents_count = agents.map_or(Some(instances_count.min(8)), |(_, count)| count)?;
-    if instances_count * workers_count > 100_000 {
+    let agents_count =
+        agents.map_or(Some(instances_count.min(DEFAULT_AGENTS_MAX)), |(_, count)| count)?;
+
+    if instances_count * workers_count > CLIENTS_MAX {
         errors.push(
             ValidationError::at(node.place, format!("{} clients", instances_count * workers_count))
                 .remedy("instances times workers must be at most 100000"),
         );
         return None;
     }
-    if let Some((node, _)) = agents.filter(|_| agents_count > instances_count) {
+    if let Some((node, _)) = agents
+        && agents_count > instances_count
+    {
         errors.push(
             ValidationError::at(
                 node.place,
@@ -377,6 +422,7 @@ fn clients(node: &Node, errors: &mut Vec<ValidationError>) -> Option<Clients> {
         );
         return None;
     }
+
     let narrow = |count: u64| u32::try_from(count).ok();
     Some(Clients {
         agents: narrow(agents_count)?,
@@ -388,9 +434,10 @@ fn clients(node: &Node, errors: &mut Vec<ValidationError>) -> Option<Clients> {
 fn prefix(node: &Node, errors: &mut Vec<ValidationError>) -> Option<String> {
     let text = &scalar("prefix", "a short word", node, errors)?.text;
     let plain = |byte: u8| byte.is_ascii_alphanumeric() || b"-_:.".contains(&byte);
-    if text.len() <= 40 && text.bytes().all(plain) {
+    if text.len() <= PREFIX_MAX && text.bytes().all(plain) {
         return Some(text.clone());
     }
+
     errors.push(
         ValidationError::at(node.place, "invalid prefix")
             .remedy("up to 40 letters, digits and - _ : ."),

@@ -18,6 +18,7 @@ const QUIET_MAX: Duration = Duration::from_hours(1);
 pub fn read_neighbour(node: &Node, errors: &mut Vec<ValidationError>) -> Option<Neighbour> {
     let mut fields = Fields::open(node, "neighbour", errors)?;
     let mut neighbour = Neighbour { rate: 100.0, quiet: Duration::from_secs(1) };
+
     if let Some(node) = fields.take("rate")
         && let Some(rate) = rate("rate", node, errors)
     {
@@ -35,6 +36,7 @@ pub fn read_neighbour(node: &Node, errors: &mut Vec<ValidationError>) -> Option<
     {
         neighbour.quiet = quiet;
     }
+
     fields.finish(errors);
     Some(neighbour)
 }

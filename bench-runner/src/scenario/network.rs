@@ -21,6 +21,8 @@ pub fn read_network(node: &Node, errors: &mut Vec<ValidationError>) -> Option<Ne
     let peer_rtt = fields
         .take("peer-rtt")
         .map(|node| duration("peer-rtt", PEER_RTT, node, errors).unwrap_or_default());
+
+    // With `peer-rtt`, `rtt` is optional.
     let rtt_node = if peer_rtt.is_some() {
         fields.take("rtt")
     } else {
@@ -29,15 +31,22 @@ pub fn read_network(node: &Node, errors: &mut Vec<ValidationError>) -> Option<Ne
                 .remedy("write network: { rtt: 1ms }, or omit `network`")
         })
     };
-    let rtt = rtt_node
-        .map_or(peer_rtt.and(Some(Duration::ZERO)), |node| duration("rtt", RTT, node, errors));
+    let rtt = match rtt_node {
+        Some(node) => duration("rtt", RTT, node, errors),
+        None if peer_rtt.is_some() => Some(Duration::ZERO),
+        None => None,
+    };
+
     let bounds = Bounds { min: Duration::ZERO, max: RTT.max };
     let jitter_node = fields.take("jitter");
     let jitter =
         jitter_node.map_or(Some(Duration::ZERO), |node| duration("jitter", bounds, node, errors));
     fields.finish(errors);
+
     let network = Network { rtt: rtt?, jitter: jitter?, apart: false, peer_rtt };
-    if let Some(node) = jitter_node.filter(|_| network.jitter > network.rtt) {
+    if let Some(node) = jitter_node
+        && network.jitter > network.rtt
+    {
         errors.push(
             ValidationError::at(
                 node.place,

@@ -1,6 +1,7 @@
 //! Rewrites a scenario as it was typed into its canonical spelling, before anything reads it.
 //!
-//! The JSON Schema says what each value is, so names, addresses, commands and other free text are never changed.
+//! The JSON Schema says what each value is, so names, addresses, commands and other free text are
+//! never changed.
 
 use std::sync::LazyLock;
 
@@ -14,6 +15,7 @@ use crate::scenario::syntax::diagnostic::ValidationError;
 use crate::scenario::syntax::spelling;
 use crate::scenario::syntax::yaml::{Node, Pair, Scalar, Shape};
 
+/// The schema of scenarios, extended by the keys of a gate block and the format of a rule.
 static SCHEMA: LazyLock<Value> = LazyLock::new(|| {
     let mut block =
         json!({ "versus": { "properties": { "variant": {}, "baseline": {} } }, "where": {} });
@@ -27,19 +29,25 @@ static SCHEMA: LazyLock<Value> = LazyLock::new(|| {
 #[derive(Default)]
 struct Schemas(Vec<&'static Value>);
 
+/// Normalises the whole tree, and drops the top-level keys that start with `x-`.
 pub(super) fn scenario(root: &mut Node, errors: &mut Vec<ValidationError>) {
     if let Shape::Map(pairs) = &mut root.shape {
         pairs.retain(|pair| !pair.key.to_lowercase().starts_with("x-"));
     }
     Schemas::root().apply(root, errors);
+
+    // The schema does not describe the contents of `variants` and `sweep`, which mirror the top
+    // level.
     for pair in pairs(root) {
         match &*pair.key {
-            "variants" => pairs(&mut pair.value)
-                .iter_mut()
-                .for_each(|it| Schemas::root().apply(&mut it.value, errors)),
+            "variants" => {
+                for variant in pairs(&mut pair.value) {
+                    Schemas::root().apply(&mut variant.value, errors);
+                }
+            }
             "sweep" => {
-                for it in pairs(&mut pair.value) {
-                    sweep(it, errors);
+                for dimension in pairs(&mut pair.value) {
+                    sweep(dimension, errors);
                 }
                 duplicates(pairs(&mut pair.value), errors);
             }
@@ -52,18 +60,18 @@ fn pairs(node: &mut Node) -> &mut [Pair] {
     if let Shape::Map(pairs) = &mut node.shape { pairs } else { &mut [] }
 }
 
+/// Normalises one path of `sweep` and its values.
 fn sweep(pair: &mut Pair, errors: &mut Vec<ValidationError>) {
     let mut schemas = Schemas::root();
-    pair.key = pair
-        .key
-        .split('.')
-        .map(|step| {
-            let mut step = step.to_owned();
-            schemas.0.extend(schemas.items().0);
-            schemas = schemas.property(&mut step);
-            step
-        })
-        .join(".");
+    let mut steps: Vec<String> = pair.key.split('.').map(str::to_owned).collect();
+    for step in &mut steps {
+        // A step may name an item of a list, as in `strategies.redis-lua`.
+        schemas.0.extend(schemas.items().0);
+        schemas = schemas.property(step);
+    }
+    pair.key = steps.join(".");
+
+    // Each swept value is a single one, so it must not be wrapped in a list.
     schemas.0.retain(|it| it["type"] != "array");
     wrap_in_list(&mut pair.value);
     if let Shape::List(values) = &mut pair.value.shape {
@@ -93,6 +101,7 @@ impl Schemas {
         Self(vec![&SCHEMA])
     }
 
+    /// Adds `schema`, after following its reference or splitting it into its alternatives.
     fn add(mut self, schema: &'static Value) -> Self {
         if let Some(target) =
             schema["$ref"].as_str().and_then(|it| SCHEMA.pointer(it.strip_prefix('#')?))
@@ -104,7 +113,10 @@ impl Schemas {
         {
             return choices.iter().fold(self, Self::add);
         }
-        self.0.extend(Some(schema).filter(|it| it.is_object() && it["type"] != "null"));
+
+        if schema.is_object() && schema["type"] != "null" {
+            self.0.push(schema);
+        }
         self
     }
 
@@ -119,6 +131,7 @@ impl Schemas {
         if let Some(name) = spelling::name(key, known.map(String::as_str)) {
             name.clone_into(key);
         }
+
         let schema = |it: &&'static Value| match &it["additionalProperties"] {
             any if is_text(any) => any,
             _ => &it["properties"][&*key],
@@ -133,6 +146,7 @@ impl Schemas {
         if self.0.iter().all(|it| it["type"] == "array") {
             wrap_in_list(node);
         }
+
         match &mut node.shape {
             Shape::List(items) => {
                 let schemas = self.items();
@@ -152,8 +166,9 @@ impl Schemas {
                 }
                 // Where the schema allows only text, treat a number such as `3.20` as a quoted
                 // string.
-                scalar.plain &=
-                    !(scalar.text.parse::<f64>().is_ok() && self.0.iter().copied().all(is_text));
+                if scalar.text.parse::<f64>().is_ok() && self.0.iter().copied().all(is_text) {
+                    scalar.plain = false;
+                }
             }
         }
     }
@@ -164,6 +179,8 @@ fn is_text(schema: &Value) -> bool {
         && ["pattern", "enum", "const", "format"].iter().all(|key| schema[key].is_null())
 }
 
+/// The canonical spelling of a scalar that matches `schema`. Durations and rates are recognised by
+/// a part of their pattern.
 fn respell(Scalar { text, .. }: &Scalar, schema: &Value) -> Option<String> {
     let is = |kind: &str| schema["type"] == kind || schema["type"][0] == kind;
     let pattern = schema["pattern"].as_str().unwrap_or_default();
@@ -189,36 +206,39 @@ fn respell(Scalar { text, .. }: &Scalar, schema: &Value) -> Option<String> {
 
 /// The gate rule `text` in canonical spelling; `None` if the result is not a valid rule.
 fn rule(text: &str) -> Option<String> {
-    let valid = Gate::parse(text).is_ok();
-    let axes = ["strategies", "workloads", "load", "callers", "guards", "faults"]
-        .map(|axis| &SCHEMA["properties"][axis]["items"]["anyOf"][0]["enum"]);
+    let is_valid = Gate::parse(text).is_ok();
     let words = ["", ""]
         .into_iter()
         .chain(text.split(' '))
         .tuple_windows()
-        .map(|(subject, before, word): (&str, &str, &str)| {
-            let names =
-                axes.iter().filter_map(|it| it.as_array()).flatten().filter_map(Value::as_str);
-            let precedes_user_name =
-                |it: &str| ["baseline", "variant"].contains(&&*it.to_lowercase());
-            let respelt = if precedes_user_name(before)
-                || (precedes_user_name(subject) && before.ends_with('='))
-            {
-                None
-            } else if let Some(name) = spelling::name(word, names).filter(|_| before.ends_with('='))
-            {
-                Some(name.to_owned())
-            } else if valid {
-                None
-            } else if word.starts_with(char::is_alphabetic) {
-                Some(word.to_lowercase().replace('_', "-"))
-            } else {
-                spelling::rate(word)
-                    .or_else(|| spelling::number(word))
-                    .or_else(|| spelling::duration(word))
-            };
-            respelt.unwrap_or_else(|| word.to_owned())
+        .map(|(subject, before, word)| {
+            respell_in_rule(subject, before, word, is_valid).unwrap_or_else(|| word.to_owned())
         })
         .join(" ");
     Gate::parse(&words).is_ok().then_some(words)
+}
+
+/// The canonical spelling of `word`, which follows the words `subject` and `before` in a rule. If
+/// the rule `is_valid` as written, only the names of axis values are changed.
+fn respell_in_rule(subject: &str, before: &str, word: &str, is_valid: bool) -> Option<String> {
+    let is_compared = before.ends_with('=');
+    let precedes_user_name = |it: &str| ["baseline", "variant"].contains(&&*it.to_lowercase());
+    if precedes_user_name(before) || (precedes_user_name(subject) && is_compared) {
+        return None;
+    }
+
+    let axes = ["strategies", "workloads", "load", "callers", "guards", "faults"]
+        .map(|axis| &SCHEMA["properties"][axis]["items"]["anyOf"][0]["enum"]);
+    let names = axes.iter().filter_map(|it| it.as_array()).flatten().filter_map(Value::as_str);
+    if is_compared && let Some(name) = spelling::name(word, names) {
+        return Some(name.to_owned());
+    }
+
+    if is_valid {
+        None
+    } else if word.starts_with(char::is_alphabetic) {
+        Some(word.to_lowercase().replace('_', "-"))
+    } else {
+        spelling::rate(word).or_else(|| spelling::number(word)).or_else(|| spelling::duration(word))
+    }
 }

@@ -6,7 +6,7 @@ use std::time::Duration;
 use serde_json::{Map, Value};
 
 use crate::scenario::syntax::diagnostic::{Place, ValidationError};
-use crate::scenario::syntax::values::{Length, parse_length, show};
+use crate::scenario::syntax::values::{Length, SECONDS_MAX, parse_length, show};
 use crate::scenario::syntax::yaml::{Node, Scalar, Shape};
 
 /// The base durations for relative values such as `2x lease`; `None` where unknown.
@@ -19,7 +19,8 @@ pub struct Yardsticks {
 }
 
 impl Yardsticks {
-    /// Converts `length` to a duration. Fails if its reference duration is unknown or the result is out of range.
+    /// Converts `length` to a duration. Fails if its reference duration is unknown or the result is
+    /// out of range.
     pub fn resolve(self, length: Length) -> Result<Duration, &'static str> {
         let (factor, base) = match length {
             Length::Fixed(duration) => return Ok(duration),
@@ -30,7 +31,7 @@ impl Yardsticks {
                 (factor, self.work.ok_or("a multiple of the work is not allowed here")?)
             }
         };
-        Duration::try_from_secs_f64((base.as_secs_f64() * factor).min(3.2e9))
+        Duration::try_from_secs_f64((base.as_secs_f64() * factor).min(SECONDS_MAX))
             .map_err(|_| "the multiple is out of range")
     }
 }
@@ -63,6 +64,8 @@ pub fn to_json(node: &Node, yardsticks: Yardsticks, errors: &mut Vec<ValidationE
     }
 }
 
+/// Converts a scalar, and rejects one that YAML parsers read in different ways. The error is a
+/// problem and its remedy.
 fn scalar_to_json(scalar: &Scalar, yardsticks: Yardsticks) -> Result<Value, (String, String)> {
     let text = scalar.text.as_str();
     if let Ok(length @ (Length::Leases(_) | Length::Works(_))) = parse_length(text) {
@@ -73,6 +76,7 @@ fn scalar_to_json(scalar: &Scalar, yardsticks: Yardsticks) -> Result<Value, (Str
     if !scalar.plain {
         return Ok(text.into());
     }
+
     match text {
         "true" => return Ok(true.into()),
         "false" => return Ok(false.into()),
@@ -85,25 +89,28 @@ fn scalar_to_json(scalar: &Scalar, yardsticks: Yardsticks) -> Result<Value, (Str
         ".inf" | "+.inf" | "-.inf" | ".nan" => return ambiguous("write a number".into()),
         _ => {}
     }
+
     let digits = text.strip_prefix(['-', '+']).unwrap_or(text);
-    if digits.len() > 1
+    let may_have_radix = digits.len() > 1
         && digits.starts_with('0')
         && digits.as_bytes().get(1).is_some_and(u8::is_ascii_alphanumeric)
-        && digits.bytes().all(|byte| byte.is_ascii_hexdigit() || b"xob_".contains(&byte))
-    {
+        && digits.bytes().all(|byte| byte.is_ascii_hexdigit() || b"xob_".contains(&byte));
+    if may_have_radix {
         return ambiguous("write a decimal number without leading zeros".into());
     }
+
     if text.bytes().all(|byte| byte.is_ascii_digit()) {
         return text
             .parse::<u64>()
             .map(Value::from)
             .map_err(|_| (format!("`{text}` is far too large"), "write a smaller number".into()));
     }
-    if let (true, Ok(number)) =
-        (digits.bytes().all(|byte| byte.is_ascii_digit()), text.parse::<i64>())
+    if digits.bytes().all(|byte| byte.is_ascii_digit())
+        && let Ok(number) = text.parse::<i64>()
     {
         return Ok(number.into());
     }
+
     let numeric = digits.bytes().next().is_some_and(|byte| byte.is_ascii_digit() || byte == b'.');
     match text.parse::<f64>() {
         Ok(_) if numeric && text.contains(['e', 'E']) => {
@@ -114,7 +121,8 @@ fn scalar_to_json(scalar: &Scalar, yardsticks: Yardsticks) -> Result<Value, (Str
     }
 }
 
-/// The position of the value at the dotted `path` in `node`, or else of the nearest enclosing block.
+/// The position of the value at the dotted `path` in `node`, or else of the nearest enclosing
+/// block.
 pub fn find(node: &Node, path: &str) -> Place {
     let mut node = node;
     let mut place = node.place;
@@ -126,14 +134,8 @@ pub fn find(node: &Node, path: &str) -> Place {
                 place = if node.is_empty() { pair.place } else { node.place };
             }
             Shape::List(items) => {
-                let Some(item) = step
-                    .trim_matches(['[', ']'])
-                    .parse::<usize>()
-                    .ok()
-                    .and_then(|index| items.get(index))
-                else {
-                    return place;
-                };
+                let index = step.trim_matches(['[', ']']).parse::<usize>().ok();
+                let Some(item) = index.and_then(|index| items.get(index)) else { return place };
                 node = item;
                 place = node.place;
             }
@@ -169,7 +171,8 @@ pub fn remove(value: &mut Value, path: &str) -> bool {
     }
 }
 
-/// Whether `value`, the JSON made from `node`, lacks any key that `node` has on or below the dotted `path`.
+/// Whether `value`, the JSON made from `node`, lacks any key that `node` has on or below the dotted
+/// `path`.
 pub fn lacks(node: &Node, value: &Value, path: &str) -> bool {
     let (step, rest) = path.split_once('.').unwrap_or((path, ""));
     let Shape::Map(pairs) = &node.shape else { return false };

@@ -1,4 +1,5 @@
-//! JSON Schema (draft-07) of scenarios, for editors: made from the reference table and from the catalogues.
+//! JSON Schema (draft-07) of scenarios, for editors: made from the reference table and from the
+//! catalogues.
 
 use serde_json::{Map, Value, json};
 use strategies::internal::homes::{quorum_kind, runs_on};
@@ -28,6 +29,7 @@ pub fn schema() -> Value {
             schema["items"] = items(axis, &mut definitions);
         }
         schema["description"] = key.meaning.into();
+
         let Some((block, name)) = key.path.split_once('.') else {
             if key.default.is_empty() && key.form != Form::Block {
                 required.push(key.path);
@@ -43,6 +45,7 @@ pub fn schema() -> Value {
             block["properties"][name] = schema;
         }
     }
+
     // `json!` would copy the large parts, and every run builds this schema.
     let mut schema = json!({
         "$schema": "http://json-schema.org/draft-07/schema#",
@@ -52,14 +55,45 @@ pub fn schema() -> Value {
         "required": required,
         "additionalProperties": false,
     });
-    (schema["properties"], schema["definitions"]) = (properties.into(), definitions.into());
+    schema["properties"] = properties.into();
+    schema["definitions"] = definitions.into();
     schema
 }
 
 /// The schema of one item of an axis: a name, or a name with its option block.
 fn items(axis: &str, definitions: &mut Map<String, Value>) -> Value {
-    let blocks: Vec<(String, Option<Value>)> = match axis {
-        "properties" => return accept::schema(),
+    if axis == "properties" {
+        return accept::schema();
+    }
+
+    let blocks = option_blocks(axis);
+    let names: Vec<&String> = blocks.iter().map(|(name, _)| name).collect();
+    let mut forms = vec![json!({ "enum": names })];
+
+    let takes_lock_keys = matches!(axis, "strategies" | "workloads");
+    for (name, block) in blocks {
+        let Some(block) = block else { continue };
+        let mut block = embed(&name, block, takes_lock_keys, definitions);
+        if axis == "strategies"
+            && let Some(entry) = strategies::catalog::find(&name)
+        {
+            block["properties"][homes::KEY] = backend_option(entry);
+        }
+        let mut form = mapping(&Value::Null, &[&name]);
+        form["properties"][name] = block;
+        forms.push(form);
+    }
+
+    if axis == "faults" {
+        // A nested list of concurrent faults.
+        forms.push(json!({ "type": "array", "items": { "anyOf": forms.clone() } }));
+    }
+    Value::from_iter([("anyOf", forms)])
+}
+
+/// The name of each value of `axis`, with the schema of its options if it has any.
+fn option_blocks(axis: &str) -> Vec<(String, Option<Value>)> {
+    match axis {
         "strategies" => strategies::catalog::all()
             .map(|entry| (entry.name.to_owned(), Some((entry.schema)())))
             .collect(),
@@ -77,30 +111,16 @@ fn items(axis: &str, definitions: &mut Map<String, Value>) -> Value {
             .collect(),
         "callers" => Behaviour::all().map(|it| (it.name().to_owned(), None)).collect(),
         _ => Guard::ALL.map(|it| (it.name().to_owned(), None)).into(),
-    };
-    let names: Vec<&String> = blocks.iter().map(|(name, _)| name).collect();
-    let mut forms = vec![json!({ "enum": names })];
-    let takes_lock_keys = matches!(axis, "strategies" | "workloads");
-    for (name, block) in blocks {
-        let Some(block) = block else { continue };
-        let mut block = embed(&name, block, takes_lock_keys, definitions);
-        if let Some(entry) = strategies::catalog::find(&name).filter(|_| axis == "strategies") {
-            let homes = catalog::under_test().filter(|kind| {
-                let quorum = *kind == BackendKind::RedisQuorum && quorum_kind(entry).is_some();
-                runs_on(entry, *kind) || quorum || HOMES.contains(kind)
-            });
-            block["properties"][homes::KEY] =
-                json!({ "enum": homes.map(BackendKind::backend_name).collect::<Vec<_>>() });
-        }
-        let mut form = mapping(&Value::Null, &[&name]);
-        form["properties"][name] = block;
-        forms.push(form);
     }
-    if axis == "faults" {
-        // A nested list of concurrent faults.
-        forms.push(json!({ "type": "array", "items": { "anyOf": forms.clone() } }));
-    }
-    Value::from_iter([("anyOf", forms)])
+}
+
+/// The schema of the option `backend` of a strategy.
+fn backend_option(entry: &strategies::strategy::Entry) -> Value {
+    let homes = catalog::under_test().filter(|kind| {
+        let quorum = *kind == BackendKind::RedisQuorum && quorum_kind(entry).is_some();
+        runs_on(entry, *kind) || quorum || HOMES.contains(kind)
+    });
+    json!({ "enum": homes.map(BackendKind::backend_name).collect::<Vec<_>>() })
 }
 
 /// The option block of a fault.
@@ -113,6 +133,7 @@ fn fault_block(entry: &Entry) -> Value {
     if entry.points {
         properties["point"] = json!({ "enum": Point::ALL.map(Point::name) });
     }
+
     for option in entry.options {
         properties[option.name] = match option.takes {
             Takes::Word(words) => json!({ "enum": words }),
@@ -134,17 +155,16 @@ fn embed(
     let Some(map) = block.as_object_mut() else { return json!({}) };
     map.shift_remove("$schema");
     map.shift_remove("title");
-    for (definition, mut value) in ["$defs", "definitions"]
-        .into_iter()
-        .filter_map(|key| map.shift_remove(key))
-        .flat_map(|value| match value {
-            Value::Object(map) => map.into_iter().collect::<Vec<_>>(),
-            _ => Vec::new(),
-        })
-    {
-        rewrite_refs(name, &mut value);
-        definitions.insert(format!("{name}-{definition}"), value);
+
+    // Entries may use the same name for different definitions, so each gets a prefix.
+    for key in ["$defs", "definitions"] {
+        let Some(Value::Object(own_definitions)) = map.shift_remove(key) else { continue };
+        for (definition, mut value) in own_definitions {
+            rewrite_refs(name, &mut value);
+            definitions.insert(format!("{name}-{definition}"), value);
+        }
     }
+
     if takes_lock_keys {
         let keys = keys().filter_map(|key| {
             let name = key.path.strip_prefix("lock.")?;
@@ -157,6 +177,7 @@ fn embed(
             properties.extend(keys);
         }
     }
+
     rewrite_refs(name, &mut block);
     block
 }

@@ -16,6 +16,7 @@ pub(super) fn read(
     let response = slo.take("response").and_then(|node| {
         duration("response", Bounds::from(Duration::from_millis(1)), node, errors)
     });
+
     let names =
         [("p50", "p50"), ("p90", "p90"), ("p99", "p99"), ("p99.9", "p999"), ("p999", "p999")];
     let percentile =

@@ -83,12 +83,14 @@ pub fn versions(root: &Node, errors: &mut Vec<ValidationError>) -> Vec<Tree> {
     if variants.is_none() && sweep.is_none() {
         return Vec::new();
     }
-    let own = pairs.iter().filter(|pair| !matches!(pair.key.as_str(), "variants" | "sweep"));
-    let base = Node { shape: Shape::Map(own.cloned().collect()), place: root.place };
+
+    let other_keys = pairs.iter().filter(|pair| !matches!(pair.key.as_str(), "variants" | "sweep"));
+    let base = Node { shape: Shape::Map(other_keys.cloned().collect()), place: root.place };
     let mut trees = match variants {
         Some(node) => named(&base, node, errors),
         None => vec![Tree { variant: None, swept: Vec::new(), root: base }],
     };
+
     for dimension in sweep.map_or_else(Vec::new, |node| dimensions(node, errors)) {
         if trees.len().saturating_mul(dimension.choices.len()) > MAX_VERSIONS {
             errors.push(
@@ -117,6 +119,7 @@ fn named(base: &Node, node: &Node, errors: &mut Vec<ValidationError>) -> Vec<Tre
                 .remedy("define two variants, or remove the key"),
         );
     }
+
     let mut trees = Vec::new();
     for pair in pairs {
         errors.extend(bad_name(pair));
@@ -159,7 +162,8 @@ fn bad_name(pair: &Pair) -> Option<ValidationError> {
     })
 }
 
-/// Returns a validation error if `key` applies to the whole run. Unknown keys are reported when the version is read.
+/// Returns a validation error if `key` applies to the whole run. Unknown keys are reported when the
+/// version is read.
 fn reject_run_wide_key(key: &str, place: Place) -> Option<ValidationError> {
     if key == "backends" {
         return Some(
@@ -185,6 +189,7 @@ fn merge(node: &mut Node, changes: &Node) {
         *node = changes.clone();
         return;
     };
+
     // When the override names another server, drop the old settings: `disposable`, for example,
     // must not carry over.
     let has = |pairs: &[Pair], key| pairs.iter().any(|pair| pair.key == key);
@@ -198,6 +203,7 @@ fn merge(node: &mut Node, changes: &Node) {
     if external(over) || (has(over, "managed") && external(pairs)) {
         pairs.clear();
     }
+
     for change in over {
         match pairs.iter_mut().find(|pair| canonical(&pair.key) == canonical(&change.key)) {
             Some(pair) => merge(&mut pair.value, &change.value),
@@ -216,12 +222,12 @@ fn dimensions(node: &Node, errors: &mut Vec<ValidationError>) -> Vec<Dimension> 
 }
 
 fn dimension(pair: &Pair, errors: &mut Vec<ValidationError>) -> Option<Dimension> {
-    if let Some(error) =
-        reject_run_wide_key(pair.key.split('.').next().unwrap_or_default(), pair.place)
-    {
+    let top_key = pair.key.split('.').next().unwrap_or_default();
+    if let Some(error) = reject_run_wide_key(top_key, pair.place) {
         errors.push(error);
         return None;
     }
+
     let Shape::List(items) = &pair.value.shape else {
         errors.push(
             ValidationError::at(
@@ -235,44 +241,55 @@ fn dimension(pair: &Pair, errors: &mut Vec<ValidationError>) -> Option<Dimension
     if items.is_empty() {
         errors.push(ValidationError::at(pair.value.place, "there is no value to sweep over"));
     }
-    let mut choices: Vec<Choice> = Vec::new();
+
+    let choices = distinct_choices(&pair.key, items, errors);
+    Some(Dimension { path: pair.key.clone(), place: pair.place, choices })
+}
+
+/// The values in `items`, which are swept at `path`. One that repeats an earlier value is an error.
+fn distinct_choices(path: &str, items: &[Node], errors: &mut Vec<ValidationError>) -> Vec<Choice> {
     // Compare the values under `options` (of an external lock) and `version` as text, because 3.2
     // and 3.20 may be different versions.
-    let verbatim = pair.key.split('.').any(|step| matches!(step, "options" | "version"));
+    let verbatim = path.split('.').any(|step| matches!(step, "options" | "version"));
+
+    let mut choices: Vec<Choice> = Vec::new();
     for item in items {
         let Some(Scalar { text, .. }) = scalar("a swept value", "a single value", item, errors)
         else {
             continue;
         };
         let same = |it: &&Choice| if verbatim { it.text == *text } else { alike(&it.node, item) };
-        if let Some(earlier) = choices.iter().find(same) {
-            let written = if earlier.text == *text {
-                String::new()
-            } else {
-                format!(", written `{}`", earlier.text)
-            };
-            errors.push(
-                ValidationError::at(item.place, format!("`{text}` is already listed{written}"))
-                    .remedy("remove the duplicate value"),
-            );
+        let Some(earlier) = choices.iter().find(same) else {
+            choices.push(Choice { text: text.clone(), node: item.clone() });
             continue;
-        }
-        choices.push(Choice { text: text.clone(), node: item.clone() });
+        };
+
+        let written = if earlier.text == *text {
+            String::new()
+        } else {
+            format!(", written `{}`", earlier.text)
+        };
+        errors.push(
+            ValidationError::at(item.place, format!("`{text}` is already listed{written}"))
+                .remedy("remove the duplicate value"),
+        );
     }
-    Some(Dimension { path: pair.key.clone(), place: pair.place, choices })
+    choices
 }
 
 /// One copy of `tree` for each value of `dimension`.
 fn swept(tree: &Tree, dimension: &Dimension, errors: &mut Vec<ValidationError>) -> Vec<Tree> {
-    let one = |choice: &Choice| {
+    let with_choice = |choice: &Choice| {
         let mut tree = tree.clone();
         let steps: Vec<&str> = dimension.path.split('.').collect();
         put(&mut tree.root, &steps, &choice.node, dimension.place)?;
         tree.swept.push(Swept { path: dimension.path.clone(), value: choice.text.clone() });
         Ok(tree)
     };
-    let made: Result<Vec<Tree>, ValidationError> = dimension.choices.iter().map(one).collect();
-    made.unwrap_or_else(|error| {
+
+    let trees: Result<Vec<Tree>, ValidationError> =
+        dimension.choices.iter().map(with_choice).collect();
+    trees.unwrap_or_else(|error| {
         errors.push(error);
         Vec::new()
     })
@@ -293,6 +310,7 @@ fn put(node: &mut Node, steps: &[&str], value: &Node, place: Place) -> Result<()
             .remedy("use the path of a value inside it, such as clients.workers")),
         };
     };
+
     if node.is_empty() {
         node.shape = Shape::Map(Vec::new());
         node.place = place;
@@ -304,9 +322,10 @@ fn put(node: &mut Node, steps: &[&str], value: &Node, place: Place) -> Result<()
             {
                 return put(&mut pair.value, rest, value, place);
             }
-            let mut made = empty_node(place);
-            put(&mut made, rest, value, place)?;
-            pairs.push(Pair { key: (*step).to_owned(), place, value: made });
+
+            let mut child = empty_node(place);
+            put(&mut child, rest, value, place)?;
+            pairs.push(Pair { key: (*step).to_owned(), place, value: child });
             Ok(())
         }
         Shape::List(items) => put_in_list(items, (step, rest), value, place),
@@ -335,6 +354,7 @@ fn put_in_list(
     if found {
         return Ok(());
     }
+
     let names: Vec<&str> = names.iter().map(String::as_str).collect();
     Err(ValidationError::at(place, format!("the list has no item named `{step}`"))
         .suggest(step, &names))

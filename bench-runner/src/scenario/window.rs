@@ -1,6 +1,7 @@
 //! The end of a trial's measured window: `measure` and `operations`.
 //!
-//! `Scenario` is released and has no field for `operations`, so `Scenario::varied` keeps it as written.
+//! `Scenario` is released and has no field for `operations`, so `Scenario::varied` keeps it as
+//! written.
 
 use std::time::Duration;
 

@@ -60,6 +60,7 @@ pub fn written<'n>(
     let access = ["username", "password", "tls"].map(|key| fields.take(key));
     let disposable = fields.take("disposable").map(|node| (node, flag("disposable", node, errors)));
     let ceiling = fields.take("ceiling").map(|node| (node, ceiling(node, errors)));
+
     let either = || {
         ValidationError::at(node.place, "a backend is either managed or has an address")
             .remedy(form)
@@ -68,12 +69,16 @@ pub fn written<'n>(
         fields.miss(&["address", "managed"], either());
     }
     fields.finish(errors);
+
     match (address, managed) {
         (Some(node), None) => {
-            let disposable = disposable.map_or(Some(false), |(_, value)| value)?;
+            // A key that is present but invalid has been reported already.
+            let disposable = match disposable {
+                Some((_, value)) => value?,
+                None => false,
+            };
             let ceiling = match ceiling {
-                Some((_, None)) => return None,
-                Some((_, ceiling)) => ceiling,
+                Some((_, value)) => Some(value?),
                 None => None,
             };
             Some(Written::Address(node, Terms { disposable, ceiling }))
@@ -103,6 +108,7 @@ fn ceiling(node: &Node, errors: &mut Vec<ValidationError>) -> Option<Ceiling> {
     let connections =
         fields.take("connections").map(|node| count("connections", (1, 100_000), node, errors));
     fields.finish(errors);
+
     let (Some(operations), Some(connections)) = (operations, connections) else {
         errors.push(
             ValidationError::at(node.place, "a ceiling needs both `operations` and `connections`")
@@ -119,7 +125,8 @@ pub fn place_of_terms(text: &str, kind: &str) -> Option<Place> {
     Some(find(&scenario, &format!("backends.{kind}.ceiling")))
 }
 
-/// `text` with every `${NAME}` and `${NAME:-default}` expanded. Errors name the variable, never its value.
+/// `text` with every `${NAME}` and `${NAME:-default}` expanded. Errors name the variable, never its
+/// value.
 pub fn expand(
     text: &str,
     place: Place,
@@ -128,7 +135,7 @@ pub fn expand(
 ) -> Option<String> {
     let mut expanded = String::new();
     let mut rest = text;
-    let mut whole = true;
+    let mut is_complete = true;
     while let Some((before, after)) = rest.split_once("${") {
         expanded.push_str(before);
         let Some((name, after)) = after.split_once('}') else {
@@ -141,13 +148,14 @@ pub fn expand(
             Ok(value) => expanded.push_str(&value),
             Err(error) => {
                 errors.push(error);
-                whole = false;
+                is_complete = false;
             }
         }
         rest = after;
     }
+
     expanded.push_str(rest);
-    whole.then_some(expanded)
+    is_complete.then_some(expanded)
 }
 
 /// The value of `NAME` or `NAME:-default`. As in a shell, the default also replaces an empty value.
@@ -160,6 +168,7 @@ fn substitute(
         ValidationError::at(place, "unsupported syntax in a variable reference")
             .remedy("write ${NAME} or ${NAME:-default}, without nesting")
     };
+
     match reference.split_once(":-") {
         Some((name, default)) if is_variable_name(name) && !default.contains("${") => {
             Ok(environment(name)

@@ -21,5 +21,6 @@ pub fn backend(node: &Node, errors: &mut Vec<ValidationError>) -> Option<Cluster
         .map_or(Some(Promotion::Automatic), |node| choice("promotion", &choices, node, errors));
     let persistence = persistence(&mut fields, errors);
     fields.finish(errors);
+
     Some(ClusterBackend::Managed { promotion: promotion?, persistence: persistence? })
 }

@@ -10,7 +10,7 @@ use crate::plan::CustomServer;
 use crate::scenario::backends::addresses::{Environment, expand};
 use crate::scenario::syntax::diagnostic::ValidationError;
 use crate::scenario::syntax::values::scalar;
-use crate::scenario::syntax::yaml::{Node, Shape};
+use crate::scenario::syntax::yaml::{Node, Pair, Shape};
 
 /// Removes both keys from every managed Redis topology in `backends`, and returns their values.
 pub(super) fn extract(
@@ -18,48 +18,54 @@ pub(super) fn extract(
     environment: Environment<'_>,
     errors: &mut Vec<ValidationError>,
 ) -> BTreeMap<BackendKind, CustomServer> {
-    let mut all: BTreeMap<_, CustomServer> = BTreeMap::new();
-    for kind in catalog::under_test()
-        .filter(|kind| catalog::find(*kind).is_none())
-        .chain([BackendKind::Witness])
-    {
-        let Some(Node { shape: Shape::Map(pairs), .. }) =
-            child(backends, kind.backend_name()).and_then(|it| child(it, "managed"))
-        else {
-            continue;
-        };
+    let topologies = catalog::under_test().filter(|kind| catalog::find(*kind).is_none());
+
+    let mut servers: BTreeMap<_, CustomServer> = BTreeMap::new();
+    for kind in topologies.chain([BackendKind::Witness]) {
+        let managed = child(backends, kind.backend_name()).and_then(|it| child(it, "managed"));
+        let Some(Node { shape: Shape::Map(pairs), .. }) = managed else { continue };
         for pair in pairs.extract_if(.., |pair| ["binary", "config"].contains(&&*pair.key)) {
-            let custom = all.entry(kind).or_default();
-            if pair.key == "config"
-                && let Shape::Map(directives) = &pair.value.shape
-            {
-                for it in directives {
-                    if ["pass", "auth", "user"]
-                        .iter()
-                        .any(|word| it.key.to_lowercase().ends_with(word))
-                    {
-                        errors.push(
-                            ValidationError::at(it.place, "a managed server has no authentication")
-                                .remedy("remove this directive"),
-                        );
-                    }
-                    custom.config.extend(
-                        scalar("a directive", "one value", &it.value, errors)
-                            .map(|value| (it.key.clone(), value.text.clone())),
-                    );
-                }
-                continue;
-            }
-            let path = scalar(&pair.key, "a path", &pair.value, errors)
-                .and_then(|it| expand(&it.text, pair.value.place, environment, errors));
-            if pair.key == "binary" {
-                custom.binary = path.map(PathBuf::from);
-            } else {
-                custom.config.extend(path.map(|path| ("include".to_owned(), path)));
-            }
+            read_setting(&pair, servers.entry(kind).or_default(), environment, errors);
         }
     }
-    all
+    servers
+}
+
+/// Reads `binary`, which is a path, or `config`, which is a path or a mapping of directives.
+fn read_setting(
+    pair: &Pair,
+    server: &mut CustomServer,
+    environment: Environment<'_>,
+    errors: &mut Vec<ValidationError>,
+) {
+    if pair.key == "config"
+        && let Shape::Map(directives) = &pair.value.shape
+    {
+        server.config.extend(directives.iter().filter_map(|it| read_directive(it, errors)));
+        return;
+    }
+
+    let path = scalar(&pair.key, "a path", &pair.value, errors)
+        .and_then(|it| expand(&it.text, pair.value.place, environment, errors));
+    if pair.key == "binary" {
+        server.binary = path.map(PathBuf::from);
+    } else if let Some(path) = path {
+        server.config.push(("include".to_owned(), path));
+    }
+}
+
+/// Reads the name and the value of a Redis directive. One for authentication is an error.
+fn read_directive(directive: &Pair, errors: &mut Vec<ValidationError>) -> Option<(String, String)> {
+    let name = directive.key.to_lowercase();
+    if ["pass", "auth", "user"].iter().any(|word| name.ends_with(word)) {
+        errors.push(
+            ValidationError::at(directive.place, "a managed server has no authentication")
+                .remedy("remove this directive"),
+        );
+    }
+
+    let value = scalar("a directive", "one value", &directive.value, errors)?;
+    Some((directive.key.clone(), value.text.clone()))
 }
 
 fn child<'n>(node: &'n mut Node, key: &str) -> Option<&'n mut Node> {

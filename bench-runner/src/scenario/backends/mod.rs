@@ -1,5 +1,14 @@
 //! The `backends` block: managed servers, which lockbench starts itself, and the addresses of
 //! external ones.
+//!
+//! Each Redis topology has its own syntax (`redis`, `replicated`, `cluster`) and its own field in
+//! [`WantedBackends`], which is a released type. All other products share the syntax in `services`.
+//! An external Sentinel deployment or Cluster becomes one address, and is kept with the services.
+//!
+//! Every address goes through `external`, which expands its variables, brings it into canonical
+//! form (`url`) and checks its options (`url_options`). The `Protocol` of a product describes its
+//! addresses, and its provider supplies any further rules for URLs. `WantedBackends::resolve`
+//! finally selects the backends that a plan needs, and makes those that the scenario omits managed.
 
 pub mod addresses;
 pub mod cluster;
@@ -54,19 +63,13 @@ pub fn read_backends(
     environment: Environment<'_>,
     errors: &mut Vec<ValidationError>,
 ) -> WantedBackends {
+    // Custom settings and external topologies are removed first, because the readers of managed
+    // servers would reject their keys.
     let mut node = node.clone();
     let custom = custom::extract(&mut node, environment, errors);
-    let topologies = [BackendKind::RedisReplicated, BackendKind::RedisCluster].map(|kind| {
-        node.get(kind.backend_name()).filter(|it| external::is_external(it))?;
-        let pair = node.remove(kind.backend_name())?;
-        Some((
-            kind,
-            Placed {
-                value: external::topology(kind, pair.value, environment, errors)?,
-                place: pair.place,
-            },
-        ))
-    });
+    let topologies = [BackendKind::RedisReplicated, BackendKind::RedisCluster]
+        .map(|kind| Some((kind, take_external(&mut node, kind, environment, errors)?)));
+
     let Some(mut fields) = Fields::open(&node, "backends", errors) else {
         return WantedBackends::default();
     };
@@ -95,9 +98,26 @@ pub fn read_backends(
         witness: read_backend(&mut fields, "witness", redis::backend, environment, errors),
     };
     fields.finish(errors);
+
     wanted.services.extend(topologies.into_iter().flatten());
     wanted.reject_duplicates(errors);
     wanted
+}
+
+/// Removes the block of the Redis topology `kind` from `backends` and reads it, if it is external.
+fn take_external(
+    backends: &mut Node,
+    kind: BackendKind,
+    environment: Environment<'_>,
+    errors: &mut Vec<ValidationError>,
+) -> Option<Placed<ServiceBackend>> {
+    if !backends.get(kind.backend_name()).is_some_and(external::is_external) {
+        return None;
+    }
+
+    let pair = backends.remove(kind.backend_name())?;
+    let value = external::topology(kind, pair.value, environment, errors)?;
+    Some(Placed { value, place: pair.place })
 }
 
 fn read_backend<T>(
@@ -123,6 +143,7 @@ fn services(
         let value = backend(entry, &pair.value, environment, errors);
         found.extend(value.map(|value| (entry.kind, Placed { value, place: pair.place })));
     }
+
     for name in catalog::left_out() {
         let asked = fields.take_pair(name);
         errors.extend(asked.map(|pair| left_out(pair.place, name, name)));
@@ -134,18 +155,20 @@ impl WantedBackends {
     /// Returns the resource store and each backend for whose kind `needs` returns true. A backend
     /// that the scenario does not name defaults to managed servers.
     pub(crate) fn resolve(&self, needs: impl Fn(BackendKind) -> bool) -> Backends {
-        fn or<T: Clone>(given: Option<&Placed<T>>, default: T) -> T {
+        fn given_or<T: Clone>(given: Option<&Placed<T>>, default: T) -> T {
             given.map_or(default, |given| given.value.clone())
         }
+
         let managed = |kind| needs(kind) && !self.services.contains_key(&kind);
         let named = self.services.iter().filter(|(kind, _)| needs(**kind));
         let services = catalog::services().filter(|entry| needs(entry.kind));
+
         Backends {
-            redis: needs(BackendKind::Redis).then(|| or(self.redis.as_ref(), redis::MANAGED)),
+            redis: needs(BackendKind::Redis).then(|| given_or(self.redis.as_ref(), redis::MANAGED)),
             redis_replicated: managed(BackendKind::RedisReplicated)
-                .then(|| or(self.redis_replicated.as_ref(), replicated::MANAGED)),
+                .then(|| given_or(self.redis_replicated.as_ref(), replicated::MANAGED)),
             redis_cluster: managed(BackendKind::RedisCluster)
-                .then(|| or(self.redis_cluster.as_ref(), cluster::MANAGED)),
+                .then(|| given_or(self.redis_cluster.as_ref(), cluster::MANAGED)),
             redis_quorum: match self.redis_quorum.as_slice() {
                 _ if !needs(BackendKind::RedisQuorum) => Vec::new(),
                 [] => vec![redis::MANAGED; redis::NODES],
@@ -161,7 +184,7 @@ impl WantedBackends {
                 .into_iter()
                 .filter(|(kind, _)| needs(*kind) || !kind.is_lock_server())
                 .collect(),
-            witness: or(self.witness.as_ref(), redis::MANAGED),
+            witness: given_or(self.witness.as_ref(), redis::MANAGED),
         }
     }
 
@@ -195,8 +218,9 @@ impl WantedBackends {
                 ),
             );
         }
-        for (place, node) in self.redis_quorum.iter().enumerate() {
-            if self.redis_quorum[..place].iter().any(|other| same_server(&other.value, &node.value))
+
+        for (index, node) in self.redis_quorum.iter().enumerate() {
+            if self.redis_quorum[..index].iter().any(|other| same_server(&other.value, &node.value))
             {
                 errors.push(
                     ValidationError::at(node.place, "this server is already a node of the quorum")

@@ -87,33 +87,18 @@ pub fn quorum(
     let managed = |nodes: usize, backend: RedisBackend| {
         vec![Placed { value: backend, place: node.place }; nodes]
     };
+
     match &node.shape {
         Shape::Scalar(scalar) if scalar.text == "managed" => managed(NODES, MANAGED),
         Shape::List(items) => {
             let nodes = addresses(items, environment, errors);
-            let (least, most) = NODES_RANGE;
-            if (least..=most).contains(&(items.len() as u64)) {
-                errors.extend(reject_even(items.len(), node.place));
-            } else {
-                errors.push(ValidationError::at(
-                    node.place,
-                    format!("a quorum has {least} to {most} nodes, this one has {}", items.len()),
-                ));
-            }
+            errors.extend(reject_size(items, node.place));
             nodes
         }
-        Shape::Map(_) => {
-            let Some(mut fields) = Fields::open(node, "redis-quorum", errors) else {
-                return Vec::new();
-            };
-            let asked = fields.need("managed", || {
-                let problem = "a quorum is either managed or has a list of addresses";
-                ValidationError::at(node.place, problem).remedy(QUORUM_FORM)
-            });
-            let found = asked.and_then(|node| managed_nodes(node, errors));
-            fields.finish(errors);
-            found.map_or_else(Vec::new, |(nodes, backend)| managed(nodes, backend))
-        }
+        Shape::Map(_) => match managed_quorum(node, errors) {
+            Some((nodes, backend)) => managed(nodes, backend),
+            None => Vec::new(),
+        },
         Shape::Scalar(_) => {
             errors.push(
                 ValidationError::at(node.place, "a quorum needs more than one server")
@@ -122,6 +107,28 @@ pub fn quorum(
             Vec::new()
         }
     }
+}
+
+/// Returns a validation error if the number of `items` is not that of a valid quorum.
+fn reject_size(items: &[Node], place: Place) -> Option<ValidationError> {
+    let (least, most) = NODES_RANGE;
+    if (least..=most).contains(&(items.len() as u64)) {
+        return reject_even(items.len(), place);
+    }
+    let problem = format!("a quorum has {least} to {most} nodes, this one has {}", items.len());
+    Some(ValidationError::at(place, problem))
+}
+
+/// Reads `redis-quorum` as a mapping, whose only key is `managed`.
+fn managed_quorum(node: &Node, errors: &mut Vec<ValidationError>) -> Option<(usize, RedisBackend)> {
+    let mut fields = Fields::open(node, "redis-quorum", errors)?;
+    let managed = fields.need("managed", || {
+        let problem = "a quorum is either managed or has a list of addresses";
+        ValidationError::at(node.place, problem).remedy(QUORUM_FORM)
+    });
+    let found = managed.and_then(|node| managed_nodes(node, errors));
+    fields.finish(errors);
+    found
 }
 
 /// Reads a list with one address per quorum node.
@@ -150,7 +157,8 @@ fn managed_nodes(node: &Node, errors: &mut Vec<ValidationError>) -> Option<(usiz
     let nodes = fields.take("nodes").map(|node| count("nodes", NODES_RANGE, node, errors));
     let persistence = persistence(&mut fields, errors);
     fields.finish(errors);
-    let nodes = usize::try_from(nodes.map_or(Some(NODES as u64), |nodes| nodes)?).ok()?;
+
+    let nodes = usize::try_from(nodes.unwrap_or(Some(NODES as u64))?).ok()?;
     errors.extend(reject_even(nodes, node.place));
     Some((nodes, RedisBackend::Managed { persistence: persistence? }))
 }

@@ -24,6 +24,7 @@ pub fn backend(node: &Node, errors: &mut Vec<ValidationError>) -> Option<Replica
     let sentinels = sentinels.map_or(Some(3), |node| choice("sentinels", &choices, node, errors));
     let persistence = persistence(&mut fields, errors);
     fields.finish(errors);
+
     let replicas = usize::try_from(replicas?).ok()?;
     Some(ReplicatedBackend::Managed { replicas, sentinels: sentinels?, persistence: persistence? })
 }
@@ -39,6 +40,7 @@ pub fn managed<'n>(
     if matches!(&node.shape, Shape::Scalar(scalar) if scalar.text == MANAGED) {
         return Some(Fields::nothing(MANAGED));
     }
+
     let mut block = Fields::open(node, backend, errors)?;
     let managed = block.need(MANAGED, || {
         ValidationError::at(node.place, format!("{backend} is neither managed nor has an address"))

@@ -14,7 +14,9 @@ pub(super) fn parse(provider: &dyn Provider, text: &str) -> Result<ServerAddress
     let text = text.trim();
     let is_scheme =
         |word: &str| word.chars().all(|it| it.is_ascii_alphabetic() || "+-".contains(it));
-    let (written, rest) = text.split_once("://").filter(|it| is_scheme(it.0)).unwrap_or(("", text));
+    let (written, rest) =
+        text.split_once("://").filter(|(word, _)| is_scheme(word)).unwrap_or(("", text));
+
     let protocol = provider.protocol();
     let known = protocol.canonical(&written.to_lowercase());
     let socket = protocol.socket_scheme().filter(|it| written.is_empty() || known == Some(*it));
@@ -36,16 +38,17 @@ pub(super) fn parse(provider: &dyn Provider, text: &str) -> Result<ServerAddress
             return Err(format!("the address must start with {scheme}:// or be host:port"));
         }
     };
+
     let mut address = ServerAddress::new(format!("{scheme}://{rest}"));
     if address.servers().contains(',') && protocol.host_list {
-        address = address.at(
-            scheme,
-            &address
-                .servers()
-                .split(',')
-                .map(|host| host.trim().trim_start_matches(&format!("{written}://")))
-                .join(","),
-        );
+        // Each host of a list may repeat the scheme.
+        let prefix = format!("{written}://");
+        let hosts = address
+            .servers()
+            .split(',')
+            .map(|host| host.trim().trim_start_matches(&prefix))
+            .join(",");
+        address = address.at(scheme, &hosts);
     }
     Ok(read_login(provider.url_rules().normalise(address)))
 }
@@ -56,6 +59,7 @@ fn read_login(address: ServerAddress) -> ServerAddress {
     let Some((_, written)) = address.credentials().and_then(|it| it.split_once(':')) else {
         return address;
     };
+
     let (user, password) = address.login();
     let password = password.unwrap_or_default();
     let other = [written.to_owned(), decode(written)].into_iter().find(|it| *it != password);

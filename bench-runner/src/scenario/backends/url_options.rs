@@ -12,11 +12,14 @@ pub(super) fn check_options(
     text: &str,
     address: &ServerAddress,
 ) -> Result<(), Rejection> {
-    let tail = text.trim().rsplit('@').next().unwrap_or_default();
-    let tail = tail.split('#').next().filter(|_| provider.protocol().fragment).unwrap_or(tail);
-    let pairs = tail.split_once('?').unwrap_or_default().1.split('&');
+    let mut tail = text.trim().rsplit('@').next().unwrap_or_default();
+    if provider.protocol().fragment {
+        tail = tail.split('#').next().unwrap_or(tail);
+    }
+    let (_, query) = tail.split_once('?').unwrap_or_default();
+
     // Skip masked options (`***`), which saved scenarios contain.
-    let pairs = pairs.filter(|pair| !pair.is_empty() && !pair.contains("***"));
+    let pairs = query.split('&').filter(|pair| !pair.is_empty() && !pair.contains("***"));
     let rejected = pairs.filter_map(|pair| {
         let (name, value) = pair.split_once('=').unwrap_or_default();
         let is_honoured =
@@ -31,6 +34,7 @@ fn remedy(provider: &dyn Provider, name: &str, address: &ServerAddress) -> Strin
     if let Some(remedy) = provider.url_rules().remedy(&name, address) {
         return remedy.to_owned();
     }
+
     let advice = if matches!(&*name, "user" | "username" | "pass" | "password") {
         "the user and the password go before the host, or beside `address`".to_owned()
     } else if name.starts_with("ssl") || name.starts_with("tls") || name == "secure" {

@@ -37,17 +37,17 @@ pub(super) fn read(list: &Node, errors: &mut Vec<ValidationError>) -> Vec<Accept
             {
                 let short = pairs
                     .iter()
-                    .map(|pair| plain(&pair.key, pair.place, Some(&pair.value), errors));
+                    .map(|pair| acceptance_of(&pair.key, pair.place, Some(&pair.value), errors));
                 accepted.extend(short.flatten());
             }
-            Shape::Map(_) => accepted.extend(long(item, errors)),
+            Shape::Map(_) => accepted.extend(read_long_form(item, errors)),
             _ => errors.push(no_reason(item.place)),
         }
     }
     accepted
 }
 
-fn long(item: &Node, errors: &mut Vec<ValidationError>) -> Option<Acceptance> {
+fn read_long_form(item: &Node, errors: &mut Vec<ValidationError>) -> Option<Acceptance> {
     let mut fields = Fields::open(item, KEY, errors)?;
     let property = fields.need("property", || {
         ValidationError::at(item.place, "an accepted finding needs a `property`")
@@ -59,13 +59,14 @@ fn long(item: &Node, errors: &mut Vec<ValidationError>) -> Option<Acceptance> {
     let strategy =
         fields.take("strategy").and_then(|node| scalar("strategy", "a string", node, errors));
     fields.finish(errors);
+
     let id = scalar("property", "a string", property?, errors)?;
-    let acceptance = plain(&id.text, property?.place, reason, errors)?;
+    let acceptance = acceptance_of(&id.text, property?.place, reason, errors)?;
     Some(Acceptance { up_to, strategy: strategy.map(|name| name.text.clone()), ..acceptance })
 }
 
 /// Accepts every finding in the property `id`, which is written at `place`.
-fn plain(
+fn acceptance_of(
     id: &str,
     place: Place,
     reason: Option<&Node>,
@@ -76,6 +77,7 @@ fn plain(
             ValidationError::at(place, format!("unknown property `{id}`")).suggest(id, &ids()),
         );
     }
+
     let reason = match reason.filter(|node| !node.is_empty()).map(|node| &node.shape) {
         Some(Shape::Scalar(reason)) if !reason.text.trim().is_empty() => {
             reason.text.trim().to_owned()

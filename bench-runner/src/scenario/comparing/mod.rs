@@ -1,5 +1,5 @@
-//! What decides a run: `slices`, `budget`, `strict`, `versus` blocks and `accept`. `Scenario::varied` keeps them
-//! as written.
+//! Reads the keys that decide whether a run passes: `slices`, `budget`, `strict`, `versus` blocks
+//! and `accept`. `Scenario::varied` keeps them as written.
 
 pub(super) mod accept;
 

@@ -6,6 +6,9 @@ use encoding_rs::{GB18030, UTF_8, UTF_16BE, UTF_16LE};
 use crate::scenario::syntax::diagnostic::{Place, Source, ValidationError};
 use crate::scenario::syntax::{secrets, yaml};
 
+/// The most suspicious characters that are reported.
+const SUSPICIOUS_MAX: usize = 50;
+
 /// Reads UTF-8, UTF-16 or GB18030, which includes GBK. Comments may be in any encoding.
 pub(crate) fn decode(bytes: &[u8]) -> Result<String, ValidationError> {
     let lossy = String::from_utf8_lossy(bytes);
@@ -13,31 +16,35 @@ pub(crate) fn decode(bytes: &[u8]) -> Result<String, ValidationError> {
         // Skip decoding: the parser will reject this text as too long.
         return Ok(format!(" {lossy}"));
     }
+
+    // UTF-16 is recognised by its byte order mark, or by the zero byte in its first character.
     let encodings: &[_] = match bytes {
         [0xff, 0xfe, ..] | [1..=0xff, 0, ..] => &[UTF_16LE],
         [0xfe, 0xff, ..] | [0, 1..=0xff, ..] => &[UTF_16BE],
         _ => &[UTF_8, GB18030],
     };
-    let in_comments = || {
-        lossy.lines().all(|line| {
-            line.starts_with('#')
-                || !line.split(" #").next().unwrap_or_default().contains('\u{fffd}')
-        })
-    };
-    let text = encodings
+    let decoded = encodings
         .iter()
         .find_map(|it| it.decode_without_bom_handling_and_without_replacement(bytes));
-    text.or_else(|| in_comments().then(|| lossy.clone())).map(Into::into).ok_or_else(|| {
-        let start = lossy.find('\u{fffd}').unwrap_or(0);
-        ValidationError::at(
-            Place { start, end: start + 1 },
-            "this is not UTF-8, UTF-16 or GBK text",
-        )
-        .remedy("save the file as UTF-8; is it the right file?")
-    })
+    if let Some(text) = decoded {
+        return Ok(text.into_owned());
+    }
+
+    let is_invalid_only_in_comments = lossy.lines().all(|line| {
+        line.starts_with('#') || !line.split(" #").next().unwrap_or_default().contains('\u{fffd}')
+    });
+    if is_invalid_only_in_comments {
+        return Ok(lossy.into_owned());
+    }
+
+    let start = lossy.find('\u{fffd}').unwrap_or(0);
+    let place = Place { start, end: start + 1 };
+    Err(ValidationError::at(place, "this is not UTF-8, UTF-16 or GBK text")
+        .remedy("save the file as UTF-8; is it the right file?"))
 }
 
-/// Returns the `errors` of an invalid scenario. Errors caused by a mistyped character are replaced by one that names the character.
+/// Returns the `errors` of an invalid scenario. Errors caused by a mistyped character are replaced
+/// by one that names the character.
 pub(crate) fn root_causes(
     source: &Source,
     mut errors: Vec<ValidationError>,
@@ -46,6 +53,7 @@ pub(crate) fn root_causes(
         |error: &ValidationError| error.place.map(|place| source.line_and_column(place.start).0);
     let mut causes = suspicious_characters(&source.text);
     let lines: Vec<_> = causes.iter().filter_map(line).collect();
+
     errors.retain(|error| {
         lines.iter().all(|cause| {
             !error.message.starts_with(yaml::INVALID)
@@ -56,54 +64,66 @@ pub(crate) fn root_causes(
     causes
 }
 
-/// Finds the first suspicious character of each line, outside comments, quotes and the scenario's name.
+/// Finds the first suspicious character of each line, outside comments, quotes and the scenario's
+/// name.
 fn suspicious_characters(text: &str) -> Vec<ValidationError> {
     if text.len() > yaml::MAX_BYTES {
         return Vec::new();
     }
+
     let mut found = Vec::new();
     let mut offset = 0;
-    let mut depth = 0_u32;
+    let mut depth = 0;
     for line in secrets::covered(text).split_inclusive('\n') {
-        let mut quote = None;
-        let mut before = ' ';
-        let mut first = None;
-        let mut is_escaped = false;
-        for (at, sign) in line.char_indices().take_while(|_| !line.starts_with("name: ")) {
-            let place = Place { start: offset + at, end: offset + at + sign.len_utf8() };
-            let begins = " [{,:".contains(before);
-            match sign {
-                _ if is_escaped => is_escaped = false,
-                '\\' if quote == Some('"') => is_escaped = true,
-                _ if quote.is_some() => quote = quote.filter(|it| *it != sign),
-                // Two single quotes stand for one.
-                '\'' if before == '\'' => quote = Some(sign),
-                '#' if before.is_ascii_whitespace() => break,
-                '"' | '\'' if begins => quote = Some(sign),
-                // A masked secret may hide the opening quote.
-                '{' if line[..at].ends_with("*$") => depth += 1,
-                '{' if before == '$' && depth > 0 => {
-                    depth += 1;
-                    first = first.or_else(|| {
-                        Some(
-                            ValidationError::at(place, "a variable inside { } or [ ] needs quotes")
-                                .remedy("quote the whole value, as in \"${NAME}\""),
-                        )
-                    });
-                }
-                '{' | '[' if begins => depth += 1,
-                '}' | ']' => depth = depth.saturating_sub(1),
-                // A masked secret at the end of the line may hide closing brackets, so assume that
-                // all are closed.
-                '*' if before == '*' && line.trim_end().len() == at + 1 => depth = 0,
-                _ => first = first.or_else(|| lookalike(sign, place)),
-            }
-            before = sign;
+        if !line.starts_with("name: ")
+            && let Some(error) = first_suspicious(line, offset, &mut depth)
+            && found.len() < SUSPICIOUS_MAX
+        {
+            found.push(error);
         }
-        found.extend(first.filter(|_| found.len() < 50));
         offset += line.len();
     }
     found
+}
+
+/// Finds the first suspicious character of `line`, which starts at byte `offset` of the file.
+/// `depth` counts the open `{` and `[`, and carries over to the next line.
+fn first_suspicious(line: &str, offset: usize, depth: &mut u32) -> Option<ValidationError> {
+    let mut first = None;
+    let mut quote = None;
+    let mut before = ' ';
+    let mut is_escaped = false;
+
+    for (at, sign) in line.char_indices() {
+        let place = Place { start: offset + at, end: offset + at + sign.len_utf8() };
+        let begins_value = " [{,:".contains(before);
+        match sign {
+            _ if is_escaped => is_escaped = false,
+            '\\' if quote == Some('"') => is_escaped = true,
+            _ if quote.is_some() => quote = quote.filter(|it| *it != sign),
+            // Two single quotes stand for one.
+            '\'' if before == '\'' => quote = Some(sign),
+            '#' if before.is_ascii_whitespace() => break,
+            '"' | '\'' if begins_value => quote = Some(sign),
+            // A masked secret may hide the opening quote.
+            '{' if line[..at].ends_with("*$") => *depth += 1,
+            '{' if before == '$' && *depth > 0 => {
+                *depth += 1;
+                first.get_or_insert_with(|| {
+                    ValidationError::at(place, "a variable inside { } or [ ] needs quotes")
+                        .remedy("quote the whole value, as in \"${NAME}\"")
+                });
+            }
+            '{' | '[' if begins_value => *depth += 1,
+            '}' | ']' => *depth = depth.saturating_sub(1),
+            // A masked secret at the end of the line may hide closing brackets, so assume that all
+            // are closed.
+            '*' if before == '*' && line.trim_end().len() == at + 1 => *depth = 0,
+            _ => first = first.or_else(|| lookalike(sign, place)),
+        }
+        before = sign;
+    }
+    first
 }
 
 fn lookalike(sign: char, place: Place) -> Option<ValidationError> {
@@ -113,6 +133,7 @@ fn lookalike(sign: char, place: Place) -> Option<ValidationError> {
                 .remedy(remedy),
         )
     };
+
     let ascii = match sign {
         '\u{3000}' => return error("a full-width space", "replace it with ordinary spaces"),
         '\u{a0}' | '\u{2000}'..='\u{200a}' | '\u{202f}' => {
@@ -123,6 +144,7 @@ fn lookalike(sign: char, place: Place) -> Option<ValidationError> {
         }
         '“' | '”' | '‘' | '’' => return error("a typographic quote", "replace it with \""),
         '\u{2010}'..='\u{2015}' | '−' => return error("a typographic dash", "replace it with -"),
+        // The full-width forms mirror ASCII at a fixed distance.
         '！'..='～' => char::from_u32(u32::from(sign) - 0xfee0)?,
         '【' => '[',
         '】' => ']',

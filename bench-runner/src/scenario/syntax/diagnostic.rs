@@ -37,12 +37,14 @@ impl Source {
     pub fn render(&self, errors: &[ValidationError]) -> String {
         let mut sorted: Vec<&ValidationError> = errors.iter().collect();
         sorted.sort_by_key(|error| error.place);
+
         let mut text = String::new();
         let shown = Self { text: secrets::covered(&self.text), file: self.file.clone() };
         let secrets = secrets::places(&self.text);
         for error in sorted.iter().take(MAX_SHOWN) {
             shown.render_one(&self.without_secrets(error, &secrets), &mut text);
         }
+
         let count = errors.len();
         let mut totals = String::new();
         if count > MAX_SHOWN {
@@ -79,26 +81,31 @@ impl Source {
             push_remedy(error, 2, text);
             return;
         };
+
         let (line, column) = self.line_and_column(place.start);
-        let begin = self.floor(place.start);
-        let begin = self.text[..begin].rfind('\n').map_or(0, |at| at + 1);
-        let source = self.text[begin..].lines().next().unwrap_or_default().trim_end();
+        let start = self.floor(place.start);
+        let end = self.floor(place.end).max(start);
+        let line_start = self.text[..start].rfind('\n').map_or(0, |at| at + 1);
+        let source = self.text[line_start..].lines().next().unwrap_or_default().trim_end();
+
         // A very long line is shown starting shortly before the error position.
         let skipped = if column > WIDTH { column - WIDTH / 2 } else { 0 };
         let shown: String = source.chars().skip(skipped).take(WIDTH).collect();
-        let length = self.text
-            [self.floor(place.start)..self.floor(place.end).max(self.floor(place.start))]
-            .lines()
-            .next()
-            .map_or(1, |piece| piece.trim_end().chars().count())
-            .clamp(1, (shown.chars().count() + 1).saturating_sub(column - 1 - skipped).max(1));
+
+        // The underline covers the first line of the place, as far as that is shown.
+        let before = column - 1 - skipped;
+        let room = (shown.chars().count() + 1).saturating_sub(before).max(1);
+        let first_line = self.text[start..end].lines().next();
+        let length = first_line.map_or(1, |piece| piece.trim_end().chars().count()).clamp(1, room);
+
         // Escapes are wider than the characters that they replace.
         let width = |from, count| {
             let piece: String = shown.chars().skip(from).take(count).collect();
             printable(&piece).chars().count().max(count)
         };
-        let indent = width(0, column - 1 - skipped);
-        let length = width(column - 1 - skipped, length);
+        let indent = width(0, before);
+        let length = width(before, length);
+
         let gutter = line.to_string().len();
         push(
             text,
@@ -132,7 +139,8 @@ fn push_remedy(error: &ValidationError, indent: usize, text: &mut String) {
     text.push('\n');
 }
 
-/// `text` without control characters and direction marks, so that a file cannot control the terminal that displays it.
+/// `text` without control characters and direction marks, so that a file cannot control the
+/// terminal that displays it.
 pub fn printable(text: &str) -> String {
     let shown = text.chars().map(|char| match char {
         '\t' => ' ',

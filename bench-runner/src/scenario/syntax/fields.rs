@@ -18,6 +18,7 @@ pub struct Placed<T> {
 pub struct Fields<'n> {
     what: &'static str,
     pairs: &'n [Pair],
+    /// The keys that were requested, whether or not they are present.
     asked: Vec<&'static str>,
     /// Errors for missing keys, each with the keys that would satisfy it.
     missing: Vec<(Vec<&'static str>, ValidationError)>,
@@ -95,6 +96,7 @@ impl<'n> Fields<'n> {
                 );
             }
         }
+
         let missing = self.missing.into_iter();
         let missing = missing.filter(|(keys, _)| !keys.iter().any(|key| meant.contains(key)));
         errors.extend(missing.map(|(_, error)| error));

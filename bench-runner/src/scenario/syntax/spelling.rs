@@ -3,8 +3,12 @@
 
 /// The one of `known` that differs from `word` only in letter case and word separators.
 pub(crate) fn name<'k>(word: &str, mut known: impl Iterator<Item = &'k str>) -> Option<&'k str> {
+    if !word.starts_with(char::is_alphabetic) {
+        return None;
+    }
+
     let fold = |text: &str| text.replace(['-', '_', ' '], "").to_lowercase();
-    let word = word.starts_with(char::is_alphabetic).then(|| fold(word))?;
+    let word = fold(word);
     known.find(|it| fold(it) == word)
 }
 
@@ -15,12 +19,14 @@ pub(crate) fn number(text: &str) -> Option<String> {
         .iter()
         .find_map(|(sign, power)| Some((text.strip_suffix(*sign)?.trim_end(), *power)))
         .unwrap_or((text, 0));
+
     // Leave ambiguous numbers alone: a leading zero may mean octal, and a comma that does not group
     // thousands may be a decimal point.
     let decimal = digits.starts_with(|it| matches!(it, '1'..='9')) || digits.starts_with("0.");
     if !decimal || digits.split(',').skip(1).any(|group| group.len() != 3) {
         return None;
     }
+
     let digits = digits.replace(['_', ','], "");
     if power == 0 && !digits.contains(['e', 'E']) {
         return (digits != text && digits.parse::<f64>().is_ok()).then_some(digits);
@@ -35,6 +41,7 @@ pub(crate) fn rate(text: &str) -> Option<String> {
         let lower = text.to_ascii_lowercase();
         words.iter().find_map(|word| Some(text[..lower.strip_suffix(word)?.len()].trim_end()))
     }
+
     let (count, unit) = text
         .split_once('/')
         .or_else(|| text.split_once(" per "))
@@ -42,6 +49,7 @@ pub(crate) fn rate(text: &str) -> Option<String> {
         .or_else(|| Some((strip(text, &["rpm"])?, "minute")))?;
     let count = count.trim();
     let unit = unit.trim();
+
     let short = match &*unit.to_lowercase() {
         "s" | "sec" | "second" | "秒" => "s",
         "m" | "min" | "minute" | "分钟" => "m",
@@ -50,6 +58,7 @@ pub(crate) fn rate(text: &str) -> Option<String> {
     };
     let bare = strip(count, &["requests", "reqs", "req", "ops", "op", "次"]).unwrap_or(count);
     let digits = number(bare).unwrap_or_else(|| bare.to_owned());
+
     // Keep a spelling that is already valid. The values of a `sweep` appear in the ids of results,
     // so rewriting one would change an id that saved runs use.
     let valid = digits == count && (unit == short || unit == "min") && text.contains('/');
@@ -68,6 +77,7 @@ pub(crate) fn duration(text: &str) -> Option<String> {
         ("×", "x"),
         ("_", ""),
     ];
+
     let readable = text.starts_with(|it: char| it.is_ascii_digit())
         && !text.split(|it: char| !it.is_alphabetic()).any(|unit| unit == "M");
     readable.then(|| {

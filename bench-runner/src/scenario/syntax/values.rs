@@ -33,6 +33,13 @@ pub struct Bounds {
 /// The upper limit of every duration in a scenario.
 pub const DAY: Duration = Duration::from_hours(24);
 
+/// The cap on a parsed duration, in seconds. About a century exceeds every bound, but cannot
+/// overflow a `Duration`.
+pub(crate) const SECONDS_MAX: f64 = 3.2e9;
+
+/// The largest multiple, as in `100x` or `2x lease`.
+const FACTOR_MAX: f64 = 1e6;
+
 impl Bounds {
     /// From `min` to a day.
     pub const fn from(min: Duration) -> Self {
@@ -128,6 +135,7 @@ pub fn parse_length(text: &str) -> Result<Length, (String, String)> {
     if let Some(multiple) = parse_multiple(text) {
         return multiple;
     }
+
     let text = text.trim();
     if text.starts_with('-') {
         return Err((format!("`{text}` is negative"), "durations must be at least 0s".into()));
@@ -135,6 +143,7 @@ pub fn parse_length(text: &str) -> Result<Length, (String, String)> {
     if !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit() || byte == b'.') {
         return Err((format!("`{text}` has no unit"), format!("write {text}s or {text}ms")));
     }
+
     let bad = || {
         (
             format!("`{text}` is not a duration"),
@@ -145,8 +154,8 @@ pub fn parse_length(text: &str) -> Result<Length, (String, String)> {
     if !rest.is_empty() {
         return Err(bad());
     }
-    // Cap at about a century, which exceeds every bound but cannot overflow a `Duration`.
-    let seconds = (nanos / 1e9).min(3.2e9);
+
+    let seconds = (nanos / 1e9).min(SECONDS_MAX);
     let whole = Duration::try_from_secs_f64(seconds).map_err(|_| bad())?;
     Ok(Length::Fixed(whole))
 }
@@ -157,7 +166,9 @@ fn parse_multiple(text: &str) -> Option<Result<Length, (String, String)>> {
     if !matches!(of, "lease" | "work") {
         return None;
     }
-    let factor = number.trim().parse::<f64>().ok().filter(|factor| (0.0..=1e6).contains(factor));
+
+    let factor =
+        number.trim().parse::<f64>().ok().filter(|factor| (0.0..=FACTOR_MAX).contains(factor));
     Some(match (factor, of) {
         (Some(factor), "lease") => Ok(Length::Leases(factor)),
         (Some(factor), _) => Ok(Length::Works(factor)),
@@ -213,6 +224,7 @@ fn whole(scalar: &Scalar) -> Result<u64, String> {
     if text.starts_with('-') {
         return Err("it must not be negative".into());
     }
+
     if !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit()) {
         return text.parse().map_err(|_| "it is far too large".into());
     }
@@ -232,6 +244,7 @@ pub fn flag(what: &str, node: &Node, errors: &mut Vec<ValidationError>) -> Optio
         "false" if scalar.plain => return Some(false),
         _ => {}
     }
+
     let remedy = match scalar.text.to_lowercase().as_str() {
         "yes" | "on" | "y" | "true" | "1" => "write true",
         "no" | "off" | "n" | "false" | "0" => "write false",
@@ -257,6 +270,7 @@ pub fn rate(what: &str, node: &Node, errors: &mut Vec<ValidationError>) -> Optio
         errors.push(ValidationError::at(node.place, format!("{what}: {problem}")).remedy(remedy));
         None
     };
+
     let Some((number, unit)) = text.split_once('/') else {
         return reject(format!("`{text}` has no unit"), "write it per second: 800/s".into());
     };
@@ -266,6 +280,7 @@ pub fn rate(what: &str, node: &Node, errors: &mut Vec<ValidationError>) -> Optio
         "h" => 3600.0,
         _ => return reject(format!("`{text}` is not a rate"), "write 800/s or 60/m".into()),
     };
+
     let digits = number.trim();
     let plain = digits.bytes().all(|byte| byte.is_ascii_digit() || byte == b'.');
     match digits.parse::<f64>() {
@@ -285,7 +300,8 @@ pub fn factor(what: &str, node: &Node, errors: &mut Vec<ValidationError>) -> Opt
     let text = scalar(what, "a multiple such as 100x", node, errors)?.text.trim();
     let number = text.strip_suffix('x').unwrap_or(text).trim();
     let plain = number.bytes().all(|byte| byte.is_ascii_digit() || byte == b'.');
-    let factor = number.parse().ok().filter(|factor| plain && *factor > 0.0 && *factor <= 1e6);
+    let factor =
+        number.parse().ok().filter(|factor| plain && *factor > 0.0 && *factor <= FACTOR_MAX);
     if factor.is_none() {
         errors.push(
             ValidationError::at(node.place, format!("{what}: `{text}` is not a multiple"))
@@ -295,19 +311,23 @@ pub fn factor(what: &str, node: &Node, errors: &mut Vec<ValidationError>) -> Opt
     factor
 }
 
-/// Whether two single values mean the same, however they are written: `100ms` and `0.1s`, `1/s` and `60/m`.
+/// Whether two single values mean the same, however they are written: `100ms` and `0.1s`, `1/s` and
+/// `60/m`.
 pub fn alike(one: &Node, other: &Node) -> bool {
     fn same<T: PartialEq>(one: Option<T>, other: Option<T>) -> bool {
         one.zip(other).is_some_and(|(one, other)| one == other)
     }
+
     let text = |node: &Node| match &node.shape {
         Shape::Scalar(scalar) => Some(scalar.text.clone()),
         _ => None,
     };
     let length = |node| parse_length(&text(node)?).ok();
-    // A value that is not a rate or a multiple is simply of another type, so the errors are discarded.
+    // A value that is not a rate or a multiple is simply of another type, so the errors are
+    // discarded.
     let rate = |node| rate("", node, &mut Vec::new());
     let factor = |node| factor("", node, &mut Vec::new());
+
     same(text(one), text(other))
         || same(length(one), length(other))
         || same(rate(one), rate(other))
@@ -326,6 +346,7 @@ pub fn choice<T: Copy>(
     if let Some((_, value)) = choices.iter().find(|(name, _)| *name == scalar.text) {
         return Some(*value);
     }
+
     errors.push(
         ValidationError::at(node.place, format!("unknown {what} `{}`", scalar.text))
             .suggest(&scalar.text, &names),

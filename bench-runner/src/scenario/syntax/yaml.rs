@@ -1,4 +1,5 @@
-//! The only module that reads YAML. It parses text into a tree that records the position of every key and value.
+//! The only module that reads YAML. It parses text into a tree that records the position of every
+//! key and value.
 //!
 //! Scalars keep their source text, so nothing is coerced before the expected type is known.
 
@@ -100,21 +101,24 @@ pub fn read(text: &str, errors: &mut Vec<ValidationError>) -> Result<Node, Valid
 pub(crate) fn complete(text: &str) -> Option<Node> {
     let mut errors = Vec::new();
     let root = Builder::new(text, &mut errors, Dialect::Tagged).ok()?.document().ok();
-    root.filter(|_| errors.is_empty())
+    if errors.is_empty() { root } else { None }
 }
 
 /// Parses all documents of another program's file, and returns those that are not empty. Tags are
 /// ignored, repeated keys are kept, and keys that are not words are dropped.
 pub(crate) fn documents(text: &str) -> Result<Vec<Node>, ValidationError> {
     let mut errors = Vec::new();
-    let mut all = Vec::new();
+    let mut documents = Vec::new();
     let mut builder = Builder::new(text, &mut errors, Dialect::Foreign)?;
     loop {
         match builder.next()? {
-            (Event::StreamEnd, _) => return Ok(all),
+            (Event::StreamEnd, _) => return Ok(documents),
             (Event::StreamStart | Event::DocumentStart(..) | Event::DocumentEnd, _) => {}
             (event, span) => {
-                all.extend(Some(builder.node(event, span, 0)?).filter(|node| !node.is_empty()));
+                let document = builder.node(event, span, 0)?;
+                if !document.is_empty() {
+                    documents.push(document);
+                }
             }
         }
     }
@@ -130,10 +134,13 @@ enum Dialect {
     Foreign,
 }
 
+/// Builds a tree from the events of the parser, within the limits on its size and depth.
 struct Builder<'t, 'c> {
     text: &'t str,
     parser: Parser<'t, StrInput<'t>>,
+    /// The node of each anchor, with the number of nodes in it, which every alias counts again.
     anchors: HashMap<usize, (Node, usize)>,
+    /// The number of nodes so far.
     nodes: usize,
     dialect: Dialect,
     errors: &'c mut Vec<ValidationError>,
@@ -151,6 +158,7 @@ impl<'t, 'c> Builder<'t, 'c> {
                 ValidationError::of_file(message).remedy("check that this is a scenario file")
             );
         }
+
         let options = granit_parser::options! {
             flow_nesting_limit: MAX_DEPTH,
             block_nesting_limit: MAX_DEPTH,
@@ -161,6 +169,7 @@ impl<'t, 'c> Builder<'t, 'c> {
     }
 
     fn document(mut self) -> Result<Node, ValidationError> {
+        // The first document is the scenario.
         let root = loop {
             let (event, span) = self.next()?;
             match event {
@@ -172,6 +181,8 @@ impl<'t, 'c> Builder<'t, 'c> {
                 event => break self.node(event, span, 0)?,
             }
         };
+
+        // Further documents are allowed only if they are empty, as after a final `---`.
         loop {
             let (event, span) = self.next()?;
             match event {
@@ -214,6 +225,7 @@ impl<'t, 'c> Builder<'t, 'c> {
                 format!("nested deeper than {MAX_DEPTH} levels"),
             ));
         }
+
         let before = self.nodes;
         let (shape, end, anchor) = match event {
             Event::Scalar(text, style, anchor, tag) => {
@@ -223,12 +235,10 @@ impl<'t, 'c> Builder<'t, 'c> {
                 let plain = style == ScalarStyle::Plain;
                 (Shape::Scalar(Scalar { text: text.into_owned(), plain }), place.end, anchor)
             }
-            Event::SequenceStart(_, anchor, tag) | Event::MappingStart(_, anchor, tag)
-                if tag.is_some() && self.dialect == Dialect::Scenario =>
+            Event::SequenceStart(_, _, Some(tag)) | Event::MappingStart(_, _, Some(tag))
+                if self.dialect == Dialect::Scenario =>
             {
-                let _ = anchor;
-                let tag = tag.map(|tag| tag.original()).unwrap_or_default();
-                return Err(unsupported_tag(place, &tag));
+                return Err(unsupported_tag(place, &tag.original()));
             }
             Event::SequenceStart(_, anchor, _) => {
                 let (items, end) = self.list(depth)?;
@@ -241,7 +251,9 @@ impl<'t, 'c> Builder<'t, 'c> {
             Event::Alias(anchor) => return self.alias(anchor, place),
             _ => return Err(ValidationError::at(place, "a value is missing here")),
         };
+
         let node = Node { shape, place: Place { start: place.start, end: end.max(place.start) } };
+        // The parser numbers anchors from 1.
         if anchor != 0 {
             self.anchors.insert(anchor, (node.clone(), self.nodes - before + 1));
         }
@@ -284,13 +296,10 @@ impl<'t, 'c> Builder<'t, 'c> {
             let (event, span) = self.next()?;
             if event == Event::MappingEnd {
                 let end = place(self.text, span).end;
-                for pair in merged {
-                    if !pairs.iter().any(|own: &Pair| own.key == pair.key) {
-                        pairs.push(pair);
-                    }
-                }
+                add_missing(&mut pairs, merged);
                 return Ok((pairs, end));
             }
+
             let key = self.node(event, span, depth + 1)?;
             let (event, span) = self.next()?;
             let value = self.node(event, span, depth + 1)?;
@@ -318,6 +327,7 @@ impl<'t, 'c> Builder<'t, 'c> {
         if self.errors.len() >= MAX_ERRORS {
             return;
         }
+
         let Some(first) = pairs.iter().find(|first| first.key == pair.key) else {
             pairs.push(pair);
             return;
@@ -330,21 +340,27 @@ impl<'t, 'c> Builder<'t, 'c> {
     }
 }
 
+/// The pairs that `<<: value` merges into a mapping.
 fn merge(value: Node) -> Result<Vec<Pair>, ValidationError> {
     match value.shape {
         Shape::Map(pairs) => Ok(pairs),
         Shape::List(items) => {
-            let mut all: Vec<Pair> = Vec::new();
+            let mut pairs = Vec::new();
             for item in items {
-                for pair in merge(item)? {
-                    if !all.iter().any(|own| own.key == pair.key) {
-                        all.push(pair);
-                    }
-                }
+                add_missing(&mut pairs, merge(item)?);
             }
-            Ok(all)
+            Ok(pairs)
         }
         Shape::Scalar(_) => Err(ValidationError::at(value.place, "`<<` can only merge mappings")),
+    }
+}
+
+/// Adds those of `merged` whose keys `pairs` lacks: in YAML, a merged key never overrides another.
+fn add_missing(pairs: &mut Vec<Pair>, merged: Vec<Pair>) {
+    for pair in merged {
+        if !pairs.iter().any(|existing| existing.key == pair.key) {
+            pairs.push(pair);
+        }
     }
 }
 
@@ -369,13 +385,11 @@ fn syntax_error(text: &str, error: &granit_parser::ScanError) -> ValidationError
             format!("nested deeper than {MAX_DEPTH} levels"),
         );
     }
+
     let error = ValidationError::at(Place { start, end: start + 1 }, format!("{INVALID}: {info}"));
-    let line = text[..start.min(text.len())].rfind('\n').map_or(0, |at| at + 1);
-    if text.get(line..).is_some_and(|rest| {
-        rest.lines().next().is_some_and(|line| {
-            line.chars().take_while(|char| char.is_whitespace()).any(|char| char == '\t')
-        })
-    }) {
+    let line_start = text[..start.min(text.len())].rfind('\n').map_or(0, |at| at + 1);
+    let line = text.get(line_start..).and_then(|rest| rest.lines().next()).unwrap_or_default();
+    if line.chars().take_while(|char| char.is_whitespace()).any(|char| char == '\t') {
         return error.remedy("indent with spaces, not with tabs");
     }
     error

@@ -1,6 +1,9 @@
 //! Finds and masks the secrets in a scenario or in the configuration file of a driver (an external
-//! process that runs a lock). They are found by YAML structure if the file parses, and otherwise by
-//! pattern.
+//! process that runs a lock).
+//!
+//! If the file parses, `tree` decides from the position of each scalar whether it is a secret, an
+//! address or other text, and `parts` finds the secret bytes within it. Otherwise `patterns`
+//! searches the raw text.
 
 mod parts;
 pub(super) mod patterns;
@@ -14,9 +17,11 @@ pub(crate) use self::tree::Findings;
 use crate::scenario::syntax::validation_error::Place;
 use crate::scenario::syntax::yaml::{self, Shape};
 
-/// `text` with `***` in the place of each secret. A file that parses keeps its structure and all other values.
+/// `text` with `***` in the place of each secret. A file that parses keeps its structure and all
+/// other values.
 pub fn removed(text: &str) -> String {
     let Some(found) = Findings::of(text) else { return patterns::removed(text) };
+
     let values = found.secrets.iter().map(|(place, secret)| {
         let place = trimmed(text, *place);
         (place.clone(), secret.rewritten(&text[place]))
@@ -24,6 +29,8 @@ pub fn removed(text: &str) -> String {
     let comments = found.in_comments(text).into_iter().map(|it| (it, "***".to_owned()));
     let mut edits: Vec<_> = values.chain(comments).collect();
     edits.sort_by_key(|(place, _)| place.start);
+
+    // Edit from the end, so that the earlier ranges stay valid.
     let mut clean = text.to_owned();
     for (place, masked) in edits.into_iter().rev() {
         clean.replace_range(place, &masked);
@@ -41,16 +48,17 @@ pub fn covered(text: &str) -> String {
 /// The byte ranges of the secrets in `text`, sorted and disjoint.
 pub fn places(text: &str) -> Vec<Range<usize>> {
     let Some(found) = Findings::of(text) else { return patterns::places(text) };
-    let mut all = found.in_comments(text);
+
+    let mut ranges = found.in_comments(text);
     for (place, secret) in &found.secrets {
         let place = trimmed(text, *place);
         let inner = secret.places_in(&text[place.clone()]);
-        all.extend(inner.into_iter().map(|it| place.start + it.start..place.start + it.end));
+        ranges.extend(inner.into_iter().map(|it| place.start + it.start..place.start + it.end));
     }
     if found.misread {
-        all.extend(patterns::places(text));
+        ranges.extend(patterns::places(text));
     }
-    merged(all)
+    merged(ranges)
 }
 
 /// The secret values in `text`, for masking them in other output.
@@ -58,8 +66,8 @@ fn values(text: &str) -> Vec<String> {
     if let Some(found) = Findings::of(text) {
         return found.words().map(str::to_owned).collect();
     }
-    let all = patterns::places(text).into_iter();
-    all.map(|it| text[it].trim_matches(['"', '\'', '*', '&', '!']).to_owned()).collect()
+    let ranges = patterns::places(text).into_iter();
+    ranges.map(|it| text[it].trim_matches(['"', '\'', '*', '&', '!']).to_owned()).collect()
 }
 
 /// The secret values in the configuration file of a driver. As in a Spring `application.yml`, it
@@ -86,12 +94,13 @@ pub(crate) fn in_config(text: &str) -> Vec<String> {
 pub fn unquoted(words: &str, secrets: &[&str]) -> String {
     let long = secrets.iter().filter(|secret| secret.len() >= WORD_MIN);
     let words = long.fold(words.to_owned(), |words, secret| words.replace(secret, "***"));
+
     let overlaps_secret = |quoted: &str| {
         secrets.iter().any(|secret| secret.contains(quoted) || quoted.contains(secret))
     };
     let pieces = words.split('`').enumerate();
     let pieces = pieces
-        .map(|(place, piece)| if place % 2 == 1 && overlaps_secret(piece) { "***" } else { piece });
+        .map(|(index, piece)| if index % 2 == 1 && overlaps_secret(piece) { "***" } else { piece });
     pieces.collect::<Vec<_>>().join("`")
 }
 

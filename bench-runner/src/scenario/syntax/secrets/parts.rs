@@ -1,4 +1,5 @@
-//! The secret parts of one value: the credentials of a URL, or what is assigned to a name such as `password`.
+//! The secret parts of one value: the credentials of a URL, or what is assigned to a name such as
+//! `password`.
 
 use std::iter::once;
 use std::ops::Range;
@@ -19,7 +20,14 @@ use crate::scenario::syntax::regexes::pattern;
 /// match everywhere.
 pub(super) const WORD_MIN: usize = 4;
 
-/// Whether `name`, such as `sslKeystorePassword` or `--auth-token`, names a secret itself. `password-file` does not.
+/// The longest cookie value that counts as a setting, such as `lang=zh`, and not as a secret.
+const SETTING_MAX: usize = 5;
+
+/// The length from which a word beside a variable may be a secret.
+const LONG_WORD_MIN: usize = 16;
+
+/// Whether `name`, such as `sslKeystorePassword` or `--auth-token`, names a secret itself.
+/// `password-file` does not.
 pub(crate) fn is_secret_name(name: &str) -> bool {
     const ENDINGS: [&str; 16] = [
         "authorization",
@@ -39,12 +47,14 @@ pub(crate) fn is_secret_name(name: &str) -> bool {
         "masterauth",
         "密码",
     ];
+
     let letters = name.replace(|it: char| !it.is_alphabetic(), "").to_lowercase();
     let stem = letters.strip_suffix('s').unwrap_or(&letters);
     let last = name.rsplit(|it: char| !it.is_alphabetic()).find(|it| !it.is_empty());
     let last = last.unwrap_or_default();
     let last_camel_word = last.rfind(char::is_uppercase).map_or(last, |at| &last[at..]);
     let is_lock_token = ["fenc", "owner", "lock"].iter().any(|it| letters.starts_with(it));
+
     ENDINGS.iter().any(|it| letters.ends_with(it) || stem.ends_with(it))
         || (letters.ends_with("token") && !is_lock_token)
         || ["pass", "pw", "auth"]
@@ -64,19 +74,19 @@ pub(super) fn is_harmless(value: &str) -> bool {
         || is_made_of_variables(value)
 }
 
-/// Whether `value` is made up for each user, as `t{{user}}` and `lang=zh; sid=s-{{user}}` are. A long word, or a
-/// further cookie with a long value, may still be a secret.
+/// Whether `value` is generated for each user, as `t{{user}}` and `lang=zh; sid=s-{{user}}` are. A
+/// long word, or a further cookie with a long value, may still be a secret.
 fn is_made_of_variables(value: &str) -> bool {
     let has_variable = |text: &str| variables(text).next().is_some();
     let is_setting =
-        |cookie: &str| cookie.split_once('=').is_some_and(|(_, value)| value.len() <= 5);
+        |cookie: &str| cookie.split_once('=').is_some_and(|(_, value)| value.len() <= SETTING_MAX);
     let mut words = literals(value, 0..value.len())
         .into_iter()
         .flat_map(|part| value[part].split([' ', ';', '=', ':']));
     has_variable(value)
         && !value.contains(":-")
         && value.split(';').all(|part| has_variable(part) || is_setting(part))
-        && words.all(|word| word.len() < 16)
+        && words.all(|word| word.len() < LONG_WORD_MIN)
 }
 
 /// Whether each literal part of `value` only introduces a variable, as in `Bearer {{token}}` and
@@ -100,15 +110,15 @@ pub(super) fn literals(text: &str, range: Range<usize>) -> Vec<Range<usize>> {
     let references = text.match_indices("${").filter_map(|(start, _)| {
         let end = start + text[start..].find('}')?;
         let inner = &text[start + 2..end];
-        let default = inner.split_once(":-");
-        is_variable_name(default.map_or(inner, |it| it.0))
-            .then(|| [start..end - default.map_or(0, |it| it.1.len()), end..end + 1])
+        let (name, default) = inner.split_once(":-").unwrap_or((inner, ""));
+        is_variable_name(name).then(|| [start..end - default.len(), end..end + 1])
     });
     let placeholders = text.match_indices("{{").filter_map(|(start, _)| {
         let name = variables(&text[start..]).next()?;
         let end = start + text[start..].find("}}")?;
         (text[start + 2..end].trim() == name).then_some(start..end + 2)
     });
+
     let mut parts = Vec::new();
     let mut from = range.start;
     for syntax in references.flatten().chain(placeholders).sorted_by_key(|it| it.start) {
@@ -124,25 +134,30 @@ pub(super) fn literals(text: &str, range: Range<usize>) -> Vec<Range<usize>> {
 /// options, secret options, and a password that no host follows.
 pub(super) fn in_address(text: &str) -> Vec<Range<usize>> {
     let mut found = [assigned(text, false), in_options(text), without_host(text)].concat();
-    if let Some(at) = split_options(text).0.rfind('@') {
-        let default = text[..at].strip_prefix("${").filter(|it| !it.contains('}'));
-        let mut begin = default.and_then(|it| it.find(":-")).map_or(0, |it| it + 4);
-        if let Some((scheme, _)) =
-            text[begin..at].split_once("://").filter(|it| !it.0.contains(':') || is_jdbc(it.0))
-        {
-            begin += scheme.len() + 3;
-        }
-        let names_user =
-            |it: &&Protocol| it.login == Login::Encoded && text.starts_with(it.scheme());
-        match password(text, begin..at) {
-            // The path of a Unix socket.
-            _ if text[begin..].starts_with('/') => {}
-            Some(secret) => found.extend(secret),
-            None if PROTOCOLS.iter().any(names_user) => {}
-            None if is_jdbc(text) || text[at..].starts_with("@tcp(") => {}
-            // Some Redis clients read a single word as the password.
-            None => found.extend(literals(text, begin..at)),
-        }
+    let (without_options, _) = split_options(text);
+    let Some(at) = without_options.rfind('@') else { return found };
+
+    // The credentials begin after `${NAME:-`, if the address is a default, and after the scheme.
+    let reference = text[..at].strip_prefix("${").filter(|it| !it.contains('}'));
+    let mut begin = match reference.and_then(|it| it.find(":-")) {
+        Some(name_length) => "${".len() + name_length + ":-".len(),
+        None => 0,
+    };
+    if let Some((scheme, _)) = text[begin..at].split_once("://")
+        && (!scheme.contains(':') || is_jdbc(scheme))
+    {
+        begin += scheme.len() + "://".len();
+    }
+
+    let names_user = |it: &&Protocol| it.login == Login::Encoded && text.starts_with(it.scheme());
+    match password(text, begin..at) {
+        // The `@` is in the path of a Unix socket.
+        _ if text[begin..].starts_with('/') => {}
+        Some(secret) => found.extend(secret),
+        None if PROTOCOLS.iter().any(names_user) => {}
+        None if is_jdbc(text) || text[at..].starts_with("@tcp(") => {}
+        // Some Redis clients read a single word as the password.
+        None => found.extend(literals(text, begin..at)),
     }
     found
 }
@@ -163,10 +178,11 @@ fn in_options(text: &str) -> Vec<Range<usize>> {
     values.flat_map(|value| literals(text, value)).collect()
 }
 
-/// The rest of an address from where it has something else than a port, as in
+/// The rest of an address that has something other than a port after a colon, as in
 /// `mysql://user:password/database`. Nothing shows where such a password ends.
 fn without_host(text: &str) -> Vec<Range<usize>> {
-    // Defaults replace their variables, and a valid port any other variable.
+    // In `plain`, a variable is replaced by its default, or else by a valid port. `offsets` maps
+    // each byte of `plain` to its position in `text`.
     let mut plain = String::new();
     let mut offsets = Vec::new();
     let mut from = 0;
@@ -179,12 +195,14 @@ fn without_host(text: &str) -> Vec<Range<usize>> {
         from = part.end;
         offsets.extend(part);
     }
+
     let url = split_options(plain.trim_start()).0;
     let servers = split_scheme(url).1.rsplit('@').next().unwrap_or_default();
     // Go writes `tcp(host:port)`.
     let enclosed = servers.split_once('(').filter(|(network, _)| !network.contains([':', '/']));
     let servers = enclosed.map_or(servers, |(_, rest)| rest);
     let hosts = enclosed.and(servers.split(')').next()).unwrap_or(servers);
+
     let begin = plain.len() - plain.trim_start().len() + url.len() - servers.len();
     let start = stray_password(hosts).and_then(|at| offsets.get(begin + at));
     start.map(|start| literals(text, *start..text.len())).unwrap_or_default()
@@ -207,20 +225,10 @@ pub(super) fn in_text(text: &str, colon: bool) -> Vec<Range<usize>> {
     let mut found = assigned(text, colon);
     let mut offset = 0;
     for word in text.split_inclusive(char::is_whitespace) {
-        if let Some((before, host)) = word.rsplit_once('@') {
-            let has_port =
-                host.split(':').nth(1).is_some_and(|it| it.starts_with(char::is_numeric));
-            let flag = before.split(':').next().and_then(|it| it.rfind('=')).map_or(0, |it| it + 1);
-            let begin = before.find("://").map(|it| it + 3);
-            let begin = begin.or((has_port && !host.starts_with("sha256:")).then_some(flag));
-            // In `https://host:80/path/@name`, the `@` belongs to the path, not to a login.
-            let is_login = |begin: &usize| {
-                let (user, rest) = before[*begin..].split_once(':').unwrap_or_default();
-                !user.contains('/')
-                    && rest.split_once('/').is_none_or(|it| it.0.parse::<u16>().is_err())
-            };
-            let login = begin.filter(is_login).map(|it| offset + it..offset + before.len());
-            found.extend(login.and_then(|it| password(text, it)).unwrap_or_default());
+        if let Some(login) = login_in(word) {
+            found.extend(
+                password(text, offset + login.start..offset + login.end).unwrap_or_default(),
+            );
         }
         // In a comment, an address may have been commented out.
         if colon && word.contains("://") {
@@ -231,17 +239,38 @@ pub(super) fn in_text(text: &str, colon: bool) -> Vec<Range<usize>> {
     found
 }
 
+/// The range before the last `@` of `word`, if that looks like the login of a server: it follows a
+/// scheme, or the host has a port.
+fn login_in(word: &str) -> Option<Range<usize>> {
+    let (before, host) = word.rsplit_once('@')?;
+    let has_port = host.split(':').nth(1).is_some_and(|it| it.starts_with(char::is_numeric));
+    let begin = match before.find("://") {
+        Some(scheme_length) => scheme_length + "://".len(),
+        // Skip the name of a flag, as in `--server=user:password@host:1`.
+        None if has_port && !host.starts_with("sha256:") => {
+            before.split(':').next().and_then(|it| it.rfind('=')).map_or(0, |at| at + 1)
+        }
+        None => return None,
+    };
+
+    // In `https://host:80/path/@name`, the `@` belongs to the path, not to a login.
+    let (user, rest) = before[begin..].split_once(':').unwrap_or_default();
+    let is_login = !user.contains('/')
+        && rest.split_once('/').is_none_or(|(port, _)| port.parse::<u16>().is_err());
+    is_login.then_some(begin..before.len())
+}
+
 /// The ranges to mask in `user:password`; `None` if there is no colon. If neither part has a
 /// variable, the user is masked too.
 fn password(text: &str, login: Range<usize>) -> Option<Vec<Range<usize>>> {
-    let all = literals(text, login.clone());
-    let colon = all.iter().find_map(|it| Some(it.start + text[it.clone()].find(':')?))?;
+    let parts = literals(text, login.clone());
+    let colon = parts.iter().find_map(|it| Some(it.start + text[it.clone()].find(':')?))?;
     let secret = literals(text, colon + 1..login.end);
-    Some(if !secret.is_empty() && all.first() == Some(&login) { all } else { secret })
+    Some(if !secret.is_empty() && parts.first() == Some(&login) { parts } else { secret })
 }
 
-/// Whether `text` begins with the value of a field that has nothing but variables. The field is one of a form,
-/// unless it `is_json`.
+/// Whether `text` begins with the value of a field that has nothing but variables. The field is one
+/// of a form, unless it `is_json`.
 fn is_field_of_variables(text: &str, is_json: bool) -> bool {
     const VARIABLE: &str = r"(?:Bearer |Basic )?(?:\$\{\w+\}|\{\{\w+\}\})";
     static OF_FORM: LazyLock<Regex> = LazyLock::new(|| pattern(&format!(r"^{VARIABLE}&[^\s&=]+=")));
@@ -255,6 +284,7 @@ fn is_field_of_variables(text: &str, is_json: bool) -> bool {
     if !is_json {
         return OF_FORM.is_match(text);
     }
+
     let mut rest = text;
     let mut depth = 0;
     while let Some(found) = JSON_TOKEN.captures(rest) {
@@ -285,16 +315,16 @@ fn assigned(text: &str, colon: bool) -> Vec<Range<usize>> {
         if !is_secret_name(name) || before.ends_with("${") {
             continue;
         }
-        let rest = behind.trim_start_matches(['"', '\'', ' ']);
+
         // Unless `colon` is set, a colon is an assignment only if the name follows a space or a
         // quote. Elsewhere it separates a host from its port, or the parts of a key.
-        let colon = colon || before.ends_with([' ', '"', '\'']);
-        let flag = name.starts_with('-') && behind.starts_with(' ') && !rest.starts_with('-');
-        let value = rest.strip_prefix('=').or(rest.strip_prefix([':', '：']).filter(|_| colon));
-        let Some(value) = value.or(flag.then_some(behind)).map(str::trim_start) else { continue };
+        let colon_assigns = colon || before.ends_with([' ', '"', '\'']);
+        let Some(value) = value_after(name, behind, colon_assigns) else { continue };
         if is_field_of_variables(value, behind.starts_with('"')) {
             continue;
         }
+
+        // In a query, the value ends at the next option. Elsewhere all the rest may belong to it.
         let word = value.split_whitespace().next().unwrap_or_default();
         let length = if before.ends_with(['?', '&']) {
             value.find('&').unwrap_or(value.len())
@@ -308,6 +338,20 @@ fn assigned(text: &str, colon: bool) -> Vec<Range<usize>> {
         }
     }
     found
+}
+
+/// The text from the value of `name` on, if `behind`, which follows the name, assigns one.
+fn value_after<'t>(name: &str, behind: &'t str, colon_assigns: bool) -> Option<&'t str> {
+    let rest = behind.trim_start_matches(['"', '\'', ' ']);
+    if let Some(value) = rest.strip_prefix('=') {
+        return Some(value.trim_start());
+    }
+    if colon_assigns && let Some(value) = rest.strip_prefix([':', '：']) {
+        return Some(value.trim_start());
+    }
+
+    let is_flag = name.starts_with('-') && behind.starts_with(' ') && !rest.starts_with('-');
+    is_flag.then(|| behind.trim_start())
 }
 
 /// Sorts the ranges in `found` and merges those that overlap.

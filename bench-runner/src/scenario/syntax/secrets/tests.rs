@@ -99,6 +99,7 @@ fn secrets_are_found_however_they_are_written() {
         for shown in [removed(&text), covered(&text)] {
             assert!(!shown.contains("c4nary"), "{text}\n{shown}");
         }
+
         assert_eq!(covered(&text).len(), text.len());
         if yaml::complete(&text).is_some() {
             assert!(

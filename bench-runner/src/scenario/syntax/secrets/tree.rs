@@ -81,8 +81,10 @@ impl Secret {
 #[derive(Default)]
 pub(crate) struct Findings {
     pub(crate) secrets: BTreeMap<Place, Secret>,
-    /// Whether YAML may have taken a part of a password for syntax, such as a comma or a leading `&`.
+    /// Whether YAML may have taken a part of a password for syntax, such as a comma or a leading
+    /// `&`.
     pub(super) misread: bool,
+    /// The places of all keys and scalars. Comments can only be between them.
     scalars: Vec<Place>,
 }
 
@@ -97,9 +99,11 @@ impl Findings {
 
     /// The secrets themselves. The password of `user:password` is also listed alone.
     pub(super) fn words(&self) -> impl Iterator<Item = &str> {
-        let all = self.secrets.values();
-        let all = all.flat_map(|it| it.parts.iter().map(|part| &it.value()[part.clone()]));
-        all.flat_map(|word| [word].into_iter().chain(word.split_once(':').map(|it| it.1)))
+        let secrets = self.secrets.values();
+        let words = secrets.flat_map(|it| it.parts.iter().map(|part| &it.value()[part.clone()]));
+        words.flat_map(|word| {
+            [word].into_iter().chain(word.split_once(':').map(|(_, password)| password))
+        })
     }
 
     /// The secrets in the comments of `text`: credentials in lines that were commented out, and
@@ -115,8 +119,9 @@ impl Findings {
                     let copies = self.words().filter(|it| it.len() >= WORD_MIN).flat_map(|word| {
                         comment.match_indices(word).map(|(at, it)| at..at + it.len())
                     });
-                    let all = copies.chain(parts::in_text(comment, true));
-                    found.extend(all.map(|it| offset + it.start.max(1)..offset + it.end));
+                    let ranges = copies.chain(parts::in_text(comment, true));
+                    // The `#` itself is never masked.
+                    found.extend(ranges.map(|it| offset + it.start.max(1)..offset + it.end));
                 }
                 from += line.len();
             }
@@ -143,29 +148,40 @@ impl Findings {
                 };
                 self.note(node.place, scalar, parts, zone);
             }
-            Shape::List(items) => {
-                let mut before = "";
-                for item in items {
-                    let text = if let Shape::Scalar(it) = &item.shape { &*it.text } else { "" };
-                    let flag = before.starts_with('-') && !before.contains(['=', ' ']);
-                    let argument = flag && is_secret_name(before) && !text.starts_with("--");
-                    self.misread |= zone == Zone::Backend
-                        && !before.is_empty()
-                        && text.contains('@')
-                        && !text.contains("://");
-                    self.walk(item, zone, secret || argument);
-                    before = text;
-                }
-            }
+            Shape::List(items) => self.walk_list(items, zone, secret),
             Shape::Map(pairs) => {
                 for pair in pairs {
                     // Without a space after its colon, `password:x` is a key.
                     let key = Scalar { text: pair.key.clone(), plain: true };
                     self.note(pair.place, &key, parts::in_text(&pair.key, true), zone);
-                    let (inner, named) = zone_of_value(zone, pair);
-                    self.walk(&pair.value, inner, named || (secret && zone == Zone::Backend));
+                    let (inner, has_secret_key) = zone_of_value(zone, pair);
+                    self.walk(
+                        &pair.value,
+                        inner,
+                        has_secret_key || (secret && zone == Zone::Backend),
+                    );
                 }
             }
+        }
+    }
+
+    /// Like `walk`, for the `items` of a list, which may be the words of a command.
+    fn walk_list(&mut self, items: &[Node], zone: Zone, secret: bool) {
+        let mut previous = "";
+        for item in items {
+            let text = if let Shape::Scalar(it) = &item.shape { &*it.text } else { "" };
+            let follows_flag = previous.starts_with('-') && !previous.contains(['=', ' ']);
+            let is_secret_argument =
+                follows_flag && is_secret_name(previous) && !text.starts_with("--");
+
+            // A comma in a password splits an address into two items.
+            self.misread |= zone == Zone::Backend
+                && !previous.is_empty()
+                && text.contains('@')
+                && !text.contains("://");
+
+            self.walk(item, zone, secret || is_secret_argument);
+            previous = text;
         }
     }
 
@@ -174,6 +190,7 @@ impl Findings {
         if parts.is_empty() {
             return;
         }
+
         // YAML aliases can reach the same scalar from several zones, so merge the findings.
         let new = || Secret {
             scalar: scalar.clone(),
@@ -189,10 +206,11 @@ impl Findings {
     }
 }
 
-/// Whether `value` has requests by name. Such a name is no sign of a secret.
+/// Whether `value` is a mapping of named requests. The user chooses these names, so one such as
+/// `auth` does not mark a secret.
 fn is_mix(key: &str, value: &Node) -> bool {
-    let ("requests", Shape::Map(pairs)) = (key, &value.shape) else { return false };
-    pairs.iter().all(|pair| matches!(pair.value.shape, Shape::Map(_)))
+    let Shape::Map(pairs) = &value.shape else { return false };
+    key == "requests" && pairs.iter().all(|pair| matches!(pair.value.shape, Shape::Map(_)))
 }
 
 /// The zone of the value of `pair`, and whether its key makes it a secret.
@@ -203,12 +221,14 @@ fn zone_of_value(zone: Zone, Pair { key, value, .. }: &Pair) -> (Zone, bool) {
         Zone::Scenario if is(key, "name prefix gates") => (Zone::Public, false),
         Zone::Scenario if is(key, "variants") => (Zone::Variants, false),
         Zone::Scenario if is(key, "backends backend") => (Zone::Backends, false),
+
         Zone::Application if is(key, "capture redirect") => (Zone::Public, false),
         Zone::Application if is(key, "processes never") || is_mix(key, value) => {
             (Zone::Processes, false)
         }
         Zone::Processes => (Zone::Application, false),
         Zone::Variants => (Zone::Scenario, false),
+
         Zone::Backends => {
             let known = PROTOCOLS.iter().any(|it| is(key, it.product))
                 || is(key, "redis-quorum redis-replicated redis-cluster witness");
@@ -222,6 +242,7 @@ fn zone_of_value(zone: Zone, Pair { key, value, .. }: &Pair) -> (Zone, bool) {
         }
         // `password`, or an unknown key, which may be a misspelling of it.
         Zone::Backend => (zone, true),
+
         // A key under `sweep` is a dotted path, so check each of its segments.
         _ if zone == Zone::Driver || key.split('.').any(|it| is(it, "external")) => {
             (Zone::Driver, is_secret_name(key))
