@@ -15,11 +15,12 @@ use crate::audit::rig::evidence::Evidence;
 use crate::audit::rig::stop::Checked;
 use crate::audit::rig::subject::Subject;
 
-/// How often something is run at most, and the largest factor for its leases.
+/// How often a script or a case is run at most.
 const ATTEMPTS_MAX: u32 = 4;
+/// The largest factor by which a repetition lengthens the leases.
 const SCALE_MAX: u32 = 4;
 
-/// Each result outweighs those before it.
+/// The outcomes from the mildest to the worst.
 const WEIGHTS: [Outcome; 4] =
     [Outcome::NotApplicable, Outcome::Inherent, Outcome::Inconclusive, Outcome::Defect];
 
@@ -32,7 +33,7 @@ pub(super) struct Verdict {
     pub(super) evidence: Evidence,
 }
 
-/// How something is run.
+/// How a script or a case is run.
 #[derive(Clone, Copy)]
 pub(super) struct Terms {
     /// The property that it tests.
@@ -42,8 +43,17 @@ pub(super) struct Terms {
     pub(super) generated: bool,
 }
 
+/// The result of one attempt that did not pass.
+struct Failed {
+    verdict: Verdict,
+    /// Whether a stall of the machine could explain the verdict.
+    timed: bool,
+}
+
+/// Runs the scripts and cases of one lock, each attempt on a `Rig`.
 pub(super) struct Attempts<'t> {
     pub(super) subject: Rc<Subject<'t>>,
+    /// The rigs of generated cases that passed, whose clients later cases can use again.
     spare: RefCell<Vec<Rig<'t>>>,
     /// The first exit of a driver that served several checks.
     pub(super) unexplained_exit: RefCell<Option<Verdict>>,
@@ -51,8 +61,11 @@ pub(super) struct Attempts<'t> {
 
 impl<'t> Attempts<'t> {
     pub(super) fn new(subject: Subject<'t>) -> Self {
-        let (spare, unexplained_exit) = Default::default();
-        Self { subject: Rc::new(subject), spare, unexplained_exit }
+        Self {
+            subject: Rc::new(subject),
+            spare: RefCell::default(),
+            unexplained_exit: RefCell::default(),
+        }
     }
 
     pub(super) async fn close_spare_clients(&self) {
@@ -70,20 +83,24 @@ impl<'t> Attempts<'t> {
         let mut passes = 0;
         let mut suspected = None::<Verdict>;
         let mut left = ATTEMPTS_MAX;
+
         loop {
             left -= 1;
-            let (verdict, timed) = match self.attempt(terms, scale, &script).await {
+            let Failed { verdict, timed } = match self.attempt(terms, scale, &script).await {
                 // One pass does not outweigh a suspected defect.
                 Ok(result) if suspected.is_none() || passes == 1 => return Ok(result),
                 Ok(_) => {
                     passes += 1;
-                    match suspected.take_if(|_| left == 0) {
-                        Some(once) => return Err(seen_once(once)),
-                        None => continue,
+                    if left == 0
+                        && let Some(once) = suspected
+                    {
+                        return Err(seen_once(once));
                     }
+                    continue;
                 }
-                Err(stopped) => stopped,
+                Err(failed) => failed,
             };
+
             let is_defect = verdict.outcome == Outcome::Defect;
             // A milder defect does not confirm a worse one.
             let recurs = suspected
@@ -92,6 +109,7 @@ impl<'t> Attempts<'t> {
             if !timed || is_defect && (recurs || is_known(&verdict)) {
                 return Err(verdict);
             }
+
             tracing::debug!(verdict.property, scale, "repeating a check: {:?}", verdict.messages);
             if !is_defect || terms.generated {
                 scale = (2 * scale).min(SCALE_MAX);
@@ -105,19 +123,21 @@ impl<'t> Attempts<'t> {
         }
     }
 
-    /// Runs `script` once. On failure, also says whether a stall could explain the verdict.
+    /// Runs `script` once, and attaches the evidence if it fails. If a shared driver exits
+    /// meanwhile, the script runs again with drivers of its own.
     async fn attempt<T>(
         &self,
         Terms { property, generated }: Terms,
         scale: u32,
         script: &impl AsyncFn(&Rig<'t>) -> Checked<T>,
-    ) -> Result<T, (Verdict, bool)> {
+    ) -> Result<T, Failed> {
         let shares_clients = generated && scale == 1;
         loop {
-            let spare = shares_clients.then(|| self.spare.borrow_mut().pop()).flatten();
+            let spare = if shares_clients { self.spare.borrow_mut().pop() } else { None };
             let rig = spare.unwrap_or_else(|| Rig::new(Rc::clone(&self.subject), scale));
             let ended = script(&rig).await;
             let death = rig.death().await;
+
             let (mut verdict, timed) = match (ended, death) {
                 (Ok(result), None) if shares_clients => {
                     self.spare.borrow_mut().push(rig);
@@ -144,11 +164,12 @@ impl<'t> Attempts<'t> {
                     (Verdict::new(property, stop.outcome, vec![stop.message]), stop.timed)
                 }
             };
+
             if !matches!(verdict.outcome, Outcome::NotApplicable | Outcome::Pass) {
                 verdict.evidence = rig.evidence(&mut verdict.messages).await;
             }
             rig.close().await;
-            return Err((verdict, timed));
+            return Err(Failed { verdict, timed });
         }
     }
 }
@@ -158,12 +179,13 @@ impl Verdict {
         Self { property, outcome, messages, evidence: Evidence::default() }
     }
 
-    /// What it costs, if it is a defect.
+    /// The consequence for users of the lock, if this verdict is a defect.
     pub(super) fn consequence(&self) -> Option<Consequence> {
         (self.outcome == Outcome::Defect).then(|| Consequence::of(self.property, &self.messages))
     }
 
-    /// Whether it is the worse result. Of two equal defects, the one that takes less is worse.
+    /// Whether this is a worse result than `other`. Of two defects with the same consequence, the
+    /// one that is easier to trigger is worse.
     pub(super) fn outweighs(&self, other: &Self) -> bool {
         let weight = |verdict: &Self| {
             let trigger = || Reverse(Trigger::of(verdict.property, &verdict.messages));
@@ -174,6 +196,7 @@ impl Verdict {
     }
 }
 
+/// Turns a defect that could not be confirmed into an inconclusive result.
 fn seen_once(mut verdict: Verdict) -> Verdict {
     verdict.messages.push(Code::SeenOnce.into());
     Verdict { outcome: Outcome::Inconclusive, ..verdict }

@@ -1,5 +1,17 @@
 //! The checks of `lockbench audit`: generated cases and short scripts that direct a few real
 //! clients, and the proxies in front of them.
+//!
+//! An audit is a run whose plan has one short cell for each lock (`plan.rs`). Before the trials of
+//! those cells, `runner.rs` tests the properties of each lock (docs/decisions/0017-audit.md). A
+//! unit of `Work` is either a script from `checks/` or a generated `Case` from `cases/`. Both use a
+//! `Rig`, which opens clients behind tapped proxies, and are written as the steps of its `Actor`s.
+//!
+//! The `Worker` first tests each `Premise` that the work relies on, and skips the work if one
+//! fails. `Attempts` repeats the work until a stall of the machine cannot explain its result.
+//! `Tally` keeps the worst result of each property, and work runs only while one of its `Risk`s is
+//! worse than that.
+//!
+//! `application/` audits an application instead of a lock, and has an engine of its own.
 
 pub(crate) mod application;
 mod attempts;

@@ -34,6 +34,7 @@ pub(crate) fn load_of(plan: Option<&Plan>) -> String {
     let modes =
         locks.map(|it| it.strategy.modes()).chain(plan.is_none().then_some(Modes::EXCLUSIVE));
     let workloads = modes.map(workload).unique_by(|it| it.0).map(|(name, it)| json!({ name: it }));
+
     // The checks of an application send its requests. This load only has to fit every ceiling.
     let is_application =
         plan.is_none_or(|it| it.resolved().any(|cell| cell.application().is_some()));
@@ -65,20 +66,24 @@ pub(crate) fn convert(plan: &mut Plan, settings: &AuditSettings) -> Result<()> {
             Misuse(format!("no property matches `{only}`; the properties are {ids}")).into()
         );
     }
+
     check_acceptances(plan, settings, &ids)?;
     AuditSettings::set(&mut plan.effective, settings);
     if is_application {
         return convert_application(plan, settings);
     }
+
     check_exploration(settings, &ids)?;
+    // The load has a workload for each kind of lock. Each lock keeps the one for its modes.
     plan.cells.retain(|cell| {
         cell.resolve().is_ok_and(|it| workload(it.strategy.modes()).0 == cell.workload.name)
     });
     for cell in &plan.cells {
         admit(plan, cell)?;
     }
+
     if !selects(settings, LOAD) {
-        (plan.trials, plan.controls) = (0, Vec::new());
+        skip_trials(plan);
     }
     if checks::all().any(|it| it.needs_replicas() && selects(settings, it.id)) {
         add_replicas(plan);
@@ -89,7 +94,7 @@ pub(crate) fn convert(plan: &mut Plan, settings: &AuditSettings) -> Result<()> {
 /// The checks of an application send all its requests, so no trial follows.
 fn convert_application(plan: &mut Plan, settings: &AuditSettings) -> Result<()> {
     plan.cells.retain(|cell| cell.head.applicable);
-    (plan.trials, plan.controls) = (0, Vec::new());
+    skip_trials(plan);
 
     let problem = if settings.explore.is_some() || settings.thorough {
         "--explore and --thorough are for locks; omit them for an application"
@@ -99,6 +104,12 @@ fn convert_application(plan: &mut Plan, settings: &AuditSettings) -> Result<()> 
         return Ok(());
     };
     Err(Misuse(problem.to_owned()).into())
+}
+
+/// Leaves out the load that would follow the checks, and its controls.
+fn skip_trials(plan: &mut Plan) {
+    plan.trials = 0;
+    plan.controls = Vec::new();
 }
 
 /// Rejects an entry of `accept` that no finding of `plan`, whose properties are `ids`, can match.
@@ -139,6 +150,7 @@ fn admit(plan: &Plan, cell: &Cell) -> Result<()> {
         let name = &cell.head.strategy;
         return Err(Misuse(format!("{name} is not a distributed lock, so it has no audit")).into());
     }
+
     let kind = home(&cell.needs);
     let spec = plan.backends.spec(kind);
     for server in spec.iter().flat_map(BackendSpec::external) {

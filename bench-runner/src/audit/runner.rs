@@ -23,7 +23,7 @@ use crate::trial::stage::TrialContext;
 
 /// How many scripts and cases run at once. They mostly wait for leases to end.
 const AT_ONCE: usize = 12;
-/// The same if each client needs a process of its own.
+/// How many run at once if each client needs a process of its own.
 const AT_ONCE_ISOLATED: usize = 4;
 
 /// The connections that the checks may open to one server, allowing for a pool in each client.
@@ -41,11 +41,13 @@ pub(crate) async fn audit(
     if selected.is_empty() {
         return Ok(());
     }
+
     let resolve = || cell.resolve().map_err(|failure| failure.error);
     let mut signals = context.signals.clone();
     let lock = cell.head.strategy_label();
     let tally = RefCell::<Tally>::default();
     let mut library = None;
+
     let checking = async {
         context.display.status(text!("audit-starting", lock));
         let subject = Subject::start(
@@ -56,6 +58,7 @@ pub(crate) async fn audit(
         );
         let subject = subject.await?;
         library = subject.library();
+
         let works = schedule(&subject, &selected, settings.thorough, &mut tally.borrow_mut());
         let mut done = 0;
         run_all(&Worker::new(Attempts::new(subject), &tally), &works, || {
@@ -68,12 +71,15 @@ pub(crate) async fn audit(
         checked = Box::pin(checking) => checked,
         _ = signals.stop() => Ok(()),
     };
+
+    // After an interrupt or an error, this still reports the properties that were decided.
     for mut finding in tally.borrow().findings(lock) {
         tracing::info!(property = finding.property, result = ?finding.result, "property tested");
         finding.library.clone_from(&library);
         finding.product = provider(home(&cell.needs)).map(|it| it.protocol().product.to_owned());
         found(finding);
     }
+
     let keys = Keys::of(context.directory, tag);
     let strategy = resolve()?.strategy;
     let deleting = keys.clean(&*strategy, async |locks| {
@@ -85,7 +91,8 @@ pub(crate) async fn audit(
     checked
 }
 
-/// What tests the `selected` properties, in order: first what can show two holders. Enters them into `tally`.
+/// The work that tests the `selected` properties, in order: first what can show two holders. Enters
+/// the properties and the pending work into `tally`.
 fn schedule(
     subject: &Subject<'_>,
     selected: &[&Check],
@@ -93,10 +100,11 @@ fn schedule(
     tally: &mut Tally,
 ) -> Vec<Work> {
     let unmet = |check: &Check| check.needs.iter().find_map(|it| it.unmet(subject));
-    // A property applies if one of its checks does.
+    // A property applies if one of its checks does, so those checks are entered last.
     for check in selected.iter().sorted_by_key(|check| unmet(check).is_none()) {
         tally.select(check.id, unmet(check));
     }
+
     // The longest scripts and cases start first, except among those that run alone.
     let scripts = checks::all().filter(|it| unmet(it).is_none()).sorted_by_key(|it| !it.slow);
     let scripts = scripts.filter_map(|it| Some(Work::Script(it, it.script?)));
@@ -104,17 +112,22 @@ fn schedule(
     let cases = cases::selection::of(subject, thorough);
     let cases = cases.sorted_by_key(|it| !it.may_need_longer_lease()).map(Work::Case);
     let works = together.into_iter().chain(cases).chain(alone);
+
+    // Only the concurrent phase is reordered: the work for selected properties goes first, and
+    // within that the work that can show two holders.
     let is_selected = |work: &Work| selected.iter().any(|check| check.id == work.property());
     let works = works.filter(|work| tally.wants(&work.risks())).sorted_by_key(|work| {
         (work.phase() == Phase::Together).then(|| (!is_selected(work), !work.aims_at_overlap()))
     });
     let works = works.collect_vec();
+
     for work in &works {
-        tally.expect(&work.risks(), true);
+        tally.add_pending(&work.risks());
     }
     works
 }
 
+/// Runs `works` phase by phase, until none can change a finding. Calls `ended` after each.
 async fn run_all(worker: &Worker<'_, '_>, works: &[Work], mut ended: impl FnMut()) -> Result<()> {
     let Attempts { subject, unexplained_exit, .. } = &worker.attempts;
     for phase in [Phase::First, Phase::Together, Phase::Alone] {
@@ -123,6 +136,7 @@ async fn run_all(worker: &Worker<'_, '_>, works: &[Work], mut ended: impl FnMut(
             Phase::Together => AT_ONCE,
             Phase::First | Phase::Alone => 1,
         };
+
         let running = stream::iter(works.iter().filter(|it| it.phase() == phase));
         let mut running =
             std::pin::pin!(running.map(|it| worker.run(*it)).buffer_unordered(at_once));
@@ -135,6 +149,9 @@ async fn run_all(worker: &Worker<'_, '_>, works: &[Work], mut ended: impl FnMut(
         }
         worker.attempts.close_spare_clients().await;
     }
-    unexplained_exit.take().inspect(|it| worker.tally.borrow_mut().record(it));
+
+    if let Some(verdict) = unexplained_exit.take() {
+        worker.tally.borrow_mut().record(&verdict);
+    }
     Ok(())
 }

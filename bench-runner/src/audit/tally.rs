@@ -21,10 +21,11 @@ struct Entry {
     pending: Vec<Consequence>,
     /// What a pass does not cover.
     notes: Vec<Message>,
-    /// Of the scripts and cases that were run for this property: how many passed, how many were
-    /// skipped, and why the first of those was.
+    /// How many of the scripts and cases for this property passed.
     passed: usize,
+    /// How many of them were skipped.
     skipped: usize,
+    /// Why the first of those was skipped.
     obstacle: Option<Verdict>,
     /// How many cases were played, counting each disturbed request.
     cases: u32,
@@ -54,24 +55,33 @@ impl Tally {
             .any(|risk| self.0.get(risk.property).is_some_and(|entry| entry.is_open_to(risk.worst)))
     }
 
-    /// Whether `verdict` would not change its finding.
+    /// Whether `verdict` would not change the finding of its property.
     pub(super) fn knows(&self, verdict: &Verdict) -> bool {
         let known = self.0.get(verdict.property).and_then(|entry| entry.verdict.as_ref());
         known.is_some_and(|known| !verdict.outweighs(known))
     }
 
+    /// Whether no pending script or case can change a finding.
     pub(super) fn is_settled(&self) -> bool {
         self.0.values().all(|entry| entry.pending.iter().all(|worst| !entry.is_open_to(*worst)))
     }
 
-    /// Counts a script or a case with these `risks` as pending, or as no longer so.
-    pub(super) fn expect(&mut self, risks: &[Risk], is_pending: bool) {
+    /// Counts a script or a case with these `risks` as pending.
+    pub(super) fn add_pending(&mut self, risks: &[Risk]) {
         for Risk { property, worst } in risks {
-            let Some(Entry { pending, .. }) = self.0.get_mut(property) else { continue };
-            if is_pending {
-                pending.push(*worst);
-            } else if let Some(index) = pending.iter().position(|other| other == worst) {
-                pending.swap_remove(index);
+            if let Some(entry) = self.0.get_mut(property) {
+                entry.pending.push(*worst);
+            }
+        }
+    }
+
+    /// Counts a script or a case with these `risks` as no longer pending.
+    pub(super) fn remove_pending(&mut self, risks: &[Risk]) {
+        for Risk { property, worst } in risks {
+            if let Some(entry) = self.0.get_mut(property)
+                && let Some(index) = entry.pending.iter().position(|other| other == worst)
+            {
+                entry.pending.swap_remove(index);
             }
         }
     }
@@ -95,12 +105,15 @@ impl Tally {
         });
     }
 
+    /// Keeps `verdict` if it is worse than what is known of its property. Only a defect replaces
+    /// "not applicable".
     pub(super) fn record(&mut self, verdict: &Verdict) {
-        // The exit of a driver is never left out.
+        // The exit of a driver is reported even if its property is not selected.
         if verdict.property == SURVIVES {
             self.0.entry(SURVIVES).or_default();
         }
         let Some(entry) = self.0.get_mut(verdict.property) else { return };
+
         let applies = entry.verdict.as_ref().is_none_or(|it| it.outcome != Outcome::NotApplicable);
         if entry.verdict.as_ref().is_none_or(|known| verdict.outweighs(known))
             && (applies || verdict.outcome == Outcome::Defect)
@@ -125,15 +138,16 @@ impl Tally {
             let verdict =
                 entry.verdict.clone().unwrap_or_else(|| self.without_defect(property, entry));
             let mut finding = Finding::new(strategy, property, verdict.outcome, verdict.messages);
-            (finding.timeline, finding.cases) =
-                (verdict.evidence.timeline, entry.cases.try_into().ok());
+            finding.timeline = verdict.evidence.timeline;
+            finding.cases = entry.cases.try_into().ok();
             set_holds(&mut finding, verdict.evidence.holds);
             finding
         };
         decided.map(finding).collect()
     }
 
-    /// A property passes only if most of what tests it could run.
+    /// The verdict of a property for which nothing was recorded. It passes only if most of its
+    /// scripts and cases could run.
     fn without_defect(&self, property: &'static str, entry: &Entry) -> Verdict {
         let Some(reason) = &entry.obstacle else {
             return Verdict::new(property, Outcome::Pass, entry.notes.clone());
@@ -142,6 +156,7 @@ impl Tally {
             let note = Code::CasesSkipped.with([&entry.skipped.to_string(), reason.property]);
             return Verdict::new(property, Outcome::Pass, [&entry.notes[..], &[note]].concat());
         }
+
         let code = if reason.outcome == Outcome::Defect {
             Code::DependsOn
         } else {
@@ -149,7 +164,7 @@ impl Tally {
         };
         let mut verdict =
             Verdict::new(property, Outcome::Inconclusive, vec![code.with([reason.property])]);
-        // Otherwise that property has a finding of its own.
+        // Include the obstacle's evidence, unless its property has a finding of its own.
         if !self.0.contains_key(reason.property) {
             verdict.messages.extend_from_slice(&reason.messages);
             verdict.evidence.clone_from(&reason.evidence);

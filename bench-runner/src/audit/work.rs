@@ -16,6 +16,7 @@ use crate::audit::checks::SURVIVES;
 use crate::audit::checks::check::{Check, Phase, Premise, Risk, Script};
 use crate::audit::tally::Tally;
 
+/// One script or one generated case.
 #[derive(Clone, Copy)]
 pub(super) enum Work {
     Script(&'static Check, Script),
@@ -23,7 +24,7 @@ pub(super) enum Work {
 }
 
 impl Work {
-    /// The property that it is run for.
+    /// The property that this work is run for.
     pub(super) fn property(self) -> &'static str {
         match self {
             Self::Script(check, _) => check.id,
@@ -31,7 +32,7 @@ impl Work {
         }
     }
 
-    /// All properties in which it can find a defect.
+    /// All properties in which this work can find a defect.
     pub(super) fn risks(self) -> Vec<Risk> {
         let own = match self {
             Self::Script(check, _) => vec![Risk { property: check.id, worst: check.worst }],
@@ -65,6 +66,7 @@ impl Work {
     }
 }
 
+/// The result of a script or a case: `Ok` for a pass without a note, or else its verdict.
 type Tested = Result<(), Verdict>;
 
 /// The result for each key, which is found out at most once.
@@ -81,6 +83,8 @@ impl<K: Hash + Eq> Memo<K> {
     }
 }
 
+/// Runs the work of one lock. It remembers the results of premises and cases, because other work
+/// depends on them.
 pub(super) struct Worker<'a, 't> {
     pub(super) attempts: Attempts<'t>,
     pub(super) tally: &'a RefCell<Tally>,
@@ -98,12 +102,15 @@ impl<'a, 't> Worker<'a, 't> {
         }
     }
 
+    /// Runs `work` unless it cannot change a finding, and enters its result into the tally.
     pub(super) async fn run(&self, work: Work) {
         let property = work.property();
         let risks = work.risks();
+
         if self.tally.borrow().wants(&risks) {
             let ended = Box::pin(self.test(work)).await;
             tracing::debug!(property, passed = matches!(ended, Ok(Ok(()))), "check ended");
+
             let mut tally = self.tally.borrow_mut();
             match ended {
                 Ok(Ok(())) => tally.passed(property, Vec::new()),
@@ -111,13 +118,15 @@ impl<'a, 't> Worker<'a, 't> {
                     tally.passed(property, own.messages);
                 }
                 Ok(Err(own)) if own.property != SURVIVES => tally.record(&own),
+                // A driver has exited, or a premise or a simpler case has failed.
                 Ok(Err(obstacle)) | Err(obstacle) => {
                     tally.record(&obstacle);
                     tally.skipped(property, &obstacle);
                 }
             }
         }
-        self.tally.borrow_mut().expect(&risks, false);
+
+        self.tally.borrow_mut().remove_pending(&risks);
     }
 
     /// The result of `work`. Fails with the verdict of a precondition or a simpler case.
@@ -125,10 +134,12 @@ impl<'a, 't> Worker<'a, 't> {
         for premise in work.premises() {
             self.premise(premise).await?;
         }
+
         let case = match work {
             Work::Script(check, script) => {
                 let ended = self.script(check.id, script).await;
-                // The first script runs before any precondition, and fails for a lock that excludes nobody.
+                // The first script runs before any precondition, and fails for a lock that excludes
+                // nobody.
                 if ended.is_err() {
                     self.premise(Premise::ExcludesProcesses).await?;
                 }
@@ -136,16 +147,22 @@ impl<'a, 't> Worker<'a, 't> {
             }
             Work::Case(case) => case,
         };
+
         // The verdict of a simpler case explains every defect that is no worse.
         let explains =
             |worst| move |simpler: &Verdict| simpler.consequence().is_none_or(|own| own >= worst);
         let mut known = case.simpler().filter_map(|simpler| self.cases.known(&simpler)?.err());
-        known.find(explains(Consequence::Unsafe)).map_or(Ok(()), Err)?;
+        if let Some(verdict) = known.find(explains(Consequence::Unsafe)) {
+            return Err(verdict);
+        }
+
         let ended = self.cases.of(case, self.series(case)).await;
         if let Some(worst) = ended.as_ref().err().and_then(Verdict::consequence) {
             for simpler in case.simpler() {
                 let failed = self.cases.of(simpler, self.series(simpler)).await.err();
-                failed.filter(explains(worst)).map_or(Ok(()), Err)?;
+                if let Some(verdict) = failed.filter(explains(worst)) {
+                    return Err(verdict);
+                }
             }
         }
         Ok(ended)
@@ -167,12 +184,14 @@ impl<'a, 't> Worker<'a, 't> {
         let is_known = |verdict: &Verdict| self.tally.borrow().knows(verdict);
         let played = Cell::new(Played::More);
         let mut worst = None::<Verdict>;
+
         for nth in 1.. {
             let playing = async |rig: &_| play(rig, case, nth, &played).await;
             let failed = Box::pin(self.attempts.decide(terms, playing, is_known)).await.err();
             if played.get() != Played::NoSuchRequest {
                 self.tally.borrow_mut().played(terms.property);
             }
+
             let mut is_last = played.get() != Played::More;
             if let Some(verdict) = failed {
                 let consequence = verdict.consequence();
@@ -183,7 +202,9 @@ impl<'a, 't> Worker<'a, 't> {
                         .risks()
                         .iter()
                         .all(|risk| consequence.is_none_or(|found| risk.worst <= found));
-                worst = worst.filter(|known| !verdict.outweighs(known)).or(Some(verdict));
+                if worst.as_ref().is_none_or(|known| verdict.outweighs(known)) {
+                    worst = Some(verdict);
+                }
             }
             if is_last {
                 break;

@@ -9,7 +9,7 @@ use strategies::clock::Moment;
 use tokio::time::sleep;
 
 use crate::agent::directed::protocol::{Answer, Mode};
-use crate::audit::cases::blame::{Ending, Promise};
+use crate::audit::cases::blame::{CallResult, Promise};
 use crate::audit::cases::case::{Lease, State, Step};
 use crate::audit::cases::play::{Play, SECOND, TAKEN};
 use crate::audit::checks::steps::{RECOVERS_WITHIN, ms};
@@ -29,6 +29,7 @@ impl Play<'_, '_> {
             return Ok(());
         };
         let prober = prober.on(suffix);
+
         // A lock may keep writers out, and yet admit a reader beside its writer.
         let has_writer = self
             .model()
@@ -54,6 +55,7 @@ impl Play<'_, '_> {
             Lease::Short if is_late => self.rig.short() + ms(200),
             _ => Duration::ZERO,
         };
+
         let end = Moment::now() + length;
         loop {
             let is_last = Moment::now() >= end;
@@ -76,6 +78,7 @@ impl Play<'_, '_> {
         Ok(())
     }
 
+    /// Lets `actor` release the key, if it holds it.
     pub(super) async fn release(&self, actor: &Actor) -> Checked {
         let holds = self.model().of_key().any(|it| it.is_held() && it.actor == actor.name());
         if holds {
@@ -84,10 +87,13 @@ impl Play<'_, '_> {
         Ok(())
     }
 
+    /// Checks that `A` can be used again, and that the key can be acquired once all have released
+    /// it.
     pub(super) async fn afterwards(&self) -> Checked {
         self.judge()?;
-        // Its lease ended before the case began.
+        // The other thread of `C` may have acquired the key only to let its lease expire.
         self.release(&self.c.sibling()).await?;
+
         self.reusing.set(true);
         let began = Moment::now();
         self.is_denied_again().await?;
@@ -96,16 +102,21 @@ impl Play<'_, '_> {
             // An attempt that continues in the background gets its chance first.
             sleep(self.rig.short()).await;
         }
-        let ending = self.ending.get();
-        let freedom = Promise::Freedom(self.ending.get());
+
+        let call_result = self.call_result.get();
+        let freedom = Promise::Freedom(call_result);
         let mut turns = vec![
             (&self.a, Promise::Reuse, Code::StuckAfterError),
             (&self.c, Promise::Reuse, Code::HeldAfterRelease),
         ];
-        // After a failed acquire, the next must not take what that left for a hold of its own.
-        if !self.case.step.acquires() || ending != Ending::Failed && self.free_by().is_some() {
+        // A newcomer goes first, unless what an acquire has left may still block it. After a failed
+        // acquire, `A` goes first, and must not mistake those remains for a hold of its own.
+        if !self.case.step.acquires()
+            || call_result != CallResult::Failed && self.free_by().is_some()
+        {
             turns.insert(0, (&self.c, freedom, self.blockade()));
         }
+
         for (actor, promise, code) in turns {
             if !self.gets(actor, promise, code).await? {
                 break;
@@ -113,16 +124,17 @@ impl Play<'_, '_> {
             self.probe("").await?;
             actor.release().await?;
         }
+
         if self.case.state == State::SecondKey {
             self.probe(SECOND).await?;
         }
         Ok(())
     }
 
-    /// What it shows if the key is not free after the call of `A`.
+    /// The message for a key that is not free after the call of `A`.
     fn blockade(&self) -> Code {
-        match (self.case.step.acquires(), self.ending.get()) {
-            (true, Ending::Denied) => Code::HeldAfterTimeout,
+        match (self.case.step.acquires(), self.call_result.get()) {
+            (true, CallResult::Denied) => Code::HeldAfterTimeout,
             (false, _) if self.case.lease == Lease::Renewed => Code::RenewedForEver,
             _ => Code::LeftBehind,
         }
@@ -134,6 +146,7 @@ impl Play<'_, '_> {
         let a = self.a.on(TAKEN);
         let holder = self.b.on(TAKEN);
         holder.take(Ask::LONG).await?;
+
         let deadline = Moment::now() + RECOVERS_WITHIN;
         let mut denials = 0;
         while denials < 2 {
@@ -163,13 +176,15 @@ impl Play<'_, '_> {
             }
             _ => None,
         };
+
         let remains = self.model().remains();
         remains
             .into_iter()
             .try_fold(Moment::BEGINNING, |end, (at, ask)| Some(end.max(at + lasts(ask)?)))
     }
 
-    /// Lets `actor` try the key until it must be free. Returns `false` if it is denied with an excuse.
+    /// Lets `actor` try the key until it must be free. Returns `false` if it is denied with an
+    /// excuse.
     async fn gets(&self, actor: &Actor, promise: Promise, denied: Code) -> Checked<bool> {
         let sessions = self.case.lock.expiry == Expiry::Session;
         let slack = FREE_WITHIN + if sessions { 2 * self.rig.session.get() } else { ms(0) };
@@ -177,6 +192,7 @@ impl Play<'_, '_> {
         let is_a = actor.name() == self.a.name();
         let excused_from = if is_a { now + slack } else { now };
         let deadline = self.free_by().map_or(excused_from, |it| it.max(now + slack));
+
         match actor.poll(Ask::FAULTED, deadline).await? {
             Ok(_) => Ok(true),
             // What is left on the servers is no excuse if it does not keep a newcomer out.

@@ -9,7 +9,7 @@ use crate::audit::rig::ask::Expiry;
 
 /// What the call of `A` reported.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Ending {
+pub(super) enum CallResult {
     Succeeded,
     Denied,
     Failed,
@@ -23,8 +23,10 @@ pub(super) enum Intruder {
     Newcomer,
 }
 
+/// A guarantee of a lock that a case can find broken.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Promise {
+    /// A lock that is held is not acquired by another client.
     Exclusion(Intruder),
     /// The short lease that `A` acquires lasts.
     Lease,
@@ -32,17 +34,18 @@ pub(super) enum Promise {
     Renewal,
     /// The other locks of a client stay held.
     SecondKey,
-    /// A lock that no client holds can be acquired.
-    Freedom(Ending),
+    /// A lock that no client holds can be acquired, after a call of `A` with this result.
+    Freedom(CallResult),
     /// The same client can be used again.
     Reuse,
+    /// A waiter acquires a lock that has become free.
     WakeUp,
     /// A call returns by its timeout.
     Timeout,
 }
 
 impl Promise {
-    /// The worst that its breach can mean.
+    /// The worst consequence of breaking this promise.
     const fn worst(self) -> Consequence {
         match self {
             Self::Timeout => Consequence::Contract,
@@ -53,36 +56,38 @@ impl Promise {
 }
 
 impl Case {
-    /// The property that it is run for.
+    /// The property that this case is run for.
     pub(crate) fn property(self) -> &'static str {
         self.blame(self.aim())
     }
 
-    /// Whether it is run to show two holders. A failed acquire may have been taken for a success.
+    /// Whether this case is run to show two holders. That includes the cases with an error, because
+    /// a client may mistake a failed acquire for a success.
     pub(crate) fn aims_at_overlap(self) -> bool {
         self.disturbance != Disturbance::Silence
             && (self.aim().worst() == Consequence::Unsafe
                 || self.disturbance.is_error() && self.waiters() == 0)
     }
 
+    /// The promise that this case is mainly meant to test.
     fn aim(self) -> Promise {
         let late_request = self.disturbance.is_late_request();
         match (self.step, self.state) {
-            _ if self.disturbance == Disturbance::Silence => Promise::Freedom(Ending::Failed),
+            _ if self.disturbance == Disturbance::Silence => Promise::Freedom(CallResult::Failed),
             (Step::Renewal, _) if late_request => Promise::Exclusion(Intruder::Newcomer),
             (_, State::SecondKey) if !self.has_renewals() => Promise::SecondKey,
             (Step::Renewal, _) | (_, State::SecondKey) => Promise::Renewal,
             (Step::Timeout, State::GivingUp(_)) => Promise::Timeout,
             (Step::Wait, _) | (_, State::Queued(_)) => Promise::WakeUp,
-            (Step::Timeout, _) => Promise::Freedom(Ending::Denied),
+            (Step::Timeout, _) => Promise::Freedom(CallResult::Denied),
             _ if late_request || self.peer_holds() => Promise::Exclusion(Intruder::Newcomer),
-            _ if self.disturbance.stops_requests() => Promise::Freedom(Ending::Failed),
-            _ if self.disturbance.is_on_wire() => Promise::Freedom(Ending::Denied),
-            _ => Promise::Freedom(Ending::Succeeded),
+            _ if self.disturbance.stops_requests() => Promise::Freedom(CallResult::Failed),
+            _ if self.disturbance.is_on_wire() => Promise::Freedom(CallResult::Denied),
+            _ => Promise::Freedom(CallResult::Succeeded),
         }
     }
 
-    /// All properties in which it can find a defect.
+    /// All properties in which this case can find a defect.
     pub(crate) fn risks(self) -> Vec<Risk> {
         let acquires = self.step.acquires();
         let on_wire = self.disturbance.is_on_wire();
@@ -93,19 +98,28 @@ impl Case {
             (Promise::Lease, acquires && self.lease == Lease::Short),
             (Promise::Renewal, self.has_renewals()),
             (Promise::SecondKey, self.state == State::SecondKey),
-            (Promise::Freedom(Ending::Succeeded), true),
-            (Promise::Freedom(Ending::Denied), acquires),
-            (Promise::Freedom(Ending::Failed), on_wire),
+            (Promise::Freedom(CallResult::Succeeded), true),
+            (Promise::Freedom(CallResult::Denied), acquires),
+            (Promise::Freedom(CallResult::Failed), on_wire),
             (Promise::Reuse, true),
             (Promise::WakeUp, self.step == Step::Wait || self.waiters() > 0),
             (Promise::Timeout, true),
         ];
-        let promises = promises.into_iter().filter(|_| self.disturbance != Disturbance::Silence);
-        let at_risk = promises.filter_map(|(promise, applies)| applies.then_some(promise));
+
+        // A case in which `A` goes silent tests nothing but its aim.
+        let mut at_risk = Vec::new();
+        if self.disturbance != Disturbance::Silence {
+            at_risk.extend(
+                promises.into_iter().filter_map(|(promise, applies)| applies.then_some(promise)),
+            );
+        }
+        at_risk.push(self.aim());
+
         let risk = |promise| Risk { property: self.blame(promise), worst: promise.worst() };
-        at_risk.chain([self.aim()]).map(risk).unique().collect()
+        at_risk.into_iter().map(risk).unique().collect()
     }
 
+    /// The property that has a defect if this case finds `promise` broken.
     pub(super) fn blame(self, promise: Promise) -> &'static str {
         let on_wire = self.disturbance.is_on_wire();
         match (promise, self.disturbance) {
@@ -122,7 +136,7 @@ impl Case {
             (Promise::Renewal, _) if self.step == Step::Renewal && on_wire => "renewal.outage",
             (Promise::Renewal, _) => "renewal.continues",
             (Promise::SecondKey, _) => "exclusion.keys",
-            (Promise::Freedom(ending), _) => self.blame_blockade(ending),
+            (Promise::Freedom(call_result), _) => self.blame_blockade(call_result),
             (Promise::WakeUp, _) => "acquire.handoff",
             (Promise::Timeout, _) if self.step.acquires() || !on_wire => "acquire.timeout",
             (Promise::Reuse, _) if self.step.acquires() && !on_wire => "acquire.no-hold",
@@ -151,21 +165,22 @@ impl Case {
         }
     }
 
-    fn blame_blockade(self, ending: Ending) -> &'static str {
+    /// The property to blame if a lock that no client holds cannot be acquired.
+    fn blame_blockade(self, call_result: CallResult) -> &'static str {
         let gave_up_on_reply = matches!(
             self.disturbance,
             Disturbance::LostReply(_) | Disturbance::LateReply(Delay::PastReadTimeout)
         );
-        match (self.step.acquires(), ending) {
+        match (self.step.acquires(), call_result) {
             (false, _) if (self.lease, self.lock.expiry) == (Lease::Renewed, Expiry::Lease) => {
                 "renewal.stops"
             }
-            (true, Ending::Denied) if gave_up_on_reply && !self.peer_holds() => {
+            (true, CallResult::Denied) if gave_up_on_reply && !self.peer_holds() => {
                 "acquire.lost-reply"
             }
-            (true, Ending::Denied) => "acquire.no-hold",
+            (true, CallResult::Denied) => "acquire.no-hold",
             _ if !self.disturbance.is_on_wire() => "release.frees",
-            (true, Ending::Succeeded) => "acquire.lost-reply",
+            (true, CallResult::Succeeded) => "acquire.lost-reply",
             _ => "acquire.after-error",
         }
     }

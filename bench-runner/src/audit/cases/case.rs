@@ -1,5 +1,5 @@
-//! The dimensions of a case. `A` makes a call, and its peer is the other client or thread that wants
-//! the lock.
+//! The dimensions of a case. `A` makes a call, and its peer is the other client or thread that
+//! wants the lock.
 
 use traffic::proxy::tap::Effect;
 
@@ -7,6 +7,7 @@ use crate::audit::checks::check::Premise;
 use crate::audit::rig::ask::Expiry;
 use crate::os::wall_clock::Way;
 
+/// One generated test: a value for each dimension.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(crate) struct Case {
     pub(super) lock: Abilities,
@@ -24,7 +25,7 @@ pub(crate) struct Case {
 pub(super) struct Abilities {
     pub(super) expiry: Expiry,
     pub(super) renews: bool,
-    /// Whether it keeps a session alive that outlasts a connection.
+    /// Whether the lock keeps a session alive that outlasts a connection.
     pub(super) keeps_alive: bool,
     pub(super) on_redis: bool,
     pub(super) on_sql: bool,
@@ -51,9 +52,9 @@ pub(super) struct Readers {
 /// The lease of `A`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(super) enum Lease {
-    /// It outlasts the case, so whatever a call leaves behind is seen.
+    /// The lease outlasts the case, so whatever a call leaves behind is seen.
     Long,
-    /// It ends within the case.
+    /// The lease ends within the case.
     Short,
     Renewed,
 }
@@ -62,15 +63,16 @@ pub(super) enum Lease {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(super) enum State {
     Free,
-    /// The peer holds it: before a release, as a second reader.
+    /// The peer holds the key. If `A` is about to release, both hold it as readers.
     Held,
-    /// This many wait for the release by the peer, or by `A`.
+    /// This many clients wait for the peer, or `A`, to release the key.
     Queued(u32),
-    /// The peer holds it, and this many wait until their timeouts.
+    /// The peer holds the key, and this many clients wait until their timeouts.
     GivingUp(u32),
-    /// A lease has just ended. Before a release it was that of `A`, and the peer holds the key now.
+    /// A lease has just ended. If `A` is about to release, the lease was its own, and the peer now
+    /// holds the key.
     Expired,
-    /// The lease of a third client ends during the call. That is a reader if `A` is one.
+    /// The lease of a third client ends during the call. That client is a reader if `A` is one.
     Expiring,
     /// Another thread of `A` holds a second key.
     SecondKey,
@@ -88,7 +90,7 @@ pub(super) enum Step {
     Release,
 }
 
-/// What happens to that call. All but the last four hit one of its requests.
+/// What happens to the call of `A`. All but the last four affect one of its requests.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(super) enum Disturbance {
     LateRequest(Delay),
@@ -98,13 +100,15 @@ pub(super) enum Disturbance {
     ErrorReply,
     /// A lost reply, after which the clean-up cannot reach the servers either.
     Outage,
-    /// The peer makes a call meanwhile, whose request with this number waits until that of `A` has returned.
+    /// The request is held back while the peer makes a call. The peer's request with this number is
+    /// in turn held back until the call of `A` has returned.
     Lockstep(usize),
-    /// Nothing arrives from that request on, and the connections stay open.
+    /// From the request on, nothing that `A` sends arrives, but its connections stay open.
     Silence,
-    /// Its connection is reset, and it arrives when the key has a new holder.
+    /// The connection is reset, and the request still arrives once the key has a new holder.
     Stranded(Successor),
-    /// It fails, and the request with this number after the error arrives when the key has a new holder.
+    /// The request fails. Of the requests that follow the error, the one with this number arrives
+    /// only once the key has a new holder.
     LateCleanUp(usize),
     StalledNode,
     Clock(Way),
@@ -127,6 +131,7 @@ pub(super) enum Cut {
     Close,
 }
 
+/// How long a request or a reply is held back.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(super) enum Delay {
     /// For one call of the peer.
@@ -150,6 +155,7 @@ impl Step {
 }
 
 impl Disturbance {
+    /// What the proxy does to the disturbed request; `None` if no single request is affected.
     pub(super) const fn effect(self) -> Option<Effect> {
         Some(match self {
             Self::LateRequest(_) | Self::Lockstep(_) | Self::Silence => Effect::HoldRequest,
@@ -180,12 +186,12 @@ impl Disturbance {
         )
     }
 
-    /// Whether the client sees an error, however patient it is.
+    /// Whether the client sees an error, however long its timeouts are.
     pub(super) const fn is_error(self) -> bool {
         self.effect().is_some() && self.delay().is_none()
     }
 
-    /// Whether it concerns the connections of the client.
+    /// Whether the disturbance affects the connections of the client.
     pub(super) const fn is_on_wire(self) -> bool {
         !matches!(self, Self::Clock(_) | Self::Loss | Self::None)
     }
@@ -206,8 +212,8 @@ impl Case {
             .filter(move |it| *it != self)
     }
 
-    /// Whether it affects other cases: through the process of `A`, or through a transaction that stays open
-    /// and may lock more than its own row.
+    /// Whether this case would affect others: through the process of `A`, or through a transaction
+    /// that stays open and may lock more than its own row.
     pub(crate) const fn runs_alone(self) -> bool {
         match self.disturbance {
             Disturbance::Clock(_) => true,
@@ -220,13 +226,15 @@ impl Case {
         let threads = self.peer == Peer::Thread || self.waiters() > 1 || self.follows_expiry();
         let expires =
             self.lease != Lease::Long || matches!(self.state, State::Expired | State::Expiring);
-        [
-            Some(Premise::DenialIsHarmless),
-            threads.then_some(Premise::ExcludesThreads),
-            expires.then_some(Premise::LeaseEnds),
-        ]
-        .into_iter()
-        .flatten()
+
+        let mut premises = vec![Premise::DenialIsHarmless];
+        if threads {
+            premises.push(Premise::ExcludesThreads);
+        }
+        if expires {
+            premises.push(Premise::LeaseEnds);
+        }
+        premises.into_iter()
     }
 
     pub(super) const fn waiters(self) -> u32 {
@@ -241,12 +249,14 @@ impl Case {
         self.step.acquires() && matches!(self.state, State::Expired | State::Expiring)
     }
 
+    /// Whether `A` releases after its lease has ended and the peer has taken the key.
     pub(super) fn is_late_release(self) -> bool {
         (self.step, self.state) == (Step::Release, State::Expired)
             || (self.disturbance, self.lease) == (Disturbance::Loss, Lease::Short)
     }
 
-    /// Whether nothing but the attempt whose reply is lost can keep `A` from the key.
+    /// Whether `A` must not be denied after a lost reply, because nothing but its own earlier
+    /// attempt can be holding the key.
     pub(super) fn must_outlast_loss(self) -> bool {
         matches!(self.disturbance, Disturbance::LostReply(_))
             && (self.step, self.state) == (Step::Acquire, State::Free)
@@ -260,7 +270,8 @@ impl Case {
             && (self.lease == Lease::Renewed || succeeds_a && self.lock.renews)
     }
 
-    /// Whether a patient watchdog can lose its lease in it, so that it is repeated with a longer one.
+    /// Whether a watchdog with long timeouts can lose its lease in this case, which is then
+    /// repeated with a longer lease.
     pub(crate) fn may_need_longer_lease(self) -> bool {
         self.lease == Lease::Renewed
             && self.disturbance.is_on_wire()

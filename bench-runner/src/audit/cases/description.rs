@@ -9,7 +9,8 @@ use crate::audit::cases::case::{
 use crate::os::wall_clock::Way;
 
 impl Case {
-    /// `nth` is the disturbed request, and `timeout_ms` that of the call.
+    /// The sentences that describe this case. `nth` is the disturbed request, and `timeout_ms` the
+    /// timeout of the call.
     pub(super) fn describe(self, nth: usize, timeout_ms: u128) -> Vec<Message> {
         let peer = if self.peer == Peer::Thread { "A.2" } else { "B" };
         let waiters = if self.waiters() > 1 { "C, C.2" } else { "C" };
@@ -24,10 +25,12 @@ impl Case {
             State::SecondKey => Some(Code::HeldSecondKey.into()),
             _ => None,
         };
+
         let readers =
             [(self.readers.peer, peer), (self.readers.first_waiter, "C"), (self.readers.a, "A")];
-        let readers = readers.iter().filter(|it| it.0).map(|it| it.1).join(", ");
+        let readers = readers.iter().filter(|(reads, _)| *reads).map(|(_, name)| *name).join(", ");
         let readers = self.readers.any().then(|| Code::Readers.with([readers]));
+
         let step = match self.step {
             Step::Acquire => Code::Tried.into(),
             Step::Timeout => Code::WaitedInVain.with([timeout_ms]),
@@ -37,23 +40,34 @@ impl Case {
             Step::Release if is_late => Code::LateRelease.with([peer]),
             Step::Release => Code::Released.into(),
         };
-        let meanwhile = match self.disturbance.delay() {
-            _ if self.step == Step::Wait || self.waiters() > 0 => None,
-            Some(_) if self.peer_holds() => Some(Code::TriedMeanwhile.with(["C"])),
-            Some(Delay::PastLease | Delay::PastReadTimeout) if self.lease != Lease::Long => {
-                Some(Code::EndedMeanwhile.with([peer]))
-            }
-            delay => delay.map(|_| Code::TriedMeanwhile.with([peer])),
-        };
-        let meanwhile = match self.disturbance {
-            Disturbance::Lockstep(other) => Some(Code::InLockstep.with([peer, &other.to_string()])),
-            Disturbance::LateCleanUp(later) => {
-                Some(Code::CleanUpLate.with([&later.to_string(), peer]))
-            }
-            _ => meanwhile,
-        };
+
+        let meanwhile = self.describe_meanwhile(peer);
         let disturbance = self.describe_disturbance(nth, peer);
         [holder, state, readers, Some(step), disturbance, meanwhile].into_iter().flatten().collect()
+    }
+
+    /// What the other clients do while the call is disturbed.
+    fn describe_meanwhile(self, peer: &str) -> Option<Message> {
+        match self.disturbance {
+            Disturbance::Lockstep(other) => {
+                return Some(Code::InLockstep.with([peer, &other.to_string()]));
+            }
+            Disturbance::LateCleanUp(later) => {
+                return Some(Code::CleanUpLate.with([&later.to_string(), peer]));
+            }
+            _ => {}
+        }
+        if self.step == Step::Wait || self.waiters() > 0 {
+            return None;
+        }
+
+        Some(match self.disturbance.delay()? {
+            _ if self.peer_holds() => Code::TriedMeanwhile.with(["C"]),
+            Delay::PastLease | Delay::PastReadTimeout if self.lease != Lease::Long => {
+                Code::EndedMeanwhile.with([peer])
+            }
+            _ => Code::TriedMeanwhile.with([peer]),
+        })
     }
 
     fn describe_disturbance(self, nth: usize, peer: &str) -> Option<Message> {

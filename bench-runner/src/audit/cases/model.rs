@@ -1,5 +1,5 @@
-//! What a lock promises, given the calls of a case so far. The model claims only what no delay of the
-//! machine, and no disturbance of the case, can excuse.
+//! What a lock promises, given the calls of a case so far. The model claims only what no delay of
+//! the machine, and no disturbance of the case, can excuse.
 
 use std::cell::Ref;
 use std::ops::Range;
@@ -13,7 +13,8 @@ use crate::audit::rig::ask::{Ask, Attempt, Hold, LEASE_MARGIN};
 /// What the disturbance of the client `A` excuses.
 #[derive(Debug, Clone)]
 pub(super) struct Excuses {
-    /// From its start, `A` may have lost a session or a renewed lease that it asked for before its end.
+    /// The period in which `A` may have lost its session or its renewed lease. From its start, such
+    /// a hold is uncertain, unless `A` asked for it after the end of the period.
     pub(super) doubt: Range<Moment>,
     /// The end of a call of `A` whose requests may not all have arrived, and what it asked for.
     pub(super) cut_short: Option<(Moment, Ask)>,
@@ -25,6 +26,7 @@ impl Default for Excuses {
     }
 }
 
+/// A view of the acquires of a case, which tells what must be true of the lock.
 pub(super) struct Model<'a> {
     pub(super) attempts: Ref<'a, Vec<Attempt>>,
     pub(super) excuses: Excuses,
@@ -41,13 +43,16 @@ impl Model<'_> {
     fn is_certain(&self, attempt: &Attempt, at: Moment) -> bool {
         let Some(Hold { returned, certain_until, .. }) = attempt.hold else { return false };
         let Range { start, end } = self.excuses.doubt;
-        let lasts = certain_until.map_or_else(
-            || !attempt.actor.starts_with('A') || at < start || attempt.called > end,
-            |until| at + LEASE_MARGIN < until,
-        );
+        let lasts = match certain_until {
+            Some(until) => at + LEASE_MARGIN < until,
+            // A session or a renewed lease lasts unless the disturbance of `A` may have ended it.
+            None => !attempt.actor.starts_with('A') || at < start || attempt.called > end,
+        };
         lasts && (returned..attempt.released.unwrap_or(Moment::NEVER)).contains(&at)
     }
 
+    /// The first pair of conflicting acquisitions that were both certain when the later one
+    /// returned.
     pub(super) fn overlap(&self) -> Option<Overlap<'_>> {
         let granted = self.attempts.iter().filter_map(|it| Some((it.hold.as_ref()?.returned, it)));
         let granted = granted.sorted_by_key(|(at, _)| *at).collect_vec();
@@ -60,7 +65,7 @@ impl Model<'_> {
         })
     }
 
-    /// The acquisitions that others must now be denied for.
+    /// The acquisitions that certainly hold their lock now, so that others must be denied.
     pub(super) fn certain(&self) -> impl Iterator<Item = &Attempt> {
         self.attempts.iter().filter(|it| self.is_certain(it, Moment::now()))
     }

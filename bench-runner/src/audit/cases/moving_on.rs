@@ -1,5 +1,5 @@
-//! The disturbances after which others move on without `A`: its silence, a request that it has left in the
-//! network, a slow clean-up, and the loss of one of its keys.
+//! The disturbances after which others move on without `A`: its silence, a request that it has left
+//! in the network, a slow clean-up, and the loss of one of its keys.
 
 use std::cell::Cell;
 
@@ -10,7 +10,7 @@ use tokio::time::sleep;
 use traffic::proxy::tap::Effect;
 
 use crate::agent::directed::protocol::Answer;
-use crate::audit::cases::blame::{Ending, Promise};
+use crate::audit::cases::blame::{CallResult, Promise};
 use crate::audit::cases::case::{Lease, Successor};
 use crate::audit::cases::play::{Play, SECOND};
 use crate::audit::checks::steps::ms;
@@ -39,28 +39,32 @@ impl Play<'_, '_> {
         if !is_silent {
             return Ok(());
         }
+
         self.a.stall(0..self.a.servers());
         let keeps_session = self.case.lock.on_sql && self.case.lock.expiry == Expiry::Session;
         let slack = if keeps_session { SETTLE } else { CRASH_SLACK };
         let began = Moment::now();
         let limit = self.rig.outlives(self.own_ask().lock.lease) + slack;
+
         // The other thread of `C` may still hold a local mutex.
         let newcomer = if self.case.follows_expiry() { &self.b } else { &self.c };
         let polling = newcomer.poll(Ask::LONG.answered_within(limit), began + limit);
-        if tokio::try_join!(self.release(&self.peer), polling)?.1.is_ok() {
+        let ((), polled) = tokio::try_join!(self.release(&self.peer), polling)?;
+        if polled.is_ok() {
             return Ok(());
         }
+
         let values = [newcomer.name(), Moment::now().since(began).as_secs().to_string()];
         let stop = if keeps_session {
             Stop::certain(Outcome::Inherent, Code::BlockedWhileConnected.with(values))
         } else {
             Stop::suspect(Code::BlockedBySilence.with(values))
         };
-        Err(self.breach(Promise::Freedom(Ending::Failed), stop))
+        Err(self.breach(Promise::Freedom(CallResult::Failed), stop))
     }
 
-    /// Delivers a request of `A` when `successor` has acquired the key anew. It may block the key for a lease,
-    /// which no client can prevent, so only an overlap counts.
+    /// Delivers a request of `A` after `successor` has acquired the key anew. The request may block
+    /// the key for a lease, which no client can prevent, so only an overlap counts.
     pub(super) async fn strands_request(&self, successor: Successor) -> Checked {
         let armed = Moment::now();
         let returned = Cell::new(Moment::NEVER);
@@ -71,21 +75,26 @@ impl Play<'_, '_> {
             returned.set(Moment::now());
             reply
         };
-        if !tokio::try_join!(calling, self.is_trapped(&returned, armed))?.1 {
+        let (_, is_stranded) = tokio::try_join!(calling, self.is_trapped(&returned, armed))?;
+        if !is_stranded {
             return Ok(());
         }
+
         self.release(&self.a).await?;
-        // Otherwise the same thread could re-enter the hold that its failed release has left.
+        // Wait out the lease, or the same thread could re-enter the hold that its failed release
+        // has left.
         if self.case.lease == Lease::Short {
             sleep(self.rig.short() + SETTLE).await;
         }
         self.excuses.borrow_mut().doubt.end = Moment::now();
+
         let (next, ask) = match successor {
             Successor::SameThread => (&self.a, Ask::FAULTED.in_mode(self.own_ask().mode)),
             Successor::Peer => (&self.peer, self.peer_ask()),
         };
         let limit = if self.case.lease == Lease::Renewed { self.rig.session.get() } else { SETTLE };
         if next.poll(ask, Moment::now() + limit + FREE_WITHIN).await?.is_ok() {
+            // This delivers the stranded request.
             self.a.disarm();
             sleep(SETTLE).await;
             self.finds_held().await?;
@@ -93,8 +102,8 @@ impl Play<'_, '_> {
         Ok(())
     }
 
-    /// Fails the call of `A`, so that it may have left the key taken, and lets `A` try again. Request `nth` after
-    /// the error waits until the peer has acquired the key.
+    /// Fails the call of `A`, so that it may have left the key taken, and lets `A` try again.
+    /// Request `nth` after the error waits until the peer has acquired the key.
     pub(super) async fn cleans_up_late(&self, nth: usize) -> Checked {
         let armed = Moment::now();
         let returned = Cell::new(Moment::NEVER);
@@ -104,6 +113,7 @@ impl Play<'_, '_> {
             if self.case.step.acquires() { Effect::LoseReply } else { Effect::LoseRequest },
             self.nth,
         );
+
         let calling = async {
             let reply = self.step().await?;
             returned.set(Moment::now());
@@ -114,6 +124,7 @@ impl Play<'_, '_> {
             is_over.set(true);
             Checked::Ok(())
         };
+
         let moving = async {
             if self.is_trapped(&returned, armed).await? {
                 while !self.a.is_held_back() && !is_over.get() {
@@ -127,11 +138,13 @@ impl Play<'_, '_> {
             sleep(SETTLE).await;
             Ok(())
         };
+
         tokio::try_join!(calling, moving)?;
         self.finds_held().await
     }
 
-    /// Passes the key of `A` to the peer without a release. Returns `false` if the audit cannot remove it.
+    /// Passes the key of `A` to the peer without a release. Returns `false` if the audit cannot
+    /// remove it.
     pub(super) async fn loses_key(&self) -> Checked<bool> {
         if self.case.lease == Lease::Renewed {
             self.a.loses_key(SECOND).await;

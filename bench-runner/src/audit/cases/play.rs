@@ -10,7 +10,7 @@ use tokio::time::sleep;
 
 use crate::agent::directed::handle::Reply;
 use crate::agent::directed::protocol::{Answer, Mode};
-use crate::audit::cases::blame::{Ending, Promise};
+use crate::audit::cases::blame::{CallResult, Promise};
 use crate::audit::cases::case::{Case, Delay, Disturbance, Lease, Peer, State, Step};
 use crate::audit::cases::model::{Excuses, Model};
 use crate::audit::checks::steps::{WAITER, ms};
@@ -19,8 +19,9 @@ use crate::audit::rig::actor::Actor;
 use crate::audit::rig::ask::Ask;
 use crate::audit::rig::stop::{Checked, Stop};
 
-/// The endings of the second key of `A`, and of the key that another client holds afterwards.
+/// The suffix of the second key of `A`.
 pub(super) const SECOND: &str = ":second";
+/// The suffix of a key that another client holds at the end of the case, and that `A` then tries.
 pub(super) const TAKEN: &str = ":taken";
 
 /// A lease that exceeds the response timeout and the retry delay of common clients. A watchdog may
@@ -34,13 +35,15 @@ const LONG_TIMEOUT: Duration = Duration::from_secs(4);
 /// What a case showed about the requests of its call.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Played {
-    /// It has no such request, so nothing was disturbed.
+    /// The call has no such request, so nothing was disturbed.
     NoSuchRequest,
     /// A later request may be worth a case.
     More,
+    /// No later request needs a case.
     Done,
 }
 
+/// One run of a case, with its clients.
 pub(super) struct Play<'r, 't> {
     pub(super) rig: &'r Rig<'t>,
     pub(super) case: Case,
@@ -49,9 +52,10 @@ pub(super) struct Play<'r, 't> {
     pub(super) a: Actor,
     pub(super) b: Actor,
     pub(super) c: Actor,
+    /// `B`, or the other thread of `A`.
     pub(super) peer: Actor,
     pub(super) excuses: RefCell<Excuses>,
-    pub(super) ending: Cell<Ending>,
+    pub(super) call_result: Cell<CallResult>,
     pub(super) played: &'r Cell<Played>,
     /// From when waiters are expected to notice a free lock.
     pub(super) wakes_from: Cell<Moment>,
@@ -62,12 +66,15 @@ pub(super) struct Play<'r, 't> {
 /// Plays `case` with its disturbance at request `nth`. Sets `played`, also if it fails.
 pub(crate) async fn play(rig: &Rig<'_>, case: Case, nth: usize, played: &Cell<Played>) -> Checked {
     let ended = Box::pin(once(rig, case, nth, played)).await;
+
     let usual = rig.session.get();
     let lapsed =
         ended.as_ref().is_err_and(|stop| stop.property == Some(case.blame(Promise::Renewal)));
     if !lapsed || !case.may_need_longer_lease() || usual >= REALISTIC_LEASE {
         return ended;
     }
+
+    // The renewed lease was lost, but it may have been too short for the client's timeouts.
     rig.session.set(REALISTIC_LEASE);
     let ended = Box::pin(once(rig, case, nth, played)).await;
     rig.session.set(usual);
@@ -87,11 +94,12 @@ async fn once(rig: &Rig<'_>, case: Case, nth: usize, played: &Cell<Played>) -> C
         b,
         c,
         excuses: RefCell::default(),
-        ending: Cell::new(Ending::Succeeded),
+        call_result: Cell::new(CallResult::Succeeded),
         played,
         wakes_from: Cell::new(Moment::BEGINNING),
         reusing: Cell::new(false),
     };
+
     let ended = tokio::select! {
         ended = play.run() => ended,
         ended = play.watch() => ended,
@@ -131,6 +139,7 @@ impl Play<'_, '_> {
         Model { attempts: self.a.attempts(), excuses: self.excuses.borrow().clone() }
     }
 
+    /// Attributes `stop` to the property that this case blames for the broken `promise`.
     pub(super) fn breach(&self, promise: Promise, stop: Stop) -> Stop {
         Stop { property: Some(self.case.blame(promise)), ..stop }
     }
@@ -159,12 +168,14 @@ impl Play<'_, '_> {
             self.played.set(Played::NoSuchRequest);
             return Ok(());
         }
+
         match self.case.disturbance {
             Disturbance::Silence => return self.goes_silent().await,
             Disturbance::Stranded(successor) => return self.strands_request(successor).await,
             Disturbance::LateCleanUp(nth) => return self.cleans_up_late(nth).await,
             _ => {}
         }
+
         let waiters = try_join_all((0..self.case.waiters()).map(|place| self.wait_at(place)));
         let calling = async {
             sleep(self.spacing() * self.case.waiters()).await;
@@ -190,6 +201,7 @@ impl Play<'_, '_> {
     async fn prepare(&self) -> Checked<bool> {
         let case = self.case;
         let short = self.rig.short();
+
         // An earlier case may have left the clock where this one is to move it.
         if let (Disturbance::Clock(_), Some(clock)) = (case.disturbance, &self.rig.subject.clock) {
             clock.borrow_mut().set_right().map_err(anyhow::Error::from)?;
@@ -197,6 +209,7 @@ impl Play<'_, '_> {
         if case.lease != Lease::Long {
             self.a.with_common_lease(self.own_ask());
         }
+
         if case.state == State::SecondKey {
             let ask = match case.disturbance {
                 Disturbance::Loss if case.lock.renews => Ask::renewed(self.rig.session.get()),
@@ -205,6 +218,9 @@ impl Play<'_, '_> {
             };
             self.a.sibling().on(SECOND).take(ask).await?;
         }
+
+        // The first holder is `A` if it is to renew or release, or a third client whose lease is to
+        // expire.
         if !case.step.acquires() {
             self.a.take(self.own_ask()).await?;
         } else if case.follows_expiry() {
@@ -217,6 +233,7 @@ impl Play<'_, '_> {
             // Some watchdogs send a renewal right after the acquire.
             sleep(self.rig.session.get() / 6).await;
         }
+
         match (case.peer_holds(), case.state, case.peer) {
             (false, ..) => {}
             _ if case.disturbance == Disturbance::Loss => return self.loses_key().await,
@@ -241,14 +258,17 @@ impl Play<'_, '_> {
         Some(each * 9 / 10 * (count - place))
     }
 
+    /// Plays the waiter at `place` in the queue. It must acquire the key, unless it is meant to
+    /// give up.
     async fn wait_at(&self, place: u32) -> Checked {
         let waiter = if place == 0 { self.c.clone() } else { self.c.sibling() };
         let ask = in_mode(Ask::LONG, place == 0 && self.case.readers.first_waiter);
         let gives_up = self.gives_up_after(place);
         let ask = ask.waiting(gives_up.unwrap_or_else(|| waiter_timeout(self.rig, self.case)));
+
         sleep(self.spacing() * place).await;
         let reply = waiter.acquire(ask.answered_within(RETURNS_WITHIN)).await?;
-        self.returned(&waiter, &reply)?;
+        self.expect_return(&waiter, &reply)?;
         match reply.answer {
             Answer::Granted(_) => {
                 self.probe("").await?;
@@ -259,6 +279,8 @@ impl Play<'_, '_> {
         }
     }
 
+    /// The result for a waiter that did not get the key. It is undecided if the waiter had used
+    /// more than half of its timeout.
     fn was_not_served(&self, waiter: &Actor, ask: Ask, reply: &Reply) -> Stop {
         if reply.returned.since(reply.called) > ask.lock.patience / 2 {
             return Stop::undecided(waiter.trouble(reply, Code::TooSlow));
@@ -266,7 +288,8 @@ impl Play<'_, '_> {
         self.breach(Promise::WakeUp, Stop::suspect(waiter.trouble(reply, Code::WaiterDenied)))
     }
 
-    fn returned(&self, actor: &Actor, reply: &Reply) -> Checked {
+    /// Fails if the call of `actor` did not return in time.
+    fn expect_return(&self, actor: &Actor, reply: &Reply) -> Checked {
         if reply.answer != Answer::Silent {
             return Ok(());
         }
@@ -297,13 +320,15 @@ impl Play<'_, '_> {
         }
     }
 
-    /// Makes that call under the disturbance, and judges its reply.
+    /// Makes the call of `A` under the disturbance, and judges its reply.
     async fn call(&self) -> Checked {
         let Case { step, disturbance, .. } = self.case;
         let ask = self.call_ask();
         let Some(reply) = self.disturbed(self.step()).await? else { return Ok(()) };
-        self.returned(&self.a, &reply)?;
-        // A client may leave out a request because its lease has ended.
+        self.expect_return(&self.a, &reply)?;
+
+        // A client may skip a request of its release because its lease has ended. A missing request
+        // then only shows that the machine was too slow.
         let was_late = self.model().of_key().any(|it| {
             it.actor == "A"
                 && it.hold.as_ref().and_then(|it| it.certain_until) < Some(reply.returned)
@@ -315,31 +340,37 @@ impl Play<'_, '_> {
         {
             return Err(Stop::undecided(Code::TooSlow));
         }
-        self.ending.set(match reply.answer {
-            Answer::Denied => Ending::Denied,
-            Answer::Failed(_) => Ending::Failed,
-            _ => Ending::Succeeded,
-        });
-        // A release may hide its errors.
+
+        let result = match reply.answer {
+            Answer::Denied => CallResult::Denied,
+            Answer::Failed(_) => CallResult::Failed,
+            _ => CallResult::Succeeded,
+        };
+        self.call_result.set(result);
+
+        // A call that was cut short may have left something on the servers. A release may hide its
+        // errors, so any disturbed one counts.
         let is_unsure = if step == Step::Release {
             disturbance.is_on_wire()
         } else {
-            disturbance.stops_requests() && self.ending.get() != Ending::Succeeded
+            disturbance.stops_requests() && result != CallResult::Succeeded
         };
         if is_unsure && self.played.get() != Played::NoSuchRequest {
             self.excuses.borrow_mut().cut_short = Some((Moment::now(), ask));
         }
+
         if self.case.must_outlast_loss()
-            && self.ending.get() == Ending::Denied
+            && result == CallResult::Denied
             && self.polls(reply.called, usize::MAX)
         {
             let blocked = Stop::suspect(Code::DeniedThroughout);
-            return Err(self.breach(Promise::Freedom(Ending::Denied), blocked));
+            return Err(self.breach(Promise::Freedom(CallResult::Denied), blocked));
         }
-        let must_be_served = match self.ending.get() {
-            Ending::Succeeded => false,
-            Ending::Denied => !disturbance.is_error(),
-            Ending::Failed => disturbance == Disturbance::None,
+
+        let must_be_served = match result {
+            CallResult::Succeeded => false,
+            CallResult::Denied => !disturbance.is_error(),
+            CallResult::Failed => disturbance == Disturbance::None,
         };
         if step == Step::Wait && must_be_served {
             return Err(self.was_not_served(&self.a, ask, &reply));

@@ -24,7 +24,8 @@ const STATES: [State; 9] = [
     State::SecondKey,
 ];
 
-/// What is most common in production comes first, so a defect is reported with the least that it takes.
+/// The disturbances that are most common in production come first, so that a defect is reported
+/// with its most likely trigger.
 const DISTURBANCES: [Disturbance; 24] = [
     Disturbance::None,
     Disturbance::LateRequest(Delay::Brief),
@@ -86,6 +87,7 @@ fn possible(lock: Abilities) -> impl Iterator<Item = Case> {
 }
 
 impl Case {
+    /// Whether the call is possible in the state of the key.
     fn has_state(self) -> bool {
         match (self.step, self.state) {
             (step, State::Expiring) => {
@@ -101,6 +103,7 @@ impl Case {
         }
     }
 
+    /// Whether the lock supports the peer and the readers of this case, and each has a part in it.
     fn has_clients(self) -> bool {
         let peer_acts = self.peer_holds()
             || self.disturbance.delay().is_some() && self.waiters() == 0
@@ -115,6 +118,7 @@ impl Case {
             && (self.waiters() > 0 || !self.readers.first_waiter)
     }
 
+    /// Whether the lock supports the lease of this case, and the lease matters in it.
     fn has_lease(self) -> bool {
         match self.lease {
             // A keep-alive that is delayed may rightly end its session.
@@ -136,6 +140,7 @@ impl Case {
         }
     }
 
+    /// Whether the disturbance can be applied to this call and this lock.
     fn has_disturbance(self) -> bool {
         match self.disturbance {
             // A waiter may give each node a share of its timeout, so it need not wake up soon.
@@ -187,6 +192,7 @@ impl Case {
         self.peer == Peer::Process && has_state && can_end
     }
 
+    /// The simplest lease with which this call can be made.
     fn usual_lease(self) -> Lease {
         match self.step {
             Step::Renewal => Lease::Renewed,
@@ -195,7 +201,8 @@ impl Case {
         }
     }
 
-    /// In how many dimensions it differs from two processes that each want one exclusive hold.
+    /// In how many dimensions this case differs from two processes that each want one exclusive
+    /// hold.
     fn variations(self) -> usize {
         let more_clients = self.waiters() > 0 || self.state == State::SecondKey;
         [self.peer == Peer::Thread, self.readers.any(), more_clients]
@@ -204,7 +211,8 @@ impl Case {
             .count()
     }
 
-    /// The more a disturbance costs, the fewer variations it is combined with.
+    /// Whether an audit without `--thorough` runs this case. The more time a disturbance costs, the
+    /// fewer variations it is combined with.
     fn is_default(self) -> bool {
         let usual = self.lease == self.usual_lease();
         let variations = self.variations();
@@ -213,6 +221,7 @@ impl Case {
         // A renewal is the harder way to keep a second key.
         let second_key =
             self.state == State::SecondKey && variations == 1 && renewed == self.lock.renews;
+
         match self.disturbance {
             _ if self.state == State::Expiring => {
                 usual

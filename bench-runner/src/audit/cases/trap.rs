@@ -20,17 +20,22 @@ use crate::backends::capability::Capability;
 const OUTAGE: Duration = Duration::from_millis(200);
 /// The longest that anything is held back. It exceeds the read timeout of common clients.
 const DELAY_MAX: Duration = Duration::from_secs(6);
-/// The most requests of one call that get a case of their own. Renewals never end.
+/// The most requests of one call that get a case of their own.
 const REQUESTS_MAX: usize = 8;
+/// The most renewals that get a case of their own. A watchdog never stops sending them.
 const RENEWALS_MAX: usize = 2;
 
 /// How far the call of `A` and the move of the others have got.
 struct Progress {
+    /// When the call of `A` returned; `Moment::NEVER` until then.
     returned: Cell<Moment>,
+    /// Whether the other clients have made their move.
     moved: Cell<bool>,
 }
 
 impl Play<'_, '_> {
+    /// Runs `call` under the disturbance of the case while the other clients make their move, and
+    /// then ends the disturbance.
     pub(super) async fn disturbed<T>(&self, call: impl Future<Output = Checked<T>>) -> Checked<T> {
         let disturbance = self.case.disturbance;
         let began = Moment::now();
@@ -45,6 +50,7 @@ impl Play<'_, '_> {
         if disturbance.is_error() && has_session && self.case.step != Step::Renewal {
             self.doubt_from(began);
         }
+
         let progress = Progress { returned: Cell::new(Moment::NEVER), moved: Cell::new(false) };
         let calling = async {
             let result = call.await;
@@ -56,12 +62,13 @@ impl Play<'_, '_> {
             progress.moved.set(true);
             result
         };
-        let (result, (), ()) = tokio::try_join!(calling, moving, self.spring(&progress, began))?;
+        let (result, (), ()) = tokio::try_join!(calling, moving, self.run_trap(&progress, began))?;
+
         if disturbance == Disturbance::StalledNode {
             self.a.reconnect();
         }
         if disturbance.is_on_wire() {
-            // What was held back takes effect.
+            // Give requests that were held back the time to take effect.
             sleep(SETTLE).await;
         }
         self.a.disarm();
@@ -69,12 +76,14 @@ impl Play<'_, '_> {
         Ok(result)
     }
 
+    /// Records that `A` may have lost its session or its renewed lease from `moment` on.
     pub(super) fn doubt_from(&self, moment: Moment) {
         let doubt = &mut self.excuses.borrow_mut().doubt;
         doubt.start = doubt.start.min(moment);
     }
 
-    /// Waits until the trap has caught its request. Returns `false` if the call has `returned` without it.
+    /// Waits until the trap has caught its request. Returns `false` if the call has `returned`
+    /// without it.
     pub(super) async fn is_trapped(&self, returned: &Cell<Moment>, armed: Moment) -> Checked<bool> {
         if !self.a.triggers_in_call(returned).await {
             self.a.disarm();
@@ -86,7 +95,9 @@ impl Play<'_, '_> {
                 _ => Ok(false),
             };
         }
-        // A quorum lock sends a request to all its nodes. Other clients turn to the next server.
+
+        // A quorum lock sends a request to all its nodes, so every trap stays armed. Any other
+        // client turns to the next server, where it must not be trapped again.
         if !self.rig.subject.can(Capability::Voting) {
             self.a.disarm_others();
         }
@@ -94,8 +105,9 @@ impl Play<'_, '_> {
         Ok(true)
     }
 
-    /// Keeps the trap shut for as long as the disturbance lasts.
-    async fn spring(&self, progress: &Progress, armed: Moment) -> Checked {
+    /// Waits for the trap to catch its request, and keeps it shut for as long as the disturbance
+    /// lasts.
+    async fn run_trap(&self, progress: &Progress, armed: Moment) -> Checked {
         if self.case.disturbance.effect().is_none() {
             return Ok(());
         }
@@ -111,6 +123,7 @@ impl Play<'_, '_> {
             }
             return Ok(());
         }
+
         if let Some(delay) = self.case.disturbance.delay() {
             self.hold_back(delay, progress).await;
             self.a.disarm();
@@ -134,6 +147,7 @@ impl Play<'_, '_> {
         sent.iter().take(count).tuple_windows().any(|(a, b, c)| a == b && b == c)
     }
 
+    /// Waits until `delay` has passed and the other clients have moved, or until the time limit.
     async fn hold_back(&self, delay: Delay, progress: &Progress) {
         let began = Moment::now();
         self.wakes_from.set(Moment::NEVER);
@@ -142,12 +156,14 @@ impl Play<'_, '_> {
             (Delay::Brief, Peer::Thread) => self.rig.short(),
             _ => DELAY_MAX * self.rig.scale,
         };
+
         loop {
             let lasted = Moment::now().since(began);
             // A renewal may have been due just before the end of its lease.
             if delay != Delay::Brief || lasted > self.rig.session.get() / 3 {
                 self.doubt_from(began);
             }
+
             let is_past_lease = lasted > self.outlasts();
             let is_over = match delay {
                 Delay::Brief => true,
@@ -155,7 +171,8 @@ impl Play<'_, '_> {
                 Delay::PastReadTimeout => is_past_lease && progress.returned.get() != Moment::NEVER,
             };
             if is_over && progress.moved.get() || lasted > most {
-                return self.wakes_from.set(Moment::now());
+                self.wakes_from.set(Moment::now());
+                return;
             }
             sleep(ms(10)).await;
         }
@@ -167,6 +184,7 @@ impl Play<'_, '_> {
         (if renewed { self.rig.session.get() } else { self.rig.short() }) + ms(200)
     }
 
+    /// What the other clients do while the call of `A` is disturbed.
     async fn others_move(&self, progress: &Progress) -> Checked {
         if self.case.step == Step::Wait {
             return self.peer_releases().await;
@@ -175,6 +193,7 @@ impl Play<'_, '_> {
         if self.case.waiters() > 0 || !self.a.triggers_in_call(&progress.returned).await {
             return Ok(());
         }
+
         if let Disturbance::Lockstep(nth) = self.case.disturbance {
             return self.peer_keeps_step(nth, progress).await;
         }
@@ -189,11 +208,13 @@ impl Play<'_, '_> {
         self.peer.poll(self.peer_ask(), Moment::now() + limit).await.map(drop)
     }
 
-    /// Lets the peer acquire or release up to its request `nth`, and continue when `A` has returned.
+    /// Lets the peer acquire or release up to its request `nth`, and continue when `A` has
+    /// returned.
     async fn peer_keeps_step(&self, nth: usize, progress: &Progress) -> Checked {
         let peer = &self.peer;
         let has_returned = Cell::new(false);
         peer.arm(Effect::HoldRequest, nth);
+
         let calling = async {
             let reply = if self.case.peer_holds() {
                 peer.release().await
@@ -203,7 +224,9 @@ impl Play<'_, '_> {
             has_returned.set(true);
             reply
         };
-        // Each of them may be waiting for a row that the other has locked.
+
+        // The wait has a deadline, because each client may be waiting for a row that the other has
+        // locked.
         let holding = async {
             let deadline = Moment::now() + self.rig.short();
             let is_held = peer.triggers(|| has_returned.get() || Moment::now() > deadline).await;

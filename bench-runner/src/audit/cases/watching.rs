@@ -17,9 +17,13 @@ use crate::audit::rig::stop::{Checked, Stop};
 impl Play<'_, '_> {
     /// Fails if two clients have held a lock at once.
     pub(super) fn judge(&self) -> Checked {
-        self.model().overlap().map_or(Ok(()), |it| Err(self.explain(&it)))
+        match self.model().overlap() {
+            Some(overlap) => Err(self.explain(&overlap)),
+            None => Ok(()),
+        }
     }
 
+    /// Turns an overlap into a defect of the promise that it breaks.
     fn explain(&self, &Overlap { holder, intruder }: &Overlap<'_>) -> Stop {
         let (promise, code) = match &*holder.suffix {
             TAKEN => (Promise::Reuse, Code::GrantedHeldKey),
@@ -41,6 +45,7 @@ impl Play<'_, '_> {
             }
             _ => (Promise::Exclusion(Intruder::Newcomer), Code::Overlap),
         };
+
         // A stall of the machine can end a session or a renewed lease.
         let timed =
             [holder, intruder].iter().flat_map(|it| &it.hold).any(|it| it.certain_until.is_none());
@@ -56,6 +61,7 @@ impl Play<'_, '_> {
             let Some((waiter, free_for)) = self.sleeper() else {
                 continue;
             };
+
             // A notification can be lost with its connection. A waiter then waits for the lease.
             let may_miss_it =
                 self.case.disturbance.is_error() && self.case.lock.expiry != Expiry::Session;
@@ -65,6 +71,7 @@ impl Play<'_, '_> {
                 }
                 return Ok(());
             }
+
             if free_for > WAKES_WITHIN && self.free_by().is_some_and(|it| it < Moment::now()) {
                 let slept = Code::SleptOn.with([waiter, free_for.as_secs().to_string()]);
                 return Err(self.breach(Promise::WakeUp, Stop::suspect(slept)));
@@ -72,7 +79,7 @@ impl Play<'_, '_> {
         }
     }
 
-    /// A client that waits for the key, and for how long it has been released.
+    /// A client that waits for the key, and how long the key has been free during its wait.
     fn sleeper(&self) -> Option<(String, Duration)> {
         let model = self.model();
         let mut pending = model.of_key().filter(|it| it.returned.is_none());

@@ -35,6 +35,7 @@ async fn timeout(rig: &Rig<'_>) -> Checked {
     if a.made_no_attempt(&a.acquire_once(Ask::LONG).await?) {
         return Err(Stop::suspect(Code::NoAttempt));
     }
+
     // A backoff may sleep past the deadline, or give up rather than do so. Either can change the
     // wait by a factor of two.
     let once = waits(rig, Ask::LONG.answered_within(ms(2_000))).await?;
@@ -43,6 +44,7 @@ async fn timeout(rig: &Rig<'_>) -> Checked {
     if waited < ms(1_600).max(once * 3 / 2) {
         return Err(Stop::suspect(Code::GaveUpEarly.with([waited.as_millis()])));
     }
+
     let [a, b, c] = rig.case(Code::WaitsThroughHandoffs).await?;
     b.take(Ask::LONG).await?;
     let reply = tokio::select! {
@@ -55,8 +57,8 @@ async fn timeout(rig: &Rig<'_>) -> Checked {
     }
 }
 
-/// Expects an attempt to return, although another client may have a transaction open on the lock's row. That
-/// takes several requests to begin.
+/// Expects an attempt to return, although another client may have a transaction open on the lock's
+/// row. A transaction takes several requests to begin.
 async fn beside_transaction(rig: &Rig<'_>) -> Checked {
     each_request(8, async |nth| {
         let [a, b] =
@@ -83,7 +85,7 @@ async fn overtake(waiter: &Actor, [mut holder, mut next]: [&Actor; 2]) -> Checke
             return Ok(());
         }
         waiter.disarm();
-        (holder, next) = (next, holder);
+        std::mem::swap(&mut holder, &mut next);
     }
 }
 

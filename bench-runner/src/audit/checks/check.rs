@@ -12,12 +12,13 @@ use crate::backends::capability::Capability;
 
 pub(crate) type Script = for<'a, 't> fn(&'a Rig<'t>) -> LocalBoxFuture<'a, Checked>;
 
-/// A script ends at its first defect, so a property whose defects differ in consequence has several checks.
+/// One test of a property. A script ends at its first defect, so a property whose defects differ in
+/// consequence has several checks.
 pub(crate) struct Check {
     /// The id of the property that it tests.
     pub(crate) id: &'static str,
     pub(crate) needs: &'static [Need],
-    /// What the generated cases do not cover.
+    /// The steps for what the generated cases do not cover; `None` if they cover everything.
     pub(crate) script: Option<Script>,
     /// What that script relies on.
     pub(crate) premises: &'static [Premise],
@@ -109,7 +110,7 @@ impl Check {
         Self { slow: true, ..self }
     }
 
-    /// A check whose script does not look for two holders.
+    /// Marks a check whose script does not look for two holders.
     pub(super) const fn of_progress(self) -> Self {
         Self { worst: Consequence::Blocked, ..self }
     }
@@ -120,11 +121,12 @@ impl Check {
 }
 
 impl Need {
-    /// Why `subject` lacks it, if it does.
+    /// Why `subject` does not meet this need; `None` if it does.
     pub(crate) fn unmet(self, subject: &Subject<'_>) -> Option<Code> {
         let strategy = &subject.cell.strategy;
         let nodes = subject.backends.spec(subject.home).map_or(0, |it| it.size());
         let elects = subject.can(Capability::Election) && nodes > 1;
+
         let (met, reason) = match self {
             Self::Driver => (strategy.driver().is_some(), Code::NoDriver),
             Self::Lease => (subject.expiry == Expiry::Lease, Code::NoLease),

@@ -69,6 +69,7 @@ async fn readers(rig: &Rig<'_>) -> Checked {
     a.give_up().await?;
     c.is_denied(&second).await?;
     b.give_up().await?;
+
     let writer = c.finds_free(Code::NotFree).await?;
     a.is_denied_for(SHARED, &writer).await
 }
@@ -87,9 +88,11 @@ async fn permits(rig: &Rig<'_>) -> Checked {
     for other in [&b, &b.sibling()] {
         other.acquires(PERMIT, ms(1_000), Code::PermitDenied).await?;
     }
+
     for ask in [PERMIT, Ask::lease(rig.short()).in_mode(PERMIT.mode)] {
         exceeds(c.is_denied_for(ask, &hold).await)?;
     }
+
     b.give_up().await?;
     c.acquires(PERMIT, ms(1_000), Code::PermitDenied).await?;
     exceeds(a.sibling().is_denied_for(PERMIT, &hold).await)
@@ -100,6 +103,7 @@ async fn last_permit(rig: &Rig<'_>) -> Checked {
         let [a, b, c] = rig.case(Code::InterleavedForPermit.with([nth])).await?;
         let hold = c.take(PERMIT).await?;
         c.sibling().take(PERMIT).await?;
+
         let trap = (Effect::HoldRequest, nth);
         let replies = a.interrupted(trap, a.acquire(PERMIT), b.acquire(PERMIT)).await?;
         let Some((first, second)) = replies else { return Ok(false) };
@@ -166,7 +170,7 @@ fn exceeds(checked: Checked) -> Checked {
     })
 }
 
-/// Pairs of endings of lock names that truncation, normalisation or a weak hash would merge.
+/// Pairs of suffixes of lock names that truncation, normalisation or a weak hash would merge.
 fn similar_names() -> Vec<[String; 2]> {
     let long = "x".repeat(500);
     let short = [
@@ -192,7 +196,8 @@ async fn similar_keys(rig: &Rig<'_>) -> Checked {
         let first = a.on(&names[0]);
         let second = b.on(&names[1]);
         if let Err(stop) = first.take(Ask::LONG).await {
-            // The error is about the name if the other fails too, and a usual name does not.
+            // The lock rejects such names if the second one fails too, and an ordinary name does
+            // not.
             if stop.message.code != Code::CallFailed
                 || !matches!(second.acquire(Ask::LONG).await?.answer, Answer::Failed(_))
             {
@@ -204,6 +209,7 @@ async fn similar_keys(rig: &Rig<'_>) -> Checked {
         }
         second.acquires(Ask::LONG, ms(500), Code::OtherKeyDenied).await?;
     }
+
     let Some(error) = errors.first() else { return Ok(()) };
     let note =
         Code::NamesRejected.with([&errors.len().to_string(), &pairs.len().to_string(), error]);
@@ -218,6 +224,7 @@ async fn several_keys(rig: &Rig<'_>) -> Checked {
         let hold = holder.acquires(Ask::LONG, ms(500), Code::OtherKeyDenied).await?;
         b.on(name).is_denied(&hold).await?;
     }
+
     // The locks of one transaction are freed together.
     let step = if rig.subject.cell.strategy.releases_together() { holders.len() } else { 1 };
     for (holders, names) in holders.chunks(step).zip(names.chunks(step)) {

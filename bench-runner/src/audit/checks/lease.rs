@@ -48,6 +48,7 @@ async fn lasts(rig: &Rig<'_>) -> Checked {
         let hold = a.acquires(Ask::lease(lease), Duration::ZERO, Code::FreeKeyDenied).await?;
         lasts_until(rig, &hold, &b).await?;
     }
+
     let lease = rig.whole(rig.short() + ms(450));
     let [a, b, c] = rig.case(Code::TriedAfterWaiting.with([lease.as_millis()])).await?;
     a.with_common_lease(Ask::lease(lease));
@@ -58,6 +59,7 @@ async fn lasts(rig: &Rig<'_>) -> Checked {
         c.give_up().await
     };
     let (reply, freed) = tokio::try_join!(a.acquire(ask), freeing)?;
+
     // A waiter that is denied is the subject of other checks.
     let Some(hold) = a.hold(ask, &reply) else { return Ok(()) };
     lasts_until(rig, &Hold { certain_until: Some(freed.called + lease), ..hold }, &b).await
@@ -66,13 +68,16 @@ async fn lasts(rig: &Rig<'_>) -> Checked {
 /// Expects `other` to be denied shortly before `hold` can end.
 async fn lasts_until(rig: &Rig<'_>, hold: &Hold, other: &Actor) -> Checked {
     let Moment(end) = hold.certain_until.unwrap_or(Moment::BEGINNING);
-    // In a repetition, allow for the time that a denial takes. A client may try several times in one call.
+
+    // In a repetition, allow for the time that a denial takes. A client may try several times in
+    // one call.
     let began = Moment::now();
     if rig.scale > 1 {
         other.is_denied(hold).await?;
     }
     let lead = ms(250) * rig.scale + Moment::now().since(began);
     sleep(Moment(end).since(Moment::now() + lead)).await;
+
     let certain_until =
         Some(Moment::BEGINNING + Duration::from_nanos(end).saturating_sub(LEASE_MARGIN));
     other.is_denied(&Hold { certain_until, ..hold.clone() }).await
@@ -91,6 +96,7 @@ async fn ends(rig: &Rig<'_>) -> Checked {
             }
         }
     }
+
     if rig.subject.renews() {
         let [a, b] = rig.case(Code::CrashAfterRenewals).await?;
         let lease = rig.session.get();
@@ -102,7 +108,9 @@ async fn ends(rig: &Rig<'_>) -> Checked {
     Ok(())
 }
 
+/// Expects a lock to become free again, at whichever request its client crashes.
 async fn crash(rig: &Rig<'_>) -> Checked {
+    // The client crashes during an acquire, or while it holds the lock.
     let fixed = rig.modes().map(|mode| Ask::lease(rig.short()).in_mode(mode));
     let renews = rig.subject.renews_lease();
     for ask in fixed.chain(renews.then(|| Ask::renewed(rig.session.get()))) {
@@ -116,6 +124,8 @@ async fn crash(rig: &Rig<'_>) -> Checked {
         })
         .await?;
     }
+
+    // The client crashes during a release.
     let ask = Ask::lease(rig.short());
     let depth = if is_reentrant(rig).await? { 2 } else { 1 };
     each_request(REQUESTS_MAX, async |nth| {
@@ -128,7 +138,9 @@ async fn crash(rig: &Rig<'_>) -> Checked {
         recovers(rig, ask, &b).await.map(|()| sent || nth == 1)
     })
     .await?;
-    // A waiter polls until its timeout, so only its first requests differ.
+
+    // The client crashes while it waits. It polls until its timeout, so only its first requests
+    // differ.
     each_request(4, async |nth| {
         let [a, b, c] = rig.case(Code::CrashInQueue.with([nth])).await?;
         // A queue may keep a place until the holder's lease would have ended.
@@ -171,6 +183,7 @@ async fn ends_by_any_clock(rig: &Rig<'_>) -> Checked {
     if lease_ends(&b.take(Ask::lease(lease)).await?, lease, &c).await.is_err() {
         return Ok(());
     }
+
     for (way, code) in CLOCKS {
         rig.set_clock(way).await?;
         let [a, b] = rig.case(code).await?;
@@ -195,6 +208,7 @@ async fn clock(rig: &Rig<'_>) -> Checked {
             hold.follows(&earlier).and(later.follows(&hold))?;
         }
     }
+
     if confirmed {
         Ok(())
     } else {

@@ -1,5 +1,10 @@
 //! The properties, and a script for what the generated cases do not test of each. A script knows
 //! nothing about the lock's implementation.
+//!
+//! Each group of properties has a file with a table of `Check`s, followed by their scripts. A check
+//! names what the lock must have for it to apply (`Need`), what its script relies on (`Premise`),
+//! and when it runs (`Phase`). A script starts one case after another with `Rig::case`, each on a
+//! new key, and passes if all its steps do.
 
 mod acquire;
 pub(super) mod check;

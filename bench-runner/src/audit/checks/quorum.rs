@@ -50,25 +50,27 @@ async fn majority(rig: &Rig<'_>) -> Checked {
     if on_half(&a).await?.is_some() {
         return Err(Stop::defect(Code::GrantedAnyway));
     }
+
     let [a, b] = rig.case(Code::MajorityHeld).await?;
     on_majority(&b);
     // A lock that needs more than a majority is the subject of `quorum.minority`.
     let Some(hold) = b.hold(Ask::FAULTED, &b.acquire(Ask::FAULTED).await?) else { return Ok(()) };
     a.is_denied(&hold).await?;
-    // A lock may reject fewer than three nodes.
+
+    // The tie needs an even number of nodes, and a lock may reject fewer than three.
     if a.servers() < 5 {
         return Ok(());
     }
     let a = rig.reopen_without(&a, 2 - a.servers() % 2).await?;
     rig.describe(Code::TiedVote);
-    match a.acquire(Ask::LONG).await? {
-        reply if reply.answer == Answer::Silent => {
-            Err(Stop::suspect(a.trouble(&reply, Code::NoAnswer)))
-        }
-        reply => {
-            a.hold(Ask::LONG, &reply).map_or(Ok(()), |_| Err(hold.overlap("A", reply.returned)))
-        }
+    let reply = a.acquire(Ask::LONG).await?;
+    if reply.answer == Answer::Silent {
+        return Err(Stop::suspect(a.trouble(&reply, Code::NoAnswer)));
     }
+    if a.hold(Ask::LONG, &reply).is_some() {
+        return Err(hold.overlap("A", reply.returned));
+    }
+    Ok(())
 }
 
 async fn minority(rig: &Rig<'_>) -> Checked {
@@ -100,6 +102,7 @@ async fn validity(rig: &Rig<'_>) -> Checked {
         let mut slow = Condition::default();
         slow.to_client.delay = delay;
         a.disturb(0..a.servers(), &slow, Code::Slowed.with([delay.as_millis()]));
+
         let ask = Ask::lease(lease);
         if a.hold(ask, &a.acquire(ask).await?).is_some() {
             return Err(Stop::defect(Code::GrantedAnyway));
@@ -133,6 +136,7 @@ async fn late_rollback(rig: &Rig<'_>) -> Checked {
         a.with_common_lease(Ask::lease(rig.short()));
         b.cut_from(0..(b.servers() - 1) / 2);
         b.take(Ask::FAULTED).await?;
+
         let succeeding = async {
             b.release().await?;
             on_majority(&c);

@@ -42,6 +42,7 @@ async fn held(rig: &Rig<'_>) -> Checked {
     // A count that stays behind makes the next acquire look like a re-entry.
     a.give_up().await?;
     b.is_denied(&a.take(Ask::LONG).await?).await?;
+
     let (a, b, hold) = entered(rig, Ask::LONG, 2).await?;
     let resent = a.faulted((Effect::LoseReply, 1), a.release()).await?;
     // After an error, the caller cannot know what it still holds.
@@ -49,6 +50,7 @@ async fn held(rig: &Rig<'_>) -> Checked {
         rig.describe(Code::ReleaseReplyLost);
         b.is_denied(&hold).await?;
     }
+
     if rig.subject.renews_lease() {
         let lease = rig.session.get();
         let (a, b, hold) = entered(rig, Ask::renewed(lease), 2).await?;

@@ -48,12 +48,14 @@ async fn late(rig: &Rig<'_>) -> Checked {
     let ([a, _, c], next) = succeeded(rig, Code::LateRelease.with(["B"])).await?;
     a.release().await?;
     c.is_denied(&next).await?;
+
     let ([a, _, c], next) = succeeded(rig, Code::LateClose.into()).await?;
     a.close().await;
     c.is_denied(&next).await?;
     if rig.subject.expiry == Expiry::Session {
         return Ok(());
     }
+
     // The owner value may identify only the process.
     let [a, _, c, d] = rig.case(Code::LateRelease.with(["D"])).await?;
     let stale = a.take(Ask::lease(rig.short())).await?;
@@ -72,17 +74,20 @@ async fn truthful(rig: &Rig<'_>) -> Checked {
         Answer::Unverified => return Err(Stop::certain(Outcome::NotApplicable, Code::NoReport)),
         _ => {}
     }
+
     if rig.subject.expiry != Expiry::Never {
         let ([a, b, _], _) = succeeded(rig, Code::ReleaseAfterSuccessor.into()).await?;
         b.give_up().await?;
         removes_nothing(&a).await?;
     }
+
     // With a session, a release without servers is as good as done: the session will end.
     if rig.subject.expiry != Expiry::Session {
         let [a, b] = rig.case(Code::ReleaseWithoutServers).await?;
         a.take(Ask::LONG).await?;
         a.cut();
         admits_error(removes_nothing(&a).await?, &b).await?;
+
         let [a, b] = rig.case(Code::ReleaseRejected).await?;
         a.take(Ask::LONG).await?;
         if let Some(reply) = a.faulted((Effect::Reject, 1), a.release()).await? {
@@ -92,7 +97,8 @@ async fn truthful(rig: &Rig<'_>) -> Checked {
     Ok(())
 }
 
-/// Expects that a release which got an error does not say that a lock is gone while it keeps `other` out.
+/// Expects a release that met an error not to answer "not held" while its lock still keeps `other`
+/// out.
 async fn admits_error(answer: Answer, other: &Actor) -> Checked {
     if answer == Answer::NotHeld && other.acquire(Ask::LONG).await?.answer == Answer::Denied {
         return Err(Stop::defect(Code::NotHeldAfterError.with([other.name()])));

@@ -39,6 +39,7 @@ async fn continues(rig: &Rig<'_>) -> Checked {
     a.take(Ask::renewed(lease)).await?;
     a.give_up().await?;
     let hold = a.take(Ask::renewed(lease)).await?;
+
     // The watchdog of a client serves all its locks.
     let other = rig.elsewhere(&a.sibling()).await?;
     other.take(Ask::renewed(lease)).await?;
@@ -47,6 +48,7 @@ async fn continues(rig: &Rig<'_>) -> Checked {
     if rig.subject.expiry != Expiry::Lease {
         return Ok(());
     }
+
     let [a, b] = rig.case(Code::RenewedAfterLoss).await?;
     if loses(rig, &a, 1, &b).await?.is_some() {
         a.disarm();
@@ -64,7 +66,9 @@ async fn stops(rig: &Rig<'_>) -> Checked {
     sleep(lease / 2).await;
     let released = a.give_up().await?.returned;
     sleep(lease * 3 / 2).await;
-    // One renewal may have been under way, or find out that the lock is gone.
+
+    // A short burst after the release is allowed: one renewal may have been under way, or may
+    // find out that the lock is gone.
     if let [first, .., last] = rig.journal.requests(&a.name(), released + ms(200))[..]
         && last.since(first) > lease / 5
     {
@@ -87,6 +91,7 @@ async fn lost(rig: &Rig<'_>) -> Checked {
         lease_ends(&next, rig.short(), &c).await.map(|()| true)
     })
     .await?;
+
     let [a, b, c] = rig.case(Code::RenewalOfFreeKey).await?;
     if loses(rig, &a, 1, &b).await?.is_some() {
         b.give_up().await?;

@@ -78,6 +78,7 @@ async fn script_flush(rig: &Rig<'_>) -> Checked {
     rig.flush_scripts().await?;
     a.give_up().await.map_err(|stop| Stop::suspect(stop.message))?;
     b.finds_free(Code::NotFree).await?;
+
     if rig.subject.renews_lease() {
         let [a, b] = rig.case(Code::AfterScriptFlush).await?;
         let lease = rig.session.get();
@@ -104,7 +105,8 @@ async fn data_loss(rig: &Rig<'_>) -> Checked {
     survives(&hold, &rig.reopen(&b).await?).await
 }
 
-/// Expects `hold` to be intact. No client can prevent that its servers lose it.
+/// Expects `hold` to be intact. Its loss is inherent and not a defect, because no client can keep
+/// its servers from losing it.
 async fn survives(hold: &Hold, other: &Actor) -> Checked {
     other.is_denied(hold).await.map_err(|stop| match stop.outcome {
         Outcome::Defect => Stop::certain(Outcome::Inherent, stop.message),
@@ -121,6 +123,7 @@ async fn failover(rig: &Rig<'_>) -> Checked {
         works(rig, &b).await?;
         return b.is_denied(&hold).await;
     }
+
     rig.backend.set(BackendKind::RedisReplicated);
     // A lock that waits for its replicas grants nothing while they stall. It may stop waiting once
     // the master reports that it has none.
@@ -147,6 +150,7 @@ async fn fails_over(rig: &Rig<'_>, how: &str, [a, mut b]: [Actor; 2]) -> Checked
 async fn replica_wait(rig: &Rig<'_>) -> Checked {
     rig.backend.set(BackendKind::RedisReplicated);
     let [a, b] = rig.case(Code::AcquiredAfterReplicasReturned).await?;
+
     let earlier = rig.elsewhere(&a).await?;
     let reply = rig.without_replicas((SILENT, false), earlier.acquire(Ask::FAULTED)).await??;
     if matches!(reply.answer, Answer::Granted(_))
@@ -154,6 +158,7 @@ async fn replica_wait(rig: &Rig<'_>) -> Checked {
     {
         return Err(Stop::certain(Outcome::NotApplicable, Code::NoReplicaWait));
     }
+
     rig.without_replicas((RESET, false), works(rig, &a)).await??;
     Box::pin(fails_over(rig, SILENT, [a, b])).await.map_err(|stop| match stop.outcome {
         Outcome::Inherent => Stop::suspect(stop.message),
@@ -175,12 +180,13 @@ async fn stalled_replicas(rig: &Rig<'_>) -> Checked {
 
 async fn denied_without_replicas(rig: &Rig<'_>) -> Checked {
     let [a, b, c] = rig.case(Code::DeniedWithoutReplicas).await?;
-    // WAIT concerns the writes of one connection. So a sibling writes, and `A` tries often enough to
-    // get that connection from a pool.
+    // WAIT concerns the writes of one connection. So a sibling writes, and `A` tries often enough
+    // to get that connection from a pool.
     let writer = rig.elsewhere(&a.sibling()).await?;
     use_once(&writer).await?;
     use_once(&a).await?;
     let hold = b.take(Ask::LONG).await?;
+
     let trying = async {
         let end = Moment::now() + ms(2_500);
         while Moment::now() < end {
@@ -203,6 +209,7 @@ async fn acquired_without_replicas(rig: &Rig<'_>) -> Checked {
     // The lease must outlast the acquire, or a hold that it leaves would end unseen.
     let ask = Ask::lease(Ask::FAULTED.grace).answered_within(Ask::FAULTED.grace);
     let reply = rig.without_replicas((SILENT, false), a.acquire(ask)).await??;
+
     if a.hold(ask, &reply).is_none() {
         let retried = a.poll(Ask::LONG, Moment::now() + ask.lock.lease).await?;
         // Without a lease, a permit whose acquire failed may be gone for good.
@@ -211,6 +218,7 @@ async fn acquired_without_replicas(rig: &Rig<'_>) -> Checked {
         }
         retried.map_err(|reply| Stop::suspect(a.trouble(&reply, Code::StuckAfterError)))?;
     }
+
     a.give_up().await?;
     let hold = b.finds_free(Code::HeldAfterRelease).await?;
     c.is_denied(&hold).await

@@ -53,12 +53,11 @@ pub(super) async fn lease_ends(hold: &Hold, lease: Duration, next: &Actor) -> Ch
         Ok(_) => Ok(()),
         Err(reply) if reply.answer == Answer::Denied => {
             let after = reply.called.since(hold.returned);
-            let [lease, after] = [lease, after].map(|it| it.as_millis().to_string());
             Err(Stop::suspect(Code::LeaseOutlasted.with([
                 hold.holder.clone(),
-                lease,
+                lease.as_millis().to_string(),
                 next.name(),
-                after,
+                after.as_millis().to_string(),
             ])))
         }
         Err(reply) => Err(Stop::undecided(next.trouble(&reply, Code::NotFree))),
@@ -76,6 +75,7 @@ pub(super) async fn wakes<T>(
     // The last attempt of a waiter that slept until its timeout must not pass for a wake-up.
     let ask = WAITER.waiting(WAITER.lock.patience + length);
     let (reply, (result, freed)) = tokio::try_join!(waiter.acquire(ask), freeing)?;
+
     let late = reply.returned.since(freed);
     match reply.answer {
         Answer::Failed(_) => Ok((reply, result)),

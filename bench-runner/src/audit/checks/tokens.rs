@@ -24,7 +24,9 @@ pub(super) const CHECKS: &[Check] = &[
 async fn in_turn(clients: &[&Actor], ask: Ask, mut earlier: Option<Hold>) -> Checked<Option<Hold>> {
     for client in clients {
         let hold = client.take(ask).await?;
-        earlier.iter().try_for_each(|it| hold.follows(it))?;
+        if let Some(earlier) = &earlier {
+            hold.follows(earlier)?;
+        }
         client.give_up().await?;
         earlier = Some(hold);
     }
@@ -56,6 +58,7 @@ async fn race(rig: &Rig<'_>) -> Checked {
     let expires = rig.subject.expiry == Expiry::Lease;
     each_request(REQUESTS_MAX, async |nth| {
         let [a, b] = rig.case(Code::Interleaved.with([nth])).await?;
+        // Yields the hold of `B`, if it gets one, and whether `A` had the lock before it.
         let overtaking = async {
             if let Some(hold) = b.hold(Ask::LONG, &b.acquire(Ask::LONG).await?) {
                 return b.give_up().await.map(|_| Some((hold, false)));
@@ -64,9 +67,11 @@ async fn race(rig: &Rig<'_>) -> Checked {
             let limit = if expires { rig.outlives(rig.short()) } else { Duration::ZERO };
             Ok(b.poll(Ask::LONG, Moment::now() + limit).await?.ok().map(|hold| (hold, true)))
         };
+
         let ask = Ask::lease(rig.short());
         let interrupted = a.interrupted((Effect::HoldRequest, nth), a.acquire(ask), overtaking);
         let Some((reply, other)) = interrupted.await? else { return Ok(false) };
+
         match a.hold(ask, &reply).zip(other) {
             Some((own, (other, true))) => other.follows(&own)?,
             Some((own, (other, false))) if own.returned > other.returned => own.follows(&other)?,

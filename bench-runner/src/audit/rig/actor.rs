@@ -46,7 +46,8 @@ pub(super) struct Case {
     pub(super) leases: Option<RefCell<HashMap<String, Duration>>>,
 }
 
-/// Dereferences to its client, which is the target of faults.
+/// One thread of a client, working on one key. It dereferences to its client, which is the target
+/// of faults.
 #[derive(Clone)]
 pub(crate) struct Actor {
     pub(super) client: Rc<Client>,
@@ -92,7 +93,8 @@ impl Actor {
         [&*self.case.key, &self.suffix].concat()
     }
 
-    /// `ask` with the lease that its key has for all clients, if the lock needs that. The first call sets it.
+    /// `ask` with the lease that its key has for all clients, if the lock needs that. The first
+    /// call sets it.
     pub(crate) fn with_common_lease(&self, mut ask: Ask) -> Ask {
         if let Some(leases) = &self.case.leases {
             ask.lock.lease =
@@ -101,10 +103,12 @@ impl Actor {
         ask
     }
 
-    /// Deletes its lock from the servers, but not the one with the suffix `other`.
+    /// Deletes this actor's lock from the servers, but not the lock with the suffix `other`.
     pub(crate) async fn loses_key(&self, other: &str) {
         for attempt in self.case.attempts.borrow_mut().iter_mut() {
-            if let Some(hold) = attempt.hold.as_mut().filter(|_| attempt.suffix == self.suffix) {
+            if attempt.suffix == self.suffix
+                && let Some(hold) = &mut attempt.hold
+            {
                 hold.certain_until = Some(Moment::now());
             }
         }
@@ -112,8 +116,8 @@ impl Actor {
         self.case.objects.expire(|name| !name.contains(other)).await;
     }
 
-    /// Asks for the lock. That a timeout of 0 makes no attempt is the subject of `acquire.timeout`,
-    /// so such a lock is asked again with a short one.
+    /// Asks for the lock. A lock that sends no request with a timeout of 0 is asked again with a
+    /// short one, because only `acquire.timeout` reports that defect.
     pub(crate) async fn acquire(&self, ask: Ask) -> Checked<Reply> {
         let reply = self.acquire_once(ask).await?;
         if ask.lock.patience.is_zero() && self.made_no_attempt(&reply) {
@@ -127,23 +131,14 @@ impl Actor {
             && self.journal.requests(self.client.name, reply.called).is_empty()
     }
 
+    /// Makes one acquire call, and records it as an `Attempt` of the case.
     pub(crate) async fn acquire_once(&self, ask: Ask) -> Checked<Reply> {
         let worker = self.worker;
         let key = self.key();
         let ask = self.with_common_lease(ask);
         let call = Call::Acquire { worker, key: key.clone(), mode: ask.mode, lock: ask.lock };
-        let lease = Period(ask.lock.lease);
-        let timeout = Period(ask.lock.patience);
-        let what = if ask.lock.renewed {
-            text!("audit-renewed-lease", lease, timeout)
-        } else {
-            text!("audit-fixed-lease", lease, timeout)
-        };
-        let text = match ask.mode {
-            Mode::Exclusive => text!("audit-acquire", what),
-            Mode::Shared => text!("audit-acquire-shared", what),
-            Mode::Permit(count) => text!("audit-acquire-permit", count, what),
-        };
+        let text = describe_acquire(ask);
+
         let index = self.attempts().len();
         self.case.attempts.borrow_mut().push(Attempt {
             actor: self.name(),
@@ -155,47 +150,68 @@ impl Actor {
             returned: None,
             failed: false,
         });
+
         let reply = self.record(text, call, ask.lock.patience + ask.grace).await?;
         self.case.attempts.borrow_mut()[index].hold = self.hold(ask, &reply);
         self.settle(index, &reply);
         if let Answer::Granted(_) = reply.answer {
             self.holds.borrow_mut().push((worker, key));
-            self.disturbed.set(self.disturbed.get() || ask.lock.renewed);
+            if ask.lock.renewed {
+                self.retire();
+            }
         }
         Ok(reply)
     }
 
+    /// Releases the latest hold of this actor, and records the state of the lock afterwards.
     pub(crate) async fn release(&self) -> Checked<Reply> {
         let worker = self.worker;
         let key = self.key();
-        let latest = self.holds.borrow().iter().rposition(|it| (it.0, &it.1) == (worker, &key));
-        latest.map(|index| self.holds.borrow_mut().remove(index));
+        let latest = self
+            .holds
+            .borrow()
+            .iter()
+            .rposition(|(holder, held)| *holder == worker && *held == key);
+        if let Some(index) = latest {
+            self.holds.borrow_mut().remove(index);
+        }
         let call = Call::Release { worker, key };
+
         let is_own = |it: &Attempt| it.actor == self.name() && it.suffix == self.suffix;
         let index = self.attempts().iter().rposition(|it| is_own(it) && it.is_held());
         if let Some(index) = index {
             let attempt = &mut self.case.attempts.borrow_mut()[index];
-            (attempt.released, attempt.returned) = (Some(Moment::now()), None);
+            attempt.released = Some(Moment::now());
+            attempt.returned = None;
         }
+
         let reply = self.record("release()".to_owned(), call, RELEASES_WITHIN).await?;
-        index.inspect(|it| self.settle(*it, &reply));
+        if let Some(index) = index {
+            self.settle(index, &reply);
+        }
         self.show_state().await;
         Ok(reply)
     }
 
+    /// Records that the latest call of the attempt at `index` has returned with `reply`.
     fn settle(&self, index: usize, reply: &Reply) {
         let attempt = &mut self.case.attempts.borrow_mut()[index];
         attempt.returned = Some(reply.returned);
         attempt.failed = matches!(reply.answer, Answer::Failed(_) | Answer::Silent);
     }
 
+    /// Makes `call`, and enters it into the timeline as `text`, followed by its reply.
     async fn record(&self, mut text: String, call: Call, limit: Duration) -> Checked<Reply> {
         if !self.suffix.is_empty() {
             text = text!("audit-call-on-key", what = text, suffix = shortened(&self.suffix, 30));
         }
         self.journal.push(Step::new(now_us(), Kind::Call, &self.name(), text));
+
         let reply = self.call(call, limit).await?;
-        self.disturbed.set(self.disturbed.get() || reply.answer == Answer::Silent);
+        if reply.answer == Answer::Silent {
+            self.retire();
+        }
+
         let text = match &reply.answer {
             Answer::Granted(Some(token)) => text!("audit-granted-token", token),
             Answer::Granted(None) => "granted".to_owned(),
@@ -265,7 +281,9 @@ impl Actor {
         let mut late = 0;
         loop {
             let reply = self.acquire(ask).await?;
-            late += u32::from(reply.called > deadline);
+            if reply.called > deadline {
+                late += 1;
+            }
             match self.hold(ask, &reply) {
                 Some(hold) => return Ok(Ok(hold)),
                 None if late == 2 || reply.answer == Answer::Silent => return Ok(Err(reply)),
@@ -323,7 +341,8 @@ impl Actor {
         Ok(self.disarm().then_some(reply))
     }
 
-    /// Waits until a trap triggers. Returns `false` if the call has `returned` without such a request.
+    /// Waits until a trap triggers. Returns `false` if the call has `returned` without such a
+    /// request.
     pub(crate) async fn triggers_in_call(&self, returned: &Cell<Moment>) -> bool {
         // A request may follow the return, from another thread of the library.
         self.triggers(|| Moment::now() > returned.get() + SETTLE).await
@@ -339,6 +358,7 @@ impl Actor {
     ) -> Checked<Option<(Reply, T)>> {
         self.arm(effect, nth);
         let returned = Cell::new(Moment::NEVER);
+
         let calling = async {
             let reply = call.await;
             returned.set(Moment::now());
@@ -351,7 +371,24 @@ impl Actor {
             sleep(SETTLE).await;
             Ok(result)
         };
+
         let (reply, result) = tokio::try_join!(calling, interrupting)?;
         Ok(result.map(|it| (reply, it)))
+    }
+}
+
+/// The text of an acquire call in the timeline.
+fn describe_acquire(ask: Ask) -> String {
+    let lease = Period(ask.lock.lease);
+    let timeout = Period(ask.lock.patience);
+    let what = if ask.lock.renewed {
+        text!("audit-renewed-lease", lease, timeout)
+    } else {
+        text!("audit-fixed-lease", lease, timeout)
+    };
+    match ask.mode {
+        Mode::Exclusive => text!("audit-acquire", what),
+        Mode::Shared => text!("audit-acquire-shared", what),
+        Mode::Permit(count) => text!("audit-acquire-permit", count, what),
     }
 }

@@ -34,7 +34,7 @@ impl Ask {
     /// One attempt at an exclusive hold that outlasts every check.
     pub(crate) const LONG: Self = Self::lease(Duration::from_mins(1));
 
-    /// The same, for a call under a fault, which its library may retry for a long time.
+    /// Like `LONG`, but for a call under a fault, which its library may retry for a long time.
     pub(crate) const FAULTED: Self = Self::LONG.answered_within(Duration::from_secs(20));
 
     pub(crate) const fn lease(lease: Duration) -> Self {
@@ -99,8 +99,14 @@ impl Hold {
         if self.token > earlier.token {
             return Ok(());
         }
-        let [own, other] = [self, earlier].map(|it| it.token.unwrap_or_default().to_string());
-        Err(Stop::defect(Code::TokenNotHigher.with([&self.holder, &own, &earlier.holder, &other])))
+        let token = self.token.unwrap_or_default().to_string();
+        let earlier_token = earlier.token.unwrap_or_default().to_string();
+        Err(Stop::defect(Code::TokenNotHigher.with([
+            &self.holder,
+            &token,
+            &earlier.holder,
+            &earlier_token,
+        ])))
     }
 
     /// The result of a check in which the acquire of `other` returned `at` during this hold.

@@ -57,7 +57,7 @@ pub(crate) struct Client {
     pub(super) journal: Journal,
     pub(super) process: Process,
     instance: u32,
-    links: Vec<(Proxy, Arc<Tap>)>,
+    links: Vec<Link>,
     /// The session timeout that the servers granted.
     pub(super) session: Option<Duration>,
     /// The worker and the key of each acquisition that is not released.
@@ -66,8 +66,15 @@ pub(crate) struct Client {
     pub(super) disturbed: Cell<bool>,
 }
 
+/// A client's own proxy to one server, with the tap that records and traps its requests.
+struct Link {
+    proxy: Proxy,
+    tap: Arc<Tap>,
+}
+
 impl Process {
-    /// Fails if the agent or the driver does.
+    /// Makes `call` on an instance. Fails if the agent or the driver does, after giving a failed
+    /// driver the time to exit.
     async fn call(&self, instance: u32, call: Call, limit: Duration) -> Result<Reply> {
         let reply = self.agent.call(instance, call, limit).await?;
         let Answer::DriverFailed(error) = reply.answer else { return Ok(reply) };
@@ -82,6 +89,8 @@ impl Process {
 }
 
 impl Client {
+    /// Starts a tapped proxy for each server of `route`, and opens the lock in `process` through
+    /// them.
     pub(super) async fn open(
         (name, process): (&'static str, Process),
         strategy: Chosen,
@@ -99,12 +108,14 @@ impl Client {
             let tap = tap(Decoding::of(address), name, server, journal.sink(), Arc::clone(mask));
             let order =
                 Order { server: host_and_port(address)?, seed: 0, condition: Condition::default() };
-            links.push((Proxy::tapped(order, adapter, Some(Arc::clone(&tap)))?, tap));
+            let proxy = Proxy::tapped(order, adapter, Some(Arc::clone(&tap)))?;
+            links.push(Link { proxy, tap });
         }
+
         let through = |address: &ServerAddress| {
             let mut hosts = address.hosts().filter_map(|host| {
                 let node = route.nodes.iter().position(|(_, it)| it.hosts().eq([host]))?;
-                Some(format!("127.0.0.1:{}", links[node].0.port()))
+                Some(format!("127.0.0.1:{}", links[node].proxy.port()))
             });
             with_hosts(address, &hosts.join(",")).reveal().to_owned()
         };
@@ -115,6 +126,7 @@ impl Client {
             services: services.iter().map(|(kind, it)| (*kind, through(it))).collect(),
             folder: process.driver.as_deref().map(DriverProcess::directory),
         };
+
         let instance = process.instances.replace(process.instances.get() + 1);
         let open = Call::Open { strategy, servers, workers: WORKERS };
         let session = match process.call(instance, open, OPENS_WITHIN).await?.answer {
@@ -122,15 +134,24 @@ impl Client {
             Answer::Failed(error) => bail!(text!("audit-connect-failed", name, why = error)),
             _ => bail!(text!("audit-connect-timeout", name, count = OPENS_WITHIN.as_secs())),
         };
-        let (holds, disturbed) = Default::default();
-        Ok(Self { name, journal, process, instance, links, session, holds, disturbed })
+
+        Ok(Self {
+            name,
+            journal,
+            process,
+            instance,
+            links,
+            session,
+            holds: RefCell::default(),
+            disturbed: Cell::new(false),
+        })
     }
 
     pub(super) async fn call(&self, call: Call, limit: Duration) -> Result<Reply> {
         self.process.call(self.instance, call, limit).await
     }
 
-    /// Releases what it holds, and returns whether it is then as good as a new client.
+    /// Releases what this client holds, and returns whether it is then as good as a new one.
     pub(super) async fn recycle(&self) -> bool {
         for (worker, key) in self.holds.take().into_iter().rev() {
             if !self.disturbed.get() {
@@ -144,7 +165,7 @@ impl Client {
 
     pub(crate) async fn close(&self) {
         self.set(0..self.servers(), &Condition::default());
-        for (_, tap) in &self.links {
+        for Link { tap, .. } in &self.links {
             tap.disarm();
         }
         // The result is irrelevant: its proxies end with it, and its keys are not used again.
@@ -163,7 +184,7 @@ impl Client {
 
     fn set(&self, servers: Range<usize>, condition: &Condition) {
         self.retire();
-        for (proxy, _) in &self.links[servers] {
+        for Link { proxy, .. } in &self.links[servers] {
             proxy.set(condition.clone());
         }
     }
@@ -197,7 +218,7 @@ impl Client {
     /// Applies `effect` to its `nth` request to each of `servers`.
     pub(crate) fn arm_for(&self, servers: Range<usize>, effect: Effect, nth: usize) {
         self.retire();
-        for (_, tap) in &self.links[servers] {
+        for Link { tap, .. } in &self.links[servers] {
             tap.arm(effect, nth);
         }
     }
@@ -208,16 +229,18 @@ impl Client {
 
     /// Holds back its `nth` request after the one that triggers its trap.
     pub(crate) fn then_hold_back(&self, nth: usize) {
-        self.links.iter().for_each(|(_, tap)| arm_next(tap, Effect::HoldRequest, nth));
+        for link in &self.links {
+            arm_next(&link.tap, Effect::HoldRequest, nth);
+        }
     }
 
     pub(crate) fn is_held_back(&self) -> bool {
-        self.links.iter().any(|(_, tap)| tap.triggered() == Some(Effect::HoldRequest))
+        self.links.iter().any(|link| link.tap.triggered() == Some(Effect::HoldRequest))
     }
 
     /// Waits until a trap triggers, and returns `false` if `give_up` holds first.
     pub(crate) async fn triggers(&self, give_up: impl Fn() -> bool) -> bool {
-        while self.links.iter().all(|(_, tap)| tap.triggered().is_none()) {
+        while self.links.iter().all(|link| link.tap.triggered().is_none()) {
             if give_up() {
                 return false;
             }
@@ -233,22 +256,22 @@ impl Client {
 
     /// Removes the traps that have not triggered.
     pub(crate) fn disarm_others(&self) {
-        for (_, tap) in self.links.iter().filter(|(_, tap)| tap.triggered().is_none()) {
+        for Link { tap, .. } in self.links.iter().filter(|link| link.tap.triggered().is_none()) {
             tap.disarm();
         }
     }
 
     /// Removes the traps, delivers what they hold back, and returns whether one had triggered.
     pub(crate) fn disarm(&self) -> bool {
-        let held = |(_, tap): &(_, Arc<Tap>)| {
+        let held = |link: &Link| {
             matches!(
-                tap.triggered(),
+                link.tap.triggered(),
                 Some(Effect::HoldRequest | Effect::HoldReply | Effect::Strand)
             )
         };
         if self.links.iter().any(held) {
             self.journal.note(self.name, Code::Delivered);
         }
-        self.links.iter().filter_map(|(_, tap)| tap.disarm()).count() > 0
+        self.links.iter().filter_map(|link| link.tap.disarm()).count() > 0
     }
 }

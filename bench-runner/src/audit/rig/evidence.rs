@@ -16,13 +16,15 @@ pub(crate) struct Evidence {
 }
 
 impl Rig<'_> {
-    /// The evidence of the current case. Its description goes before `messages`, which say how it ended.
+    /// The evidence of the current case. Its description goes before `messages`, which say how it
+    /// ended.
     pub(crate) async fn evidence(&self, messages: &mut Vec<Message>) -> Evidence {
         let mut attempts = Vec::new();
         if let Some(actor) = self.first.take() {
             actor.show_state().await;
             attempts.clone_from(&actor.attempts());
         }
+
         let stays_taken = messages.iter().any(|message| STAYS_TAKEN.contains(&message.code));
         if stays_taken
             && self.subject.expiry == Expiry::Lease
@@ -31,6 +33,7 @@ impl Rig<'_> {
             messages.push(Code::UntilLeaseEnds.into());
         }
         messages.splice(..0, self.description.take());
+
         let steps = self.journal.take();
         let start_us = steps.iter().map(|step| step.at_us).min().unwrap_or_default();
         let holds = attempts.iter().filter_map(|attempt| span(attempt, start_us)).collect();
@@ -38,7 +41,8 @@ impl Rig<'_> {
     }
 }
 
-/// Whether `attempt` is one of `A`, and what it has left can be within its lease.
+/// Whether `attempt` was made by `A`, and what it has left on the servers may still be within its
+/// lease.
 fn may_still_last(attempt: &Attempt) -> bool {
     attempt.actor.starts_with('A')
         && (attempt.hold.is_some() || attempt.suffix.is_empty())
@@ -47,8 +51,12 @@ fn may_still_last(attempt: &Attempt) -> bool {
 
 /// The hold of `attempt`, unless it is one of those that a timeline sums up.
 fn span(attempt: &Attempt, start_us: u64) -> Option<HoldSpan> {
+    if !attempt.suffix.is_empty() && !attempt.is_held() {
+        return None;
+    }
+    let hold = attempt.hold.as_ref()?;
+
     let since_start = |moment: Moment| (moment.0 / 1_000).saturating_sub(start_us);
-    let hold = attempt.hold.as_ref().filter(|_| attempt.suffix.is_empty() || attempt.is_held())?;
     Some(HoldSpan {
         client: attempt.actor.clone(),
         key: attempt.suffix.clone(),

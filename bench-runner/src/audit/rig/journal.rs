@@ -37,8 +37,8 @@ impl Journal {
         sent(&self.steps(), client, since).map(|it| Moment(it.at_us * 1_000)).collect()
     }
 
-    /// How each of those commands to one server begins, up to the `key`. The attempts of a polling
-    /// client begin alike.
+    /// The text before `key` in each command that `client` has sent to one server after `since`. It
+    /// is the same for all attempts of a client that polls.
     pub(crate) fn beginnings(&self, client: &str, since: Moment, key: &str) -> Vec<String> {
         let steps = self.steps();
         let sent: Vec<_> = sent(&steps, client, since).collect();

@@ -1,4 +1,10 @@
 //! What a check works with: clients that it directs, the proxies in front of them, and the servers.
+//!
+//! The `Subject` is the lock under audit, with the three processes that all its checks share. A
+//! `Rig` opens a `Client` in those processes for each role of a case, and gives it a tapped proxy
+//! to each server. A check receives an `Actor` for each client, and calls its steps, such as `take`
+//! and `is_denied`. A step that fails returns a `Stop`, which ends the check. The actors and the
+//! taps write to one `Journal`, which becomes the timeline in the `Evidence` of a finding.
 
 pub(super) mod actor;
 pub(super) mod ask;
@@ -50,7 +56,7 @@ const ENDS_WITHIN: Duration = Duration::from_millis(1_500);
 pub(super) const CRASH_SLACK: Duration = Duration::from_secs(6);
 
 /// The exit of a driver.
-pub(super) struct Death {
+pub(super) struct DriverDeath {
     pub(super) messages: Vec<Message>,
     /// Whether the driver served other checks too, so that any of them may have caused it.
     pub(super) shared: bool,
@@ -132,13 +138,16 @@ impl<'t> Rig<'t> {
             // The evidence of the previous case explains it.
             return Err(Stop::undecided(Code::CheckFailed.with([text!("driver-failed")])));
         }
+
         self.description.replace(what);
         self.first.take();
         let route = self.route().await?;
         let mut clients = try_join_all((0..N.min(D)).map(|slot| self.client(slot, &route))).await?;
         if N > D {
+            // `D` is opened last, because it needs the process of `A`.
             clients.push(self.client(D, &route).await?);
         }
+
         let case = self.new_case(&route, suffixes)?;
         let actors: [Actor; N] = std::array::from_fn(|slot| actor(&clients[slot], &case));
         self.journal.take();
@@ -165,8 +174,10 @@ impl<'t> Rig<'t> {
     }
 
     async fn reopen_on(&self, old: &Actor, route: &Route) -> Checked<Actor> {
-        let slot =
-            CLIENTS.iter().position(|it| it.0 == old.client.name).context("no such client")?;
+        let slot = CLIENTS
+            .iter()
+            .position(|(name, _)| *name == old.client.name)
+            .context("no such client")?;
         old.retire();
         Ok(actor(&self.client(slot, route).await?, &old.case))
     }
@@ -194,22 +205,28 @@ impl<'t> Rig<'t> {
     async fn client(&self, slot: usize, route: &Route) -> Checked<Rc<Client>> {
         let previous = self.clients.borrow()[slot].clone();
         if let Some(client) = previous {
-            // The process of `A` may be a new one.
+            // `D` is never reused, because the process of `A` may be a new one.
             if slot != D && client.recycle().await {
                 return Ok(client);
             }
             client.close().await;
         }
+
         let subject = &self.subject;
         let mut strategy = subject.cell.saved.strategy.clone();
         if let Some(option) = subject.cell.strategy.session_option() {
             strategy.options[option] = Period(self.session.get()).to_string().into();
         }
-        let (name, process) = CLIENTS[slot];
-        let of_a = self.clients.borrow()[0].as_ref().map(|it| it.process.clone());
-        let process = match of_a.filter(|_| slot == D) {
+
+        let (name, process_number) = CLIENTS[slot];
+        let process_of_a = if slot == D {
+            self.clients.borrow()[0].as_ref().map(|it| it.process.clone())
+        } else {
+            None
+        };
+        let process = match process_of_a {
             Some(process) => process,
-            None => subject.process(process).await?,
+            None => subject.process(process_number).await?,
         };
         self.drivers.borrow_mut()[slot].clone_from(&process.driver);
         let client =
@@ -217,7 +234,9 @@ impl<'t> Rig<'t> {
         let client = Rc::new(client.await?);
         self.session.set(self.session.get().max(client.session.unwrap_or_default()));
         self.clients.borrow_mut()[slot] = Some(Rc::clone(&client));
-        // The first acquire and release also connect and load scripts, and so send other requests.
+
+        // Acquire and release once now. The first calls also connect and load scripts, so their
+        // requests differ from those of later calls.
         let first = actor(&client, &self.new_case(route, &[])?);
         if let Answer::Granted(_) = first.acquire(Ask::LONG).await?.answer {
             first.release().await?;
@@ -276,13 +295,16 @@ impl<'t> Rig<'t> {
         })
     }
 
-    pub(super) async fn death(&self) -> Option<Death> {
+    /// Describes the exit of a driver that a client of this rig ran in, if there was one.
+    pub(super) async fn death(&self) -> Option<DriverDeath> {
         let (client, driver, exit) = self.exited()?;
         let lines = driver.logged_errors().await.lines().skip(1).map(str::trim).join(" | ");
         let mut messages = vec![Code::DriverExited.with([client.to_owned(), exit.to_string()])];
         let log = driver.log.display().to_string();
-        messages.extend((!lines.is_empty()).then(|| Code::DriverLog.with([log, lines])));
-        Some(Death { messages, shared: self.subject.shares(&driver) })
+        if !lines.is_empty() {
+            messages.push(Code::DriverLog.with([log, lines]));
+        }
+        Some(DriverDeath { messages, shared: self.subject.shares(&driver) })
     }
 
     pub(super) async fn close(self) {

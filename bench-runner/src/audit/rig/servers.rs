@@ -49,12 +49,13 @@ impl Rig<'_> {
 
     /// Kills all servers, or only their leader, and waits until they serve again.
     pub(crate) async fn restart(&self, only_leader: bool) -> Result<()> {
-        let mut names: Vec<String> = self.nodes().await.into_iter().map(|it| it.0).collect();
+        let mut names: Vec<String> = self.nodes().await.into_iter().map(|(name, _)| name).collect();
         let mut testbed = self.subject.testbed.lock().await;
         let mut outage = Outage::default();
         if only_leader {
             names = vec![testbed.leader(&names).await.with_context(|| text!("audit-no-leader"))?];
         }
+
         self.journal.note("", Code::Restarted.with([names.join(", ")]));
         for name in &names {
             outage.kill(&mut testbed, name).await?;
@@ -64,8 +65,8 @@ impl Rig<'_> {
     }
 
     /// Starts `call` while nothing reaches the replicas, which lasts until it returns or for
-    /// [`STALL_MAX`]. `how` is an option of `ReplicationLinks`, and says whether the master notices.
-    /// With `fail_over`, the master then dies and a replica replaces it.
+    /// [`STALL_MAX`]. `how` is an option of `ReplicationLinks`, and says whether the master
+    /// notices. With `fail_over`, the master then dies and a replica replaces it.
     pub(crate) async fn without_replicas<T>(
         &self,
         (how, fail_over): (&str, bool),
@@ -79,8 +80,10 @@ impl Rig<'_> {
         drop(testbed);
         self.journal
             .note("", if how == SILENT { Code::ReplicasStall } else { Code::ReplicasDisconnect });
+
         let mut call = pin!(call);
         let early = timeout(STALL_MAX, &mut call).await;
+
         self.journal.note("", if fail_over { Code::FailedOver } else { Code::ReplicasResume });
         let mut testbed = self.subject.testbed.lock().await;
         if fail_over {
@@ -92,6 +95,7 @@ impl Rig<'_> {
         links.leave_proxies(&mut testbed).await?;
         testbed.replicated()?.0.settle().await?;
         drop(testbed);
+
         Ok(if let Ok(result) = early { result } else { call.await })
     }
 
@@ -106,6 +110,7 @@ impl Rig<'_> {
         self.journal
             .note("A", Code::ClockSteps.with([if way == Way::Forward { "+1" } else { "-1" }]));
         let after = clock_offset(&process).await?;
+
         let step = before.zip(after).map(|(before, after)| before.abs_diff(after));
         Ok(step.is_some_and(|nanos| Duration::from_nanos(nanos) > JUMP / 2))
     }

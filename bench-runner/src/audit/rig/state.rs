@@ -46,11 +46,13 @@ impl Objects {
             });
             Some((name, described.await.ok()??))
         });
+
         let at = now_us();
         let answers = join_all(read).await.into_iter().flatten().collect_vec();
         if !answers.is_empty() && answers.iter().all(|(_, found)| found.is_empty()) {
             journal.note("", Code::NoObjects);
         }
+
         for (server, found) in answers {
             for text in found {
                 let mut step = Step::new(at, Kind::State, "", text);

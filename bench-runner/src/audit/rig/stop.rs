@@ -6,6 +6,7 @@ use results::audit::message::{Code, Message};
 /// The result of a step. A check whose steps all succeed has passed.
 pub(crate) type Checked<T = ()> = Result<T, Stop>;
 
+/// Why a check ended before its last step, and with which result.
 #[derive(Debug)]
 pub(crate) struct Stop {
     pub(crate) outcome: Outcome,

@@ -79,25 +79,30 @@ impl<'t> Subject<'t> {
         let folder = testbed.folder(&format!("audit-{tag}")).map_err(|failure| failure.error)?;
         let shim = clock_shim::is_supported().then(|| Shim::unpack(&folder)).transpose()?;
         let clock = shim.map(|it| WallClock::new(&it, "audit")).transpose()?;
+
         let testbed = Mutex::new(testbed);
         let mut processes = Vec::new();
         for name in PROCESSES {
-            let clock = clock.as_ref().filter(|_| processes.is_empty());
+            // Only the first process has a clock that can be set.
+            let clock = if processes.is_empty() { clock.as_ref() } else { None };
             let log = directory.path().join(format!("logs/audit-{tag}-{name}.log"));
             let driver = start_driver(&testbed, &cell, clock.map(WallClock::environment)).await?;
             let agent = Rc::new(DirectedAgent::spawn(program, &log, clock)?);
             processes.push(Process { agent, driver, instances: Rc::default() });
         }
+
         let mask = Arc::new(Mask::new(&testbed.lock().await.drivers.secrets()));
         let home = home(&cell.needs);
         let expires = cell.strategy.lapses()
             || !cell.strategy.is_local() && cell.entry.refined(&*cell.strategy).claims.no_leak;
-        let expiry =
-            match (lock_supports(&*cell.strategy, &cell.needs, Capability::Sessions), expires) {
-                (true, _) => Expiry::Session,
-                (false, true) => Expiry::Lease,
-                (false, false) => Expiry::Never,
-            };
+        let expiry = if lock_supports(&*cell.strategy, &cell.needs, Capability::Sessions) {
+            Expiry::Session
+        } else if expires {
+            Expiry::Lease
+        } else {
+            Expiry::Never
+        };
+
         Ok(Self {
             isolates: Cell::new(connects_once(&cell)),
             cell,
@@ -117,7 +122,7 @@ impl<'t> Subject<'t> {
     pub(super) async fn process(&self, number: usize) -> Result<Process> {
         let mut process = self.processes[number].clone();
         if self.isolates.get() {
-            let clock = self.clock.as_ref().filter(|_| number == 0);
+            let clock = if number == 0 { self.clock.as_ref() } else { None };
             let clock = clock.map(|it| it.borrow().environment());
             process.driver = start_driver(&self.testbed, &self.cell, clock).await?;
         }
@@ -148,6 +153,7 @@ impl<'t> Subject<'t> {
         supports(self.home, Capability::Sessions) && !supports(self.home, Capability::Durable)
     }
 
+    /// Whether all clients of a key must ask for the same lease.
     pub(crate) fn has_one_lease(&self) -> bool {
         self.cell.strategy.driver().is_some_and(|driver| driver.one_lease)
     }
