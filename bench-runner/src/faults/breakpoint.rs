@@ -56,11 +56,13 @@ impl Breakpoint {
 
     /// Arms the breakpoint. Returns the target, which is empty until a client reaches the point.
     pub(crate) async fn arm(&mut self, scene: &mut Scene<'_>) -> Result<Hit> {
-        (self.hit, self.has_caught) = (None, false);
+        self.hit = None;
+        self.has_caught = false;
         let Some(point) = &self.point else {
             let (number, _) = self.lay(scene).await?;
             return Ok(Hit::agent(scene.agents, number));
         };
+
         self.racing = true;
         match scene.testbed.application() {
             Ok(running) => {
@@ -89,22 +91,25 @@ impl Breakpoint {
     pub(crate) fn caught(&mut self, scene: &mut Scene<'_>) -> Option<(usize, Process)> {
         if self.racing && self.victim.is_none() {
             self.victim = match scene.testbed.application() {
-                Ok(running) => running
-                    .launch
-                    .wire
-                    .caught()
-                    .first()
-                    .and_then(|it| scene.agents.declare_winner(*it)),
+                Ok(running) => {
+                    let caught = running.launch.wire.caught();
+                    caught.first().and_then(|instance| scene.agents.declare_winner(*instance))
+                }
                 Err(_) => scene.agents.winner(),
             };
             self.hit = self.victim.map(|(number, _)| Hit::agent(scene.agents, number));
         }
-        let caught = self.victim.filter(|_| self.racing || self.has_come());
-        self.has_caught |= caught.is_some();
-        caught
+
+        // The winner of a race is already paused.
+        let victim = self.victim?;
+        if !self.racing && !self.has_come() {
+            return None;
+        }
+        self.has_caught = true;
+        Some(victim)
     }
 
-    /// Whether no agent has been paused yet. One that is exiting never is.
+    /// Whether no agent has been paused yet. An agent that is exiting never becomes paused.
     pub(crate) fn is_waiting(&self) -> bool {
         !self.has_caught && !self.has_come()
     }
@@ -124,16 +129,19 @@ impl Breakpoint {
         let victim = scene.agents.one_of_them(scene.random)?;
         self.victim = Some(victim);
         if let Some(point) = &self.point {
-            scene.agents.set_trap(victim.0, point, Snap::Stop).await?;
+            let (number, _) = victim;
+            scene.agents.set_trap(number, point, Snap::Stop).await?;
         } else if self.always_stops {
             self.pause(victim);
         }
         Ok(victim)
     }
 
-    /// Makes `victim` the target and pauses it. One that has finished its load is never caught.
+    /// Makes `victim` the target and pauses it. An agent that has finished its load cannot be
+    /// paused, and is never caught.
     fn pause(&mut self, victim: (usize, Process)) {
-        self.victim = victim.1.signal(Signal::SIGSTOP).is_ok().then_some(victim);
+        let (_, process) = victim;
+        self.victim = process.signal(Signal::SIGSTOP).is_ok().then_some(victim);
     }
 
     /// Whether the target agent is paused, or does not need to be.
@@ -146,9 +154,12 @@ impl Breakpoint {
     pub async fn lift(&mut self, scene: &mut Scene<'_>) {
         let victim = self.victim.take();
         if std::mem::take(&mut self.racing) {
-            scene.testbed.application().iter().for_each(|it| it.release());
+            if let Ok(running) = scene.testbed.application() {
+                running.release();
+            }
             return scene.agents.end_race().await;
         }
+
         let Some((number, process)) = victim else { return };
         if self.stops() {
             // A paused agent reads this command when it resumes.

@@ -76,7 +76,8 @@ measure time with the wall clock, such as `redlock-wall-clock`.
 const STEP_TOLERANCE: f64 = 0.1;
 
 /// The bounds of the time that a driver gets to report its clock. Other faults wait meanwhile.
-const READING: (Duration, Duration) = (Duration::from_millis(5), Duration::from_millis(200));
+const READ_TIMEOUT_MIN: Duration = Duration::from_millis(5);
+const READ_TIMEOUT_MAX: Duration = Duration::from_millis(200);
 
 struct ClockJump {
     fault: plan::Fault,
@@ -92,9 +93,19 @@ struct ClockJump {
 /// The target. `before` is the offset of its wall clock from the monotonic clock before the jump,
 /// in nanoseconds.
 enum Victim {
-    Servers { before: Vec<(String, i64)> },
-    Agent { number: usize, asked: usize, before: Option<i64> },
-    Driver { number: usize, before: Option<i64> },
+    Servers {
+        before: Vec<(String, i64)>,
+    },
+    /// `asked` is the index of the awaited reading among those that the agent has reported.
+    Agent {
+        number: usize,
+        asked: usize,
+        before: Option<i64>,
+    },
+    Driver {
+        number: usize,
+        before: Option<i64>,
+    },
 }
 
 impl ClockJump {
@@ -132,7 +143,7 @@ impl ClockJump {
 /// The offset of the clock of `driver`. `None` if it is paused, or answers too slowly to measure a
 /// jump of `by`.
 async fn read_clock(driver: &DriverProcess, by: Duration) -> Result<Option<i64>> {
-    let limit = by.mul_f64(STEP_TOLERANCE / 2.0).clamp(READING.0, READING.1);
+    let limit = by.mul_f64(STEP_TOLERANCE / 2.0).clamp(READ_TIMEOUT_MIN, READ_TIMEOUT_MAX);
     let Ok(ahead) = timeout(limit, driver.clock_ahead()).await else { return Ok(None) };
     let remedy = "the driver does not report its clock; add `clock_ms` to its reply to `hello`";
     ahead?.context(remedy).map(Some)
@@ -155,6 +166,7 @@ impl Fault for ClockJump {
                 ..Hit::agent(scene.agents, number)
             });
         }
+
         let names = scene.choose_servers(&self.fault);
         let mut before = Vec::new();
         self.began = None;
@@ -163,6 +175,7 @@ impl Fault for ClockJump {
             self.began.get_or_insert_with(Moment::now);
             scene.testbed.clock(name)?.jump(self.by, self.way)?;
         }
+
         self.victim = Some(Victim::Servers { before });
         let target = text!("fault-target-server-clock", names = names.join(", "));
         Ok(Hit { target, workers: None })
@@ -190,6 +203,8 @@ impl Fault for ClockJump {
                 }
                 Ok(proof)
             }
+            // For an agent or a driver, the first reading is the baseline and triggers the jump.
+            // The second one proves it.
             Some(Victim::Agent { number, asked, before }) => {
                 let Some(ahead) = scene.agents.times(*number).get(*asked).copied() else {
                     return Ok(None);
@@ -197,6 +212,7 @@ impl Fault for ClockJump {
                 if let Some(before) = *before {
                     return self.step(before, ahead);
                 }
+
                 *before = Some(ahead);
                 *asked += 1;
                 scene.agents.clock(*number)?.jump(self.by, self.way)?;
@@ -213,6 +229,7 @@ impl Fault for ClockJump {
                     );
                     return self.step(before, ahead);
                 }
+
                 *before = Some(ahead);
                 let clock = driver.clock.as_mut().context("the driver uses the host clock")?;
                 clock.jump(self.by, self.way)?;

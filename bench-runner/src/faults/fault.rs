@@ -178,15 +178,16 @@ impl Hit {
 impl Scene<'_> {
     /// Chooses the target servers for one injection of `fault`, and returns their names.
     pub fn choose_servers(&mut self, fault: &plan::Fault) -> Vec<String> {
-        let all = fault.servers.iter();
+        let servers = fault.servers.iter();
         match fault.word(WHICH.name) {
-            Some(FIRST) => return all.take(fault.strikes).cloned().collect(),
-            Some(LAST) => return all.skip(fault.servers.len() - fault.strikes).cloned().collect(),
-            _ => {}
+            Some(FIRST) => servers.take(fault.strikes).cloned().collect(),
+            Some(LAST) => servers.skip(fault.servers.len() - fault.strikes).cloned().collect(),
+            _ => {
+                let mut chosen = servers.cloned().sample(self.random, fault.strikes);
+                chosen.sort();
+                chosen
+            }
         }
-        let mut chosen = fault.servers.iter().cloned().sample(self.random, fault.strikes);
-        chosen.sort();
-        chosen
     }
 
     /// Whether the servers under test are a Redis Cluster.

@@ -156,6 +156,7 @@ impl Injector {
         {
             rounds::during(injection, agents).await;
         }
+
         match self.active.as_ref().map(|active| active.phase) {
             None if self.end <= now => self.mark_remaining_missed(),
             None if self.next().is_some_and(|due| due <= now) => {
@@ -198,13 +199,15 @@ impl Injector {
         let awaiting_point = self.plan.point.is_some();
         let late = Moment::now().since(planned);
         debug!(fault = %self.plan.name, point = self.plan.point, ?late, "injecting");
+
         if awaiting_point {
             agents.next_turn();
         }
         let mut scene = Scene { agents, testbed, random: &mut self.random, plan: &self.plan };
         let phase = match self.fault.inject(&mut scene).await {
             Ok(Hit { target, workers }) => {
-                (injection.target, injection.workers) = (target, workers);
+                injection.target = target;
+                injection.workers = workers;
                 Phase::Proving(if awaiting_point {
                     self.end
                 } else {
@@ -227,13 +230,16 @@ impl Injector {
         else {
             return;
         };
+
         let asked = Moment::now();
         let connecting = self.fault.is_connecting();
         let mut scene = Scene { agents, testbed, random: &mut self.random, plan: &self.plan };
         let proof = self.fault.proof(&mut scene).await;
         let seen = Moment::now();
+
         let reached = *awaiting_point && agents.race_is_decided();
-        // Ask only after `reached` is known, because the controller's decision can arrive at any time.
+        // Ask whether the race is lost only after `reached` is known, because the controller's
+        // decision can arrive at any time.
         if reached
             && agents.race_is_lost()
             && self.plan.word(AGENTS.name).is_none_or(|it| it == ONE)
@@ -242,16 +248,24 @@ impl Injector {
             self.busy_until = asked + self.plan.lasts;
             return self.heal(agents, testbed).await;
         }
-        *awaiting_point &= !reached;
-        if let Some(Hit { target, workers }) = self.fault.hit().filter(|_| !*awaiting_point) {
-            (injection.target, injection.workers) = (target, workers);
+
+        if reached {
+            *awaiting_point = false;
+        }
+        if let Some(Hit { target, workers }) = self.fault.hit()
+            && !*awaiting_point
+        {
+            injection.target = target;
+            injection.workers = workers;
             if reached && matches!(proof, Ok(None)) {
                 // Have the extra clients try the locks now (see `last_round`), because the proof
                 // may not come until the holder releases the lock.
                 rounds::ask(injection, Keys::Awaited, agents).await;
             }
         }
+
         let lasts = match proof {
+            // The timeout starts only once the fault has connected and reached its point.
             Ok(None) if connecting && !*awaiting_point || reached => {
                 *deadline = (seen + self.fault.patience()).max(*deadline);
                 return;
@@ -260,7 +274,8 @@ impl Injector {
             Ok(Some(proof)) => {
                 info!(fault = %injection.fault, target = injection.target, proof, "fault in effect");
                 let begun = self.fault.began().unwrap_or(seen);
-                (injection.begun, injection.proof) = (Some(begun.0), Some(proof));
+                injection.begun = Some(begun.0);
+                injection.proof = Some(proof);
                 injection.back = self.fault.back().map(|back| back.0);
                 let elapsed =
                     if self.fault.lasts_from_start() { seen.since(begun) } else { Duration::ZERO };
@@ -277,11 +292,13 @@ impl Injector {
                 Duration::ZERO
             }
         };
+
         let Some(active) = &mut self.active else { return };
         active.phase = Phase::Lasting(seen + lasts);
         if lasts.is_zero() {
             return self.heal(agents, testbed).await;
         }
+
         active.last_round = rounds::last(&active.injection, lasts).map(|after| seen + after);
         rounds::during(&active.injection, agents).await;
     }
@@ -295,6 +312,7 @@ impl Injector {
         if matches!(phase, Phase::Healing(_)) {
             return;
         }
+
         let untouched = self.fault.is_waiting() || self.fault.is_connecting();
         if matches!(phase, Phase::Proving(_)) && (untouched || *awaiting_point) {
             injection.missed.get_or_insert_with(|| match &self.plan.point {
@@ -302,6 +320,7 @@ impl Injector {
                 _ => text!("fault-missed-servers-not-ready"),
             });
         }
+
         *phase = Phase::Healing(Moment::now() + RECOVERY_TIMEOUT);
         let mut scene = Scene { agents, testbed, random: &mut self.random, plan: &self.plan };
         if let Some(proof) = injection.proof.take() {
@@ -312,6 +331,7 @@ impl Injector {
             }
             self.fault.annotate(injection);
         }
+
         // Take the end time before healing, so that events during healing count as after the fault.
         let undone = Moment::now();
         match self.fault.heal(&mut scene).await {
@@ -352,10 +372,12 @@ impl Injector {
                 self.account.broken.get_or_insert(why);
             }
         }
+
         if [&injection.proof, &injection.unproved, &injection.missed].iter().all(|it| it.is_none())
         {
             injection.unproved = Some(text!("fault-trial-ended"));
         }
+
         let Injection { fault, target, unproved, missed, .. } = &injection;
         info!(%fault, target, healed, unproved, missed, "injection ended");
         self.account.injections.push(injection);

@@ -30,14 +30,15 @@ pub(super) async fn leaders(scene: &mut Scene<'_>) -> Result<Option<Vec<String>>
         let minority = plan::Fault { strikes: (fault.servers.len() - 1) / 2, ..fault.clone() };
         return Ok(Some(scene.choose_servers(&minority)));
     }
+
     if has_master(fault) {
         let (redis, _) = scene.replicated()?;
-        return Ok(redis
-            .unsettled()
-            .await?
-            .is_none()
-            .then(|| vec![redis.master().server.name.clone()]));
+        if redis.unsettled().await?.is_some() {
+            return Ok(None);
+        }
+        return Ok(Some(vec![redis.master().server.name.clone()]));
     }
+
     Ok(scene.testbed.leader(&fault.servers).await.map(|leader| vec![leader]))
 }
 
@@ -49,10 +50,12 @@ pub(super) async fn successor(
     if has_master(scene.plan) {
         let (redis, _) = scene.replicated()?;
         let promoted = redis.former().is_some() || redis.has_successor().await?;
-        return Ok(
-            (promoted && redis.is_announced().await?).then(|| redis.master().server.name.clone())
-        );
+        if !promoted || !redis.is_announced().await? {
+            return Ok(None);
+        }
+        return Ok(Some(redis.master().server.name.clone()));
     }
+
     let others: Vec<_> =
         scene.plan.servers.iter().filter(|name| !isolated.contains(name)).cloned().collect();
     Ok(scene.testbed.leader(&others).await)

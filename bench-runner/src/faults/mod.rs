@@ -1,4 +1,16 @@
-//! The catalogue of faults: one file each.
+//! The faults, one file each, and the nemesis that injects them.
+//!
+//! A fault is an `Entry` in the catalogue below and an implementation of the `Fault` trait. The
+//! entry declares its target and its options, which determine the capabilities that a backend must
+//! have; the planner compares those with what the backend's provider declares. The other
+//! properties of a fault are in one table in `results`, because the checkers read them too.
+//!
+//! The controller computes one `FaultSchedule` for each trial, saves it, and gives it to every
+//! `Nemesis`, of which a distributed trial has one in each process that injects faults. The nemesis
+//! runs an `Injector` for each fault. An injector takes each injection through the same steps:
+//! inject it, poll for proof of its effect, check that the effect lasted, heal it, and wait for
+//! recovery. A `Breakpoint` delays an injection until a client reaches a chosen step of an
+//! operation, and `rounds` has extra clients try the locks that an injection may have freed.
 
 pub mod breakpoint;
 pub(crate) mod client;

@@ -24,12 +24,9 @@ pub struct Nemesis {
 impl Nemesis {
     /// Schedules the faults of `plan` within `window` (start, end). `seed` determines the targets.
     pub fn new(plan: &[Fault], window: (Moment, Moment), seed: u64) -> Self {
-        Self::following(
-            FaultSchedule::of(plan, window.1.since(window.0)).iter(),
-            plan,
-            window,
-            seed,
-        )
+        let (start, end) = window;
+        let schedule = FaultSchedule::of(plan, end.since(start));
+        Self::following(schedule.iter(), plan, window, seed)
     }
 
     /// Like [`Nemesis::new`], but performs exactly the injections of `schedule`.
@@ -39,14 +36,16 @@ impl Nemesis {
         window: (Moment, Moment),
         seed: u64,
     ) -> Self {
-        let mut due = schedule.map(|it| (it.fault, window.0 + it.at())).into_group_map();
+        let (start, _) = window;
+        let mut due_by_fault = schedule.map(|it| (it.fault, start + it.at())).into_group_map();
         let injectors = plan.iter().enumerate().filter_map(|(index, fault)| {
-            let own = due.remove(&index).unwrap_or_default();
-            Injector::due_at(own, fault, window, seed.wrapping_add(index as u64))
+            let due = due_by_fault.remove(&index).unwrap_or_default();
+            Injector::due_at(due, fault, window, seed.wrapping_add(index as u64))
         });
         let injectors = injectors.collect_vec();
-        let rivals = injectors.iter().enumerate().map(|(index, one)| {
-            let shares = |other: &Injector| shared_target(one.plan(), other.plan()).is_some();
+
+        let rivals = injectors.iter().enumerate().map(|(index, injector)| {
+            let shares = |other: &Injector| shared_target(injector.plan(), other.plan()).is_some();
             injectors.iter().positions(shares).filter(|other| *other != index).collect()
         });
         Self { rivals: rivals.collect(), injectors, is_armed: true }
@@ -57,9 +56,11 @@ impl Nemesis {
         self.is_armed = false;
     }
 
-    /// Follows the schedule, later by `delay`, unless it does so already.
+    /// Lets injections start, each later than scheduled by `delay`. Does nothing if the nemesis is
+    /// already armed.
     pub(crate) fn arm(&mut self, delay: Duration) {
-        if !std::mem::replace(&mut self.is_armed, true) {
+        if !self.is_armed {
+            self.is_armed = true;
             self.injectors.iter_mut().for_each(|injector| injector.postpone(delay));
         }
     }
@@ -69,15 +70,19 @@ impl Nemesis {
         self.injectors.iter().all(|injector| injector.next().is_none())
     }
 
-    /// Whether injector `index` must not start its next injection yet, because none may, or
-    /// because a fault with the same target is still active or recovering, or is due earlier.
+    /// Whether injector `index` must not start its next injection yet, because the nemesis is
+    /// disarmed, or because a fault with the same target is active, recovering or due earlier.
     fn must_wait(&self, index: usize) -> bool {
-        let own = &self.injectors[index];
+        if !self.is_armed {
+            return true;
+        }
+
+        let injector = &self.injectors[index];
         let goes_first = |other: &usize| {
             let rival = &self.injectors[*other];
-            rival.is_active() || rival.first_due().is_some_and(|it| Some(it) < own.first_due())
+            rival.is_active() || rival.first_due().is_some_and(|it| Some(it) < injector.first_due())
         };
-        !self.is_armed || !own.is_active() && self.rivals[index].iter().any(goes_first)
+        !injector.is_active() && self.rivals[index].iter().any(goes_first)
     }
 
     /// When to call [`Nemesis::act`] next. After [`Nemesis::stop`], `None` once all targets have

@@ -55,6 +55,9 @@ async fn round(injection: &Injection, keys: Keys, agents: &mut Agents) {
 
 /// Starts a round in the agents that `injection` does not block. A clock jump blocks no agent.
 pub(super) async fn ask(injection: &Injection, keys: Keys, agents: &mut Agents) {
-    let hindered = injection.workers.as_deref().filter(|_| !injection.has(Property::ShiftsClock));
-    agents.contend(keys, hindered.unwrap_or_default()).await;
+    let blocked_workers = match &injection.workers {
+        Some(workers) if !injection.has(Property::ShiftsClock) => workers.as_slice(),
+        _ => &[],
+    };
+    agents.contend(keys, blocked_workers).await;
 }

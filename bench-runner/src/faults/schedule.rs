@@ -60,13 +60,13 @@ impl Scheduled {
 impl FaultSchedule {
     /// Schedules every injection of `faults` that ends within a measured window of this length.
     pub(crate) fn of(faults: &[Fault], window: Duration) -> Self {
-        let all = faults.iter().enumerate().flat_map(|(index, fault)| {
+        let injections = faults.iter().enumerate().flat_map(|(index, fault)| {
             fault.due(window).into_iter().map(move |at| Scheduled {
                 at_ns: u64::try_from(at.as_nanos()).unwrap_or(u64::MAX),
                 fault: index,
             })
         });
-        Self(all.sorted().collect())
+        Self(injections.sorted().collect())
     }
 
     pub(crate) fn iter(&self) -> impl Iterator<Item = Scheduled> {
@@ -85,19 +85,27 @@ impl FaultSchedule {
     /// The first injection that starts before an injection of another fault into the same target
     /// has ended. Each fault is healed as if it were the only one, so the two would interfere.
     pub(crate) fn first_overlap<'a>(&self, faults: &'a [Fault]) -> Option<Overlap<'a>> {
-        let mut last_start = vec![None; faults.len()];
-        self.iter().find_map(|injection| {
+        let mut last_start: Vec<Option<Duration>> = vec![None; faults.len()];
+        for injection in self.iter() {
             let second = &faults[injection.fault];
             let at = injection.at();
-            let overlap = faults.iter().enumerate().find_map(|(index, first)| {
-                let start: Duration = last_start[index].filter(|_| index != injection.fault)?;
+
+            for (index, first) in faults.iter().enumerate() {
+                if index == injection.fault {
+                    continue;
+                }
+                let Some(start) = last_start[index] else { continue };
+
+                // An instantaneous fault overlaps with one that starts at the same time.
                 let is_active = at == start || at < start + first.lasts;
-                let target = is_active.then(|| shared_target(first, second))??;
-                Some(Overlap { first, second, target, at })
-            });
+                if is_active && let Some(target) = shared_target(first, second) {
+                    return Some(Overlap { first, second, target, at });
+                }
+            }
+
             last_start[injection.fault] = Some(at);
-            overlap
-        })
+        }
+        None
     }
 }
 
@@ -109,7 +117,8 @@ pub(super) fn shared_target(one: &Fault, other: &Fault) -> Option<&'static str> 
 fn targets(fault: &Fault) -> impl Iterator<Item = &'static str> {
     const AGENT: &str = "an agent";
     const LOCK_LINK: &str = "a link to the lock servers";
-    let own = find(&fault.name).map(|entry| match entry.target {
+
+    let declared = find(&fault.name).map(|entry| match entry.target {
         Target::Client => AGENT,
         Target::Process
         | Target::Data
@@ -125,9 +134,10 @@ fn targets(fault: &Fault) -> impl Iterator<Item = &'static str> {
         Target::Link if fault.word(LINK.name) == Some(REGISTER) => "a link to the resource store",
         Target::Link => LOCK_LINK,
     });
+
     let links = fault.has(Property::SplitsClients).then_some(LOCK_LINK);
     // A fault that waits at an injection point also pauses the agent (load process) that reaches
     // it.
     let paused = fault.point.as_ref().map(|_| AGENT);
-    [own, links, paused].into_iter().flatten()
+    [declared, links, paused].into_iter().flatten()
 }

@@ -57,10 +57,33 @@ struct ExpireSession {
     retry: Option<(Moment, (usize, Process))>,
 }
 
+/// Expires the sessions of the agent `process` on the servers, and returns their number.
+async fn expire_sessions(scene: &mut Scene<'_>, process: Process) -> Result<usize> {
+    let (links, supervisor) = scene.testbed.links();
+    let connections = links.connections(supervisor, process).await?;
+
+    // The agent may also have sessions on a database that stores its resource. Spare those if the
+    // fault names a backend with sessions.
+    let is_named = |backend: &&dyn Backend| {
+        supports(backend.kind(), Capability::SessionExpiry) && scene.plan.is_on(backend.kind())
+    };
+    let named_kind = scene.testbed.backends().find(is_named).map(Backend::kind);
+
+    let mut ended = 0;
+    for backend in scene.testbed.backends() {
+        if named_kind.is_none_or(|kind| backend.kind() == kind) {
+            ended += backend.expire_sessions(process, &connections).await?;
+        }
+    }
+    Ok(ended)
+}
+
 #[async_trait(?Send)]
 impl Fault for ExpireSession {
     async fn inject(&mut self, scene: &mut Scene<'_>) -> Result<Hit> {
-        (self.began, self.give_up, self.retry) = (None, None, None);
+        self.began = None;
+        self.give_up = None;
+        self.retry = None;
         self.breakpoint.arm(scene).await
     }
 
@@ -87,34 +110,26 @@ impl Fault for ExpireSession {
         let Some((number, process)) = self.breakpoint.caught(scene) else {
             return Ok(None);
         };
+
         // From here on, an error may leave some sessions ended.
         let give_up = self.give_up.take().unwrap_or_else(|| Moment::now() + SESSION_TIMEOUT);
         self.began = Some(Moment::now());
-        let (links, supervisor) = scene.testbed.links();
-        let connections = links.connections(supervisor, process).await?;
-        let mut ended = 0;
-        // The agent may also have sessions on a database that stores its resource.
-        let named = |it: &&dyn Backend| {
-            supports(it.kind(), Capability::SessionExpiry) && scene.plan.is_on(it.kind())
-        };
-        let own = scene.testbed.backends().find(named).map(Backend::kind);
-        for backend in scene.testbed.backends().filter(|it| own.is_none_or(|own| it.kind() == own))
-        {
-            ended += backend.expire_sessions(process, &connections).await?;
-        }
+        let ended = expire_sessions(scene, process).await?;
         self.breakpoint.lift(scene).await;
+
         if ended == 0 {
             let now = Moment::now();
             ensure!(now < give_up, text!("fault-no-session", count = scene.agents.id(number)));
             self.give_up = Some(give_up);
             if scene.plan.point.is_some() {
-                // At once, so that the injection is still seen to wait for its point.
+                // Rearm at once, so that the injector still sees the injection wait for its point.
                 self.breakpoint.rearm(scene, (number, process)).await?;
             } else {
                 self.retry = Some((now + RETRY_DELAY, (number, process)));
             }
             return Ok(None);
         }
+
         let number = scene.agents.id(number);
         Ok(Some(format!(
             "{ended} sessions of agent {number} were terminated and no longer exist on any server"

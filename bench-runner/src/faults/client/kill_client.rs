@@ -56,10 +56,13 @@ impl Fault for KillClient {
 
     async fn proof(&mut self, scene: &mut Scene<'_>) -> Result<Option<String>> {
         let Some((number, _)) = self.breakpoint.caught(scene) else { return Ok(None) };
+
+        // Kill the agent on the first poll only. Later polls wait for it to exit.
         if self.victim.replace(number).is_none() {
             scene.agents.doom(number);
             scene.agents.kill(number)?;
         }
+
         let Some(status) = scene.agents.exit_status(number)? else { return Ok(None) };
         let number = scene.agents.id(number);
         let how = in_words(status);

@@ -111,6 +111,7 @@ impl Fault for SlowClient {
         let all = Moment::now().since(victim.since);
         let intended =
             all.mul_f64(self.still.as_secs_f64() / (self.still + self.runs).as_secs_f64());
+
         if paused < intended / 4 {
             bail!(text!(
                 "fault-paused-too-little",

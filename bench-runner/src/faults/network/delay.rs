@@ -22,7 +22,7 @@ pub(crate) const ENTRY: Entry = Entry {
     points: true,
     options: &[LINK, AGENTS, SERVERS, WHICH, BY, WAY],
     commands: &[],
-    build: |fault| Box::new(OnLinks(LinkFault::of(fault), Delay::of(fault))),
+    build: |fault| Box::new(OnLinks::new(LinkFault::of(fault), Delay::of(fault))),
 };
 
 const BY: FaultOption = FaultOption {
@@ -83,8 +83,8 @@ impl Effect for Delay {
         let mut bytes = 0;
         for (link, since) in links.look(scene).await? {
             let waiting = buffered(since.to_server) + buffered(since.to_client);
-            let late =
-                matches!(link.echo.outcome().1, Some(Answer::Heard(after)) if after >= self.by);
+            let (_, answer) = link.echo.outcome();
+            let late = matches!(answer, Some(Answer::Heard(after)) if after >= self.by);
             if waiting == 0 && !late {
                 return Ok(None);
             }

@@ -17,7 +17,7 @@ pub(crate) const ENTRY: Entry = Entry {
     points: false,
     options: &[AGENTS],
     commands: &[],
-    build: |fault| Box::new(OnLinks(LinkFault::without_ping(fault), DropSubscriptions)),
+    build: |fault| Box::new(OnLinks::new(LinkFault::without_ping(fault), DropSubscriptions)),
 };
 
 const PAGE: &str = "\
@@ -37,13 +37,22 @@ const SUBSCRIBE: &str = "SUBSCRIBE";
 
 struct DropSubscriptions;
 
+/// The bytes dropped so far.
+#[derive(Default)]
+struct Dropped {
+    messages: u64,
+    /// The bytes of subscribe requests.
+    requests: u64,
+}
+
 impl DropSubscriptions {
-    /// The bytes dropped so far: of messages, and of subscribe requests.
-    async fn lost(links: &mut LinkFault, scene: &mut Scene<'_>) -> Result<(u64, u64)> {
-        let seen = links.look(scene).await?;
-        Ok(seen.iter().fold((0, 0), |(messages, requests), (_, since)| {
-            (messages + since.to_client.dropped, requests + since.to_server.dropped)
-        }))
+    async fn lost(links: &mut LinkFault, scene: &mut Scene<'_>) -> Result<Dropped> {
+        let mut dropped = Dropped::default();
+        for (_, since) in links.look(scene).await? {
+            dropped.messages += since.to_client.dropped;
+            dropped.requests += since.to_server.dropped;
+        }
+        Ok(dropped)
     }
 }
 
@@ -55,12 +64,12 @@ impl Effect for DropSubscriptions {
     }
 
     async fn proof(&self, links: &mut LinkFault, scene: &mut Scene<'_>) -> Result<Option<String>> {
-        let (messages, requests) = Self::lost(links, scene).await?;
+        let Dropped { messages, requests } = Self::lost(links, scene).await?;
         Ok((messages + requests > 0).then(|| "the proxy dropped a subscription".to_owned()))
     }
 
     async fn lasted(&self, links: &mut LinkFault, scene: &mut Scene<'_>) -> Result<Option<String>> {
-        let (messages, requests) = Self::lost(links, scene).await?;
+        let Dropped { messages, requests } = Self::lost(links, scene).await?;
         Ok(Some(format!(
             "{messages} bytes of messages and {requests} bytes of subscribe requests were dropped in total"
         )))

@@ -115,13 +115,19 @@ impl IsolateLeader {
         if caught.is_none() && (self.armed || !self.poll_is_due()) {
             return Ok(());
         }
+
+        // The breakpoint is armed only once there is a leader to isolate.
         let Some(servers) = leadership::leaders(scene).await? else { return Ok(()) };
         let Some((first, _)) = caught else {
             self.armed = true;
             return self.breakpoint.arm(scene).await.map(drop);
         };
+
+        // Isolate half of the agents, starting with the one that was caught.
         let count = scene.agents.count();
         self.agents = (first..first + count / 2).map(|agent| agent % count).collect();
+
+        // Record the isolation even if blocking fails, so that healing restores the links.
         let links = CutLinks::around(scene, &servers, &self.agents)?;
         let blocked = links.set_blocked(scene, true).await;
         let began = Moment::now();
@@ -140,6 +146,7 @@ impl IsolateLeader {
             forwarded: None,
             successor: None,
         });
+
         self.breakpoint.lift(scene).await;
         blocked
     }
@@ -151,12 +158,16 @@ impl Isolation {
     /// write.
     async fn advance(&mut self, scene: &mut Scene<'_>) -> Result<bool> {
         if self.forwarded.is_none() {
-            let (0, bytes) = self.links.state(scene).await? else { return Ok(false) };
-            self.forwarded = Some(bytes);
+            let state = self.links.state(scene).await?;
+            if state.listening > 0 {
+                return Ok(false);
+            }
+            self.forwarded = Some(state.forwarded);
         }
         if self.reset.take_if(|at| *at <= Moment::now()).is_some() {
             self.links.reset_clients(scene).await?;
         }
+
         if self.successor.is_none() && !leadership::is_leaderless(scene.plan) {
             let Some(name) = leadership::successor(scene, &self.servers).await? else {
                 return Ok(false);
@@ -172,7 +183,8 @@ impl Isolation {
 #[async_trait(?Send)]
 impl Fault for IsolateLeader {
     async fn inject(&mut self, _: &mut Scene<'_>) -> Result<Hit> {
-        (self.armed, self.isolation) = (false, None);
+        self.armed = false;
+        self.isolation = None;
         Ok(Hit { target: text!("fault-target-leader"), workers: None })
     }
 
@@ -201,16 +213,19 @@ impl Fault for IsolateLeader {
         if self.isolation.is_none() {
             return self.cut(scene).await.map(|()| None);
         }
-        let due = self.poll_is_due();
-        let Some(isolation) = self.isolation.as_mut().filter(|_| due) else { return Ok(None) };
-        let complete = isolation.advance(scene).await?;
-        Ok(complete.then(|| {
-            format!(
-                "{} and agent {} were isolated",
-                isolation.servers.join(", "),
-                self.agents.iter().join(", ")
-            )
-        }))
+        if !self.poll_is_due() {
+            return Ok(None);
+        }
+
+        let Some(isolation) = &mut self.isolation else { return Ok(None) };
+        if !isolation.advance(scene).await? {
+            return Ok(None);
+        }
+        Ok(Some(format!(
+            "{} and agent {} were isolated",
+            isolation.servers.join(", "),
+            self.agents.iter().join(", ")
+        )))
     }
 
     async fn lasted(&mut self, scene: &mut Scene<'_>) -> Result<Option<String>> {
@@ -218,16 +233,22 @@ impl Fault for IsolateLeader {
         else {
             return Ok(None);
         };
-        ensure!(Some(links.state(scene).await?.1) == *forwarded, text!("fault-cut-crossed"));
+
+        ensure!(
+            Some(links.state(scene).await?.forwarded) == *forwarded,
+            text!("fault-cut-crossed")
+        );
         check_no_bypass(scene)?;
         let sealed =
             format!("{} links forwarded nothing, and none was bypassed", links.all().count());
         let Some(Successor { name, marker, since }) = successor else { return Ok(Some(sealed)) };
+
         let (backend, node) = scene.testbed.node(&servers[0])?;
         let leaked = timeout(PATIENCE, backend.has_marker(&node, marker))
             .await
             .with_context(|| text!("fault-old-leader-silent"))??;
         ensure!(!leaked, text!("fault-write-leaked", server = servers[0], name));
+
         let after = since.since(*began).as_millis();
         Ok(Some(format!(
             "{sealed}; {name} led after {after} ms and committed a write that the old leader did not serve"
@@ -252,7 +273,7 @@ impl Fault for IsolateLeader {
         let due = self.poll_is_due();
         let Some(Isolation { links, .. }) = &self.isolation else { return Ok(true) };
         Ok(due
-            && links.state(scene).await?.0 == links.all().count()
+            && links.state(scene).await?.listening == links.all().count()
             && leadership::is_united(scene).await?)
     }
 }

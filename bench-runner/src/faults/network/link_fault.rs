@@ -32,8 +32,8 @@ pub const LINK: FaultOption = FaultOption {
               resource store (resource or register)",
 };
 
-/// The value of [`LINK`] that selects the link to the resource store, the server that holds the data
-/// that the lock protects.
+/// The value of [`LINK`] that selects the link to the resource store, the server that holds the
+/// data that the lock protects.
 pub const REGISTER: &str = "register";
 
 /// The server name of the Redis resource store.
@@ -70,10 +70,12 @@ const SERVER_TIMEOUT: Duration = Duration::from_millis(500);
 #[derive(Debug)]
 pub struct LinkFault {
     fault: plan::Fault,
-    one: bool,
+    /// Whether the fault affects the links of one agent only.
+    one_agent: bool,
     pings: bool,
     links: Vec<Link>,
-    broken: bool,
+    /// Whether the settings of the links have been changed.
+    is_applied: bool,
     breakpoint: Breakpoint,
     /// The names of the target servers, for messages.
     servers: String,
@@ -95,10 +97,10 @@ impl LinkFault {
     pub fn of(fault: &plan::Fault) -> Self {
         Self {
             fault: fault.clone(),
-            one: fault.word(AGENTS.name) == Some(ONE),
+            one_agent: fault.word(AGENTS.name) == Some(ONE),
             pings: true,
             links: Vec::new(),
-            broken: false,
+            is_applied: false,
             breakpoint: Breakpoint::of(fault),
             servers: String::new(),
             aimed: None,
@@ -115,27 +117,45 @@ impl LinkFault {
     ///
     /// Fails if no agent is left or a link does not exist.
     pub fn choose(&mut self, scene: &mut Scene<'_>) -> Result<Hit> {
-        let random = self.one && self.fault.point.is_none();
-        let chosen = if random { Some(scene.agents.one_of_them(scene.random)?.0) } else { None };
+        let chosen = if self.one_agent && self.fault.point.is_none() {
+            let (agent, _) = scene.agents.one_of_them(scene.random)?;
+            Some(agent)
+        } else {
+            None
+        };
         let agents = chosen.map_or(0..scene.agents.count(), |agent| agent..agent + 1);
-        let servers = if self.fault.word(LINK.name) == Some(REGISTER) {
-            match self.fault.servers.as_slice() {
+        let servers = self.target_servers(scene)?;
+
+        let (links, _) = scene.testbed.links();
+        for agent in agents {
+            for server in &servers {
+                let id = LinkId { server: server.clone(), agent };
+                let echo = Echo::begin(links.through(&id)?.address());
+                self.links.push(Link { id, before: Counts::default(), echo });
+            }
+        }
+
+        self.servers = servers.join(", ");
+        self.aimed = None;
+        Ok(self.hit_of(scene, chosen))
+    }
+
+    /// The names of the servers at the far end of the affected links.
+    fn target_servers(&self, scene: &mut Scene<'_>) -> Result<Vec<String>> {
+        if self.fault.word(LINK.name) == Some(REGISTER) {
+            // If the resource is in a database, the plan lists that after the name `witness`.
+            return Ok(match self.fault.servers.as_slice() {
                 [first, database] if first == WITNESS => vec![database.clone()],
                 _ => vec![WITNESS.to_owned()],
-            }
-        } else if self.fault.strikes == self.fault.servers.len() {
-            // This includes sentinels.
-            scene.testbed.links().0.backend_of(&self.fault.servers[0])?
-        } else {
-            scene.choose_servers(&self.fault)
-        };
-        for (agent, server) in agents.flat_map(|agent| servers.iter().map(move |it| (agent, it))) {
-            let id = LinkId { server: server.clone(), agent };
-            let echo = Echo::begin(scene.testbed.links().0.through(&id)?.address());
-            self.links.push(Link { id, before: Counts::default(), echo });
+            });
         }
-        (self.servers, self.aimed) = (servers.join(", "), None);
-        Ok(self.hit_of(scene, chosen))
+
+        if self.fault.strikes == self.fault.servers.len() {
+            // All servers are affected, including any sentinels.
+            let (links, _) = scene.testbed.links();
+            return links.backend_of(&self.fault.servers[0]);
+        }
+        Ok(scene.choose_servers(&self.fault))
     }
 
     fn hit_of(&self, scene: &Scene<'_>, agent: Option<usize>) -> Hit {
@@ -145,25 +165,25 @@ impl LinkFault {
                 target: text!("fault-target-link", count = scene.agents.id(agent), servers),
                 ..Hit::agent(scene.agents, agent)
             },
-            None if self.one => Hit::pending(),
+            None if self.one_agent => Hit::pending(),
             None => Hit { target: text!("fault-target-all-links", servers), workers: None },
         }
     }
 
     /// The target, if the fault was injected at a point.
     pub(super) fn hit(&self) -> Option<Hit> {
-        Some(self.aimed.as_ref()?.1.clone())
+        self.aimed.as_ref().map(|(_, hit)| hit.clone())
     }
 
     /// The time of the injection, if it happened at a point.
     pub(super) fn began(&self) -> Option<Moment> {
-        Some(self.aimed.as_ref()?.0)
+        self.aimed.as_ref().map(|(began, _)| *began)
     }
 
     /// Whether the test connections are still being opened: links are chosen, the fault is not
     /// applied yet, and no breakpoint is armed.
     pub(super) const fn is_connecting(&self) -> bool {
-        !self.links.is_empty() && !self.broken && !self.breakpoint.is_racing()
+        !self.links.is_empty() && !self.is_applied && !self.breakpoint.is_racing()
     }
 
     /// Arms the breakpoint, and returns the target once a client has reached the injection point.
@@ -173,16 +193,18 @@ impl LinkFault {
             self.breakpoint.arm(scene).await?;
         }
         let caught = self.breakpoint.caught(scene).map(|(agent, _)| agent);
-        if !self.one {
+        if !self.one_agent {
             return Ok(scene.agents.race_is_decided().then(|| self.hit_of(scene, None)));
         }
-        self.links.retain(|link| caught.is_none_or(|agent| agent == link.id.agent));
-        Ok(caught.map(|_| self.hit_of(scene, caught)))
+
+        let Some(agent) = caught else { return Ok(None) };
+        self.links.retain(|link| link.id.agent == agent);
+        Ok(Some(self.hit_of(scene, Some(agent))))
     }
 
     /// Whether blocking these links prevents every client from acquiring a lock.
     pub fn cuts_all_off(&self) -> bool {
-        !self.one && self.fault.hits_most() && self.fault.word(LINK.name) != Some(REGISTER)
+        !self.one_agent && self.fault.hits_most() && self.fault.word(LINK.name) != Some(REGISTER)
     }
 
     /// Applies `change` to the normal proxy settings (`Condition`) of each link and sends a PING
@@ -195,21 +217,24 @@ impl LinkFault {
         scene: &mut Scene<'_>,
         change: impl Fn(Condition) -> Condition,
     ) -> Result<bool> {
-        if self.broken {
+        if self.is_applied {
             return Ok(true);
         }
+
         for link in &mut self.links {
             let ready = link.echo.ready();
             if !ready.with_context(|| text!("fault-link-already-down", what = link.id))? {
                 return Ok(false);
             }
         }
+
         let aimed = self.fault.point.is_some();
         let hit = if aimed { self.aim(scene).await? } else { None };
         if aimed && hit.is_none() {
             return Ok(false);
         }
-        self.broken = true;
+
+        self.is_applied = true;
         let (links, supervisor) = scene.testbed.links();
         for link in &mut self.links {
             let through = links.through(&link.id)?;
@@ -219,6 +244,7 @@ impl LinkFault {
                 link.echo.send();
             }
         }
+
         self.aimed = hit.map(|hit| (Moment::now(), hit));
         self.breakpoint.lift(scene).await;
         Ok(false)
@@ -240,16 +266,18 @@ impl LinkFault {
     /// does not respond although its server does.
     pub async fn restore(&mut self, scene: &mut Scene<'_>) -> Result<()> {
         self.breakpoint.lift(scene).await;
-        let broken = std::mem::take(&mut self.broken);
+        let was_applied = std::mem::take(&mut self.is_applied);
         let chosen = std::mem::take(&mut self.links);
-        if !broken {
+        if !was_applied {
             return Ok(());
         }
+
         let (links, supervisor) = scene.testbed.links();
         for link in &chosen {
             let through = links.through(&link.id)?;
             supervisor.set_link(through.name(), through.usual().clone()).await?;
         }
+
         for link in &chosen {
             let through = links.through(&link.id)?;
             let answers = async |address, within| {

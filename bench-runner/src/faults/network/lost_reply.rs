@@ -18,7 +18,7 @@ pub(crate) const ENTRY: Entry = Entry {
     points: true,
     options: &[LINK, AGENTS, SERVERS, WHICH, COMMAND],
     commands: &[],
-    build: |fault| Box::new(OnLinks(LinkFault::without_ping(fault), LostReply::of(fault))),
+    build: |fault| Box::new(OnLinks::new(LinkFault::without_ping(fault), LostReply::of(fault))),
 };
 
 const ANY: &str = "any";
@@ -48,18 +48,28 @@ struct LostReply {
     word: Option<String>,
 }
 
+/// What the proxies have dropped so far.
+#[derive(Default)]
+struct Dropped {
+    /// The bytes of replies.
+    bytes: u64,
+    /// The connections that were reset as a result.
+    connections: u64,
+}
+
 impl LostReply {
     fn of(fault: &plan::Fault) -> Self {
         let word = fault.word(COMMAND.name).filter(|word| *word != ANY).map(str::to_owned);
         Self { word }
     }
 
-    /// The reply bytes dropped so far, and the number of connections reset as a result.
-    async fn lost(links: &mut LinkFault, scene: &mut Scene<'_>) -> Result<(u64, u64)> {
-        let seen = links.look(scene).await?;
-        Ok(seen.iter().fold((0, 0), |(bytes, connections), (_, since)| {
-            (bytes + since.to_client.dropped, connections + since.connections.reset)
-        }))
+    async fn lost(links: &mut LinkFault, scene: &mut Scene<'_>) -> Result<Dropped> {
+        let mut dropped = Dropped::default();
+        for (_, since) in links.look(scene).await? {
+            dropped.bytes += since.to_client.dropped;
+            dropped.connections += since.connections.reset;
+        }
+        Ok(dropped)
     }
 }
 
@@ -70,12 +80,12 @@ impl Effect for LostReply {
     }
 
     async fn proof(&self, links: &mut LinkFault, scene: &mut Scene<'_>) -> Result<Option<String>> {
-        let (bytes, _) = Self::lost(links, scene).await?;
+        let Dropped { bytes, .. } = Self::lost(links, scene).await?;
         Ok((bytes > 0).then(|| format!("the proxy dropped the first {bytes} bytes of replies")))
     }
 
     async fn lasted(&self, links: &mut LinkFault, scene: &mut Scene<'_>) -> Result<Option<String>> {
-        let (bytes, connections) = Self::lost(links, scene).await?;
+        let Dropped { bytes, connections } = Self::lost(links, scene).await?;
         let connections = quantity(connections, "connection");
         Ok(Some(format!("{} and {connections} were dropped in total", quantity(bytes, "byte"))))
     }

@@ -1,4 +1,9 @@
 //! Network faults between clients and servers.
+//!
+//! Most of them are an `Effect`, which says how to change the settings of a link and how to prove
+//! the change. `OnLinks` makes a `Fault` of it, with a `LinkFault` that chooses the links, tests
+//! each with an `Echo`, and restores them. `isolate-leader` also cuts links between servers, and
+//! uses `CutLinks` instead.
 
 mod cut;
 pub(crate) mod delay;

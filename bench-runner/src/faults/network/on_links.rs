@@ -8,7 +8,7 @@ use traffic::proxy::condition::Condition;
 use crate::faults::fault::{Fault, Hit, Scene};
 use crate::faults::network::link_fault::LinkFault;
 
-/// What a fault does to each link, and how that shows.
+/// What a fault does to each link, and how to prove that it took effect.
 pub(super) trait Effect {
     /// Whether nothing gets through a link.
     const BLOCKS: bool = false;
@@ -23,32 +23,41 @@ pub(super) trait Effect {
     async fn lasted(&self, links: &mut LinkFault, scene: &mut Scene<'_>) -> Result<Option<String>>;
 }
 
-pub(super) struct OnLinks<E>(pub(super) LinkFault, pub(super) E);
+pub(super) struct OnLinks<E> {
+    links: LinkFault,
+    effect: E,
+}
+
+impl<E> OnLinks<E> {
+    pub(super) const fn new(links: LinkFault, effect: E) -> Self {
+        Self { links, effect }
+    }
+}
 
 #[async_trait(?Send)]
 impl<E: Effect> Fault for OnLinks<E> {
     async fn inject(&mut self, scene: &mut Scene<'_>) -> Result<Hit> {
-        self.0.choose(scene)
+        self.links.choose(scene)
     }
 
     fn hit(&self) -> Option<Hit> {
-        self.0.hit()
+        self.links.hit()
     }
 
     fn began(&self) -> Option<Moment> {
-        self.0.began()
+        self.links.began()
     }
 
     fn is_connecting(&self) -> bool {
-        self.0.is_connecting()
+        self.links.is_connecting()
     }
 
     fn takes_away(&self) -> bool {
-        E::BLOCKS && self.0.cuts_all_off()
+        E::BLOCKS && self.links.cuts_all_off()
     }
 
     async fn proof(&mut self, scene: &mut Scene<'_>) -> Result<Option<String>> {
-        let Self(links, effect) = self;
+        let Self { links, effect } = self;
         if !links.strike(scene, |usual| effect.change(usual)).await? {
             return Ok(None);
         }
@@ -56,10 +65,10 @@ impl<E: Effect> Fault for OnLinks<E> {
     }
 
     async fn lasted(&mut self, scene: &mut Scene<'_>) -> Result<Option<String>> {
-        self.1.lasted(&mut self.0, scene).await
+        self.effect.lasted(&mut self.links, scene).await
     }
 
     async fn heal(&mut self, scene: &mut Scene<'_>) -> Result<()> {
-        self.0.restore(scene).await
+        self.links.restore(scene).await
     }
 }

@@ -20,7 +20,7 @@ pub(crate) const ENTRY: Entry = Entry {
     points: true,
     options: &[LINK, AGENTS, SERVERS, WHICH, HOW, WAY],
     commands: &[],
-    build: |fault| Box::new(OnLinks(LinkFault::of(fault), Partition::of(fault))),
+    build: |fault| Box::new(OnLinks::new(LinkFault::of(fault), Partition::of(fault))),
 };
 
 const SILENT: &str = "silent";
@@ -95,11 +95,13 @@ impl Effect for Partition {
         for (_, since) in links.look(scene).await? {
             let held = since.to_server.held + since.to_client.held;
             let reset = since.connections.reset;
-            if (held, reset) == (0, 0) {
+            if held == 0 && reset == 0 {
                 return Ok(None);
             }
-            (bytes, resets) = (bytes + held, resets + reset);
+            bytes += held;
+            resets += reset;
         }
+
         Ok(Some(if self.silent {
             format!("the proxy blocked {bytes} bytes initially")
         } else {

@@ -63,6 +63,7 @@ impl Fault for Evict {
         if redis.keys().await? == 0 {
             return Ok(None);
         }
+
         let (at, evicted) = redis.evict(&self.policy).await?;
         self.began = Some(at);
         Ok((evicted > 0).then(|| format!("the server evicted {}", quantity(evicted, "key"))))

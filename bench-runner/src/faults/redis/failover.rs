@@ -113,8 +113,10 @@ impl Failover {
     fn of(fault: &plan::Fault) -> Self {
         let replication = fault.word(REPLICATION.name).unwrap_or(REPLICATION.default).to_owned();
         let healthy = replication == HEALTHY;
+        let cut_for =
+            if healthy { Duration::ZERO } else { fault.time(CUT_FOR.name).unwrap_or_default() };
         Self {
-            cut_for: fault.time(CUT_FOR.name).filter(|_| !healthy).unwrap_or_default(),
+            cut_for,
             breakpoint: fault.point.is_some().then(|| Breakpoint::of(fault)),
             degraded: None,
             replication,
@@ -170,29 +172,34 @@ impl Failover {
         if let Some(breakpoint) = &mut self.breakpoint {
             return Ok(breakpoint.caught(scene).is_some());
         }
+
         let now = Moment::now();
         if now.since(*since) < self.cut_for {
             return Ok(false);
         }
+        let timed_out = now.since(*since) > self.cut_for + QUIET_TIMEOUT;
+
         let written = scene.replicated()?.0.master().replication().await?.offset;
-        if written != std::mem::replace(offset, written) {
+        if written != *offset {
+            *offset = written;
             *wrote = Some(now);
             // With healthy replication, a write can only be lost right after it is made.
-            return Ok(
-                self.replication == HEALTHY || now.since(*since) > self.cut_for + QUIET_TIMEOUT
-            );
+            return Ok(self.replication == HEALTHY || timed_out);
         }
+
         let calm = wrote.is_some_and(|wrote| now.since(wrote) >= QUIET_PERIOD);
-        Ok(calm || now.since(*since) > self.cut_for + QUIET_TIMEOUT)
+        Ok(calm || timed_out)
     }
 
     /// Kills the master, and promotes a replica if the backend does not do so itself.
     async fn kill_master(&mut self, scene: &mut Scene<'_>) -> Result<()> {
         let Stage::Waiting { offset: written, .. } = self.stage else { return Ok(()) };
         let (replicated, supervisor) = scene.replicated()?;
+
         self.stage = Stage::Killed { lost: 0 };
         self.died = Some(Moment::now());
         supervisor.stop_server(replicated.master().process.pid()).await?;
+
         let lost = written.saturating_sub(replicated.heard().await?);
         self.stage = Stage::Killed { lost };
         if lost == 0 && !self.is_healthy() {
@@ -208,7 +215,8 @@ impl Failover {
 #[async_trait(?Send)]
 impl Fault for Failover {
     async fn inject(&mut self, _: &mut Scene<'_>) -> Result<Hit> {
-        (self.died, self.promoted_at) = (None, None);
+        self.died = None;
+        self.promoted_at = None;
         self.stage = Stage::Settling;
         Ok(Hit { target: text!("fault-target-master"), workers: None })
     }
@@ -235,6 +243,7 @@ impl Fault for Failover {
             self.kill_master(scene).await?;
             self.lift(scene).await;
         }
+
         let (Stage::Killed { lost }, Some(died)) = (self.stage, self.died) else {
             return Ok(None);
         };
@@ -242,6 +251,7 @@ impl Fault for Failover {
         if !replicated.has_successor().await? {
             return Ok(None);
         }
+
         let promoted_at = *self.promoted_at.insert(Moment::now());
         let after = promoted_at.since(died).as_millis();
         let new_master = &replicated.master().server.name;

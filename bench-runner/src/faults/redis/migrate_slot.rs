@@ -71,8 +71,10 @@ impl Fault for MigrateSlot {
         // If the lock was released before the previous attempt could move it, that migration is
         // still open. Finish it first.
         self.finish(scene).await?;
+
         let (cluster, _) = scene.testbed.cluster()?;
         let Some((from, key)) = cluster.some_key().await? else { return Ok(None) };
+
         let to = (from + 1) % cluster.parts().len();
         let migration = SlotMigration { slot: slot_of(&key), from, to };
         self.in_progress = Some(migration);
@@ -81,6 +83,7 @@ impl Fault for MigrateSlot {
         if !migration.carry(cluster, &key).await? {
             return Ok(None);
         }
+
         let mut name = |place: usize| cluster.parts()[place].master().server.name.clone();
         let from = name(from);
         let to = name(to);

@@ -68,6 +68,7 @@ impl Fault for PartitionServers {
         if !cut {
             return Ok(None);
         }
+
         let (replicated, _) = scene.replicated()?;
         let bytes = replicated.unreplicated().await?;
         let known = replicated.master().replication().await?.followers;

@@ -70,12 +70,14 @@ impl ReplicationLinks {
         if self.names.is_empty() {
             self.route_through_proxies(testbed).await?;
         }
+
         let (replicated, supervisor) = testbed.replicated()?;
         for replica in replicated.replicas() {
             if !replica.replication().await?.connected {
                 return Ok(false);
             }
         }
+
         let mut condition = Condition::default();
         if how == RESET {
             condition.door = Door::Reset;

@@ -88,30 +88,37 @@ impl Fault for SplitBrain {
     }
 
     async fn proof(&mut self, scene: &mut Scene<'_>) -> Result<Option<String>> {
+        // Each poll takes at most one step. First, pause the master once its replicas are in sync.
         if self.began.is_none() {
             if scene.testbed.replicated()?.0.unsettled().await?.is_none() {
                 self.stop_master(scene).await?;
             }
             return Ok(None);
         }
+
+        // Resume the old master once it has a successor.
         if self.stopped.is_some() {
             if scene.replicated()?.0.has_successor().await? {
                 self.resume_master(scene).await?;
             }
             return Ok(None);
         }
+
         let (replicated, _) = scene.replicated()?;
         // Clients that look up the master from now on must find the new one.
         if !replicated.is_announced().await? {
             return Ok(None);
         }
+
         let new_master = replicated.master().server.name.clone();
         let former = replicated.former().with_context(|| text!("audit-no-promotion"))?;
-        let both = former.replication().await?.follows.is_none();
+        let both_are_masters = former.replication().await?.follows.is_none();
         self.split = Some(Moment::now());
+
+        // Closing every second connection sends half of the clients to the new master.
         let left = former.server.break_connections(2).await?;
         let name = &former.server.name;
-        Ok(both.then(|| {
+        Ok(both_are_masters.then(|| {
             let left = quantity(left, "connection");
             format!(
                 "{name} and {new_master} both reported the master role; closed {left} to {name}"

@@ -82,6 +82,7 @@ impl Fault for KillLeader {
             self.outage.kill(scene.testbed, name).await?;
         }
         self.breakpoint.lift(scene).await;
+
         let role = if leadership::is_leaderless(scene.plan) { "a minority" } else { "the leader" };
         Ok(Some(format!("{} was {role} and was killed", leaders.join(", "))))
     }
@@ -91,10 +92,11 @@ impl Fault for KillLeader {
         if leadership::is_leaderless(scene.plan) {
             return Ok(None);
         }
-        let next = scene.testbed.leader(&self.fault.servers).await;
-        Ok(Some(next.map_or("no new leader was elected".to_owned(), |next| {
-            format!("{next} became leader")
-        })))
+
+        Ok(Some(match scene.testbed.leader(&self.fault.servers).await {
+            Some(next) => format!("{next} became leader"),
+            None => "no new leader was elected".to_owned(),
+        }))
     }
 
     async fn heal(&mut self, scene: &mut Scene<'_>) -> Result<()> {

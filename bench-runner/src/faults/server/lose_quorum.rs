@@ -80,6 +80,7 @@ impl Fault for LoseQuorum {
             }
             self.breakpoint.lift(scene).await;
         }
+
         let names = self.outage.down().join(", ");
         let lost = self.serving(scene).await.is_empty();
         Ok(lost.then(|| format!("{names} were killed, and the ensemble stopped serving")))

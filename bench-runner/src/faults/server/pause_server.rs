@@ -54,9 +54,9 @@ impl Fault for PauseServer {
     }
 
     async fn proof(&mut self, _: &mut Scene<'_>) -> Result<Option<String>> {
-        let all = self.stopped.iter().all(|(_, process)| process.stands_still());
+        let all_paused = self.stopped.iter().all(|(_, process)| process.stands_still());
         let names: Vec<&str> = self.stopped.iter().map(|(name, _)| name.as_str()).collect();
-        Ok(all.then(|| format!("paused {}", names.join(", "))))
+        Ok(all_paused.then(|| format!("paused {}", names.join(", "))))
     }
 
     async fn lasted(&mut self, _: &mut Scene<'_>) -> Result<Option<String>> {

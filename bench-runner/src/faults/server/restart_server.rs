@@ -59,8 +59,10 @@ impl Fault for RestartServer {
 
     async fn proof(&mut self, _: &mut Scene<'_>) -> Result<Option<String>> {
         let names = self.outage.down().join(", ");
-        let killed = format!("killed {names}");
-        Ok((!names.is_empty()).then_some(killed))
+        if names.is_empty() {
+            return Ok(None);
+        }
+        Ok(Some(format!("killed {names}")))
     }
 
     async fn lasted(&mut self, scene: &mut Scene<'_>) -> Result<Option<String>> {
