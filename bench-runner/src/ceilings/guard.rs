@@ -55,9 +55,11 @@ pub(crate) struct Guard {
 struct Deployment {
     meter: Arc<Meter>,
     nodes: BTreeSet<SocketAddr>,
-    /// The proxy that drivers connect through, and the number of connections that the run already
-    /// had to this deployment when the proxy started.
-    proxy: Option<(CountingProxy, u32)>,
+    /// The proxy that drivers connect through.
+    proxy: Option<CountingProxy>,
+    /// The number of connections that the run already had to this deployment when the proxy
+    /// started.
+    connections_before_proxy: u32,
     /// Whether a driver has bypassed the proxy and connected directly.
     bypassed: bool,
 }
@@ -80,11 +82,8 @@ impl Guard {
             let locks = assignment.addresses().count() - usize::from(assignment.witness.is_some());
             for (index, url) in assignment.addresses().enumerate() {
                 let driver = !drivers.is_empty() && index < locks;
-                guard
-                    .route(&ServerAddress::new(&*url), nodes, driver)
-                    .await?
-                    .reveal()
-                    .clone_into(url);
+                let address = guard.route(&ServerAddress::new(&*url), nodes, driver).await?;
+                address.reveal().clone_into(url);
             }
         }
         Ok(guard)
@@ -115,7 +114,7 @@ impl Guard {
         let proxied = driver && counting_proxy::why_unsupported(address).is_none();
         let index = self.add(meter, address, nodes, proxied).await?;
         Ok(match &self.deployments[index].proxy {
-            Some((proxy, _)) if proxied => proxy.route(address)?,
+            Some(proxy) if proxied => proxy.route(address)?,
             _ => address.clone(),
         })
     }
@@ -132,20 +131,32 @@ impl Guard {
         if let Some(known) = self.deployments.iter().position(|it| Arc::ptr_eq(&it.meter, &meter)) {
             return Ok(known);
         }
+
         let Allowance { place, share: (_, limit), .. } = meter.allowance();
-        let is_own = |node: &&ServerAddress| {
-            Allowance::of(node).is_ok_and(|it| it.is_some_and(|it| it.place == *place))
+        let is_member = |node: &&ServerAddress| {
+            let allowance = Allowance::of(node).ok().flatten();
+            allowance.is_some_and(|it| it.place == *place)
         };
         // `nodes` does not list Sentinels, so add them to count their connections too.
-        let sentinels = Some(address).filter(|it| it.is_sentinel());
-        let nodes = resolve(nodes.iter().filter(is_own).chain(sentinels)).await;
+        let sentinels = address.is_sentinel().then_some(address);
+        let nodes = resolve(nodes.iter().filter(is_member).chain(sentinels)).await;
+
         let mut proxy = None;
+        let mut connections_before_proxy = 0;
         if proxied {
-            let before = count(self.sockets.to(&nodes).iter());
-            let started = CountingProxy::start(address, limit.saturating_sub(before));
-            proxy = Some((started.with_context(|| format!("no proxy to {place}"))?, before));
+            connections_before_proxy = count(self.sockets.to(&nodes).iter());
+            let started =
+                CountingProxy::start(address, limit.saturating_sub(connections_before_proxy));
+            proxy = Some(started.with_context(|| format!("no proxy to {place}"))?);
         }
-        self.deployments.push(Deployment { meter, nodes, proxy, bypassed: false });
+
+        self.deployments.push(Deployment {
+            meter,
+            nodes,
+            proxy,
+            connections_before_proxy,
+            bypassed: false,
+        });
         Ok(self.deployments.len() - 1)
     }
 
@@ -156,6 +167,7 @@ impl Guard {
         if let Some(wait) = idle.map(|it| it.since(Moment::now())).filter(|it| !it.is_zero()) {
             sleep(wait).await;
         }
+
         self.deployments.iter().for_each(|it| it.meter.reset_delays());
         self.load_started = true;
     }
@@ -176,9 +188,10 @@ impl Guard {
         if self.exceeded.is_none() && self.load_started {
             self.exceeded = self.deployments.iter().find_map(Deployment::too_many_commands);
         }
+
         if self.exceeded.is_none() && connections && !self.deployments.is_empty() {
-            let all = self.deployments.iter().flat_map(|it| &it.nodes).copied().collect();
-            let open = self.sockets.to(&all);
+            let nodes = self.deployments.iter().flat_map(|it| &it.nodes).copied().collect();
+            let open = self.sockets.to(&nodes);
             self.exceeded =
                 self.deployments.iter_mut().find_map(|it| it.too_many_connections(&open));
             self.last_counted = Some(Moment::now());
@@ -201,7 +214,7 @@ impl Guard {
     /// Replaces the proxy addresses in `text` with the real server addresses.
     pub(crate) fn in_real_names(&self, text: &str) -> String {
         let proxies = self.deployments.iter().filter_map(|it| it.proxy.as_ref());
-        proxies.fold(text.to_owned(), |text, (proxy, _)| proxy.in_real_names(&text))
+        proxies.fold(text.to_owned(), |text, proxy| proxy.in_real_names(&text))
     }
 }
 
@@ -213,6 +226,7 @@ impl Deployment {
         let Allowance { place, ceiling, share, .. } = self.meter.allowance();
         let seconds = time.as_secs_f64().max(0.001);
         let rate = commands as f64 / seconds;
+
         let what = text!("ceiling-of-rate", count = ceiling.0);
         let sent = text!(
             "ceiling-commands-exceeded",
@@ -225,19 +239,28 @@ impl Deployment {
     }
 
     fn too_many_connections(&mut self, open: &[(SocketAddr, Owner)]) -> Option<Exceeded> {
-        let own = open.iter().filter(|(server, _)| self.nodes.contains(server));
-        let direct = count(own.clone().filter(|(_, owner)| *owner == Owner::Driver));
+        let to_nodes = open.iter().filter(|(server, _)| self.nodes.contains(server));
+        let direct = count(to_nodes.clone().filter(|(_, owner)| *owner == Owner::Driver));
         let opened = match &self.proxy {
-            Some((proxy, before)) => before + proxy.connections() + direct,
-            None => count(own),
+            Some(proxy) => self.connections_before_proxy + proxy.connections() + direct,
+            None => count(to_nodes),
         };
-        self.bypassed |= self.proxy.is_some() && direct > 0;
+        if self.proxy.is_some() && direct > 0 {
+            self.bypassed = true;
+        }
+
         let Allowance { place, ceiling, share, .. } = self.meter.allowance();
-        (opened > share.1).then(|| {
-            let what = text!("ceiling-of-connections", count = ceiling.1);
-            let what = limit(what, &share.1.to_string(), ceiling != share);
-            let opened = text!("ceiling-connections-exceeded", count = opened, what);
-            Exceeded { cause: format!("{place}: {opened}"), remedy: text!("ceiling-connect-less") }
+        let (_, allowed) = *share;
+        if opened <= allowed {
+            return None;
+        }
+
+        let what = text!("ceiling-of-connections", count = ceiling.1);
+        let what = limit(what, &allowed.to_string(), ceiling != share);
+        let opened = text!("ceiling-connections-exceeded", count = opened, what);
+        Some(Exceeded {
+            cause: format!("{place}: {opened}"),
+            remedy: text!("ceiling-connect-less"),
         })
     }
 
@@ -246,14 +269,19 @@ impl Deployment {
         if self.bypassed {
             return Some(format!("{place}: {}", text!("ceiling-bypassed")));
         }
-        let Delays { requests, longest, .. } =
-            self.meter.delays().filter(|_| load_started && self.proxy.is_none())?;
+
+        // With a proxy, a delay means that a driver exceeded the ceiling: see `too_many_commands`.
+        let Delays { requests, longest, .. } = self.meter.delays()?;
+        if !load_started || self.proxy.is_some() {
+            return None;
+        }
         let millis = longest.as_micros().div_ceil(1000);
         let delayed = text!("ceiling-delayed", rate = ceiling.0, count = requests, millis);
         Some(format!("{place}: {delayed}"))
     }
 }
 
+/// Describes the limit that applies to this host: the whole `ceiling`, or its `share` of it.
 fn limit(ceiling: String, share: &str, shared: bool) -> String {
     if shared { text!("ceiling-share", share, what = ceiling) } else { ceiling }
 }

@@ -5,6 +5,11 @@
 //! Every address with a ceiling refers to a *meter*, a rate limiter at which the built-in clients
 //! wait. Drivers (processes of real client libraries) connect through a proxy that waits at the
 //! meter for them.
+//!
+//! `metered` attaches the meters to the addresses of a plan. In a distributed run, `share` gives
+//! each load host a part of every ceiling, and the host calls `adopt` to create meters of its own.
+//! During a trial, a `Guard` starts the proxies, counts the run's connections in the kernel's
+//! tables, and reports the first ceiling that is `Exceeded`.
 
 pub(crate) mod guard;
 mod sockets;
@@ -37,22 +42,23 @@ pub(crate) fn metered(plan: &Plan) -> Result<Plan> {
     Ok(plan)
 }
 
+/// The external servers in `backends` that have a ceiling.
 fn limited(backends: &mut Backends) -> Vec<(BackendKind, &mut ServerAddress, Ceiling)> {
-    let mut all = Vec::new();
+    let mut limited = Vec::new();
     let redis = backends.redis.iter_mut().map(|it| (BackendKind::Redis, it));
     let quorum = backends.redis_quorum.iter_mut().map(|it| (BackendKind::RedisQuorum, it));
     for (kind, server) in redis.chain(quorum).chain([(BackendKind::Witness, &mut backends.witness)])
     {
         if let RedisBackend::Address { address, ceiling: Some(ceiling), .. } = server {
-            all.push((kind, address, *ceiling));
+            limited.push((kind, address, *ceiling));
         }
     }
     for (kind, server) in &mut backends.services {
         if let ServiceBackend::Address { address, ceiling: Some(ceiling), .. } = server {
-            all.push((*kind, address, *ceiling));
+            limited.push((*kind, address, *ceiling));
         }
     }
-    all
+    limited
 }
 
 /// Warnings about the locks in `plan` whose commands cannot be counted, or only through a proxy
@@ -67,16 +73,14 @@ pub(crate) fn warnings(plan: &Plan) -> Vec<String> {
                 let name = kind.backend_name();
                 let lock = &cell.saved.strategy.name;
                 let driver = cell.strategy.driver().is_some() && cell.needs.contains(&kind);
-                warnings.extend(match why_uncountable(address, driver) {
-                    Some(why) => Some(text!("ceiling-uncountable", name, address, lock, why)),
-                    None => driver.then(|| {
-                        if address.is_encrypted() {
-                            text!("ceiling-proxied-with-tls", name, lock)
-                        } else {
-                            text!("ceiling-proxied", name, lock)
-                        }
-                    }),
-                });
+
+                if let Some(why) = why_uncountable(address, driver) {
+                    warnings.push(text!("ceiling-uncountable", name, address, lock, why));
+                } else if driver && address.is_encrypted() {
+                    warnings.push(text!("ceiling-proxied-with-tls", name, lock));
+                } else if driver {
+                    warnings.push(text!("ceiling-proxied", name, lock));
+                }
             }
         }
     }
@@ -101,25 +105,27 @@ pub(crate) fn share(
     assignments: &mut [Assignment],
     neighbour: Option<(&ServerAddress, f64)>,
 ) -> Result<()> {
-    let own = u32::try_from(assignments.iter().map(|it| it.instances.len()).sum::<usize>())?;
-    let all = assignments.first().map_or(1, |it| it.clients.instances.max(1));
+    let host_instances =
+        u32::try_from(assignments.iter().map(|it| it.instances.len()).sum::<usize>())?;
+    let all_instances = assignments.first().map_or(1, |it| it.clients.instances.max(1));
     let probed =
         neighbour.and_then(|(server, rate)| Some((Allowance::of(server).ok()??.place, rate)));
-    each_allowance(
-        assignments.iter_mut().flat_map(Assignment::addresses),
-        |address, mut allowance| {
-            let (operations, connections) = allowance.ceiling;
-            let reserved =
-                probed.as_ref().filter(|it| it.0 == allowance.place).map_or(0.0, |it| it.1);
-            let connections =
-                u64::from(connections).saturating_sub(CONNECTIONS_ASIDE) * u64::from(own);
-            allowance.share = (
-                (operations - reserved) * f64::from(own) / f64::from(all),
-                connections.div_ceil(all.into()).try_into().unwrap_or(u32::MAX),
-            );
-            allowance.on(address)
-        },
-    )
+
+    let urls = assignments.iter_mut().flat_map(Assignment::addresses);
+    each_allowance(urls, |address, mut allowance| {
+        let (operations, connections) = allowance.ceiling;
+        let reserved = match &probed {
+            Some((place, rate)) if *place == allowance.place => *rate,
+            _ => 0.0,
+        };
+
+        let operations =
+            (operations - reserved) * f64::from(host_instances) / f64::from(all_instances);
+        let connections = u64::from(connections).saturating_sub(CONNECTIONS_ASIDE);
+        let connections = (connections * u64::from(host_instances)).div_ceil(all_instances.into());
+        allowance.share = (operations, connections.try_into().unwrap_or(u32::MAX));
+        allowance.on(address)
+    })
 }
 
 /// Divides the rate limits in `urls` equally among `hosts` load hosts, for use while they measure
@@ -139,6 +145,7 @@ pub(crate) fn adopt<'a>(urls: impl Iterator<Item = &'a mut String>) -> Result<()
     each_allowance(urls, Meter::attach)
 }
 
+/// Replaces each of `urls` that has a ceiling by the address that `change` makes of it.
 fn each_allowance<'a>(
     urls: impl Iterator<Item = &'a mut String>,
     change: impl Fn(&ServerAddress, Allowance) -> std::io::Result<ServerAddress>,

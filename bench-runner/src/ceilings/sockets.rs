@@ -37,6 +37,7 @@ impl Sockets {
             .map(|it| (it.inode, canonical(it.remote_address)))
             .filter(|(_, server)| servers.contains(server))
             .collect();
+
         if open.keys().any(|inode| !self.owners.contains_key(inode)) {
             let owned = self.owned();
             self.owners = open.keys().map(|inode| (*inode, owned.get(inode).copied())).collect();
@@ -44,16 +45,24 @@ impl Sockets {
         open.iter().filter_map(|(inode, server)| Some((*server, self.owners[inode]?))).collect()
     }
 
+    /// The owner of each socket of the run, by inode. A process has the owner of its nearest
+    /// ancestor, itself included, that is a driver or this process.
     fn owned(&self) -> BTreeMap<u64, Owner> {
-        let all = all_processes().into_iter().flatten().filter_map(|it| it.ok()?.stat().ok());
-        let parents: BTreeMap<i32, i32> = all.map(|stat| (stat.pid, stat.ppid)).collect();
+        let stats = all_processes().into_iter().flatten().filter_map(|it| it.ok()?.stat().ok());
+        let parents: BTreeMap<i32, i32> = stats.map(|stat| (stat.pid, stat.ppid)).collect();
         let owner = |pid: i32| {
             let ancestors = std::iter::successors(Some(pid), |pid| parents.get(pid).copied());
             ancestors.take(parents.len()).find_map(|pid| {
-                let own = (pid.unsigned_abs() == std::process::id()).then_some(Owner::Lockbench);
-                self.drivers.contains(&pid).then_some(Owner::Driver).or(own)
+                if self.drivers.contains(&pid) {
+                    Some(Owner::Driver)
+                } else if pid.unsigned_abs() == std::process::id() {
+                    Some(Owner::Lockbench)
+                } else {
+                    None
+                }
             })
         };
+
         let mut sockets = BTreeMap::new();
         for (pid, owner) in parents.keys().filter_map(|pid| Some((*pid, owner(*pid)?))) {
             // A process that has ended meanwhile has no connections.

@@ -18,8 +18,9 @@ use crate::network::through::Through;
 use crate::plan::Network;
 use crate::supervisor::client::SupervisorLink;
 
-/// The maximum and minimum number of round trips per measurement.
-const SAMPLES: (usize, usize) = (201, 5);
+/// The limits on the number of round trips per measurement.
+const SAMPLES_MAX: usize = 201;
+const SAMPLES_MIN: usize = 5;
 
 /// The time budget of a measurement. The minimum number of samples is taken regardless.
 const SAMPLING: Duration = Duration::from_millis(300);
@@ -58,6 +59,7 @@ pub(super) async fn calibrate(
     tracing::info!(server = %link.server, "calibrating the added latency");
     let direct = round_trips(ping, &link.server).await?;
     let idle = round_trips(ping, &link.address).await?;
+
     let mut calibrated = BTreeMap::new();
     for network in networks {
         let (condition, seen) = if network.rtt.is_zero() {
@@ -90,10 +92,12 @@ async fn delayed(
     };
     let guess = network.rtt.saturating_sub(baseline(idle, Duration::ZERO));
     supervisor.set_link(&link.name, Condition::of_round_trip(guess, Duration::ZERO)).await?;
+
     // Timers fire slightly late, which is only measurable with a delay configured.
     let tried = round_trips(ping, &link.address).await?;
     let delay = network.rtt.saturating_sub(baseline(tried, guess));
     supervisor.set_link(&link.name, Condition::of_round_trip(delay, Duration::ZERO)).await?;
+
     let seen = round_trips(ping, &link.address).await?;
     Ok((Condition::of_round_trip(delay, network.jitter), seen))
 }
@@ -110,14 +114,15 @@ struct RoundTrips {
 /// arrives just as fast.
 async fn round_trips(ping: Connect, address: &ServerAddress) -> Result<RoundTrips> {
     let mut pinger = Pinger::open(ping, address).await?;
-    let (most, fewest) = SAMPLES;
+
     let give_up = Moment::now() + SAMPLING;
-    let mut samples = Vec::with_capacity(most);
-    while samples.len() < most && (samples.len() < fewest || Moment::now() < give_up) {
+    let mut samples = Vec::with_capacity(SAMPLES_MAX);
+    while samples.len() < SAMPLES_MAX && (samples.len() < SAMPLES_MIN || Moment::now() < give_up) {
         let before = Moment::now();
         ensure!(timeout(PATIENCE, pinger.ping()).await == Ok(true), "connection lost");
         samples.push(Moment::now().since(before));
     }
+
     samples.sort_unstable();
     Ok(RoundTrips { quick: samples[samples.len() / 4], median: samples[samples.len() / 2] })
 }

@@ -44,7 +44,7 @@ pub enum Reach {
 #[derive(Debug, Default)]
 pub struct Links {
     /// Keyed by server name.
-    all: BTreeMap<String, ServerLinks>,
+    by_server: BTreeMap<String, ServerLinks>,
     /// The names of the servers of each backend.
     backends: Vec<Vec<String>>,
     pub(crate) peers: PeerLinks,
@@ -54,7 +54,7 @@ pub struct Links {
 #[derive(Debug)]
 struct ServerLinks {
     /// One link per agent, or a single shared one.
-    each: Vec<Through>,
+    per_agent: Vec<Through>,
     /// The calibration for each network setting of the run.
     calibrated: BTreeMap<Network, Calibrated>,
 }
@@ -124,29 +124,36 @@ impl Links {
         let networks = &plan.networks;
         let Some(apart) = networks.first().map(|network| network.apart) else { return Ok(()) };
         self.backends.push(servers.iter().map(|(name, _)| name.clone()).collect());
-        for number in 0..if apart { plan.agents } else { 1 } {
+
+        // Either each agent has its own link to a server, or all agents share one.
+        let links_per_server = if apart { plan.agents } else { 1 };
+        for number in 0..links_per_server {
             let seed = plan.seed.wrapping_add(u64::from(number));
             let adapters = if redirect {
                 self.redirecting(servers)?
             } else {
                 vec![Adapter::default(); servers.len()]
             };
+
             for ((server, address), adapter) in servers.iter().zip(adapters) {
                 let name = if apart { format!("{server}-{number}") } else { server.clone() };
                 let link = Through::open(supervisor, name, address.clone(), seed, adapter).await?;
+
                 // All proxies behave alike, and servers on one host have the same latency, so only
                 // the first is measured.
-                let calibrated =
-                    match self.all.values().find(|known| host(&known.each[0]) == host(&link)) {
-                        Some(known) => known.calibrated.clone(),
-                        None => calibrate(supervisor, &link, networks, ping)
-                            .await
-                            .with_context(|| format!("the link to {server}"))?,
-                    };
-                self.all
+                let mut known = self.by_server.values();
+                let same_host = known.find(|links| host(&links.per_agent[0]) == host(&link));
+                let calibrated = match same_host {
+                    Some(links) => links.calibrated.clone(),
+                    None => calibrate(supervisor, &link, networks, ping)
+                        .await
+                        .with_context(|| format!("the link to {server}"))?,
+                };
+
+                self.by_server
                     .entry(server.clone())
-                    .or_insert(ServerLinks { each: Vec::new(), calibrated })
-                    .each
+                    .or_insert(ServerLinks { per_agent: Vec::new(), calibrated })
+                    .per_agent
                     .push(link);
             }
         }
@@ -156,16 +163,20 @@ impl Links {
     /// Returns the proxy settings for one link to each of `servers`. They rewrite every announced
     /// port to the port of the matching link.
     pub(crate) fn redirecting(&self, servers: &[(String, ServerAddress)]) -> Result<Vec<Adapter>> {
-        let own = servers.iter().map(|_| free_port()).collect::<Result<Vec<_>, _>>()?;
-        let mut ports = Vec::new();
-        for ((name, address), own) in servers.iter().zip(&own) {
-            ports.push((port(address)?, *own));
-            ports.extend(
-                self.peers.all.iter().filter(|link| link.to == *name).map(|link| (link.port, *own)),
-            );
+        let link_ports = servers.iter().map(|_| free_port()).collect::<Result<Vec<_>, _>>()?;
+
+        // A server may be announced with its real port, or with that of a peer link to it.
+        let mut redirects = Vec::new();
+        for ((name, address), &link_port) in servers.iter().zip(&link_ports) {
+            redirects.push((port(address)?, link_port));
+            for peer_link in self.peers.all.iter().filter(|link| link.to == *name) {
+                redirects.push((peer_link.port, link_port));
+            }
         }
-        let adapter = |own| Adapter::on_port(own).rewriting(Rewrite::Redirects(ports.clone()));
-        Ok(own.into_iter().map(adapter).collect())
+
+        let adapter =
+            |port| Adapter::on_port(port).rewriting(Rewrite::Redirects(redirects.clone()));
+        Ok(link_ports.into_iter().map(adapter).collect())
     }
 
     /// All servers of the backend of `server`.
@@ -176,7 +187,7 @@ impl Links {
 
     /// The links of all agents to `server`.
     pub(crate) fn to(&self, server: &str) -> &[Through] {
-        self.all.get(server).map_or(&[], |links| &links.each)
+        self.by_server.get(server).map_or(&[], |links| &links.per_agent)
     }
 
     /// The connections of `process` as servers see them: the server's port and the source port.
@@ -186,7 +197,7 @@ impl Links {
         process: Process,
     ) -> Result<BTreeSet<(u16, u16)>> {
         let mut connections = local_ports::connections(process)?;
-        for link in self.all.values().flat_map(|links| &links.each) {
+        for link in self.by_server.values().flat_map(|links| &links.per_agent) {
             for (client, upstream) in supervisor.source_ports(&link.name).await? {
                 if connections.remove(&(port(&link.address)?, client)) {
                     connections.insert((port(&link.server)?, upstream));
@@ -204,9 +215,10 @@ impl Links {
     ) -> Result<()> {
         let Some(network) = network else { return Ok(()) };
         self.peers.set(supervisor, network.peer_rtt.unwrap_or_default()).await?;
-        for links in self.all.values_mut() {
+
+        for links in self.by_server.values_mut() {
             let calibrated = links.calibrated.get(&network).context("an unknown network")?;
-            for through in &mut links.each {
+            for through in &mut links.per_agent {
                 through.usual = calibrated.condition.clone();
                 supervisor.set_link(&through.name, through.usual.clone()).await?;
             }
@@ -225,20 +237,20 @@ impl Links {
     }
 
     fn find(&self, server: &str, agent: usize) -> Option<&Through> {
-        let each = &self.all.get(server)?.each;
-        each.get(agent).or_else(|| each.first())
+        let per_agent = &self.by_server.get(server)?.per_agent;
+        per_agent.get(agent).or_else(|| per_agent.first())
     }
 
     /// The measurements for each network setting, lowest latency first; empty without links.
     pub fn facts(&self) -> Vec<NetworkFacts> {
         // Every server is calibrated for every network setting.
         let networks =
-            self.all.values().next().into_iter().flat_map(|links| links.calibrated.keys());
+            self.by_server.values().next().into_iter().flat_map(|links| links.calibrated.keys());
         networks.map(|network| self.facts_of(network)).collect()
     }
 
     fn facts_of(&self, network: &Network) -> NetworkFacts {
-        let links = self.all.iter().filter_map(|(server, links)| {
+        let links = self.by_server.iter().filter_map(|(server, links)| {
             Some((server.clone(), links.calibrated.get(network)?.facts))
         });
         NetworkFacts {
@@ -250,7 +262,8 @@ impl Links {
 
     /// Replaces the proxy addresses in a client's message with the real server addresses.
     pub fn in_real_names(&self, words: &str) -> String {
-        self.all.values().flat_map(|links| &links.each).fold(words.to_owned(), |words, through| {
+        let links = self.by_server.values().flat_map(|links| &links.per_agent);
+        links.fold(words.to_owned(), |words, through| {
             words.replace(&through.address.hosts().join(","), &through.server.hosts().join(","))
         })
     }
@@ -275,10 +288,11 @@ impl AgentLinks<'_> {
         let Some(Self { links, agent }) = links else { return real.clone() };
         let product = |address: &ServerAddress| address.protocol().map(|it| it.product);
         let mut hosts = real.hosts().map(|host| {
-            let mut own = links.all.keys().filter_map(|server| links.find(server, agent));
+            let mut agent_links =
+                links.by_server.keys().filter_map(|server| links.find(server, agent));
             // Compare the product too: different services on one host look alike if their addresses
             // omit the port.
-            let link = own.find(|link| {
+            let link = agent_links.find(|link| {
                 link.server.hosts().eq([host]) && product(&link.server) == product(real)
             });
             link.and_then(|link| link.address.hosts().next()).unwrap_or(host)
@@ -325,8 +339,8 @@ mod tests {
             server,
             usual: Condition::default(),
         };
-        let redis = ServerLinks { each: vec![through], calibrated: BTreeMap::new() };
-        let links = Links { all: [("redis".to_owned(), redis)].into(), ..Links::default() };
+        let redis = ServerLinks { per_agent: vec![through], calibrated: BTreeMap::new() };
+        let links = Links { by_server: [("redis".to_owned(), redis)].into(), ..Links::default() };
         assert_eq!(
             links.in_real_names("redis://127.0.0.1:40123: timed out"),
             "redis://redis.example.com:6379: timed out"

@@ -42,12 +42,14 @@ impl SupervisorLink {
         let input = child.stdin.take().context("the supervisor has no standard input")?;
         let output = child.stdout.take().context("the supervisor has no standard output")?;
         let output = BufReader::new(output).lines();
+
         let mut link = Self { child, input, output, folder: PathBuf::new() };
         match link.reply().await? {
             Reply::Hello(folder) => link.folder = folder,
             Reply::Failed(reason) => bail!("{reason}"),
             other => bail!("the supervisor began with {other:?} instead of a greeting"),
         }
+
         debug!(pid = link.pid(), directory = %link.folder.display(), "supervisor started");
         Ok(link)
     }

@@ -4,6 +4,9 @@
 //! It runs in its own session, so that Ctrl-C does not reach it, and ignores termination signals.
 //! It exits on request or when its standard input closes. If it is killed, the kernel kills its
 //! servers.
+//!
+//! The controller starts it through a `SupervisorLink`, whose methods each send one `Request` of
+//! `protocol` and wait for the `Reply`. The supervisor handles the requests one at a time.
 
 pub mod client;
 pub mod protocol;
@@ -71,8 +74,11 @@ fn ignore_termination_signals() -> io::Result<()> {
 fn serve(supervisor: &mut Supervisor) -> io::Result<()> {
     let mut output = io::stdout().lock();
     send(&mut output, &Reply::Hello(supervisor.folder.clone()))?;
+
     for line in io::stdin().lock().lines() {
         let line = line?;
+
+        // A line is either a `WireRequest` or a `Request`.
         if let Ok(request) = serde_json::from_str(&line) {
             let reply = supervisor.record(request).map_or_else(|e| failed(&e), |()| Reply::Done);
             send(&mut output, &reply)?;
@@ -85,11 +91,12 @@ fn serve(supervisor: &mut Supervisor) -> io::Result<()> {
                 continue;
             }
         };
+
         if request == Request::End {
             supervisor.end();
             return send(&mut output, &Reply::Done);
         }
-        let reply = supervisor.answer(request);
+        let reply = supervisor.answer(request).unwrap_or_else(|error| failed(&error));
         send(&mut output, &reply)?;
     }
     Ok(())
@@ -139,48 +146,40 @@ impl Supervisor {
         }
     }
 
-    fn answer(&mut self, request: Request) -> Reply {
-        let done = match request {
-            Request::Start(command) => {
-                return self.start(&command, PLAIN).map_or_else(|e| failed(&e), Reply::Started);
+    fn answer(&mut self, request: Request) -> io::Result<Reply> {
+        Ok(match request {
+            Request::Start(command) => Reply::Started(self.start(&command, PLAIN)?),
+            Request::StartWith(command, manners) => Reply::Started(self.start(&command, manners)?),
+            Request::Status(pid) => Reply::Status(self.status(pid)?),
+            Request::Open(order) => Reply::Opened(self.open(order, Adapter::default())?),
+            Request::OpenWith(order, adapter) => Reply::Opened(self.open(order, adapter)?),
+            Request::SourcePorts(name) => Reply::SourcePorts(self.link(&name)?.source_ports()),
+            Request::Counts(name) => Reply::Counts(self.link(&name)?.counts()),
+            Request::Refuse(name, refuse) => {
+                self.link(&name)?.refuse(refuse);
+                Reply::Done
             }
-            Request::StartWith(command, manners) => {
-                return self.start(&command, manners).map_or_else(|e| failed(&e), Reply::Started);
+            Request::Set(setting) => {
+                self.set(setting)?;
+                Reply::Done
             }
-            Request::Status(pid) => {
-                return self.status(pid).map_or_else(|e| failed(&e), Reply::Status);
+            Request::Stop(pid) => {
+                self.stop(pid)?;
+                Reply::Done
             }
-            Request::Refuse(name, refuse) => self.link(&name).map(|link| link.refuse(refuse)),
-            Request::SourcePorts(name) => {
-                return self
-                    .link(&name)
-                    .map_or_else(|e| failed(&e), |link| Reply::SourcePorts(link.source_ports()));
-            }
-            Request::Open(order) => {
-                return self.answer(Request::OpenWith(order, Adapter::default()));
-            }
-            Request::OpenWith(order, adapter) => {
-                return self.open(order, adapter).map_or_else(|e| failed(&e), Reply::Opened);
-            }
-            Request::Counts(name) => {
-                return self.link(&name).map_or_else(|e| failed(&e), |l| Reply::Counts(l.counts()));
-            }
-            Request::Set(setting) => self.set(setting),
-            Request::Stop(pid) => self.stop(pid),
             Request::Stopped(pid) => {
                 self.stopped.insert(pid);
-                Ok(())
+                Reply::Done
             }
             Request::GoesOn(pid) => {
                 self.stopped.remove(&pid);
-                Ok(())
+                Reply::Done
             }
             Request::End => {
                 self.end();
-                Ok(())
+                Reply::Done
             }
-        };
-        done.map_or_else(|e| failed(&e), |()| Reply::Done)
+        })
     }
 
     fn start(&mut self, server: &ServerCommand, manners: Manners) -> io::Result<u32> {
@@ -188,27 +187,12 @@ impl Supervisor {
         // A restarted server reuses its folder.
         DirBuilder::new().recursive(true).mode(0o700).create(&folder)?;
         let log = File::options().create(true).append(true).open(&server.log)?;
+
         let mut command = Command::new(&server.program);
-        // Remove variables meant for the user's own servers: they would override or contradict the
-        // arguments.
-        let foreign = ["ETCD_", "PG", "JAVA_TOOL_OPTIONS", "_JAVA_OPTIONS", "JDK_JAVA_OPTIONS"];
-        for (name, _) in std::env::vars_os() {
-            if foreign.iter().any(|it| name.to_string_lossy().starts_with(it)) {
-                command.env_remove(name);
-            }
-        }
-        // A JVM needs a UTF-8 locale for non-ASCII paths. Otherwise use `C`, because Redis and
-        // PostgreSQL refuse a locale that is not installed.
-        command.env(
-            "LC_ALL",
-            if folder.as_os_str().is_ascii() && server.arguments.iter().all(|it| it.is_ascii()) {
-                "C"
-            } else {
-                "C.UTF-8"
-            },
-        );
+        prepare_environment(&mut command, server, &folder);
         command.args(&server.arguments).current_dir(&folder).stdin(Stdio::null());
         command.stdout(log.try_clone()?).stderr(log).envs(&server.environment);
+
         if let Some(Account { user, group }) = manners.account {
             // Let that user reach the server's folder without being able to list the parent.
             set_permissions(&self.folder, Permissions::from_mode(0o711))?;
@@ -219,10 +203,13 @@ impl Supervisor {
             Farewell::None => tie(&mut command, Signal::SIGKILL),
             Farewell::Quit => tie(&mut command, Signal::SIGQUIT),
         }
+
         let child = command.spawn()?;
         let pid = child.id();
         self.servers.insert(pid, child);
-        self.graceful.extend((manners.farewell == Farewell::Quit).then_some(pid));
+        if manners.farewell == Farewell::Quit {
+            self.graceful.push(pid);
+        }
         Ok(pid)
     }
 
@@ -246,12 +233,14 @@ impl Supervisor {
         Ok(port)
     }
 
+    /// Ends the current recording, if any, and starts a new one if `request` asks for it.
     fn record(&mut self, request: WireRequest) -> io::Result<()> {
         for link in self.links.values() {
             link.record(None);
         }
         let ended = self.recording.take().map_or(Ok(()), |it| it.end());
-        // A recording that is still open here belongs to a trial that failed.
+
+        // Starting a recording ignores `ended`: one that was still open belongs to a failed trial.
         let WireRequest::Record { path, secrets, links } = request else { return ended };
         let recording = Recording::create(&path, &secrets, WIRE_MAX)?;
         for RecordedLink { name, client, server, decoding } in links {
@@ -277,6 +266,7 @@ impl Supervisor {
             send_signal(pid, Signal::SIGCONT);
         }
         self.links.clear();
+
         self.quit_gracefully();
         for server in self.servers.values_mut() {
             // Fails only if the server has already exited.
@@ -286,11 +276,10 @@ impl Supervisor {
             // This only reaps the process, and an error could not be reported.
             let _ = server.wait();
         }
+
         remove(&self.folder);
     }
-}
 
-impl Supervisor {
     /// Sends SIGQUIT to the servers that would leak resources if killed, and waits up to
     /// [`QUIT_TIMEOUT`] for them to exit.
     #[allow(clippy::disallowed_methods, reason = "waits for an end, with a deadline")]
@@ -303,6 +292,7 @@ impl Supervisor {
         for pid in &told {
             send_signal(*pid, Signal::SIGQUIT);
         }
+
         let give_up = Moment::now() + QUIT_TIMEOUT;
         while told.iter().any(|pid| self.servers.get_mut(pid).is_some_and(lives)) {
             if Moment::now() > give_up {
@@ -317,6 +307,23 @@ impl Drop for Supervisor {
     fn drop(&mut self) {
         self.end();
     }
+}
+
+/// Adapts the environment that `server` inherits. `folder` is its working directory.
+fn prepare_environment(command: &mut Command, server: &ServerCommand, folder: &Path) {
+    // Remove variables meant for the user's own servers: they would override or contradict the
+    // arguments.
+    let foreign = ["ETCD_", "PG", "JAVA_TOOL_OPTIONS", "_JAVA_OPTIONS", "JDK_JAVA_OPTIONS"];
+    for (name, _) in std::env::vars_os() {
+        if foreign.iter().any(|prefix| name.to_string_lossy().starts_with(prefix)) {
+            command.env_remove(name);
+        }
+    }
+
+    // A JVM needs a UTF-8 locale for non-ASCII paths. Otherwise use `C`, because Redis and
+    // PostgreSQL refuse a locale that is not installed.
+    let is_ascii = folder.as_os_str().is_ascii() && server.arguments.iter().all(|it| it.is_ascii());
+    command.env("LC_ALL", if is_ascii { "C" } else { "C.UTF-8" });
 }
 
 fn send_signal(pid: u32, signal: Signal) {

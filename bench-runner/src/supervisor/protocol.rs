@@ -42,14 +42,14 @@ pub enum Request {
     End,
 }
 
-/// A further line to the supervisor, for which the released `Request` has no room. It holds
-/// secrets, so it does not implement `Debug`.
+/// The requests about recordings, which cannot be added to the released `Request`. They hold
+/// secrets, so this type does not implement `Debug`.
 #[derive(Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum WireRequest {
     /// Write the traffic of the new connections of `links` to `path`, without `secrets`.
     Record { path: PathBuf, secrets: Vec<String>, links: Vec<RecordedLink> },
-    /// Close that file.
+    /// Close the file of the current recording.
     EndRecording,
 }
 

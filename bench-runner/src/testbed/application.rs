@@ -47,24 +47,29 @@ impl Testbed {
             self.applications.running = None;
             return Ok(Vec::new());
         };
+
         let count = if application.is_started() { cell.clients.agents as usize } else { 0 };
-        let is_own = |running: &Running| {
+        let fits_cell = |running: &Running| {
             running.launch.application == *application && running.instances.len() == count
         };
-        if self.applications.running.as_ref().is_none_or(|running| !is_own(running)) {
+        if !self.applications.running.as_ref().is_some_and(fits_cell) {
+            // Stop the previous application before the next one is launched.
             self.applications.running = None;
             self.applications.running =
                 Some(self.launch_application(cell, application, count).await?);
         }
+
         let was_used = self.application()?.instances.iter().any(Instance::is_running);
-        // Their errors are no longer those of a start.
+        // End the start-up period, so that errors from here on do not count as a failed start.
         for instance in &mut self.application_mut()?.instances {
             instance.ready_by = Moment::now();
         }
+
         let launch = self.application()?.launch.clone();
         let mut probed = launch.watch(Box::pin(self.start_and_probe(cell, workload))).await;
         let running = self.application_mut()?;
-        // An earlier fault may have left broken connections in the pools, or the application requires TLS.
+        // Restart and probe once more if an earlier fault may have left broken connections in the
+        // application's pools, or if the application may require TLS.
         if probed.is_err() && launch.denials().is_none() && (was_used || running.offer_tls()) {
             running.instances.iter_mut().for_each(Instance::kill);
             if was_used {
@@ -73,20 +78,25 @@ impl Testbed {
             probed = launch.watch(Box::pin(self.start_and_probe(cell, workload))).await;
         }
         let mut warnings = probed?;
-        if cell
+
+        let stops_instances = cell
             .faults
             .iter()
-            .any(|fault| fault.point.is_some() || fault.has(Property::SignalsClient))
-        {
+            .any(|fault| fault.point.is_some() || fault.has(Property::SignalsClient));
+        if stops_instances {
             self.application()?.instances.iter().try_for_each(Instance::ensure_in_group)?;
         }
-        warnings.extend(
-            (self.applications.schemas.checksums.len() > 1).then(|| text!("app-shared-database")),
-        );
-        warnings.extend((application.urls.len() == 1).then(|| text!("app-one-url")));
+
+        if self.applications.schemas.checksums.len() > 1 {
+            warnings.push(text!("app-shared-database"));
+        }
+        if application.urls.len() == 1 {
+            warnings.push(text!("app-one-url"));
+        }
         Ok(warnings)
     }
 
+    /// Starts the instances, and probes them unless they have been probed with this workload.
     async fn start_and_probe(
         &mut self,
         cell: &ResolvedCell,
@@ -98,11 +108,17 @@ impl Testbed {
         if !running.probed.insert(cell.workload.options().to_string()) {
             return Ok(Vec::new());
         }
-        let own = (running.launch.application.clone(), cell.workload.options().to_string());
+
+        // Find out whether this is the last probe that the plan has for the application.
+        let application = running.launch.application.clone();
+        let options = cell.workload.options().to_string();
         let unprobed = &mut self.applications.unprobed;
-        let is_first_probe = unprobed.extract_if(.., |other| *other == own).count() > 0;
-        let is_last =
-            is_first_probe && unprobed.iter().all(|(application, _)| *application != own.0);
+        let is_this_probe = |(other, other_options): &mut (Application, String)| {
+            *other == application && *other_options == options
+        };
+        let is_first_probe = unprobed.extract_if(.., is_this_probe).count() > 0;
+        let is_last = is_first_probe && unprobed.iter().all(|(other, _)| *other != application);
+
         Box::pin(probe(self.client(cell, workload)?, self.application_mut()?, is_last)).await
     }
 
@@ -134,13 +150,16 @@ impl Testbed {
             logs: self.applications.logs.clone(),
             boundary: Boundary::new(application)?.map(Arc::new),
         };
+
         let stores = self.stores(cell, Arc::clone(&launch.mask));
         let preparing = schema::prepare(&launch, &stores, &mut self.applications.schemas);
         let accounts = launch.watch(Box::pin(preparing)).await?;
         if launch.hides_tls && accounts.contains_key(&BackendKind::MYSQL) {
-            // MySQL 8 accepts a password without TLS or an RSA key only after one login has had either.
+            // MySQL 8 accepts a password without TLS or an RSA key only after one login with
+            // either of them.
             stores.with(&accounts).session(Some(BackendKind::MYSQL)).await?;
         }
+
         let is_named = |name| application.backends().contains(name);
         let used =
             cell.needs.iter().copied().filter(|kind| is_named(kind.backend_name())).collect_vec();
@@ -155,7 +174,7 @@ impl Testbed {
         Stores { addresses: addresses.collect(), mask }
     }
 
-    /// The `workload` of `cell`, whose application runs.
+    /// A client that sends the requests of `workload` to the running application of `cell`.
     pub(crate) fn client<'a>(
         &self,
         cell: &ResolvedCell,
@@ -166,6 +185,7 @@ impl Testbed {
         let Launch { application, mask, .. } = &running.launch;
         let mut expanded = inputs.values.clone();
         expanded.retain(|written, _| workload.expandable().contains(written));
+
         // A reply can quote whatever the application was given.
         let of_cookies =
             expanded.values().flat_map(|header| secrets_in_cookies(header)).collect_vec();
@@ -174,6 +194,7 @@ impl Testbed {
                 || of_cookies.contains(secret)
                 || expanded.values().any(|header| header.contains(secret))
         };
+
         let briefing = Briefing {
             urls: running.urls(),
             ca: application.ca.clone(),
@@ -186,11 +207,8 @@ impl Testbed {
                 .unwrap_or_default(),
             ..Briefing::default()
         };
-        AppClient::new(
-            workload,
-            self.stores(cell, Arc::clone(mask)).with(&running.accounts),
-            briefing,
-            running,
-        )
+
+        let stores = self.stores(cell, Arc::clone(mask)).with(&running.accounts);
+        AppClient::new(workload, stores, briefing, running)
     }
 }

@@ -13,8 +13,9 @@ impl Testbed {
     /// Reads the counters of all servers. While a server is paused, only the resource store is
     /// queried, to avoid blocking.
     pub async fn snapshot(&mut self) -> Snapshot {
-        let all = self.paused.is_empty();
-        let asked = self.backends_mut().filter(|it| all || it.kind() == BackendKind::Witness);
+        let none_paused = self.paused.is_empty();
+        let asked =
+            self.backends_mut().filter(|it| none_paused || it.kind() == BackendKind::Witness);
         let mut snapshot = several::counters(asked).await;
         snapshot.extend(self.driver_counters());
         snapshot
@@ -39,10 +40,11 @@ impl Testbed {
         snapshot
     }
 
+    /// The backends whose activity counts as the cost of a lock with these `needs`.
     fn charged(&mut self, needs: &[BackendKind]) -> impl Iterator<Item = &mut dyn Backend> {
-        let used = |kind| needs.contains(&kind) || kind == BackendKind::Witness;
-        let any = self.backends().any(|backend| needs.contains(&backend.kind()));
-        self.backends_mut().filter(move |backend| !any || used(backend.kind()))
+        let is_used = |kind| needs.contains(&kind) || kind == BackendKind::Witness;
+        let lock_has_server = self.backends().any(|backend| needs.contains(&backend.kind()));
+        self.backends_mut().filter(move |backend| !lock_has_server || is_used(backend.kind()))
     }
 
     fn driver_counters(&self) -> Option<(String, Option<Counters>)> {

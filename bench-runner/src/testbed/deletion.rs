@@ -47,15 +47,18 @@ impl Testbed {
     ) -> Result<()> {
         let Some(server) = self.lock_server(kinds) else { return Ok(()) };
         tracing::debug!(backend = %server.kind().backend_name(), "deleting keys");
+
         if server.infos().values().all(|it| it.managed) {
             // Ignore the result, because a managed server is emptied before the next trial anyway.
             signals.spare(deletion(server)).await;
             return Ok(());
         }
+
         let silent = signals.spare_for(LIVENESS_TIMEOUT, server.silent()).await;
         if silent.is_some_and(|it| it.is_empty()) {
             return deletion(server).await;
         }
+
         let deleted = signals.spare(deletion(server)).await;
         deleted.with_context(|| text!("server-does-not-answer", name = server.place()))?
     }

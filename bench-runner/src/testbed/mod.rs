@@ -2,6 +2,13 @@
 //!
 //! A link is a proxy between clients and a server, which adds latency or network faults. The
 //! resource store (`witness`) is the Redis that holds the data protected by the locks.
+//!
+//! `Testbed::start` starts the supervisor, asks the `Provider` of each backend in the plan to open
+//! it, and then opens the links. The `Testbed` also owns the pool of drivers and the running
+//! application, if any. A trial resets the servers with `refresh`, gives its agents their
+//! `endpoints`, reads counters before and after the load, and finally lists and deletes what its
+//! locks left behind. Faults pause, restart and query single servers through the methods in
+//! `servers.rs`.
 
 mod application;
 mod counters;
@@ -79,11 +86,14 @@ impl Testbed {
         let mut links = Links::default();
         let proxied = setup.plan.networks().iter().any(|it| it.peer_rtt.is_some());
         for (kind, spec) in setup.plan.backends.specs() {
-            if let Some(shim) = shim.as_ref().filter(|_| supports(kind, Capability::Clock)) {
+            if let Some(shim) = &shim
+                && supports(kind, Capability::Clock)
+            {
                 for name in (1..=spec.size()).map(|number| server_name(kind, number)) {
                     clocks.insert(name.clone(), WallClock::new(shim, &name)?);
                 }
             }
+
             let name = kind.backend_name();
             let missing = || Failure::usage(anyhow!("{name} is not in this build"));
             let cx = Provision {
@@ -98,16 +108,19 @@ impl Testbed {
             log::ready(&*backend, &pids);
             backends.push(backend);
         }
+
         // The resource store comes before the backends with slower protocols, so its PING is used
         // to calibrate the links to all managed servers. In a distributed run, each load host opens
         // its own links instead.
-        for backend in backends.iter().filter(|_| setup.plan.hosts().is_none()) {
-            let redirect = supports(backend.kind(), Capability::Redirects);
-            let upstreams = Upstreams { servers: &backend.nodes(), redirect, ping };
-            links
-                .add(&mut link, &LinkPlan::of(setup.plan), upstreams)
-                .await
-                .map_err(Failure::environment)?;
+        if setup.plan.hosts().is_none() {
+            for backend in &backends {
+                let redirect = supports(backend.kind(), Capability::Redirects);
+                let upstreams = Upstreams { servers: &backend.nodes(), redirect, ping };
+                links
+                    .add(&mut link, &LinkPlan::of(setup.plan), upstreams)
+                    .await
+                    .map_err(Failure::environment)?;
+            }
         }
         backends.sort_by_key(|backend| backend.kind() == BackendKind::Witness);
 
@@ -135,6 +148,7 @@ impl Testbed {
         for servers in backends {
             links.add(&mut link, plan, Upstreams { servers, redirect: false, ping }).await?;
         }
+
         let shim = own_clocks.then(|| Shim::unpack(link.folder())).transpose()?;
         Ok(Self {
             drivers: Drivers::new(
@@ -160,15 +174,15 @@ impl Testbed {
         let witness = self.witness();
         let infos = self.server_infos();
         let mut nodes = self.backends().flat_map(Backend::nodes);
-        match nodes.find(|(name, _)| {
+        let same_server = nodes.find(|(name, _)| {
             *name != witness.name && infos.get(name).is_some_and(|it| it.is_same(&witness.info))
-        }) {
-            Some((name, address)) => Err(Failure::environment(anyhow!(
-                "{} and {name} at {address} are the same server: the resource store must be isolated from the lock's load and faults; use another server, or omit it to start a managed one",
-                witness.place()
-            ))),
-            None => Ok(()),
-        }
+        });
+        let Some((name, address)) = same_server else { return Ok(()) };
+
+        Err(Failure::environment(anyhow!(
+            "{} and {name} at {address} are the same server: the resource store must be isolated from the lock's load and faults; use another server, or omit it to start a managed one",
+            witness.place()
+        )))
     }
 
     fn server(&self, kind: BackendKind) -> Option<&RedisServer> {
@@ -200,17 +214,18 @@ impl Testbed {
     /// The endpoints that an agent's clients use for the resource store and for the lock's servers.
     /// `needs` lists the kinds of backend that the lock uses.
     pub fn endpoints(&self, needs: &[BackendKind], reach: Reach) -> Endpoints {
-        let links = match reach {
-            Reach::Direct => None,
-            Reach::ThroughLinks(agent) => Some(self.links.of_agent(agent)),
+        let (links, agent) = match reach {
+            Reach::Direct => (None, 0),
+            Reach::ThroughLinks(agent) => (Some(self.links.of_agent(agent)), agent),
         };
-        let driver =
-            self.drivers.active.get(if let Reach::ThroughLinks(agent) = reach { agent } else { 0 });
+        let driver = self.drivers.active.get(agent);
+
         let mut endpoints =
             Endpoints { folder: driver.map(DriverProcess::directory), ..Endpoints::default() };
         let used = |kind| needs.contains(&kind) || kind == BackendKind::Witness;
-        let backends = self.backends().filter(|backend| used(backend.kind()));
-        backends.for_each(|backend| backend.enter(&mut endpoints, links));
+        for backend in self.backends().filter(|backend| used(backend.kind())) {
+            backend.enter(&mut endpoints, links);
+        }
         endpoints
     }
 
@@ -260,9 +275,13 @@ impl Testbed {
 
     /// Warnings about other users of external servers. Called while no agent is running.
     pub async fn company(&mut self) -> Vec<String> {
+        // The connections of a running application would be mistaken for those of other users.
+        if self.applications.running.is_some() {
+            return Vec::new();
+        }
+
         let mut warnings = Vec::new();
-        let is_free = self.applications.running.is_none();
-        for backend in self.backends_mut().filter(|_| is_free) {
+        for backend in self.backends_mut() {
             warnings.extend(backend.company().await);
         }
         warnings
@@ -280,9 +299,12 @@ impl Testbed {
         for clock in self.clocks.values_mut() {
             clock.set_right()?;
         }
+
         // An application keeps its connections and its data. Its `reset` decides what is deleted.
-        let is_free = self.applications.running.is_none();
-        for backend in self.backends_mut().filter(|_| is_free) {
+        if self.applications.running.is_some() {
+            return Ok(());
+        }
+        for backend in self.backends_mut() {
             backend.refresh().await.map_err(Failure::environment)?;
         }
         Ok(())
@@ -302,6 +324,7 @@ impl Testbed {
         if again == Attempt::Another {
             server.delete(objects).await.map_err(Failure::environment)?;
         }
+
         let taken = server.count(objects).await.map_err(Failure::environment)?;
         if taken == 0 {
             return Ok(());

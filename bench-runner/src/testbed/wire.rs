@@ -22,7 +22,9 @@ impl Testbed {
         if !is_traced(cell) {
             return Ok(());
         }
-        // An application has opened its connections already, and only its own taps know its sessions.
+
+        // An application has already opened its connections, and only the taps on its routes know
+        // the state of their sessions.
         if let Some(running) = &self.applications.running {
             let recording = Recording::create(&folder.join(WIRE_FILE), &[], WIRE_MAX)?;
             for (agent, instance) in (0..).zip(&running.instances) {
@@ -33,6 +35,7 @@ impl Testbed {
             self.applications.recording = Some(recording);
             return Ok(());
         }
+
         let used = |kind| kind != BackendKind::Witness && cell.needs.contains(&kind);
         let servers: Vec<_> =
             self.backends().filter(|it| used(it.kind())).flat_map(Backend::nodes).collect();
@@ -45,6 +48,7 @@ impl Testbed {
                 decoding: Decoding::of(address),
             }));
         }
+
         let path = folder.join(WIRE_FILE);
         let secrets = self.drivers.secrets();
         self.link.record(&WireRequest::Record { path, secrets, links }).await
@@ -55,13 +59,11 @@ impl Testbed {
         if !is_traced(cell) {
             return None;
         }
+
         if let Some(recording) = self.applications.recording.take() {
-            self.application()
-                .ok()?
-                .instances
-                .iter()
-                .flat_map(|instance| instance.routes.taps())
-                .for_each(stop_recording);
+            for instance in &self.application().ok()?.instances {
+                instance.routes.taps().for_each(stop_recording);
+            }
             return recording.end().err().map(|why| text!("stopped-recording-incomplete", why));
         }
         self.link.record(&WireRequest::EndRecording).await.err().map(|error| format!("{error:#}"))
