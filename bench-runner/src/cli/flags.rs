@@ -91,6 +91,7 @@ impl Launch {
         let mut typed = of::<BrokerArgs>().into_iter().filter(|flag| {
             command.value_source(flag.get_id().as_str()) == Some(ValueSource::CommandLine)
         });
+
         if launch.hosts.count.is_some() {
             let as_typed = |flag: Arg| {
                 let value = command.get_raw(flag.get_id().as_str())?.next()?.to_str()?;

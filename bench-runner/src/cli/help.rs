@@ -15,11 +15,13 @@ use crate::os::{language, terminal};
 pub(super) fn print(answer: &clap::Error, arguments: &[OsString]) {
     let lang = flagged(arguments).unwrap_or_else(|| language::of_locale(variable));
     language::choose(lang);
+
     let english = answer.to_string();
     if lang == Lang::En && for_terminal(&english) == english {
         let _ = answer.print();
         return;
     }
+
     // A message is recognised only if it is not wrapped.
     let unwrapped = command().term_width(0).try_get_matches_from(arguments).err();
     let english = unwrapped.map_or(english, |answer| answer.to_string());
@@ -38,7 +40,7 @@ fn flagged(arguments: &[OsString]) -> Option<Lang> {
     words.find(|word| *word == "--lang").and(words.next()).and_then(language::of_tag)
 }
 
-/// Translates the last column of `line`. Those before it have names of commands and flags.
+/// Translates the last column of `line`. The earlier columns hold the names of commands and flags.
 fn translated(line: &str) -> String {
     let (names, text) = line.split_at(line.rfind("  ").map_or(0, |gap| gap + 2));
     names.to_owned() + &language::show_usage(text)

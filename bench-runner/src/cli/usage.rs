@@ -59,13 +59,17 @@ pub(super) fn read_traced(
     trace_wire: bool,
 ) -> anyhow::Result<(Plan, Source)> {
     let saved = resumed.and_then(|run| SavedRun::open(run).ok());
-    saved.iter().try_for_each(|run| resumable(run, trace_wire))?;
+    if let Some(run) = &saved {
+        check_resumable(run, trace_wire)?;
+    }
+
     let mut scenario = open(path, environment)?;
     match &saved {
         Some(run) => scenario = traced_like(run, scenario),
         None if trace_wire => links::trace(&mut scenario),
         None => {}
     }
+
     let saved = saved.as_ref().map_or(&Value::Null, SavedRun::plan);
     scenario.complaints.extend(drivers::errors(&scenario, environment, saved, |_| false));
     Ok((planned(&scenario)?, scenario.source))
@@ -79,7 +83,7 @@ pub(super) fn traced_like(run: &SavedRun, mut scenario: Scenario) -> Scenario {
     scenario
 }
 
-fn resumable(run: &SavedRun, trace_wire: bool) -> Result<(), Misuse> {
+fn check_resumable(run: &SavedRun, trace_wire: bool) -> Result<(), Misuse> {
     let scenario = &run.plan()["effective"];
     let obstacle = if AuditSettings::is_in(scenario) {
         format!("an audit can only be repeated, with `{}`", resume(scenario, ""))
@@ -91,8 +95,8 @@ fn resumable(run: &SavedRun, trace_wire: bool) -> Result<(), Misuse> {
     Err(Misuse(format!("cannot resume {}: {obstacle}", run.path().display())))
 }
 
-/// Rejects `plan`, which was read from `source`, if a schema is too large or a statement would leave its
-/// database. Returns the databases that it writes to on external servers.
+/// Rejects `plan`, which was read from `source`, if a schema is too large or a statement would
+/// leave its database. Returns the databases that it writes to on external servers.
 pub(super) fn check_statements(plan: &Plan, source: &Source) -> Result<Vec<Written>, Misuse> {
     let scenario = ScenarioFile { path: &source.file, text: &source.text };
     preflight::check_statements(plan, scenario).map_err(|error| Misuse(format!("{error:#}")))
@@ -118,6 +122,7 @@ pub(super) fn open(path: &Path, environment: Environment<'_>) -> Result<Scenario
     Scenario::open(path, environment).map_err(|error| Misuse(format!("{error:#}")))
 }
 
+/// Plans `scenario`. If it is invalid, prints its validation errors and returns a [`Misuse`].
 pub(super) fn planned(scenario: &Scenario) -> anyhow::Result<Plan> {
     let mut plan = Plan::from_scenario(scenario).map_err(|errors| {
         terminal::note(&scenario.source.render(&root_causes(&scenario.source, errors)));

@@ -42,6 +42,7 @@ pub fn show(
         trials.iter().filter(|trial| violations_of(&trial.result).next().is_some());
     let with_violations: Vec<&SavedResult> = with_violations.collect();
     let Some(first) = with_violations.first() else { return Err(none_found(run, args).into()) };
+
     let several = with_violations.len() > 1 || violations_of(&first.result).nth(1).is_some();
     match which {
         Some(WhichViolation::Number(number)) => show_one(run, args, first, number),
@@ -64,6 +65,7 @@ fn load_results(run: &SavedRun, args: &HistoryArgs) -> anyhow::Result<Vec<SavedR
             .chain(run.trials_of(&args.cell)?.into_iter().skip(1))
             .collect(),
     };
+
     let results = trials.into_iter().map(|trial| {
         if !trial.folder.join(RESULT_FILE).exists() {
             return Err(Misuse(format!(
@@ -85,6 +87,7 @@ fn none_found(run: &SavedRun, args: &HistoryArgs) -> Misuse {
         Some(trial) => format!("trial {trial} of `{}` has no violation", args.cell),
         None => format!("`{}` has no violation", args.cell),
     };
+
     let others: Vec<String> = run
         .result()
         .map(|result| result.cells)
@@ -107,17 +110,8 @@ fn none_found(run: &SavedRun, args: &HistoryArgs) -> Misuse {
 fn list(args: &HistoryArgs, trials: &[&SavedResult], lang: Lang) -> String {
     let mut text = text!(lang, "violations-of-cell", cell = args.cell) + "\n";
     for saved in trials {
-        let found = findings_of(&saved.result).filter(|(_, finding)| finding.count > 0);
-        let counts: Vec<String> = found
-            .map(|(kind, finding)| {
-                let counted = kind.counts(&saved.trial.facts.counted);
-                let aside =
-                    if counted { "" } else { lang.pick(" (not counted)", "（不计入）") };
-                format!("{}{}{}{aside}", finding.count, lang.pick(" ", " 次 "), plain(kind.name()))
-            })
-            .collect();
         let trial = saved.result.trial;
-        let counts = counts.join(lang.pick(", ", "，"));
+        let counts = counts_by_kind(saved, lang);
         match lang {
             Lang::En => push(&mut text, format_args!("trial {trial}: {counts}\n")),
             Lang::Zh => push(&mut text, format_args!("第 {trial} 轮：{counts}\n")),
@@ -128,11 +122,25 @@ fn list(args: &HistoryArgs, trials: &[&SavedResult], lang: Lang) -> String {
             push(&mut text, format_args!("  --violation {number:<2}  {words}\n"));
         }
     }
+
     let trial = if trials.len() > 1 { " --trial T" } else { "" };
     let run = shell(args.run.display());
     let cell = shell(&args.cell);
     let command = format!("lockbench history {run} {cell}{trial} --violation N");
     text + &text!(lang, "violations-trace-one", command) + "\n"
+}
+
+/// The number of violations of each kind in a trial, as one line.
+fn counts_by_kind(saved: &SavedResult, lang: Lang) -> String {
+    let found = findings_of(&saved.result).filter(|(_, finding)| finding.count > 0);
+    let counts: Vec<String> = found
+        .map(|(kind, finding)| {
+            let counted = kind.counts(&saved.trial.facts.counted);
+            let aside = if counted { "" } else { lang.pick(" (not counted)", "（不计入）") };
+            format!("{}{}{}{aside}", finding.count, lang.pick(" ", " 次 "), plain(kind.name()))
+        })
+        .collect();
+    counts.join(lang.pick(", ", "，"))
 }
 
 /// Prints or draws violation `number` of a trial.
@@ -152,6 +160,7 @@ fn show_one(
         ))
         .into());
     };
+
     run.trace(trial, found, |titled| match &args.svg {
         None => {
             let wire = trial.wire(&titled.trace)?.map(|it| format!("\n{}", it.text()));

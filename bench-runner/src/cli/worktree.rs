@@ -11,8 +11,8 @@ use crate::failure::Misuse;
 use crate::os::terminal;
 pub(super) use crate::planning::base::BASE;
 
-/// A file in the worktree's git directory. It marks the worktree as ours, and is locked while a run
-/// uses it.
+/// A file in the worktree's git directory. It marks the worktree as created by lockbench, and is
+/// locked while a run uses it.
 const MARKER: &str = "lockbench";
 
 /// A checkout of one commit. Dropping it removes it.
@@ -31,19 +31,23 @@ impl Worktree {
         let commit = git(&["rev-parse", "--verify", "--end-of-options", &name]).map_err(|_| {
             misuse("no such commit; fetch it, and in CI raise the checkout's fetch depth".into())
         })?;
+
         if fs::symlink_metadata(BASE).is_ok() {
             remove_abandoned().map_err(|error| misuse(format!("{error:#}")))?;
         }
         // `--force` reuses the registration of a worktree whose directory was deleted.
         git(&["worktree", "add", "--force", "--detach", "--no-checkout", BASE, &commit])?;
+
         let locked = || -> Result<File> {
             let marker = File::create(marker()?)?;
             marker.lock()?;
             Ok(marker)
         };
-        // The first error matters more than one of the removal.
+        // If the removal fails too, the error of the marker is the one to report.
         let marker = locked().inspect_err(|_| drop(remove()))?;
-        // The user's hooks and filters run only now, so that a failed or killed checkout is removed.
+
+        // The user's hooks and filters run only now, so that a failed or killed checkout is
+        // removed.
         let worktree = Self { commit, _marker: marker };
         let checkout = ["-C", BASE, "checkout", "--quiet", "--force", "--no-recurse-submodules"];
         git(&checkout).map_err(|error| {
@@ -71,15 +75,17 @@ impl Drop for Worktree {
 /// Removes the worktree of a run that was killed, and nothing else.
 fn remove_abandoned() -> Result<()> {
     let is_worktree = !Path::new(BASE).is_symlink() && Path::new(BASE).join(".git").is_file();
-    let marker = marker().ok().filter(|_| is_worktree).and_then(|it| File::open(it).ok());
+    let marker = marker().ok();
+    let marker = if is_worktree { marker.and_then(|path| File::open(path).ok()) } else { None };
     let marker = marker.with_context(|| {
         format!("./{BASE} already exists; move it, or run lockbench in another directory")
     })?;
+
     marker.try_lock().map_err(|_| anyhow!("another run is using ./{BASE}; wait until it ends"))?;
     remove()
 }
 
-/// Needs `--force` because of the files that the driver's build left.
+/// Removes the worktree. That needs `--force` because of the files that the driver's build left.
 fn remove() -> Result<()> {
     git(&["worktree", "remove", "--force", &format!("./{BASE}")]).map(drop)
 }
@@ -97,6 +103,7 @@ fn git(arguments: &[&str]) -> Result<String> {
         .stdin(Stdio::null())
         .output()
         .context("could not run git; install it")?;
+
     let words = String::from_utf8_lossy(&output.stderr).trim().to_owned();
     let words = if words.is_empty() { output.status.to_string() } else { words };
     ensure!(output.status.success(), "git: {words}");

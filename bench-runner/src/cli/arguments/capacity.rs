@@ -34,6 +34,7 @@ pub struct CapacityArgs {
     pub(crate) server_warmup: Option<humantime::Duration>,
 }
 
+/// Parses a rate such as `20000/s` into operations per second.
 fn rate(text: &str) -> Result<f64, &'static str> {
     let rate = text.split_once('/').and_then(|(count, unit)| {
         Some(count.trim().parse::<f64>().ok()? * 1e6 / micros(&format!("1{unit}")).ok()?)
@@ -42,6 +43,7 @@ fn rate(text: &str) -> Result<f64, &'static str> {
         .ok_or("write a rate above 0 and up to 10000000/s, such as 20000/s")
 }
 
+/// Parses a duration from 1 ms to 1 h into microseconds.
 fn micros(text: &str) -> Result<f64, &'static str> {
     let length = results::text::duration::read(text)
         .filter(|(nanos, rest)| rest.is_empty() && (1e6..=3.6e12).contains(nanos));

@@ -35,6 +35,8 @@ pub(crate) fn run(
             source.file
         ))
     })?;
+
+    // A resumed search keeps each of its settings that no flag overrides.
     let saved = resume
         .as_deref()
         .and_then(|run| Settings::of(&SavedRun::open(run).ok()?.plan()["effective"]));
@@ -48,6 +50,7 @@ pub(crate) fn run(
         cells: BTreeMap::new(),
     };
     convert(&mut plan, settings)?;
+
     let args = RunArgs {
         scenario,
         out,

@@ -31,39 +31,53 @@ pub fn run(args: &CleanArgs) -> anyhow::Result<Exit> {
             return Ok(failure.exit);
         }
     };
-    let saved = SavedRun::open(directory.path())?;
-    let saved_scenario = directory.path().join(SCENARIO_FILE);
-    let text = std::fs::read_to_string(&saved_scenario).unwrap_or_default();
-    let plan = if AuditSettings::is_in(&saved.plan()["effective"]) {
-        // The scenario of an audit gives only its locks and servers.
-        let original = args.scenario.as_ref().map(std::fs::read_to_string).transpose();
-        let original =
-            original.map_err(|error| Misuse(format!("could not read --scenario: {error}")))?;
-        restore::plan(saved.plan(), &original.unwrap_or(text))?
-    } else if args.scenario.is_none() && (text.is_empty() || text.contains("***")) {
-        // Masking the credentials may have made the saved scenario invalid. If so, fall back to
-        // `plan.json`.
-        let intact =
-            Plan::from_scenario(&traced_like(&saved, Scenario::parse("", &text, &variable))).ok();
-        match intact.and_then(|plan| narrow_to_run(plan, &saved, &directory).ok()) {
-            Some(plan) => plan,
-            None => restore::plan(saved.plan(), &text).map_err(|error| {
-                Misuse(format!(
-                    "neither {} nor its plan.json is usable: {error:#}; \
-                     pass the original file with --scenario",
-                    saved_scenario.display()
-                ))
-            })?,
-        }
-    } else {
-        let scenario = open(args.scenario.as_ref().unwrap_or(&saved_scenario), &variable)?;
-        narrow_to_run(planned(&traced_like(&saved, scenario))?, &saved, &directory)?
-    };
+    let plan = plan_of_run(args, &directory)?;
+
     let runtime = Builder::new_current_thread().enable_all().build()?;
     let cleaned = runtime.block_on(clean(&directory, &plan))?;
+
     let done = text!(lang(), "clean-done", count = cleaned.trials, count_locks = cleaned.locks);
     terminal::print(&(done + "\n"))?;
     Ok(Exit::Pass)
+}
+
+/// Rebuilds the plan of the run in `directory`, from its scenario if possible, because `plan.json`
+/// has no credentials.
+fn plan_of_run(args: &CleanArgs, directory: &RunDirectory) -> anyhow::Result<Plan> {
+    let saved = SavedRun::open(directory.path())?;
+    let saved_scenario = directory.path().join(SCENARIO_FILE);
+    let text = std::fs::read_to_string(&saved_scenario).unwrap_or_default();
+
+    // The scenario of an audit gives only its locks and servers.
+    if AuditSettings::is_in(&saved.plan()["effective"]) {
+        let original = args.scenario.as_ref().map(std::fs::read_to_string).transpose();
+        let original =
+            original.map_err(|error| Misuse(format!("could not read --scenario: {error}")))?;
+        return restore::plan(saved.plan(), &original.unwrap_or(text));
+    }
+
+    let is_missing_or_masked = text.is_empty() || text.contains("***");
+    if args.scenario.is_some() || !is_missing_or_masked {
+        let scenario = open(args.scenario.as_ref().unwrap_or(&saved_scenario), &variable)?;
+        return narrow_to_run(planned(&traced_like(&saved, scenario))?, &saved, directory);
+    }
+
+    // Masking the credentials may have made the saved scenario invalid. If so, fall back to
+    // `plan.json`.
+    let scenario = traced_like(&saved, Scenario::parse("", &text, &variable));
+    if let Ok(plan) = Plan::from_scenario(&scenario)
+        && let Ok(plan) = narrow_to_run(plan, &saved, directory)
+    {
+        return Ok(plan);
+    }
+    let restored = restore::plan(saved.plan(), &text).map_err(|error| {
+        Misuse(format!(
+            "neither {} nor its plan.json is usable: {error:#}; \
+             pass the original file with --scenario",
+            saved_scenario.display()
+        ))
+    })?;
+    Ok(restored)
 }
 
 /// Narrows `plan` to what the `saved` run executed. Fails if the plan belongs to a different
@@ -88,6 +102,7 @@ fn narrow_to_run(
     if let Some(hosts) = saved.hosts() {
         distribute(&mut plan, hosts)?;
     }
+
     let same = directory.must_have_plan(&serde_json::to_value(&plan)?);
     same.map_err(|failure| Misuse(format!("{:#}", failure.error)))?;
     Ok(plan)

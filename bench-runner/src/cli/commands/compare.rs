@@ -38,14 +38,18 @@ pub(crate) fn run_with(args: &CompareArgs, view: View) -> anyhow::Result<Exit> {
             );
         }
     };
-    // The findings of a lock do not depend on the machine, and a changed lock is what they are compared for.
+
+    // Two audits are always comparable: their findings do not depend on the machine, and a change
+    // of the lock is the reason to compare them.
     let audits = candidate.as_ref().and_then(|candidate| AuditComparison::new(&base, candidate));
     if !comparison.differences.is_empty() && !args.anyway && audits.is_none() {
         return Err(not_comparable(&comparison).into());
     }
+
     let remarks = align(&mut comparison, candidate.as_ref().unwrap_or(&base));
     let comparison = Assessed::new(&comparison, &remarks);
     print(&rendered(comparison, audits.as_ref(), args.format, view.lang)?)?;
+
     if !comparison.trusted {
         return Ok(Exit::Environment);
     }
@@ -69,6 +73,7 @@ fn variant<'r>(run: &'r RunResult, name: &str) -> Result<&'r str, Misuse> {
     if let Some(found) = names.iter().find(|known| **known == name) {
         return Ok(found);
     }
+
     let hint = match nearest(name, &names) {
         Some(near) => format!("did you mean `{near}`?"),
         None if names.is_empty() => "it has none".to_owned(),

@@ -68,10 +68,12 @@ fn line(state: State, text: &str) -> String {
 pub fn run() -> anyhow::Result<Exit> {
     let mut findings = vec![redis(), files(), disk(), cores(), clock()];
     findings.extend(services().map(service));
+
     let mut text = String::new();
     for finding in &findings {
         text.push_str(&line(finding.state, &lang().show(&finding.what)));
     }
+
     let blocked = findings.iter().any(|finding| finding.state == State::MissingRequired);
     let conclusion = if blocked {
         text!(lang(), "doctor-quickstart-blocked")
@@ -79,6 +81,7 @@ pub fn run() -> anyhow::Result<Exit> {
         text!(lang(), "doctor-quickstart-ready")
     };
     text.extend(["\n", &conclusion, "\n"]);
+
     print(&text)?;
     Ok(if blocked { Exit::Environment } else { Exit::Pass })
 }

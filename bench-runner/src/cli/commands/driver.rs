@@ -53,9 +53,11 @@ fn new_for_project(language: Language, directory: &Path, project: &Path) -> Resu
         let remedy = "omit it, and import your lock in the driver by a relative path";
         return Err(Misuse(format!("--project is only for java; {remedy}")).into());
     }
+
     let driver = ProjectDriver::of(project, directory)
         .map_err(|error| Misuse(printable(&format!("{error:#}"))))?;
     create(&driver.files.iter().map(|(name, text)| (*name, &**text)).collect_vec(), directory)?;
+
     print_usage(&match driver.in_repository {
         Some(place) => format!(
             "Once the driver is merged, gate a pull request from the root of the repository:\n  \
@@ -78,6 +80,7 @@ fn create(files: &[(&str, &str)], directory: &Path) -> Result<Exit> {
         );
     }
     sources::write(files, directory)?;
+
     let main = directory.join(files[0].0);
     let place = shell(directory.display());
     print_usage(&format!(
@@ -103,14 +106,13 @@ fn check(backend: &str, mut command: Vec<String>) -> Result<Exit> {
         // Its first start may download the dependencies of a whole project.
         options["start-timeout"] = json!("10m");
     }
+
     if !backend.is_empty() {
         options["backend"] = json!(backend);
     }
     options["command"] = json!(command);
-    let strategy = json!({ "external": options });
-    let text = json!({ "name": "driver check", "strategies": [strategy], "workloads": ["lock-only"], "clients": { "instances": 1 } });
-    let plan = Plan::from_scenario(&Scenario::parse("driver check", &text.to_string(), &|_| None));
-    let plan = plan.map_err(|errors| Misuse(errors.iter().map(|it| &it.message).join("; ")))?;
+    let plan = plan_with_driver(&options)?;
+
     let logs = tempfile::Builder::new()
         .prefix("driver-check-")
         .tempdir()
@@ -122,29 +124,48 @@ fn check(backend: &str, mut command: Vec<String>) -> Result<Exit> {
         prefix: "lockbench",
         connections: 100,
     };
-    let exit = Builder::new_current_thread().enable_all().build()?.block_on(async {
-        let mut listeners = JoinSet::new();
-        let mut signals = Signals::listen(&mut listeners)?;
-        let mut testbed = Testbed::start(setup).await.map_err(|failure| failure.error)?;
-        let exit = tokio::select! {
-            passed = Box::pin(exercise(&mut testbed, &plan)) => {
-                passed.map(|it| if it { Exit::Pass } else { Exit::Gate })
-            }
-            exit = signals.stop() => Ok(exit),
-        };
-        testbed.end().await;
-        exit
-    })?;
+    let exit =
+        Builder::new_current_thread().enable_all().build()?.block_on(exercise_on_testbed(setup))?;
+
     if exit == Exit::Pass {
         print_usage(&format!(
             "Next, find the lock's defects: lockbench audit {target} --allow-exec\n"
         ))?;
+    } else if exit == Exit::Gate {
+        print_usage(&format!("log: {}/driver-1.log\n", logs.keep().display()))?;
     }
-    if exit != Exit::Gate {
-        return Ok(exit);
-    }
-    print_usage(&format!("log: {}/driver-1.log\n", logs.keep().display()))?;
-    Ok(Exit::Gate)
+    Ok(exit)
+}
+
+/// A plan whose only lock is the `external` strategy with these `options`.
+fn plan_with_driver(options: &Value) -> Result<Plan, Misuse> {
+    let text = json!({
+        "name": "driver check",
+        "strategies": [{ "external": options }],
+        "workloads": ["lock-only"],
+        "clients": { "instances": 1 }
+    });
+    let plan = Plan::from_scenario(&Scenario::parse("driver check", &text.to_string(), &|_| None));
+    plan.map_err(|errors| Misuse(errors.iter().map(|it| &it.message).join("; ")))
+}
+
+/// Starts the servers of `setup`, runs the checks until they end or a signal arrives, and stops the
+/// servers.
+async fn exercise_on_testbed(setup: Setup<'_>) -> Result<Exit> {
+    let plan = setup.plan;
+    let mut listeners = JoinSet::new();
+    let mut signals = Signals::listen(&mut listeners)?;
+    let mut testbed = Testbed::start(setup).await.map_err(|failure| failure.error)?;
+
+    let exit = tokio::select! {
+        passed = Box::pin(exercise(&mut testbed, plan)) => {
+            passed.map(|it| if it { Exit::Pass } else { Exit::Gate })
+        }
+        exit = signals.stop() => Ok(exit),
+    };
+
+    testbed.end().await;
+    exit
 }
 
 /// Copies into `options` what the scenario in `directory` says about the server and the API of its
@@ -152,6 +173,7 @@ fn check(backend: &str, mut command: Vec<String>) -> Result<Exit> {
 fn copy_declarations(directory: &Path, options: &mut Value) {
     let Ok(scenario) = Scenario::open(&directory.join("scenario.yaml"), &|_| None) else { return };
     let Some(lock) = scenario.strategies.iter().find(|it| it.name == "external") else { return };
+
     if let Some(home) = &lock.home {
         options["backend"] = json!(home.value.backend_name());
     }
@@ -163,12 +185,14 @@ fn copy_declarations(directory: &Path, options: &mut Value) {
     }
 }
 
+/// Runs the conformance checks, prints a line for each, and returns whether all passed.
 async fn exercise(testbed: &mut Testbed, plan: &Plan) -> Result<bool> {
     let cell = plan.cells[0].resolve().map_err(|failure| failure.error)?;
     let mut passed = report("it starts and answers hello", testbed.drivers.check_out(&cell).await)?;
     if !passed {
         return Ok(false);
     }
+
     let endpoints = testbed.endpoints(&cell.needs, Reach::Direct);
     for (check, name) in CHECKS {
         if check == Check::Expiry
@@ -179,12 +203,13 @@ async fn exercise(testbed: &mut Testbed, plan: &Plan) -> Result<bool> {
             passed &= report(name, check.run(&*cell.strategy, &endpoints).await)?;
         }
     }
-    Ok(report(
-        "it exits when standard input ends",
-        conformance::exits(&mut testbed.drivers.active[0]).await,
-    )? && passed)
+
+    let exited = conformance::exits(&mut testbed.drivers.active[0]).await;
+    passed &= report("it exits when standard input ends", exited)?;
+    Ok(passed)
 }
 
+/// Prints the `result` of the check `name`, and returns whether it passed.
 fn report(name: &str, result: Result<()>) -> std::io::Result<bool> {
     match result {
         Ok(()) => print_usage(&format!("pass  {name}\n")).map(|()| true),

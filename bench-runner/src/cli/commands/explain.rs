@@ -24,6 +24,7 @@ pub fn run(args: &ExplainArgs) -> anyhow::Result<Exit> {
         );
         return Err(Misuse(format!("unknown name `{name}`; {hint}")).into());
     }
+
     let pages: Vec<String> = found.iter().map(crate::cli::docs::glossary::Word::page).collect();
     print(&pages.join("\n"))?;
     Ok(Exit::Pass)

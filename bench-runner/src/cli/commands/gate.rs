@@ -7,6 +7,7 @@ use results::internal::audit::{set_baseline, verdict};
 use results::internal::extension::{Budget, Extension as _};
 use results::internal::gates::listing;
 use results::run::RunResult;
+use results::run::left_out::LeftOut;
 use results::text::escape::plain;
 use serde_json::Value;
 
@@ -28,12 +29,16 @@ pub fn run(args: &GateArgs) -> anyhow::Result<Exit> {
     let mut result = completed(&run)?;
     let mut gates = Gates::of_run(&run)?;
     ensure_same_run(&run, &result)?;
-    if let Some(baseline) = args.baseline.as_ref().filter(|_| result.is_audit()) {
-        set_baseline(&mut result, audit_baseline(Path::new(baseline))?);
-    } else if let Some(baseline) = &args.baseline {
-        gates = gates.against(baseline)?;
-        gates.must_have_baselines()?;
+
+    if let Some(baseline) = &args.baseline {
+        if result.is_audit() {
+            set_baseline(&mut result, audit_baseline(Path::new(baseline))?);
+        } else {
+            gates = gates.against(baseline)?;
+            gates.must_have_baselines()?;
+        }
     }
+
     let left_out = result.left_out.clone().filter(|left_out| !left_out.gates.is_empty());
     if gates.is_empty() && left_out.is_none() && !result.is_audit() {
         let remedy = "add `gates` to the scenario, or compare with another run using --baseline";
@@ -41,6 +46,12 @@ pub fn run(args: &GateArgs) -> anyhow::Result<Exit> {
     }
     gates.apply(&mut result);
 
+    print(&outcomes(&result, left_out.as_ref()))?;
+    Ok(judging::exit(&result))
+}
+
+/// The outcome of each gate of `result`, with its warnings and the gates that were `left_out`.
+fn outcomes(result: &RunResult, left_out: Option<&LeftOut>) -> String {
     let mut text = String::new();
     let lang = lang();
     if let Some(why) = result.distrust() {
@@ -49,9 +60,10 @@ pub fn run(args: &GateArgs) -> anyhow::Result<Exit> {
             format_args!("{}{}\n", lang.pick("untrusted: ", "不可信："), lang.show(why)),
         );
     }
-    text += &verdict(&result, lang);
+
+    text += &verdict(result, lang);
     for gate in &result.gates {
-        text += &listing(&result, gate, lang);
+        text += &listing(result, gate, lang);
         if let Some(warning) = weakness(&gate.rule, &result.scenario, lang) {
             push(
                 &mut text,
@@ -59,14 +71,14 @@ pub fn run(args: &GateArgs) -> anyhow::Result<Exit> {
             );
         }
     }
+
     if let Some(left_out) = left_out {
         push(&mut text, format_args!("{}\n", plain(&left_out.words_in(lang))));
     }
     if let Some(notice) = result.unexercised() {
         push(&mut text, format_args!("{}\n", lang.show(&notice)));
     }
-    print(&text)?;
-    Ok(judging::exit(&result))
+    text
 }
 
 /// Rejects a directory whose plan.json and run.json come from different runs: the gates of one do

@@ -18,12 +18,14 @@ pub fn run(args: &HistoryArgs) -> anyhow::Result<Exit> {
         violations::show(&run, args, which)?;
         return Ok(Exit::Pass);
     }
+
     let trial = run.trial(&args.cell, args.trial.unwrap_or(1))?;
     if let Some(key) = args.key.filter(|key| *key >= trial.facts.keys) {
         let last = trial.facts.keys.saturating_sub(1);
         return Err(Misuse(format!("this cell has no key {key}, only 0 to {last}")).into());
     }
     trial.require_histories()?;
+
     let events = events(&trial.folder, &trial.facts)?;
     let wanted = events.filter(|event| args.key.is_none_or(|key| event.key == key));
     match write(BufWriter::new(std::io::stdout().lock()), wanted) {

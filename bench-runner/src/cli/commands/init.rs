@@ -1,4 +1,9 @@
 //! `lockbench init`: creates a starter scenario.
+//!
+//! Most scenarios are copied as they are. `application` fills in the one for an application:
+//! `project` reads the Maven or Gradle project in the current directory, `jar` and `spring` derive
+//! the options of `app` from it, and `doubts` warns about what was not understood. `curl` turns a
+//! copied request into the options of the workload.
 
 mod application;
 mod curl;
@@ -49,6 +54,7 @@ pub(crate) fn run_with(
         }
         _ => Remarks::default(),
     };
+
     let path = shell(args.path.display());
     let mut file = match OpenOptions::new().write(true).create_new(true).open(&args.path) {
         Ok(file) => file,
@@ -58,6 +64,7 @@ pub(crate) fn run_with(
         Err(error) => return Err(Misuse(format!("could not create {path}: {error}")).into()),
     };
     file.write_all(text.as_bytes()).with_context(|| format!("could not write {path}"))?;
+
     for warning in &warnings {
         warn(warning);
     }

@@ -10,6 +10,7 @@ use crate::text::push;
 pub fn run(args: &ListArgs) -> anyhow::Result<Exit> {
     let kinds = args.kind.map_or_else(|| Kind::ALL.to_vec(), |kind| vec![kind]);
     let headings = args.kind.is_none();
+
     let mut text = String::new();
     for kind in kinds {
         if headings {
@@ -22,6 +23,7 @@ pub fn run(args: &ListArgs) -> anyhow::Result<Exit> {
             push(&mut text, format_args!("{indent}{:width$}  {}\n", word.name, word.summary));
         }
     }
+
     print(&text)?;
     Ok(Exit::Pass)
 }

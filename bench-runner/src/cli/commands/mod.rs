@@ -1,4 +1,8 @@
-//! One file per command of the command line.
+//! One module for each command of the command line.
+//!
+//! `run`, `capacity` and `audit` each build a plan, and then share `run::start`, which checks and
+//! executes it. A public `run` function is released API and keeps its signature. Where a command
+//! has further flags, it calls `run_with` with their defaults.
 
 pub(crate) mod audit;
 pub(crate) mod capacity;

@@ -48,11 +48,14 @@ pub(crate) fn run_with(args: &PlanArgs, hosts: Option<u32>) -> anyhow::Result<Ex
     }
     let rules = plan.gates.iter().map(String::as_str);
     Gates::read(rules.filter(|rule| !has_pending_baseline(rule)))?.must_have_baselines()?;
+
     if args.acl {
         return plan.parts().iter().try_fold(Exit::Pass, |_, (_, part)| acl(part));
     }
+
     respect_ceilings(&plan, &source)?;
     let written = check_statements(&plan, &source)?;
+
     // Warnings about weak pass/fail rules are added here, not during planning: reports generate
     // them in their own language, so a saved plan must not contain them.
     let lang = if args.format == PlanFormat::Text { lang() } else { Lang::En };
@@ -60,10 +63,11 @@ pub(crate) fn run_with(args: &PlanArgs, hosts: Option<u32>) -> anyhow::Result<Ex
     plan.warnings.extend(weak);
     plan.warnings.extend(ceilings::warnings(&plan));
     plan.warnings.extend(preflight::warnings(&plan));
-    // The run may take place later, or on another machine.
+    // These are only warnings, because the run may take place later, or on another machine.
     for checked in [preflight::check_files(&plan), preflight::check_isolation(&plan)] {
         plan.warnings.extend(checked.err().map(|error| format!("{error:#}")));
     }
+
     let text = match args.format {
         PlanFormat::Text => text(&plan, &written),
         PlanFormat::Needs => listed_needs(&plan),
@@ -102,6 +106,7 @@ fn acl(plan: &Plan) -> anyhow::Result<Exit> {
             }
         }
     }
+
     let optional = optional.map(|rights| format!("; optional: {rights}")).unwrap_or_default();
     note(&format!("# replace PASSWORD{optional}\n"));
     Ok(Exit::Pass)
@@ -109,27 +114,54 @@ fn acl(plan: &Plan) -> anyhow::Result<Exit> {
 
 /// A line that says how much of the run time is clean-up; `None` if that is under a second.
 fn cleanup(plan: &Plan) -> Option<String> {
-    let time = whole_seconds(Some(plan.cleanup()).filter(|it| it.as_secs() > 0)?);
+    let cleanup = plan.cleanup();
+    if cleanup.as_secs() == 0 {
+        return None;
+    }
+
+    let time = whole_seconds(cleanup);
     Some(format!("that includes about {time} to check and delete the keys that are used"))
 }
 
 /// Lines on the time that comparisons add.
-fn comparisons(plan: &Plan) -> impl Iterator<Item = String> {
+fn comparisons(plan: &Plan) -> Vec<String> {
+    let mut lines = Vec::new();
     let sliced: usize =
         peers(plan).iter().filter(|set| set.is_sliced).map(|set| set.cells.len()).sum();
-    let sliced = (sliced > 0).then(|| {
-        format!("{sliced} cells take turns in slices, which adds a third to a half to their time")
-    });
-    let budget = Some(plan.second_look()).filter(|budget| !budget.is_zero());
-    sliced.into_iter().chain(budget.map(|budget| {
+    if sliced > 0 {
+        lines.push(format!(
+            "{sliced} cells take turns in slices, which adds a third to a half to their time"
+        ));
+    }
+
+    let budget = plan.second_look();
+    if !budget.is_zero() {
         let longest = whole_seconds(plan.duration() + budget);
-        format!("about {longest} if a rule against a base stays undecided for its whole `budget`")
-    }))
+        lines.push(format!(
+            "about {longest} if a rule against a base stays undecided for its whole `budget`"
+        ));
+    }
+    lines
 }
 
+/// The plan for people: its totals, a line for each further fact, and the table of its cells.
 fn text(plan: &Plan, written: &[Written]) -> String {
+    let mut text = format!("{}\n\n{}", escape::plain(&plan.name), show_usage(&totals(plan)));
+    for line in facts(plan, written) {
+        text.push_str(&show_usage(&escape::for_terminal(&line).replace('\n', "\\u{a}")));
+        text.push('\n');
+    }
+
+    text.push('\n');
+    for line in table(plan).to_string().lines() {
+        writeln!(text, "{}", line.trim()).expect("a string takes every write");
+    }
+    text
+}
+
+fn totals(plan: &Plan) -> String {
     let run = plan.cells.iter().filter(|cell| cell.head.applicable).count();
-    let totals = format!(
+    format!(
         "applicable cells: {run} of {}, {} each{}; {}\nabout {}, {} of it under load; about {} of histories\n",
         plan.cells.len(),
         quantity(plan.trials, "trial"),
@@ -138,58 +170,61 @@ fn text(plan: &Plan, written: &[Written]) -> String {
         whole_seconds(plan.duration()),
         whole_seconds(plan.loaded()),
         ByteSize(plan.history_bytes()).display().iec(),
-    );
-    let mut text = format!("{}\n\n{}", escape::plain(&plan.name), show_usage(&totals));
-    let mut line = |words: String| {
-        text.push_str(&show_usage(&escape::for_terminal(&words).replace('\n', "\\u{a}")));
-        text.push('\n');
-    };
+    )
+}
+
+/// The lines between the totals and the table, in English and not yet escaped.
+fn facts(plan: &Plan, written: &[Written]) -> Vec<String> {
+    let mut lines = Vec::new();
     if plan.cells.iter().any(|cell| Operations::is_in(&cell.head.options)) {
-        line("these are upper limits: a trial ends once its `operations` were served".to_owned());
+        lines.push(
+            "these are upper limits: a trial ends once its `operations` were served".to_owned(),
+        );
     }
     for (kind, spec) in plan.backends.specs() {
         if runs_on_jvm(kind) && spec.external().is_empty() && !plan.server_warmup.is_zero() {
-            line(format!(
-                "plus up to {} to warm up {}",
-                whole_seconds(plan.server_warmup),
-                kind.backend_name()
-            ));
+            let limit = whole_seconds(plan.server_warmup);
+            lines.push(format!("plus up to {} to warm up {}", limit, kind.backend_name()));
         }
     }
-    cleanup(plan).into_iter().chain(disk::caveats(plan)).for_each(&mut line);
-    comparisons(plan).for_each(&mut line);
-    for (prefix, part) in plan.parts() {
-        for (kind, spec) in part.backends.specs() {
-            let name = format!("{prefix}{}", kind.backend_name());
-            if let BackendSpec::Managed(topology) = spec {
-                line(format!("{name}: {topology}"));
-            }
-            for server in spec.external() {
-                line(format!("{name}: {server}"));
-            }
-        }
-    }
+    lines.extend(cleanup(plan));
+    lines.extend(disk::caveats(plan));
+    lines.extend(comparisons(plan));
+
+    lines.extend(servers(plan));
     if plan.resolved().any(|cell| cell.strategy.driver().is_some()) {
-        line(format!(
+        lines.push(format!(
             "plus the first build of each driver, and up to {} to warm up each one that is a JVM",
             whole_seconds(plan.server_warmup)
         ));
     }
-    plan.executes().into_iter().for_each(|what| line(format!("needs --allow-exec: {what}")));
-    for words in [statements(plan), databases(plan, written), loads(plan)].concat() {
-        line(words);
+    if let Some(what) = plan.executes() {
+        lines.push(format!("needs --allow-exec: {what}"));
     }
-    for gate in &plan.gates {
-        line(format!("gate: {gate}"));
+
+    lines.extend(statements(plan));
+    lines.extend(databases(plan, written));
+    lines.extend(loads(plan));
+    lines.extend(plan.gates.iter().map(|gate| format!("gate: {gate}")));
+    lines.extend(plan.warnings.iter().map(|warning| format!("warning: {warning}")));
+    lines
+}
+
+/// A line for each managed backend and each external server.
+fn servers(plan: &Plan) -> Vec<String> {
+    let mut lines = Vec::new();
+    for (prefix, part) in plan.parts() {
+        for (kind, spec) in part.backends.specs() {
+            let name = format!("{prefix}{}", kind.backend_name());
+            if let BackendSpec::Managed(topology) = spec {
+                lines.push(format!("{name}: {topology}"));
+            }
+            for server in spec.external() {
+                lines.push(format!("{name}: {server}"));
+            }
+        }
     }
-    for warning in &plan.warnings {
-        line(format!("warning: {warning}"));
-    }
-    text.push('\n');
-    for line in table(plan).to_string().lines() {
-        writeln!(text, "{}", line.trim()).expect("a string takes every write");
-    }
-    text
+    lines
 }
 
 /// The servers and toolchains that `plan` needs, named as `scripts/setup` expects them.
@@ -201,6 +236,7 @@ fn needs(plan: &Plan) -> BTreeSet<&'static str> {
             managed.filter_map(|(kind, _)| Some(catalog::provider(kind)?.protocol().product)),
         );
     }
+
     let packages =
         plan.resolved().filter_map(|cell| Some(cell.strategy.driver()?.package.as_ref()?.0));
     names.extend(packages.map(|it| Recipe::of(it).toolchain.name()));
@@ -236,6 +272,7 @@ fn databases(plan: &Plan, written: &[Written]) -> Vec<String> {
                 .map(|name| format!("writes to the database {name} of {backend} at {address}")),
         );
     }
+
     for cell in plan.resolved().filter(|cell| cell.application().is_some()) {
         let managed = plan
             .backends_of(&cell)
@@ -282,6 +319,7 @@ fn table(plan: &Plan) -> Table {
     table.set_header(
         lang.pick("cell lease timeout clients runs", "单元 租约 超时 客户端 轮数").split(' '),
     );
+
     for cell in &plan.cells {
         let lease = if cell.lock.renewed { lang.pick("renewed ", "续期 ") } else { "" };
         let runs = cell.head.reason.as_ref().map_or_else(
@@ -298,6 +336,7 @@ fn table(plan: &Plan) -> Table {
             runs,
         ]);
     }
+
     for control in &plan.controls {
         let runs = if control.guilty {
             lang.pick("1, must fail", "1，必须被检出")

@@ -29,12 +29,14 @@ pub(crate) fn run_with(args: &ReportArgs, view: View) -> anyhow::Result<Exit> {
         ))
         .into());
     };
+
     let saved = SavedRun::open(&args.run)?;
     let run = completed(&saved)?;
     let mut report = Report::new(&run, view);
     if entry.name == html::ENTRY.name {
         saved.add_timelines(&mut report);
     }
+
     let mut text = Vec::new();
     entry.reporter.render_report(&report, &mut text)?;
     print(&String::from_utf8_lossy(&text))?;

@@ -47,20 +47,13 @@ pub(crate) fn run_with(
         )
         .into());
     }
+
     // Planning reads files that may be in the worktree.
     let base = flags.base.as_deref().map(Worktree::add).transpose()?;
     let (mut plan, source) =
         read_traced(&args.scenario, &variable, args.resume.as_deref(), flags.trace_wire)?;
     if let Some(Worktree { commit, .. }) = &base {
-        let in_command = |cell: &Cell| cell.head.options["strategy"].to_string().contains(BASE);
-        if !plan.cells.iter().any(in_command) && !source.text.contains(&format!("{BASE}/")) {
-            return Err(Misuse(format!(
-                "{}: nothing uses the checkout of --base; add a variant that runs it, as in \
-                 `base: {{ strategies: [external: {{ command: [{BASE}/my-lock/run] }}] }}`",
-                source.file
-            ))
-            .into());
-        }
+        check_base_is_used(&plan, &source)?;
         let invocation = Invocation { base: Some(commit.clone()), ..Invocation::default() };
         Invocation::set(&mut plan.effective, &invocation);
     }
@@ -73,7 +66,21 @@ pub(crate) fn run_with(
     if let Some(trial) = args.trial {
         schedule::keep_one(&mut plan, trial);
     }
+
     start(plan, &source, args, view, launch)
+}
+
+/// Rejects `--base` if nothing in the scenario refers to its checkout.
+fn check_base_is_used(plan: &Plan, source: &Source) -> Result<(), Misuse> {
+    let in_command = |cell: &Cell| cell.head.options["strategy"].to_string().contains(BASE);
+    if plan.cells.iter().any(in_command) || source.text.contains(&format!("{BASE}/")) {
+        return Ok(());
+    }
+    Err(Misuse(format!(
+        "{}: nothing uses the checkout of --base; add a variant that runs it, as in \
+         `base: {{ strategies: [external: {{ command: [{BASE}/my-lock/run] }}] }}`",
+        source.file
+    )))
 }
 
 /// Runs `plan`, after checking that its baseline runs exist and that it stays within the load
@@ -85,7 +92,9 @@ pub(super) fn start(
     view: View,
     launch: &Launch,
 ) -> anyhow::Result<Exit> {
-    if let Some(what) = plan.executes().filter(|_| !launch.exec.allowed) {
+    if let Some(what) = plan.executes()
+        && !launch.exec.allowed
+    {
         return Err(Misuse(format!(
             "{}: {what}; pass --allow-exec if you trust this scenario",
             source.file
@@ -93,28 +102,19 @@ pub(super) fn start(
         .into());
     }
     Gates::read(plan.gates.iter().map(String::as_str))?.must_have_baselines()?;
-    let hosts = launch.hosts.count;
-    let broker = launch.broker.as_ref();
-    if let Some(saved) = args.resume.as_deref().and_then(|run| SavedRun::open(run).ok())
-        && saved.hosts() != hosts
-    {
-        let flags = saved
-            .hosts()
-            .map_or_else(|| "without --hosts".to_owned(), |it| format!("with --hosts {it}"));
-        return Err(Misuse(format!(
-            "cannot resume {}: it was started {flags}; resume it the same way",
-            saved.path().display()
-        ))
-        .into());
-    }
-    if let Some(hosts) = hosts {
+    check_resumed_hosts(args, launch.hosts.count)?;
+
+    if let Some(hosts) = launch.hosts.count {
         distribute(&mut plan, hosts)?;
     }
     respect_ceilings(&plan, source)?;
     preflight::check_files(&plan).map_err(|error| Misuse(format!("{error:#}")))?;
     check_statements(&plan, source)?;
+
     plan.server_warmup = args.server_warmup.map_or(plan.server_warmup, Into::into);
     let scenario = secrets::removed(&source.text);
+
+    // The path of the original is recorded only if the saved copy lacks its secrets.
     let original = args.scenario.to_str().filter(|it| *it != "-" && scenario != source.text);
     let invocation = Invocation {
         scenario: original.map(str::to_owned),
@@ -126,6 +126,7 @@ pub(super) fn start(
     if invocation != Invocation::default() {
         Invocation::set(&mut plan.effective, &invocation);
     }
+
     let order = Order {
         plan: &plan,
         scenario: &scenario,
@@ -135,13 +136,32 @@ pub(super) fn start(
         loudness: if args.quiet { Loudness::Quiet } else { Loudness::Normal },
         program: std::env::current_exe().context("cannot locate the lockbench executable")?,
     };
-    match execute_blocking(order, view, broker) {
+    match execute_blocking(order, view, launch.broker.as_ref()) {
         Ok(exit) => Ok(exit),
         Err(Failure { exit, error }) => {
             terminal::error(&error);
             Ok(exit)
         }
     }
+}
+
+/// Rejects `--resume` if the run was started with another number of `hosts`.
+fn check_resumed_hosts(args: &RunArgs, hosts: Option<u32>) -> Result<(), Misuse> {
+    let Some(saved) = args.resume.as_deref().and_then(|run| SavedRun::open(run).ok()) else {
+        return Ok(());
+    };
+    if saved.hosts() == hosts {
+        return Ok(());
+    }
+
+    let flags = match saved.hosts() {
+        Some(it) => format!("with --hosts {it}"),
+        None => "without --hosts".to_owned(),
+    };
+    Err(Misuse(format!(
+        "cannot resume {}: it was started {flags}; resume it the same way",
+        saved.path().display()
+    )))
 }
 
 /// Rejects a trial number that no run of `plan` can reach.
@@ -173,6 +193,7 @@ fn execute_blocking(
             }
         }
     });
+
     // Do not wait for a running checker: its result is no longer needed.
     runtime.shutdown_background();
     done
@@ -180,10 +201,10 @@ fn execute_blocking(
 
 /// The `--only` pattern of this command, or else that of the run being resumed.
 pub(super) fn asked_for(args: &RunArgs) -> Option<String> {
-    let begun = || {
+    let of_resumed_run = || {
         // An invalid run directory is reported later, when the run is resumed.
         let run = SavedRun::open(args.resume.as_deref()?).ok()?;
         run.asked_for().map(str::to_owned)
     };
-    args.only.clone().or_else(begun)
+    args.only.clone().or_else(of_resumed_run)
 }

@@ -43,6 +43,7 @@ pub fn run(args: &SelftestArgs, quiet: bool) -> anyhow::Result<Exit> {
     let runtime = Builder::new_current_thread().enable_all().build()?;
     let loudness = if quiet { Loudness::Quiet } else { Loudness::Normal };
     let folder = temp_folder();
+
     let done = runtime.block_on(async {
         let mut listeners = JoinSet::new();
         let signals = Signals::listen(&mut listeners)?;
@@ -53,6 +54,7 @@ pub fn run(args: &SelftestArgs, quiet: bool) -> anyhow::Result<Exit> {
         }
     });
     runtime.shutdown_background();
+
     match done {
         Ok(lines) => conclude(args.format, &lines, &folder),
         Err(Failure { exit, error }) => {
@@ -78,6 +80,7 @@ fn conclude(format: SelftestFormat, lines: &[Line], folder: &Path) -> anyhow::Re
             format!("{}\n", serde_json::to_string_pretty(&Scorecard::new(lines))?)
         }
     })?;
+
     if score.perfect() {
         clear(folder);
         return Ok(Exit::Pass);
@@ -114,11 +117,13 @@ async fn run_all(
     let baseline_cells: Vec<Cell> = baselines.iter().map(|(_, case)| case.cell()).collect();
     let plan = plan(seed, [cells.clone(), baseline_cells.clone()].concat());
     limits::raise_open_files(&plan)?;
+
     let directory = RunDirectory::create(Some(folder), "selftest", "lockbench-selftest")?;
     directory.write_json("plan.json", &plan)?;
     directory.become_latest();
     let logs = directory.path().join("logs");
     fs::create_dir_all(&logs).with_context(|| format!("could not create {}", logs.display()))?;
+
     let program = std::env::current_exe().context("cannot locate the lockbench executable")?;
     let setup = Setup {
         plan: &plan,
@@ -128,6 +133,7 @@ async fn run_all(
         connections: limits::most_connections(&plan),
     };
     let testbed = Testbed::start(setup).await?;
+
     let runs: Vec<&LockCase> = cases.iter().chain(baselines.iter().map(|(_, case)| case)).collect();
     let display = Display::new(loudness, runs.len(), runs.iter().map(|case| length(case)).sum());
     let stage = Stage {
@@ -141,6 +147,7 @@ async fn run_all(
         clock_step_back_ns: clock_step_back().unwrap_or(0),
     };
     let mut runner = Runner { stage, seed, number: 0, previous_length: Duration::ZERO };
+
     let mut lines = Vec::new();
     for (case, cell) in cases.iter().zip(&cells) {
         lines.push(runner.lock(case, cell).await?);
@@ -150,6 +157,7 @@ async fn run_all(
         runner.trial(case, cell).await?;
         recorded.insert(*about, Evidence::read(&directory.trial(&case.name, 1))?);
     }
+
     let Stage { testbed, display, .. } = runner.stage;
     display.end();
     testbed.end().await;
@@ -161,6 +169,7 @@ async fn run_all(
 struct Runner<'a> {
     stage: Stage<'a>,
     seed: u64,
+    /// The number of trials so far, which gives each its own tag.
     number: u32,
     previous_length: Duration,
 }
@@ -171,6 +180,7 @@ impl Runner<'_> {
         let began = Moment::now();
         self.trial(case, cell).await?;
         let checked = judging::judge_aside(&self.stage.directory.trial(&case.name, 1)).await?;
+
         let (right, found) = case.compare(cell, &checked);
         let (group, expected) = match case.answer {
             Answer::Caught(kind) => (Group::Lock, format!("caught by {}", kind.name())),
@@ -191,6 +201,7 @@ impl Runner<'_> {
         if let Some(exit) = self.stage.signals.exit() {
             return Err(Failure { exit, error: anyhow!("interrupted before {}", case.name) });
         }
+
         let job = Job {
             cell,
             control: false,
@@ -201,6 +212,7 @@ impl Runner<'_> {
             seed: self.seed,
         };
         self.number += 1;
+
         let taken = tokio::select! {
             taken = Box::pin(trial::run(&mut self.stage, &job)) => taken?,
             never = disturb(case.trouble) => match never {},
@@ -230,6 +242,7 @@ fn baselines() -> Vec<(About, LockCase)> {
     };
     let two_agents = Shape { agents: 2, workers: 4, ..Shape::CONTENDED };
     let short_timeout = Shape { patience: Duration::from_millis(2), ..Shape::CONTENDED };
+
     vec![
         (About::Guilty, case("about-guilty", "control-none", seckill(1), Shape::CONTENDED)),
         (About::Clean, case("about-clean", "redis-lua", seckill(2), two_agents)),

@@ -19,9 +19,11 @@ pub fn run(args: &TrendArgs) -> anyhow::Result<Exit> {
     if !is_metric(&args.metric) {
         return Err(unknown(&args.metric).into());
     }
+
     let runs: anyhow::Result<Vec<_>> =
         args.runs.iter().map(|path| SavedRun::open(path)?.result()).collect();
     let trend = trend(&args.metric, &runs?).ok_or_else(|| unknown(&args.metric))?;
+
     let shown = match args.format {
         TrendFormat::Text => text_in(&trend, lang()),
         TrendFormat::Svg => svg_in(&trend, lang()),

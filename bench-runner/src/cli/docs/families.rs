@@ -37,20 +37,27 @@ impl Family {
         options(&(model.schema)())
     }
 
-    /// Splits `all`, the options of one member. Returns a sentence that refers to the shared table,
-    /// and the options that the table lacks or states differently.
-    pub(super) fn split(&self, mut all: Vec<OptionLine>) -> (String, Vec<OptionLine>) {
+    /// Splits the options of one member. Returns a sentence that refers to the shared table, and
+    /// the options that the table lacks or states differently.
+    pub(super) fn split(&self, mut member_options: Vec<OptionLine>) -> (String, Vec<OptionLine>) {
         let shared = self.options();
         let missing = shared
             .iter()
-            .filter(|it| !it.path.contains('.') && all.iter().all(|own| own.path != it.path))
+            .filter(|it| {
+                !it.path.contains('.') && member_options.iter().all(|option| option.path != it.path)
+            })
             .map(|it| format!("`{}`", it.path))
             .join(", ");
-        all.retain(|own| !shared.contains(own));
+        member_options.retain(|option| !shared.contains(option));
+
         let anchor = self.heading.to_lowercase().replace(' ', "-");
         let except = if missing.is_empty() { "" } else { " except " };
-        let end = if all.is_empty() { "." } else { ", with these additions or changes:" };
-        (format!("**Options.** The [{}](#{anchor}){except}{missing}{end}", self.heading), all)
+        let end =
+            if member_options.is_empty() { "." } else { ", with these additions or changes:" };
+        (
+            format!("**Options.** The [{}](#{anchor}){except}{missing}{end}", self.heading),
+            member_options,
+        )
     }
 }
 

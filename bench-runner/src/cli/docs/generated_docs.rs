@@ -36,11 +36,13 @@ fn audit_properties() -> String {
          The examples are for Redis and Java. The areas `race`, `holder`, `lock-server`, `limiter` and `cache` are those of \
          an [application](applications.md).\n"
     );
+
     for (area, properties) in &all_properties().chunk_by(|it| area_and_name(it.id).0) {
         let head = "| id | holds if | usual cause | fix |\n|---|---|---|---|";
         push(&mut text, format_args!("\n## {area}\n\n{head}\n"));
         for property in properties {
-            let [claim, cause] = [property.claim, property.cause].map(|it| cell(it.of(Lang::En)));
+            let claim = cell(property.claim.of(Lang::En));
+            let cause = cell(property.cause.of(Lang::En));
             let fix = property.fix.map(|it| it.of(Lang::En).to_owned());
             let remedy = property.remedy.map(|it| format!("*Inherent.* {}", it.of(Lang::En)));
             let id = property.id;
@@ -51,20 +53,23 @@ fn audit_properties() -> String {
     text
 }
 
-/// A page with an index of `words` and a section for each. The index has a column for each of `facts`.
+/// A page with an index of `words` and a section for each. The index has a column for each of
+/// `facts`.
 fn catalogue(title: &str, introduction: &str, facts: &[&str], words: &[Word]) -> String {
     let row = |cells: Vec<String>| format!("| {} |\n", cells.join(" | "));
     let heads = ["name", "summary"].iter().chain(facts).map(ToString::to_string).collect_vec();
     let mut text = format!("# {title}\n\n{GENERATED_NOTICE}\n\n{introduction}\n\n");
     text.extend([row(heads.clone()), row(vec!["---".to_owned(); heads.len()])]);
+
     for word in words {
         let fact = |name: &&str| {
-            let mut all = word.facts.iter().filter_map(|fact| fact.split_once(": "));
-            all.find(|(label, _)| label == name).map_or("", |(_, value)| value).to_owned()
+            let mut labelled = word.facts.iter().filter_map(|fact| fact.split_once(": "));
+            labelled.find(|(label, _)| label == name).map_or("", |(_, value)| value).to_owned()
         };
         let first = [format!("[`{0}`](#{0})", word.name), cell(&word.summary)];
         text.push_str(&row(first.into_iter().chain(facts.iter().map(fact)).collect()));
     }
+
     text.extend(words.iter().map(page));
     text
 }
@@ -85,6 +90,7 @@ fn faults() -> String {
         }
         word.options.retain(|option| !shared.contains(option));
     }
+
     let introduction = "Every fault takes [`at` and `every`](#timing), and some a `point`.";
     let text = catalogue("Faults", introduction, &["target", "takes `point`"], &words);
     format!("{text}\n## Timing\n{}", options(&shared))
@@ -95,6 +101,7 @@ fn strategies() -> String {
         `lockbench explain NAME` lists all options of one strategy.";
     let words = strategies::catalog::all().map(strategy).collect_vec();
     let mut text = catalogue("Strategies", introduction, &["needs", "claims"], &words);
+
     text.push_str("\n## Shared options\n");
     for family in FAMILIES {
         push(&mut text, format_args!("\n### {}\n{}", family.heading, options(&family.options())));
@@ -111,6 +118,7 @@ fn strategy(entry: &Entry) -> Word {
             it.original
         )
     }));
+
     if let Some(family) = Family::of(entry.name) {
         let (sentence, own) = family.split(word.options);
         word.text = format!("{}\n\n{sentence}", word.text.trim());

@@ -56,6 +56,7 @@ impl Word {
         if !self.text.trim().is_empty() {
             push(&mut page, format_args!("\n{}\n", self.text.trim()));
         }
+
         // Skip the generated list if the page has its own table of options.
         if !self.options.is_empty() && !self.text.contains("| option |") {
             page.push_str("\noptions\n");
@@ -102,7 +103,10 @@ pub fn all() -> Vec<Word> {
 /// The entries called `name`, which may be of several kinds. A percentile is found under its
 /// latency metric, and a column under each part of its heading.
 pub fn find(name: &str) -> Vec<Word> {
-    let name = explained_as(name).filter(|_| !is_word(name)).unwrap_or(name);
+    let name = match explained_as(name) {
+        Some(metric) if !is_word(name) => metric,
+        _ => name,
+    };
     all().into_iter().filter(|word| word.matches_name(name)).collect()
 }
 
@@ -126,12 +130,12 @@ pub fn of(kind: Kind) -> Vec<Word> {
             .collect(),
         Kind::Scenarios => builtin::SCENARIOS
             .iter()
-            .flat_map(|(name, text)| pairs(kind, &[(name, builtin::summary(text))]))
+            .flat_map(|(name, text)| summaries(kind, &[(name, builtin::summary(text))]))
             .collect(),
-        Kind::Loads => pairs(kind, &LOADS),
+        Kind::Loads => summaries(kind, &LOADS),
         Kind::Callers => Behaviour::all().map(of_caller).collect(),
         Kind::Guards => Guard::ALL.iter().map(|guard| of_guard(*guard)).collect(),
-        Kind::Faults => pairs(kind, &[("none", "no fault is injected")])
+        Kind::Faults => summaries(kind, &[("none", "no fault is injected")])
             .into_iter()
             .chain(ALL_FAULTS.iter().copied().map(of_fault))
             .collect(),
@@ -139,16 +143,16 @@ pub fn of(kind: Kind) -> Vec<Word> {
             let metrics = metric_words();
             let metrics = metrics.iter().map(|metric| (metric.name, metric.summary.as_str()));
             let kinds = all_kinds().map(|kind| (kind.name(), kind.requirement()));
-            pairs(kind, &metrics.chain(kinds).collect::<Vec<_>>())
+            summaries(kind, &metrics.chain(kinds).collect::<Vec<_>>())
         }
         Kind::Columns => {
             let columns = column_words();
             let named: Vec<_> = columns.iter().map(|(name, is)| (name.as_str(), *is)).collect();
-            pairs(kind, &named)
+            summaries(kind, &named)
         }
         Kind::Reports => {
             let named: Vec<_> = REPORTERS.iter().map(|it| (it.name, it.summary)).collect();
-            pairs(kind, &named)
+            summaries(kind, &named)
         }
     }
 }
@@ -179,7 +183,8 @@ const LOADS: [(&str, &str); 5] = [
     ),
 ];
 
-fn pairs(kind: Kind, pairs: &[(&str, &str)]) -> Vec<Word> {
+/// Entries that have only a name and a summary.
+fn summaries(kind: Kind, pairs: &[(&str, &str)]) -> Vec<Word> {
     pairs
         .iter()
         .map(|(name, summary)| Word {
@@ -195,9 +200,10 @@ fn pairs(kind: Kind, pairs: &[(&str, &str)]) -> Vec<Word> {
 
 fn of_caller(Behaviour { caller, mistake }: Behaviour) -> Word {
     if let Some(mistake) = mistake {
-        let word = pairs(Kind::Callers, &[(mistake.name(), mistake.summary())]).remove(0);
+        let word = summaries(Kind::Callers, &[(mistake.name(), mistake.summary())]).remove(0);
         return Word { text: mistake.page().to_owned(), ..word };
     }
+
     let summary = match caller {
         Caller::Naive => "never rechecks the lock after acquiring it",
         Caller::Deadline => "checks before each write that its lease has not expired",
@@ -205,7 +211,7 @@ fn of_caller(Behaviour { caller, mistake }: Behaviour) -> Word {
             "checks before each write that its lease has not expired and no lock loss was signalled"
         }
     };
-    pairs(Kind::Callers, &[(caller.name(), summary)]).remove(0)
+    summaries(Kind::Callers, &[(caller.name(), summary)]).remove(0)
 }
 
 fn of_guard(guard: Guard) -> Word {
@@ -217,7 +223,7 @@ fn of_guard(guard: Guard) -> Word {
         }
         Guard::Atomic => "the check and the update are one atomic step; for no-lock only",
     };
-    pairs(Kind::Guards, &[(guard.name(), summary)]).remove(0)
+    summaries(Kind::Guards, &[(guard.name(), summary)]).remove(0)
 }
 
 fn of_fault(entry: &fault::Entry) -> Word {
@@ -237,12 +243,26 @@ fn of_fault(entry: &fault::Entry) -> Word {
         }
         Target::Session => "one agent's sessions with managed servers",
     };
+
+    Word {
+        kind: Kind::Faults,
+        name: entry.name.to_owned(),
+        summary: entry.summary.to_owned(),
+        facts: vec![format!("target: {hits}")],
+        text: entry.page.to_owned(),
+        options: fault_options(entry),
+    }
+}
+
+/// The options that time a fault, followed by its own.
+fn fault_options(entry: &fault::Entry) -> Vec<OptionLine> {
     let option = |path: &str, form: &str, default: &str, meaning: &str| OptionLine {
         path: path.to_owned(),
         form: form.to_owned(),
         default: default.to_owned(),
         meaning: meaning.to_owned(),
     };
+
     let mut options = vec![
         option(
             "at",
@@ -262,6 +282,7 @@ fn of_fault(entry: &fault::Entry) -> Word {
             client of any agent to reach this point";
         options.push(option("point", &points.join(" | "), "", meaning));
     }
+
     for FaultOption { name, takes, default, goes_with, meaning } in entry.options {
         let form = match takes {
             Takes::Word(words) => words.join(" | "),
@@ -272,14 +293,7 @@ fn of_fault(entry: &fault::Entry) -> Word {
             .map_or_else(String::new, |(other, word)| format!("; only with `{other}: {word}`"));
         options.push(option(name, &form, default, &format!("{meaning}{with}")));
     }
-    Word {
-        kind: Kind::Faults,
-        name: entry.name.to_owned(),
-        summary: entry.summary.to_owned(),
-        facts: vec![format!("target: {hits}")],
-        text: entry.page.to_owned(),
-        options,
-    }
+    options
 }
 
 pub(super) fn of_strategy(entry: &strategy::Entry) -> Word {
@@ -291,6 +305,7 @@ pub(super) fn of_strategy(entry: &strategy::Entry) -> Word {
     };
     let needs: Vec<&str> = entry.backends().iter().map(|need| need.backend_name()).collect();
     let needs = if needs.is_empty() { "no server".to_owned() } else { needs.join(", ") };
+
     let mut facts = vec![format!("role: {role}"), format!("needs: {needs}")];
     facts.push(format!("claims: {}", claims(entry)));
     facts.extend(modes(entry));
@@ -298,6 +313,7 @@ pub(super) fn of_strategy(entry: &strategy::Entry) -> Word {
         facts.push("works only within one process".into());
     }
     facts.extend(entry.calibration.map(|it| format!("compared with the upstream client: {it}")));
+
     Word {
         kind: Kind::Strategies,
         name: entry.name.to_owned(),

@@ -1,4 +1,8 @@
 //! Reference text generated from the catalogues.
+//!
+//! `glossary` makes a `Word` for every name that a scenario accepts, with the options that
+//! `option_lines` reads from its JSON Schema. `lockbench list` and `lockbench explain` print these
+//! words, and `generated_docs` renders the same words as the Markdown pages under `docs/`.
 
 mod families;
 pub mod generated_docs;

@@ -3,6 +3,9 @@
 
 use serde_json::Value;
 
+/// The deepest nesting of options that is listed.
+const DEPTH_MAX: usize = 4;
+
 /// The documentation of one option.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct OptionLine {
@@ -32,6 +35,7 @@ fn collect(root: &Value, schema: &Value, path: &str, lines: &mut Vec<OptionLine>
         let text = |key: &str| {
             property.get(key).or_else(|| inner.get(key)).cloned().unwrap_or(Value::Null)
         };
+
         let description = text("description").as_str().unwrap_or_default().replace('\n', " ");
         // A default that is not a fixed value is stated in the last sentence of the description.
         let (meaning, default) = match description.split_once(" Default: ") {
@@ -41,7 +45,8 @@ fn collect(root: &Value, schema: &Value, path: &str, lines: &mut Vec<OptionLine>
             None => (description, yaml(&text("default"))),
         };
         lines.push(OptionLine { path: path.clone(), form: form(root, inner), default, meaning });
-        if depth < 4 {
+
+        if depth < DEPTH_MAX {
             collect(root, inner, &path, lines, depth + 1);
         }
     }
@@ -76,15 +81,18 @@ fn spelled(root: &Value, schema: &Value) -> String {
     format!("{{ {} }}", keys.collect::<Vec<_>>().join(", "))
 }
 
+/// Describes the type of the values that `schema` allows.
 fn form(root: &Value, schema: &Value) -> String {
     let schema = resolve(root, schema);
     for key in ["oneOf", "anyOf"] {
         if let Some(forms) = schema.get(key).and_then(Value::as_array) {
-            let mut forms: Vec<String> = forms.iter().map(|one| spelled(root, one)).collect();
+            let mut forms: Vec<String> =
+                forms.iter().map(|alternative| spelled(root, alternative)).collect();
             forms.dedup();
             return forms.join(" | ");
         }
     }
+
     if let Some(words) = schema.get("enum").and_then(Value::as_array) {
         let words: Vec<&str> = words.iter().filter_map(Value::as_str).collect();
         return words.join(" | ");
@@ -92,6 +100,7 @@ fn form(root: &Value, schema: &Value) -> String {
     if let Some(word) = schema.get("const").and_then(Value::as_str) {
         return word.to_owned();
     }
+
     let kind = match schema.get("type") {
         Some(Value::String(kind)) => kind.clone(),
         Some(Value::Array(kinds)) => {

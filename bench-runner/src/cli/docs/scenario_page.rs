@@ -92,6 +92,7 @@ pub(super) fn text() -> String {
         let cells = [&key.form.words(), default, key.meaning].map(cell).join(" | ");
         push(&mut text, format_args!("| `{}` | {cells} |\n", key.path));
     }
+
     for section in &SECTIONS {
         let Section { heading, example, .. } = section;
         push(&mut text, format_args!("\n## {heading}\n\n```yaml\n{example}\n```\n\n"));
@@ -99,6 +100,7 @@ pub(super) fn text() -> String {
             push(&mut text, format_args!("- `{}`: {}.\n", key.path, key.meaning));
         }
     }
+
     push(&mut text, format_args!("\n## Loads\n\n```yaml\n{LOADS}\n```\n\n{}", list(Kind::Loads)));
     for (heading, kind) in
         [("Callers", Kind::Callers), ("Guards", Kind::Guards), ("Gate metrics", Kind::Gates)]

@@ -39,15 +39,18 @@ pub(crate) fn run(args: AuditArgs, quiet: bool, mut view: View) -> Result<Exit> 
     view.details = details.wanted;
     let seed = seed.unwrap_or_else(|| rand::random::<u32>().into());
     let explore = explore.map(|seconds| Exploration { seconds, seed });
+
     let (source, directory) = read(&target)?;
     let plan_with = |load: &str| {
         let mut scenario = Scenario::of_locks(&source, load, directory, &variable);
         scenario.complaints.extend(drivers::errors(&scenario, &variable, &json!(null), |_| false));
         planned(&scenario).map(|plan| (plan, scenario.accepted()))
     };
+
     // The load depends on the kinds of the locks, which only a plan shows.
     let (first, _) = plan_with(&load_of(None))?;
     let (mut plan, accept) = plan_with(&load_of(Some(&first)))?;
+
     let baseline = baseline.as_deref().map(audit_baseline).transpose()?;
     let scenario = target.clone().into();
     let policy = Policy { accept, fail_on, baseline };
@@ -57,6 +60,7 @@ pub(crate) fn run(args: AuditArgs, quiet: bool, mut view: View) -> Result<Exit> 
         print(&listed_needs(&plan))?;
         return Ok(Exit::Pass);
     }
+
     let args = RunArgs {
         scenario,
         out,
@@ -77,10 +81,12 @@ fn read(target: &str) -> Result<(Source, Option<&Path>)> {
         file: target.to_owned(),
         text: format!("{}\n", json!({ "name": target, "strategies": [strategy] })),
     };
+
     let names: Vec<&str> = strategies::catalog::all().map(|it| it.name).collect();
     if names.contains(&target) && target != "app" {
         return Ok((of_strategy(json!(target)), None));
     }
+
     let file = if path.is_dir() { path.join("scenario.yaml") } else { path.to_owned() };
     if file.exists() {
         return Ok((open(&file, &variable)?.source, path.is_dir().then_some(path)));
@@ -88,6 +94,7 @@ fn read(target: &str) -> Result<(Source, Option<&Path>)> {
     if path.join("run").is_file() {
         return Ok((of_strategy(json!({ "external": { "command": ["./run"] } })), Some(path)));
     }
+
     let remedy = match nearest(target, &names) {
         _ if path.is_dir() => {
             "it has neither scenario.yaml nor run; see `lockbench driver new`".into()

@@ -24,6 +24,7 @@ pub(super) fn plan(saved: &Value, damaged: &str) -> Result<Plan> {
     let control = |it: &Value| {
         anyhow::Ok(Control { cell: cell(&it["cell"], &known)?, guilty: it["guilty"] == true })
     };
+
     Ok(Plan {
         name: field(saved, "name")?,
         slug: field(saved, "slug")?,
@@ -53,10 +54,12 @@ fn field<'a, T: Deserialize<'a>>(saved: &'a Value, name: &str) -> Result<T> {
     T::deserialize(&saved[name]).with_context(|| format!("invalid `{name}`"))
 }
 
+/// The addresses, with their credentials, in the `backends` block of the `damaged` scenario text.
 fn addresses(damaged: &str) -> Vec<ServerAddress> {
     let is_inner = |line: &&str| line.is_empty() || line.starts_with([' ', '#']);
     let mut lines = damaged.lines().skip_while(|it| !it.starts_with("backends:"));
     let block = lines.next().into_iter().chain(lines.take_while(is_inner)).join("\n");
+
     let scenario = Scenario::parse("", &block, &|name| std::env::var(name).ok());
     let backends = scenario.backends.resolve(|_| true);
     backends.specs().flat_map(|(_, spec)| spec.external().to_vec()).map(|it| it.address).collect()
@@ -64,6 +67,8 @@ fn addresses(damaged: &str) -> Vec<ServerAddress> {
 
 fn cell(saved: &Value, known: &[ServerAddress]) -> Result<Cell> {
     let mut cell = Cell::deserialize(saved).context("invalid cell")?;
+
+    // `Cell` does not deserialise the fields below.
     let faults: Vec<FaultOrder> = field(saved, "faults")?;
     cell.faults = faults.into_iter().map(FaultOrder::resolve).try_collect()?;
     cell.needs = match field(&cell.head.options["strategy"], "backend")? {
@@ -80,16 +85,18 @@ fn backends(saved: &Value, known: &[ServerAddress]) -> Result<Backends> {
     let mut backends = WantedBackends::default().resolve(|_| false);
     for (name, server) in external_servers(saved) {
         let shown: String = field(server, "address")?;
-        let address = known.iter().find(|it| it.to_string() == shown).cloned();
+        let address = known.iter().find(|address| address.to_string() == shown).cloned();
         let address = address.unwrap_or_else(|| ServerAddress::new(shown));
+
         let ceiling = match &server["ceiling"] {
             Value::Null => None,
-            it => Some(Ceiling {
-                operations: field(it, "operations")?,
-                connections: field(it, "connections")?,
+            ceiling => Some(Ceiling {
+                operations: field(ceiling, "operations")?,
+                connections: field(ceiling, "connections")?,
             }),
         };
         let disposable = server["disposable"] == true;
+
         let redis = RedisBackend::Address { address: address.clone(), disposable, ceiling };
         match kinds::named(name)? {
             BackendKind::Redis => backends.redis = Some(redis),

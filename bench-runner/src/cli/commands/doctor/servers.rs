@@ -31,11 +31,13 @@ pub(crate) fn run(path: &Path, hosts: Option<u32>) -> Result<Exit> {
     }
     respect_ceilings(&plan, &source)?;
     check_statements(&plan, &source)?;
+
     let notes =
         [address_notes(&plan), crate::planning::base::warnings(&plan), preflight::warnings(&plan)];
     for note in notes.concat() {
         print(&line(State::Warning, &printable(&lang().show(&note))))?;
     }
+
     let runtime = Builder::new_current_thread().enable_all().build()?;
     let mut usable = true;
     if let Err(error) = preflight::check_isolation(&plan) {
@@ -53,6 +55,7 @@ async fn check(variant: &str, plan: &Plan) -> Result<bool> {
     let report = |state, text: &str| {
         print(&line(state, &format!("{variant}{}", printable(&lang().show(text)))))
     };
+
     let program = std::env::current_exe()?;
     let logs = tempfile::tempdir()?;
     let prefix = format!("{}:doctor-{}", plan.prefix, strategies::clock::Moment::now().0);
@@ -63,6 +66,7 @@ async fn check(variant: &str, plan: &Plan) -> Result<bool> {
         prefix: &prefix,
         connections: most_connections(plan),
     };
+
     let mut supervisor = SupervisorLink::start(&program).await?;
     let mut usable = true;
     for (kind, spec) in plan.backends.specs() {
@@ -70,6 +74,7 @@ async fn check(variant: &str, plan: &Plan) -> Result<bool> {
             report(State::Skipped, &text!("doctor-custom-server", name = kind.backend_name()))?;
             continue;
         }
+
         let cx = Provision {
             setup,
             supervisor: &mut supervisor,
@@ -80,18 +85,18 @@ async fn check(variant: &str, plan: &Plan) -> Result<bool> {
         match catalog::provider(kind).context("not in this build")?.open(&spec, cx).await {
             Ok(backend) => {
                 for (name, info) in backend.infos() {
-                    let place = info.address.map_or_else(
-                        || lang().pick("(managed)", "(托管)").to_owned(),
-                        |it| format!("{} {it}", lang().pick("at", "位于")),
-                    );
+                    let place = match info.address {
+                        Some(it) => format!("{} {it}", lang().pick("at", "位于")),
+                        None => lang().pick("(managed)", "(托管)").to_owned(),
+                    };
+                    let details = [info.product, info.version, Some(place)];
                     report(
                         State::Good,
-                        &format!(
-                            "{name}: {}",
-                            [info.product, info.version, Some(place)].iter().flatten().join(" ")
-                        ),
+                        &format!("{name}: {}", details.iter().flatten().join(" ")),
                     )?;
-                    info.warnings.iter().try_for_each(|it| report(State::Warning, it))?;
+                    for warning in &info.warnings {
+                        report(State::Warning, warning)?;
+                    }
                 }
             }
             Err(failure) => {
@@ -100,6 +105,7 @@ async fn check(variant: &str, plan: &Plan) -> Result<bool> {
             }
         }
     }
+
     supervisor.end().await;
     Ok(usable)
 }

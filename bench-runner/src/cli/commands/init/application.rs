@@ -1,4 +1,5 @@
-//! Fills in the template of an application, from the project in the current directory and a copied request.
+//! Fills in the template of an application, from the project in the current directory and a copied
+//! request.
 
 use anyhow::{Context as _, Result};
 use itertools::Itertools as _;
@@ -21,7 +22,8 @@ pub(super) struct Remarks {
     pub(super) warnings: Vec<String>,
 }
 
-/// Edits `scenario`.
+/// Fills in the template `scenario` from the project in the current directory, and from the `curl`
+/// command if there is one.
 pub(super) fn fill_in(scenario: &mut String, curl: Option<&str>) -> Result<Remarks> {
     let mut remarks = Remarks::default();
     match Project::read() {
@@ -37,6 +39,8 @@ pub(super) fn fill_in(scenario: &mut String, curl: Option<&str>) -> Result<Remar
     let Copied { options, warnings } = Copied::parse(&command)?;
     replace_options(scenario, "- http-sale:\n", &options)?;
     remarks.warnings.extend(warnings);
+
+    // If the request names no user, a limit for each user cannot be checked.
     if !Value::from(options).to_string().contains("{{user}}") {
         *scenario = scenario.replace("per-user: 1  ", "# per-user: 1");
         remarks.notes.push(text!("init-one-user"));
@@ -73,6 +77,7 @@ fn replace_options(
 ) -> Result<()> {
     let start = scenario.find(heading).context("the template has changed")? + heading.len();
     let end = start + scenario[start..].find("\n\n").unwrap_or(0);
+
     let mut lines = options.iter().map(|(name, value)| match value {
         Value::Object(fields) if fields.len() > 2 => {
             format!("      {name}:\n        {}", entries(fields).join("\n        "))
@@ -86,11 +91,9 @@ fn replace_options(
 fn entries(fields: &Map<String, Value>) -> impl Iterator<Item = String> {
     let plain = pattern(r"^[[:alpha:]][\w-]*$");
     fields.iter().map(move |(name, value)| {
-        format!(
-            "{}: {}",
-            if plain.is_match(name) { name.clone() } else { Value::from(&**name).to_string() },
-            flow(value)
-        )
+        let key =
+            if plain.is_match(name) { name.clone() } else { Value::from(&**name).to_string() };
+        format!("{}: {}", key, flow(value))
     })
 }
 

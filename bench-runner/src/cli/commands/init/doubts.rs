@@ -23,14 +23,16 @@ const OTHER_PROJECTS: [(&str, &str); 9] = [
     ("package.json", "Node.js"),
 ];
 
-/// The properties that name servers or load further settings, by their names and by their values.
+/// Matches the name of a property that names servers or loads further settings.
 const NAMES_SERVER: &str = r"(?i)(^spring\.config\.import|[.-](host|hosts|nodes|servers|address|addresses|server-?addr|name-?server|connect-?string|endpoints?))(\[\d+\])?$";
+/// Matches a value that is the address of a server.
 const IS_ADDRESS: &str = r"\w://|^(jdbc|r2dbc):";
 
 /// A Redis in the source that no single server without TLS can replace.
 const OTHER_REDIS: &str = r"rediss://|(?i:(sentinel|cluster|replicated)Servers)|JedisSentinelPool|JedisCluster|Redis(Sentinel|Cluster)Configuration";
 
-/// What the current directory is, which has no project that `init` can read.
+/// The warning for a current directory without a project that `init` can read. It names the kind of
+/// project, if that is known.
 pub(super) fn other_project() -> String {
     match OTHER_PROJECTS.iter().find(|(path, _)| Path::new(path).is_file()) {
         Some((path, kind)) => text!("init-other-project", path, kind),
@@ -49,6 +51,7 @@ pub(super) fn of(project: &Project, options: &Map<String, Value>) -> Vec<String>
     warnings
         .extend(project.unread.iter().map(|path| text!("init-file-unread", path = path.display())));
     warnings.extend(unknown_profiles(project));
+
     if let [first, others @ ..] = &modules(&project.files)[..]
         && !others.is_empty()
     {
@@ -84,7 +87,8 @@ fn unknown_profiles(project: &Project) -> Option<String> {
     (!names.is_empty()).then(|| text!("init-profile-unknown", names))
 }
 
-/// The properties and files with servers that neither `env` nor a redirect replaces. Their values may be secrets.
+/// The properties and files with servers that neither `env` nor a redirect replaces. Their values
+/// may be secrets.
 fn kept_settings(project: &Project, env: &Value) -> Vec<String> {
     let names_server = pattern(NAMES_SERVER);
     let is_address = pattern(IS_ADDRESS);

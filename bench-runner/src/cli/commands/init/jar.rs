@@ -64,12 +64,12 @@ fn gradle_name(project: &Project) -> String {
 
 /// The name in `pom`, whose properties may be anywhere in the `build`.
 fn maven_name(pom: &str, build: &str) -> String {
-    let own =
+    let own_elements =
         pattern(r"(?s)<parent>.*</parent>|<dependencies>.*?</dependencies>|<plugins>.*?</plugins>")
             .replace_all(pom, "");
     let element = |name: &str| {
         let regex = format!("<{}>([^<]+)", regex::escape(name));
-        [&own, pom].into_iter().find_map(|text| find(&regex, text))
+        [&own_elements, pom].into_iter().find_map(|text| find(&regex, text))
     };
     let property = |groups: &Captures<'_>| {
         let inherited = || find(&format!("<{}>([^<]+)", regex::escape(&groups[1])), build);

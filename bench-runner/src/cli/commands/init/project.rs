@@ -23,7 +23,7 @@ const STEMS: [&str; 2] = ["bootstrap", "application"];
 const BYTES_MAX: u64 = 1 << 18;
 
 pub(super) struct Project {
-    /// Their texts, without comments.
+    /// The text of each file, without comments.
     pub(super) files: BTreeMap<PathBuf, String>,
     /// The directory of the module with the main class.
     pub(super) module: PathBuf,
@@ -43,7 +43,7 @@ pub(super) fn name_of(path: &Path) -> &str {
 }
 
 pub(super) fn has_extension(path: &Path, extensions: &[&str]) -> bool {
-    path.extension().is_some_and(|own| extensions.iter().any(|other| own == *other))
+    path.extension().is_some_and(|extension| extensions.iter().any(|other| extension == *other))
 }
 
 /// The directories of the modules among `files` that have a main class.
@@ -61,38 +61,45 @@ fn is_of_spring(path: &Path) -> bool {
         && STEMS.iter().any(|stem| name_of(path).starts_with(stem))
 }
 
+/// The texts of the project's files below the current directory, without their comments.
+fn read_files() -> BTreeMap<PathBuf, String> {
+    // Below `main`, a directory such as `build` or `test` is a package, so it is not skipped.
+    let is_included = |path: &Path| {
+        path.iter().contains(std::ffi::OsStr::new("main"))
+            || (!name_of(path).starts_with('.') && !SKIPPED.contains(&name_of(path)))
+    };
+    let entries = WalkDir::new(".")
+        .into_iter()
+        .filter_entry(|entry| is_included(entry.path()))
+        .flatten()
+        .filter(|entry| has_extension(entry.path(), &EXTENSIONS));
+
+    let comments = pattern(r"(?ms)<!--.*?-->|^\s*/\*.*?\*/|^\s*(?://|#)[^\n]*");
+    entries
+        .filter_map(|entry| {
+            let text = decode(&regular_file::read(entry.path(), BYTES_MAX).ok()?);
+            let path = entry.path().strip_prefix(".").ok()?.to_owned();
+            Some((path, comments.replace_all(&text, "").into_owned()))
+        })
+        .collect()
+}
+
 impl Project {
     /// The project in the current directory, if there is one.
     pub(super) fn read() -> Option<Self> {
-        BUILD_FILES
-            .iter()
-            .chain(&["settings.gradle", "settings.gradle.kts"])
-            .find(|name| Path::new(name).is_file())?;
-        let is_own = |path: &Path| {
-            path.iter().contains(std::ffi::OsStr::new("main"))
-                || !name_of(path).starts_with('.') && !SKIPPED.contains(&name_of(path))
-        };
-        let entries = WalkDir::new(".")
-            .into_iter()
-            .filter_entry(|entry| is_own(entry.path()))
-            .flatten()
-            .filter(|entry| has_extension(entry.path(), &EXTENSIONS));
-        let comments = pattern(r"(?ms)<!--.*?-->|^\s*/\*.*?\*/|^\s*(?://|#)[^\n]*");
-        let files: BTreeMap<_, _> = entries
-            .filter_map(|entry| {
-                let text = decode(&regular_file::read(entry.path(), BYTES_MAX).ok()?);
-                Some((
-                    entry.path().strip_prefix(".").ok()?.to_owned(),
-                    comments.replace_all(&text, "").into_owned(),
-                ))
-            })
-            .collect();
+        let mut markers = BUILD_FILES.iter().chain(&["settings.gradle", "settings.gradle.kts"]);
+        if !markers.any(|name| Path::new(name).is_file()) {
+            return None;
+        }
+
+        let files = read_files();
         let module = modules(&files).into_iter().next().unwrap_or_default();
 
         let mut project = Self { files, module, properties: BTreeMap::new(), unread: Vec::new() };
         for stem in STEMS {
             project.read_properties(stem);
         }
+        // The files without a profile say which profiles are active.
         for profile in project.profiles() {
             for stem in STEMS {
                 project.read_properties(&format!("{stem}-{profile}"));
@@ -101,11 +108,12 @@ impl Project {
         Some(project)
     }
 
-    /// The values of the property `name`, which may be a list. A placeholder counts with its default.
+    /// The values of the property `name`, which may be a list. A placeholder counts with its
+    /// default.
     fn listed(&self, name: &str) -> Vec<String> {
-        let own = self.properties.iter().filter(|(own, _)| own.split('[').next() == Some(name));
+        let items = self.properties.iter().filter(|(key, _)| key.split('[').next() == Some(name));
         let placeholder = pattern(r"\$\{[^:}]*:([^}]*)\}");
-        let values = own.map(|(_, value)| placeholder.replace_all(value, "$1")).join(",");
+        let values = items.map(|(_, value)| placeholder.replace_all(value, "$1")).join(",");
         values.split([',', ' ']).filter(|value| !value.is_empty()).map(str::to_owned).collect()
     }
 
@@ -134,15 +142,17 @@ impl Project {
 
     /// Its files of Spring properties, each with its name before the extension.
     pub(super) fn settings_files(&self) -> impl Iterator<Item = (&Path, &str)> {
-        let own =
+        let paths =
             self.files.keys().filter(|path| path.starts_with(&self.module) && is_of_spring(path));
-        own.filter_map(|path| Some((&**path, path.file_stem()?.to_str()?)))
+        paths.filter_map(|path| Some((&**path, path.file_stem()?.to_str()?)))
     }
 
     fn read_properties(&mut self, stem: &str) {
-        let own =
-            self.settings_files().filter(|(_, own)| *own == stem).map(|(path, _)| path.to_owned());
-        for path in own.collect_vec() {
+        let paths = self
+            .settings_files()
+            .filter(|(_, other)| *other == stem)
+            .map(|(path, _)| path.to_owned());
+        for path in paths.collect_vec() {
             // YAML reserves the sign with which Maven marks what it fills in.
             let text =
                 pattern(r"(?m)(:\s+)(@[\w.-]+@)\s*$").replace_all(&self.files[&path], "$1'$2'");
@@ -158,7 +168,7 @@ impl Project {
                 let is_active = |names: &String| {
                     names
                         .split([',', '|', ' '])
-                        .any(|name| self.profiles().iter().any(|own| own == name))
+                        .any(|name| self.profiles().iter().any(|active| active == name))
                 };
                 if condition.is_none_or(is_active) {
                     self.properties.extend(document);
@@ -182,33 +192,24 @@ impl Project {
         find(regex, &self.build())?.parse().ok()
     }
 
-    /// The SQL files and directories of migrations that create its tables in `product`; none if it runs them itself.
+    /// The SQL files and directories of migrations that create its tables in `product`; none if it
+    /// runs them itself.
     pub(super) fn schema(&self, product: &str) -> Vec<&Path> {
-        let is_set = |name: &str, value| {
-            self.properties.get(name).is_some_and(|own| own.eq_ignore_ascii_case(value))
-        };
-        let migrates = ["flyway", "liquibase"].iter().any(|tool| {
-            [format!("{tool}-core"), format!("starter-{tool}")]
-                .iter()
-                .any(|name| self.build().contains(name))
-                && !is_set(&format!("spring.{tool}.enabled"), "false")
-        });
-        if migrates
-            || is_set("spring.sql.init.mode", "always")
-            || is_set("spring.datasource.initialization-mode", "always")
-        {
+        if self.creates_its_tables() {
             return Vec::new();
         }
 
         let table = pattern(r"(?i)CREATE TABLE (?:IF NOT EXISTS )?\W?([\w.]+)");
         let migration = pattern(r"^[VB]?\d+[._-]");
-        // A project may have its schema for several products, each in a file or directory with that name.
+        // A project may have its schema for several products, each in a file or directory with that
+        // name.
         let names_product =
             pattern(r"(?i)(?:^|[^a-z])(h2|hsqldb|oracle|sqlite|sqlserver|mysql|postgres)");
         let is_for_other = |path: &Path| {
             let path = path.to_string_lossy().to_lowercase();
             names_product.is_match(&path) && !path.contains(product)
         };
+
         let scripts = self
             .files
             .iter()
@@ -217,6 +218,8 @@ impl Project {
         let creating = scripts
             .filter_map(|(path, text)| Some((path, table.captures(text)?.get(1)?.as_str())))
             .unique_by(|(_, table)| *table);
+
+        // A migration stands for its whole directory.
         creating
             .map(|(path, _)| {
                 path.parent()
@@ -225,6 +228,22 @@ impl Project {
             })
             .unique()
             .collect()
+    }
+
+    /// Whether the application runs its migrations or its SQL scripts when it starts.
+    fn creates_its_tables(&self) -> bool {
+        let is_set = |name: &str, value| {
+            self.properties.get(name).is_some_and(|set| set.eq_ignore_ascii_case(value))
+        };
+        let migrates = ["flyway", "liquibase"].iter().any(|tool| {
+            let artifacts = [format!("{tool}-core"), format!("starter-{tool}")];
+            artifacts.iter().any(|name| self.build().contains(name))
+                && !is_set(&format!("spring.{tool}.enabled"), "false")
+        });
+
+        migrates
+            || is_set("spring.sql.init.mode", "always")
+            || is_set("spring.datasource.initialization-mode", "always")
     }
 
     /// The texts that no Spring property overrides: its code, and the files of its libraries.

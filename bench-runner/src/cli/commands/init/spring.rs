@@ -41,7 +41,8 @@ pub(super) fn options(project: &Project, jar: &Path) -> Map<String, Value> {
         [database_properties(project), reactive_properties(project), redis_properties(project)];
     let env: Value =
         properties.concat().into_iter().map(|(name, value)| (variable_of(&name), value)).collect();
-    let all = [
+
+    let options = [
         (
             "command",
             json!([
@@ -60,12 +61,16 @@ pub(super) fn options(project: &Project, jar: &Path) -> Map<String, Value> {
             project.schema(database_in(&env)).iter().map(|path| path.to_string_lossy()).collect(),
         ),
     ];
-    all.into_iter()
+
+    options
+        .into_iter()
         .filter(|(_, value)| *value != json!({}) && *value != json!([]))
         .map(|(name, value)| (name.to_owned(), value))
         .collect()
 }
 
+/// The properties that point each JDBC data source at a managed database. If none is configured,
+/// the driver in the build decides the product.
 fn database_properties(project: &Project) -> Vec<(String, String)> {
     let url = pattern(&format!(r"{JDBC}[^?]*\??([^}}]*)"));
     let mut sources = project
@@ -78,8 +83,10 @@ fn database_properties(project: &Project) -> Vec<(String, String)> {
         let driver = ["mysql", "mariadb", "postgresql"]
             .into_iter()
             .find(|name| project.build().contains(name));
-        sources.extend(driver.map(|scheme| (DEFAULT_URL, [scheme, ""])));
-        properties.extend(driver.and_then(|scheme| driver_property(project, scheme)));
+        if let Some(scheme) = driver {
+            sources.push((DEFAULT_URL, [scheme, ""]));
+            properties.extend(driver_property(project, scheme));
+        }
     }
 
     for (name, [scheme, query]) in sources {
@@ -93,6 +100,7 @@ fn database_properties(project: &Project) -> Vec<(String, String)> {
             !pair.contains('$')
                 && pair.split_once('=').is_some_and(|(option, _)| !is_replaced(option))
         });
+
         // MariaDB's driver accepts only its own scheme.
         let start = if scheme.starts_with("maria") {
             format!(
@@ -103,6 +111,7 @@ fn database_properties(project: &Project) -> Vec<(String, String)> {
         } else {
             variable("jdbc")
         };
+
         let prefix = name.rsplit_once('.').unwrap_or_default().0;
         properties.extend([
             (name.to_owned(), [&*start].into_iter().chain(kept).join("&")),
@@ -130,7 +139,7 @@ fn driver_property(project: &Project, scheme: &str) -> Option<(String, String)> 
     Some(("spring.datasource.driver-class-name".to_owned(), class.to_owned()))
 }
 
-/// Those of R2DBC.
+/// The properties that point each R2DBC connection at a managed database.
 fn reactive_properties(project: &Project) -> Vec<(String, String)> {
     let url = pattern("(r2dbc:(?:pool:)?(mysql|mariadb|postgres(?:ql)?))://");
     let mut properties = Vec::new();
@@ -150,24 +159,26 @@ fn reactive_properties(project: &Project) -> Vec<(String, String)> {
     properties
 }
 
-/// A password stays as it is, because a managed Redis accepts any.
+/// The properties that point each Redis client at a managed server. A password stays as it is,
+/// because a managed Redis accepts any.
 fn redis_properties(project: &Project) -> Vec<(String, String)> {
-    let standard = match project.boot_version() {
-        Some(..3) => &["spring.redis"][..],
+    let uses_redis = pattern("[rj]edis").is_match(&project.build());
+    let standard: &[&str] = match project.boot_version() {
+        _ if !uses_redis => &[],
+        Some(..3) => &["spring.redis"],
         Some(_) => &["spring.data.redis"],
         None => &["spring.redis", "spring.data.redis"],
     };
-    let standard =
-        standard.iter().copied().filter(|_| pattern("[rj]edis").is_match(&project.build()));
-    let own = project
+    let configured = project
         .properties
         .keys()
         .filter_map(|name| name.strip_suffix(".host"))
         .filter(|prefix| prefix.contains(REDIS.product));
     let bound = pattern(r#"(?:@ConfigurationProperties\([^"]*"|\$\{)([\w.-]*redis)(?:"|\.host\b)"#);
     let bound = project.sources().filter_map(|text| Some(bound.captures(text)?.get(1)?.as_str()));
+
     let mut properties = Vec::new();
-    for prefix in standard.chain(own).chain(bound).unique() {
+    for prefix in standard.iter().copied().chain(configured).chain(bound).unique() {
         properties.extend(
             ["host", "port"]
                 .map(|part| (format!("{prefix}.{part}"), format!("{{{{redis.{part}}}}}"))),
@@ -185,6 +196,7 @@ fn redis_properties(project: &Project) -> Vec<(String, String)> {
     properties
 }
 
+/// The product at each `host:port` in the sources, and at each Redis address in the properties.
 fn redirects(project: &Project) -> BTreeMap<String, &'static str> {
     let server = r#"(?:[^@"'\s/]*@)?([\w.-]+)(?::(\d+)|[/"'\s]|$)"#;
     let redis = [
@@ -194,7 +206,7 @@ fn redirects(project: &Project) -> BTreeMap<String, &'static str> {
     ]
     .map(|text| pattern(&text));
     let jdbc = pattern(&format!("{JDBC}{server}"));
-    let mut found = BTreeMap::new();
+
     let texts = project.sources().chain(project.properties.values().map(String::as_str));
     let to_redis = texts
         .flat_map(|text| redis.iter().flat_map(|regex| regex.captures_iter(text)))
@@ -203,6 +215,8 @@ fn redirects(project: &Project) -> BTreeMap<String, &'static str> {
         .sources()
         .flat_map(|text| jdbc.captures_iter(text))
         .map(|groups| (product_of(&groups[1]), groups));
+
+    let mut found = BTreeMap::new();
     for (protocol, groups) in to_redis.chain(to_database) {
         let port = groups
             .get(3)

@@ -19,6 +19,12 @@ const TLS: &str = "/lockbench/nats";
 const USER: u32 = 65532;
 const HOME: &str = "/lockbench/home";
 
+/// The deadline of a Job is this multiple of the planned duration, plus the margins below.
+const DEADLINE_FACTOR: u64 = 3;
+const DEADLINE_MARGIN_SECONDS: u64 = 3600;
+/// The further margin for the capacity search of each cell.
+const SEARCH_SECONDS_PER_CELL: u64 = 1800;
+
 pub(super) struct Manifests<'a> {
     pub(super) args: &'a KubernetesArgs,
     pub(super) plan: &'a Plan,
@@ -34,6 +40,7 @@ pub(super) struct Manifests<'a> {
 
 impl Manifests<'_> {
     pub(super) fn yaml(&self) -> Result<String> {
+        // The volume has room for twice the estimated histories, plus 10 GiB.
         let gibibytes = 10 + (self.plan.history_bytes() >> 29);
         let claim = json!({ "accessModes": ["ReadWriteOnce"], "resources": { "requests": { "storage": format!("{gibibytes}Gi") } } });
         let service = json!({ "selector": self.labels("nats"), "ports": [{ "port": 4222 }] });
@@ -41,6 +48,7 @@ impl Manifests<'_> {
         for (index, (_, text)) in self.configs.iter().enumerate() {
             texts[format!("config-{index}")] = text.clone().into();
         }
+
         let objects = [
             ("v1", "ConfigMap", "scenario", texts),
             ("v1", "PersistentVolumeClaim", "results", claim),
@@ -49,6 +57,7 @@ impl Manifests<'_> {
             ("batch/v1", "Job", "hosts", self.hosts()?),
             ("batch/v1", "Job", "controller", self.controller()),
         ];
+
         let mut yaml = self.secrets();
         for (version, kind, role, body) in objects {
             let metadata = json!({ "name": self.name(role), "labels": self.labels(role) });
@@ -61,25 +70,24 @@ impl Manifests<'_> {
 
     /// A YAML comment with the commands that create the Secrets.
     fn secrets(&self) -> String {
+        let variables =
+            self.variables.iter().map(|it| format!("--from-literal={it}=\"${it}\"")).join(" ");
+        let files = self
+            .files
+            .iter()
+            .enumerate()
+            .map(|(index, path)| format!("--from-file=file-{index}={}", shell(path)))
+            .join(" ");
         let keys = [
             ("nats", "--from-file=ca.crt --from-file=tls.crt --from-file=tls.key".to_owned()),
-            (
-                "env",
-                self.variables.iter().map(|it| format!("--from-literal={it}=\"${it}\"")).join(" "),
-            ),
-            (
-                "tls",
-                self.files
-                    .iter()
-                    .enumerate()
-                    .map(|(index, path)| format!("--from-file=file-{index}={}", shell(path)))
-                    .join(" "),
-            ),
+            ("env", variables),
+            ("tls", files),
         ];
+
         let command = |(role, keys): &(&str, String)| {
             format!("#   kubectl create secret generic {} {}\n", self.name(role), plain(keys))
         };
-        let commands = keys.iter().filter(|it| !it.1.is_empty()).map(command).join("");
+        let commands = keys.iter().filter(|(_, keys)| !keys.is_empty()).map(command).join("");
         format!(
             "# Create these Secrets first. tls.crt is a server and client certificate for {}.\n{commands}",
             self.name("nats")
@@ -146,19 +154,28 @@ impl Manifests<'_> {
 
     /// A Job that never restarts a pod: the loss of a load host must show in the result.
     fn job(&self, mut pod: Value) -> Value {
-        let search = if self.args.capacity { 1800 * self.plan.cells.len() as u64 } else { 0 };
+        let search = if self.args.capacity {
+            SEARCH_SECONDS_PER_CELL * self.plan.cells.len() as u64
+        } else {
+            0
+        };
         let planned = self.plan.duration().saturating_add(self.plan.second_look()).as_secs();
+
         pod["spec"]["restartPolicy"] = "Never".into();
         pod["spec"]["containers"][0]["workingDir"] = HOME.into();
+        let deadline = planned
+            .saturating_mul(DEADLINE_FACTOR)
+            .saturating_add(DEADLINE_MARGIN_SECONDS + search);
         json!({
             "backoffLimit": 0,
-            "activeDeadlineSeconds": planned.saturating_mul(3).saturating_add(3600 + search),
+            "activeDeadlineSeconds": deadline,
             "ttlSecondsAfterFinished": 86400,
             "template": pod,
         })
     }
 
     fn hosts(&self) -> Result<Value> {
+        // A host is allowed exactly the drivers, commands and variables of this plan.
         let mut allowed = BTreeSet::new();
         for cell in self.plan.resolved() {
             let Some(driver) = cell.strategy.driver() else { continue };
@@ -170,8 +187,10 @@ impl Manifests<'_> {
             });
             allowed.extend(driver.env.keys().map(|name| format!("--allow-env={name}")));
         }
+
         let mut command = self.lockbench("host --once --name host-$(JOB_COMPLETION_INDEX)");
         command.extend(allowed.iter().map(|it| literal(it)));
+
         let mut pod = self.pod("hosts", &self.args.image, &command);
         let spread = |key| {
             json!({
@@ -183,6 +202,7 @@ impl Manifests<'_> {
         };
         pod["spec"]["topologySpreadConstraints"] =
             ["topology.kubernetes.io/zone", "kubernetes.io/hostname"].map(spread).into();
+
         let mut job = self.job(pod);
         job["completionMode"] = "Indexed".into();
         job["completions"] = self.args.hosts.into();
@@ -196,7 +216,9 @@ impl Manifests<'_> {
         let mut command = self.lockbench(&format!(
             "{verb} /lockbench/scenario/scenario.yaml --out /lockbench/results --hosts {hosts}"
         ));
-        command.extend(allow_exec.then(|| "--allow-exec".to_owned()));
+        if *allow_exec {
+            command.push("--allow-exec".to_owned());
+        }
         command.extend(flags.iter().map(|it| literal(it)));
         command
     }
@@ -212,6 +234,8 @@ impl Manifests<'_> {
         if !self.files.is_empty() {
             mount(&mut pod, "tls", json!({ "secret": { "secretName": self.name("tls") } }));
         }
+
+        // Each file appears at the path that the scenario gives for it.
         let container = &mut pod["spec"]["containers"][0];
         for (index, path) in self.files.iter().enumerate() {
             push(
@@ -225,7 +249,9 @@ impl Manifests<'_> {
                 json!({ "name": "scenario", "subPath": format!("config-{index}"), "mountPath": in_pod(path) }),
             );
         }
+
         for name in &self.variables {
+            // A variable that never appears as plain `${NAME}` may have a default.
             let optional = !self.scenario.contains(&format!("${{{name}}}"));
             let secret = json!({ "name": self.name("env"), "key": name, "optional": optional });
             push(

@@ -24,20 +24,15 @@ use crate::scenario::syntax::secrets::{self, Findings};
 
 pub(crate) fn run(args: &KubernetesArgs) -> Result<Exit> {
     let variables = RefCell::new(BTreeSet::new());
-    // A variable may be set only in the cluster, so an unset one gets a placeholder that is valid
-    // as an address, a password or a port.
     let environment = |name: &str| {
-        variables
-            .borrow_mut()
-            .insert(Some(name).filter(|it| secrets::is_variable_name(it))?.to_owned());
-        std::env::var(name).ok().or_else(|| match name {
-            // A placeholder would select no Spring profile, so the default applies.
-            _ if name.contains("PROFILES") => None,
-            _ if name.ends_with("PORT") => Some("1".to_owned()),
-            _ => Some(format!("{name}.invalid")),
-        })
+        if !secrets::is_variable_name(name) {
+            return None;
+        }
+        variables.borrow_mut().insert(name.to_owned());
+        std::env::var(name).ok().or_else(|| placeholder(name))
     };
     let (mut plan, source) = read_with(&args.scenario, &environment, None)?;
+
     let reject = |problem: &str| Misuse(format!("{}: {problem}", source.file));
     let scenario = secrets::removed(&source.text);
     let addresses = plan.addresses();
@@ -50,8 +45,11 @@ pub(crate) fn run(args: &KubernetesArgs) -> Result<Exit> {
     if let Some(address) = addresses.iter().find(|it| it.is_local()) {
         bail!(reject(&format!("pods cannot reach {address}; give the address of a Service")));
     }
+
     distribute(&mut plan, args.hosts)?;
-    if let Some(what) = plan.executes().filter(|_| !args.allow_exec) {
+    if let Some(what) = plan.executes()
+        && !args.allow_exec
+    {
         bail!(reject(&format!("{what}; pass --allow-exec if you trust this scenario")));
     }
     if !args.capacity {
@@ -59,6 +57,8 @@ pub(crate) fn run(args: &KubernetesArgs) -> Result<Exit> {
     } else if plan.slo_response.is_none() {
         bail!(reject("--capacity needs an SLO; add a line such as `slo: { response: 100ms }`"));
     }
+
+    // TLS files and configurations with secrets go into a Secret, the others into the ConfigMap.
     let files = addresses
         .iter()
         .cartesian_product(tls::FILES)
@@ -71,6 +71,7 @@ pub(crate) fn run(args: &KubernetesArgs) -> Result<Exit> {
             None => files.push(path),
         }
     }
+
     let manifests =
         Manifests { args, plan: &plan, scenario, variables: variables.take(), files, configs };
     if let Err(error) = Arguments::command().try_get_matches_from(manifests.controller_command()) {
@@ -79,6 +80,20 @@ pub(crate) fn run(args: &KubernetesArgs) -> Result<Exit> {
             error.to_string().lines().next().unwrap_or_default().trim_start_matches("error: ")
         )));
     }
+
     terminal::print(&manifests.yaml()?)?;
     Ok(Exit::Pass)
+}
+
+/// The stand-in for the unset variable `name`, which may be set only in the cluster. It is valid as
+/// an address, a password or a port.
+fn placeholder(name: &str) -> Option<String> {
+    if name.contains("PROFILES") {
+        // A placeholder would select no Spring profile, so the default applies.
+        None
+    } else if name.ends_with("PORT") {
+        Some("1".to_owned())
+    } else {
+        Some(format!("{name}.invalid"))
+    }
 }

@@ -11,8 +11,9 @@ use crate::scenario::syntax::regexes::pattern;
 pub(super) const FORM: &str = "application/x-www-form-urlencoded";
 pub(super) const JSON: &str = "application/json";
 
-/// The short options that take a value, and the long ones.
+/// The short options that take a value.
 const SHORT_WITH_VALUE: &str = "AbcCdDeEFHKmoPQrtTuUwxXyYz";
+/// The long options that take a value.
 const WITH_VALUE: &str = "aws-sigv4 cacert capath cert cert-type ciphers config connect-timeout connect-to cookie \
     cookie-jar data data-ascii data-binary data-raw data-urlencode dump-header form form-string header interface \
     json key key-type limit-rate max-redirs max-time noproxy oauth2-bearer output pass proxy proxy-user range \
@@ -27,13 +28,13 @@ const WITHOUT_EFFECT: &str = "# 4 6 D N O S U c f i k m o q s v w x cacert capat
 /// A request as curl sends it.
 pub(super) struct Sent {
     pub(super) method: String,
-    /// From its first slash, and still percent-encoded, as the query is.
+    /// The path from its first slash. It is still percent-encoded, as the query is.
     pub(super) path: String,
     pub(super) query: String,
-    /// Each name once, without the headers that curl always adds.
+    /// The headers, with each name once, and without those that curl always adds.
     pub(super) headers: Vec<(String, String)>,
     pub(super) body: Option<String>,
-    /// What could not be followed.
+    /// Warnings about the parts of the command that could not be reproduced.
     pub(super) warnings: Vec<String>,
 }
 
@@ -51,7 +52,8 @@ struct Arguments {
     ignored: Vec<String>,
 }
 
-/// No error quotes the command, which has secrets.
+/// The error for a command that cannot be read. Like the other errors, it does not quote the
+/// command, which may contain secrets.
 fn malformed() -> Misuse {
     Misuse("--curl needs one curl command with an http URL; use \"Copy as cURL\" in the browser, and pass it on standard input with --curl -".into())
 }
@@ -95,20 +97,27 @@ impl Arguments {
     fn parse(command: &str) -> Result<Self, Misuse> {
         let words = shell::words(command).ok_or_else(malformed)?;
         let mut words = words.into_iter().skip(1).take_while(|word| !["|", ">"].contains(&&**word));
-        let mut all = Self::default();
+        let mut arguments = Self::default();
 
         while let Some(word) = words.next() {
             if let Some(name) = word.strip_prefix("--") {
-                let value = is_listed(name, WITH_VALUE).then(|| words.next().ok_or_else(malformed));
-                all.apply(name, value.transpose()?.unwrap_or_default())?;
+                let value = if is_listed(name, WITH_VALUE) {
+                    words.next().ok_or_else(malformed)?
+                } else {
+                    String::new()
+                };
+                arguments.apply(name, value)?;
                 continue;
             }
             let Some(mut letters) = word.strip_prefix('-').map(str::chars) else {
-                all.urls.extend(word.contains("://").then_some(word));
+                if word.contains("://") {
+                    arguments.urls.push(word);
+                }
                 continue;
             };
 
-            // Short options may be joined, and the last may have its value attached, as in `-sXPOST`.
+            // Short options may be joined, and the last may have its value attached, as in
+            // `-sXPOST`.
             while let Some(letter) = letters.next() {
                 let mut value = String::new();
                 if SHORT_WITH_VALUE.contains(letter) {
@@ -117,10 +126,10 @@ impl Arguments {
                         value = words.next().ok_or_else(malformed)?;
                     }
                 }
-                all.apply(&letter.to_string(), value)?;
+                arguments.apply(&letter.to_string(), value)?;
             }
         }
-        Ok(all)
+        Ok(arguments)
     }
 
     fn apply(&mut self, option: &str, value: String) -> Result<(), Misuse> {
@@ -200,10 +209,13 @@ impl Arguments {
 }
 
 impl Sent {
+    /// The request that the curl `command` would send.
     pub(super) fn by(command: &str) -> Result<Self, Misuse> {
         let mut arguments = Arguments::parse(command)?;
-        let mut warnings =
-            Vec::from_iter(shell::has_expansion(command).then(|| text!("init-shell-variable")));
+        let mut warnings = Vec::new();
+        if shell::has_expansion(command) {
+            warnings.push(text!("init-shell-variable"));
+        }
         if !arguments.ignored.is_empty() {
             warnings.push(text!("init-ignored-options", names = arguments.ignored.join(", ")));
         }
@@ -217,14 +229,17 @@ impl Sent {
         }
         // Brackets and braces stand for several URLs, unless a backslash precedes them.
         if !arguments.flags.contains(&"globoff") {
-            let is_range = pattern(r"(?:^|[^\\])(?:\{|\[[^\]])").is_match(&target);
-            warnings.extend(is_range.then(|| text!("init-url-range")));
+            if pattern(r"(?:^|[^\\])(?:\{|\[[^\]])").is_match(&target) {
+                warnings.push(text!("init-url-range"));
+            }
             target = pattern(r"\\([\[\]{}])").replace_all(&target, "$1").into_owned();
         }
 
         let (path, query) = target.split_once('?').unwrap_or((&target, ""));
-        let in_query = arguments.body.take_if(|_| arguments.flags.contains(&"get"));
+        // With `--get`, curl sends the data in the query.
+        let in_query = if arguments.flags.contains(&"get") { arguments.body.take() } else { None };
         let query = [query.to_owned()].into_iter().chain(in_query).chain(arguments.query.clone());
+
         let method = match &arguments.method {
             Some(method) => method,
             None if arguments.flags.contains(&"head") => "HEAD",

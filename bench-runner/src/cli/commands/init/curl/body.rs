@@ -1,5 +1,5 @@
-//! Turns the body of a copied request into `json` or `form`. It is written as fields where that sends the same,
-//! and otherwise as text.
+//! Turns the body of a copied request into `json` or `form`. It is written as fields where that
+//! sends the same, and otherwise as text.
 
 use itertools::Itertools as _;
 use serde_json::Value;
@@ -20,7 +20,7 @@ pub(super) struct Body {
 
 /// A field of a query or a form.
 pub(super) struct Pair {
-    /// As it is sent, but with its variable.
+    /// The field as it is sent, but with a variable in place of its value if one was chosen.
     pub(super) text: String,
     /// Its decoded name and value; `None` if it has no value, or is not UTF-8.
     decoded: Option<(String, String)>,
@@ -89,8 +89,9 @@ pub(super) fn pairs(text: &str, variables: &mut Variables) -> Vec<Pair> {
 fn json(text: &str, variables: &mut Variables) -> Value {
     let tokens = pattern(r#""(?:\\.|[^"\\])*"|[^\s"{}\[\],:]+|\S"#);
     let mut tokens = tokens.find_iter(text).map(|token| token.as_str()).peekable();
-    // The name of the current field in each open object or list. That of a list is empty.
+    // The name of the current field in each open object. An open list has an empty name.
     let mut names: Vec<String> = Vec::new();
+    // The body is written in both forms at once. They differ in the quotes around variables.
     let mut as_text = String::new();
     let mut as_fields = String::new();
     let mut fits_fields = true;
@@ -120,7 +121,8 @@ fn json(text: &str, variables: &mut Variables) -> Value {
             as_fields += &variables.literal(token);
             continue;
         };
-        // Among fields, the item and the user are sent as numbers, and all other variables as strings.
+        // Among fields, the item and the user are sent as numbers, and all other variables as
+        // strings.
         fits_fields &= is_string != ["{{item}}", "{{user}}"].contains(&&*variable);
         let quoted = format!("\"{variable}\"");
         as_text += if is_string { &quoted } else { &variable };

@@ -1,7 +1,7 @@
 //! Turns a request that a browser has copied as a curl command into the options of a workload.
 //!
-//! `arguments` derives the request that curl would send. The workload sends the same, except for the values
-//! that become `variables`, and for what a warning names.
+//! `arguments` derives the request that curl would send. The workload sends the same, except for
+//! the values that become `variables`, and for what a warning names.
 
 mod arguments;
 mod body;
@@ -57,28 +57,31 @@ impl Copied {
         }
 
         let mut options = Map::from_iter([("request".to_owned(), request.into())]);
-        options.extend((!kept.is_empty()).then(|| ("headers".to_owned(), kept.into())));
+        if !kept.is_empty() {
+            options.insert("headers".to_owned(), kept.into());
+        }
         options.extend(body.map(|body| (body.option.to_owned(), body.value)));
 
-        warnings.extend(
-            (!left_out.is_empty()).then(|| text!("init-headers-left-out", names = left_out)),
-        );
+        if !left_out.is_empty() {
+            warnings.push(text!("init-headers-left-out", names = left_out));
+        }
         warnings.extend(describe(&variables));
         Ok(Self { options, warnings })
     }
 }
 
-/// Unless a field has named the item, that is the last number in `path`.
+/// `path` with variables in place of its ids and secrets. Unless a field has named the item, the
+/// last number in `path` is taken for it.
 fn path_with_variables(path: &str, variables: &mut Variables) -> String {
     let mut segments = Vec::new();
     for segment in path.rsplit('/') {
         // A segment may have parameters, as in `;jsessionid=ID`.
         let mut parts = segment.split(';');
-        let own = parts.next().unwrap_or_default();
-        let is_item = !variables.has_item() && own.parse::<u64>().is_ok();
-        let variable = variables.choose(&[if is_item { "item" } else { "path" }], own);
+        let name = parts.next().unwrap_or_default();
+        let is_item = !variables.has_item() && name.parse::<u64>().is_ok();
+        let variable = variables.choose(&[if is_item { "item" } else { "path" }], name);
 
-        let mut written = vec![variable.unwrap_or_else(|| variables.literal(own))];
+        let mut written = vec![variable.unwrap_or_else(|| variables.literal(name))];
         written
             .extend(parts.flat_map(|parameter| pairs(parameter, variables)).map(|pair| pair.text));
         segments.push(written.join(";"));

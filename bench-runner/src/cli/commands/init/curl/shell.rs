@@ -7,9 +7,11 @@ use crate::scenario::syntax::regexes::pattern;
 /// The words of `command`, which is for a POSIX shell or for cmd.exe.
 pub(super) fn words(command: &str) -> Option<Vec<String>> {
     let command = command.replace('\r', "");
+    // For cmd.exe, `^` escapes the next character or continues the line.
     if command.contains(" ^\"") || command.contains(" ^\n") {
         return shlex::split(&pattern(r"\^\n|\^(.)").replace_all(&command, "$1"));
     }
+
     // Bash's $'..' has backslash escapes.
     let escape = pattern(r"\\(?:u([[:xdigit:]]{4})|x([[:xdigit:]]{2})|([0-7]{3})|(.))");
     let unescape = |groups: &Captures<'_>| {
@@ -21,6 +23,7 @@ pub(super) fn words(command: &str) -> Option<Vec<String>> {
             String::from,
         )
     };
+
     let plain =
         pattern(r"\s\$'((?:[^'\\]|\\.)*)'").replace_all(&command, |groups: &Captures<'_>| {
             format!(" '{}'", escape.replace_all(&groups[1], unescape).replace('\'', r"'\''"))

@@ -1,4 +1,5 @@
-//! Chooses the values of a copied request that become variables: the item, the user, ids of requests, and secrets.
+//! Chooses the values of a copied request that become variables: the item, the user, ids of
+//! requests, and secrets.
 
 use std::collections::BTreeSet;
 
@@ -17,7 +18,7 @@ const UUID: &str = "(?i)idempoten|request[-_]?id|nonce";
 pub(super) struct Variables {
     /// The value that stands for the item. Another id, such as that of a coupon, stays as it is.
     item: Option<String>,
-    /// The fields that now have a variable of lockbench, as `NAME → VARIABLE`.
+    /// The fields whose values were replaced by a variable of lockbench, as `NAME → VARIABLE`.
     pub(super) replaced: Vec<String>,
     /// The environment variables that have taken the place of secrets.
     pub(super) secrets: BTreeSet<String>,
@@ -31,7 +32,7 @@ struct Names {
     uuid: Regex,
     /// A long word, which is a secret if it has digits too.
     opaque: Regex,
-    /// What would be taken for an environment variable.
+    /// Text that a scenario would read as an environment variable.
     reference: Regex,
 }
 
@@ -52,19 +53,20 @@ impl Variables {
         self.item.is_some()
     }
 
-    /// `text` of a path or a body, in which nothing is an environment variable.
+    /// Escapes each `${NAME}` in `text`, a part of a path or a body, so that it is not read as an
+    /// environment variable.
     pub(super) fn literal(&self, text: &str) -> String {
         self.names.reference.replace_all(text, "$$$0").into_owned()
     }
 
-    /// The variable that takes the place of `value`, if any. `path` has the name of its field, after those of
-    /// the fields around it.
+    /// The variable that takes the place of `value`, if any. `path` has the name of its field,
+    /// after those of the fields around it.
     pub(super) fn choose(&mut self, path: &[&str], value: &str) -> Option<String> {
         if value.is_empty() {
             return None;
         }
         let name = path.last().copied().unwrap_or("body");
-        // 0 means that there is none.
+        // An id of 0 stands for no item.
         let is_id = value.parse::<u64>().is_ok_and(|number| number > 0);
 
         let variable = if is_id && self.names.item.is_match(name) {
