@@ -11,8 +11,10 @@ use tokio::time::{Instant, sleep_until};
 /// The CPU time of this process in each second of the measured window.
 #[derive(Debug, Default)]
 pub(super) struct CpuWindow {
-    /// The remaining sample times, each with the second that the time before it belongs to.
+    /// The remaining sample times. Each comes with the second of the window to which the CPU time
+    /// since the previous sample belongs, or with `None` if that time is outside the window.
     left: VecDeque<(Moment, Option<u64>)>,
+    /// The total length of the parts that have been added to the window.
     length: Duration,
     last_sample: u64,
     seconds: BTreeMap<u64, u64>,
@@ -22,11 +24,14 @@ impl CpuWindow {
     /// Adds `begin..end` to the window.
     pub(super) fn extend(&mut self, mut begin: Moment, end: Moment) {
         self.left.push_back((begin, None));
+
+        // Take a sample whenever the length of the window reaches a whole second, and at `end`.
         while begin < end {
             let second = self.length.as_secs();
-            let part =
-                Duration::from_secs(second + 1).saturating_sub(self.length).min(end.since(begin));
-            (begin, self.length) = (begin + part, self.length + part);
+            let rest_of_second = Duration::from_secs(second + 1).saturating_sub(self.length);
+            let part = rest_of_second.min(end.since(begin));
+            begin = begin + part;
+            self.length += part;
             self.left.push_back((begin, Some(second)));
         }
     }

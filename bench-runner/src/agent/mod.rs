@@ -1,6 +1,16 @@
 //! `lockbench agent`: a process that generates load. It reads its assignment and commands as JSON
 //! lines on standard input, and reports on standard output. `docs/agent-protocol.md` describes both
 //! for agents in other languages.
+//!
+//! This file is the agent's side. It starts a thread for each instance, which runs the load
+//! generator of the `traffic` crate, and reports when all are ready. Its main thread then passes
+//! commands on to the instances, reports progress, samples the CPU time, and sums the totals of
+//! the instances for the final report. An agent whose first line is a greeting is `directed`
+//! instead: it makes single lock calls on request.
+//!
+//! On the controller's side, `Agents` in `pool` holds the `AgentProcess`es of one trial. It sends
+//! them the commands of `protocol`, turns their output into `News`, and lets faults pause or kill
+//! them. In a distributed trial, the pools of all hosts share state through a `Relay`.
 
 mod cpu;
 pub(crate) mod directed;
@@ -86,6 +96,7 @@ fn prepare() -> Result<String> {
     if soft < hard {
         setrlimit(Resource::RLIMIT_NOFILE, hard, hard)?;
     }
+
     let mut line = String::new();
     std::io::stdin().lock().read_line(&mut line)?;
     Ok(line)
@@ -108,6 +119,7 @@ fn run_load(line: &str) -> Result<()> {
             assignment.format
         ));
     }
+
     let runtime = Builder::new_current_thread().enable_all().build()?;
     let done = runtime.block_on(run_assignment(Arc::new(assignment), contender, sliced));
     // The thread that reads standard input may wait for a line that never comes.
@@ -163,11 +175,13 @@ async fn run_assignment(
     for kind in [SignalKind::interrupt(), SignalKind::terminate()] {
         drop(signal(kind)?);
     }
+
     let mut orders = read_orders()?;
     let (sender, mut events) = unbounded_channel();
     let wish = watch::Sender::new(Wish::default());
     let trap = Arc::<Trap>::default();
     let rounds = watch::Sender::new(Keys::Held);
+
     let cues = contender.then(|| rounds.subscribe());
     let mut launcher =
         Launcher::new(Arc::clone(&assignment), Arc::clone(&trap), wish.subscribe(), cues);
@@ -175,6 +189,7 @@ async fn run_assignment(
     for &number in &assignment.instances {
         start_instance(launcher.clone(), number, sender.clone())?;
     }
+
     let mut agent = Agent {
         assignment,
         wish,
@@ -190,12 +205,14 @@ async fn run_assignment(
         turns,
         step: None,
     };
-    let [mut ticks, mut polls] = [PROGRESS_EVERY, POLL_EVERY].map(interval);
+
+    let mut ticks = interval(PROGRESS_EVERY);
     ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+    let mut polls = interval(POLL_EVERY);
     polls.set_missed_tick_behavior(MissedTickBehavior::Delay);
     while agent.ended.len() < agent.assignment.instances.len() {
         tokio::select! {
-            order = orders.recv() => agent.handle_command(order)?,
+            line = orders.recv() => agent.handle_line(line)?,
             Some(event) = events.recv() => agent.handle_event(event)?,
             Some(step) = completion(agent.turns.as_ref(), agent.step) => {
                 agent.step = None;
@@ -208,10 +225,13 @@ async fn run_assignment(
             _ = polls.tick(), if !agent.has_acquired || agent.served.is_some() => agent.poll()?,
         }
     }
+
     agent.cpu.finish()?;
     Ok(agent.done())
 }
 
+/// Waits until the workers have completed `step`, and returns it. Returns `None` at once if no
+/// step is pending.
 async fn completion(turns: Option<&Turns>, step: Option<u64>) -> Option<u64> {
     turns?.completion(step?).await;
     step
@@ -220,44 +240,61 @@ async fn completion(turns: Option<&Turns>, step: Option<u64>) -> Option<u64> {
 impl Agent {
     /// Handles a command. `None` means that standard input closed, which stops everything
     /// immediately.
-    fn handle_command(&mut self, order: Option<Result<Line>>) -> Result<()> {
-        match order.transpose()? {
-            Some(Line::Order(Order::Start(at))) => {
-                let window = Moment(at) + Duration::from_nanos(self.assignment.warmup_ns);
-                let end = window + Duration::from_nanos(self.assignment.measure_ns);
-                if self.turns.is_none() {
-                    self.cpu.extend(window, end);
-                }
-                self.trap.end_at(end);
-                self.wish.send_modify(|wish| wish.start = Some(Moment(at)));
-            }
-            Some(Line::Order(Order::SetTrap { point, snap })) => {
-                self.trap.set(point_named(&point)?, snap);
-            }
-            Some(Line::Order(Order::RemoveTrap)) => self.trap.remove(),
-            Some(Line::Order(Order::TellTime)) => send_report(&Report::Time(own_offset()?))?,
-            Some(Line::Order(Order::Stop)) => self.halt(Moment::now() + STOP_WITHIN),
-            Some(Line::Cue(Cue::Race { point, token })) => {
+    fn handle_line(&mut self, line: Option<Result<Line>>) -> Result<()> {
+        match line.transpose()? {
+            Some(Line::Order(order)) => self.handle_order(order)?,
+            Some(Line::Cue(cue)) => self.handle_cue(cue)?,
+            None => self.halt(Moment::now()),
+        }
+        Ok(())
+    }
+
+    fn handle_order(&mut self, order: Order) -> Result<()> {
+        match order {
+            Order::Start(at) => self.start(Moment(at)),
+            Order::SetTrap { point, snap } => self.trap.set(point_named(&point)?, snap),
+            Order::RemoveTrap => self.trap.remove(),
+            Order::TellTime => send_report(&Report::Time(own_offset()?))?,
+            Order::Stop => self.halt(Moment::now() + STOP_WITHIN),
+        }
+        Ok(())
+    }
+
+    fn handle_cue(&mut self, cue: Cue) -> Result<()> {
+        match cue {
+            Cue::Race { point, token } => {
                 self.trap.race(point_named(&point)?, &token, self.assignment.agent);
             }
-            Some(Line::Cue(Cue::Contend(keys))) => self.rounds.send_modify(|it| *it = keys),
-            Some(Line::Cue(Cue::Count(from))) => {
+            Cue::Contend(keys) => self.rounds.send_modify(|it| *it = keys),
+            Cue::Count(from) => {
                 self.gauges.iter().for_each(|gauge| served(gauge).start(Moment(from)));
                 self.served = Some(0);
             }
-            Some(Line::Cue(Cue::EndWindow)) => {
+            Cue::EndWindow => {
                 self.early_end.raise();
                 self.cpu.finish()?;
             }
-            Some(Line::Cue(Cue::Step(step))) => {
+            Cue::Step(step) => {
                 self.step = Some(self.turns.as_ref().context("`step` needs `sliced`")?.begin(step));
                 if let Step::Run { start, end } = step {
                     self.cpu.extend(Moment(start), Moment(end));
                 }
             }
-            None => self.halt(Moment::now()),
         }
         Ok(())
+    }
+
+    /// Schedules the load to start at `at`. The measured window follows the warm-up.
+    fn start(&mut self, at: Moment) {
+        let window_start = at + Duration::from_nanos(self.assignment.warmup_ns);
+        let window_end = window_start + Duration::from_nanos(self.assignment.measure_ns);
+
+        // Sliced load adds each slice to the CPU window when its step begins.
+        if self.turns.is_none() {
+            self.cpu.extend(window_start, window_end);
+        }
+        self.trap.end_at(window_end);
+        self.wish.send_modify(|wish| wish.start = Some(at));
     }
 
     /// Reports what the controller may be waiting for.
@@ -266,8 +303,9 @@ impl Agent {
             self.has_acquired = true;
             send_report(&Report::Progress(self.progress()?))?;
         }
+
         let served = self.gauges.iter().map(|gauge| served(gauge).get()).sum();
-        // Steps of one percent keep a long trial from loading the controller.
+        // Report in steps of one percent, so that a long trial does not flood the controller.
         if self.served.is_some_and(|reported| served > reported + reported / 100) {
             self.served = Some(served);
             send_report(&Notice::Served(served))?;
@@ -275,6 +313,7 @@ impl Agent {
         Ok(())
     }
 
+    /// Tells the instances to stop at `at`, unless they must already stop earlier.
     fn halt(&self, at: Moment) {
         self.wish.send_if_modified(|wish| {
             let sooner = wish.halt.is_none_or(|halt| at < halt);

@@ -111,6 +111,7 @@ impl Agents {
                 .context("could not create the log of an agent")?;
             let clock = shim.map(|shim| WallClock::new(shim, &format!("agent-{number}")));
             let clock = clock.transpose().context("an agent has no adjustable clock")?;
+
             let (mut agent, output) = AgentProcess::spawn(
                 program,
                 assignment,
@@ -119,6 +120,7 @@ impl Agents {
             )?;
             debug!(agent = assignment.agent, pid = agent.child.id(), "agent started");
             readers.spawn(read(number, output, sender.clone()));
+
             // An agent that has already exited is detected at the start barrier.
             let _ =
                 agent.tell(&FirstLine { assignment: assignment.clone(), contender, sliced }).await;
@@ -167,6 +169,7 @@ impl Agents {
                     why = agent.loss_reason()
                 )));
             }
+
             let Some(news) = self.news_until(give_up).await else {
                 return Err(anyhow!(text!(
                     "agent-not-ready-in-time",
@@ -342,6 +345,7 @@ impl Agents {
                 agent.kill().await;
             }
         }
+
         // Their last reports may still be in the pipes.
         while let Ok(Some(news)) = timeout(Duration::from_millis(200), self.news.recv()).await {
             self.note(news).await;

@@ -80,6 +80,7 @@ pub(super) fn launch(
     command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(log);
     command.envs(clock.into_iter().flat_map(WallClock::environment));
     tie(command.as_std_mut(), Signal::SIGKILL);
+
     let mut child = command.spawn().context("could not start an agent")?;
     let input = child.stdin.take().context("an agent has no standard input")?;
     let output = child.stdout.take().context("an agent has no standard output")?;
@@ -166,9 +167,10 @@ impl AgentProcess {
 
     pub(crate) fn end(self) -> AgentEnd {
         let lost = self.is_lost().then(|| self.loss_reason());
-        let obituary = self.ended.clone().filter(|_| self.kill_scheduled);
+        let obituary = if self.kill_scheduled { self.ended.clone() } else { None };
         let alive = lost.is_none() && obituary.is_none();
         let done = self.done.unwrap_or_default();
+
         AgentEnd {
             facts: AgentFacts {
                 agent: self.assignment.agent,

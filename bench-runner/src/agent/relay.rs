@@ -26,7 +26,7 @@ pub(crate) struct Outbox {
     pub(crate) standing: Standing,
 }
 
-/// How far a trial that ends by count has come, in one process or in several.
+/// The progress of a trial that ends by count, in one process or in several.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Standing {
     /// Whether any client has acquired a lock.
@@ -39,6 +39,7 @@ pub(crate) struct Standing {
 }
 
 impl Standing {
+    /// Combines the standings of two processes.
     pub(crate) const fn and(self, other: Self) -> Self {
         Self {
             has_acquired: self.has_acquired || other.has_acquired,
@@ -64,46 +65,52 @@ pub(crate) struct Inbox {
 
 /// The mailboxes of one process. Clones share them.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct Relay(Arc<(watch::Sender<Inbox>, watch::Sender<Outbox>)>);
+pub(crate) struct Relay(Arc<Mailboxes>);
+
+#[derive(Debug, Default)]
+struct Mailboxes {
+    inbox: watch::Sender<Inbox>,
+    outbox: watch::Sender<Outbox>,
+}
 
 impl Relay {
     /// Resets the inbox and the outbox for a new trial.
     pub(crate) fn reset(&self) {
-        self.0.0.send_replace(Inbox::default());
-        self.0.1.send_replace(Outbox::default());
+        self.0.inbox.send_replace(Inbox::default());
+        self.0.outbox.send_replace(Outbox::default());
     }
 
     /// Delivers `inbox`, and returns the current outbox.
     pub(crate) fn exchange(&self, inbox: Inbox) -> Outbox {
-        self.0.0.send_if_modified(|known| std::mem::replace(known, inbox) != inbox);
+        self.0.inbox.send_if_modified(|known| std::mem::replace(known, inbox) != inbox);
         self.outbox()
     }
 
     pub(crate) fn outbox(&self) -> Outbox {
-        *self.0.1.borrow()
+        *self.0.outbox.borrow()
     }
 
     pub(super) fn inbox(&self) -> Inbox {
-        *self.0.0.borrow()
+        *self.0.inbox.borrow()
     }
 
     /// Waits until other processes have requested more rounds than the counts in `rounds`.
     pub(super) async fn wait_for_new_rounds(&self, rounds: [u64; 2]) {
         // The sender lives as long as `self`.
-        drop(self.0.0.subscribe().wait_for(|inbox| inbox.rounds != rounds).await);
+        drop(self.0.inbox.subscribe().wait_for(|inbox| inbox.rounds != rounds).await);
     }
 
     pub(super) fn request_round(&self, keys: Keys) {
-        self.0.1.send_modify(|outbox| outbox.rounds[keys as usize] += 1);
+        self.0.outbox.send_modify(|outbox| outbox.rounds[keys as usize] += 1);
     }
 
     /// Publishes the standing of this process, and returns that of the others.
     pub(super) fn share(&self, own: Standing) -> Standing {
-        self.0.1.send_modify(|outbox| outbox.standing = own);
+        self.0.outbox.send_modify(|outbox| outbox.standing = own);
         self.inbox().standing
     }
 
     pub(super) fn claim(&self, turn: u64) {
-        self.0.1.send_modify(|outbox| outbox.reached = turn);
+        self.0.outbox.send_modify(|outbox| outbox.reached = turn);
     }
 }

@@ -29,6 +29,17 @@ const BUILT: &str = "built";
 /// The subdirectory that the build tools get as `TMPDIR`, so that the next build removes whatever a
 /// killed build left there.
 const TEMPORARY: &str = "tmp";
+/// What the build tools print if the requested version of a library does not exist.
+const NOT_FOUND: [&str; 8] = [
+    "Could not find artifact",
+    "Could not resolve dependencies",
+    "unknown revision",
+    "invalid version",
+    "404 Not Found",
+    "410 Gone",
+    "No matching distribution",
+    "No matching version",
+];
 
 /// Returns the command that starts `driver`, building it first if necessary. A build calls
 /// `progress` every second.
@@ -37,8 +48,11 @@ pub(crate) async fn command(
     mut progress: impl FnMut(String),
 ) -> Result<Vec<String>> {
     let Some(&(library, ref version)) = driver.package.as_ref() else {
-        return Ok(driver.command().context("the driver has no command")?.0.to_vec());
+        let (words, _) = driver.command().context("the driver has no command")?;
+        return Ok(words.to_vec());
     };
+
+    // The folder's name has a checksum of the sources, so that changed sources are built again.
     let checksum = Recipe::of(library)
         .files
         .iter()
@@ -50,10 +64,12 @@ pub(crate) async fn command(
         debug!(%folder, "using a cached driver");
         return Ok(command);
     }
+
     let directory = match usual.filter(|it| it.parent().is_some_and(cache::is_writable)) {
         Some(usual) => usual,
         None => cache::substitute()?.join(folder),
     };
+
     let began = Moment::now();
     let mut ticks = interval(Duration::from_secs(1));
     let mut building = std::pin::pin!(cached(library, version, &directory));
@@ -73,6 +89,7 @@ pub(crate) async fn command(
     bail!("building {what} timed out; see {}/build.log", directory.display())
 }
 
+/// Builds the driver in `directory`, unless another run has done so, and returns its command.
 async fn cached(library: Package, version: &str, directory: &Path) -> Result<Vec<String>> {
     fs::create_dir_all(directory)
         .with_context(|| format!("could not create {}", directory.display()))?;
@@ -82,9 +99,11 @@ async fn cached(library: Package, version: &str, directory: &Path) -> Result<Vec
     while matches!(guard.try_lock(), Err(TryLockError::WouldBlock)) {
         sleep(Duration::from_millis(100)).await;
     }
+
     if let Some(command) = built(library, directory) {
         return Ok(command);
     }
+
     fs::remove_dir_all(directory)?;
     sources::write(Recipe::of(library).files, directory)?;
     fs::create_dir(directory.join(TEMPORARY))?;
@@ -97,22 +116,29 @@ async fn cached(library: Package, version: &str, directory: &Path) -> Result<Vec
 async fn compile(library: Package, version: &str, directory: &Path) -> Result<()> {
     let toolchain = Recipe::of(library).toolchain;
     let name = library.name();
-    // No word contains a space: a version is validated.
+    // Splitting at spaces is safe, because versions are validated. `last` may contain a path, so it
+    // is passed as one word.
     let run = async |line: &str, last: Option<String>| {
         let words: Vec<_> = line.split(' ').chain(last.as_deref()).collect();
         step(directory, toolchain.requirement(), &words).await
     };
+
     match toolchain {
         Toolchain::Maven { .. } => {
             // Java takes the home directory from the user database, not from `HOME`.
             let home = User::from_uid(geteuid()).ok().flatten().map(|it| it.dir);
-            let own = format!("-Dmaven.repo.local={}", directory.with_file_name("maven").display());
-            let client = lettuce(version).filter(|_| library == Package::Spring);
-            let client =
-                client.map(|it| format!(" -Dlettuce.version={it}.RELEASE")).unwrap_or_default();
+            let own_repository =
+                format!("-Dmaven.repo.local={}", directory.with_file_name("maven").display());
+
+            let client = match lettuce(version) {
+                Some(it) if library == Package::Spring => {
+                    format!(" -Dlettuce.version={it}.RELEASE")
+                }
+                _ => String::new(),
+            };
             let chosen = format!("-P{name} -Dlibrary.version={version}{client}");
             let line = format!("mvn --batch-mode --update-snapshots {chosen} compile");
-            run(&line, is_read_only(home, ".m2/repository").then_some(own)).await
+            run(&line, is_read_only(home, ".m2/repository").then_some(own_repository)).await
         }
         Toolchain::Go { module } => {
             run(&format!("go get -modcacherw {module}@v{version}"), None).await?;
@@ -121,11 +147,9 @@ async fn compile(library: Package, version: &str, directory: &Path) -> Result<()
         }
         Toolchain::Pip { distribution, .. } => {
             run("python3 -m venv venv", None).await?;
-            run(
-                &format!("venv/bin/python -m pip install --no-input {distribution}=={version}"),
-                None,
-            )
-            .await
+            let line =
+                format!("venv/bin/python -m pip install --no-input {distribution}=={version}");
+            run(&line, None).await
         }
         Toolchain::Npm => {
             let cache = format!("--cache={}", directory.with_file_name("npm").display());
@@ -136,8 +160,12 @@ async fn compile(library: Package, version: &str, directory: &Path) -> Result<()
     }
 }
 
+/// The command that starts the driver in `directory`, if its build has finished.
 fn built(library: Package, directory: &Path) -> Option<Vec<String>> {
-    directory.join(BUILT).exists().then(|| launch_command(library, directory)).flatten()
+    if !directory.join(BUILT).exists() {
+        return None;
+    }
+    launch_command(library, directory)
 }
 
 /// Whether a build tool cannot write to its default cache, the path `place` under `home`.
@@ -159,61 +187,66 @@ fn move_caches(command: &mut Command, directory: &Path) {
 /// The command that starts the driver built in `directory`. `None` if a file is missing, such as a
 /// jar that was removed from Maven's repository.
 fn launch_command(library: Package, directory: &Path) -> Option<Vec<String>> {
-    let file = |name: &str| {
-        Some(directory.join(name)).filter(|path| path.exists())?.into_os_string().into_string().ok()
-    };
-    let java = |main: &str| {
-        let jars = fs::read_to_string(file("target/classpath")?)
-            .ok()
-            .filter(|jars| jars.split(':').all(|jar| Path::new(jar).exists()))?;
-        let java = server_setup::zookeeper::java().ok()?;
-        let path = format!("{}:{jars}", file("target/classes")?);
-        Some(
-            [
-                java.to_str()?,
-                "-Xmx1g",
-                "-XX:-UsePerfData",
-                "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn",
-                "-cp",
-                &path,
-                main,
-            ]
-            .map(str::to_owned)
-            .to_vec(),
-        )
-    };
+    let file = |name: &str| existing_file(directory, name);
     match Recipe::of(library).toolchain {
-        Toolchain::Maven { main_class } => java(main_class),
+        Toolchain::Maven { main_class } => java_command(directory, main_class),
         Toolchain::Go { .. } => Some(vec![file("main")?]),
         Toolchain::Pip { script, .. } => Some(vec![file("venv/bin/python")?, file(script)?]),
         Toolchain::Npm => Some(vec!["node".to_owned(), file(&format!("{}.mjs", library.name()))?]),
     }
 }
 
-async fn step(directory: &Path, toolchain: &str, words: &[&str]) -> Result<()> {
-    const NOT_FOUND: [&str; 8] = [
-        "Could not find artifact",
-        "Could not resolve dependencies",
-        "unknown revision",
-        "invalid version",
-        "404 Not Found",
-        "410 Gone",
-        "No matching distribution",
-        "No matching version",
+fn java_command(directory: &Path, main_class: &str) -> Option<Vec<String>> {
+    let jars = fs::read_to_string(existing_file(directory, "target/classpath")?).ok()?;
+    if !jars.split(':').all(|jar| Path::new(jar).exists()) {
+        return None;
+    }
+
+    let java = server_setup::zookeeper::java().ok()?;
+    let class_path = format!("{}:{jars}", existing_file(directory, "target/classes")?);
+    let words = [
+        java.to_str()?,
+        "-Xmx1g",
+        "-XX:-UsePerfData",
+        "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn",
+        "-cp",
+        &class_path,
+        main_class,
     ];
+    Some(words.map(str::to_owned).to_vec())
+}
+
+/// The path of `name` in `directory`, if that file exists and the path is UTF-8.
+fn existing_file(directory: &Path, name: &str) -> Option<String> {
+    let path = directory.join(name);
+    if !path.exists() {
+        return None;
+    }
+    path.into_os_string().into_string().ok()
+}
+
+/// The command for the build tool `program`. It prefers the copy that `scripts/setup` installs if
+/// the system's is too old.
+fn tool_command(program: &str) -> Command {
+    let installed = server_setup::data_directory()
+        .map(|it| it.join(program).join("bin").join(program))
+        .filter(|it| it.is_file());
+    let Some(installed) = installed else { return Command::new(program) };
+
+    let mut command = Command::new(installed);
+    command.env_remove("GOROOT");
+    command
+}
+
+/// Runs one build command in `directory`, and appends its output to `build.log`. `toolchain` says
+/// what the user must install if it fails.
+async fn step(directory: &Path, toolchain: &str, words: &[&str]) -> Result<()> {
     let program = words[0];
     let path = directory.join("build.log");
     let log = File::options().create(true).append(true).open(&path)?;
     info!("running `{}`", words.join(" "));
-    let mut command = Command::new(program);
-    // `scripts/setup` installs a tool here if that of the system is too old.
-    if let Some(own) = server_setup::data_directory()
-        .map(|it| it.join(program).join("bin").join(program))
-        .filter(|it| it.is_file())
-    {
-        command = Command::new(own);
-        command.env_remove("GOROOT");
-    }
+
+    let mut command = tool_command(program);
     command
         .args(&words[1..])
         .current_dir(directory)
@@ -226,6 +259,7 @@ async fn step(directory: &Path, toolchain: &str, words: &[&str]) -> Result<()> {
         .kill_on_drop(true);
     move_caches(&mut command, directory);
     tie(command.as_std_mut(), Signal::SIGKILL);
+
     let mut child = command
         .spawn()
         .with_context(|| format!("could not run `{program}`; install {toolchain}"))?;
@@ -234,6 +268,7 @@ async fn step(directory: &Path, toolchain: &str, words: &[&str]) -> Result<()> {
     if child.wait().await?.success() {
         return Ok(());
     }
+
     let output = fs::read_to_string(&path).unwrap_or_default();
     let problem = if NOT_FOUND.iter().any(|phrase| output.contains(phrase)) {
         "this version was not found; check `version` and".to_owned()

@@ -73,25 +73,28 @@ impl Check {
             };
             strategy.open(&setup, Rc::new(Silent)).await
         };
+
         let checking = async {
-            let one = open("a").await?;
-            let other = open("b").await?;
-            let clients = [one.client(0).await?, one.client(1).await?, other.client(2).await?];
-            self.exercise(
-                clients.map(|client| Worker { client, key: format!("lockbench:{self:?}").into() }),
-            )
-            .await?;
-            one.close().await?;
-            Ok(other.close().await?)
+            let first = open("a").await?;
+            let second = open("b").await?;
+            let clients = [first.client(0).await?, first.client(1).await?, second.client(2).await?];
+            let workers =
+                clients.map(|client| Worker { client, key: format!("lockbench:{self:?}").into() });
+
+            self.exercise(workers).await?;
+
+            first.close().await?;
+            Ok(second.close().await?)
         };
         timeout(2 * GRACE, checking).await.context("the driver hung")?
     }
 
+    /// Lets `holder` acquire the key, and then runs the check. `sibling` is another worker of the
+    /// holder's client, and `rival` belongs to the other client.
     async fn exercise(self, [mut holder, mut sibling, mut rival]: [Worker; 3]) -> Result<()> {
-        let held = holder
-            .acquire(Duration::ZERO, if self == Self::Expiry { SHORT } else { LONG })
-            .await?
-            .context("a free key was denied")?;
+        let lease = if self == Self::Expiry { SHORT } else { LONG };
+        let held = holder.acquire(Duration::ZERO, lease).await?.context("a free key was denied")?;
+
         match self {
             Self::Exclusion => {
                 ensure!(
@@ -102,6 +105,7 @@ impl Check {
                     sibling.acquire(Duration::ZERO, LONG).await?.is_none(),
                     "another worker of the same client acquired a held key"
                 );
+
                 rival.key = "lockbench:other".into();
                 let other =
                     rival.acquire(Duration::ZERO, LONG).await?.context("another key was denied")?;
@@ -114,6 +118,7 @@ impl Check {
                     rival.acquire(SHORT, LONG).await?.is_none(),
                     "a waiter acquired a held key"
                 );
+
                 let waited = Moment::now().since(called);
                 ensure!(
                     (SHORT / 2..SHORT * 10).contains(&waited),
@@ -127,19 +132,17 @@ impl Check {
                     holder.release(held).await
                 };
                 let (next, ()) = tokio::try_join!(rival.acquire(GRACE, LONG), releasing)?;
-                rival
-                    .release(
-                        next.context(
-                            "the waiter timed out; serve each connection on its own thread",
-                        )?,
-                    )
-                    .await
+
+                let next =
+                    next.context("the waiter timed out; serve each connection on its own thread")?;
+                rival.release(next).await
             }
             Self::Expiry => {
                 let next = rival
                     .acquire(GRACE, LONG)
                     .await?
                     .context("the lease did not expire; use lease_ms")?;
+
                 let late = holder.client.release(held).await?;
                 ensure!(
                     sibling.acquire(Duration::ZERO, LONG).await?.is_none(),
@@ -152,10 +155,12 @@ impl Check {
     }
 }
 
+/// Checks that the driver exits when its standard input closes.
 pub(crate) async fn exits(process: &mut DriverProcess) -> Result<()> {
     if let Some(how) = process.ended() {
         bail!("the driver {how} earlier");
     }
+
     process.close_input();
     let exited = async {
         while process.ended().is_none() {

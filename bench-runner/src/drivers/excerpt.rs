@@ -16,6 +16,7 @@ fn excerpt(text: &str) -> String {
     // Stack frames would crowd out the messages.
     let is_frame = |line: &str| ["at ", "... "].iter().any(|it| line.trim_start().starts_with(it));
     let lines = text.lines().filter(|it| !it.trim().is_empty() && !is_frame(it)).collect_vec();
+
     // Maven, npm, pip and javac name the cause first, and then give general advice. Other programs
     // end with it. Only javac follows the locale.
     let is_first = |line: &&str| {
@@ -23,6 +24,7 @@ fn excerpt(text: &str) -> String {
             || [": error: ", ": 错误: "].iter().any(|it| line.contains(it))
     };
     let start = lines.iter().position(is_first).unwrap_or(lines.len().saturating_sub(LINES_MAX));
+
     let is_advice = |line: &str| line.starts_with("[INFO]") || line.trim_end() == "[ERROR]";
     let shown = lines[start..].iter().filter(|it| !is_advice(it)).take(LINES_MAX);
     shown.flat_map(|line| "\n  ".chars().chain(line.chars().take(COLUMNS_MAX))).collect()

@@ -63,7 +63,7 @@ pub(crate) fn connects_once(cell: &ResolvedCell) -> bool {
 }
 
 pub(crate) fn start_timeout(driver: &Driver) -> Duration {
-    driver.command().map_or(Duration::from_mins(1), |it| it.1)
+    driver.command().map_or(Duration::from_mins(1), |(_, timeout)| timeout)
 }
 
 /// The pool key of `cell`. Cells with the same key run the same driver code, so they can reuse each
@@ -101,13 +101,13 @@ impl Drivers {
         self.active.clear();
         let Some(driver) = cell.strategy.driver() else { return Ok(()) };
         for _ in 0..cell.clients.agents {
-            if let Some(process) =
-                self.idle.get_mut(&key(cell)).and_then(Vec::pop).filter(|it| it.ended().is_none())
-            {
+            let idle = self.idle.get_mut(&key(cell)).and_then(Vec::pop);
+            if let Some(process) = idle.filter(|it| it.ended().is_none()) {
                 tracing::debug!(pid = process.pid, "reusing a driver");
                 self.active.push(process);
                 continue;
             }
+
             let name = format!("driver-{}", self.started + 1);
             let clock = self.shim.as_ref().map(|shim| WallClock::new(shim, &name)).transpose()?;
             let mut process =
@@ -130,14 +130,18 @@ impl Drivers {
         let name = format!("driver-{}", self.started);
         let directory = self.sockets.join(&name);
         std::fs::create_dir(&directory)?;
+
         let command = build::command(driver, drop).await?;
         let config = driver.config.as_deref().map(|path| self.config(path)).transpose()?;
-        let own = self.inputs.environment(&driver.env).into_iter();
-        let mut env: Vec<(&str, _)> = own.map(|(name, it)| (&**name, it.into())).collect();
+
+        let configured = self.inputs.environment(&driver.env).into_iter();
+        let mut env: Vec<(&str, _)> =
+            configured.map(|(name, value)| (&**name, value.into())).collect();
         // The name is unique to this run, so a driver can build once for all of its starts.
         env.extend(self.sockets.file_name().map(|it| ("LOCKBENCH_RUN", it.to_owned())));
         env.extend(config.map(|file| ("LOCKBENCH_CONFIG", file.into())));
         env.extend(further);
+
         let log = self.logs.join(name + ".log");
         let secrets = self.secrets();
         let listed = list_secrets(&secrets, &directory)?;
@@ -166,7 +170,10 @@ impl Drivers {
 
     /// The CPU time of the active drivers so far.
     pub(crate) fn cpu_us(&self) -> Option<u64> {
-        self.active.first().and(self.active.iter().map(DriverProcess::cpu_us).sum())
+        if self.active.is_empty() {
+            return None;
+        }
+        self.active.iter().map(DriverProcess::cpu_us).sum()
     }
 
     /// The digests of the code that the active drivers loaded; empty unless all report one.
@@ -189,11 +196,14 @@ impl Drivers {
             unchecked: unchecked(cell),
             ..self.active.first()?.facts.clone()
         };
+
+        // Dropping a driver stops it. One whose agent did not close its clients may hold a lock.
         let mut closed = agents
             .iter()
             .map(|agent| !agent.gone() && agent.request_errors.reason("close").is_none());
         self.active.retain(|_| closed.next() == Some(true) && facts.failure.is_none());
-        // A pause cannot be healed through an agent that has exited, which leaves its driver stopped.
+
+        // A pause cannot be healed through an agent that has exited, so resume its driver here.
         self.active.retain(|it| killpg(Pid::from_raw(it.group()), Signal::SIGCONT).is_ok());
         self.active.retain_mut(|it| it.clock.as_mut().is_none_or(|it| it.set_right().is_ok()));
         Some(facts)
@@ -201,12 +211,16 @@ impl Drivers {
 
     /// Keeps the active drivers for later trials.
     pub(crate) fn check_in(&mut self, cell: &ResolvedCell) {
-        self.active.retain(|_| !connects_once(cell));
+        if connects_once(cell) {
+            self.active.clear();
+        }
         self.idle.entry(key(cell)).or_default().append(&mut self.active);
     }
 }
 
+/// Why the driver failed, if it did: it exited, or its agent reported an error of the driver.
 fn failure(process: &DriverProcess, agent: &AgentFacts) -> Option<String> {
+    // A fault that kills an agent also kills its driver, which is no failure.
     let crashed = process
         .ended()
         .filter(|how| agent.obituary.is_none() || *how != DriverExit::Signal(Signal::SIGKILL));

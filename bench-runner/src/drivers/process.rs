@@ -36,6 +36,8 @@ const LOG_MAX: u64 = 16 << 20;
 const POLL: Duration = Duration::from_millis(20);
 /// How long the output of a driver that has exited may take to reach its log.
 const LAST_OUTPUT: Duration = Duration::from_secs(2);
+/// The number of `hello` calls whose median is the driver's call latency.
+const HELLO_CALLS: usize = 101;
 
 /// How a driver exited.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
@@ -82,6 +84,7 @@ impl DriverProcess {
         let (output, input) = io::pipe()?;
         let file = File::options().create(true).append(true).open(&log)?;
         let logging = std::thread::spawn(move || copy_log(output, file, &mask));
+
         let mut process = Command::new(&command[0]);
         process
             .args(&command[1..])
@@ -93,6 +96,7 @@ impl DriverProcess {
         let child =
             process.spawn().with_context(|| text!("driver-not-started", command = command[0]))?;
         info!(program = %command[0], pid = child.id(), log = %log.display(), "driver started");
+
         Ok(Self {
             pid: child.id(),
             guard: Some(GroupGuard::new(child.id())),
@@ -125,11 +129,13 @@ impl DriverProcess {
         errors_in(&self.log)
     }
 
-    async fn handshake(&mut self, deadline: Moment) -> Result<()> {
-        let mut channel = loop {
+    /// Connects to the driver's socket, retrying until `deadline` while the driver starts.
+    async fn connect_when_listening(&self, deadline: Moment) -> Result<Channel> {
+        loop {
             if let Ok(channel) = Channel::connect(&self.directory()).await {
-                break channel;
+                return Ok(channel);
             }
+
             sleep(POLL).await;
             if let Some(how) = self.ended() {
                 bail!("the driver {how} before it listened on $LOCKBENCH_SOCKET");
@@ -138,13 +144,20 @@ impl DriverProcess {
                 Moment::now() < deadline,
                 "the driver did not listen on $LOCKBENCH_SOCKET within its start-timeout"
             );
-        };
+        }
+    }
+
+    async fn handshake(&mut self, deadline: Moment) -> Result<()> {
+        let mut channel = self.connect_when_listening(deadline).await?;
+
+        // Signals go to the process group, so the process that listens must still be in it.
         let pid = channel
             .pid()
             .filter(|pid| getpgid(Some(Pid::from_raw(*pid))) == Ok(Pid::from_raw(self.group())));
         self.pid = pid.with_context(|| text!("driver-left-group"))?.unsigned_abs();
         debug!(pid = self.pid, "driver listens; sending hello");
-        let mut times = [Duration::ZERO; 101];
+
+        let mut times = [Duration::ZERO; HELLO_CALLS];
         for time in &mut times {
             let sent = Moment::now();
             (self.facts.library, self.facts.version) = timeout(GRACE, channel.hello())
@@ -154,6 +167,7 @@ impl DriverProcess {
         }
         self.digest =
             timeout(GRACE, channel.digest()).await.with_context(|| text!("driver-no-hello"))??;
+
         times.sort_unstable();
         self.facts.call_us = times[times.len() / 2].as_micros().try_into()?;
         let DriverFacts { library, version, call_us, .. } = &self.facts;
@@ -185,12 +199,9 @@ impl DriverProcess {
 
     /// How the driver exited; `None` while it is running.
     pub(crate) fn ended(&self) -> Option<DriverExit> {
-        match waitid(
-            Id::Pid(Pid::from_raw(self.group())),
-            WaitPidFlag::WEXITED | WaitPidFlag::WNOHANG | WaitPidFlag::WNOWAIT,
-        )
-        .ok()?
-        {
+        // `WNOWAIT` leaves the process unreaped.
+        let flags = WaitPidFlag::WEXITED | WaitPidFlag::WNOHANG | WaitPidFlag::WNOWAIT;
+        match waitid(Id::Pid(Pid::from_raw(self.group())), flags).ok()? {
             WaitStatus::Exited(_, code) => Some(DriverExit::Code(code)),
             WaitStatus::Signaled(_, signal, _) => Some(DriverExit::Signal(signal)),
             _ => None,
@@ -226,19 +237,23 @@ pub(super) fn list_secrets(secrets: &[String], directory: &Path) -> Result<File>
     Ok(file)
 }
 
+/// Copies the first `LOG_MAX` bytes of a driver's `output` to `log`, with its secrets masked.
 fn copy_log(output: PipeReader, mut log: File, mask: &Mask) -> io::Result<()> {
     let mut limited = BufReader::with_capacity(1 << 16, output.take(LOG_MAX));
     let mut lines = Vec::new();
     while limited.read_until(b'\n', &mut lines)? > 0 {
-        // All whole lines that have arrived are taken at once, or the process would wait for its log.
+        // Take all complete lines in the buffer at once, so that logging does not stall the driver.
         let whole =
             limited.buffer().iter().rposition(|byte| *byte == b'\n').map_or(0, |end| end + 1);
         lines.extend_from_slice(&limited.buffer()[..whole]);
         limited.consume(whole);
+
         lines.pop_if(|last| *last == b'\n');
         log.write_all((mask.apply(&String::from_utf8_lossy(&lines)) + "\n").as_bytes())?;
         lines.clear();
     }
+
+    // Read and discard the rest, because a full pipe would block the driver.
     let mut output = BufReader::new(limited.into_inner().into_inner());
     if !output.fill_buf()?.is_empty() {
         writeln!(log, "lockbench: the log was cut after {LOG_MAX} bytes")?;

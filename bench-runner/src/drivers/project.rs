@@ -1,6 +1,6 @@
-//! The driver of `driver new java --project`: finds the Maven or Gradle build of a module, and fills
-//! in the files that refer to it. They hold only relative paths, so that the driver in another
-//! checkout builds the code of that checkout.
+//! The driver of `driver new java --project`: finds the Maven or Gradle build of a module, and
+//! fills in the files that refer to it. They hold only relative paths, so that the driver in
+//! another checkout builds the code of that checkout.
 
 use std::ffi::OsStr;
 use std::fs;
@@ -36,12 +36,14 @@ impl ProjectDriver {
     pub(crate) fn of(path: &Path, directory: &Path) -> Result<Self> {
         let build = Build::find(path).with_context(|| format!("--project {}", path.display()))?;
         let directory = resolve(directory)?;
+
         let settings = format!(
             "tool={} root={} module={}",
             build.tool,
             shell(relative(&directory, &build.root)?),
             shell(relative(&build.root, &build.module)?)
         );
+
         let top = repository(&directory);
         let place = relative(top.or(directory.parent()).unwrap_or(&directory), &directory)?;
         let quoted = json!(format!("{place}/run")).to_string();
@@ -50,10 +52,11 @@ impl ProjectDriver {
             "pull-request.yaml" => (name, text.replace("my-lock/run\"", &quoted[1..])),
             _ => (name, text.to_owned()),
         };
+
         let is_needed = |name: &str| name != "classpath.gradle" || build.tool == "gradle";
         let is_shared = top.is_some() && top == repository(&build.module);
         Ok(Self {
-            files: JAVA_PROJECT.iter().filter(|it| is_needed(it.0)).map(fill).collect(),
+            files: JAVA_PROJECT.iter().filter(|(name, _)| is_needed(name)).map(fill).collect(),
             in_repository: is_shared.then_some(place),
         })
     }
@@ -74,6 +77,7 @@ impl Build {
         let gradle = [GRADLE_BUILDS, GRADLE_SETTINGS].concat();
         let has = |name: &&str| path.join(name).is_file() || path.ends_with(name);
         let module = path.ancestors().find(|it| it.is_dir()).unwrap_or(&path).to_owned();
+
         if has(&POM) {
             let pom = Pom::read(&module)?;
             let listed = pom.values("module").join(", ");
@@ -82,6 +86,7 @@ impl Build {
                 "its {POM} has the packaging `pom`, so it has no code; {remedy}{}",
                 if listed.is_empty() { listed } else { format!(" (its modules: {listed})") }
             );
+
             let roots = successors(Some(module.clone()), |it| aggregator(it)).take(NESTING_MAX);
             Ok(Self { tool: "maven", root: roots.last().unwrap_or_default(), module })
         } else if gradle.iter().any(has) {
@@ -101,6 +106,8 @@ impl Pom {
     fn read(directory: &Path) -> Result<Self> {
         let bytes = regular_file::read(&directory.join(POM), POM_MAX_BYTES)
             .with_context(|| format!("could not read {POM}"))?;
+
+        // After the added prefix, every piece between two `<!--` starts with the end of a comment.
         let text = format!("-->{}", String::from_utf8_lossy(&bytes));
         Ok(Self(text.split("<!--").filter_map(|it| Some(it.split_once("-->")?.1)).collect()))
     }

@@ -43,12 +43,9 @@ pub(crate) fn write(files: &[(&str, &str)], directory: &Path) -> Result<()> {
         let mode = if text.starts_with("#!") { 0o755 } else { 0o644 };
         fs::create_dir_all(path.parent().unwrap_or(directory))
             .and_then(|()| {
-                OpenOptions::new()
-                    .write(true)
-                    .create_new(true)
-                    .mode(mode)
-                    .open(&path)?
-                    .write_all(text.as_bytes())
+                let mut file =
+                    OpenOptions::new().write(true).create_new(true).mode(mode).open(&path)?;
+                file.write_all(text.as_bytes())
             })
             .with_context(|| format!("could not write {}", path.display()))?;
     }

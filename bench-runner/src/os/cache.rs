@@ -20,9 +20,8 @@ pub(crate) fn directory() -> Option<PathBuf> {
 
 /// Whether this user may write into the directory `path`, or create it.
 pub(crate) fn is_writable(path: &Path) -> bool {
-    let nearest = path.ancestors().find(|it| it.exists());
-    nearest
-        .is_some_and(|it| it.is_dir() && access(it, AccessFlags::W_OK | AccessFlags::X_OK).is_ok())
+    let Some(nearest) = path.ancestors().find(|it| it.exists()) else { return false };
+    nearest.is_dir() && access(nearest, AccessFlags::W_OK | AccessFlags::X_OK).is_ok()
 }
 
 /// A private directory under `TMPDIR`, for a user whose cache is read-only.
@@ -31,6 +30,7 @@ pub(crate) fn substitute() -> Result<PathBuf> {
         std::path::absolute(std::env::temp_dir().join(format!("lockbench-cache-{}", geteuid())))?;
     // Ignore errors: the directory usually exists already, and it is checked below.
     let _ = DirBuilder::new().mode(0o700).create(&path);
+
     // Programs are run from this directory, so no other user may own it or write to it.
     let private = path
         .symlink_metadata()

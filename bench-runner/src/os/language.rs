@@ -35,8 +35,14 @@ pub(crate) fn of_tag(tag: &str) -> Option<Lang> {
 pub(crate) fn of_locale(variable: impl Fn(&str) -> Option<String>) -> Lang {
     let mut values = ["LC_ALL", "LC_MESSAGES", "LANG"].into_iter().filter_map(variable);
     let locale = values.find(|it| !it.is_empty()).unwrap_or_default().to_ascii_lowercase();
-    let charset = locale.split('@').next().and_then(|it| it.split_once('.')).map(|it| it.1);
-    of_tag(&locale).filter(|_| matches!(charset, None | Some("utf-8" | "utf8"))).unwrap_or_default()
+
+    // A locale has the form `language_TERRITORY.charset@modifier`.
+    let without_modifier = locale.split('@').next();
+    let charset = without_modifier.and_then(|it| it.split_once('.')).map(|(_, charset)| charset);
+    if !matches!(charset, None | Some("utf-8" | "utf8")) {
+        return Lang::default();
+    }
+    of_tag(&locale).unwrap_or_default()
 }
 
 #[cfg(test)]

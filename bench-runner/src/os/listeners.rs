@@ -5,7 +5,7 @@ use std::io::{BufRead as _, BufReader};
 use std::net::{IpAddr, Ipv4Addr, SocketAddr, UdpSocket};
 use std::path::Path;
 
-/// `ip` in one form for all ways to write it, and to write `localhost`.
+/// Normalises `ip`, so that different spellings of an address, and of `localhost`, compare equal.
 pub(crate) fn canonical(ip: IpAddr) -> IpAddr {
     let ip = ip.to_canonical();
     if ip.is_unspecified() || ip.is_ipv6() && ip.is_loopback() {
@@ -26,10 +26,10 @@ pub(crate) fn at_address(address: SocketAddr) -> Vec<u64> {
     for table in ["/proc/net/tcp", "/proc/net/tcp6"].into_iter().flat_map(File::open) {
         // The listeners come first. The connections after them can be many, and are slow to read.
         let rows = BufReader::new(table).lines().map_while(Result::ok).skip(1);
-        for (own, inode) in rows.map_while(|row| listener(&row)) {
+        for (bound, inode) in rows.map_while(|row| listener(&row)) {
             let is_for_ip =
-                own.ip().is_unspecified() || canonical(own.ip()) == canonical(address.ip());
-            if is_for_ip && own.port() == address.port() {
+                bound.ip().is_unspecified() || canonical(bound.ip()) == canonical(address.ip());
+            if is_for_ip && bound.port() == address.port() {
                 inodes.push(inode);
             }
         }
@@ -37,7 +37,7 @@ pub(crate) fn at_address(address: SocketAddr) -> Vec<u64> {
     inodes
 }
 
-/// The address and the inode in a `row` of a TCP table, if it is that of a listener.
+/// The address and the inode in a `row` of a TCP table, if the row describes a listener.
 fn listener(row: &str) -> Option<(SocketAddr, u64)> {
     const LISTENING: &str = "0A";
     let fields: Vec<_> = row.split_whitespace().collect();
@@ -56,8 +56,8 @@ fn listener(row: &str) -> Option<(SocketAddr, u64)> {
     Some((SocketAddr::new(ip, u16::from_str_radix(port, 16).ok()?), inode.parse().ok()?))
 }
 
-/// The inodes of the Unix sockets that may accept a connection to `path`. The kernel lists a path as it was
-/// bound, so a relative one matches by its file name.
+/// The inodes of the Unix sockets that may accept a connection to `path`. The kernel lists a path
+/// as it was bound, so a relative one matches by its file name.
 pub(crate) fn at_path(path: &Path) -> Vec<u64> {
     let real = path.canonicalize().ok();
     let is_same = |bound: &Path| {

@@ -29,7 +29,7 @@ pub(crate) fn connections(process: Process) -> io::Result<BTreeSet<(u16, u16)>> 
 pub(crate) struct SocketTable(Vec<TcpNetEntry>);
 
 impl SocketTable {
-    /// Those of this process and its children.
+    /// Reads the sockets of the namespace that this process and its children are in.
     pub(crate) fn read() -> io::Result<Self> {
         Self::seen_by(&procfs::process::Process::myself().map_err(io::Error::other)?)
     }
@@ -53,8 +53,9 @@ impl SocketTable {
                 |file| if let FDTarget::Socket(inode) = file.target { Some(inode) } else { None },
             )
             .collect();
-        let own = self.0.iter().filter(|entry| sockets.contains(&entry.inode));
-        own.map(|entry| (entry.remote_address.port(), entry.local_address.port())).collect()
+
+        let owned = self.0.iter().filter(|entry| sockets.contains(&entry.inode));
+        owned.map(|entry| (entry.remote_address.port(), entry.local_address.port())).collect()
     }
 }
 

@@ -74,6 +74,7 @@ fn filter(verbosity: u8, setting: &str) -> Result<Targets, Misuse> {
         1 => LevelFilter::INFO,
         _ => LevelFilter::DEBUG,
     };
+
     let mut filter = Targets::new();
     for entry in setting.split(',').map(str::trim).filter(|it| !it.is_empty()) {
         match entry.split_once('=') {
@@ -88,8 +89,10 @@ fn filter(verbosity: u8, setting: &str) -> Result<Targets, Misuse> {
 }
 
 fn level(name: &str) -> Result<LevelFilter, Misuse> {
-    let found = LEVELS.into_iter().find(|it| it.0.eq_ignore_ascii_case(name));
-    found.map(|it| it.1).ok_or_else(|| unknown("level", name, &LEVELS.map(|it| it.0)))
+    match LEVELS.into_iter().find(|(known, _)| known.eq_ignore_ascii_case(name)) {
+        Some((_, level)) => Ok(level),
+        None => Err(unknown("level", name, &LEVELS.map(|(known, _)| known))),
+    }
 }
 
 fn unknown(what: &str, name: &str, known: &[&str]) -> Misuse {

@@ -35,19 +35,19 @@ impl Process {
     /// The ids of the live processes that this handle represents.
     pub(crate) fn members(self) -> Vec<i32> {
         let Some(group) = self.group else { return vec![self.pid] };
-        let all =
+        let stats =
             all_processes().into_iter().flatten().filter_map(|process| process.ok()?.stat().ok());
-        all.filter(|stat| stat.pgrp == group && stat.state != 'Z').map(|stat| stat.pid).collect()
+        stats.filter(|stat| stat.pgrp == group && stat.state != 'Z').map(|stat| stat.pid).collect()
     }
 
     /// The process groups that its descendants lead.
     pub(crate) fn groups_below(self) -> Vec<Self> {
         let children = children(self.pid.unsigned_abs()).unwrap_or_default().into_keys();
         let groups = |child: Self| {
-            let own = stat(child.pid)
+            let led_group = stat(child.pid)
                 .filter(|stat| stat.pgrp == child.pid)
                 .map(|stat| child.with_group(Some(stat.pgrp)));
-            own.into_iter().chain(child.groups_below())
+            led_group.into_iter().chain(child.groups_below())
         };
         children.flat_map(groups).collect()
     }
@@ -114,11 +114,13 @@ impl Family {
         // Read this before listing the children, so that one that exits in between is not counted
         // twice.
         let reported = cpu_us_of_exited_children(self.parent)?;
-        let own = cpu_us(self.parent)?;
+        let parent_us = cpu_us(self.parent)?;
+
         let before = std::mem::replace(&mut self.alive, children(self.parent)?);
         let ended = before.iter().filter(|(child, _)| !self.alive.contains_key(child));
         self.exited = reported.max(self.exited + ended.map(|(_, cpu_us)| cpu_us).sum::<u64>());
-        Some(own + self.exited + self.alive.values().sum::<u64>())
+
+        Some(parent_us + self.exited + self.alive.values().sum::<u64>())
     }
 }
 
@@ -129,14 +131,12 @@ fn cpu_us_of_exited_children(pid: u32) -> Option<u64> {
 
 /// The children of a process, and the CPU time of each in microseconds.
 fn children(parent: u32) -> Option<BTreeMap<Process, u64>> {
-    let all = all_processes().ok()?.filter_map(|process| {
+    let children = all_processes().ok()?.filter_map(|process| {
         let stat = process.ok()?.stat().ok().filter(|stat| stat.ppid == parent.cast_signed())?;
-        Some((
-            Process { pid: stat.pid, started: stat.starttime, group: None },
-            cpu_us(stat.pid.unsigned_abs())?,
-        ))
+        let child = Process { pid: stat.pid, started: stat.starttime, group: None };
+        Some((child, cpu_us(stat.pid.unsigned_abs())?))
     });
-    Some(all.collect())
+    Some(children.collect())
 }
 
 fn every_thread_stopped(pid: i32) -> bool {
@@ -175,22 +175,26 @@ mod tests {
     #[test]
     fn cpu_time_of_an_exited_child_is_still_counted() {
         let script = "sleep 100 & echo $!; wait; read line";
-        let input = Stdio::piped();
-        let output = Stdio::piped();
-        let mut parent =
-            Command::new("sh").args(["-c", script]).stdin(input).stdout(output).spawn();
+        let mut parent = Command::new("sh")
+            .args(["-c", script])
+            .stdin(Stdio::piped())
+            .stdout(Stdio::piped())
+            .spawn();
         let parent = parent.as_mut().expect("there is a shell");
         let mut child = String::new();
         let reported = parent.stdout.take().expect("it is piped");
         BufReader::new(reported).read_line(&mut child).expect("it tells its child");
         let child = Process::now(child.trim().parse().expect("a number")).expect("it runs");
+
         let mut family = Family::of(parent.id());
         let own = || cpu_us(parent.id()).expect("it runs");
         eventually("the child has started", || family.cpu_us() > Some(own() + 100));
         let before = family.cpu_us();
+
         child.signal(Signal::SIGKILL).expect("it is ours");
         eventually("it is gone", || Process::now(child.pid().unsigned_abs()).is_none());
         assert!(family.cpu_us() >= before, "{family:?}");
+
         parent.kill().expect("it runs");
         parent.wait().expect("it was ours");
         assert_eq!(family.cpu_us(), None);

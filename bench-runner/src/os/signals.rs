@@ -42,8 +42,9 @@ impl Signals {
         } else {
             Some(signal(SignalKind::hangup()).context("cannot listen to SIGHUP")?)
         };
+
         let (sender, wish) = watch::channel(Wish::GoOn);
-        tasks.spawn(forward(interrupt, (terminate, hangup), sender));
+        tasks.spawn(forward(interrupt, terminate, hangup, sender));
         Ok(Self { wish })
     }
 
@@ -136,9 +137,12 @@ async fn receive(signal: Option<&mut Signal>) -> Option<()> {
     }
 }
 
+/// Turns the first signal into a stop and any further one into an abort, with the exit status of
+/// the first.
 async fn forward(
     mut interrupt: Signal,
-    (mut terminate, mut hangup): (Signal, Option<Signal>),
+    mut terminate: Signal,
+    mut hangup: Option<Signal>,
     wish: watch::Sender<Wish>,
 ) {
     loop {
@@ -148,6 +152,7 @@ async fn forward(
             Some(()) = receive(hangup.as_mut()) => Exit::Terminated,
             else => return,
         };
+
         tracing::info!(?exit, "received a signal");
         wish.send_modify(|wish| {
             *wish = match *wish {

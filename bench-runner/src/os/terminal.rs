@@ -32,7 +32,7 @@ pub fn print(text: &str) -> std::io::Result<()> {
     }
 }
 
-/// Prints `english`, which no run saves, in the chosen language.
+/// Prints `english` in the chosen language. It is for text that no run saves, such as help.
 pub(crate) fn print_usage(english: &str) -> std::io::Result<()> {
     print(&show_usage(english))
 }

@@ -44,8 +44,10 @@ impl DirectedAgent {
     pub(crate) fn spawn(program: &Path, log: &Path, clock: Option<&WallClock>) -> Result<Self> {
         let log = File::create(log).context("could not create the log of an agent")?;
         let (child, mut input, output) = launch(program, (log, clock), None)?;
+
         let (lines, mut unsent) = mpsc::unbounded_channel();
         lines.send(GREETING.to_owned())?;
+
         let waiting = Arc::new(Mutex::new(Some(HashMap::new())));
         let mut pipes = JoinSet::new();
         pipes.spawn(read(output, Arc::clone(&waiting)));
@@ -57,19 +59,21 @@ impl DirectedAgent {
         Ok(Self { _child: child, _pipes: pipes, lines, waiting, calls: AtomicU64::new(0) })
     }
 
-    /// Sends `call` to `instance`, and waits at most `limit` for its answer. Fails only if the agent
-    /// has exited. The call continues if the future is dropped.
+    /// Sends `call` to `instance`, and waits at most `limit` for its answer. Fails only if the
+    /// agent has exited. The call continues if the future is dropped.
     pub(crate) async fn call(&self, instance: u32, call: Call, limit: Duration) -> Result<Reply> {
         let number = self.calls.fetch_add(1, Ordering::Relaxed);
         let (sender, answered) = oneshot::channel();
         let gone = "an agent has exited; see its log in the run directory";
         let lock = || self.waiting.lock().unwrap_or_else(PoisonError::into_inner);
         lock().as_mut().context(gone)?.insert(number, sender);
+
         let sent = Moment::now();
         self.lines
             .send(serde_json::to_string(&Order { number, instance, call })?)
             .ok()
             .context(gone)?;
+
         let Ok(report) = timeout(limit, answered).await else {
             return Ok(Reply { called: sent, returned: Moment::now(), answer: Answer::Silent });
         };

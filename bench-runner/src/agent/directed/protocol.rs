@@ -66,16 +66,16 @@ pub(crate) enum Mode {
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum Answer {
-    /// With the session timeout, if the servers negotiated one.
+    /// The instance is open. Carries the session timeout, if the servers negotiated one.
     Opened(Option<Duration>),
-    /// With the fencing token, if there is one.
+    /// The lock was acquired. Carries the fencing token, if there is one.
     Granted(Option<u64>),
     Denied,
     Removed,
     NotHeld,
     Unverified,
     Closed,
-    /// In nanoseconds.
+    /// The offset of the wall clock from `CLOCK_MONOTONIC`, in nanoseconds.
     Clock(i64),
     Failed(String),
     /// The driver has exited or broken its protocol.

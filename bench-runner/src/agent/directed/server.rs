@@ -29,7 +29,7 @@ struct Instance {
 
 struct Worker {
     client: Box<dyn LockClient>,
-    /// In the order of their acquisition.
+    /// The leases that the worker holds, in the order of their acquisition.
     leases: Vec<Lease>,
 }
 
@@ -43,6 +43,8 @@ pub(crate) async fn serve(mut lines: UnboundedReceiver<String>) -> Result<()> {
         // The line may carry credentials, so the error must not quote it.
         let order = serde_json::from_str(&line).ok().context("invalid call")?;
         calls.spawn_local(report(Rc::clone(&instances), order));
+
+        // Discard the tasks of finished calls, so that the set does not grow.
         while calls.try_join_next().is_some() {}
     }
     Ok(())
@@ -55,13 +57,15 @@ async fn report(instances: Rc<Instances>, Order { number, instance, call }: Orde
         Some(LockError::Driver(_)) => Answer::DriverFailed(format!("{error:#}")),
         _ => Answer::Failed(format!("{error:#}")),
     });
+
     let line =
         serde_json::to_string(&Report { number, called, returned: Moment::now().0, answer })?;
     Ok(writeln!(std::io::stdout().lock(), "{line}")?)
 }
 
 async fn answer(instances: &Instances, number: u32, call: Call) -> Result<Answer> {
-    let known = instances.borrow().get(&number).cloned().context("the client is not open");
+    // `Open` and `Clock` need no open instance, so only the other calls return this error.
+    let instance = instances.borrow().get(&number).cloned().context("the client is not open");
     match call {
         Call::Open { strategy, servers, workers } => {
             let instance = Instance::open(&strategy, &setup(servers, number, workers)).await?;
@@ -75,16 +79,19 @@ async fn answer(instances: &Instances, number: u32, call: Call) -> Result<Answer
                 Mode::Shared => lock::Mode::Shared,
                 Mode::Permit(of) => lock::Mode::Permit { of },
             };
-            let patience = lock.patience;
-            let lease = lock.policy();
-            let request = AcquireRequest { key: key.into(), mode, patience, lease };
-            known?.with(worker, async |it| it.acquire(&request).await).await
+            let request = AcquireRequest {
+                key: key.into(),
+                mode,
+                patience: lock.patience,
+                lease: lock.policy(),
+            };
+            instance?.with_worker(worker, async |it| it.acquire(&request).await).await
         }
         Call::Release { worker, key } => {
-            known?.with(worker, async |it| it.release(&key).await).await
+            instance?.with_worker(worker, async |it| it.release(&key).await).await
         }
         Call::Close => {
-            let instance = known?;
+            let instance = instance?;
             instances.borrow_mut().remove(&number);
             instance.closed.send_replace(true);
             instance.lock.take().context("the client is not open")?.close().await?;
@@ -129,7 +136,7 @@ impl Instance {
     }
 
     /// Runs `call` when the worker is idle, unless the instance is closed first.
-    async fn with(
+    async fn with_worker(
         &self,
         worker: u32,
         call: impl AsyncFnOnce(&mut Worker) -> Result<Answer>,

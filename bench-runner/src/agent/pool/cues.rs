@@ -39,19 +39,24 @@ impl Agents {
     /// Starts a round in the local agents if another host or the controller has requested one.
     pub(crate) async fn relay_rounds(&mut self) {
         let Some(rounds) = self.relay.as_ref().map(|it| it.inbox().rounds) else { return };
-        let known = std::mem::replace(&mut self.forwarded_rounds, rounds);
-        let mut widest_first = [Keys::Awaited, Keys::Held].into_iter();
-        if let Some(keys) = widest_first.find(|it| rounds[*it as usize] > known[*it as usize]) {
+        let forwarded = std::mem::replace(&mut self.forwarded_rounds, rounds);
+        let is_requested = |keys: &Keys| rounds[*keys as usize] > forwarded[*keys as usize];
+
+        let widest_first = [Keys::Awaited, Keys::Held];
+        if let Some(keys) = widest_first.into_iter().find(is_requested) {
             self.cue(&Cue::Contend(keys), &[]).await;
         }
     }
 
-    /// Adds the counts of these agents to `own`, shares it with the other processes of the trial, and
-    /// returns the standing of all.
+    /// Adds the counts of these agents to `own`, shares the result with the other processes of the
+    /// trial, and returns the standing of all processes together.
     pub(crate) fn standing(&self, own: Standing) -> Standing {
         let served = self.all.iter().map(|agent| agent.served).sum();
-        let own = Standing { has_acquired: self.progress().granted > 0, served, ..own };
-        self.relay.as_ref().map_or(own, |relay| own.and(relay.share(own)))
+        let local = Standing { has_acquired: self.progress().granted > 0, served, ..own };
+        match &self.relay {
+            Some(relay) => local.and(relay.share(local)),
+            None => local,
+        }
     }
 
     /// Whether every agent that still runs has completed `step` of sliced load.
@@ -69,20 +74,18 @@ impl Agents {
 
     /// Resets the race for the next injection, and increments its number (the turn).
     pub(crate) const fn next_turn(&mut self) {
-        (self.race.turn, self.race.won) = (self.race.turn + 1, false);
+        self.race.turn += 1;
+        self.race.won = false;
     }
 
     /// Starts a race: the first client to reach `point` pauses its agent.
     pub(crate) async fn start_race(&mut self, point: &str) -> Result<()> {
-        let token = self
-            .all
-            .first()
-            .with_context(|| text!("fault-no-agent-left"))?
-            .assignment
-            .directory
-            .join("trap");
+        let first_agent = self.all.first().with_context(|| text!("fault-no-agent-left"))?;
+        let token = first_agent.assignment.directory.join("trap");
         fs::write(&token, "").context("could not set the trap")?;
-        (self.race.token, self.race.won) = (Some(token.clone()), false);
+
+        self.race.token = Some(token.clone());
+        self.race.won = false;
         self.cue(&Cue::Race { point: point.to_owned(), token }, &[]).await;
         Ok(())
     }
@@ -130,6 +133,7 @@ impl Agents {
         let Some(token) = self.race.token.clone() else { return };
         // From here on, no client can claim the point.
         let _ = fs::remove_file(&token);
+
         if let Some((_, process)) =
             self.claimant().filter(|(number, _)| !self.all[*number].kill_scheduled)
         {
@@ -141,6 +145,7 @@ impl Agents {
             }
             let _ = process.signal(Signal::SIGCONT);
         }
+
         for agent in &self.all {
             let _ = fs::remove_file(claim_of(&token, agent.assignment.agent));
         }

@@ -26,7 +26,7 @@ pub(crate) enum Call {
     Connect(Destination),
     /// The socket with this inode begins to listen.
     Listen(u64),
-    /// It concerns UDP, another kind of socket, or an address that the kernel will reject.
+    /// The call concerns UDP, another kind of socket, or an address that the kernel will reject.
     Other,
     /// The process may not be inspected, as after it has changed its user.
     Unreadable,
@@ -43,6 +43,7 @@ impl Call {
         // The upper half of a register is undefined for a 32-bit argument.
         let lower = |argument: u64| usize::try_from(argument & 0xffff_ffff).unwrap_or(usize::MAX);
         let socket = process.join(format!("fd/{}", lower(descriptor)));
+
         if libc::c_long::from(notice.data.nr) == libc::SYS_listen {
             return Ok(
                 fs::metadata(socket).map_or(Self::Other, |socket| Self::Listen(socket.ino()))
@@ -75,6 +76,8 @@ fn parse(address: &[u8], directory: &Path) -> Option<Destination> {
         let port = u16::from_be_bytes(*rest.first_chunk()?);
         Some(Destination::Tcp(SocketAddr::new(ip.to_canonical(), port)))
     };
+
+    // The port comes first in both IP families. In IPv6, four bytes of flow information follow it.
     match i32::from(u16::from_ne_bytes(*family)) {
         libc::AF_INET => tcp((*rest.get(2..)?.first_chunk::<4>()?).into()),
         libc::AF_INET6 => tcp((*rest.get(6..)?.first_chunk::<16>()?).into()),

@@ -64,7 +64,8 @@ pub(super) fn is_waiting(listener: &OwnedFd, notice: &seccomp_notif) -> bool {
     }
 }
 
-/// Lets the call of `notice` proceed, or fails it. Its process may have ended, and needs no answer then.
+/// Lets the call of `notice` proceed, or fails it. Errors are ignored, because a process that has
+/// ended needs no answer.
 pub(super) fn answer(listener: &OwnedFd, notice: &seccomp_notif, is_permitted: bool) {
     /// `SECCOMP_USER_NOTIF_FLAG_CONTINUE`, in the type of its field.
     const CONTINUE: u32 = 1;

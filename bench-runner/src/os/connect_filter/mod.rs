@@ -1,7 +1,10 @@
-//! Has the kernel ask before a process connects, whatever its language or its libraries.
+//! Makes the kernel ask for permission before a process connects, whatever its language or its
+//! libraries.
 //!
-//! A seccomp filter is inherited by all children, and none can remove it. The kernel pauses each `connect` and
-//! `listen` until a thread here has answered. See `docs/decisions/0026-isolation.md`.
+//! A seccomp filter is inherited by all children, and none can remove it. The kernel pauses each
+//! `connect` and `listen` until a thread here has answered. That thread reads the `Call` from the
+//! memory of the paused process, and lets a `Judge` decide it. See
+//! `docs/decisions/0026-isolation.md`.
 
 mod call;
 mod kernel;
@@ -28,7 +31,8 @@ pub(crate) trait Judge: Send + Sync + 'static {
 
 type Job = Box<dyn FnOnce() + Send>;
 
-/// A thread that has the filter, and passes it on to the processes that it starts. It ends when this is dropped.
+/// A thread that has the filter, and passes it on to the processes that it starts. The thread ends
+/// when this handle is dropped.
 pub(crate) struct ConnectFilter {
     jobs: mpsc::Sender<Job>,
 }
@@ -78,7 +82,8 @@ impl ConnectFilter {
     }
 }
 
-/// Returns when no process has the filter any more. If it fails before, their calls fail too.
+/// Answers calls until no process has the filter any more. If this function fails earlier, the
+/// calls of the filtered processes fail too.
 fn answer_calls(listener: &OwnedFd, judge: &dyn Judge) {
     loop {
         let mut waiting = [PollFd::new(listener.as_fd(), PollFlags::POLLIN)];
@@ -91,7 +96,7 @@ fn answer_calls(listener: &OwnedFd, judge: &dyn Judge) {
             _ => return,
         }
 
-        // A signal may end a call at any time, and what was read of its process is worthless then.
+        // A signal may abort a call at any time, which invalidates what was read from its process.
         let Ok(notice) = kernel::receive(listener) else { continue };
         let call = Call::read(&notice);
         if kernel::is_waiting(listener, &notice) {

@@ -7,9 +7,10 @@ use nix::libc::{self, c_long, sock_filter};
 /// What happens to the ways of connecting that a listener cannot follow.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Strictness {
-    /// They stay open.
+    /// Such calls are allowed.
     Partial,
-    /// `io_uring`, TCP Fast Open and the calls of other architectures fail, as on a kernel without them.
+    /// `io_uring`, TCP Fast Open and the calls of other architectures fail, as on a kernel without
+    /// them.
     Complete,
 }
 
@@ -34,7 +35,8 @@ const AT_ARGUMENTS: u32 = 16;
 const SENDS: [(c_long, u32); 3] =
     [(libc::SYS_sendto, 3), (libc::SYS_sendmsg, 2), (libc::SYS_sendmmsg, 3)];
 
-/// An instruction with the `value`. A test skips so many further ones if it holds, and so many if not.
+/// An instruction with the operand `value`. A conditional jump skips `if_true` instructions if its
+/// test holds, and `if_false` instructions otherwise.
 fn instruction(code: u32, value: u32, [if_true, if_false]: [u8; 2]) -> sock_filter {
     sock_filter {
         code: code.try_into().expect("codes have 16 bits"),
@@ -80,18 +82,22 @@ pub(super) fn build(strictness: Strictness) -> io::Result<Vec<sock_filter>> {
         when_call(libc::SYS_io_uring_setup, 1),
         finish(unfollowed),
     ];
+
     for number in [libc::SYS_connect, libc::SYS_listen] {
         program.extend([when_call(number, 1), finish(libc::SECCOMP_RET_USER_NOTIF)]);
     }
-    for (number, position) in SENDS.into_iter().filter(|_| is_complete) {
-        program.extend([
-            when_call(number, 4),
-            load(AT_ARGUMENTS + 8 * position),
-            when(libc::BPF_JSET, libc::MSG_FASTOPEN.cast_unsigned(), 1),
-            finish(failure(libc::EOPNOTSUPP)),
-            finish(libc::SECCOMP_RET_ALLOW),
-        ]);
+    if is_complete {
+        for (number, position) in SENDS {
+            program.extend([
+                when_call(number, 4),
+                load(AT_ARGUMENTS + 8 * position),
+                when(libc::BPF_JSET, libc::MSG_FASTOPEN.cast_unsigned(), 1),
+                finish(failure(libc::EOPNOTSUPP)),
+                finish(libc::SECCOMP_RET_ALLOW),
+            ]);
+        }
     }
+
     program.push(finish(libc::SECCOMP_RET_ALLOW));
     Ok(program)
 }
