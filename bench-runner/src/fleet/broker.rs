@@ -52,9 +52,10 @@ pub(crate) struct BrokerArgs {
 /// Accepts a name that is safe in a subject and in a path.
 pub(crate) fn name(text: &str) -> Result<String, &'static str> {
     let safe = text.chars().all(|it| it.is_ascii_alphanumeric() || "-_".contains(it));
-    (safe && (1..=100).contains(&text.len()))
-        .then(|| text.to_owned())
-        .ok_or("use 1 to 100 letters, digits, `-` or `_`")
+    if !safe || !(1..=100).contains(&text.len()) {
+        return Err("use 1 to 100 letters, digits, `-` or `_`");
+    }
+    Ok(text.to_owned())
 }
 
 /// Merges a comma-separated list of URLs into one URL with several hosts, if they agree in scheme
@@ -66,30 +67,59 @@ fn one_url(text: &str) -> ServerAddress {
     let urls = text.trim().split(&prefix).skip(1);
     let urls = urls.map(|it| it.trim_end().trim_end_matches(','));
     let urls = urls.map(|it| ServerAddress::new(format!("{prefix}{it}"))).collect_vec();
-    match &urls[..] {
-        [first, rest @ ..]
-            if !rest.is_empty()
-                && rest
-                    .iter()
-                    .all(|it| [None, first.credentials()].contains(&it.credentials())) =>
-        {
-            first.at(whole.scheme(), &urls.iter().map(ServerAddress::servers).join(","))
+
+    let [first, rest @ ..] = &urls[..] else { return whole };
+    let agrees = |url: &ServerAddress| [None, first.credentials()].contains(&url.credentials());
+    if rest.is_empty() || !rest.iter().all(agrees) {
+        return whole;
+    }
+    first.at(whole.scheme(), &urls.iter().map(ServerAddress::servers).join(","))
+}
+
+/// The servers in `url`, without credentials. `None` unless it is a valid URL for NATS.
+fn parse_servers(url: &ServerAddress) -> Option<Vec<ServerAddr>> {
+    if !["nats", "tls"].contains(&url.scheme()) || !url.path().is_empty() {
+        return None;
+    }
+
+    let server = |host: &str| {
+        if host.is_empty() {
+            return None;
         }
-        _ => whole,
+        format!("{}://{host}", url.scheme()).parse().ok()
+    };
+    url.hosts().map(server).collect()
+}
+
+/// Logs an event of a `connection`, and publishes a permission violation to `denials`.
+fn handle_event(connection: &str, event: Event, denials: &watch::Sender<String>) {
+    // A client error repeats with every attempt to reconnect.
+    if matches!(event, Event::ClientError(_)) {
+        debug!(%connection, "NATS: {event}");
+    } else {
+        info!(%connection, "NATS: {event}");
+    }
+
+    // NATS has no code for this error, so match its text.
+    if let Event::ServerError(ServerError::Other(text)) = event
+        && text.to_lowercase().contains("permissions violation")
+    {
+        denials.send_replace(text);
     }
 }
 
 impl BrokerArgs {
+    /// The options for a connection to `url`. Without `authenticate`, it presents no credentials.
     fn options(&self, url: &ServerAddress, authenticate: bool) -> Result<ConnectOptions> {
+        let reconnect_delay = |attempt| if attempt > 1 { RECONNECT } else { Duration::ZERO };
         let mut options = ConnectOptions::new()
             .name("lockbench")
             .max_reconnects(None)
-            .ping_interval(Duration::from_secs(5));
-        options =
-            options.reconnect_delay_callback(
-                |attempt| if attempt > 1 { RECONNECT } else { Duration::ZERO },
-            );
+            .ping_interval(Duration::from_secs(5))
+            .reconnect_delay_callback(reconnect_delay);
+
         if url.scheme() == "tls" {
+            // An anonymous client uses only the first file, the CA.
             let files = [&self.nats_ca, &self.nats_cert, &self.nats_key]
                 .into_iter()
                 .zip(tls::FILES)
@@ -104,16 +134,21 @@ impl BrokerArgs {
             // Without TLS, stay on loopback: a cluster may announce servers on other machines.
             options = options.ignore_discovered_servers();
         }
-        if let Some(path) = self.nats_nkey.as_ref().filter(|_| authenticate) {
+
+        if !authenticate {
+            return Ok(options);
+        }
+
+        if let Some(path) = &self.nats_nkey {
             let seed = std::fs::read_to_string(path)
                 .map_err(|error| Misuse(format!("could not read --nats-nkey: {error}")))?;
             options = options.nkey(seed.trim().to_owned());
         }
         Ok(match url.login() {
-            (Some(user), Some(password)) if authenticate => {
+            (Some(user), Some(password)) => {
                 options.user_and_password(decode(&user), decode(&password))
             }
-            (Some(token), None) if authenticate => options.token(decode(&token)),
+            (Some(token), None) => options.token(decode(&token)),
             _ => options,
         })
     }
@@ -130,19 +165,14 @@ impl BrokerArgs {
                     .into(),
             ));
         }
-        let server = |host: &str| {
-            format!("{}://{host}", url.scheme()).parse().ok().filter(|_| !host.is_empty())
-        };
-        let servers: Option<Vec<_>> = url.hosts().map(server).collect();
-        let servers =
-            servers.filter(|_| ["nats", "tls"].contains(&url.scheme()) && url.path().is_empty());
-        let servers = servers.ok_or_else(|| {
+        let servers = parse_servers(url).ok_or_else(|| {
             Misuse(
                 "--nats is not a valid URL; \
                  write nats://127.0.0.1:4222 or tls://USER:PASSWORD@HOST:4222"
                     .into(),
             )
         })?;
+
         let plain = url.scheme() == "nats";
         let problem = if plain && (self.nats_ca.is_some() || self.nats_cert.is_some()) {
             "has TLS files but no TLS; use tls://"
@@ -161,39 +191,48 @@ impl BrokerArgs {
         Err(Misuse(format!("--nats {url} {problem}")))
     }
 
+    /// Opens the connection for control messages, and then the one for transfers.
     async fn connect(self, denials: watch::Sender<String>) -> Result<[Client; 2]> {
-        use ConnectErrorKind::{Authentication, AuthorizationViolation, Dns, Io, TimedOut};
         let (url, servers) = self.servers()?;
         info!(%url, group = %self.group, "connecting to NATS");
         let options = |connection: &'static str| {
             let denials = denials.clone();
             anyhow::Ok(self.options(url, true)?.event_callback(move |event| {
-                // A client error repeats with every attempt to reconnect.
-                if matches!(event, Event::ClientError(_)) {
-                    debug!(%connection, "NATS: {event}");
-                } else {
-                    info!(%connection, "NATS: {event}");
-                }
-                // NATS has no code for this error, so match its text.
-                if let Event::ServerError(ServerError::Other(text)) = event
-                    && text.to_lowercase().contains("permissions violation")
-                {
-                    denials.send_replace(text);
-                }
+                handle_event(connection, event, &denials);
                 std::future::ready(())
             }))
         };
+
+        let control = self.connect_with_retries(url, &servers, || options("control")).await?;
+        if !url.is_local() {
+            self.ensure_rejects_anonymous(url, &servers).await?;
+        }
+        let transfers = Box::pin(options("transfers")?.connect(&servers)).await?;
+        Ok([control, transfers])
+    }
+
+    /// Connects to `servers`. Retries for the time of `--wait` while they are unreachable.
+    async fn connect_with_retries(
+        &self,
+        url: &ServerAddress,
+        servers: &[ServerAddr],
+        options: impl Fn() -> Result<ConnectOptions>,
+    ) -> Result<Client> {
+        use ConnectErrorKind::{Authentication, AuthorizationViolation, Dns, Io, TimedOut};
+
         let began = Moment::now();
         let mut noted = false;
-        let control = loop {
-            let error = match Box::pin(options("control")?.connect(&servers)).await {
-                Ok(client) => break client,
+        loop {
+            let error = match Box::pin(options()?.connect(servers)).await {
+                Ok(client) => return Ok(client),
                 Err(error) => error,
             };
             debug!("could not connect to NATS: {error}");
+
             let remedy = match error.kind() {
                 Dns | Io | TimedOut if Moment::now().since(began) < *self.wait => {
-                    if !std::mem::replace(&mut noted, true) {
+                    if !noted {
+                        noted = true;
                         terminal::tell(&text!(
                             "host-waiting-for-nats",
                             time = self.wait,
@@ -209,21 +248,27 @@ impl BrokerArgs {
                 _ => "check the address, or start one with `nats-server --jetstream`",
             };
             bail!("could not connect to NATS at {url}: {error}; {remedy}");
-        };
-        // A broker without configured users accepts any credentials, so verify that it rejects an
-        // anonymous client.
-        if !url.is_local() {
-            match Box::pin(self.options(url, false)?.connect(&servers)).await {
-                Ok(_) => bail!(
-                    "NATS at {url} accepts anonymous clients, which could read server passwords and command the hosts; configure its authorization"
-                ),
-                Err(error) if matches!(error.kind(), Dns | TimedOut) => bail!(
-                    "could not verify that NATS at {url} rejects anonymous clients: {error}; try again"
-                ),
-                Err(_) => {}
-            }
         }
-        Ok([control, Box::pin(options("transfers")?.connect(&servers)).await?])
+    }
+
+    /// Fails unless the broker rejects an anonymous client. A successful login does not prove that,
+    /// because a broker without configured users accepts any credentials.
+    async fn ensure_rejects_anonymous(
+        &self,
+        url: &ServerAddress,
+        servers: &[ServerAddr],
+    ) -> Result<()> {
+        use ConnectErrorKind::{Dns, TimedOut};
+
+        match Box::pin(self.options(url, false)?.connect(servers)).await {
+            Ok(_) => bail!(
+                "NATS at {url} accepts anonymous clients, which could read server passwords and command the hosts; configure its authorization"
+            ),
+            Err(error) if matches!(error.kind(), Dns | TimedOut) => bail!(
+                "could not verify that NATS at {url} rejects anonymous clients: {error}; try again"
+            ),
+            Err(_) => Ok(()),
+        }
     }
 }
 
@@ -243,10 +288,12 @@ pub(crate) struct Broker {
 impl Broker {
     pub(crate) async fn connect(args: &BrokerArgs) -> Result<Self> {
         strategies::cryptography::choose();
+
         let runtime = Builder::new_current_thread().enable_all().build()?;
         let thread = runtime.handle().clone();
         let (stop, stopped) = oneshot::channel();
         std::thread::Builder::new().name("nats".into()).spawn(move || runtime.block_on(stopped))?;
+
         let (sender, denials) = watch::channel(String::new());
         let [control, bulk] = thread.spawn(args.clone().connect(sender)).await??;
         Ok(Self {

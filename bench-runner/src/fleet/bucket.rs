@@ -29,7 +29,10 @@ const EXPIRY: Duration = Duration::from_hours(1);
 const RETRY_TIMEOUT: Duration = Duration::from_secs(30);
 /// The initial and the smallest bucket size to request, in bytes, if the account does not allow an
 /// unlimited bucket.
-const BUCKET_SIZES: (u64, u64) = (256 << 20, 1 << 20);
+const INITIAL_SIZE: u64 = 256 << 20;
+const SMALLEST_SIZE: u64 = 1 << 20;
+/// The largest chunk of an object, in bytes.
+const CHUNK_MAX: usize = 1 << 17;
 
 /// Finds or creates a usable bucket, and returns its name. `need` is the estimated size of one
 /// trial's histories, in bytes.
@@ -47,35 +50,40 @@ pub(super) async fn choose(broker: &Broker, need: u64) -> Result<String> {
             "the JetStream stream {stream} captures {subject}, and would store server passwords; change its subjects"
         );
     }
-    let first_online = async || {
-        // An unreplicated bucket is offline while its node is down, so fall back to other names.
-        for suffix in ["", "-2", "-3"] {
-            let bucket = format!("lockbench-{}{suffix}", broker.group);
-            let size = match broker.jetstream.get_stream(format!("OBJ_{bucket}")).await {
-                Ok(stream) => stream.cached_info().config.max_bytes.try_into().unwrap_or(0),
-                Err(error) => match error.kind() {
-                    GetStreamErrorKind::JetStream(it)
-                        if it.kind() == ErrorCode::STREAM_NOT_FOUND =>
-                    {
-                        create(broker, &bucket, need).await?
-                    }
-                    _ if is_cluster(broker) => continue,
-                    _ => return Err(unavailable(broker, &error)),
-                },
-            };
-            return Ok((bucket, size));
-        }
-        bail!(
-            "the object stores of this group are offline; restart their NATS nodes, or use another --group"
-        )
-    };
+
+    let first_online = async || first_online_bucket(broker, need).await;
     let (bucket, size) = Box::pin(with_retries(broker, is_cluster(broker), first_online)).await?;
+
+    // A size of 0 means unlimited.
     if (1..need).contains(&size) {
         let size = ByteSize(size);
         let need = ByteSize(need);
         terminal::warn(&text!("host-store-too-small", bucket, size, need));
     }
     Ok(bucket)
+}
+
+/// Opens or creates the group's bucket. Returns its name and its size, which is 0 if unlimited.
+async fn first_online_bucket(broker: &Broker, need: u64) -> Result<(String, u64)> {
+    // An unreplicated bucket is offline while its node is down, so fall back to other names.
+    for suffix in ["", "-2", "-3"] {
+        let bucket = format!("lockbench-{}{suffix}", broker.group);
+        let size = match broker.jetstream.get_stream(format!("OBJ_{bucket}")).await {
+            Ok(stream) => stream.cached_info().config.max_bytes.try_into().unwrap_or(0),
+            Err(error) => match error.kind() {
+                GetStreamErrorKind::JetStream(it) if it.kind() == ErrorCode::STREAM_NOT_FOUND => {
+                    create(broker, &bucket, need).await?
+                }
+                _ if is_cluster(broker) => continue,
+                _ => return Err(unavailable(broker, &error)),
+            },
+        };
+        return Ok((bucket, size));
+    }
+
+    bail!(
+        "the object stores of this group are offline; restart their NATS nodes, or use another --group"
+    )
 }
 
 fn is_cluster(broker: &Broker) -> bool {
@@ -96,9 +104,10 @@ fn unavailable(broker: &Broker, error: &dyn std::fmt::Display) -> anyhow::Error 
 /// Creates the largest and most replicated bucket that the account and the cluster accept. Returns
 /// its size, or 0 if unlimited.
 async fn create(broker: &Broker, bucket: &str, need: u64) -> Result<u64> {
-    let halves = std::iter::successors(Some(need.max(BUCKET_SIZES.0)), |size| Some(size / 2));
-    let sizes = [0].into_iter().chain(halves.take_while(|size| *size >= BUCKET_SIZES.1));
+    let halves = std::iter::successors(Some(need.max(INITIAL_SIZE)), |size| Some(size / 2));
+    let sizes = [0].into_iter().chain(halves.take_while(|size| *size >= SMALLEST_SIZE));
     let replicas = if is_cluster(broker) { &[3, 1][..] } else { &[1] };
+
     let mut refusal = String::new();
     for (size, &num_replicas) in sizes.cartesian_product(replicas) {
         let config = Config {
@@ -111,6 +120,7 @@ async fn create(broker: &Broker, bucket: &str, need: u64) -> Result<u64> {
         let Err(error) = broker.jetstream.create_object_store(config).await else {
             return Ok(size);
         };
+
         match error.source().and_then(|it| it.downcast_ref()).map(CreateStreamError::kind) {
             Some(CreateStreamErrorKind::JetStream(it))
                 if it.kind() != ErrorCode::CLUSTER_NOT_AVAILABLE =>
@@ -120,13 +130,14 @@ async fn create(broker: &Broker, bucket: &str, need: u64) -> Result<u64> {
             _ => return Err(unavailable(broker, &error)),
         }
     }
+
     bail!(
         "NATS refused the object store {bucket}: {refusal}; raise the JetStream limits of the account"
     )
 }
 
-/// Runs `attempt`. If `repeat` is set, retries it for up to [`RETRY_TIMEOUT`] after the first failure. A
-/// permission violation ends the retries at once.
+/// Runs `attempt`. If `repeat` is set, retries it for up to [`RETRY_TIMEOUT`] after the first
+/// failure. A permission violation ends the retries at once.
 async fn with_retries<T>(
     broker: &Broker,
     repeat: bool,
@@ -153,7 +164,8 @@ pub(crate) async fn upload<R: AsyncRead + Unpin>(
     open: impl AsyncFn() -> io::Result<R>,
 ) -> Result<()> {
     let (bucket, name) = object.split_once('/').context("the object has no bucket")?;
-    let chunk_size = Some(broker.control.server_info().max_payload.min(1 << 17));
+    let chunk_size = Some(broker.control.server_info().max_payload.min(CHUNK_MAX));
+
     let put = async || {
         let store = broker.jetstream.get_object_store(bucket).await;
         let store = store.map_err(|error| unavailable(broker, &error))?;
@@ -173,11 +185,13 @@ pub(crate) async fn download(broker: &Broker, object: &str, path: &Path) -> Resu
     let (bucket, name) = object.split_once('/').context("the object has no bucket")?;
     let stream = broker.jetstream.get_stream_no_info(format!("OBJ_{bucket}")).await?;
     let mut file = File::create(path).await?;
+
     let open = async || {
         let store = broker.jetstream.get_object_store(bucket).await?;
         Ok((store.info(name).await?, store))
     };
     let (info, store) = with_retries(broker, true, open).await?;
+
     let subject = format!("$O.{bucket}.C.{}", info.nuid);
     let mut next = 1;
     let mut size = 0;
@@ -185,8 +199,10 @@ pub(crate) async fn download(broker: &Broker, object: &str, path: &Path) -> Resu
         let get = async || Ok(stream.direct_get_next_for_subject(&subject, Some(next)).await?);
         let chunk = with_retries(broker, true, get).await?;
         file.write_all(&chunk.payload).await?;
-        (next, size) = (chunk.sequence + 1, size + chunk.payload.len());
+        next = chunk.sequence + 1;
+        size += chunk.payload.len();
     }
+
     ensure!(size == info.size, "{bucket} returned {size} of {} bytes", info.size);
     file.flush().await?;
     // If the deletion fails, the object expires later.

@@ -17,37 +17,50 @@ use crate::fleet::link::HostLink;
 /// The pause between two polls of a host.
 const POLL_INTERVAL: Duration = Duration::from_millis(5);
 
-/// For each host: its latest outbox, and the number of the last injection in which it reached the
-/// injection point first.
-struct HostStates(Vec<(Outbox, u64)>);
+/// What the controller knows about one host.
+#[derive(Clone, Default)]
+struct HostState {
+    /// The latest outbox that the host has sent.
+    outbox: Outbox,
+    /// The number of the last injection in which the host reached the injection point first.
+    won: u64,
+}
+
+struct HostStates(Vec<HostState>);
 
 impl HostStates {
+    /// The number of the last injection that has a winner.
     fn decided(&self) -> u64 {
-        self.0.iter().map(|(_, won)| *won).max().unwrap_or(0)
+        self.0.iter().map(|state| state.won).max().unwrap_or(0)
     }
 
+    /// Stores the `outbox` of `host`. The first host to report an injection point wins it.
     fn note(&mut self, host: usize, outbox: Outbox) {
         if outbox.reached > self.decided() {
-            self.0[host].1 = outbox.reached;
+            self.0[host].won = outbox.reached;
         }
-        self.0[host].0 = outbox;
+        self.0[host].outbox = outbox;
     }
 
+    /// What to tell `host` about the controller and the other hosts.
     fn inbox(&self, host: usize, controller: Outbox) -> Inbox {
-        let others = || self.0.iter().enumerate().filter(|(other, _)| *other != host);
+        let others = || {
+            let others = self.0.iter().enumerate().filter(|(other, _)| *other != host);
+            others.map(|(_, state)| &state.outbox)
+        };
         let rounds = [0, 1].map(|keys| {
-            controller.rounds[keys] + others().map(|(_, (it, _))| it.rounds[keys]).sum::<u64>()
+            controller.rounds[keys] + others().map(|outbox| outbox.rounds[keys]).sum::<u64>()
         });
-        let all = others()
-            .map(|(_, (outbox, _))| outbox.standing)
-            .fold(controller.standing, Standing::and);
+
+        let combined =
+            others().map(|outbox| outbox.standing).fold(controller.standing, Standing::and);
         // Only the controller needs the count, and each change of an inbox causes another poll.
-        let standing = Standing { served: 0, ..all };
-        Inbox { rounds, decided: self.decided(), won: self.0[host].1, standing }
+        let standing = Standing { served: 0, ..combined };
+        Inbox { rounds, decided: self.decided(), won: self.0[host].won, standing }
     }
 
     fn controller_inbox(&self) -> Inbox {
-        let standing = self.0.iter().map(|(outbox, _)| outbox.standing).reduce(Standing::and);
+        let standing = self.0.iter().map(|state| state.outbox.standing).reduce(Standing::and);
         Inbox { standing: standing.unwrap_or_default(), ..Inbox::default() }
     }
 }
@@ -55,7 +68,7 @@ impl HostStates {
 /// Polls `hosts` until the future is dropped. `own` carries the requests of the controller's own
 /// fault injectors.
 pub(crate) async fn run(hosts: &[&HostLink], own: &Relay) -> Infallible {
-    let states = RefCell::new(HostStates(vec![Default::default(); hosts.len()]));
+    let states = RefCell::new(HostStates(vec![HostState::default(); hosts.len()]));
     let poll = async |(host, link): (usize, &&HostLink)| {
         loop {
             let inbox = states.borrow().inbox(host, own.outbox());
@@ -63,6 +76,8 @@ pub(crate) async fn run(hosts: &[&HostLink], own: &Relay) -> Infallible {
                 states.borrow_mut().note(host, outbox);
                 own.exchange(states.borrow().controller_inbox());
             }
+
+            // Poll again at once if there is news for this host.
             if states.borrow().inbox(host, own.outbox()) == inbox {
                 sleep(POLL_INTERVAL).await;
             }
@@ -78,7 +93,7 @@ mod tests {
 
     #[test]
     fn the_first_claim_wins_and_rounds_go_to_all_others() {
-        let mut states = HostStates(vec![Default::default(); 2]);
+        let mut states = HostStates(vec![HostState::default(); 2]);
         let standing = Standing::default();
         states.note(1, Outbox { rounds: [0, 1], reached: 1, standing });
         states.note(0, Outbox { rounds: [0, 0], reached: 1, standing });

@@ -79,6 +79,7 @@ impl Channel {
             }
             debug!(subject = %self.subject, "no reply; repeating the request");
         }
+
         let connected = self.client.connection_state() == connection::State::Connected;
         let count = HOST_TIMEOUT.as_secs();
         bail!(if connected {
@@ -90,6 +91,7 @@ impl Channel {
 
     async fn heartbeats(&self) -> Result<std::convert::Infallible> {
         self.ask_until_answered::<()>(&Request::Claim).await?;
+
         loop {
             let stop = self.state.borrow().stop;
             let (Status { now, granted }, sent) =
@@ -99,6 +101,7 @@ impl Channel {
                 state.probes.push_back(probe);
                 state.granted = granted;
             });
+
             if self.state.borrow().probes.len() >= RECENT_PROBES {
                 sleep(PROBE_EVERY).await;
             }
@@ -122,14 +125,15 @@ impl HostLink {
             controller: controller.to_owned(),
             state: watch::Sender::default(),
         });
+
         let mut heartbeats = JoinSet::new();
-        let own = Arc::clone(&channel);
+        let heartbeat_channel = Arc::clone(&channel);
         let host = identity.name.clone();
         info!(%host, machine = identity.machine, "claiming a host");
         let task = async move {
-            let Err(error) = own.heartbeats().await;
+            let Err(error) = heartbeat_channel.heartbeats().await;
             info!(%host, "host lost: {error:#}");
-            own.state.send_modify(|state| state.lost = Some(format!("{error:#}")));
+            heartbeat_channel.state.send_modify(|state| state.lost = Some(format!("{error:#}")));
         };
         heartbeats.spawn_on(task, &broker.thread);
         Self { identity, channel, orders: Cell::new(0), _heartbeats: heartbeats }
@@ -155,12 +159,17 @@ impl HostLink {
     /// Runs `command` on the host, and waits for its result for as long as the host answers
     /// heartbeats.
     pub(crate) async fn order<T: DeserializeOwned>(&self, command: Command) -> Result<T> {
-        let number = self.orders.replace(self.orders.get() + 1) + 1;
+        let number = self.orders.get() + 1;
+        self.orders.set(number);
         let host = &self.identity.name;
         let order = command.name();
         info!(%host, %order, number, "sending an order");
+
         let result = async {
             self.until(|state| state.probes.len() >= RECENT_PROBES).await;
+
+            // The result comes in pages. Repeating a request is safe, because the host runs each
+            // number only once.
             let mut text = String::new();
             loop {
                 let request = Request::Order { number, command: command.clone(), from: text.len() };
@@ -173,6 +182,7 @@ impl HostLink {
                 }
             }
         };
+
         let result = self.unless_lost(result).await;
         match &result {
             Ok(_) => debug!(%host, %order, number, "order done"),
@@ -204,13 +214,10 @@ impl HostLink {
     /// Returns at most `limit` of the stored probes: splits them into equal groups, and takes the
     /// one with the shortest round trip from each.
     pub(crate) fn probes(&self, limit: usize) -> Vec<Probe> {
-        let all: Vec<Probe> = self.channel.state.borrow().probes.iter().copied().collect();
-        let periods = all.chunks(all.len().div_ceil(limit).max(1));
-        periods
-            .filter_map(|it| {
-                it.iter().copied().min_by_key(|it| it.received.saturating_sub(it.sent))
-            })
-            .collect()
+        let probes: Vec<Probe> = self.channel.state.borrow().probes.iter().copied().collect();
+        let groups = probes.chunks(probes.len().div_ceil(limit).max(1));
+        let round_trip = |probe: &Probe| probe.received.saturating_sub(probe.sent);
+        groups.filter_map(|group| group.iter().copied().min_by_key(round_trip)).collect()
     }
 
     /// Exchanges fault coordination state: sends `inbox` and returns the host's outbox; `None` if

@@ -1,4 +1,13 @@
 //! The load hosts of a distributed run, as the controller sees them.
+//!
+//! `Fleet::claim` connects to NATS through a `Broker`, discovers free hosts, and reserves each with
+//! a `HostLink`. The link sends the commands of `protocol`, and heartbeats that detect a lost host
+//! and measure its clock offset. The controller sends every request; `host` has the side that
+//! answers.
+//!
+//! For each trial, a `Placement` decides which process injects each fault. While the load runs,
+//! `exchange` polls the hosts to coordinate their faults and counts. Afterwards the hosts upload
+//! their histories to an object store (`bucket`), from which the controller downloads them.
 
 pub(crate) mod broker;
 pub(crate) mod bucket;
@@ -45,11 +54,13 @@ impl Fleet {
     /// Finds as many free hosts as `plan` needs, and reserves them for this controller.
     pub(crate) async fn claim(args: &BrokerArgs, plan: &Plan) -> Result<Self> {
         let broker = Broker::connect(args).await?;
+
         let need = plan.cells.iter().map(|cell| cell.history_bytes).max().unwrap_or(0);
         let bucket = bucket::choose(&broker, need).await?;
         tracing::info!(wanted = plan.hosts(), %bucket, "looking for hosts");
         let found = discover(&broker, args, plan.hosts().unwrap_or(1) as usize);
         let found = broker.permitted(found).await?;
+
         let addresses = plan.addresses();
         let here = protocol::loopback()?;
         // A loopback address would give each host its own server, so all hosts could hold the same
@@ -62,6 +73,7 @@ impl Fleet {
                 host.name
             );
         }
+
         let files = addresses
             .iter()
             .cartesian_product(tls::FILES)
@@ -74,6 +86,7 @@ impl Fleet {
             files: files.collect(),
             drivers: inputs(plan, &|name| std::env::var(name).ok())?,
         };
+
         let controller = Uuid::new_v4().to_string();
         let hosts = found.into_iter().map(|it| HostLink::claim(&broker, &controller, it)).collect();
         let fleet = Self { hosts, broker, bucket, site };
@@ -125,6 +138,27 @@ impl Fleet {
     }
 }
 
+/// Adds the host that sent `reply` to `found`, and ignores an invalid reply. Fails if the host runs
+/// another version, or if a different host has the same name.
+fn note_host(found: &mut BTreeMap<String, Identity>, reply: &[u8]) -> Result<()> {
+    let host = serde_json::from_slice::<Identity>(reply).ok();
+    let Some(host) = host.filter(|it| broker::name(&it.name).is_ok()) else { return Ok(()) };
+
+    let name = &host.name;
+    let version = host.version.escape_debug();
+    ensure!(
+        host.version == VERSION,
+        "host {name} runs lockbench {version}, and this is {VERSION}; install the same version on both"
+    );
+
+    let known = found.insert(name.clone(), host.clone());
+    ensure!(
+        known.is_none_or(|it| it.id == host.id),
+        "two hosts are named {name}; stop one, or give it another --name"
+    );
+    Ok(())
+}
+
 /// Waits until `wanted` hosts are free, and returns the first ones in order of name.
 async fn discover(broker: &Broker, args: &BrokerArgs, wanted: usize) -> Result<Vec<Identity>> {
     let inbox = broker.control.new_inbox();
@@ -135,24 +169,14 @@ async fn discover(broker: &Broker, args: &BrokerArgs, wanted: usize) -> Result<V
         broker.control.publish_with_reply(broker.everyone(), inbox.clone(), "".into()).await?;
         let mut found = BTreeMap::new();
         while let Ok(Some(reply)) = timeout(QUIET, replies.next()).await {
-            let host = serde_json::from_slice::<Identity>(&reply.payload).ok();
-            let Some(host) = host.filter(|it| broker::name(&it.name).is_ok()) else { continue };
-            let name = &host.name;
-            let version = host.version.escape_debug();
-            ensure!(
-                host.version == VERSION,
-                "host {name} runs lockbench {version}, and this is {VERSION}; install the same version on both"
-            );
-            let known = found.insert(name.clone(), host.clone());
-            ensure!(
-                known.is_none_or(|it| it.id == host.id),
-                "two hosts are named {name}; stop one, or give it another --name"
-            );
+            note_host(&mut found, &reply.payload)?;
         }
+
         let free = found.values().filter(|it| !it.busy).take(wanted).cloned().collect_vec();
         if free.len() == wanted {
             return Ok(free);
         }
+
         let names = found
             .values()
             .map(|it| if it.busy { text!("host-busy", name = it.name) } else { it.name.clone() })
@@ -165,12 +189,14 @@ async fn discover(broker: &Broker, args: &BrokerArgs, wanted: usize) -> Result<V
             text!("host-too-few", count = free.len(), count_wanted, group, what = names)
         };
         tracing::debug!("{state}");
+
         ensure!(
             Moment::now().since(began) < *args.wait,
             "after {}, {state}; run `lockbench host` with the same --nats and --group on each machine, or raise --wait",
             args.wait
         );
-        if !std::mem::replace(&mut noted, true) {
+        if !noted {
+            noted = true;
             terminal::tell(&text!("host-waiting", time = args.wait, what = state));
         }
     }

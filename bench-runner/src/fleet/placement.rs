@@ -40,6 +40,7 @@ impl Placement {
     pub(crate) fn new(cell: &Cell, schedule: &FaultSchedule, seed: u64, hosts: u32) -> Self {
         let mut random = Xoshiro256PlusPlus::seed_from_u64(seed);
         let mut living = (0..cell.clients.agents).collect_vec();
+
         let injections = schedule.iter().map(|scheduled| {
             let fault = &cell.faults[scheduled.fault];
             let injector = match crate::faults::find(&fault.name).map(|entry| entry.target) {
@@ -51,7 +52,9 @@ impl Placement {
                 // client.
                 Some(Target::Client | Target::Link | Target::Clock) => {
                     let agent = living.choose(&mut random).copied().unwrap_or(0);
-                    living.retain(|it| *it != agent || !fault.has(Property::KillsClient));
+                    if fault.has(Property::KillsClient) {
+                        living.retain(|it| *it != agent);
+                    }
                     InjectedBy::Host(agent % hosts)
                 }
                 _ => InjectedBy::Controller,
@@ -74,11 +77,13 @@ impl Placement {
     /// Whether all hosts report injection `number`, but only the first to reach its injection point
     /// performs it.
     pub(crate) fn is_race(&self, number: usize) -> bool {
-        self.injections[number].1 == InjectedBy::FirstHost
+        let (_, injector) = self.injections[number];
+        injector == InjectedBy::FirstHost
     }
 
+    /// The nemesis that runs the injections of `host`, or those of the controller for `None`.
     pub(crate) fn nemesis(&self, host: Option<u32>, window: (Moment, Moment)) -> Nemesis {
-        let own = self.of(host).map(|number| self.injections[number].0);
-        Nemesis::following(own, &self.faults, window, self.seed)
+        let scheduled = self.of(host).map(|number| self.injections[number].0);
+        Nemesis::following(scheduled, &self.faults, window, self.seed)
     }
 }

@@ -63,8 +63,8 @@ pub(crate) enum Request {
     Probe {
         stop: bool,
     },
-    /// Exchanges coordination state during a trial with faults or `operations`. The reply is the host's
-    /// `Outbox`.
+    /// Exchanges coordination state during a trial with faults or `operations`. The reply is the
+    /// host's `Outbox`.
     Exchange(Inbox),
     /// Runs `command` once per `number`. The JSON result is paged: the reply is the part that
     /// starts at byte `from`, and whether more follows.
@@ -165,6 +165,8 @@ impl FaultOrder {
         let Self { name, at, lasts, every, point, settings, servers, strikes } = self;
         let entry =
             crate::faults::find(&name).with_context(|| format!("{name} is not in this build"))?;
+
+        // Replace each owned name by the static one in the fault's entry.
         let known =
             |(name, value)| Some((entry.options.iter().find(|it| it.name == name)?.name, value));
         let settings = settings
@@ -172,6 +174,7 @@ impl FaultOrder {
             .map(known)
             .collect::<Option<_>>()
             .with_context(|| format!("{name} has other options in this build"))?;
+
         Ok(Fault {
             name,
             at,

@@ -1,4 +1,11 @@
 //! `lockbench host`: generates load for one remote controller at a time.
+//!
+//! The `Responder` runs on the NATS thread, so that it answers heartbeats however busy the host is.
+//! When a controller claims the host, the responder sends a `Claim` to the main thread. There a
+//! `Session` executes the controller's commands one at a time, until the controller releases the
+//! host or stops sending heartbeats. The session keeps a `Site` for each set of servers, which
+//! prepares and runs the host's share of each trial and uploads its histories. The `Policy` from
+//! the command line decides which programs a controller may have the host run.
 
 mod policy;
 mod responder;
@@ -66,15 +73,9 @@ async fn serve(args: &HostArgs, quiet: bool) -> Result<Exit> {
     let broker = Broker::connect(&args.broker).await?;
     let identity = identity(args)?;
     let name = identity.name.clone();
+    ensure_name_is_free(&broker, &name).await?;
+
     let client = &broker.control;
-    let twin = async { Ok(client.request(broker.subject(&name), "".into()).await?) };
-    if broker.permitted(twin).await.is_ok_and(|reply| {
-        serde_json::from_slice(&reply.payload).is_ok_and(|it: Identity| it.name == name)
-    }) {
-        bail!(Misuse(format!(
-            "a host named {name} is already running; stop it, or choose another --name"
-        )));
-    }
     let mut denial = broker.denial();
     let requests = futures_util::stream::select(
         client.subscribe(broker.everyone()).await?,
@@ -89,18 +90,25 @@ async fn serve(args: &HostArgs, quiet: bool) -> Result<Exit> {
         Responder::new(client.clone(), identity, display.outlook(), sender).serve(requests),
         &broker.thread,
     );
-    let login = args.broker.nats.as_ref().and_then(|url| url.login().1.or(url.login().0));
+
+    let login = args.broker.nats.as_ref().and_then(|url| {
+        let (user_or_token, password) = url.login();
+        password.or(user_or_token)
+    });
     let secrets = login.into_iter().flat_map(|it| [decode(&it), it]).collect_vec();
+
     loop {
         if !quiet {
             terminal::tell(&text!("host-ready", name, group = args.broker.group));
         }
+
         // Exit if NATS denies this host a subscription or a reply. Otherwise the host would look
         // ready, but no controller could reach it.
         let claim = tokio::select! {
             error = denial => return Err(error),
             claim = claims.recv() => claim.context("the connection to NATS was closed")?,
         };
+
         let session = Session {
             name: &name,
             broker: &broker,
@@ -112,6 +120,7 @@ async fn serve(args: &HostArgs, quiet: bool) -> Result<Exit> {
             sites: Vec::new(),
         };
         let exit = session.serve(claim.jobs).await;
+
         denial = broker.denial();
         if exit != Exit::Pass {
             terminal::warn(&text!("host-controller-lost"));
@@ -122,17 +131,32 @@ async fn serve(args: &HostArgs, quiet: bool) -> Result<Exit> {
     }
 }
 
+/// Fails if a running host already answers to `name`.
+async fn ensure_name_is_free(broker: &Broker, name: &str) -> Result<()> {
+    let request = async { Ok(broker.control.request(broker.subject(name), "".into()).await?) };
+    let Ok(reply) = broker.permitted(request).await else { return Ok(()) };
+
+    if serde_json::from_slice(&reply.payload).is_ok_and(|it: Identity| it.name == name) {
+        bail!(Misuse(format!(
+            "a host named {name} is already running; stop it, or choose another --name"
+        )));
+    }
+    Ok(())
+}
+
 fn identity(args: &HostArgs) -> Result<Identity> {
     ensure!(
         read_link("/proc/self/ns/time").ok() == read_link("/proc/self/ns/time_for_children").ok(),
         "agents would not share the clock of this process; use `unshare --time` with --fork"
     );
+
     let Environment { cpu_count, cpu_model, kernel, clock_step_back_ns, .. } =
         Environment::observe([].into());
     let hostname = std::fs::read_to_string("/proc/sys/kernel/hostname")?
         .trim()
         .replace(|it: char| !it.is_ascii_alphanumeric(), "-");
     let id = Uuid::new_v4().to_string();
+
     Ok(Identity {
         name: args.name.clone().unwrap_or_else(|| format!("{hostname}-{}", &id[..6])),
         version: VERSION.to_owned(),

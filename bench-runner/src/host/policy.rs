@@ -43,6 +43,7 @@ impl Policy {
     pub(super) fn admit(&self, Chosen { name, options }: &Chosen) -> Result<Option<Driver>> {
         let entry = roster::find(name).with_context(|| format!("{name} is not in this build"))?;
         let Some(driver) = (entry.build)(options)?.driver().cloned() else { return Ok(None) };
+
         let mut missing = Vec::new();
         match driver.command() {
             None if !self.allow_driver.contains(name) => {
@@ -54,9 +55,11 @@ impl Policy {
             }
             _ => {}
         }
+
         // A variable such as PATH or LD_PRELOAD changes what an allowed command runs.
         let variables = driver.env.keys().filter(|it| !self.allow_env.contains(it));
         missing.extend(variables.map(|it| format!("--allow-env {it}")));
+
         ensure!(
             missing.is_empty(),
             text!("host-driver-not-allowed", name, flags = missing.join(" "))

@@ -38,8 +38,10 @@ struct Controller {
     jobs: UnboundedSender<Job>,
     wish: watch::Sender<Wish>,
     relay: Relay,
-    /// The sequence number and the progress of the controller's latest command.
-    order: (u64, Progress),
+    /// The sequence number of the controller's latest command.
+    latest_order: u64,
+    /// The progress of that command.
+    progress: Progress,
 }
 
 enum Progress {
@@ -86,6 +88,7 @@ impl Responder {
                 },
                 Some(reply) = self.finished() => Some(reply),
             };
+
             if let Some((subject, reply)) = reply {
                 // The controller repeats a request whose reply is lost.
                 let _ = self.client.publish(subject, reply.to_string().into()).await;
@@ -102,7 +105,7 @@ impl Responder {
     /// Waits for the running command to finish, and returns the reply with its subject; `None` if
     /// no command is running.
     async fn finished(&mut self) -> Option<(Subject, Value)> {
-        let progress = &mut self.controller.as_mut()?.order.1;
+        let progress = &mut self.controller.as_mut()?.progress;
         let Progress::Running(result, subject) = progress else { return None };
         let result = result.await.unwrap_or_else(|_| Err(text!("host-shutting-down")));
         let reply = (subject.clone(), json!(page(&self.client, &result, 0)));
@@ -132,51 +135,70 @@ impl Responder {
             if !matches!(request, Request::Claim) {
                 return Some(Err(text!("host-restarted")));
             }
-            let (sender, jobs) = unbounded_channel();
-            let (wish, signals) = Signals::channel();
-            let relay = Relay::default();
-            self.claims.send(Claim { jobs, signals, relay: relay.clone() }).ok()?;
-            info!(controller = %id, "claimed by a controller");
-            let order = (0, Progress::Done(Ok(String::new())));
-            self.controller =
-                Some(Controller { id, heard: Moment::now(), jobs: sender, wish, relay, order });
-            return Some(Ok(Value::Null));
+            return self.accept_claim(id);
         };
         if controller.id != id {
             info!(controller = %id, "rejecting a second controller");
             return Some(Err(text!("host-claimed")));
         }
+
         controller.heard = Moment::now();
         match request {
-            Request::Claim => {}
+            Request::Claim => Some(Ok(Value::Null)),
             Request::Release => {
                 info!("released by the controller");
                 self.end(Exit::Pass);
+                Some(Ok(Value::Null))
             }
             Request::Probe { stop } => {
                 if stop {
                     controller.wish.send_replace(Wish::Stop(Exit::Interrupted));
                 }
-                return Some(Ok(json!(Status {
+                let status = Status {
                     now: Moment::now().0,
-                    granted: self.outlook.standing.borrow().granted
-                })));
+                    granted: self.outlook.standing.borrow().granted,
+                };
+                Some(Ok(json!(status)))
             }
-            Request::Exchange(inbox) => return Some(Ok(json!(controller.relay.exchange(inbox)))),
-            Request::Order { number, command, from } => {
-                match &mut controller.order {
-                    (latest, _) if number < *latest => {}
-                    (latest, _) if number > *latest => {
-                        let (sender, result) = oneshot::channel();
-                        controller.jobs.send((command, sender)).ok()?;
-                        controller.order = (number, Progress::Running(result, subject.clone()));
-                    }
-                    (_, Progress::Running(_, waiting)) => waiting.clone_from(subject),
-                    (_, Progress::Done(result)) => return Some(page(&self.client, result, from)),
+            Request::Exchange(inbox) => Some(Ok(json!(controller.relay.exchange(inbox)))),
+            // A late repetition of an earlier order needs no reply.
+            Request::Order { number, .. } if number < controller.latest_order => None,
+            // A new order is answered by `finished`, when it has run.
+            Request::Order { number, command, .. } if number > controller.latest_order => {
+                let (sender, result) = oneshot::channel();
+                controller.jobs.send((command, sender)).ok()?;
+                controller.latest_order = number;
+                controller.progress = Progress::Running(result, subject.clone());
+                None
+            }
+            // The controller repeats the latest order, or asks for a further page of its result.
+            Request::Order { from, .. } => match &mut controller.progress {
+                Progress::Running(_, waiting) => {
+                    waiting.clone_from(subject);
+                    None
                 }
-                return None;
-            }
+                Progress::Done(result) => Some(page(&self.client, result, from)),
+            },
         }
+    }
+
+    /// Reserves the host for the controller `id`, and hands its session to the main thread.
+    fn accept_claim(&mut self, id: String) -> Option<Reply> {
+        let (sender, jobs) = unbounded_channel();
+        let (wish, signals) = Signals::channel();
+        let relay = Relay::default();
+        self.claims.send(Claim { jobs, signals, relay: relay.clone() }).ok()?;
+        info!(controller = %id, "claimed by a controller");
+
+        self.controller = Some(Controller {
+            id,
+            heard: Moment::now(),
+            jobs: sender,
+            wish,
+            relay,
+            latest_order: 0,
+            progress: Progress::Done(Ok(String::new())),
+        });
         Some(Ok(Value::Null))
     }
 }

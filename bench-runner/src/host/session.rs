@@ -40,6 +40,7 @@ impl Session<'_> {
         while let Some((command, reply)) = jobs.recv().await {
             let order = command.name();
             info!(%order, "executing an order");
+
             // `Run` is not cancelled: it handles the abort itself, so that it can heal its faults
             // first.
             let cancellable = !matches!(command, Command::Run(_));
@@ -52,6 +53,7 @@ impl Session<'_> {
                 Ok(_) => debug!(%order, "order done"),
                 Err(error) => info!(%order, "order failed: {error:#}"),
             }
+
             let explain = |error| {
                 self.sites
                     .iter()
@@ -60,6 +62,7 @@ impl Session<'_> {
             // The controller may be gone.
             let _ = reply.send(result.map(|it| it.to_string()).map_err(explain));
         }
+
         for site in self.sites {
             site.end().await;
         }
@@ -67,6 +70,7 @@ impl Session<'_> {
     }
 
     async fn execute(&mut self, command: Command) -> Result<Value> {
+        // Only the commands that need a prepared trial return this error.
         let site = self.sites.last_mut().context("no trial is prepared");
         match command {
             Command::Check(object) => {
@@ -97,6 +101,7 @@ impl Session<'_> {
         self.relay.reset();
         self.display.show(0, std::time::Duration::ZERO, None);
         order.site.secrets.extend_from_slice(self.secrets);
+
         let site = match self.sites.iter().position(|it| it.order == order.site) {
             Some(known) => self.sites.remove(known),
             None => Site::open(order.site.clone(), self.name, self.sites.len()).await?,

@@ -46,14 +46,16 @@ pub(super) struct Site {
     logs: PathBuf,
     tls: PathBuf,
     trial: PathBuf,
-    /// The name of the host, and the number of this site on it.
-    label: (String, usize),
+    host_name: String,
+    /// The number of this site on its host.
+    number: usize,
     /// The size of each log file when it was last sent to the controller. An unchanged log is not
     /// sent again.
     sent: BTreeMap<PathBuf, u64>,
     histories: Vec<String>,
 }
 
+/// A trial whose agents wait for the start.
 struct Ready {
     job: TrialSpec,
     agents: Agents,
@@ -65,9 +67,10 @@ struct Ready {
 impl Site {
     pub(super) async fn open(order: SiteOrder, host: &str, number: usize) -> Result<Self> {
         let program = std::env::current_exe().context("cannot locate the lockbench executable")?;
-        let node = |(name, url): &(String, String)| (name.clone(), ServerAddress::new(url));
+
         let mut backends = order.backends.clone();
-        ceilings::adopt(backends.iter_mut().flatten().map(|it| &mut it.1))?;
+        ceilings::adopt(backends.iter_mut().flatten().map(|(_, url)| url))?;
+        let node = |(name, url): &(String, String)| (name.clone(), ServerAddress::new(url));
         let backends = backends.iter().map(|nodes| nodes.iter().map(node).collect()).collect_vec();
         let mut testbed = Testbed::for_clients(
             &program,
@@ -78,13 +81,17 @@ impl Site {
         )
         .await?;
         testbed.drivers.inputs = order.drivers.clone();
+
         let folder = |name| testbed.folder(name).map_err(|it| it.error);
         let logs = folder("logs")?;
         let tls = folder("tls")?;
         let trial = folder("trial")?;
+
+        // A TLS file is named by its position in the order, where `localise` looks it up.
         for (number, text) in order.files.values().enumerate() {
             fs::write(tls.join(number.to_string()), text)?;
         }
+
         Ok(Self {
             order,
             ready: None,
@@ -93,7 +100,8 @@ impl Site {
             logs,
             tls,
             trial,
-            label: (host.to_owned(), number),
+            host_name: host.to_owned(),
+            number,
             sent: BTreeMap::new(),
             histories: Vec::new(),
         })
@@ -117,11 +125,17 @@ impl Site {
         } = order;
         let &Assignment { trial, seed, warmup_ns, measure_ns, .. } =
             assignments.first().context("no agent is assigned")?;
-        let [warmup, measure] = [warmup_ns, measure_ns].map(Duration::from_nanos);
-        (cell.needs, cell.faults) =
-            (needs, faults.into_iter().map(FaultOrder::resolve).try_collect()?);
-        let known = schedule.iter().all(|it| it.fault < cell.faults.len());
-        known.then_some(()).context("the schedule names a fault that the trial does not have")?;
+
+        let faults = faults.into_iter().map(FaultOrder::resolve).try_collect()?;
+        cell.needs = needs;
+        cell.faults = faults;
+        if schedule.iter().any(|it| it.fault >= cell.faults.len()) {
+            return Err(
+                anyhow::anyhow!("the schedule names a fault that the trial does not have").into()
+            );
+        }
+
+        // The placement needs the number of agents on all hosts, and the trial only this host's.
         let placement = Placement::new(&cell, &schedule, seed, hosts.max(1));
         cell.clients.agents = assignments.len().try_into().context("too many agents")?;
         let job = TrialSpec {
@@ -129,8 +143,8 @@ impl Site {
             control: false,
             trial,
             tag: String::new(),
-            warmup,
-            measure,
+            warmup: Duration::from_nanos(warmup_ns),
+            measure: Duration::from_nanos(measure_ns),
             seed,
             probe: None,
             rehearsal: false,
@@ -142,16 +156,19 @@ impl Site {
         self.sent.retain(|path, _| path.exists());
         self.testbed.refresh(cell.network).await?;
         self.testbed.drivers.check_out(&job.cell).await?;
+
         for (number, assignment) in assignments.iter_mut().enumerate() {
             self.localise(assignment, number, cell.network.is_some())?;
         }
         self.histories = assignments.iter().flat_map(Assignment::histories).collect();
+
         let shim = self.testbed.clocks_of_agents("trial/clocks")?;
         let groups = self.testbed.drivers.active.iter().map(DriverProcess::group).collect_vec();
         let extras = Extras { groups: &groups, contender: !cell.faults.is_empty(), sliced: false };
         ceilings::adopt(assignments.iter_mut().flat_map(Assignment::addresses))?;
-        let nodes = self.order.backends.iter().flatten().map(|it| ServerAddress::new(&it.1));
+        let nodes = self.order.backends.iter().flatten().map(|(_, url)| ServerAddress::new(url));
         let mut guard = Guard::open(&mut assignments, &nodes.collect_vec(), &groups).await?;
+
         let mut agents =
             Agents::spawn_in(&self.program, &assignments, &self.trial, shim.as_ref(), extras)
                 .await?;
@@ -167,6 +184,7 @@ impl Site {
         let driver = self.testbed.drivers.active.get(number);
         assignment.folder = driver.map_or_else(|| self.trial.clone(), DriverProcess::directory);
         assignment.directory.clone_from(&self.trial);
+
         let links = self.testbed.links().0.of_agent(number);
         for url in assignment.addresses() {
             let mut address =
@@ -187,6 +205,7 @@ impl Site {
         Ok(())
     }
 
+    /// Runs the prepared trial from `start`, a time of this host's monotonic clock.
     pub(super) async fn run(
         &mut self,
         start: u64,
@@ -200,7 +219,10 @@ impl Site {
         let timetable = timing::starting_at(&job, Moment(start));
         agents.start(timetable.start).await;
         let late_ns = Moment::now().0.saturating_sub(start);
+
         let nemesis = placement.nemesis(Some(host), (timetable.window_start, timetable.window_end));
+
+        // Sample the drivers' JIT compile times at the start of the window, while the load runs.
         let pids = self.testbed.drivers.active.iter().map(|it| it.pid).collect_vec();
         let compiled = || pids.iter().map(|pid| jit::compile_time(*pid)).collect_vec();
         let mut before = compiled();
@@ -209,6 +231,7 @@ impl Site {
             before = compiled();
             std::future::pending().await
         };
+
         let view = View { testbed: &mut self.testbed, signals, display };
         let countdown = Countdown::of(&job, timetable.window_start, None).map(Countdown::on_host);
         let steering = Steering { nemesis, guard, countdown };
@@ -219,14 +242,8 @@ impl Site {
 
         let window = timetable.ending_at(early_end).window_end.since(timetable.window_start);
         let drivers = &mut self.testbed.drivers;
-        for (process, (before, after)) in
-            drivers.active.iter_mut().zip(before.into_iter().zip(compiled()))
-        {
-            let idle = |time| time < window.mul_f64(warmup::COMPILER_IDLE);
-            let warm =
-                before.map(|before| after.and_then(|it| it.checked_sub(before)).is_some_and(idle));
-            process.facts.warm = process.facts.warm.max(warm);
-        }
+        note_warmth(&mut drivers.active, before.into_iter().zip(compiled()), window);
+
         let ends = agents.finish().await;
         let digests = drivers.digests();
         let mut driver =
@@ -235,6 +252,7 @@ impl Site {
         if let Some(failure) = driver.as_mut().and_then(|it| it.failure.as_mut()) {
             *failure = self.with_saved_logs(failure);
         }
+
         Ok(TrialReport {
             late_ns,
             ends,
@@ -266,25 +284,21 @@ impl Site {
         Ok(())
     }
 
+    /// The end of each log that has changed since it was last sent, by the name of its copy.
     pub(super) fn logs(&mut self) -> Result<BTreeMap<String, String>> {
         let mut logs = BTreeMap::new();
-        for (directory, prefix) in
-            [(&self.trial, String::new()), (&self.logs, format!("{}-", self.label.1))]
-        {
-            for file in fs::read_dir(directory)?
-                .flatten()
-                .filter(|it| it.path().extension().is_some_and(|it| it == "log"))
-            {
+        let directories = [(&self.trial, String::new()), (&self.logs, format!("{}-", self.number))];
+        for (directory, prefix) in directories {
+            let files = fs::read_dir(directory)?.flatten();
+            for file in files.filter(|it| it.path().extension().is_some_and(|it| it == "log")) {
                 let length = file.metadata()?.len();
-                if self.sent.insert(file.path(), length) != Some(length) {
-                    let bytes = fs::read(file.path())?;
-                    let tail =
-                        String::from_utf8_lossy(&bytes[bytes.len().saturating_sub(LOG_TAIL)..]);
-                    logs.insert(
-                        format!("{prefix}{}", file.file_name().display()),
-                        tail.into_owned(),
-                    );
+                if self.sent.insert(file.path(), length) == Some(length) {
+                    continue;
                 }
+
+                let bytes = fs::read(file.path())?;
+                let tail = String::from_utf8_lossy(&bytes[bytes.len().saturating_sub(LOG_TAIL)..]);
+                logs.insert(format!("{prefix}{}", file.file_name().display()), tail.into_owned());
             }
         }
         Ok(logs)
@@ -293,7 +307,7 @@ impl Site {
     /// Replaces the local paths of driver logs in `text` with the paths of their copies in the
     /// controller's run directory.
     pub(super) fn with_saved_logs(&self, text: &str) -> String {
-        let (host, number) = &self.label;
+        let Self { host_name: host, number, .. } = self;
         text.replace(
             &format!("{}/", self.logs.display()),
             &format!("the run's logs/hosts/{host}/{number}-"),
@@ -303,5 +317,20 @@ impl Site {
     pub(super) async fn end(self) {
         drop(self.ready);
         self.testbed.end().await;
+    }
+}
+
+/// Marks each of `drivers` as warm if its JIT compiler was nearly idle during `window`.
+/// `compile_times` has the total compile time of each driver before and after the window.
+fn note_warmth(
+    drivers: &mut [DriverProcess],
+    compile_times: impl Iterator<Item = (Option<Duration>, Option<Duration>)>,
+    window: Duration,
+) {
+    let is_idle = |time| time < window.mul_f64(warmup::COMPILER_IDLE);
+    for (process, (before, after)) in drivers.iter_mut().zip(compile_times) {
+        let warm =
+            before.map(|before| after.and_then(|it| it.checked_sub(before)).is_some_and(is_idle));
+        process.facts.warm = process.facts.warm.max(warm);
     }
 }
