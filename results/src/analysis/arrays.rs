@@ -28,7 +28,7 @@ pub(crate) struct Arrays {
     pub(crate) waits: Paged<Wait>,
     pub(crate) tokens: Paged<TokenGrant>,
     pub(crate) queued: Paged<Queued>,
-    /// Read it with `History::derived`.
+    /// The cached analyses of these arrays; read them with `History::derived`.
     pub(crate) derived: Derived,
 }
 

@@ -1,14 +1,14 @@
 //! Reconstructs the operations of a trial from its histories: the event files that the load
 //! processes (agents) recorded.
 
-mod part;
+mod history_file;
 mod reading;
 
 use std::collections::{BTreeSet, HashMap};
 use std::path::Path;
 use std::sync::mpsc::{SyncSender, sync_channel};
 
-use self::part::{HistoryFile, Workers, verify_finished_counts, verify_kills};
+use self::history_file::{HistoryFile, Workers, verify_finished_counts, verify_kills};
 use self::reading::{Block, Corrected};
 use crate::analysis::across;
 use crate::analysis::arrays::Arrays;
@@ -20,10 +20,11 @@ use crate::analysis::token_grant::TokenGrant;
 use crate::history::HistoryError;
 use crate::history::aftermath::Aftermath;
 use crate::history::event::{Event, EventKind, OpId, Outcome, StepOutcome, flags};
+use crate::history::hold::Hold;
 use crate::history::operation::Operation;
 use crate::history::trial::TrialFacts;
 pub use crate::history::trial_files::events;
-use crate::history::trial_files::{Clock, open};
+use crate::history::trial_files::{ReferenceClocks, open};
 use crate::hosts::{ClockMap, RemoteHost};
 use crate::paging::parallel;
 use crate::text::message::text;
@@ -53,8 +54,12 @@ pub fn assemble(
         .map(History::in_memory)
 }
 
-/// An operation and the index of its load host.
-type Closed = (Operation, Option<usize>);
+/// An operation that has ended.
+struct Closed {
+    operation: Operation,
+    /// The index of its load host; `None` in a local trial.
+    host: Option<usize>,
+}
 
 /// How many batches a thread may be ahead of the next.
 const BATCHES_AHEAD: usize = 4;
@@ -67,12 +72,19 @@ pub(crate) fn assemble_by_host(
     aftermath: Aftermath,
     each: &mut dyn FnMut(&Operation, Option<usize>),
 ) -> Result<History, HistoryError> {
-    let (sender, closed) = sync_channel(BATCHES_AHEAD);
+    let (sender, batches) = sync_channel::<Vec<Closed>>(BATCHES_AHEAD);
     let assembly = Assembly::new(facts, aftermath);
-    let deliver = || closed.into_iter().flatten().for_each(|(it, host): Closed| each(&it, host));
-    parallel::join(move || assembly.run(directory, &sender), deliver).0
+    let deliver = || {
+        for closed in batches.into_iter().flatten() {
+            each(&closed.operation, closed.host);
+        }
+    };
+
+    let (history, ()) = parallel::join(move || assembly.run(directory, &sender), deliver);
+    history
 }
 
+/// The state of the thread that turns events into operations, holds and waits.
 struct Assembly<'a> {
     facts: &'a TrialFacts,
     /// The operations that have not been passed on yet.
@@ -97,7 +109,7 @@ struct Assembly<'a> {
     /// For each load host, the conversion of its times to the controller's clock.
     maps: Vec<ClockMap>,
     /// The load host of the file that is being read.
-    current: Option<usize>,
+    current_host: Option<usize>,
     clocks: Clocks,
 }
 
@@ -121,95 +133,122 @@ impl<'a> Assembly<'a> {
             dead_agents: BTreeSet::new(),
             encounters: Encounters::default(),
             maps: facts.host.remote.iter().map(RemoteHost::clock).collect(),
-            current: None,
+            current_host: None,
             clocks: Clocks::default(),
         }
     }
 
+    /// Reads all files, sends their operations to `out` in batches, and returns the history.
     fn run(
         mut self,
         directory: &Path,
         out: &SyncSender<Vec<Closed>>,
     ) -> Result<History, HistoryError> {
         let facts = self.facts;
-        let maps = self.maps.clone();
-        let mut files = self.open(directory)?;
-        let (sources, mut workers): (Vec<_>, Vec<_>) =
-            files.iter_mut().map(|it| (&mut it.source, &mut it.workers)).unzip();
-        // Sending fails only after a panic of the receiver, which `join` reports.
-        let (sender, batches) = sync_channel(BATCHES_AHEAD);
-        let read =
-            move || reading::read(sources, (facts, &maps), |blocks| drop(sender.send(blocks)));
-        let (mut corrected, ()) = parallel::join(read, || {
-            for blocks in batches {
-                for block in blocks {
-                    self.block(workers[block.file], &block);
-                }
-                drop(out.send(self.closed.drain(..).collect()));
-            }
-        });
-        for file in &mut files {
-            self.end(file);
-        }
-        drop(out.send(std::mem::take(&mut self.closed)));
+        let mut files = self.open_files(directory)?;
+        let mut corrected = self.read_files(&mut files, out);
+
+        // Decide this before the cross-checks, whose problems do not mean that data is missing.
         let cut = !self.problems.is_empty() || !self.unfinished.is_empty();
         verify_finished_counts(&mut self.problems, &facts.agents, &files);
         verify_kills(&corrected.injections, &mut self.problems, &facts.agents, &files);
+
         let reported = files.iter().map(|file| file.source.reader.header().epsilon_ns);
         corrected.host.clock_step_back_ns = reported.fold(facts.host.clock_step_back_ns, Ord::max);
         self.clocks.bound(&facts.host.remote, corrected.span);
-        let mut history = History { cut, ..self.history(corrected) };
+
+        let mut history = History { cut, ..self.into_history(corrected) };
         across::confirm_contention(&mut history);
         Ok(history)
     }
 
-    fn open(&mut self, directory: &Path) -> Result<Vec<HistoryFile<'a>>, HistoryError> {
+    /// Processes the events of `files` while another thread reads them, and sends every operation
+    /// to `out`.
+    fn read_files(
+        &mut self,
+        files: &mut [HistoryFile<'_>],
+        out: &SyncSender<Vec<Closed>>,
+    ) -> Corrected {
         let facts = self.facts;
-        let mut clock = Clock::default();
-        let mut parts = Vec::new();
+        let maps = self.maps.clone();
+        let (sources, mut workers): (Vec<_>, Vec<_>) =
+            files.iter_mut().map(|file| (&mut file.source, &mut file.workers)).unzip();
+
+        // Sending fails only after a panic of the receiver, which `join` reports.
+        let (sender, batches) = sync_channel(BATCHES_AHEAD);
+        let read =
+            move || reading::read(sources, (facts, &maps), |blocks| drop(sender.send(blocks)));
+        let (corrected, ()) = parallel::join(read, || {
+            for blocks in batches {
+                for block in blocks {
+                    self.process_block(workers[block.file], &block);
+                }
+                drop(out.send(self.closed.drain(..).collect()));
+            }
+        });
+
+        for file in files {
+            self.finish_file(file);
+        }
+        drop(out.send(std::mem::take(&mut self.closed)));
+        corrected
+    }
+
+    /// Opens the histories of all agents, and notes those that are missing.
+    fn open_files(&mut self, directory: &Path) -> Result<Vec<HistoryFile<'a>>, HistoryError> {
+        let facts = self.facts;
+        let mut reference_clocks = ReferenceClocks::default();
+        let mut files = Vec::new();
         for agent in &facts.agents {
             if agent.obituary.is_some() {
                 self.dead_agents.insert(agent.agent.into());
             }
-            if let Some(lost) = agent.lost.as_ref().filter(|_| agent.histories.is_empty()) {
+            if let Some(lost) = &agent.lost
+                && agent.histories.is_empty()
+            {
                 let what = text!("history-agent-lost", count = agent.agent, why = lost);
                 self.problems.push(what);
             }
+
             let host = facts.host.of_agent(agent.agent);
             if let Some(lost) = host.and_then(|host| facts.host.remote[host].lost.clone()) {
                 self.problems.push(lost);
                 continue;
             }
+
             for name in &agent.histories {
-                match open(directory, name, (facts, agent), &mut clock)? {
-                    Some(reader) => parts.push(HistoryFile::new(agent.agent, name, reader, host)),
+                match open(directory, name, (facts, agent), &mut reference_clocks)? {
+                    Some(reader) => files.push(HistoryFile::new(agent.agent, name, reader, host)),
                     None => self.problems.push(text!("history-file-missing", count_file = name)),
                 }
             }
         }
-        Ok(parts)
+        Ok(files)
     }
 
-    fn block(&mut self, workers: &mut Workers, block: &Block) {
-        self.current = block.host;
+    fn process_block(&mut self, workers: &mut Workers, block: &Block) {
+        self.current_host = block.host;
         let together = |one: &Event, next: &Event| one.op == next.op && !next.kind.is_news();
         for steps in block.events.chunk_by(together) {
-            workers.finished += u64::from(self.process_events(workers, steps));
+            if self.process_events(workers, steps) {
+                workers.finished += 1;
+            }
         }
     }
 
     /// Closes the operations still open at the end of a file, and records why the file is
     /// incomplete, if it is.
-    fn end(&mut self, part: &mut HistoryFile<'_>) {
-        self.current = part.source.host;
-        for open in &mut part.workers.open {
+    fn finish_file(&mut self, file: &mut HistoryFile<'_>) {
+        self.current_host = file.source.host;
+        for open in &mut file.workers.open {
             self.close(open);
         }
-        match part.source.reader.truncated() {
-            Some(what) if part.source.reader.unfinished() => {
-                self.unfinished.push((part.agent, format!("{}: {what}", part.name)));
+
+        match file.source.reader.truncated() {
+            Some(what) if file.source.reader.unfinished() => {
+                self.unfinished.push((file.agent, format!("{}: {what}", file.name)));
             }
-            Some(what) => self.problems.push(format!("{}: {what}", part.name)),
+            Some(what) => self.problems.push(format!("{}: {what}", file.name)),
             None => {}
         }
     }
@@ -224,6 +263,7 @@ impl<'a> Assembly<'a> {
             }
             return self.process_events(workers, rest);
         }
+
         let open = workers.of(first);
         if first.op != open.op() {
             if first.op < open.op() {
@@ -236,6 +276,7 @@ impl<'a> Assembly<'a> {
         if open.is_closed() {
             return false;
         }
+
         for event in steps {
             open.record(event);
             if event.kind == EventKind::Finish {
@@ -246,25 +287,32 @@ impl<'a> Assembly<'a> {
         false
     }
 
+    /// Queues an operation for delivery and records its holds and waits, unless it is already
+    /// closed.
     fn close(&mut self, open: &mut OpenOperation) {
         if open.is_closed() {
             return;
         }
         open.close();
+
         let several = open.several();
         let whole = several.as_ref().unwrap_or(open.own());
-        if let Some(host) = self.current {
+        if let Some(host) = self.current_host {
             // For metrics, shift all times by one constant offset instead of correcting for drift.
             // This keeps latencies and the measurement window exactly as the host saw them.
             let map = &self.maps[host];
             let offset = self.facts.host.remote[host].offset_ns;
             let shifted = whole.converted(|at| ClockMap::shift(at, offset));
             let told_of_loss = map.convert(whole.told_of_loss);
-            self.closed.push((Operation { told_of_loss, ..shifted }, Some(host)));
+            let operation = Operation { told_of_loss, ..shifted };
+            self.closed.push(Closed { operation, host: Some(host) });
+
+            // The checkers compare times of different hosts, so theirs are corrected for drift.
             open.convert(map);
         } else {
-            self.closed.push((*whole, None));
+            self.closed.push(Closed { operation: *whole, host: None });
         }
+
         let outcome = open.own().outcome;
         for part in open.parts() {
             self.record_lock(part, outcome);
@@ -273,53 +321,69 @@ impl<'a> Assembly<'a> {
 
     /// Records the hold or wait on one lock of an operation that ended with `outcome`.
     fn record_lock(&mut self, part: &OpenOperation, outcome: Outcome) {
-        let own = part.own();
-        let last_sequence = self.current.and_then(|_| part.last_sequence());
+        let operation = part.own();
+
+        // Holds need their last sequence number only to be ordered across hosts.
+        let last_sequence = if self.current_host.is_some() { part.last_sequence() } else { None };
         self.clocks.sequenced |= last_sequence.is_some();
-        match part.hold() {
-            Some(mut hold) => {
-                hold.last_sequence = last_sequence.unwrap_or(0);
-                self.arrays.holds.push(hold);
-                self.arrays.tokens.extend(TokenGrant::of(own));
-                self.arrays.queued.extend(part.queued());
-                let cut_short = matches!(outcome, Outcome::Cancelled | Outcome::Unknown);
-                if cut_short {
-                    self.cut_short.push(own.op);
-                }
-                let late = own.flags & flags::WROTE_AFTER_RELEASE != 0;
-                if cut_short || late || part.may_remain_inside() {
-                    self.encounters.may_remain_from(own.acquire_return);
-                }
-                if part.met_others() {
-                    self.encounters.note(own.key, own.op);
-                }
-            }
-            _ if own.acquire_call != 0 => {
-                let perhaps = own.acquired == StepOutcome::Info;
-                if perhaps && outcome == Outcome::Cancelled {
-                    self.called_off.push(own.op);
-                }
-                let failed = matches!(outcome, Outcome::Error | Outcome::Unknown);
-                self.arrays.waits.push(Wait {
-                    op: own.op,
-                    key: own.key,
-                    from: own.acquire_call,
-                    to: part.waited_until().max(own.acquire_call),
-                    flags: own.flags | if failed { flags::ACQUIRE_FAILED } else { 0 },
-                    perhaps,
-                    unanswered: own.acquire_return == 0,
-                });
-            }
-            _ => {}
+
+        if let Some(mut hold) = part.hold() {
+            hold.last_sequence = last_sequence.unwrap_or(0);
+            self.record_hold(part, hold, outcome);
+        } else if operation.acquire_call != 0 {
+            self.record_wait(part, outcome);
         }
+
         if let Some(sale) = part.unsequenced_sale() {
-            self.encounters.note_sale(own.key, sale, own.op);
+            self.encounters.note_sale(operation.key, sale, operation.op);
         }
         if part.acknowledged() {
-            self.acknowledge(own.key, own.op);
+            self.acknowledge(operation.key, operation.op);
         }
     }
 
+    /// Records an acquisition, and what the resource store saw of its critical section.
+    fn record_hold(&mut self, part: &OpenOperation, hold: Hold, outcome: Outcome) {
+        let operation = part.own();
+        self.arrays.holds.push(hold);
+        self.arrays.tokens.extend(TokenGrant::of(operation));
+        self.arrays.queued.extend(part.queued());
+
+        let cut_short = matches!(outcome, Outcome::Cancelled | Outcome::Unknown);
+        if cut_short {
+            self.cut_short.push(operation.op);
+        }
+
+        let wrote_late = operation.flags & flags::WROTE_AFTER_RELEASE != 0;
+        if cut_short || wrote_late || part.may_remain_inside() {
+            self.encounters.may_remain_from(operation.acquire_return);
+        }
+        if part.met_others() {
+            self.encounters.note(operation.key, operation.op);
+        }
+    }
+
+    /// Records an acquire that was called and is not known to have succeeded.
+    fn record_wait(&mut self, part: &OpenOperation, outcome: Outcome) {
+        let operation = part.own();
+        let perhaps = operation.acquired == StepOutcome::Info;
+        if perhaps && outcome == Outcome::Cancelled {
+            self.called_off.push(operation.op);
+        }
+
+        let failed = matches!(outcome, Outcome::Error | Outcome::Unknown);
+        self.arrays.waits.push(Wait {
+            op: operation.op,
+            key: operation.key,
+            from: operation.acquire_call,
+            to: part.waited_until().max(operation.acquire_call),
+            flags: operation.flags | if failed { flags::ACQUIRE_FAILED } else { 0 },
+            perhaps,
+            unanswered: operation.acquire_return == 0,
+        });
+    }
+
+    /// Lists an acknowledged write in the first pool of `key`, if the workload is a sale.
     fn acknowledge(&mut self, key: u32, op: OpId) {
         let pools = self.aftermath.pools.as_mut();
         if let (Some(&index), Some(pools)) = (self.first_pool.get(&key), pools) {
@@ -327,19 +391,23 @@ impl<'a> Assembly<'a> {
         }
     }
 
-    fn history(mut self, Corrected { injections, host, .. }: Corrected) -> History {
+    fn into_history(mut self, Corrected { injections, host, .. }: Corrected) -> History {
         self.cut_short.sort_unstable();
         self.called_off.sort_unstable();
         self.encounters.arrays = Some(self.arrays.prepared());
+
+        // A missing end mark is expected of an agent that is confirmed dead.
         let dead = self.dead_agents;
         let unexplained =
             self.unfinished.into_iter().filter(|(agent, _)| !dead.contains(&u64::from(*agent)));
         self.problems.extend(unexplained.map(|(_, what)| what));
+
         let more = self.problems.len().saturating_sub(1);
         let truncated = self.problems.into_iter().next().map(|first| match more {
             0 => first,
             more => text!("history-more-problems", what = first, count = more),
         });
+
         History {
             cut_short: self.cut_short,
             called_off: self.called_off,

@@ -82,19 +82,19 @@ impl History {
     /// The holds, wherever they are stored. Checkers must use this and the next three methods: the
     /// fields are empty while a saved trial is checked.
     pub(crate) fn holds(&self) -> &[Hold] {
-        self.encounters.arrays.as_ref().map_or(&self.holds, |it| &it.holds)
+        self.encounters.arrays.as_ref().map_or(&self.holds, |arrays| &arrays.holds)
     }
 
     pub(crate) fn waits(&self) -> &[Wait] {
-        self.encounters.arrays.as_ref().map_or(&self.waits, |it| &it.waits)
+        self.encounters.arrays.as_ref().map_or(&self.waits, |arrays| &arrays.waits)
     }
 
     pub(crate) fn tokens(&self) -> &[TokenGrant] {
-        self.encounters.arrays.as_ref().map_or(&self.tokens, |it| &it.tokens)
+        self.encounters.arrays.as_ref().map_or(&self.tokens, |arrays| &arrays.tokens)
     }
 
     pub(crate) fn queued(&self) -> &[Queued] {
-        self.encounters.arrays.as_ref().map_or(&self.queued, |it| &it.queued)
+        self.encounters.arrays.as_ref().map_or(&self.queued, |arrays| &arrays.queued)
     }
 
     /// The analysis of type `T`. It is computed once for a saved trial, and each time for a history
@@ -106,7 +106,7 @@ impl History {
         }
     }
 
-    /// The sale of an application, whose history has no holds.
+    /// The requests and the record of an application's trial, whose history has no holds.
     pub(crate) fn http_trial(&self) -> Option<&HttpTrial> {
         self.encounters.http_trial.as_deref()
     }

@@ -33,10 +33,14 @@ impl Clocks {
     pub(crate) fn bound(&mut self, hosts: &[RemoteHost], (from, to): (Nanos, Nanos)) {
         let mut known_errors = Vec::new();
         for (index, host) in hosts.iter().enumerate() {
-            self.hosts.extend(host.workers.iter().map(|range| (range.0, index)));
+            self.hosts.extend(host.workers.iter().map(|&(first_worker, _)| (first_worker, index)));
             self.errors.push(host.clock().error(from, to));
-            known_errors.extend(host.lost.is_none().then_some(self.errors[index]));
+            if host.lost.is_none() {
+                known_errors.push(self.errors[index]);
+            }
         }
+
+        // The widest margin is between the two hosts with the largest errors.
         known_errors.sort_unstable();
         self.widest = known_errors.last_chunk().map_or(0, |[one, other]| one + other);
     }
@@ -45,10 +49,13 @@ impl Clocks {
         !self.errors.is_empty()
     }
 
+    /// The index of the host that ran `op`; `None` in a local trial.
     pub(crate) fn host(&self, op: OpId) -> Option<usize> {
-        Some(*self.hosts.range(..=op.worker()).next_back()?.1)
+        let (_, host) = self.hosts.range(..=op.worker()).next_back()?;
+        Some(*host)
     }
 
+    /// The largest error of the times of `op`.
     pub(crate) fn error(&self, op: OpId) -> Nanos {
         self.host(op).map_or(0, |host| self.errors[host])
     }

@@ -23,6 +23,7 @@ pub(crate) fn mark(holds: &mut [Hold], waits: &[Wait]) {
         let waits = of_key(waits, holds[0].key);
         mark_by_later(holds);
         mark_by_earlier(holds);
+
         if waits.is_empty() {
             return;
         }
@@ -39,9 +40,9 @@ pub(crate) fn mark(holds: &mut [Hold], waits: &[Wait]) {
 /// A running minimum or maximum of the times of competing operations. There are two, because a
 /// shared hold competes only with operations that are not shared.
 struct Competitors {
-    /// Over all operations.
+    /// The value over all operations.
     any: Nanos,
-    /// Over the operations that are not shared.
+    /// The value over the operations that are not shared.
     exclusive: Nanos,
 }
 
@@ -69,6 +70,7 @@ fn mark_by_later(holds: &mut [Hold]) {
     }
 }
 
+/// Marks each hold whose successful request was sent before an earlier hold had ended.
 fn mark_by_earlier(holds: &mut [Hold]) {
     let mut seen = Competitors { any: 0, exclusive: 0 };
     for hold in holds {

@@ -15,6 +15,15 @@ use crate::http::HttpTrial;
 /// The maximum number of encounters kept. A bug in lockbench would already show in the first ones.
 const ENCOUNTERS_MAX: usize = 100_000;
 
+/// A sale that was committed in a SQL store, which has no sequence numbers.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub(crate) struct SqlSale {
+    /// The stock that the seller read.
+    pub(crate) stock: u64,
+    /// The round of the sale.
+    pub(crate) round: u64,
+}
+
 /// The operations that found other clients in the critical section, according to the resource
 /// store.
 #[derive(Debug, Clone, Default)]
@@ -24,12 +33,12 @@ pub struct Encounters {
     /// The earliest acquisition by a client that may never have left the critical section.
     may_remain_from: Option<Nanos>,
     /// In a SQL store: the operation that sold from each key, observed stock and round.
-    sellers: HashMap<(u32, (u64, u64)), OpId>,
+    sellers: HashMap<(u32, SqlSale), OpId>,
     /// For each key, the first two operations that sold from the same observed stock.
     same_stock: HashMap<u32, [OpId; 2]>,
     /// The arrays of the history that this belongs to; read them with `History::holds`.
     pub(crate) arrays: Option<Arrays>,
-    /// Likewise; read it with `History::http_trial`.
+    /// The application's trial that the history describes; read it with `History::http_trial`.
     pub(crate) http_trial: Option<Arc<HttpTrial>>,
 }
 
@@ -47,8 +56,8 @@ impl Encounters {
         self.may_remain_from = Some(self.may_remain_from.map_or(from, |first| first.min(from)));
     }
 
-    /// Records that `op` committed a sale of `key`, given as the stock that it read and the round.
-    pub(crate) fn note_sale(&mut self, key: u32, sale: (u64, u64), op: OpId) {
+    /// Records that `op` committed a `sale` of `key`.
+    pub(crate) fn note_sale(&mut self, key: u32, sale: SqlSale, op: OpId) {
         if self.sellers.len() >= ENCOUNTERS_MAX {
             self.sellers.clear();
         }
@@ -72,20 +81,26 @@ impl Encounters {
         if self.met.is_empty() {
             return None;
         }
-        let mut found: Option<(u64, OpId)> = None;
+
+        let mut count = 0;
+        let mut first = None;
         for holds in holds.chunk_by(|one, other| one.key == other.key) {
+            // The latest end among the earlier holds of the key.
             let mut others_until = 0;
             for (index, hold) in holds.iter().enumerate() {
-                let over = hold.release_call().unwrap_or(Nanos::MAX).saturating_add(epsilon);
-                let next = holds.get(index + 1).map(|next| next.start);
-                let before =
-                    next.into_iter().chain(self.may_remain_from).all(|others| over < others);
-                if before && others_until < hold.start && self.met.contains(&(hold.key, hold.op)) {
-                    found = Some(found.map_or((1, hold.op), |(count, first)| (count + 1, first)));
+                let end = hold.release_call().unwrap_or(Nanos::MAX).saturating_add(epsilon);
+                let next_start = holds.get(index + 1).map(|next| next.start);
+                let ends_before_others =
+                    next_start.into_iter().chain(self.may_remain_from).all(|others| end < others);
+                let was_alone = ends_before_others && others_until < hold.start;
+
+                if was_alone && self.met.contains(&(hold.key, hold.op)) {
+                    count += 1;
+                    first.get_or_insert(hold.op);
                 }
-                others_until = others_until.max(over);
+                others_until = others_until.max(end);
             }
         }
-        found
+        Some((count, first?))
     }
 }

@@ -34,6 +34,7 @@ pub(crate) fn count_lost_writes(history: &History, key: u32, logged: &OpSet, tal
     let missing: Paged<OpId> =
         confirmed.map(|hold| hold.op).filter(|op| !logged.contains(*op)).collect();
     let Some(first) = missing.first() else { return };
+
     // These writes are not in the log, so they have not been counted as opportunities yet.
     tally.add_opportunities(missing.len() as u64);
     tally.violation(missing.len() as u64, || {

@@ -30,13 +30,14 @@ pub(crate) fn longest_unobstructed(
     let granted = holds.iter().map(|hold| (hold.op, hold.wait_start(), hold.start));
     let waited = granted.chain(waits.iter().map(|wait| (wait.op, wait.from, wait.to)));
     let clamp = |begun: Nanos, ended: Nanos| (begun.max(from), ended.min(to));
-    let concerned = |injection: &&Injection| {
+    let obstructs_waiter = |injection: &&Injection| {
         waited.clone().any(|(op, begun, ended)| {
             let (begun, ended) = clamp(begun, ended);
             begun < ended && obstructs(injection, op, begun, ended)
         })
     };
-    let faults = injections.iter().filter(concerned).filter_map(Injection::active_interval);
+
+    let faults = injections.iter().filter(obstructs_waiter).filter_map(Injection::active_interval);
     let failed = waits.iter().filter(|wait| wait.flags & flags::ACQUIRE_FAILED != 0);
     let mut obstructions: Vec<(Nanos, Nanos)> = faults
         .chain(failed.map(|wait| (wait.from, wait.to)))
@@ -44,16 +45,22 @@ pub(crate) fn longest_unobstructed(
         .filter(|(begun, ended)| *begun < to && from < *ended)
         .collect();
     obstructions.sort_unstable();
-    obstructions.push((to, to));
-    let mut longest = (from, from);
+    longest_gap((from, to), obstructions)
+}
+
+/// The longest part of `from..to` that none of the sorted `obstructions` covers.
+fn longest_gap((from, to): (Nanos, Nanos), obstructions: Vec<(Nanos, Nanos)>) -> (Nanos, Nanos) {
+    let mut longest = from..from;
     let mut free_from = from;
-    for (begun, ended) in obstructions {
-        if begun.saturating_sub(free_from) > longest.1 - longest.0 {
-            longest = (free_from, begun);
+
+    // The empty obstruction at `to` ends the last gap.
+    for (begun, ended) in obstructions.into_iter().chain([(to, to)]) {
+        if begun.saturating_sub(free_from) > longest.end - longest.start {
+            longest = free_from..begun;
         }
         free_from = free_from.max(ended);
     }
-    longest
+    (longest.start, longest.end)
 }
 
 #[cfg(test)]

@@ -10,7 +10,7 @@ use crate::history::event::OpId;
 pub(crate) struct OpSet(RoaringTreemap);
 
 impl OpSet {
-    /// Returns whether `op` is new.
+    /// Adds `op`, and returns whether it is new.
     pub(crate) fn insert(&mut self, op: OpId) -> bool {
         self.0.insert(op.0)
     }

@@ -6,6 +6,7 @@
 mod definite_end;
 
 use crate::analysis::checker::Queued;
+use crate::analysis::encounters::SqlSale;
 use crate::history::event::{Event, EventKind, Nanos, OpId, Outcome, Released, StepOutcome, flags};
 use crate::history::hold::Hold;
 use crate::history::operation::Operation;
@@ -35,8 +36,11 @@ pub(crate) struct OpenOperation {
     expires_at: Nanos,
     /// When the server acknowledged the operation's position in the lock's queue; 0 if it has none.
     enqueued: Nanos,
-    /// The arguments of its last acknowledged read and write.
-    read_and_write: (u64, u64),
+    /// The argument of its last acknowledged read.
+    read_arg: u64,
+    /// The argument of its last acknowledged write.
+    write_arg: u64,
+    /// Whether the resource store acknowledged a write.
     acknowledged: bool,
     section: Section,
     closed: bool,
@@ -79,6 +83,7 @@ impl OpenOperation {
             finished: 0,
             outcome: Outcome::Unknown,
         };
+
         Self {
             operation,
             last: event.at,
@@ -91,7 +96,8 @@ impl OpenOperation {
             renewal_sent: 0,
             expires_at: 0,
             enqueued: 0,
-            read_and_write: (0, 0),
+            read_arg: 0,
+            write_arg: 0,
             acknowledged: false,
             section: Section::default(),
             closed: false,
@@ -144,6 +150,7 @@ impl OpenOperation {
         }
     }
 
+    /// Applies an event of this lock.
     #[inline]
     fn record_own(&mut self, event: &Event) {
         if event.kind != EventKind::Finish {
@@ -152,9 +159,11 @@ impl OpenOperation {
         if event.flags & flags::AGAIN != 0 {
             return self.record_reentry(event);
         }
+
         let answered = event.outcome == StepOutcome::Ok;
         let operation = &mut self.operation;
         operation.flags |= event.flags & !flags::WROTE_AFTER_RELEASE;
+
         match event.kind {
             EventKind::Start => {
                 operation.taken = event.at;
@@ -169,7 +178,7 @@ impl OpenOperation {
             EventKind::Token => operation.token = event.arg,
             EventKind::Enter => self.enter(event),
             EventKind::Read if answered => {
-                self.read_and_write.0 = event.arg;
+                self.read_arg = event.arg;
                 self.record_access(event);
             }
             EventKind::Write => self.write(event),
@@ -178,7 +187,8 @@ impl OpenOperation {
                 self.advance(event);
             }
             EventKind::Check if answered => {
-                (self.last_valid_check, self.checked_sequence) = (event.at, self.sequence);
+                self.last_valid_check = event.at;
+                self.checked_sequence = self.sequence;
             }
             EventKind::Check => operation.gave_up = true,
             EventKind::LostSignal if operation.told_of_loss == 0 => {
@@ -237,7 +247,8 @@ impl OpenOperation {
         }
     }
 
-    /// An access after the call of release is not part of the hold.
+    /// Extends the hold to the sequence number of `event`. An access after the release call is not
+    /// part of the hold.
     const fn advance(&mut self, event: &Event) {
         if self.operation.release_call == 0 {
             self.sequence = event.seq;
@@ -249,26 +260,33 @@ impl OpenOperation {
             self.operation.flags |= flags::WROTE_AFTER_RELEASE;
         }
         if matches!(event.outcome, StepOutcome::Ok) {
-            (self.acknowledged, self.wrote, self.read_and_write.1) = (true, event.seq, event.arg);
+            self.acknowledged = true;
+            self.wrote = event.seq;
+            self.write_arg = event.arg;
             self.record_access(event);
         }
     }
 
-    /// The stock that it read and the round of the sale, if it then committed in a SQL store.
-    pub(crate) fn unsequenced_sale(&self) -> Option<(u64, u64)> {
-        Some(self.read_and_write).filter(|it| self.acknowledged && self.wrote == 0 && it.0 != 0)
+    /// The sale that the operation committed in a SQL store, if any. Such a write is acknowledged
+    /// without a sequence number.
+    pub(crate) fn unsequenced_sale(&self) -> Option<SqlSale> {
+        let is_sale = self.acknowledged && self.wrote == 0 && self.read_arg != 0;
+        is_sale.then_some(SqlSale { stock: self.read_arg, round: self.write_arg })
     }
 
+    /// Records the result of acquire. Only the first result for each lock counts.
     fn acquired(&mut self, event: &Event) {
         let operation = &mut self.operation;
         if operation.acquire_return != 0 {
             return;
         }
+
         operation.acquire_return = event.at;
         operation.acquired = event.outcome;
         if event.outcome != StepOutcome::Ok {
             return;
         }
+
         operation.request_sent = event.arg;
         operation.valid_until = if event.seq == 0 { Nanos::MAX } else { event.seq };
         self.ttl = operation.valid_until.saturating_sub(event.arg);
@@ -286,6 +304,7 @@ impl OpenOperation {
                 if operation.acquired != StepOutcome::Ok || operation.valid_until == Nanos::MAX {
                     return;
                 }
+
                 let sent = if self.renewal_sent == 0 { event.at } else { self.renewal_sent };
                 let until = match event.arg {
                     0 => sent.saturating_add(self.ttl),
@@ -303,22 +322,30 @@ impl OpenOperation {
 
     /// The hold on this lock; `None` if it was not acquired. Call this after `close`.
     pub(crate) fn hold(&self) -> Option<Hold> {
-        let short = |seq: u64| u32::try_from(seq).unwrap_or(0);
+        let narrow = |seq: u64| u32::try_from(seq).unwrap_or(0);
         let mut hold = Hold::of(&self.operation)?;
-        (hold.entered, hold.wrote) = (short(self.entered), short(self.wrote));
+        hold.entered = narrow(self.entered);
+        hold.wrote = narrow(self.wrote);
         Some(hold)
     }
 
     /// The sequence number of the last access within the definite hold. Call this after `close`.
     pub(crate) fn last_sequence(&self) -> Option<u32> {
         let Operation { flags, definite_end, again, .. } = self.operation;
-        let sequence = match flags & flags::CHECKING_CALLER {
-            // A hold that is left to expire, or has a re-entry, can end before its last access, so
-            // its sequence numbers prove nothing.
-            _ if self.expires_at != 0 || again.is_some() => 0,
-            0 => self.sequence,
-            _ if definite_end < self.last_valid_check => self.wrote,
-            _ => self.wrote.max(self.checked_sequence),
+
+        // A hold that is left to expire, or has a re-entry, can end before its last access, so its
+        // sequence numbers prove nothing.
+        if self.expires_at != 0 || again.is_some() {
+            return None;
+        }
+
+        let sequence = if flags & flags::CHECKING_CALLER == 0 {
+            self.sequence
+        } else if definite_end < self.last_valid_check {
+            // The hold ended before the last check, so only the write counts.
+            self.wrote
+        } else {
+            self.wrote.max(self.checked_sequence)
         };
         u32::try_from(sequence).ok().filter(|sequence| *sequence != 0)
     }
@@ -363,6 +390,7 @@ impl OpenOperation {
         self.other.as_ref().map(|other| self.operation.merge(&other.together()))
     }
 
+    /// The operation merged over this lock and all later ones.
     fn together(&self) -> Operation {
         self.several().unwrap_or(self.operation)
     }

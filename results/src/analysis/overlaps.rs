@@ -9,7 +9,7 @@ use crate::analysis::across;
 use crate::analysis::by_key::by_key;
 use crate::analysis::checker::History;
 use crate::analysis::tally::{Millis, Named, Tally, ended, epsilon, granted};
-use crate::history::event::{Event, Nanos, flags};
+use crate::history::event::{Event, Nanos, OpId, flags};
 use crate::history::hold::Hold;
 use crate::history::verdict::{Finding, Proof, ViolationKind};
 use crate::text::message::text;
@@ -39,6 +39,7 @@ pub(crate) fn check(kind: ViolationKind, history: &History, uncontended_reason: 
         });
     });
     tally.add_opportunities(exposures);
+
     if is_unresolved(history, exposures) {
         return tally.undecided(history, &history.clocks.unresolved());
     }
@@ -65,8 +66,10 @@ fn is_unresolved(history: &History, exposures: u64) -> bool {
             hold.end() - hold.start > epsilon(history) || !hold.has(flags::CHECKING_CALLER)
         })
         .count() as u64;
+
     let only_clocks = !history.clocks.sequenced && history.injections.is_empty();
-    exposures < if only_clocks { wanted.div_ceil(2) } else { wanted.min(1) }
+    let needed = if only_clocks { wanted.div_ceil(2) } else { wanted.min(1) };
+    exposures < needed
 }
 
 /// Two holds that exclude each other and overlap.
@@ -89,41 +92,54 @@ pub(crate) fn each(history: &History, visit: &mut impl FnMut(Overlap<'_>)) -> u6
         if holds.iter().all(|hold| hold.has(flags::SHARED | flags::PERMIT)) {
             continue;
         }
+
         // Look for overlaps by the resource store's sequence numbers first, because they assume
         // nothing about clock drift.
-        let mut proved = HashSet::new();
-        across::concurrent(history, holds, |hold, others| {
-            for other in others
-                .iter()
-                .filter(|it| exclude(it, hold) && history.clocks.margin(it.op, hold.op) > 0)
-            {
-                proved.insert((hold.op.min(other.op), hold.op.max(other.op)));
-                let (earlier, later) =
-                    if other.start <= hold.start { (*other, hold) } else { (hold, *other) };
-                visit(Overlap {
-                    earlier,
-                    later,
-                    at: later.start,
-                    until: None,
-                    proof: Proof::Sequence,
-                });
-            }
-        });
-        let visit = &mut |it: Overlap<'_>| {
-            let one = it.earlier.op;
-            let other = it.later.op;
-            if !proved.contains(&(one.min(other), one.max(other))) {
-                visit(it);
+        let proved = visit_by_sequence(history, holds, visit);
+        let visit_unproved = &mut |overlap: Overlap<'_>| {
+            if !proved.contains(&unordered_pair(overlap.earlier, overlap.later)) {
+                visit(overlap);
             }
         };
+
         let mut active = Vec::new();
         for (index, hold) in holds.iter().enumerate().filter(|(_, hold)| !hold.has(flags::PERMIT)) {
-            exposures += u64::from(hold.contended && history.clocks.resolves(hold, epsilon));
-            visit_active(history, hold, &mut active, visit);
-            late_writes(history, hold, &holds[index + 1..], visit);
+            if hold.contended && history.clocks.resolves(hold, epsilon) {
+                exposures += 1;
+            }
+            visit_active(history, hold, &mut active, visit_unproved);
+            late_writes(history, hold, &holds[index + 1..], visit_unproved);
         }
     }
     exposures
+}
+
+/// Visits the overlaps between `holds` of different hosts that sequence numbers prove, and returns
+/// their pairs of operations.
+fn visit_by_sequence(
+    history: &History,
+    holds: &[Hold],
+    visit: &mut impl FnMut(Overlap<'_>),
+) -> HashSet<(OpId, OpId)> {
+    let mut proved = HashSet::new();
+    across::concurrent(history, holds, |hold, others| {
+        for &other in others {
+            if !exclude(other, hold) || history.clocks.margin(other.op, hold.op) == 0 {
+                continue;
+            }
+
+            proved.insert(unordered_pair(hold, other));
+            let (earlier, later) =
+                if other.start <= hold.start { (other, hold) } else { (hold, other) };
+            visit(Overlap { earlier, later, at: later.start, until: None, proof: Proof::Sequence });
+        }
+    });
+    proved
+}
+
+/// The operations of two holds, in the same order whichever is given first.
+fn unordered_pair(one: &Hold, other: &Hold) -> (OpId, OpId) {
+    (one.op.min(other.op), one.op.max(other.op))
 }
 
 /// Explains why no hold could be checked despite contention. If a client checks its lease, its hold
@@ -144,6 +160,7 @@ fn visit_active<'a>(
 ) {
     let epsilon = epsilon(history);
     active.retain(|earlier| earlier.end() > hold.start.saturating_add(epsilon));
+
     for earlier in active.iter().filter(|earlier| exclude(earlier, hold)) {
         if let until @ Some(_) = overlap_end(history, earlier, hold) {
             visit(Overlap {
@@ -155,6 +172,7 @@ fn visit_active<'a>(
             });
         }
     }
+
     if hold.end() - hold.start > epsilon {
         active.push(hold);
     }
@@ -166,10 +184,9 @@ fn overlap_end(history: &History, earlier: &Hold, later: &Hold) -> Option<Nanos>
     let to = earlier.end().min(later.end());
     let margin = history.clocks.margin(earlier.op, later.op).saturating_add(epsilon(history));
     let before = |one: &Hold, other: &Hold| one.start.saturating_add(margin) < other.end();
-    (to > later.start.saturating_add(epsilon(history))
-        && before(earlier, later)
-        && before(later, earlier))
-    .then_some(to)
+
+    let is_long_enough = to > later.start.saturating_add(epsilon(history));
+    (is_long_enough && before(earlier, later) && before(later, earlier)).then_some(to)
 }
 
 /// Whether both leases were valid when the `later` hold began; `None` if unknown.
@@ -197,10 +214,11 @@ pub(crate) fn valid_leases_exceed<'a>(
     let mut possibly_valid = 0;
     for hold in holds.filter(|hold| hold.valid_until().saturating_add(margin) > at) {
         possibly_valid += 1;
-        valid += usize::from(
-            hold.valid_until() != Nanos::MAX && hold.valid_until() > at.saturating_add(margin),
-        );
+        if hold.valid_until() != Nanos::MAX && hold.valid_until() > at.saturating_add(margin) {
+            valid += 1;
+        }
     }
+
     if valid > limit {
         Some(true)
     } else if possibly_valid > limit {
@@ -229,16 +247,19 @@ fn late_writes(
     if hold.wrote == 0 || !hold.has(flags::CHECKING_CALLER) {
         return;
     }
+
     let last = hold.last_seen();
     // A hold that starts within the clock margin may in fact have come and gone before this one.
-    let certainly = |later: &Hold| {
+    let certainly_after = |later: &Hold| {
         hold.start
             .saturating_add(epsilon(history))
             .saturating_add(history.clocks.margin(hold.op, later.op))
     };
+
     let later = later.iter().take_while(|later| later.start < last);
-    for later in later.filter(|later| later.start > certainly(later)) {
+    for later in later.filter(|later| later.start > certainly_after(later)) {
         let acted_after = later.entered != 0 && later.entered < hold.wrote;
+        // `visit_active` reports the overlaps that the times show.
         let swept = overlap_end(history, hold, later).is_some();
         if acted_after && !swept && exclude(hold, later) {
             visit(Overlap {
@@ -285,6 +306,7 @@ fn describe(earlier: &Hold, later: &Hold, to: u64, within: Option<bool>) -> (Str
     } else {
         text!("overlap-leases-valid")
     };
+
     let what = text!(
         "overlap-held-together",
         what = with_role(earlier),

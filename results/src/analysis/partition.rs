@@ -5,10 +5,18 @@ use crate::analysis::by_key::by_key;
 use crate::analysis::checker::{History, Wait};
 use crate::analysis::overlaps::exclude;
 use crate::analysis::tally::{epsilon, reported};
-use crate::history::event::{Nanos, Released, flags};
+use crate::history::event::{Nanos, OpId, Released, flags};
 use crate::history::hold::Hold;
 use crate::history::injection::property::Property;
 use crate::history::injection::{Cut, Injection};
+
+/// One of the two sides of a partition.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum PartitionSide {
+    /// The side of the old leader.
+    Minority,
+    Majority,
+}
 
 /// A confirmed partition with servers and clients on both sides.
 #[derive(Clone, Copy)]
@@ -32,26 +40,28 @@ impl<'a> Partition<'a> {
             && (hold.wait_start() >= self.from || hold.request_sent() >= self.elected)
     }
 
-    /// Whether one of `holds` was granted during the cut on the given side: the minority side if
-    /// `minority`, else the majority side.
-    pub(crate) fn granted(self, holds: &[Hold], minority: bool) -> bool {
-        holds.iter().any(|hold| self.is_new(hold) && self.cut.isolates(hold.op) == minority)
+    /// The side on which `op` ran.
+    pub(crate) fn side_of(self, op: OpId) -> PartitionSide {
+        if self.cut.isolates(op) { PartitionSide::Minority } else { PartitionSide::Majority }
     }
 
-    /// Whether a client on the given side called acquire for the key of `holds` and `waits`, from
-    /// `since` until the cut healed.
-    fn asked(self, (holds, waits): (&[Hold], &[Wait]), minority: bool, since: Nanos) -> bool {
+    /// Whether one of `holds` was granted on `side` during the cut.
+    pub(crate) fn granted(self, holds: &[Hold], side: PartitionSide) -> bool {
+        holds.iter().any(|hold| self.is_new(hold) && self.side_of(hold.op) == side)
+    }
+
+    /// Whether a client on `side` called acquire for the key of `holds` and `waits`, from `since`
+    /// until the cut healed.
+    fn asked(self, holds: &[Hold], waits: &[Wait], side: PartitionSide, since: Nanos) -> bool {
         let granted = holds.iter().map(|hold| (hold.op, hold.wait_start()));
         let mut calls = granted.chain(waits.iter().map(|wait| (wait.op, wait.from)));
-        calls.any(|(op, at)| {
-            self.cut.isolates(op) == minority && (since..self.cut.healed).contains(&at)
-        })
+        calls.any(|(op, at)| self.side_of(op) == side && (since..self.cut.healed).contains(&at))
     }
 
-    /// Whether a client on the given side held one of `holds` after the election.
-    fn held(self, holds: &[Hold], minority: bool) -> bool {
+    /// Whether a client on `side` held one of `holds` after the election.
+    fn held(self, holds: &[Hold], side: PartitionSide) -> bool {
         holds.iter().any(|hold| {
-            self.cut.isolates(hold.op) == minority
+            self.side_of(hold.op) == side
                 && hold.start < self.cut.healed
                 && hold.release_call().unwrap_or(hold.end()) > self.elected
         })
@@ -61,20 +71,22 @@ impl<'a> Partition<'a> {
     /// the cut.
     pub(crate) fn is_contested(self, history: &History) -> bool {
         by_key(history.holds(), history.waits()).any(|(holds, waits)| {
-            self.granted(holds, false)
-                && (self.held(holds, true) || self.asked((holds, waits), true, self.from))
+            self.granted(holds, PartitionSide::Majority)
+                && (self.held(holds, PartitionSide::Minority)
+                    || self.asked(holds, waits, PartitionSide::Minority, self.from))
         })
     }
 
     /// Whether both sides sent acquires and none succeeded, although no client of the majority side
     /// was using a lock.
     fn is_refused(self, history: &History) -> bool {
-        let all = (history.holds(), history.waits());
-        !self.granted(all.0, true)
-            && !self.granted(all.0, false)
-            && !self.held(all.0, false)
-            && self.asked(all, true, self.from)
-            && self.asked(all, false, self.elected)
+        let holds = history.holds();
+        let waits = history.waits();
+        !self.granted(holds, PartitionSide::Minority)
+            && !self.granted(holds, PartitionSide::Majority)
+            && !self.held(holds, PartitionSide::Majority)
+            && self.asked(holds, waits, PartitionSide::Minority, self.from)
+            && self.asked(holds, waits, PartitionSide::Majority, self.elected)
     }
 }
 
@@ -86,9 +98,15 @@ const fn failed_within(wait: &Wait, from: Nanos, to: Nanos) -> bool {
 /// is down does not count: it rejects nothing, so it does not show whether it would have lost a
 /// lock.
 fn impaired(injection: &Injection) -> Option<(Nanos, Nanos)> {
-    let rejects = injection.has(Property::BlocksAcquires);
-    let lasted = injection.active_interval().filter(|_| rejects);
-    injection.degraded.or(lasted.map(|(from, to)| (injection.back.unwrap_or(from), to)))
+    if injection.degraded.is_some() {
+        return injection.degraded;
+    }
+    if !injection.has(Property::BlocksAcquires) {
+        return None;
+    }
+
+    let (from, to) = injection.active_interval()?;
+    Some((injection.back.unwrap_or(from), to))
 }
 
 /// Whether the lock rejected all requests while the fault of `injection` was active.
@@ -96,6 +114,7 @@ pub(crate) fn refused(injection: &Injection, history: &History) -> bool {
     let Some((from, to)) = impaired(injection) else {
         return Partition::of(injection).is_some_and(|it| it.is_refused(history));
     };
+
     let served = |hold: &Hold| {
         let unaffected = !injection.concerns(hold.op.worker()) && hold.last_seen() > from;
         hold.start < to && (hold.request_sent() >= from || unaffected)
@@ -111,23 +130,28 @@ pub(crate) fn refused(injection: &Injection, history: &History) -> bool {
 /// client tries a free key at once, so such a delay means that the server withheld the key.
 fn withheld(holds: &[Hold], waits: &[Wait], from: Nanos, to: Nanos) -> bool {
     const SLACK: Nanos = 250_000_000;
+
     let (before, after) = holds.split_at(holds.partition_point(|hold| hold.start < to));
     let Some(last) = before.last() else { return false };
+
     // A release that was answered only after the fault began may have been held up by it, so it
     // counts even if its reply does not confirm the removal.
-    let pending = last.release_return().is_some_and(|at| at >= from);
+    let answered_late = last.release_return().is_some_and(|at| at >= from);
     let freed = |at: &Nanos| {
         *at >= from
-            || pending
+            || answered_late
             || reported(last, Released::Removed)
             || reported(last, Released::Unverified)
     };
     let Some(free) = last.release_call().filter(freed) else { return false };
+
+    // An acquire with an unknown outcome may have taken the key before the fault.
     let orphaned = waits.iter().any(|wait| wait.perhaps && (last.start..from).contains(&wait.to));
     let mut pending = waits
         .iter()
         .map(|wait| (wait.from, wait.to))
         .chain(after.iter().map(|hold| (hold.wait_start(), hold.start)));
+
     // If the release got no reply until the interval ended, the lock is waiting for replication.
     // Acquires that were called before the release are then blocked too, and also count.
     let blocked = free + SLACK < to && last.release_return().is_none_or(|at| at >= to);
@@ -156,6 +180,7 @@ pub(crate) fn is_split(history: &History, earlier: &Hold, later: &Hold) -> bool 
             && (owned_until(later, before) > at
                 || later.request_sent() > earlier.start.saturating_add(epsilon(history)))
     };
+
     exclude(earlier, later)
         && history.injections.iter().any(|injection| match Partition::of(injection) {
             Some(Partition { cut, from, .. }) => {

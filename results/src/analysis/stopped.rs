@@ -19,7 +19,9 @@ pub(crate) fn any_pause(injections: &[Injection]) -> bool {
 /// The pause may then have hit a different process, so every worker is treated as possibly paused.
 pub(crate) fn verify_pauses(events: &[Event], injections: &mut [Injection]) {
     let times = || events.iter().map(|event| event.at);
-    let (Some(first), Some(last)) = (times().min(), times().max()) else { return };
+    let Some(first) = times().min() else { return };
+    let Some(last) = times().max() else { return };
+
     for injection in injections.iter_mut().filter(|injection| injection.has(Property::PausesClient))
     {
         let Some((begun, ended)) = injection.active_interval() else { continue };
@@ -50,11 +52,11 @@ pub(crate) fn trim_stalls(events: &[Event], standstills: &mut [(Nanos, Nanos)]) 
 /// The last fault that affected the process is taken to be the kill. Returns `false` if the effect
 /// of any fault on the process is unconfirmed.
 pub(crate) fn recorded_after_death(injections: &[Injection], workers: &[u32], last: Nanos) -> bool {
-    let hit = |injection: &&Injection| {
+    let affects_process = |injection: &&Injection| {
         injection.workers.is_some() && workers.iter().any(|worker| injection.concerns(*worker))
     };
     let times: Option<Vec<Nanos>> =
-        injections.iter().filter(hit).map(Injection::effective_at).collect();
+        injections.iter().filter(affects_process).map(Injection::effective_at).collect();
     let died = times.and_then(|times| times.into_iter().max());
     died.is_some_and(|died| last > died.saturating_add(SLACK))
 }

@@ -22,8 +22,12 @@ pub(crate) fn epsilon(history: &History) -> Nanos {
     history.host.clock_step_back_ns.max(EPSILON)
 }
 
-/// A finding under construction, and the proof to attach to its next violation.
-pub(crate) struct Tally(Finding, Proof);
+/// A finding under construction.
+pub(crate) struct Tally {
+    finding: Finding,
+    /// The proof to attach to the next violation.
+    proof: Proof,
+}
 
 impl Tally {
     pub(crate) fn new(kind: ViolationKind) -> Self {
@@ -33,8 +37,9 @@ impl Tally {
             kind if kind.is_damage() => Proof::Sequence,
             _ => Proof::ClockBounds,
         };
-        Self(
-            Finding {
+
+        Self {
+            finding: Finding {
                 kind,
                 verdict: Verdict::Unknown,
                 count: 0,
@@ -48,33 +53,33 @@ impl Tally {
                 instants: Vec::new(),
             },
             proof,
-        )
+        }
     }
 
     /// Sets what proves the following violations.
     pub(crate) const fn by(&mut self, proof: Proof) -> &mut Self {
-        self.1 = proof;
+        self.proof = proof;
         self
     }
 
     fn count(&mut self, more: u64) {
-        self.0.count += more;
-        *self.0.proofs.entry(self.1).or_default() += more;
+        self.finding.count += more;
+        *self.finding.proofs.entry(self.proof).or_default() += more;
     }
 
     /// Adds opportunities for a violation.
     pub(crate) const fn add_opportunities(&mut self, exposures: u64) {
-        self.0.exposures += exposures;
+        self.finding.exposures += exposures;
     }
 
     /// Whether there was any opportunity for a violation.
     pub(crate) const fn has_opportunities(&self) -> bool {
-        self.0.exposures > 0
+        self.finding.exposures > 0
     }
 
     /// Removes one opportunity whose outcome cannot be determined.
     pub(crate) const fn remove_opportunity(&mut self) {
-        self.0.exposures = self.0.exposures.saturating_sub(1);
+        self.finding.exposures = self.finding.exposures.saturating_sub(1);
     }
 
     /// Counts `count` violations with one cause. `describe` is called only until the finding has
@@ -104,7 +109,7 @@ impl Tally {
         at: Nanos,
         describe: impl FnOnce() -> (String, Vec<Event>),
     ) {
-        self.0.instants.push(at);
+        self.finding.instants.push(at);
         self.violation(count, describe);
     }
 
@@ -117,61 +122,68 @@ impl Tally {
         within_lease: Option<bool>,
         describe: impl FnOnce() -> (String, Vec<Event>),
     ) {
-        self.0.instants.push(at);
+        self.finding.instants.push(at);
         self.count(1);
-        self.0.within_lease += u64::from(within_lease == Some(true));
-        self.0.past_lease += u64::from(within_lease == Some(false));
+        match within_lease {
+            Some(true) => self.finding.within_lease += 1,
+            Some(false) => self.finding.past_lease += 1,
+            None => {}
+        }
         self.keep(within_lease, describe);
     }
 
+    /// Describes a violation, unless the finding already has `EVIDENCE_LIMIT` descriptions.
     fn keep(
         &mut self,
         within_lease: Option<bool>,
         describe: impl FnOnce() -> (String, Vec<Event>),
     ) {
-        if self.0.violations.len() < EVIDENCE_LIMIT {
+        if self.finding.violations.len() < EVIDENCE_LIMIT {
             let (what, mut evidence) = describe();
             evidence.sort_by_key(|event| event.at);
-            self.0.violations.push(Violation {
-                kind: self.0.kind,
+            self.finding.violations.push(Violation {
+                kind: self.finding.kind,
                 within_lease,
                 what,
                 evidence,
-                proof: Some(self.1),
+                proof: Some(self.proof),
             });
         }
     }
 
     /// Returns the finding. Without an opportunity it is `unknown`, with `vacuous` as the reason.
     pub(crate) fn conclude(self, history: &History, vacuous: &str) -> Finding {
-        if self.0.exposures == 0 {
-            let unordered = history.is_contended()
-                && !history.holds().iter().any(|it| history.is_opportunity(it));
-            if unordered || history.clocks.hides_contention {
-                return self.undecided(history, &history.clocks.unresolved());
-            }
-            let needs_contention = self.0.kind.is_overlap()
-                || matches!(
-                    self.0.kind,
-                    ViolationKind::DuplicateRebuild | ViolationKind::OverAdmission
-                );
-            let uncontended =
-                !history.holds().is_empty() && (needs_contention || !history.is_contended());
-            if !uncontended {
-                return self.undecided(history, vacuous);
-            }
-            let mut finding = self.decided(history, Verdict::Valid, None);
-            finding.doubt_contention(vacuous);
-            return finding;
+        if self.has_opportunities() {
+            return self.decided(history, Verdict::Valid, None);
         }
-        self.decided(history, Verdict::Valid, None)
+
+        // The clock errors between hosts may be what removed the opportunities.
+        let unordered = history.is_contended()
+            && !history.holds().iter().any(|hold| history.is_opportunity(hold));
+        if unordered || history.clocks.hides_contention {
+            return self.undecided(history, &history.clocks.unresolved());
+        }
+
+        let kind = self.finding.kind;
+        let needs_contention = kind.is_overlap()
+            || matches!(kind, ViolationKind::DuplicateRebuild | ViolationKind::OverAdmission);
+        let uncontended =
+            !history.holds().is_empty() && (needs_contention || !history.is_contended());
+        if !uncontended {
+            return self.undecided(history, vacuous);
+        }
+
+        let mut finding = self.decided(history, Verdict::Valid, None);
+        finding.doubt_contention(vacuous);
+        finding
     }
 
     /// Like `conclude`, for a kind of violation that needs a situation which a trial may never
     /// produce. A complete history without an opportunity gives an `untried` finding, which does
     /// not affect the trial's verdict.
     pub(crate) fn conclude_if_tried(self, history: &History, vacuous: &str) -> Finding {
-        let untried = self.0.exposures == 0 && self.0.count == 0 && history.truncated.is_none();
+        let untried =
+            self.finding.exposures == 0 && self.finding.count == 0 && history.truncated.is_none();
         if untried {
             return Finding { untried, ..self.undecided(history, vacuous) };
         }
@@ -183,22 +195,29 @@ impl Tally {
         self.decided(history, Verdict::Unknown, Some(reason.to_owned()))
     }
 
+    /// Returns the finding with `verdict` and `reason`, unless a proved violation or an incomplete
+    /// history overrides them.
     fn decided(mut self, history: &History, verdict: Verdict, reason: Option<String>) -> Finding {
+        // Proofs are reported only for distributed trials.
         let distributed = history.clocks.is_distributed();
-        self.0.proofs.retain(|_, _| distributed);
-        for violation in &mut self.0.violations {
-            violation.proof = violation.proof.filter(|_| distributed);
-            if let Some(proof) = violation.proof {
+        if !distributed {
+            self.finding.proofs.clear();
+        }
+        for violation in &mut self.finding.violations {
+            if !distributed {
+                violation.proof = None;
+            } else if let Some(proof) = violation.proof {
                 violation.what =
                     text!("violation-proved-by", what = violation.what, why = proof.name(Lang::En));
             }
         }
+
         let (verdict, reason) = match &history.truncated {
-            _ if self.0.count > 0 => (Verdict::Violated, None),
+            _ if self.finding.count > 0 => (Verdict::Violated, None),
             Some(why) => (Verdict::Unknown, Some(text!("history-incomplete", why))),
             None => (verdict, reason),
         };
-        Finding { verdict, reason, ..self.0 }
+        Finding { verdict, reason, ..self.finding }
     }
 }
 
@@ -263,9 +282,7 @@ pub(crate) const fn reported(hold: &Hold, released: Released) -> bool {
 }
 
 fn event(hold: &Hold, at: Nanos, kind: EventKind) -> Event {
-    let op = hold.op;
-    let key = hold.key;
-    let flags = hold.flags;
+    let Hold { op, key, flags, .. } = *hold;
     Event { at, op, key, kind, outcome: StepOutcome::Ok, flags, arg: 0, seq: 0 }
 }
 

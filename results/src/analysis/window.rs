@@ -1,5 +1,6 @@
 //! The measured part of a trial.
 
+use itertools::Itertools as _;
 use serde::{Deserialize, Serialize};
 
 use crate::history::event::Nanos;
@@ -34,8 +35,12 @@ impl TryFrom<Vec<Slice>> for Slices {
         if !slices.iter().flat_map(times).is_sorted() {
             return Err("the times of the slices are not in order; restore an unmodified copy");
         }
-        let placed = slices.into_iter().scan(0, |sum, slice| {
-            Some((slice, std::mem::replace(sum, *sum + (slice.end - slice.start))))
+
+        let mut measured = 0;
+        let placed = slices.into_iter().map(|slice| {
+            let before = measured;
+            measured += slice.end - slice.start;
+            (slice, before)
         });
         Ok(Self(placed.collect()))
     }
@@ -55,6 +60,7 @@ impl<'a> Window<'a> {
         Self { start, end, slices: &[] }
     }
 
+    /// The window of a trial. It has gaps if there are `slices`.
     pub(crate) fn of(facts: &TrialFacts, Slices(slices): &'a Slices) -> Self {
         Self { start: facts.window_start, end: facts.window_end, slices }
     }
@@ -112,9 +118,9 @@ impl<'a> Window<'a> {
     pub(crate) fn paused(self, from: Nanos, to: Nanos) -> Nanos {
         let first =
             self.slices.partition_point(|(slice, _)| slice.resumed <= from).saturating_sub(1);
-        let pauses = self.slices[first..]
-            .windows(2)
-            .map(|pair| Window::new(pair[0].0.drained, pair[1].0.resumed));
+        let slices = self.slices[first..].iter().map(|(slice, _)| slice);
+        let pauses =
+            slices.tuple_windows().map(|(slice, next)| Window::new(slice.drained, next.resumed));
         pauses.take_while(|pause| pause.start < to).map(|pause| pause.share(from, to)).sum()
     }
 }

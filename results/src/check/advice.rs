@@ -16,8 +16,11 @@ const LONGER_WORK: &str = "make the work last longer, or use more clients per ke
 /// The scenario changes that may be suggested when a trial with `fault` has the verdict `unknown`.
 /// Includes only the suggestions that name a scenario option.
 pub fn remedies(fault: &str) -> Vec<&'static str> {
-    let cut = Property::SplitsClients.holds_for(fault).then_some(LONGER_CUT);
-    [LONGER_LOAD, timing_advice(fault)].into_iter().chain(cut).collect()
+    let mut remedies = vec![LONGER_LOAD, timing_advice(fault)];
+    if Property::SplitsClients.holds_for(fault) {
+        remedies.push(LONGER_CUT);
+    }
+    remedies
 }
 
 /// Suggests how to inject `fault` while a lock is held.
@@ -40,18 +43,22 @@ pub(super) fn untested(injections: &[Injection], locks: u64, load_end: Nanos) ->
     if injections.iter().any(|it| it.cut.is_some()) {
         return text!("untested-cut", what = LONGER_CUT);
     }
-    let outage =
-        |it: &Injection| Some(it.rival_can_acquire_from()?.saturating_sub(it.effective_at()?));
+
+    let outage = |injection: &Injection| {
+        Some(injection.rival_can_acquire_from()?.saturating_sub(injection.effective_at()?))
+    };
     if let Some(outage) = injections.iter().filter(|it| it.away).filter_map(outage).min() {
-        let outage = outage.div_ceil(1_000_000);
-        return text!("untested-outage", count = outage);
+        let outage_ms = outage.div_ceil(1_000_000);
+        return text!("untested-outage", count = outage_ms);
     }
+
     if locks > 0 && injections.iter().any(|it| it.end_after(load_end).is_some()) {
         return text!("untested-outlasted", what = LONGER_LOAD);
     }
     if locks > 0 {
         return text!("untested-no-rival", what = LONGER_WORK);
     }
+
     let missed = injections.iter().find_map(|injection| injection.missed.as_deref());
     // Only one fault of a trial can use `point`, so a mix of faults gets general advice.
     let remedy =

@@ -20,12 +20,14 @@ pub(super) fn are_sequential(injections: &[Injection]) -> bool {
         let margin = if one.fault == next.fault { 0 } else { SAME_TIME };
         next.planned - one.planned <= margin
     });
+
     let active = injections.iter().filter_map(|it| Some((it.active_interval()?, &it.fault)));
     let mut last_end = BTreeMap::new();
     let overlapped = active.sorted().any(|((from, to), fault)| {
         last_end.insert(fault, to);
         last_end.iter().any(|(other, end)| *other != fault && from < *end)
     });
+
     !scheduled_together && !overlapped
 }
 
@@ -42,6 +44,8 @@ pub(super) fn violated<'a>(
     followed_by(injections, &instants, findings.iter().any(|it| it.count > 0))
 }
 
+/// The confirmed injections that are the last one before any of `instants`, the times of the
+/// violations. `any_violation` also covers violations without a time.
 fn followed_by<'a>(
     injections: &'a [Injection],
     instants: &[Nanos],
@@ -52,9 +56,10 @@ fn followed_by<'a>(
     if any_violation && instants.is_empty() {
         return (confirmed.len() == 1).then_some(confirmed);
     }
+
     let last_before =
         |at: &Nanos| confirmed.partition_point(|it| it.effective_at() <= Some(*at)).checked_sub(1);
-    Some(instants.iter().filter_map(last_before).unique().map(|it| confirmed[it]).collect())
+    Some(instants.iter().filter_map(last_before).unique().map(|index| confirmed[index]).collect())
 }
 
 #[cfg(test)]

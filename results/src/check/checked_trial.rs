@@ -3,6 +3,7 @@
 mod contention;
 mod http;
 pub(crate) mod open_checks;
+mod tallies;
 mod usage;
 
 use std::io::{self, BufReader};
@@ -10,33 +11,32 @@ use std::path::{Path, PathBuf};
 
 use serde::de::DeserializeOwned;
 
+use self::tallies::Tallies;
 use crate::analysis::across;
 use crate::analysis::assemble::assemble_by_host;
 use crate::analysis::checker::History;
 use crate::analysis::window::{SLICES_FILE, Window};
 use crate::check::check_errors::{CHECK_ERRORS_FILE, CheckErrors};
-use crate::check::collector::{MetricsCollector, MetricsError};
-use crate::check::consistency::{false_grants, imbalance, is_contradiction, unexplained_accesses};
+use crate::check::collector::MetricsError;
+use crate::check::consistency::{false_grants, imbalance, unexplained_accesses};
 use crate::check::failures;
 use crate::check::faulted;
 use crate::check::fresh_client::{FRESH_CLIENT_FILE, FreshClient};
 use crate::check::hdr_log::{self, HdrLogError};
-use crate::check::hosts::{self, HostTally};
-use crate::check::impact::{self, Loss};
+use crate::check::hosts;
+use crate::check::impact;
 use crate::check::neighbour::NeighbourFacts;
 use crate::check::trial_result::{FORMAT, TrialMetrics, TrialResult};
-use crate::check::unserved::WindowTally;
 use crate::fs::atomic_file;
 use crate::fs::regular_file;
 use crate::history::HistoryError;
 use crate::history::aftermath::Aftermath;
-use crate::history::event::{Nanos, flags};
+use crate::history::event::Nanos;
 use crate::history::trial::TrialFacts;
 use crate::history::verdict::Finding;
 use crate::history::verdict::kind::OpenKind;
 use crate::http::record::RECORD_FILE;
 use crate::metrics::latency::{Latencies, LatencySet};
-use crate::metrics::service::ServiceTally;
 use crate::paging::scratch::Scratch;
 
 #[doc(hidden)]
@@ -144,66 +144,62 @@ fn check(directory: &Path) -> Result<CheckedTrial, CheckError> {
     let aftermath = read_aftermath(directory)?;
     let lapse = aftermath.admissions.iter().flatten().any(|user| user.lapse);
     let slices = read_optional(directory.join(SLICES_FILE))?.unwrap_or_default();
-    let measured = Window::of(&facts, &slices);
-    let mut figures = MetricsCollector::within(&facts, measured)?;
-    figures.series.lapse = lapse;
+    let window = Window::of(&facts, &slices);
+
+    let mut tallies = Tallies::new(&facts, window, lapse)?;
     let neighbour: Option<NeighbourFacts> = read_optional(directory.join(NEIGHBOUR_FILE))?;
-    neighbour.as_ref().inspect(|neighbour| figures.neighbour(neighbour));
-    let mut contradictions = 0;
-    let mut contenders = 0;
-    let mut losses = Vec::new();
-    let mut service = ServiceTally::new(&facts, measured, lapse);
-    let mut window = WindowTally::new(&facts, measured, lapse);
-    let mut by_host = HostTally::new(&facts);
+    if let Some(neighbour) = &neighbour {
+        tallies.collector.neighbour(neighbour);
+    }
+
+    // Read the histories.
     let mut history = assemble_by_host(directory, &facts, aftermath, &mut |operation, host| {
-        contradictions += u64::from(is_contradiction(operation));
-        if operation.flags & flags::CONTENDER != 0 {
-            contenders += u64::from(operation.finished != 0);
-            return;
-        }
-        by_host.count(operation, host);
-        figures.operation(operation);
-        losses.extend(Loss::of(operation));
-        service.count(operation);
-        window.count(operation);
+        tallies.count(operation, host);
     })?;
-    let by_host = by_host.finish(&history);
-    if let Some(failure) = facts.driver.as_ref().and_then(|it| it.failure.clone()) {
+    let host_loads = tallies.by_host.finish(&history);
+    if let Some(failure) = facts.driver.as_ref().and_then(|driver| driver.failure.clone()) {
         // Workers keep running after their driver (the process that holds their locks) has failed,
         // so neither their holds nor their writes prove anything.
         history = History { truncated: Some(failure), cut: true, ..History::default() };
     }
-    let mut findings = findings(directory, &facts, &mut history)?;
-    let counted = findings.partition_point(|finding| facts.counted.contains(&finding.kind));
-    // The same rules adjust the findings of open kinds, which all count.
-    let (open_kinds, open) = open_findings(directory, &facts, &history)?;
-    findings.splice(..0, open);
-    let counted = open_kinds.len() + counted;
-    let imbalance = imbalance(&facts, &history, figures.finished() + contenders)
-        .or_else(|| false_grants(contradictions))
+
+    // Check the lock and the data, and cross-check the trial's own records.
+    let CheckerOutput { mut findings, open_kinds, counted } =
+        run_checkers(directory, &facts, &mut history)?;
+    let finished = tallies.collector.finished() + tallies.finished_contenders;
+    let imbalance = imbalance(&facts, &history, finished)
+        .or_else(|| false_grants(tallies.contradictions))
         .or_else(|| unexplained_accesses(&history));
-    findings[..counted].iter().for_each(|finding| figures.series.violations(finding));
-    contention::cap_opportunities(&mut findings, &history);
-    let (mut figures, latencies) =
-        contention::without_contenders(&mut history, |it| figures.finish(it));
-    figures.service = Some(service.finish(figures.offered));
-    if let Some(sale) = history.http_trial() {
-        http::measure(sale, &facts, &mut figures);
-    } else {
-        failures::explain(&history, &figures, &mut findings);
-        figures.impact = impact::measure(&facts, &history, &findings, &losses);
-        usage::add(&mut figures, &facts, &history, measured);
+    for finding in &findings[..counted] {
+        tallies.collector.series.violations(finding);
     }
-    faulted::apply(&facts, &history, &mut figures, &mut findings, counted);
-    figures.hosts = by_host;
+    contention::cap_opportunities(&mut findings, &history);
+
+    // Compute the metrics.
+    let (mut metrics, latencies) =
+        contention::without_contenders(&mut history, |load| tallies.collector.finish(load));
+    metrics.service = Some(tallies.service.finish(metrics.offered));
+    metrics.hosts = host_loads;
+    if let Some(trial) = history.http_trial() {
+        http::measure(trial, &facts, &mut metrics);
+    } else {
+        failures::explain(&history, &metrics, &mut findings);
+        metrics.impact = impact::measure(&facts, &history, &findings, &tallies.losses);
+        usage::add(&mut metrics, &facts, &history, window);
+    }
+
+    // Adjust the findings for what the checkers do not see. The order matters, because each step
+    // reads the verdicts and reasons that the earlier ones left.
+    faulted::apply(&facts, &history, &mut metrics, &mut findings, counted);
     if history.truncated.is_none() {
-        window.apply(&figures, &mut findings);
+        tallies.window.apply(&metrics, &mut findings);
     }
     if let Some(errors) = read_optional::<CheckErrors>(directory.join(CHECK_ERRORS_FILE))? {
         errors.explain(&mut findings);
     }
-    apply_clocks(&facts, &history, &mut figures, &mut findings, counted);
-    open_checks::set_apart(open_kinds, &mut findings, &mut figures);
+    apply_clocks(&facts, &history, &mut metrics, &mut findings, counted);
+    open_checks::set_apart(open_kinds, &mut findings, &mut metrics);
+
     let result = TrialResult {
         format: FORMAT,
         partial: facts.partial.clone().or_else(|| history.truncated.clone()),
@@ -211,15 +207,39 @@ fn check(directory: &Path) -> Result<CheckedTrial, CheckError> {
         cell: facts.cell,
         trial: facts.trial,
         findings,
-        figures,
+        figures: metrics,
         imbalance,
     };
     Ok(CheckedTrial { result, latencies })
 }
 
-/// The findings of the kinds that count towards the verdict, then the others. Violations are
-/// numbered in this order in reports and for `lockbench history`.
-fn findings(
+/// What the checkers of a trial found.
+struct CheckerOutput {
+    /// The findings of the open kinds, then those of the released kinds. They share one list so
+    /// that the same rules adjust both.
+    findings: Vec<Finding>,
+    /// The kinds of the first findings, in the same order.
+    open_kinds: Vec<OpenKind>,
+    /// How many of the first findings decide the verdict. Those of open kinds all do.
+    counted: usize,
+}
+
+fn run_checkers(
+    directory: &Path,
+    facts: &TrialFacts,
+    history: &mut History,
+) -> Result<CheckerOutput, CheckError> {
+    let released = released_findings(directory, facts, history)?;
+    let counted = released.partition_point(|finding| facts.counted.contains(&finding.kind));
+
+    let (open_kinds, mut findings) = open_findings(directory, facts, history)?;
+    findings.extend(released);
+    Ok(CheckerOutput { findings, counted: open_kinds.len() + counted, open_kinds })
+}
+
+/// The findings of the released kinds: first those that count towards the verdict, then the others.
+/// Violations are numbered in this order in reports and for `lockbench history`.
+fn released_findings(
     directory: &Path,
     facts: &TrialFacts,
     history: &mut History,
@@ -227,14 +247,17 @@ fn findings(
     if let Some(record) = read_optional(directory.join(RECORD_FILE))? {
         http::attach(history, record, directory, facts)?;
     }
+
     let mut findings = hosts::findings(facts, history);
     if let Some(fresh) = read_optional::<FreshClient>(directory.join(FRESH_CLIENT_FILE))? {
         fresh.amend(facts, history, &mut findings);
     }
+
     findings.sort_by_key(|finding| !facts.counted.contains(&finding.kind));
     Ok(findings)
 }
 
+/// The open kinds that the trial lists, and their findings in the same order.
 fn open_findings(
     directory: &Path,
     facts: &TrialFacts,
@@ -251,7 +274,7 @@ fn open_findings(
 fn apply_clocks(
     facts: &TrialFacts,
     history: &History,
-    figures: &mut TrialMetrics,
+    metrics: &mut TrialMetrics,
     findings: &mut [Finding],
     counted: usize,
 ) {
@@ -261,8 +284,9 @@ fn apply_clocks(
             finding.cast_doubt(anomaly);
         }
     }
-    let worked = figures.outcomes.granted > figures.failed_releases.unwrap_or(0);
-    figures.uncontended = worked
+
+    let worked = metrics.outcomes.granted > metrics.failed_releases.unwrap_or(0);
+    metrics.uncontended = worked
         && anomaly.is_none()
         && !history.clocks.hides_contention
         && contention::only_uncontended(facts, &findings[..counted]);
@@ -277,10 +301,11 @@ fn read_facts(directory: &Path) -> Result<TrialFacts, CheckError> {
     Ok(facts)
 }
 
-/// The logs of the resource grow with the trial, and their text is several times their size.
+/// Parses the final state as a stream, and without a size limit. The logs of the resource grow with
+/// the trial, and their text is several times their size.
 fn read_aftermath(directory: &Path) -> Result<Aftermath, CheckError> {
     let path = directory.join(AFTERMATH_FILE);
-    let file = regular_file::open(&path).map_err(|source| unreadable(path.clone(), source))?;
+    let file = regular_file::open(&path).map_err(|source| file_error(path.clone(), source))?;
     serde_json::from_reader(BufReader::new(file))
         .map_err(|source| CheckError::Malformed { path, source })
 }
@@ -297,27 +322,33 @@ fn read_optional<T: DeserializeOwned>(path: PathBuf) -> Result<Option<T>, CheckE
 
 /// Writes `latency.hlog` and then `result.json` to `directory`, each atomically.
 pub fn save(directory: &Path, checked: &CheckedTrial) -> Result<(), CheckError> {
-    let figures = &checked.result.figures;
-    let from = figures.window_start_ns;
-    let to = figures.window_start_ns.saturating_add(figures.window_ns);
+    let metrics = &checked.result.figures;
+    let from = metrics.window_start_ns;
+    let to = metrics.window_start_ns.saturating_add(metrics.window_ns);
     let mut log = Vec::new();
     let written = hdr_log::write(&checked.latencies, from, to, &mut log);
     let path = directory.join(LATENCY_FILE);
-    written.and_then(|()| atomic_file::write(&path, &log)).map_err(|s| unreadable(path, s))?;
+    written
+        .and_then(|()| atomic_file::write(&path, &log))
+        .map_err(|source| file_error(path, source))?;
+
     let path = directory.join(RESULT_FILE);
     let mut json = serde_json::to_vec(&checked.result)
         .map_err(|source| CheckError::Malformed { path: path.clone(), source })?;
     json.push(b'\n');
-    atomic_file::write(&path, &json).map_err(|source| unreadable(path, source))
+    atomic_file::write(&path, &json).map_err(|source| file_error(path, source))
 }
 
 /// Loads the files written by [`save`]. Fails if one is missing or invalid.
 pub fn load(directory: &Path) -> Result<CheckedTrial, CheckError> {
     let result = load_result(directory)?;
+
     let path = directory.join(LATENCY_FILE);
-    let log = bytes(&path, hdr_log::SIZE_MAX)?;
+    let log = read_bytes(&path, hdr_log::SIZE_MAX)?;
     let found = hdr_log::read(&log)
         .map_err(|source| CheckError::Histograms { path: path.clone(), source })?;
+
+    // The log lacks the exact maximum and the number of clipped samples, which the result has.
     let mut latencies = LatencySet::default();
     for (tag, histogram) in found {
         let exact = result.figures.latencies.get(&tag.to_string()).copied().unwrap_or_default();
@@ -344,21 +375,23 @@ fn nanos(micros: f64) -> Nanos {
     (micros * 1e3).round() as Nanos
 }
 
+/// Reads a JSON file of at most `SIZE_MAX` bytes.
 pub(crate) fn read<T: DeserializeOwned>(path: PathBuf) -> Result<T, CheckError> {
-    let bytes = bytes(&path, SIZE_MAX)?;
+    let bytes = read_bytes(&path, SIZE_MAX)?;
     serde_json::from_slice(&bytes).map_err(|source| CheckError::Malformed { path, source })
 }
 
-fn bytes(path: &Path, limit: u64) -> Result<Vec<u8>, CheckError> {
+/// Reads a whole file. Fails if it is larger than `limit` bytes.
+fn read_bytes(path: &Path, limit: u64) -> Result<Vec<u8>, CheckError> {
     let bytes = regular_file::read(path, limit + 1)
-        .map_err(|source| unreadable(path.to_owned(), source))?;
+        .map_err(|source| file_error(path.to_owned(), source))?;
     if bytes.len() as u64 > limit {
         return Err(CheckError::TooLarge { path: path.to_owned() });
     }
     Ok(bytes)
 }
 
-fn unreadable(path: PathBuf, source: io::Error) -> CheckError {
+fn file_error(path: PathBuf, source: io::Error) -> CheckError {
     CheckError::File { path, source }
 }
 

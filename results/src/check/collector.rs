@@ -67,8 +67,10 @@ pub struct MetricsCollector<'a> {
     locks: u64,
     /// All acquisitions within `sampled`.
     locks_between_samples: u64,
+    /// Operations of the window that succeeded and completed their work within the SLO.
     within_slo: u64,
     finished: u64,
+    /// Operations whose access the resource rejected for a stale fencing token.
     fenced_out: u64,
     /// Holders that learned only from their release that a fault had cost them the lock.
     unnoticed_losses: u64,
@@ -90,10 +92,12 @@ impl<'a> MetricsCollector<'a> {
         Self::within(facts, Window::new(facts.window_start, facts.window_end))
     }
 
+    /// Like [`Self::new`], for a `window` that may have gaps.
     pub(super) fn within(facts: &'a TrialFacts, window: Window<'a>) -> Result<Self, MetricsError> {
         if window.length() == 0 || window.length() / SECOND > WINDOW_MAX {
             return Err(MetricsError::Window { start: window.start, end: window.end });
         }
+
         let sampled = facts.servers_seen.map_or(window, |(start, end)| Window::new(start, end));
         Ok(Self {
             facts,
@@ -128,79 +132,115 @@ impl<'a> MetricsCollector<'a> {
     /// achieved in it. Everything else is assigned by scheduled start, to measure the load offered
     /// in it.
     pub fn operation(&mut self, operation: &Operation) {
-        self.finished += u64::from(operation.finished != 0);
-        self.fenced_out += u64::from(operation.flags & flags::STALE != 0);
+        self.count_in_trial(operation);
+        self.count_acquisition(operation);
+        if self.window.holds(operation.intended) {
+            self.count_offered(operation);
+        } else {
+            self.outside_window += 1;
+        }
+    }
+
+    /// Updates the time series and the counts that cover the whole trial.
+    fn count_in_trial(&mut self, operation: &Operation) {
+        if operation.finished != 0 {
+            self.finished += 1;
+        }
+        if operation.flags & flags::STALE != 0 {
+            self.fenced_out += 1;
+        }
         self.series.count(operation);
-        self.unnoticed_losses += u64::from(is_unnoticed_loss(&self.facts.injections, operation));
+
+        if is_unnoticed_loss(&self.facts.injections, operation) {
+            self.unnoticed_losses += 1;
+        }
         if operation.told_of_loss != 0 {
             let notice = loss_notice_delay(&self.facts.injections, operation);
             self.add(Tag::whole(LatencyKind::LossNotice), notice);
         }
-        if operation.acquired == StepOutcome::Ok {
-            self.locks += u64::from(self.window.holds(operation.acquire_return));
-            self.locks_between_samples += u64::from(self.sampled.holds(operation.acquire_return));
+    }
+
+    /// Counts the acquisition of `operation`, if it has one, by the time when acquire returned.
+    fn count_acquisition(&mut self, operation: &Operation) {
+        if operation.acquired != StepOutcome::Ok {
+            return;
         }
-        if granted(operation) && self.window.holds(operation.acquire_return) {
+        if self.sampled.holds(operation.acquire_return) {
+            self.locks_between_samples += 1;
+        }
+        if !self.window.holds(operation.acquire_return) {
+            return;
+        }
+
+        self.locks += 1;
+        if granted(operation) {
             self.grants += 1;
-            self.completed += u64::from(operation.completed_work());
+            if operation.completed_work() {
+                self.completed += 1;
+            }
             self.shares.count(operation.op.worker());
             if let Some(phases) = &mut self.phases {
                 phases.count(operation.acquire_return);
             }
         }
-        if !self.window.holds(operation.intended) {
-            self.outside_window += 1;
-            return;
-        }
+    }
+
+    /// Counts an operation that was scheduled within the window.
+    fn count_offered(&mut self, operation: &Operation) {
         *self.outcomes.get_mut(operation.outcome) += 1;
-        self.failed_releases += u64::from(operation.only_release_failed());
+        if operation.only_release_failed() {
+            self.failed_releases += 1;
+        }
         if self.facts.open_load && operation.acquire_call != 0 {
             self.shares.asked(operation.op.worker());
         }
         self.buyers.count(operation);
         self.reads.count(operation);
-        self.wait(operation);
-        let again = Reentry::count(&mut self.reentry, operation);
-        self.add(Tag::whole(LatencyKind::Again), again);
-        self.record(operation);
-    }
 
-    fn wait(&mut self, operation: &Operation) {
         if let Some(wait) = between(operation.acquire_call, operation.counted_at()) {
             self.longest_wait = self.longest_wait.max(Some(wait));
         }
+        let again = Reentry::count(&mut self.reentry, operation);
+        self.add(Tag::whole(LatencyKind::Again), again);
+        self.record_latencies(operation);
     }
 
-    fn record(&mut self, operation: &Operation) {
+    /// Records the latency of each phase of `operation`, and counts it if it met the SLO.
+    fn record_latencies(&mut self, operation: &Operation) {
         let outcome = operation.outcome;
         let cancelled = outcome == Outcome::Cancelled;
+
         // The phases that a cancelled operation completed count as ordinary samples.
-        let of = |kind, completed: bool| match (cancelled, completed) {
+        let tag = |kind, completed: bool| match (cancelled, completed) {
             (true, true) => Tag::new(kind, Outcome::Granted),
             (true, false) => Tag::unfinished(kind),
             (false, _) => Tag::new(kind, outcome),
         };
-        // An out-of-range worker number marks an operation that never reached a worker.
-        let taken = operation.op.worker() < self.facts.workers;
-        let released = operation.flags & flags::RELEASE_FAILED == 0;
+
         if self.facts.open_load {
+            // An out-of-range worker number marks an operation that never reached a worker.
+            let taken = operation.op.worker() < self.facts.workers;
             self.add(
-                of(LatencyKind::PacerLag, true),
+                tag(LatencyKind::PacerLag, true),
                 between(operation.intended, operation.released),
             );
-            self.add(of(LatencyKind::Queue, taken), between(operation.released, operation.taken));
+            self.add(tag(LatencyKind::Queue, taken), between(operation.released, operation.taken));
         }
+
         let answered = operation.acquired != StepOutcome::Info;
         if answered || cancelled {
             let wait = between(operation.acquire_call, operation.acquire_return);
-            self.add(of(LatencyKind::Wait, answered), wait);
+            self.add(tag(LatencyKind::Wait, answered), wait);
         }
+
         if operation.acquired == StepOutcome::Ok {
+            let release_failed = operation.flags & flags::RELEASE_FAILED != 0;
             let hold = between(operation.acquire_return, operation.release_call);
-            self.add(of(LatencyKind::Hold, !released), hold);
+            self.add(tag(LatencyKind::Hold, release_failed), hold);
             let release = between(operation.release_call, operation.release_return);
-            self.add(of(LatencyKind::Release, released), release);
+            self.add(tag(LatencyKind::Release, !release_failed), release);
         }
+
         let late = operation.flags & flags::WROTE_AFTER_RELEASE != 0;
         let end = if operation.release_return == 0 || late {
             operation.finished
@@ -208,11 +248,13 @@ impl<'a> MetricsCollector<'a> {
             operation.release_return
         };
         let response = between(operation.intended, end);
-        self.add(of(LatencyKind::Response, false), response);
+        self.add(tag(LatencyKind::Response, false), response);
+
         let in_time = self.facts.slo_response_ns.zip(response).is_some_and(|(slo, at)| at <= slo);
-        let done = operation.completed_work();
         // Cache hits count too, although they never take the lock.
-        self.within_slo += u64::from(in_time && done && operation.outcome == Outcome::Granted);
+        if in_time && operation.completed_work() && outcome == Outcome::Granted {
+            self.within_slo += 1;
+        }
     }
 
     fn add(&mut self, tag: Tag, latency: Option<Nanos>) {
@@ -248,17 +290,14 @@ impl<'a> MetricsCollector<'a> {
     /// Returns the metrics and their latency histograms.
     pub fn finish(mut self, history: &History) -> (TrialMetrics, LatencySet) {
         let begun = self.outcomes.total();
+
         let keys = by_key(history.holds(), history.waits());
         let window = self.window;
         let overtakes = || keys.map(|(holds, waits)| overtakes(holds, waits, window)).sum();
         let (overtakes, (hand_overs, busiest)) =
             parallel::join(overtakes, || self.handoffs(history));
-        let per_instance = self.facts.workers_per_instance();
-        let (injections, recoveries) =
-            measure_recovery(&history.injections, history, per_instance, self.window.end);
-        for recovery in recoveries {
-            self.latencies.record(Tag::whole(LatencyKind::Recovery), recovery);
-        }
+        let injections = self.injections(history);
+
         let mut metrics = TrialMetrics {
             window_start_ns: self.window.start,
             window_ns: self.window.length(),
@@ -279,36 +318,29 @@ impl<'a> MetricsCollector<'a> {
             overtakes,
             time_split: busiest.as_ref().map(|flow| flow.time_split(self.window)),
             ceiling: busiest.as_ref().and_then(|flow| flow.ceiling(self.window)),
-            sale: sale(history, self.window).map(|sale| Sale {
-                orders_per_second: Some(self.completed as f64 / self.window.seconds()),
-                retries: Some(self.buyers.retries),
-                doubles: Some(self.buyers.doubles),
-                refused_before_lock: Some(self.buyers.refused_before_lock),
-                ..sale
-            }),
+            sale: self.sale(history),
             business: self.business(history),
             turned_away: self.fenced_out,
             admission: admission(history),
             cache: self.cache(history),
-            injections: injections
-                .map(|known| Injections { untold: self.unnoticed_losses, ..known }),
+            injections,
             availability: self.phases.as_ref().map(Phases::finish),
             channels_left: history.aftermath.channels_left(),
             neighbour_failed: self.neighbour.map(|neighbour| neighbour.failed),
             ..TrialMetrics::default()
         };
-        metrics.add_costs(self.facts);
+
         // Exclude the neighbour probe's commands from the cost of the lock.
-        let probes = self.neighbour.map_or(0, |neighbour| neighbour.loaded_ns.len() as u64);
-        let overlap = self.window.share(self.sampled.start, self.sampled.end);
-        let probes =
-            (u128::from(probes) * u128::from(overlap)).div_ceil(self.window.length().into());
-        let probes = u64::try_from(probes).unwrap_or(u64::MAX);
+        metrics.add_costs(self.facts);
+        let probes = self.neighbour_commands();
         metrics.commands = metrics.commands.map(|commands| commands.saturating_sub(probes));
+
         let lag = self.latencies.percentiles(Tag::whole(LatencyKind::PacerLag));
         metrics.generator_saturated =
             saturation::generator(self.facts, self.window, begun, lag.as_ref());
         metrics.witness_saturated = saturation::witness(self.facts, self.window);
+
+        // The histograms are complete only here, because the steps above add samples to them.
         metrics.latencies = self
             .latencies
             .iter()
@@ -316,6 +348,39 @@ impl<'a> MetricsCollector<'a> {
             .collect();
         (metrics.series, metrics.activity) = self.series.finish();
         (metrics, self.latencies)
+    }
+
+    /// Returns the counts of the fault injections, and records their recovery times.
+    fn injections(&mut self, history: &History) -> Option<Injections> {
+        let per_instance = self.facts.workers_per_instance();
+        let (injections, recoveries) =
+            measure_recovery(&history.injections, history, per_instance, self.window.end);
+        for recovery in recoveries {
+            self.latencies.record(Tag::whole(LatencyKind::Recovery), recovery);
+        }
+        Some(Injections { untold: self.unnoticed_losses, ..injections? })
+    }
+
+    /// The results of a sale: those from the final state, and those counted from the operations.
+    fn sale(&self, history: &History) -> Option<Sale> {
+        let from_resource = sale(history, self.window)?;
+        Some(Sale {
+            orders_per_second: Some(self.completed as f64 / self.window.seconds()),
+            retries: Some(self.buyers.retries),
+            doubles: Some(self.buyers.doubles),
+            refused_before_lock: Some(self.buyers.refused_before_lock),
+            ..from_resource
+        })
+    }
+
+    /// Estimates how many commands of the neighbour probe the server counters include, from the
+    /// share of the window that the counters cover.
+    fn neighbour_commands(&self) -> u64 {
+        let probes = self.neighbour.map_or(0, |neighbour| neighbour.loaded_ns.len() as u64);
+        let overlap = self.window.share(self.sampled.start, self.sampled.end);
+        let counted =
+            (u128::from(probes) * u128::from(overlap)).div_ceil(self.window.length().into());
+        u64::try_from(counted).unwrap_or(u64::MAX)
     }
 
     /// Jain's fairness index. Under open-loop load it covers only the workers that called acquire,
@@ -343,6 +408,7 @@ impl<'a> MetricsCollector<'a> {
             if let Some(latencies) = flow.latencies.take() {
                 self.latencies.add(Tag::whole(LatencyKind::HandOver), &latencies);
             }
+
             let most = busiest.as_ref().map_or(1, |busiest| busiest.grants);
             if flow.grants >= most {
                 busiest = Some(flow);
@@ -351,9 +417,10 @@ impl<'a> MetricsCollector<'a> {
         (sum, busiest)
     }
 
+    /// Returns the workload-specific results, and records the wait times of readers and writers.
     fn business(&mut self, history: &History) -> Business {
-        let found = reading(history, self.window);
-        let (reading, waits) = found.map_or_else(Default::default, |(r, waits)| (Some(r), waits));
+        let (reading, waits) = reading(history, self.window).unzip();
+        let waits = waits.unwrap_or_default();
         for (kind, waits) in
             [(LatencyKind::ReaderWait, waits.readers), (LatencyKind::WriterWait, waits.writers)]
         {
@@ -361,6 +428,8 @@ impl<'a> MetricsCollector<'a> {
                 self.latencies.record(Tag::whole(kind), *wait);
             }
         }
+
+        // A wait that the end of the trial cancelled is a lower bound.
         if reading.is_some() || history.aftermath.cache.is_some() {
             let cancelled =
                 |wait: &&Wait| self.window.holds(wait.from) && history.was_cancelled(wait);
@@ -373,6 +442,7 @@ impl<'a> MetricsCollector<'a> {
         Business { reading, reentry: self.reentry, ..Business::of(history) }
     }
 
+    /// Returns the cache results, and records the wait times of readers.
     fn cache(&mut self, history: &History) -> Option<Cache> {
         let (cache, waits) = cache(history, self.reads, self.window)?;
         for wait in &*waits {
@@ -382,6 +452,7 @@ impl<'a> MetricsCollector<'a> {
     }
 }
 
+/// Whether `operation` acquired its lock and then succeeded.
 pub(super) fn granted(operation: &Operation) -> bool {
     operation.acquired == StepOutcome::Ok && operation.outcome == Outcome::Granted
 }

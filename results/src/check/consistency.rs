@@ -14,6 +14,7 @@ pub(super) fn is_contradiction(operation: &Operation) -> bool {
     asked && operation.outcome == Outcome::Granted && !got
 }
 
+/// Describes `count` operations for which [`is_contradiction`] holds, unless there are none.
 pub(super) fn false_grants(count: u64) -> Option<String> {
     (count > 0).then(|| text!("history-false-grants", count))
 }
@@ -25,6 +26,7 @@ pub(super) fn imbalance(facts: &TrialFacts, history: &History, recorded: u64) ->
     if history.cut || facts.agents.iter().any(AgentFacts::gone) {
         return None;
     }
+
     let reported = facts.agents.iter().map(|agent| agent.finished);
     let reported =
         reported.reduce(|sum, finished| Some(sum?.saturating_add(finished?))).flatten()?;
@@ -38,6 +40,7 @@ pub(super) fn unexplained_accesses(history: &History) -> Option<String> {
     if history.cut || !history.injections.is_empty() {
         return None;
     }
+
     let (count, first) = history
         .encounters
         .unexplained(history.holds(), epsilon(history).saturating_add(history.clocks.widest))?;

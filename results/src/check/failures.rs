@@ -7,11 +7,12 @@ use crate::text::message::text;
 
 /// Replaces reasons such as "too little contention" if no acquire of the trial succeeded.
 pub(super) fn explain(history: &History, metrics: &TrialMetrics, findings: &mut [Finding]) {
-    let outcomes = metrics.outcomes;
-    let failed = outcomes.error.saturating_add(outcomes.unknown);
     if metrics.locks != Some(0) || history.truncated.is_some() {
         return;
     }
+
+    let outcomes = metrics.outcomes;
+    let failed = outcomes.error.saturating_add(outcomes.unknown);
     let cause = match (failed, outcomes.denied) {
         (0, 0) => return,
         (0, count) => text!("acquires-denied", count),
@@ -24,6 +25,7 @@ pub(super) fn explain(history: &History, metrics: &TrialMetrics, findings: &mut 
             }
         }
     };
+
     for finding in findings.iter_mut().filter(|it| it.verdict == Verdict::Unknown && !it.untried) {
         let vacuous = history.holds().is_empty() && finding.exposures == 0;
         if vacuous || finding.lacks_contention() {

@@ -39,13 +39,17 @@ impl WorkerShares {
 pub(crate) fn overtakes(holds: &[Hold], waits: &[Wait], window: Window<'_>) -> u64 {
     let ends = latest_ends(waits);
     let mut cursor = Cursor::default();
+
+    // The earliest acquire call among the holds that started after the current one.
     let mut earliest_later = Nanos::MAX;
     let mut overtakes = 0;
     for hold in holds.iter().rev() {
         let before = cursor.partition_point(waits, |wait| wait.from < hold.wait_start());
         let passed_denied = before > 0 && ends[before - 1] > hold.start;
         let passed = earliest_later < hold.wait_start() || passed_denied;
-        overtakes += u64::from(passed && window.holds(hold.start));
+        if passed && window.holds(hold.start) {
+            overtakes += 1;
+        }
         earliest_later = earliest_later.min(hold.wait_start());
     }
     overtakes

@@ -31,16 +31,19 @@ pub(super) fn apply(
 ) {
     let Some(injections) = &mut metrics.injections else { return };
     let (counted, others) = findings.split_at(counted);
+
+    // A violation can be attributed to an injection only if the injections ran one at a time.
     let sequential = attribution::are_sequential(&history.injections);
     let violated =
-        sequential.then(|| attribution::violated(&history.injections, counted)).flatten();
-    metrics.violated_injections = violated.as_ref().map(|it| it.len() as u64);
+        if sequential { attribution::violated(&history.injections, counted) } else { None };
+    metrics.violated_injections = violated.as_ref().map(|violated| violated.len() as u64);
     if let Some(activity) = &mut metrics.activity {
         activity.by_fault =
-            violated.map(|it| by_fault(&history.injections, &it)).unwrap_or_default();
+            violated.map(|violated| by_fault(&history.injections, &violated)).unwrap_or_default();
         activity.sequential =
             sequential && !history.injections.iter().map(|it| &it.fault).all_equal();
     }
+
     // Overlaps are included even if they do not count towards the verdict, because they test the
     // resource-side protection, such as fencing.
     let relevant = counted.iter().filter(|it| it.kind.promise() == Promise::Safety);
@@ -49,24 +52,19 @@ pub(super) fn apply(
     let tested = opportunity::tested(history, unrecorded_lease(facts), &violations, sequential);
     injections.hit = tested.len() as u64;
 
-    let doubt = unconfirmed_reason(&history.injections).or_else(|| {
-        if tested.is_empty() && history.http_trial().is_some() {
-            Some(text!("sale-fault-untested"))
-        } else if tested.is_empty() {
-            Some(advice::untested(&history.injections, injections.locks, facts.window_end))
-        } else {
-            let untested = untested_fault(&history.injections, &tested);
-            untested.filter(|_| sequential).map(advice::untested_in_sequence)
-        }
-    });
-    let rejected = metrics.impact.is_some_and(|it| it.refused > 0);
+    let doubt = unconfirmed_reason(&history.injections)
+        .or_else(|| untested_reason(facts, history, &tested, injections.locks, sequential));
+    let rejected = metrics.impact.is_some_and(|impact| impact.refused > 0);
     for finding in findings {
         if finding.kind.promise() == Promise::Safety {
+            // A proved violation shows that there was at least one opportunity.
             finding.exposures = injections.hit.max(u64::from(finding.count > 0));
+
             // A lock that rejected all requests during a fault was tested, even if no hold was
             // contended.
             if rejected && finding.lacks_contention() {
-                (finding.verdict, finding.reason) = (Verdict::Valid, None);
+                finding.verdict = Verdict::Valid;
+                finding.reason = None;
             }
         }
         if let Some(why) = &doubt {
@@ -75,16 +73,43 @@ pub(super) fn apply(
     }
 }
 
+/// The reason for `unknown` if no injection `tested` the lock, or if one fault of a sequence never
+/// did. `locks` is the number of held locks that the injections affected.
+fn untested_reason(
+    facts: &TrialFacts,
+    history: &History,
+    tested: &[&Injection],
+    locks: u64,
+    sequential: bool,
+) -> Option<String> {
+    if tested.is_empty() && history.http_trial().is_some() {
+        Some(text!("sale-fault-untested"))
+    } else if tested.is_empty() {
+        Some(advice::untested(&history.injections, locks, facts.window_end))
+    } else if sequential {
+        untested_fault(&history.injections, tested).map(advice::untested_in_sequence)
+    } else {
+        None
+    }
+}
+
 /// The outcome of each fault, if the trial had different ones.
 fn by_fault(injections: &[Injection], violated: &[&Injection]) -> Vec<FaultOutcome> {
     let faults = injections.iter().map(|it| &it.fault).unique().collect_vec();
-    let outcome = |fault: &&String| FaultOutcome {
-        fault: (*fault).clone(),
-        proved: injections.iter().filter(|it| it.fault == **fault && it.is_confirmed()).count()
-            as u64,
-        violated: violated.iter().filter(|it| it.fault == **fault).count() as u64,
+    if faults.len() <= 1 {
+        return Vec::new();
+    }
+
+    let outcome = |fault: &String| {
+        let proved = injections.iter().filter(|it| it.fault == *fault && it.is_confirmed());
+        let violated = violated.iter().filter(|it| it.fault == *fault);
+        FaultOutcome {
+            fault: fault.clone(),
+            proved: proved.count() as u64,
+            violated: violated.count() as u64,
+        }
     };
-    faults.iter().filter(|_| faults.len() > 1).map(outcome).collect()
+    faults.into_iter().map(outcome).collect()
 }
 
 /// An injection of a fault that never tested the lock. If it ran in sequence with others, their

@@ -65,10 +65,12 @@ impl Attempt {
         }
     }
 
+    /// The object that marks the lock as held, if it is on the server.
     fn marked(&self) -> Option<&Leftover> {
         self.objects.iter().find(|it| it.name == self.marker)
     }
 
+    /// The objects that never expire.
     fn permanent(&self) -> impl Iterator<Item = &Leftover> {
         self.objects.iter().filter(|it| it.expires_in_ms.is_none())
     }
@@ -90,9 +92,11 @@ impl FreshClient {
             match finding.kind {
                 ViolationKind::Leak if self.declared => *finding = self.leak(facts, history),
                 ViolationKind::PhantomHold if finding.verdict != Verdict::Violated => {
-                    let own = self.phantom_hold(facts, history);
-                    if own.verdict == Verdict::Violated || finding.verdict == Verdict::Valid {
-                        *finding = own;
+                    let from_attempts = self.phantom_hold(facts, history);
+                    if from_attempts.verdict == Verdict::Violated
+                        || finding.verdict == Verdict::Valid
+                    {
+                        *finding = from_attempts;
                     }
                 }
                 _ => {}
@@ -100,16 +104,19 @@ impl FreshClient {
         }
     }
 
+    /// Counts the keys that an object without an expiry keeps unavailable.
     fn leak(&self, facts: &TrialFacts, history: &History) -> Finding {
         let mut tally = Tally::new(ViolationKind::Leak);
         let Some(leftovers) = &history.aftermath.leftovers else {
             return tally.undecided(history, &text!("unknown-leftovers-unchecked"));
         };
+
         if self.attempts.is_empty() && leftovers.iter().any(|it| it.expires_in_ms.is_none()) {
             let reason = &text!("new-client-missing");
             let untried = !facts.host.remote.is_empty() && history.truncated.is_none();
             return Finding { untried, ..tally.undecided(history, reason) };
         }
+
         tally.add_opportunities(history.holds().len() as u64);
         let mut doubt = None;
         for attempt in self.attempts.iter().filter(|it| !it.released && !it.expires()) {
@@ -128,11 +135,13 @@ impl FreshClient {
         conclude(tally, history, doubt)
     }
 
-    /// `what`, the obstacle of `attempt`, with the reason why it may not be permanent.
+    /// Explains why `what`, the obstacle that `attempt` met, may not be permanent. Returns `None`
+    /// if it proves a leak.
     fn leak_doubt(&self, attempt: &Attempt, what: &str, history: &History) -> Option<String> {
         // Other objects may be a token counter, or a queue that drops dead waiters one by one.
         let explained = !history.tokens().is_empty()
             || of_key(history.waits(), attempt.key).iter().any(|it| !was_blocked(history, it));
+
         if attempt.error.is_some() {
             Some(what.to_owned())
         } else if attempt.marked().is_none() && (explained || attempt.objects.is_empty()) {
@@ -147,9 +156,12 @@ impl FreshClient {
         }
     }
 
+    /// Counts the keys that stayed locked, with their marker on the server, although every client
+    /// had released them.
     fn phantom_hold(&self, facts: &TrialFacts, history: &History) -> Finding {
         let mut tally = Tally::new(ViolationKind::PhantomHold);
         tally.add_opportunities(history.holds().len() as u64);
+
         let mut doubt = None;
         for attempt in &self.attempts {
             let Some(what) = attempt.obstacle() else { continue };
@@ -160,6 +172,7 @@ impl FreshClient {
             } else {
                 continue;
             };
+
             match (attempt.marked(), &attempt.error) {
                 (None, Some(_)) => {}
                 (None, None) => doubt = doubt.or(Some(text!("new-client-undeclared", what))),
@@ -172,8 +185,9 @@ impl FreshClient {
                 (Some(_), _) => doubt = doubt.or(Some(what)),
             }
         }
+
         let mut keys = history.holds().chunk_by(|one, next| one.key == next.key);
-        let doubt = doubt.or_else(|| keys.find_map(|it| self.monopoly(facts, history, it)));
+        let doubt = doubt.or_else(|| keys.find_map(|holds| self.monopoly(facts, history, holds)));
         conclude(tally, history, doubt)
     }
 
@@ -185,11 +199,14 @@ impl FreshClient {
         let last = holds.last()?;
         let key = last.key;
         let worker = last.op.worker();
+
+        // Find the worker's last failed acquire after any other worker had the key.
         let since = holds.iter().rfind(|it| it.op.worker() != worker).map_or(0, |it| it.start);
         let waits = of_key(history.waits(), key);
         let failed = waits
             .iter()
             .rfind(|it| it.op.worker() == worker && it.to > since && !was_blocked(history, it))?;
+
         let expired = failed.to.saturating_add(self.expiry_ns);
         let denied = waits.iter().any(|it| it.op.worker() != worker && it.to > expired);
         (denied && last.start > expired)

@@ -47,29 +47,47 @@ pub(crate) fn flow(
     if holds.iter().any(|hold| hold.has(flags::SHARED | flags::PERMIT)) {
         return KeyHandoffs::default();
     }
+
     let wanted = wanted_since(holds);
     let ends = latest_ends(waits);
     let mut cursor = Cursor::default();
     let mut flow = KeyHandoffs::default();
-    // When the latest hold ended, and whether it ended with a release.
-    let mut last_end: Option<(Nanos, bool)> = None;
+
+    let mut last_end: Option<HoldEnd> = None;
     for (index, hold) in holds.iter().enumerate() {
-        let over = hold.release_call().unwrap_or(hold.end()).max(hold.end());
-        flow.held(hold.start.max(last_end.map_or(0, |(at, _)| at)), over, hold, window);
-        if let Some((free_from, released)) = last_end {
-            let unproved = margin > 0 && free_from.min(over) <= hold.start.saturating_add(margin);
-            let free_from = if unproved { free_from.min(hold.start) } else { free_from };
+        let end = hold.release_call().unwrap_or(hold.end()).max(hold.end());
+
+        // Time that an earlier hold also covers is counted only once.
+        let held_from = hold.start.max(last_end.map_or(0, |last| last.at));
+        flow.held(held_from, end, hold, window);
+
+        if let Some(last) = last_end {
+            let is_within_margin =
+                margin > 0 && last.at.min(end) <= hold.start.saturating_add(margin);
+            let free_from = if is_within_margin { last.at.min(hold.start) } else { last.at };
+
+            // Another waiter either acquired the key after this hold, or never did.
             let denied = cursor.partition_point(waits, |wait| wait.from <= free_from);
-            let others = wanted.get(index + 1).is_some_and(|since| *since <= free_from)
+            let others_waited = wanted.get(index + 1).is_some_and(|since| *since <= free_from)
                 || denied > 0 && ends[denied - 1] > hold.start;
-            if released || hold.start < free_from {
-                flow.handed_over(free_from, hold, others, window);
+
+            if last.released || hold.start < free_from {
+                flow.handed_over(free_from, hold, others_waited, window);
             }
             flow.wanted += window.share(wanted[index].max(free_from), hold.start);
         }
-        last_end = last_end.max(Some((over, hold.release_call().is_some())));
+
+        last_end = last_end.max(Some(HoldEnd { at: end, released: hold.release_call().is_some() }));
     }
     flow
+}
+
+/// The end of a hold, ordered by time.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct HoldEnd {
+    at: Nanos,
+    /// Whether the hold ended with a release.
+    released: bool,
 }
 
 /// For each hold, the earliest acquire call among it and all later holds.
@@ -84,6 +102,7 @@ fn wanted_since(holds: &[Hold]) -> Paged<Nanos> {
 }
 
 impl KeyHandoffs {
+    /// Counts `hold`, which kept the key from `from` to `to`.
     fn held(&mut self, from: Nanos, to: Nanos, hold: &Hold, window: Window<'_>) {
         self.work += window.share(from, to);
         if window.holds(hold.start) {
@@ -92,7 +111,14 @@ impl KeyHandoffs {
         }
     }
 
-    fn handed_over(&mut self, free_from: Nanos, next: &Hold, others: bool, window: Window<'_>) {
+    /// Counts the handoff to `next` of a key that was free from `free_from`.
+    fn handed_over(
+        &mut self,
+        free_from: Nanos,
+        next: &Hold,
+        others_waited: bool,
+        window: Window<'_>,
+    ) {
         if !window.holds(next.start) {
             return;
         }
@@ -100,11 +126,12 @@ impl KeyHandoffs {
             self.counts.overlapped += 1;
             return;
         };
+
         if next.wait_start() <= free_from {
             self.counts.to_waiter += 1;
             self.free_sum += u128::from(latency);
             self.latencies.get_or_insert_default().record(latency);
-        } else if others {
+        } else if others_waited {
             self.counts.barged += 1;
             self.free_sum += u128::from(latency);
         } else {
@@ -132,6 +159,7 @@ impl KeyHandoffs {
         if hand_overs == 0 || self.grants == 0 || overlapped > 0 {
             return None;
         }
+
         let hold = self.hold_sum as f64 / self.grants as f64;
         let hand_over = self.free_sum as f64 / hand_overs as f64;
         let cycle = hold + hand_over;

@@ -69,6 +69,9 @@ pub fn write(
 ) -> io::Result<()> {
     let mut serializer = V2DeflateSerializer::new();
     let mut sink = writer;
+
+    // The library writes no column header, so that line goes between two writers: one for the
+    // comments, and one for the histograms.
     IntervalLogWriterBuilder::new()
         .add_comment("[Histogram log format version 1.3]")
         .add_comment("values in nanoseconds; times in seconds of the monotonic clock")
@@ -79,6 +82,7 @@ pub fn write(
     let mut log = IntervalLogWriterBuilder::new()
         .with_max_value_divisor(MAX_DIVISOR)
         .begin_log_with(&mut sink, &mut serializer)?;
+
     let start = Duration::from_nanos(from);
     let length = Duration::from_nanos(to.saturating_sub(from));
     for (tag, samples) in latencies.iter() {
@@ -98,6 +102,7 @@ pub fn read(log: &[u8]) -> Result<Vec<(Tag, Histogram<u64>)>, HdrLogError> {
         let line = index + 1;
         let entry = entry.map_err(|_| HdrLogError::Malformed { line })?;
         let LogEntry::Interval(interval) = entry else { continue };
+
         let name = interval.tag().map_or("", |tag| tag.as_str());
         let tag = Tag::named(name)
             .ok_or_else(|| HdrLogError::UnknownTag { tag: name.chars().take(40).collect() })?;
@@ -108,6 +113,7 @@ pub fn read(log: &[u8]) -> Result<Vec<(Tag, Histogram<u64>)>, HdrLogError> {
     Ok(found)
 }
 
+/// Decodes a histogram in base64; `None` if it is corrupt, too large, or has values out of range.
 fn decode(deserializer: &mut Deserializer, encoded: &str) -> Option<Histogram<u64>> {
     if encoded.len() > ENCODED_MAX {
         return None;

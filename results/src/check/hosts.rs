@@ -8,10 +8,11 @@ use crate::analysis::window::Window;
 use crate::check::collector::granted;
 use crate::checkers::{all_findings, checker};
 use crate::history::aftermath::Aftermath;
+use crate::history::event::Nanos;
 use crate::history::operation::Operation;
 use crate::history::trial::{Check, TrialFacts};
 use crate::history::verdict::Finding;
-use crate::hosts::UNBOUNDED;
+use crate::hosts::{RemoteHost, UNBOUNDED};
 use crate::metrics::host_load::HostLoad;
 use crate::metrics::saturation;
 use crate::paging::parallel;
@@ -23,6 +24,7 @@ pub(super) fn findings(facts: &TrialFacts, history: &mut History) -> Vec<Finding
     let Some(nothing) = without_evidence(facts, history) else {
         return all_findings(&facts.checks, history);
     };
+
     history.aftermath = Aftermath::default();
     let evidence = |check: &Check| match check {
         Check::MutualExclusion
@@ -38,70 +40,91 @@ pub(super) fn findings(facts: &TrialFacts, history: &mut History) -> Vec<Finding
     parallel::map(facts.checks.iter(), |check| checker(check).check(evidence(check)))
 }
 
-/// If a host was lost, the history for the checks that need all operations.
+/// An empty history for the checks that need all operations; `None` unless a host was lost.
 pub(super) fn without_evidence(facts: &TrialFacts, history: &History) -> Option<History> {
     let lost = facts.host.remote.iter().any(|host| host.lost.is_some());
     lost.then(|| History { truncated: history.truncated.clone(), ..History::default() })
 }
 
+/// A host is saturated if it dispatches more than one in this many operations late. This
+/// corresponds to the limit on the p99 of the lag, `saturation::LAG_MAX_US`.
+const OPERATIONS_PER_LATE: u64 = 100;
+
+/// Accumulates the load of each host, one operation at a time.
 pub(super) struct HostTally<'a> {
     facts: &'a TrialFacts,
     window: Window<'a>,
-    /// The metrics of each host, and the number of operations that it dispatched late.
-    hosts: Vec<(HostLoad, u64)>,
+    hosts: Vec<HostCounts>,
+}
+
+/// What one host did within the window.
+#[derive(Clone, Copy, Default)]
+struct HostCounts {
+    acquisitions: u64,
+    operations: u64,
+    /// The operations that it dispatched late.
+    late: u64,
 }
 
 impl<'a> HostTally<'a> {
     pub(super) fn new(facts: &'a TrialFacts) -> Self {
         let window = Window::new(facts.window_start, facts.window_end);
-        Self { facts, window, hosts: vec![Default::default(); facts.host.remote.len()] }
+        Self { facts, window, hosts: vec![HostCounts::default(); facts.host.remote.len()] }
     }
 
     #[inline]
     pub(super) fn count(&mut self, operation: &Operation, host: Option<usize>) {
-        let Some((load, late)) = host.map(|host| &mut self.hosts[host]) else { return };
-        load.acquisitions +=
-            u64::from(granted(operation) && self.window.holds(operation.acquire_return));
+        let Some(host) = host else { return };
+        let counts = &mut self.hosts[host];
+
+        if granted(operation) && self.window.holds(operation.acquire_return) {
+            counts.acquisitions += 1;
+        }
         if self.window.holds(operation.intended) {
+            counts.operations += 1;
             let lag = operation.released.saturating_sub(operation.intended);
-            *late += u64::from(self.facts.open_load && lag as f64 / 1e3 > saturation::LAG_MAX_US);
-            load.operations += 1;
+            if self.facts.open_load && lag as f64 / 1e3 > saturation::LAG_MAX_US {
+                counts.late += 1;
+            }
         }
     }
 
+    /// The load of each host, by its name.
     pub(super) fn finish(self, history: &History) -> BTreeMap<String, HostLoad> {
-        let hosts = self.facts.host.remote.iter().zip(self.hosts).zip(&history.clocks.errors);
-        let loads = hosts.map(|((host, (counts, late)), error)| {
-            let mut agents = self.facts.agents.iter().filter(|it| host.agents.contains(&it.agent));
-            let busy = agents.any(|it| saturation::agent(it, self.window).is_some());
-            let offset = host.clock().offset(host.start);
-            let micros =
-                |nanos: f64| (*error < UNBOUNDED && host.lost.is_none()).then_some(nanos / 1e3);
-            let load = HostLoad {
-                workers: host
-                    .workers
-                    .iter()
-                    // Skip the extra clients that test locks during faults (contenders), which are
-                    // numbered after the workers.
-                    .filter(|(first, _)| *first < self.facts.workers)
-                    .map(|(first, last)| u64::from(last.abs_diff(*first)) + 1)
-                    .sum(),
-                seconds: self.window.seconds(),
-                scheduled: host.scheduled,
-                cpu_percent: host.cpu_percent,
-                saturated: busy
-                    || saturation::host(host.cpu_percent)
-                    || late > counts.operations / 100,
-                start_skew_us: micros(
-                    host.offset_ns.saturating_sub(offset) as f64 + host.late_ns as f64,
-                ),
-                clock_offset_us: micros(offset as f64),
-                clock_error_us: micros(*error as f64),
-                lost: host.lost.is_some(),
-                ..counts
-            };
-            (host.name.clone(), load)
-        });
-        loads.collect()
+        let hosts = self.facts.host.remote.iter().zip(&self.hosts).zip(&history.clocks.errors);
+        hosts
+            .map(|((host, counts), error)| (host.name.clone(), self.load(host, *counts, *error)))
+            .collect()
+    }
+
+    fn load(&self, host: &RemoteHost, counts: HostCounts, clock_error: Nanos) -> HostLoad {
+        // Skip the extra clients that test locks during faults (contenders), which are numbered
+        // after the workers.
+        let ranges = host.workers.iter().filter(|(first, _)| *first < self.facts.workers);
+        let workers = ranges.map(|(first, last)| u64::from(last.abs_diff(*first)) + 1).sum();
+
+        let mut agents = self.facts.agents.iter().filter(|it| host.agents.contains(&it.agent));
+        let saturated = agents.any(|agent| saturation::agent(agent, self.window).is_some())
+            || saturation::host(host.cpu_percent)
+            || counts.late > counts.operations / OPERATIONS_PER_LATE;
+
+        let offset = host.clock().offset(host.start);
+        let start_skew = host.offset_ns.saturating_sub(offset) as f64 + host.late_ns as f64;
+        let is_clock_known = clock_error < UNBOUNDED && host.lost.is_none();
+        let micros = |nanos: f64| is_clock_known.then_some(nanos / 1e3);
+
+        HostLoad {
+            workers,
+            seconds: self.window.seconds(),
+            scheduled: host.scheduled,
+            operations: counts.operations,
+            acquisitions: counts.acquisitions,
+            cpu_percent: host.cpu_percent,
+            saturated,
+            start_skew_us: micros(start_skew),
+            clock_offset_us: micros(offset as f64),
+            clock_error_us: micros(clock_error as f64),
+            lost: host.lost.is_some(),
+        }
     }
 }

@@ -1,4 +1,15 @@
 //! Checks and measures one saved trial.
+//!
+//! [`check_trial`](checked_trial::check_trial) needs only the trial's directory, so it can run
+//! again offline. It reads the histories once, and passes each operation to the [`collector`] and
+//! the other tallies while the holds and waits are assembled. The checkers then run on that history
+//! or, for an application, on its requests and its `HttpRecord`.
+//!
+//! A checker sees only the history, so later steps adjust its finding. They withhold the verdict
+//! `valid` if no fault tested the lock (`faulted`), if the window served no request (`unserved`),
+//! or if the clocks were unreliable. Others add what a new client found after the trial
+//! ([`fresh_client`]), or give an `unknown` verdict a better reason. The outcome is a
+//! [`TrialResult`](trial_result::TrialResult), which is saved with its histograms ([`hdr_log`]).
 
 pub mod advice;
 mod attribution;

@@ -29,6 +29,7 @@ pub(crate) fn remark(latency: &NeighbourLatency) -> String {
         let what_p99 = at(Percentile::P99);
         text!("neighbour-latencies", what_p50, what_p99, what_max = max)
     };
+
     let what = side(latency.loaded.as_ref());
     let what2 = side(latency.quiet.as_ref());
     match latency.failed {

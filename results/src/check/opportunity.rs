@@ -82,33 +82,40 @@ pub(super) fn tested<'a>(
     let confirmed = history.injections.iter().filter(|it| it.is_confirmed());
     let tested = confirmed.filter(|injection| {
         let Some(at) = injection.effective_at() else { return false };
-        let next = |any_fault: bool| {
-            let all =
-                history.injections.iter().filter(|it| any_fault || it.fault == injection.fault);
-            all.filter_map(Injection::effective_at)
-                .filter(|it| *it > at)
-                .min()
-                .unwrap_or(Nanos::MAX)
-        };
-        let violation = violations.get(violations.partition_point(|it| *it < at));
-        violation.is_some_and(|it| *it < next(sequential))
+        let next_of_same_fault =
+            next_start(history.injections.iter().filter(|it| it.fault == injection.fault), at);
+
+        // In a sequence, a violation belongs to the last injection of any fault before it.
+        let attributed_until =
+            if sequential { next_start(history.injections.iter(), at) } else { next_of_same_fault };
+        let violation = violations.get(violations.partition_point(|instant| *instant < at));
+
+        violation.is_some_and(|instant| *instant < attributed_until)
             || refused(injection, history)
-            || history.http_trial().is_some_and(|it| disturbed(injection, at, &it.requests))
-            || acquires.test(injection, at, next(false))
+            || history.http_trial().is_some_and(|trial| disturbed(injection, at, &trial.requests))
+            || acquires.test(injection, at, next_of_same_fault)
     });
     tested.collect()
 }
 
-/// Whether an application had a request in flight during `injection`, which took effect at `at`, and
-/// then answered a client that it did not affect. The fault of a server affects all, so any later
-/// answer counts.
+/// When the first of `injections` after `at` took effect; `Nanos::MAX` if none did.
+pub(super) fn next_start<'a>(injections: impl Iterator<Item = &'a Injection>, at: Nanos) -> Nanos {
+    let starts = injections.filter_map(Injection::effective_at);
+    starts.filter(|start| *start > at).min().unwrap_or(Nanos::MAX)
+}
+
+/// Whether an application had a request in flight during `injection`, which took effect at `at`,
+/// and then answered a client that it did not affect. The fault of a server affects all, so any
+/// later answer counts.
 fn disturbed(injection: &Injection, at: Nanos, requests: &[HttpRequest]) -> bool {
     let ended = injection.ended.unwrap_or(at);
     let of_client = injection.workers.is_some();
     let until = if of_client && !injection.has(Property::KillsClient) { ended } else { Nanos::MAX };
+
     // The end of a request whose agent was killed is not recorded.
     let is_open = |it: &HttpRequest| it.ended >= at || it.ended == it.sent;
     let is_rival = |it: &HttpRequest| !of_client || !injection.concerns(it.op.worker());
+
     requests.iter().any(|it| it.sent <= ended && is_open(it))
         && requests
             .iter()
@@ -133,6 +140,7 @@ impl<'a> Acquires<'a> {
             op: wait.op,
             shared: wait.flags & flags::SHARED != 0,
         });
+
         let all =
             granted.chain(others).collect::<Paged<_>>().sorted_by_key(|it| (it.key, it.called));
         Self { history, all, lease }
@@ -147,10 +155,13 @@ impl<'a> Acquires<'a> {
             let waiting = |it: &Acquire| it.called < at && at < it.returned;
             return self.all.iter().any(|it| waiting(it) && injection.concerns(it.op.worker()));
         }
+
         let partition = Partition::of(injection);
         if partition.is_some_and(|it| it.is_contested(self.history)) {
             return true;
         }
+
+        // The fault affects the holds that it found, and some of those acquired after it.
         let affects_later = |hold: &Hold| match effect {
             Effect::Disruption if partition.is_some() => false,
             // A delayed reply can arrive after the fault has ended.
@@ -183,9 +194,11 @@ impl<'a> Acquires<'a> {
         let Some(at_risk_from) = injection.rival_can_acquire_from() else { return false };
         let margin = self.history.clocks.widest;
         let at_risk_from = at_risk_from.max(hold.start).saturating_add(margin);
+
         let killed = injection.has(Property::KillsClient) && hold.release_return().is_none();
         let until = if killed { Nanos::MAX } else { hold.release_call().unwrap_or(hold.end()) };
         let until = until.saturating_sub(margin);
+
         let rival = |op: OpId, shared: bool| {
             let eligible = match &injection.cut {
                 Some(cut) => cut.isolates(hold.op) && !cut.isolates(op),
@@ -194,6 +207,7 @@ impl<'a> Acquires<'a> {
             };
             eligible && op != hold.op && !(shared && hold.has(flags::SHARED))
         };
+
         // If a competing client acquired the key during the hold, the lock was tested, no matter
         // when that client called acquire.
         let later = holds[holds.partition_point(|other| other.start <= at_risk_from)..].iter();
@@ -202,16 +216,17 @@ impl<'a> Acquires<'a> {
             return true;
         }
 
+        // Otherwise, a competing client must have called acquire after the hold may have been lost.
         let since = at_risk_from
             .max(self.last_possible_loss(injection, effect, hold).saturating_add(margin));
         let until = injection.cut.as_ref().map_or(until, |cut| until.min(cut.healed));
         let first = self.all.partition_point(|it| (it.key, it.called) < (hold.key, since));
         let mut calls =
             self.all[first..].iter().take_while(|it| it.key == hold.key && it.called < until);
-        calls.any(|it| {
-            let answered = it.answered && it.returned <= until;
-            let sent = effect != Effect::Loss && it.called.saturating_add(IN_TRANSIT) <= until;
-            rival(it.op, it.shared) && (answered || sent)
+        calls.any(|acquire| {
+            let answered = acquire.answered && acquire.returned <= until;
+            let sent = effect != Effect::Loss && acquire.called.saturating_add(IN_TRANSIT) <= until;
+            rival(acquire.op, acquire.shared) && (answered || sent)
         })
     }
 
@@ -220,6 +235,8 @@ impl<'a> Acquires<'a> {
     fn last_possible_loss(&self, injection: &Injection, effect: Effect, hold: &Hold) -> Nanos {
         let Some((at, ended)) = injection.active_interval() else { return 0 };
         let lost = injection.back.unwrap_or(if effect == Effect::Loss { ended } else { 0 });
+
+        // A lease that expired before the release call is another way to lose the hold.
         let expiry = match hold.valid_until() {
             Nanos::MAX => self
                 .lease

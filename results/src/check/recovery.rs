@@ -11,6 +11,7 @@ use crate::analysis::checker::History;
 use crate::analysis::lockouts::leftover;
 use crate::analysis::wait::Wait;
 use crate::check::impact::outage::outage;
+use crate::check::opportunity::next_start;
 use crate::history::event::{Nanos, flags};
 use crate::history::hold::Hold;
 use crate::history::injection::{Injection, Injections};
@@ -32,18 +33,21 @@ pub(crate) fn measure_recovery(
     if injections.is_empty() {
         return (None, Vec::new());
     }
+
     let mut counts = Injections { planned: injections.len() as u64, ..Injections::default() };
     let mut recoveries = Vec::new();
     for injection in injections {
-        let confirmed_at = injection.effective_at().filter(|_| injection.unproved.is_none());
-        let Some(at) = confirmed_at else { continue };
+        let Some(at) = injection.effective_at() else { continue };
+        if injection.unproved.is_some() {
+            continue;
+        }
         counts.proved += 1;
+
         let mut locks = 0;
         let mut instances = BTreeSet::new();
         let resumed = LazyCell::new(|| Resumption::after(injection, history));
         for (holds, waits) in by_key(history.holds(), history.waits()) {
-            // Holds are sorted by start, so all holders at `at` come before `next`.
-            let next = holds.partition_point(|hold| hold.start <= at);
+            // When the last of the affected holders stopped using the key.
             let mut released = None;
             for hold in injection.holders(holds, at) {
                 locks += 1;
@@ -51,17 +55,24 @@ pub(crate) fn measure_recovery(
                 released = released.max(hold.release_call().or_else(|| Some(hold.end())));
             }
             let Some(released) = released else { continue };
-            if let Some(next) = recovered(holds, next, next_fault(injections, at), load_end) {
-                recoveries.push(recovery_time(waits, next.wait_start()..next.start, at));
+
+            // Holds are sorted by start, so all holders at `at` come before `next`.
+            let next = holds.partition_point(|hold| hold.start <= at);
+            let next_fault = next_start(injections.iter(), at);
+            if let Some(hold) = recovered(holds, next, next_fault, load_end) {
+                recoveries.push(recovery_time(waits, hold.wait_start()..hold.start, at));
             } else if next < holds.len() {
+                // The key was acquired again, but others were still locked out of it.
                 counts.stuck += 1;
             } else if waits.iter().any(|wait| wait.to > at) {
+                // The key was requested, and never acquired again.
                 match resumed.as_ref().and_then(|resumed| resumed.available_at(released, waits)) {
                     Some(free) => recoveries.push(recovery_time(waits, free..free, at)),
                     None => counts.stuck += 1,
                 }
             }
         }
+
         counts.locks += locks;
         counts.sessions += instances.len() as u64;
     }
@@ -71,7 +82,8 @@ pub(crate) fn measure_recovery(
 /// The end of the outage that a server fault caused.
 struct Resumption {
     at: Nanos,
-    /// When each worker's next acquire returned. It may have used a connection that the fault broke.
+    /// When each worker's next acquire returned. It may have used a connection that the fault
+    /// broke.
     first_returns: HashMap<u32, Nanos>,
 }
 
@@ -85,7 +97,8 @@ impl Resumption {
     }
 
     /// Estimates when a key that was not acquired again became available: once the outage was over,
-    /// its holder had `released` it, and its `waits` had ended. `None` if one of them shows otherwise.
+    /// its holder had `released` it, and its `waits` had ended. `None` if one of them shows
+    /// otherwise.
     fn available_at(&self, released: Nanos, waits: &[Wait]) -> Option<Nanos> {
         let free = self.at.max(released);
         waits.iter().filter(|wait| wait.to > free).try_fold(free, |available, wait| {
@@ -93,16 +106,6 @@ impl Resumption {
             (is_first && wait.flags & flags::ACQUIRE_FAILED != 0).then(|| available.max(wait.to))
         })
     }
-}
-
-/// When the first fault after `at` took effect.
-fn next_fault(injections: &[Injection], at: Nanos) -> Nanos {
-    injections
-        .iter()
-        .filter_map(Injection::effective_at)
-        .filter(|next| *next > at)
-        .min()
-        .unwrap_or(Nanos::MAX)
 }
 
 /// Returns the first acquisition, from index `next` on, that shows the key to be available again.

@@ -8,10 +8,16 @@ use crate::history::trial::TrialFacts;
 use crate::history::verdict::Finding;
 use crate::run::{Activity, TrialSeries};
 
+/// The shortest step of the chart of served requests, unless the whole window is shorter.
+const STEP_MIN: Nanos = SECOND / 10;
+/// The most steps in that chart.
+const STEPS_MAX: u64 = 120;
+
 /// Counts per second, by event time. Excludes the warm-up.
 pub(crate) struct Series<'a> {
     window: Window<'a>,
     counts: TrialSeries,
+    /// The length of a step in `activity`.
     step: Nanos,
     activity: Activity,
     /// Whether the workload uses the lock itself as a rate limiter. A denied acquire is then a
@@ -21,23 +27,25 @@ pub(crate) struct Series<'a> {
 
 impl<'a> Series<'a> {
     pub(crate) fn new(window: Window<'a>, facts: &TrialFacts) -> Self {
-        let none = vec![0; usize::try_from(window.length().div_ceil(SECOND)).unwrap_or(0)];
+        let zeros = vec![0; usize::try_from(window.length().div_ceil(SECOND)).unwrap_or(0)];
         let counts = TrialSeries {
             trial: facts.trial,
-            granted: none.clone(),
-            denied: none.clone(),
-            other: none.clone(),
-            violations: none.clone(),
-            faults: none,
+            granted: zeros.clone(),
+            denied: zeros.clone(),
+            other: zeros.clone(),
+            violations: zeros.clone(),
+            faults: zeros,
             agent_cpu_us: cpu(facts),
         };
-        let steps = (window.length() / (SECOND / 10)).clamp(1, 120);
+
+        let steps = (window.length() / STEP_MIN).clamp(1, STEPS_MAX);
         let step = window.length().div_ceil(steps).max(1);
         let activity = Activity {
             step_us: step as f64 / 1e3,
             served: (0..steps).map(|_| 0).collect(),
             ..Activity::default()
         };
+
         let mut series = Self { window, counts, step, activity, lapse: false };
         for (from, to) in facts.injections.iter().filter_map(Injection::active_interval) {
             series.fault(from, to);
@@ -55,6 +63,7 @@ impl<'a> Series<'a> {
             _ => &mut self.counts.other,
         };
         add(column, second);
+
         if second.is_some() && operation.was_served(self.lapse) {
             add(
                 &mut self.activity.served,
@@ -75,16 +84,22 @@ impl<'a> Series<'a> {
     fn fault(&mut self, from: Nanos, to: Nanos) {
         let micros = |at: Nanos| self.window.offset(at) as f64 / 1e3;
         self.activity.faults_us.push((micros(from), micros(to)));
+
         for (second, count) in (0..).zip(&mut self.counts.faults) {
             let begin = self.window.start + second * SECOND;
             let end = (begin + SECOND).min(self.window.end);
-            *count += u64::from(from < end && to >= begin);
+            if from < end && to >= begin {
+                *count += 1;
+            }
         }
     }
 
+    /// The index of the measured second that contains `at`; `None` if `at` is not measured.
     fn second(&self, at: Nanos) -> Option<usize> {
-        let second = self.window.holds(at).then(|| self.window.offset(at) / SECOND)?;
-        usize::try_from(second).ok()
+        if !self.window.holds(at) {
+            return None;
+        }
+        usize::try_from(self.window.offset(at) / SECOND).ok()
     }
 
     pub(crate) fn finish(self) -> (TrialSeries, Option<Activity>) {
@@ -101,12 +116,16 @@ fn add(column: &mut [u64], second: Option<usize>) {
 
 /// Total CPU time of the agents in each second; `None` if any agent did not report it.
 fn cpu(facts: &TrialFacts) -> Option<Vec<u64>> {
-    let each = facts.agents.iter().map(|agent| agent.cpu_per_second_us.clone());
-    each.reduce(|sum, more| {
-        let sum = sum?;
-        let more = more?;
-        (sum.len() == more.len())
-            .then(|| sum.iter().zip(&more).map(|(sum, more)| sum.saturating_add(*more)).collect())
-    })
-    .flatten()
+    let (first, others) = facts.agents.split_first()?;
+    let mut total = first.cpu_per_second_us.clone()?;
+    for agent in others {
+        let seconds = agent.cpu_per_second_us.as_ref()?;
+        if seconds.len() != total.len() {
+            return None;
+        }
+        for (sum, more) in total.iter_mut().zip(seconds) {
+            *sum = sum.saturating_add(*more);
+        }
+    }
+    Some(total)
 }

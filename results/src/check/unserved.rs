@@ -20,6 +20,7 @@ pub(super) struct WindowTally<'a> {
     served: u64,
     failed: u64,
     failed_before_fault: bool,
+    /// Whether a holder abandoned its work or was fenced out.
     abandoned: bool,
 }
 
@@ -41,10 +42,16 @@ impl<'a> WindowTally<'a> {
         if !self.window.holds(operation.intended) {
             return;
         }
+
+        if operation.was_served(self.lapse) {
+            self.served += 1;
+        }
         let failed = matches!(operation.outcome, Outcome::Error | Outcome::Unknown)
             || operation.only_release_failed();
-        self.served += u64::from(operation.was_served(self.lapse));
-        self.failed += u64::from(failed);
+        if failed {
+            self.failed += 1;
+        }
+
         // An operation that a fault cut off has no end.
         let before_fault = operation.finished != 0 && Some(operation.finished) < self.first_fault;
         self.failed_before_fault |= failed && before_fault;
@@ -57,6 +64,7 @@ impl<'a> WindowTally<'a> {
         if !self.served_nothing(metrics) {
             return;
         }
+
         let reason = text!("unknown-nothing-served", why = self.cause(metrics));
         for finding in findings.iter_mut().filter(|finding| !finding.untried) {
             let vacuous = |known: &String| {
@@ -74,6 +82,7 @@ impl<'a> WindowTally<'a> {
         if self.first_fault.is_some() {
             return self.served == 0 && self.failed_before_fault;
         }
+
         // An overloaded lock may spend the window on operations of the warm-up, which is a result.
         // If the window's own operations all fail, such stragglers do not save it.
         let in_window = metrics.service.and_then(|service| service.served);

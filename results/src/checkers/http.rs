@@ -17,10 +17,12 @@ use crate::text::message::text;
 /// The most requests in the evidence of a violation.
 pub(super) const SHOWN: usize = 6;
 
+/// Checks the sale of an application for `anomaly`.
 pub(crate) fn check(mut tally: Tally, history: &History, anomaly: Anomaly) -> Finding {
     let Some(sale) = history.http_trial() else {
         return tally.undecided(history, &text!("unknown-resource-unreadable"));
     };
+
     // A missing request may be the one that excuses a missing deduction.
     let excusable = anomaly == Anomaly::LostUpdate && history.truncated.is_some();
     tally.by(Proof::Server).add_opportunities(sale.total(|it| it.opportunities(anomaly)));
@@ -28,13 +30,12 @@ pub(crate) fn check(mut tally: Tally, history: &History, anomaly: Anomaly) -> Fi
         let describe = || {
             let involved =
                 sale.requests.iter().filter(|it| balance.involves(anomaly, &sale.record, it));
-            (
-                balance.describe(anomaly, &sale.record),
-                involved.tail(SHOWN).map(HttpRequest::event).collect(),
-            )
+            let what = balance.describe(anomaly, &sale.record);
+            (what, involved.tail(SHOWN).map(HttpRequest::event).collect())
         };
         tally.violations_at(balance.count(anomaly), balance.at, describe);
     }
+
     match breakdown(history, sale).or_else(|| doubt(sale, anomaly)) {
         Some(reason) => tally.undecided(history, &reason),
         None if anomaly == Anomaly::DuplicateOrder && !tally.has_opportunities() => {
@@ -44,30 +45,37 @@ pub(crate) fn check(mut tally: Tally, history: &History, anomaly: Anomaly) -> Fi
     }
 }
 
-/// Why it proves nothing that `anomaly` was not seen.
+/// The reason why the absence of `anomaly` proves nothing, if there is one.
 fn doubt(sale: &HttpTrial, anomaly: Anomaly) -> Option<String> {
-    let record = &sale.record;
     let log = sale.record.sale()?;
     let undeducted = sale.total(Balance::undeducted);
-    Some(if log.rows.is_none() {
-        let unread = |error| text!("sale-rows-unread", error);
-        record.error.as_ref().map_or_else(|| text!("unknown-resource-unreadable"), unread)
-    } else if log.unchanged_ms.is_none() && sale.balances.iter().any(Balance::is_incomplete) {
-        text!("sale-unsettled")
-    } else if sale.sellers() < 2 {
-        text!("sale-too-few-sellers", count = sale.sellers())
-    } else if sale.total(|it| it.opportunities(Anomaly::Oversell)) == 0 {
-        text!("sale-not-contended")
-    } else if anomaly == Anomaly::LostUpdate && undeducted > 0 {
-        text!("sale-excused", count = undeducted)
-    } else {
-        sale.balances
-            .iter()
-            .filter(|_| anomaly == Anomaly::LostUpdate)
-            .find_map(Balance::unexplained)?
-    })
+
+    if log.rows.is_none() {
+        return Some(match &sale.record.error {
+            Some(error) => text!("sale-rows-unread", error),
+            None => text!("unknown-resource-unreadable"),
+        });
+    }
+    if log.unchanged_ms.is_none() && sale.balances.iter().any(Balance::is_incomplete) {
+        return Some(text!("sale-unsettled"));
+    }
+    if sale.sellers() < 2 {
+        return Some(text!("sale-too-few-sellers", count = sale.sellers()));
+    }
+    if sale.total(|it| it.opportunities(Anomaly::Oversell)) == 0 {
+        return Some(text!("sale-not-contended"));
+    }
+
+    if anomaly != Anomaly::LostUpdate {
+        return None;
+    }
+    if undeducted > 0 {
+        return Some(text!("sale-excused", count = undeducted));
+    }
+    sale.balances.iter().find_map(Balance::unexplained)
 }
 
+/// Checks the requests that an application's rate limiter admitted against its `quota`.
 pub(crate) fn over_admission(
     mut tally: Tally,
     history: &History,
@@ -79,17 +87,17 @@ pub(crate) fn over_admission(
         if on_two_instances(requests.iter().filter(|request| request.was_answered())) {
             tally.add_opportunities(quota.bound().opportunities(requests, margin));
         }
+
         let Some(excess) = quota.bound().excess(requests, margin) else { continue };
         let admitted = requests.iter().filter(|request| {
             request.succeeded() && request.sent >= excess.from && request.ended <= excess.to
         });
         tally.by(Proof::ClockBounds).violations_at(excess.count, excess.to, || {
-            (
-                excess.describe(quota, &trial.record.users),
-                admitted.tail(SHOWN).map(HttpRequest::event).collect(),
-            )
+            let what = excess.describe(quota, &trial.record.users);
+            (what, admitted.tail(SHOWN).map(HttpRequest::event).collect())
         });
     }
+
     if trial.groups().any(|requests| quota.is_undecided(requests, margin)) {
         return tally.undecided(history, &text!("limit-run-too-short"));
     }
@@ -104,6 +112,7 @@ pub(super) fn margin(history: &History) -> Nanos {
     history.clocks.widest + epsilon(history)
 }
 
+/// Counts the rebuilds of an application's cache beyond those allowed for each expiry.
 pub(crate) fn duplicate_rebuild(
     mut tally: Tally,
     history: &History,
@@ -111,8 +120,12 @@ pub(crate) fn duplicate_rebuild(
     log: &CacheLog,
 ) -> Finding {
     for epoch in log.epochs(&trial.requests) {
-        tally.add_opportunities(epoch.is_opportunity(log.allowed).into());
-        if let Some(last) = epoch.rebuilds.last().filter(|_| epoch.duplicates > 0) {
+        if epoch.is_opportunity(log.allowed) {
+            tally.add_opportunities(1);
+        }
+        if epoch.duplicates > 0
+            && let Some(last) = epoch.rebuilds.last()
+        {
             tally.by(Proof::Server).violations_at(epoch.duplicates, last.at, || {
                 let readers = epoch.readers.iter().take(SHOWN).map(HttpRequest::event);
                 (log.describe(epoch.rebuilds.len()), readers.collect())
@@ -122,6 +135,8 @@ pub(crate) fn duplicate_rebuild(
     conclude(tally, history, trial, &text!("cache-not-tested"))
 }
 
+/// Returns the finding. It cannot be `valid` if the record has an error or the application broke
+/// down. `untested` is the reason to give if there was no opportunity for a violation.
 pub(super) fn conclude(
     tally: Tally,
     history: &History,
@@ -134,18 +149,20 @@ pub(super) fn conclude(
     }
 }
 
-/// An application may fail for as long as a fault lasts.
+/// Describes how the application broke down, if it did. It may fail for as long as a fault lasts,
+/// so only the time after the last fault counts.
 fn breakdown(history: &History, trial: &HttpTrial) -> Option<String> {
     trial.breakdown(healed_at(history)?)
 }
 
-/// When the last fault ended, if all did; 0 without faults. A crash or a loss of data lasts no time.
+/// When the last fault ended, if all did; 0 without faults. A crash or a loss of data lasts no
+/// time.
 pub(super) fn healed_at(history: &History) -> Option<Nanos> {
     let mut ends = history.injections.iter().filter(|fault| fault.begun.is_some()).map(|fault| {
         let has = |property: Property| property.holds_for(&fault.fault);
         let is_instant = has(Property::KillsClient)
             || has(Property::DropsLocks) && !has(Property::RestartsServer);
-        fault.ended.or(fault.begun.filter(|_| is_instant))
+        if is_instant { fault.ended.or(fault.begun) } else { fault.ended }
     });
     ends.try_fold(0, |latest, end| Some(end?.max(latest)))
 }

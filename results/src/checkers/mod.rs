@@ -1,4 +1,14 @@
 //! The checkers, one file each.
+//!
+//! `trial.json` lists the [`Check`]s of a trial, and [`checker`] maps each to a [`Checker`]: a pure
+//! function from the [`History`] to a [`Finding`]. Every checker counts violations, and the
+//! opportunities for one, in a `Tally`, which derives the verdict. Without an opportunity, that
+//! verdict is `unknown`.
+//!
+//! The checkers in `lock` read holds, waits and tokens, and those in `data` check what happened to
+//! the protected resource. Those in `open` check kinds of violation that the released enums lack.
+//! An application's history has no holds, so `http` checks its requests against its `HttpRecord`
+//! instead.
 
 use crate::analysis::checker::{Checker, History};
 use crate::checkers::data::{

@@ -1,7 +1,8 @@
 //! The events of a history, and the ids, outcomes and flags that they carry.
 //!
 //! The resource store is the Redis server that holds the data that the lock protects. It gives each
-//! access a sequence number, which orders accesses without a clock. In a SQL store that number is 0.
+//! access a sequence number, which orders accesses without a clock. In a SQL store that number is
+//! 0.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -359,7 +360,8 @@ pub mod flags {
     /// freed it. It is checked like any other, but is not part of the load.
     pub const CONTENDER: u16 = 1 << 11;
     /// On `AcquireReturn`: the server rejected the acquire to end a deadlock. On `LostSignal`: the
-    /// server ended the lock's transaction in reply to a statement, and `arg` is when that was sent.
+    /// server ended the lock's transaction in reply to a statement, and `arg` is when that was
+    /// sent.
     pub const ABORTED: u16 = 1 << 12;
     /// Derived, never recorded: the operation wrote after its release had returned. It uses the bit
     /// of `WAITED`, which is cleared when events are read.

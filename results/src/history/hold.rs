@@ -18,7 +18,7 @@ const LEASE_UNIT: i64 = 1_000;
 /// The value of [`Hold::release`] if the release failed or never returned.
 pub const NO_RELEASE: u8 = 255;
 
-/// One acquisition, reduced to what the checkers need. It takes 56 bytes, because a trial has
+/// One acquisition, reduced to what the checkers need. It takes 64 bytes, because a trial has
 /// millions.
 ///
 /// `start..end` is the *definite hold*: the interval in which the client certainly acted as the
@@ -76,11 +76,22 @@ impl Hold {
         if operation.acquired != StepOutcome::Ok || operation.acquire_return == 0 {
             return None;
         }
+
         let start = operation.acquire_return;
         let held = at_most(operation.definite_end.saturating_sub(start) / LENGTH_UNIT, u32::MAX);
         let end = start + Nanos::from(held) * LENGTH_UNIT;
-        let called = operation.release_call;
-        let answered = if operation.release.is_some() { operation.release_return } else { 0 };
+
+        let until_release_call = if operation.release_call == 0 {
+            u32::MAX
+        } else {
+            rounded_down(operation.release_call.saturating_sub(end))
+        };
+        let answered = if operation.release.is_none() || operation.release_return == 0 {
+            u32::MAX
+        } else {
+            rounded_up(operation.release_return.saturating_sub(end))
+        };
+
         Some(Self {
             op: operation.op,
             start,
@@ -92,16 +103,8 @@ impl Hold {
             key: operation.key,
             waited: rounded_down(start.saturating_sub(operation.acquire_call)),
             since_request: rounded_up(start.saturating_sub(operation.request_sent)),
-            until_release_call: if called == 0 {
-                u32::MAX
-            } else {
-                rounded_down(called.saturating_sub(end))
-            },
-            answered: if answered == 0 {
-                u32::MAX
-            } else {
-                rounded_up(answered.saturating_sub(end))
-            },
+            until_release_call,
+            answered,
             flags: operation.flags,
             release: operation.release.map_or(NO_RELEASE, |released| released as u8),
             contended: false,
@@ -210,7 +213,11 @@ impl Hold {
         later: &'a [Self],
         margin: impl Fn(OpId, OpId) -> Nanos,
     ) -> Option<&'a Self> {
-        let called = self.release_call().filter(|_| self.is_exclusive())?;
+        if !self.is_exclusive() {
+            return None;
+        }
+
+        let called = self.release_call()?;
         later.iter().take_while(|other| other.start <= called).find(|other| {
             let margin = margin(self.op, other.op);
             other.start.saturating_add(margin) <= called

@@ -82,7 +82,7 @@ impl Injection {
 
     /// When the fault took effect, if that is confirmed.
     pub(crate) fn effective_at(&self) -> Option<Nanos> {
-        self.begun.filter(|_| self.proof.is_some())
+        if self.proof.is_some() { self.begun } else { None }
     }
 
     /// The interval in which a confirmed fault was active. Without a recorded end, a client fault
@@ -110,7 +110,10 @@ impl Injection {
     /// scheduled to end before the load does, but one that waits for a client to reach an injection
     /// point can start late.
     pub(crate) fn end_after(&self, load_end: Nanos) -> Option<Nanos> {
-        self.effective_at().and(self.ended).filter(|end| self.workers.is_some() && *end > load_end)
+        if self.effective_at().is_none() || self.workers.is_none() {
+            return None;
+        }
+        self.ended.filter(|end| *end > load_end)
     }
 
     /// The holds of affected clients that were active at time `at`. `holds` belong to one key and
@@ -122,6 +125,7 @@ impl Injection {
     ) -> impl Iterator<Item = &'a Hold> {
         let begun = &holds[..holds.partition_point(|hold| hold.start <= at)];
         let latest = begun.last().map_or(0, |last| last.start);
+
         begun.iter().filter(move |hold| {
             // Without a reply to its release, a hold lasts until its lease ends or another client
             // acquires the lock.
@@ -211,9 +215,9 @@ pub(crate) fn unconfirmed_reason(injections: &[Injection]) -> Option<String> {
     let why = |injection: &Injection| injection.unproved.clone();
     let unproved: Vec<String> = injections.iter().filter_map(why).collect();
     let count = unproved.len();
-    let due = injections.len();
     let first = unproved.into_iter().next()?;
-    Some(match due {
+
+    Some(match injections.len() {
         1 => text!("unconfirmed-fault", why = first),
         due => text!("unconfirmed-faults", count, count_due = due, why = first),
     })

@@ -6,21 +6,24 @@ use std::path::Path;
 
 use serde::Deserialize;
 
-use crate::history::ending::Ending;
 use crate::history::event::Event;
+use crate::history::stop_reason::StopReason;
 use crate::history::{Header, HistoryError};
 use crate::text::message::text;
 
 /// The maximum length of a line.
 const LINE_BYTES_MAX: u64 = 64 * 1024;
 
+/// Reads a history one line at a time.
 #[derive(Debug)]
 pub(super) struct Lines {
     reader: BufReader<File>,
     line: String,
+    /// The number of the line in `line`, from 1.
     number: u64,
 }
 
+/// Reads the header line, and returns it with a reader of the events that follow.
 pub(super) fn open_lines(path: &Path, file: File) -> Result<(Header, Lines), HistoryError> {
     let mut lines = Lines { reader: BufReader::new(file), line: String::new(), number: 0 };
     lines.advance().map_err(|problem| HistoryError::malformed(path, 0, problem))?;
@@ -37,10 +40,12 @@ struct End {
 }
 
 impl Lines {
-    pub(super) fn step(&mut self, read: u64) -> Result<Event, Ending> {
+    /// Returns the next event. `read` is the number of events returned so far.
+    pub(super) fn step(&mut self, read: u64) -> Result<Event, StopReason> {
         let damaged = |line: u64, problem: &str| {
-            Ending::Damaged(text!("history-at-line", count = line, why = problem))
+            StopReason::Damaged(text!("history-at-line", count = line, why = problem))
         };
+
         self.advance().map_err(|problem| damaged(self.number + 1, &problem))?;
         if self.line.is_empty() {
             let what = text!(
@@ -48,20 +53,23 @@ impl Lines {
                 count = self.number + 1,
                 why = text!("history-unfinished")
             );
-            return Err(Ending::Unfinished(what));
+            return Err(StopReason::Unfinished(what));
         }
+
         let error = match serde_json::from_str(&self.line) {
             Ok(event) => return Ok(event),
             Err(error) => error,
         };
+
+        // The line is not an event, so it is the trailer, or it was cut off, or it is corrupt.
         match serde_json::from_str::<End>(&self.line) {
-            Ok(End { end }) if end == read => Err(Ending::Complete),
+            Ok(End { end }) if end == read => Err(StopReason::Complete),
             Ok(End { end }) => {
                 let problem = text!("history-event-count", count = read, count_declared = end);
                 Err(damaged(self.number, &problem))
             }
             Err(_) if !self.line.ends_with('\n') => {
-                Err(Ending::Unfinished(text!("history-mid-line", count = self.number)))
+                Err(StopReason::Unfinished(text!("history-mid-line", count = self.number)))
             }
             Err(_) => Err(damaged(self.number, &error.to_string())),
         }
@@ -75,7 +83,10 @@ impl Lines {
         if self.line.len() as u64 == LINE_BYTES_MAX {
             return Err(text!("history-long-line", count = LINE_BYTES_MAX));
         }
-        self.number += u64::from(!self.line.is_empty());
+
+        if !self.line.is_empty() {
+            self.number += 1;
+        }
         Ok(())
     }
 }

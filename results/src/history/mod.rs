@@ -1,5 +1,15 @@
-//! The on-disk format of a history, which holds the events of one application instance, and the
-//! errors of reading and writing it.
+//! The saved files of a trial: its histories, its metadata and its final state.
+//!
+//! Each application instance records its [`Event`]s in a history of its own, through a [`writer`].
+//! The controller saves the [`trial`] metadata, which includes every fault [`injection`], and the
+//! final state of the resource and the lock server, the [`aftermath`]. A check reads the events
+//! back through a [`reader`]. It rebuilds each [`operation`], reduces each acquisition to a
+//! [`hold`], and reaches a [`verdict`].
+//!
+//! The runner's catalogue declares the target of each fault. Its other properties are in one table,
+//! [`injection::property`], which both the runner and the checkers read.
+//!
+//! # The format of a history
 //!
 //! A binary history (`.lbh`; every number little-endian):
 //!
@@ -46,7 +56,6 @@
 pub mod aftermath;
 pub mod books;
 pub mod compress;
-mod ending;
 pub mod event;
 pub mod hold;
 pub mod host;
@@ -57,6 +66,7 @@ pub mod packed;
 pub mod reader;
 pub mod request_errors;
 pub mod session_timeout;
+mod stop_reason;
 pub mod trial;
 pub(crate) mod trial_files;
 pub mod verdict;
@@ -241,7 +251,7 @@ pub enum HistoryError {
     ClocksDiffer {
         /// One file.
         first: PathBuf,
-        /// The other.
+        /// The other file.
         second: PathBuf,
     },
     /// The history belongs to another trial.

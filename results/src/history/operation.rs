@@ -94,7 +94,8 @@ impl Operation {
             &mut self.definite_end,
             &mut self.finished,
         ];
-        let again = self.again.iter_mut().flat_map(|it| [&mut it.called, &mut it.returned]);
+        let again =
+            self.again.iter_mut().flat_map(|again| [&mut again.called, &mut again.returned]);
         times.into_iter().chain(again).for_each(|time| *time = convert(*time));
         self
     }
@@ -142,20 +143,25 @@ impl Operation {
         if other.acquire_call == 0 {
             return *self;
         }
-        let all = |one: Nanos, two: Nanos| if one == 0 || two == 0 { 0 } else { one.max(two) };
+
+        // A step of the whole operation is done once it is done for both locks.
+        let both_done =
+            |one: Nanos, two: Nanos| if one == 0 || two == 0 { 0 } else { one.max(two) };
         let either = |one: Nanos, two: Nanos| if one == 0 { two } else { one };
-        let released = [self.release_call, other.release_call].into_iter().filter(|at| *at != 0);
+        let release_calls =
+            [self.release_call, other.release_call].into_iter().filter(|at| *at != 0);
         let release_return = if self.release_call == 0 || other.release_call == 0 {
             either(self.release_return, other.release_return)
         } else {
-            all(self.release_return, other.release_return)
+            both_done(self.release_return, other.release_return)
         };
+
         Self {
             flags: self.flags | other.flags,
             acquire_call: self.acquire_call.min(other.acquire_call),
-            acquire_return: all(self.acquire_return, other.acquire_return),
+            acquire_return: both_done(self.acquire_return, other.acquire_return),
             acquired: combine_outcomes(self.acquired, other.acquired),
-            release_call: released.min().unwrap_or(0),
+            release_call: release_calls.min().unwrap_or(0),
             release_return,
             gave_up: self.gave_up || other.gave_up,
             ..*self

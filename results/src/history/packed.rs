@@ -20,8 +20,8 @@ use std::os::unix::fs::FileExt;
 
 use zerocopy::IntoBytes;
 
-use crate::history::ending::Ending;
 use crate::history::event::Event;
+use crate::history::stop_reason::StopReason;
 use crate::history::{HEADER_BYTES, decode, read_u32, words};
 use crate::text::message::text;
 
@@ -47,25 +47,22 @@ fn checksum(before: u64, frame: &[u8]) -> u32 {
 /// Appends a chunk of `events`, which are preceded by `before` other events in the history.
 pub(super) fn append(events: &[Event], before: u64, out: &mut Vec<u8>) -> io::Result<()> {
     let records: Vec<Record> = events.iter().copied().map(words).collect();
+
     let mut numbers = Vec::new();
     for column in 0..WORDS {
         let mut previous = [0; 256];
         for record in &records {
             let word = record[column];
-            let step =
-                word.wrapping_sub(std::mem::replace(&mut previous[context(record, column)], word));
-            let mut number = if column == KIND_WORD {
+            let previous_word = std::mem::replace(&mut previous[context(record, column)], word);
+            let number = if column == KIND_WORD {
                 word.rotate_left(32)
             } else {
-                (step << 1) ^ (step >> 63).wrapping_neg()
+                zigzag(word.wrapping_sub(previous_word))
             };
-            while number >= 0x80 {
-                numbers.push(number.to_le_bytes()[0] | 0x80);
-                number >>= 7;
-            }
-            numbers.push(number.to_le_bytes()[0]);
+            push_leb128(number, &mut numbers);
         }
     }
+
     let frame = zstd::bulk::compress(&numbers, 1)?;
     out.extend(u32::try_from(frame.len()).map_err(io::Error::other)?.to_le_bytes());
     out.extend(checksum(before, &frame).to_le_bytes());
@@ -73,20 +70,46 @@ pub(super) fn append(events: &[Event], before: u64, out: &mut Vec<u8>) -> io::Re
     Ok(())
 }
 
+/// Maps a two's complement difference near zero, of either sign, to a small number.
+const fn zigzag(difference: u64) -> u64 {
+    (difference << 1) ^ (difference >> 63).wrapping_neg()
+}
+
+/// The inverse of [`zigzag`].
+const fn unzigzag(number: u64) -> u64 {
+    (number >> 1) ^ (number & 1).wrapping_neg()
+}
+
+/// Appends `number` seven bits at a time, lowest first. Every byte but the last has its top bit
+/// set.
+fn push_leb128(mut number: u64, out: &mut Vec<u8>) {
+    while number >= 0x80 {
+        out.push(number.to_le_bytes()[0] | 0x80);
+        number >>= 7;
+    }
+    out.push(number.to_le_bytes()[0]);
+}
+
+/// Decodes the `bytes` of one LEB128 number.
+fn read_leb128(bytes: &[u8]) -> u64 {
+    bytes.iter().rfold(0, |sum, byte| sum << 7 | u64::from(byte & 0x7f))
+}
+
+/// Decodes the events of a decompressed frame.
 fn unpack(bytes: &[u8]) -> io::Result<Vec<Event>> {
-    let number =
-        |bytes: &[u8]| bytes.iter().rfold(0_u64, |sum, byte| sum << 7 | u64::from(byte & 0x7f));
-    let numbers: Vec<u64> = bytes.split_inclusive(|byte| *byte < 0x80).map(number).collect();
+    let numbers: Vec<u64> = bytes.split_inclusive(|byte| *byte < 0x80).map(read_leb128).collect();
+
     let count = numbers.len() / WORDS;
     let mut records = vec![Record::default(); count];
     for column in 0..WORDS {
         let mut previous = [0_u64; 256];
         for (record, number) in records.iter_mut().zip(&numbers[column * count..]) {
             let word = &mut previous[context(record, column)];
-            *word = word.wrapping_add((number >> 1) ^ (number & 1).wrapping_neg());
+            *word = word.wrapping_add(unzigzag(*number));
             record[column] = if column == KIND_WORD { number.rotate_left(32) } else { *word };
         }
     }
+
     records.iter().map(|record| decode(record.as_bytes()).map_err(io::Error::other)).collect()
 }
 
@@ -94,8 +117,11 @@ fn unpack(bytes: &[u8]) -> io::Result<Vec<Event>> {
 #[derive(Debug)]
 pub(super) struct Chunks {
     file: File,
+    /// The file offset of the next chunk.
     offset: u64,
+    /// The events of the current chunk.
     events: Vec<Event>,
+    /// The index in `events` of the next event to return.
     next: usize,
 }
 
@@ -105,29 +131,32 @@ impl Chunks {
     }
 
     /// Returns the next event. `read` is the number of events returned so far.
-    pub(super) fn step(&mut self, read: u64) -> Result<Event, Ending> {
+    pub(super) fn step(&mut self, read: u64) -> Result<Event, StopReason> {
         self.fill(read)?;
         self.next += 1;
         Ok(self.events[self.next - 1])
     }
 
     /// Returns the rest of the current chunk. `read` is the number of events returned so far.
-    pub(super) fn batch(&mut self, read: u64) -> (&[Event], Option<Ending>) {
-        let ending = self.fill(read).err();
-        (&self.events[std::mem::replace(&mut self.next, self.events.len())..], ending)
+    pub(super) fn batch(&mut self, read: u64) -> (&[Event], Option<StopReason>) {
+        let stop_reason = self.fill(read).err();
+        let first = std::mem::replace(&mut self.next, self.events.len());
+        (&self.events[first..], stop_reason)
     }
 
-    fn fill(&mut self, read: u64) -> Result<(), Ending> {
+    /// Loads the next chunk if every event of the current one has been returned.
+    fn fill(&mut self, read: u64) -> Result<(), StopReason> {
         if self.next == self.events.len() {
             let at = self.offset;
             self.events = self.load(read).map_err(|error| {
-                Ending::Damaged(text!("history-at-byte", count = at, why = error))
+                StopReason::Damaged(text!("history-at-byte", count = at, why = error))
             })?;
             self.next = 0;
         }
-        if self.events.is_empty() { Err(Ending::Complete) } else { Ok(()) }
+        if self.events.is_empty() { Err(StopReason::Complete) } else { Ok(()) }
     }
 
+    /// Reads, verifies and decodes the chunk at `offset`, which follows `read` events.
     fn load(&mut self, read: u64) -> io::Result<Vec<Event>> {
         let mut head = [0; 8];
         self.file.read_exact_at(&mut head, self.offset)?;
@@ -136,6 +165,7 @@ impl Chunks {
         if checksum(read, &frame) != read_u32(&head, 4) {
             return Err(io::Error::other(text!("history-checksum")));
         }
+
         self.offset += 8 + frame.len() as u64;
         unpack(&zstd::bulk::decompress(&frame, CHUNK_BYTES_MAX)?)
     }

@@ -7,10 +7,10 @@ use std::path::{Path, PathBuf};
 use zerocopy::{IntoBytes, TryFromBytes};
 
 use crate::fs::regular_file;
-use crate::history::ending::Ending;
 use crate::history::event::Event;
 use crate::history::lines::{Lines, open_lines};
 use crate::history::packed::{self, Chunks};
+use crate::history::stop_reason::StopReason;
 use crate::history::{
     BLOCK_BYTES, BLOCK_HEAD_BYTES, BLOCK_RECORDS, END_MARK, FILE_BYTES_MAX, FORMAT, HEADER_BYTES,
     Header, HistoryError, KIND_AT, MAGIC, OLDER_MAGIC, OLDER_SLOT_START, RECORD_BYTES, SLOT_START,
@@ -27,12 +27,15 @@ pub struct HistoryReader {
     path: PathBuf,
     header: Header,
     source: Source,
-    ending: Option<Ending>,
+    /// `None` while there may be more events.
+    stop_reason: Option<StopReason>,
+    /// The number of events returned so far.
     read: u64,
     /// A buffer for events that cannot be borrowed directly from the block.
     buffer: Vec<Event>,
 }
 
+/// The reader of each file format.
 #[derive(Debug)]
 enum Source {
     Blocks(Box<Blocks>),
@@ -40,6 +43,7 @@ enum Source {
     Packed(Chunks),
 }
 
+/// Reads an uncompressed binary history one block at a time.
 #[derive(Debug)]
 struct Blocks {
     file: File,
@@ -68,6 +72,7 @@ impl HistoryReader {
             let problem = format!("{length} bytes exceeds the history size limit");
             return Err(HistoryError::malformed(path, FILE_BYTES_MAX, problem));
         }
+
         let (header, source) = if path.extension().is_some_and(|e| e == "jsonl") {
             open_lines(path, file).map(|(header, lines)| (header, Source::Lines(lines)))?
         } else {
@@ -77,11 +82,12 @@ impl HistoryReader {
             let problem = format!("unsupported format {}, expected {FORMAT}", header.format);
             return Err(HistoryError::malformed(path, 16, problem));
         }
+
         Ok(Self {
             path: path.to_owned(),
             header,
             source,
-            ending: None,
+            stop_reason: None,
             read: 0,
             buffer: Vec::new(),
         })
@@ -93,11 +99,12 @@ impl HistoryReader {
     /// This yields the same events as the iterator but is faster, because a valid block is not
     /// copied.
     pub(crate) fn batch(&mut self) -> Option<&[Event]> {
-        if self.ending.is_some() {
+        if self.stop_reason.is_some() {
             return None;
         }
+
         self.buffer.clear();
-        let (events, ending) = match &mut self.source {
+        let (events, stop_reason) = match &mut self.source {
             Source::Blocks(blocks) => blocks.batch(self.read, &mut self.buffer),
             Source::Packed(chunks) => chunks.batch(self.read),
             Source::Lines(lines) => {
@@ -105,8 +112,9 @@ impl HistoryReader {
                 (self.buffer.as_slice(), step.err())
             }
         };
+
         self.read += events.len() as u64;
-        self.ending = ending;
+        self.stop_reason = stop_reason;
         Some(events)
     }
 
@@ -123,9 +131,9 @@ impl HistoryReader {
     /// Why the history is incomplete, if it is, such as `truncated at block 7: checksum mismatch`.
     /// Call it after the iteration.
     pub fn truncated(&self) -> Option<String> {
-        match &self.ending {
-            Some(Ending::Complete) => None,
-            Some(Ending::Unfinished(what) | Ending::Damaged(what)) => {
+        match &self.stop_reason {
+            Some(StopReason::Complete) => None,
+            Some(StopReason::Unfinished(what) | StopReason::Damaged(what)) => {
                 Some(text!("history-truncated", what))
             }
             None => Some(text!("history-not-read")),
@@ -134,7 +142,7 @@ impl HistoryReader {
 
     /// Whether the history is intact but has no end mark. Every recorded event was then read.
     pub const fn unfinished(&self) -> bool {
-        matches!(self.ending, Some(Ending::Unfinished(_)))
+        matches!(self.stop_reason, Some(StopReason::Unfinished(_)))
     }
 }
 
@@ -142,9 +150,10 @@ impl Iterator for HistoryReader {
     type Item = Event;
 
     fn next(&mut self) -> Option<Event> {
-        if self.ending.is_some() {
+        if self.stop_reason.is_some() {
             return None;
         }
+
         let step = match &mut self.source {
             Source::Blocks(blocks) => blocks.step(self.read),
             Source::Packed(chunks) => chunks.step(self.read),
@@ -155,14 +164,15 @@ impl Iterator for HistoryReader {
                 self.read += 1;
                 Some(event)
             }
-            Err(ending) => {
-                self.ending = Some(ending);
+            Err(stop_reason) => {
+                self.stop_reason = Some(stop_reason);
                 None
             }
         }
     }
 }
 
+/// Reads and verifies the header of a binary history, and returns it with a reader of its events.
 fn open_blocks(path: &Path, file: File) -> Result<(Header, Source), HistoryError> {
     let mut bytes = vec![0; HEADER_BYTES];
     let length = fill(&file, &mut bytes, 0).map_err(|e| HistoryError::file("read", path, e))?;
@@ -174,6 +184,7 @@ fn open_blocks(path: &Path, file: File) -> Result<(Header, Source), HistoryError
             return Err(HistoryError::malformed(path, 0, problem));
         }
     };
+
     let length = read_u32(&bytes, 8) as usize;
     if length > HEADER_BYTES - 16 {
         let problem = format!("invalid header length of {length} bytes");
@@ -185,6 +196,7 @@ fn open_blocks(path: &Path, file: File) -> Result<(Header, Source), HistoryError
     }
     let header = serde_json::from_slice(text)
         .map_err(|e| HistoryError::malformed(path, 16, format!("header: {e}")))?;
+
     if bytes.starts_with(&packed::MAGIC) {
         return Ok((header, Source::Packed(Chunks::new(file))));
     }
@@ -194,7 +206,8 @@ fn open_blocks(path: &Path, file: File) -> Result<(Header, Source), HistoryError
 }
 
 impl Blocks {
-    fn step(&mut self, read: u64) -> Result<Event, Ending> {
+    /// Returns the next event. `read` is the number of events returned so far.
+    fn step(&mut self, read: u64) -> Result<Event, StopReason> {
         while self.next >= self.end {
             self.load(read)?;
         }
@@ -209,22 +222,24 @@ impl Blocks {
         &'a mut self,
         read: u64,
         buffer: &'a mut Vec<Event>,
-    ) -> (&'a [Event], Option<Ending>) {
+    ) -> (&'a [Event], Option<StopReason>) {
         if self.next >= self.end
-            && let Err(ending) = self.load(read)
+            && let Err(stop_reason) = self.load(read)
         {
-            return (buffer, Some(ending));
+            return (buffer, Some(stop_reason));
         }
+
         let records = self.next..self.end;
         self.next = self.end;
         let blocks: &'a Self = self;
         if let Ok(events) = <[Event]>::try_ref_from_bytes(&blocks.bytes()[records.clone()]) {
             return (events, None);
         }
+
         for at in records.step_by(RECORD_BYTES) {
             match blocks.event_at(at) {
                 Ok(event) => buffer.push(event),
-                Err(ending) => return (buffer, Some(ending)),
+                Err(stop_reason) => return (buffer, Some(stop_reason)),
             }
         }
         (buffer, None)
@@ -234,14 +249,15 @@ impl Blocks {
         self.words.as_bytes()
     }
 
+    /// Decodes the record at byte `at` of the current block.
     #[inline]
-    fn event_at(&self, at: usize) -> Result<Event, Ending> {
+    fn event_at(&self, at: usize) -> Result<Event, StopReason> {
         let record = &self.bytes()[at..at + RECORD_BYTES];
         if self.open && record[KIND_AT] == 0 {
             return Err(self.unfinished());
         }
         decode(record).map_err(|problem| {
-            Ending::Damaged(text!(
+            StopReason::Damaged(text!(
                 "history-at-block-byte",
                 count = self.block,
                 count_byte = at,
@@ -252,24 +268,26 @@ impl Blocks {
 
     /// Reads the next block, from the slot if it is not in the file yet, and checks it.
     #[cold]
-    fn load(&mut self, read: u64) -> Result<(), Ending> {
+    fn load(&mut self, read: u64) -> Result<(), StopReason> {
         if self.open {
             return Err(self.unfinished());
         }
+
         let block = self.block + 1;
         let found = self.load_from(block_start(self.slot_start, block), block, read);
-        if matches!(found, Ok(()) | Err(Ending::Complete)) {
+        if matches!(found, Ok(()) | Err(StopReason::Complete)) {
             return found;
         }
         if self.load_from(self.slot_start, block, read).is_ok() {
             return Ok(());
         }
+
         // If the writer stopped here, its slot has the number of the last block or the next one.
         // Any other number means that the file was cut short.
         let slot = number(self.bytes(), 8);
         match found {
-            Err(Ending::Unfinished(_)) if slot.checked_add(1) != Some(block) => {
-                Err(Ending::Damaged(text!(
+            Err(StopReason::Unfinished(_)) if slot.checked_add(1) != Some(block) => {
+                Err(StopReason::Damaged(text!(
                     "history-at-block",
                     count = block,
                     why = text!("history-unexpected-end")
@@ -280,10 +298,11 @@ impl Blocks {
     }
 
     /// Reads and validates block number `block` at file offset `start`.
-    fn load_from(&mut self, start: u64, block: u64, read: u64) -> Result<(), Ending> {
+    fn load_from(&mut self, start: u64, block: u64, read: u64) -> Result<(), StopReason> {
         let damaged = |problem: &str| {
-            Ending::Damaged(text!("history-at-block", count = block, why = problem))
+            StopReason::Damaged(text!("history-at-block", count = block, why = problem))
         };
+
         let length = fill(&self.file, self.words.as_mut_bytes(), start)
             .map_err(|error| damaged(&text!("history-unreadable", error)))?;
         let bytes = &self.bytes()[..length];
@@ -294,6 +313,7 @@ impl Blocks {
                 damaged(&text!("history-incomplete-data"))
             });
         }
+
         let size = read_u32(bytes, 0);
         let checksum = read_u32(bytes, 4);
         let found = number(bytes, 8);
@@ -301,14 +321,16 @@ impl Blocks {
         if found != block {
             return Err(damaged(&text!("history-block-number", count = found)));
         }
+
         if size == 0 && checksum == 0 && start == self.slot_start {
             // The block is still open, so it has no checksum. Use only its complete records.
             let records = (length - BLOCK_HEAD_BYTES) / RECORD_BYTES;
-            self.take(block, records.min(BLOCK_RECORDS), true);
+            self.begin_block(block, records.min(BLOCK_RECORDS), true);
             return Ok(());
         }
-        let ended = size == END_MARK;
-        let size = if ended { 0 } else { size as usize };
+
+        let is_trailer = size == END_MARK;
+        let size = if is_trailer { 0 } else { size as usize };
         if records > BLOCK_RECORDS
             || size != records * RECORD_BYTES
             || BLOCK_HEAD_BYTES + size > length
@@ -318,19 +340,22 @@ impl Blocks {
         if crc32c::crc32c(&bytes[8..BLOCK_HEAD_BYTES + size]) != checksum {
             return Err(damaged(&text!("history-checksum")));
         }
-        if ended {
+
+        if is_trailer {
             let total = number(bytes, 24);
             return Err(if total == read {
-                Ending::Complete
+                StopReason::Complete
             } else {
                 damaged(&text!("history-record-count", count = read, count_declared = total))
             });
         }
-        self.take(block, records, false);
+
+        self.begin_block(block, records, false);
         Ok(())
     }
 
-    fn take(&mut self, block: u64, records: usize, open: bool) {
+    /// Makes the block in `words` the current one, with all of its `records` still to be returned.
+    fn begin_block(&mut self, block: u64, records: usize, open: bool) {
         self.block = block;
         self.open = open;
         self.next = BLOCK_HEAD_BYTES;
@@ -338,9 +363,9 @@ impl Blocks {
     }
 
     #[cold]
-    fn unfinished(&self) -> Ending {
+    fn unfinished(&self) -> StopReason {
         let why = text!("history-unfinished");
-        Ending::Unfinished(text!("history-at-block", count = self.block.max(1), why))
+        StopReason::Unfinished(text!("history-at-block", count = self.block.max(1), why))
     }
 }
 

@@ -65,6 +65,7 @@ impl RequestErrors {
         errors.sort_by_key(|error| {
             (error.request.clone(), error.reason == OTHER, Reverse(error.count))
         });
+
         let kinds = errors.chunk_by(|one, next| one.request == next.request);
         kinds
             .map(|kind| RequestError {
@@ -74,8 +75,8 @@ impl RequestErrors {
             .collect()
     }
 
-    /// `what` with the most frequent error, unless there is none or it quotes that already.
-    /// Background requests count only if no request of an operation failed.
+    /// Appends the most frequent error to the message `what`, unless there is no error or `what`
+    /// already quotes it. Background requests count only if no request of an operation failed.
     pub(crate) fn explain(&self, what: String) -> String {
         let commonest = self.0.iter().max_by_key(|error| {
             let of_operation = ["acquire", "release", "resource"].contains(&&*error.request);

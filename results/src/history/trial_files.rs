@@ -15,11 +15,11 @@ pub(crate) fn readers(
     directory: &Path,
     facts: &TrialFacts,
 ) -> Result<Vec<(Header, impl Iterator<Item = Event> + use<>)>, HistoryError> {
-    let mut clock = Clock::default();
+    let mut clocks = ReferenceClocks::default();
     let mut readers = Vec::new();
     for agent in &facts.agents {
         for name in &agent.histories {
-            if let Some(reader) = open(directory, name, (facts, agent), &mut clock)? {
+            if let Some(reader) = open(directory, name, (facts, agent), &mut clocks)? {
                 let map =
                     facts.host.of_agent(agent.agent).map(|host| facts.host.remote[host].clock());
                 readers.push((
@@ -34,9 +34,10 @@ pub(crate) fn readers(
 
 /// The first history opened for each host. All other histories of that host must use its clock.
 #[derive(Default)]
-pub(crate) struct Clock(BTreeMap<Option<usize>, (PathBuf, Header)>);
+pub(crate) struct ReferenceClocks(BTreeMap<Option<usize>, (PathBuf, Header)>);
 
-impl Clock {
+impl ReferenceClocks {
+    /// Fails if `reader` has another clock than the first history of `host`.
     fn ensure_shared(
         &mut self,
         host: Option<usize>,
@@ -72,16 +73,17 @@ pub(crate) fn open(
     directory: &Path,
     name: &str,
     (facts, agent): (&TrialFacts, &AgentFacts),
-    clock: &mut Clock,
+    clocks: &mut ReferenceClocks,
 ) -> Result<Option<HistoryReader>, HistoryError> {
     let mut components = Path::new(name).components();
     if !components.all(|component| matches!(component, Component::Normal(_))) {
         return Err(HistoryError::Outside { name: name.to_owned() });
     }
+
     match HistoryReader::open(&directory.join(name)) {
         Ok(reader) => {
             ensure_same_trial(&reader, facts)?;
-            clock.ensure_shared(facts.host.of_agent(agent.agent), &reader)?;
+            clocks.ensure_shared(facts.host.of_agent(agent.agent), &reader)?;
             Ok(Some(reader))
         }
         Err(HistoryError::File { source, .. })
@@ -99,9 +101,11 @@ pub fn events(
     directory: &Path,
     facts: &TrialFacts,
 ) -> Result<impl Iterator<Item = Event> + use<>, HistoryError> {
-    // Ties are broken by file order.
     let files = readers(directory, facts)?.into_iter().enumerate();
     let files = files.map(|(file, (_, events))| events.map(move |event| (file, event)));
-    Ok(itertools::kmerge_by(files, |a: &(_, Event), b: &(_, Event)| (a.1.at, a.0) < (b.1.at, b.0))
-        .map(|(_, event)| event))
+
+    // Ties are broken by file order.
+    let order = |(file, event): &(usize, Event)| (event.at, *file);
+    let is_earlier = move |one: &(usize, Event), other: &(usize, Event)| order(one) < order(other);
+    Ok(itertools::kmerge_by(files, is_earlier).map(|(_, event)| event))
 }

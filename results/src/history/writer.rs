@@ -106,6 +106,7 @@ impl HistoryWriter {
         write_header(&file, &text).map_err(|e| HistoryError::file("write", path, e))?;
         let slot =
             map_slot(&file).map_err(|e| HistoryError::file("allocate space for", path, e))?;
+
         let path = path.to_owned();
         let mut writer =
             Self { path, file, slot, records: 0, number: 0, recorded: 0, stopped: None };
@@ -123,6 +124,7 @@ impl HistoryWriter {
                 return;
             }
         }
+
         let [at, op, what, arg, seq] = words(event);
         let place = &record_words(&mut self.slot)[self.records];
         for (word, value) in [(0, at), (1, op), (3, arg), (4, seq)] {
@@ -131,6 +133,7 @@ impl HistoryWriter {
         // This word holds the kind, which marks the record as valid, so it must become visible
         // last.
         place[2].store(what, Ordering::Release);
+
         self.records += 1;
         self.recorded += 1;
     }
@@ -156,6 +159,7 @@ impl HistoryWriter {
         if let Some(reason) = self.stopped.take() {
             return Err(HistoryError::Stopped { path: self.path, recorded: self.recorded, reason });
         }
+
         let mut end = [0; BLOCK_HEAD_BYTES];
         write_head(&mut end, END_MARK, self.number, self.recorded);
         self.file
@@ -171,11 +175,13 @@ impl HistoryWriter {
         if self.stopped.is_some() {
             return;
         }
+
         let length = self.records * RECORD_BYTES;
         let first = crate::history::number(&self.slot, BLOCK_HEAD_BYTES);
         let block = &mut self.slot[..BLOCK_HEAD_BYTES + length];
         let length = u32::try_from(length).expect("a block is shorter than 4 GiB");
         write_head(block, length, self.number, first);
+
         // Write the zero padding too, because writing whole pages is faster.
         if let Err(error) = self.file.write_all_at(&self.slot, block_start(SLOT_START, self.number))
         {
@@ -216,6 +222,7 @@ fn write_head(block: &mut [u8], length: u32, number: u64, first: u64) {
     block[16..20].copy_from_slice(&records.to_le_bytes());
     block[24..32].copy_from_slice(&first.to_le_bytes());
     let checksum = crc32c::crc32c(&block[8..]);
+
     // A single 8-byte store, so that a killed process leaves the block either open or closed.
     let closing = (u64::from(checksum) << 32) | u64::from(length);
     compiler_fence(Ordering::Release);

@@ -45,6 +45,7 @@ pub(crate) fn admission(history: &History) -> Option<Admission> {
     if let Some(trial) = history.http_trial() {
         return of_application(trial, history.clocks.widest);
     }
+
     let sets = history.aftermath.admissions.as_ref().filter(|sets| !sets.is_empty())?;
     let admitted = sets.iter().map(|set| set.admitted.len() as u64).sum();
     let users = sets.len() as u64;
@@ -52,29 +53,30 @@ pub(crate) fn admission(history: &History) -> Option<Admission> {
         let (refused, wrongly) = denials(history, sets[0].rule.window_us.saturating_mul(1_000));
         return Some(Admission { users, admitted, refused, wrongly_refused: Some(wrongly) });
     }
-    let known = !sets.iter().any(|set| set.clock_set_back);
+
+    let has_valid_times = !sets.iter().any(|set| set.clock_set_back);
     Some(Admission {
         users,
         admitted,
         refused: sets.iter().map(|set| set.refused.len() as u64).sum(),
-        wrongly_refused: known.then(|| sets.iter().map(wrongly_refused).sum()),
+        wrongly_refused: has_valid_times.then(|| sets.iter().map(wrongly_refused).sum()),
     })
 }
 
+/// The results of an application's rate limiter. `margin` is the clock error between hosts.
 fn of_application(trial: &HttpTrial, margin: Nanos) -> Option<Admission> {
     let quota = trial.record.quota()?;
     let requests = &trial.requests;
     let count = |outcome| requests.iter().filter(|it| it.outcome == outcome).count() as u64;
+    let shortfalls = trial
+        .groups()
+        .map(|requests| quota.shortfalls(requests, trial.has_new_quotas(), margin).count() as u64);
+
     Some(Admission {
         users: trial.groups().count() as u64,
         admitted: count(Outcome::Granted),
         refused: count(Outcome::Refused),
-        wrongly_refused: Some(
-            trial
-                .groups()
-                .map(|own| quota.shortfalls(own, trial.has_new_quotas(), margin).count() as u64)
-                .sum(),
-        ),
+        wrongly_refused: Some(shortfalls.sum()),
     })
 }
 
@@ -82,7 +84,9 @@ fn of_application(trial: &HttpTrial, margin: Nanos) -> Option<Admission> {
 fn wrongly_refused(set: &Admissions) -> u64 {
     let mut count = 0;
     replay(set, set.admitted.iter(), |decision, left| {
-        count += u64::from(matches!(decision, Decision::Refused) && left >= 1);
+        if matches!(decision, Decision::Refused) && left >= 1 {
+            count += 1;
+        }
     });
     count
 }

@@ -21,17 +21,19 @@ pub(crate) fn replay<'a>(
     admitted: impl Iterator<Item = &'a Admitted>,
     mut each: impl FnMut(Decision<'a>, i64),
 ) {
-    let admitted = admitted.collect::<Paged<_>>().sorted_by_key(|one| one.stamp_us);
+    let admitted = admitted.collect::<Paged<_>>().sorted_by_key(|admission| admission.stamp_us);
     let refused = set.refused.iter().copied().collect::<Paged<_>>().sorted_by_key(|at| *at);
     let mut refused = refused.iter().copied().peekable();
+
     let mut allowance = Allowance::new(set.rule);
-    for &one in &*admitted {
-        while let Some(at) = refused.next_if(|at| *at < one.stamp_us) {
+    for &admission in &*admitted {
+        while let Some(at) = refused.next_if(|at| *at < admission.stamp_us) {
             each(Decision::Refused, allowance.left(at));
         }
-        each(Decision::Admitted(one), allowance.left(one.stamp_us));
-        allowance.admit(one.stamp_us);
+        each(Decision::Admitted(admission), allowance.left(admission.stamp_us));
+        allowance.admit(admission.stamp_us);
     }
+
     for at in refused {
         each(Decision::Refused, allowance.left(at));
     }
@@ -41,18 +43,29 @@ pub(crate) fn replay<'a>(
 /// even one beyond the limit.
 struct Allowance {
     rule: Rule,
-    /// Fixed window: the index of the current window, and its admissions.
-    window: (u64, i64),
+    /// Fixed window: the index of the current window.
+    window_index: u64,
+    /// Fixed window: the admissions in the current window.
+    window_admissions: i64,
     /// Sliding log: the timestamps of admissions within the last window.
     recent: VecDeque<u64>,
-    /// Token bucket: tokens multiplied by the window length, and the time of the last refill.
-    level: (i128, u64),
+    /// Token bucket: the tokens, multiplied by the window length to keep them whole numbers.
+    level: i128,
+    /// Token bucket: the time of the last refill.
+    refilled_at: u64,
 }
 
 impl Allowance {
     fn new(rule: Rule) -> Self {
         let full = i128::from(rule.limit) * i128::from(rule.window_us);
-        Self { rule, window: (0, 0), recent: VecDeque::new(), level: (full, 0) }
+        Self {
+            rule,
+            window_index: 0,
+            window_admissions: 0,
+            recent: VecDeque::new(),
+            level: full,
+            refilled_at: 0,
+        }
     }
 
     /// How many more requests may be admitted at `at`.
@@ -61,10 +74,11 @@ impl Allowance {
         let window_us = window_us.max(1);
         match algorithm {
             Algorithm::Fixed => {
-                if self.window.0 != at / window_us {
-                    self.window = (at / window_us, 0);
+                if self.window_index != at / window_us {
+                    self.window_index = at / window_us;
+                    self.window_admissions = 0;
                 }
-                i64::from(limit) - self.window.1
+                i64::from(limit) - self.window_admissions
             }
             Algorithm::SlidingLog => {
                 while self.recent.front().is_some_and(|first| at - first >= window_us) {
@@ -73,11 +87,11 @@ impl Allowance {
                 i64::from(limit) - i64::try_from(self.recent.len()).unwrap_or(i64::MAX)
             }
             Algorithm::TokenBucket => {
-                let (level, since) = self.level;
                 let full = i128::from(limit) * i128::from(window_us);
-                let filled = level + i128::from(at - since) * i128::from(limit);
-                self.level = (filled.min(full), at);
-                i64::try_from(self.level.0.div_euclid(i128::from(window_us))).unwrap_or(i64::MIN)
+                let refill = i128::from(at - self.refilled_at) * i128::from(limit);
+                self.level = (self.level + refill).min(full);
+                self.refilled_at = at;
+                i64::try_from(self.level.div_euclid(i128::from(window_us))).unwrap_or(i64::MIN)
             }
         }
     }
@@ -85,9 +99,9 @@ impl Allowance {
     /// Records an admission. `at` must be the time last passed to [`Allowance::left`].
     fn admit(&mut self, at: u64) {
         match self.rule.algorithm {
-            Algorithm::Fixed => self.window.1 += 1,
+            Algorithm::Fixed => self.window_admissions += 1,
             Algorithm::SlidingLog => self.recent.push_back(at),
-            Algorithm::TokenBucket => self.level.0 -= i128::from(self.rule.window_us.max(1)),
+            Algorithm::TokenBucket => self.level -= i128::from(self.rule.window_us.max(1)),
         }
     }
 }

@@ -44,11 +44,11 @@ pub struct Cache {
 /// Read counters. They are updated for every workload, but meaningful only for a cache.
 #[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct Reads {
-    /// Served without requesting the lock.
+    /// Reads that were served without requesting the lock.
     hits: u64,
-    /// Requested the lock.
+    /// Reads that requested the lock.
     missed: u64,
-    /// Served although the lock was denied.
+    /// Reads that were served although the lock was denied.
     stale: u64,
 }
 
@@ -56,10 +56,14 @@ impl Reads {
     pub(crate) fn count(&mut self, operation: &Operation) {
         let served = operation.outcome == Outcome::Granted;
         if operation.acquire_call == 0 {
-            self.hits += u64::from(served);
+            if served {
+                self.hits += 1;
+            }
         } else {
             self.missed += 1;
-            self.stale += u64::from(served && operation.continued_without_lock());
+            if served && operation.continued_without_lock() {
+                self.stale += 1;
+            }
         }
     }
 }
@@ -74,35 +78,42 @@ pub(crate) fn cache(
     if let Some(trial) = history.http_trial() {
         return of_application(trial, window);
     }
+
     let entries = history.aftermath.cache.as_ref()?;
     let rebuilds = || entries.iter().flat_map(|entry| &entry.rebuilds);
+
+    // A holder that rebuilt nothing found the value already rebuilt.
     let rebuilders: OpSet = rebuilds().map(|rebuild| rebuild.op).collect();
     let readers = history.holds().iter().filter(|hold| !rebuilders.contains(hold.op));
     let waits: Paged<Nanos> = readers
         .filter(|hold| window.holds(hold.wait_start()))
         .map(|hold| hold.start - hold.wait_start())
         .collect();
+
     let duplicates = entries.iter().flat_map(|entry| duplicates(entry, history));
     let kinds: Vec<Kind> = duplicates.map(|duplicate| duplicate.kind).collect();
-    let of = |kind| kinds.iter().filter(|one| **one == kind).count() as u64;
+    let count_of = |kind| kinds.iter().filter(|found| **found == kind).count() as u64;
+
     let cache = Cache {
         hits: reads.hits,
         missed: reads.missed,
         served_stale: reads.stale,
         rebuilds: rebuilds().count() as u64,
-        concurrent_duplicates: of(Kind::Concurrent),
-        serial_duplicates: of(Kind::Serial),
-        excused_duplicates: of(Kind::Excused),
+        concurrent_duplicates: count_of(Kind::Concurrent),
+        serial_duplicates: count_of(Kind::Serial),
+        excused_duplicates: count_of(Kind::Excused),
         stale_overwrites: rebuilds().filter(|rebuild| rebuild.overwrote).count() as u64,
         ..Cache::default()
     };
     Some((cache, waits))
 }
 
-/// A read counts as a miss if it was sent between an expiry and the end of its first rebuild.
+/// Like [`cache`], for an application. A read counts as a miss if it was sent between an expiry and
+/// the end of its first rebuild.
 fn of_application(trial: &HttpTrial, window: Window<'_>) -> Option<(Cache, Paged<Nanos>)> {
     let log = trial.record.cache().filter(|log| !log.expiries.is_empty())?;
     let is_read = |it: &&HttpRequest| it.outcome == Outcome::Granted && window.holds(it.sent);
+
     let mut cache = Cache::default();
     let mut waits = Paged::default();
     for epoch in log.epochs(&trial.requests) {
@@ -112,6 +123,7 @@ fn of_application(trial: &HttpTrial, window: Window<'_>) -> Option<(Cache, Paged
         cache.concurrent_duplicates += epoch.duplicates.saturating_sub(late);
         cache.rebuilds += epoch.rebuilds.len() as u64;
     }
+
     cache.missed = waits.len() as u64;
     cache.hits =
         (trial.requests.iter().filter(is_read).count() as u64).saturating_sub(cache.missed);
@@ -134,6 +146,7 @@ impl Cache {
             stale_overwrites: sum.stale_overwrites.saturating_add(more.stale_overwrites),
             ..sum
         })?;
+
         let reads = sum.hits.saturating_add(sum.missed);
         let hit_ratio = (reads > 0).then(|| sum.hits as f64 / reads as f64);
         Some(Self { hit_ratio, ..sum })

@@ -74,10 +74,10 @@ pub(crate) struct Doubled {
 }
 
 impl Review {
-    /// One for each job, in the order of `Aftermath::jobs`.
+    /// The review of each job, in the order of `Aftermath::jobs`.
     pub(crate) fn all(history: &History) -> Arc<Vec<Self>> {
-        let all = history.aftermath.jobs.iter().flatten();
-        history.derived(|| all.map(|job| Self::of(job, history)).collect())
+        let jobs = history.aftermath.jobs.iter().flatten();
+        history.derived(|| jobs.map(|job| Self::of(job, history)).collect())
     }
 
     fn of(job: &Job, history: &History) -> Self {
@@ -85,12 +85,15 @@ impl Review {
         for run in &job.runs {
             by_tick.entry(run.tick).or_default().push(*run);
         }
+
         let mut marks: Vec<&Run> = job.runs.iter().filter(|run| run.ended.is_some()).collect();
         marks.sort_by_key(|run| run.ended);
+
         let mut review = Self::default();
         for runs in by_tick.values() {
             review.tick(runs, history, |run| read_rolled_back_marker(run, &marks, history));
         }
+
         let span = by_tick.first_key_value().zip(by_tick.last_key_value());
         let span = span.map_or(0, |((first, _), (last, _))| (last - first).saturating_add(1));
         review.missed = span.saturating_sub(review.ticks);
@@ -102,11 +105,16 @@ impl Review {
     /// `excused`.
     fn tick(&mut self, runs: &[Run], history: &History, excused: impl Fn(&Run) -> bool) {
         let effective: Vec<&Run> = runs.iter().filter(|run| run.ended.is_some()).collect();
-        self.ticks += u64::from(!effective.is_empty());
+        if effective.is_empty() {
+            return;
+        }
+        self.ticks += 1;
+
         let cut_short = |run: &&Run| history.interrupted(run.op);
-        self.retried += u64::from(
-            !effective.is_empty() && runs.iter().any(|run| run.ended.is_none() && cut_short(&run)),
-        );
+        if runs.iter().any(|run| run.ended.is_none() && cut_short(&run)) {
+            self.retried += 1;
+        }
+
         let mut seen = HashSet::new();
         let certain: Vec<&Run> =
             effective.into_iter().filter(|run| !cut_short(run) && seen.insert(run.op)).collect();

@@ -26,18 +26,20 @@ pub(crate) struct Pair<'a> {
 pub(crate) fn too_close<'a>(history: &'a History, set: &Admissions) -> Vec<Pair<'a>> {
     let window = set.rule.window_us.saturating_mul(1_000);
     // The clock readings of two CPU cores can differ by this much.
-    let mut step = history.host.clock_step_back_ns;
+    let mut clock_error = history.host.clock_step_back_ns;
     if history.clocks.is_distributed() {
-        step = step.saturating_add(history.clocks.widest + drift(window));
+        clock_error = clock_error.saturating_add(history.clocks.widest + drift(window));
     }
+
     let mut admitted = admitted(history, set);
     admitted.sort_by_key(|hold| (hold.request_sent(), hold.op));
+
     let mut pairs = Vec::new();
     for (index, later) in admitted.iter().copied().enumerate() {
         let near = admitted[..index].iter().copied().rev();
         let found = near
             .take_while(|earlier| later.request_sent() - earlier.request_sent() < window)
-            .find(|earlier| apart(earlier, later).saturating_add(step) < window);
+            .find(|earlier| apart(earlier, later).saturating_add(clock_error) < window);
         pairs.extend(found.map(|earlier| Pair { earlier, later, apart: apart(earlier, later) }));
     }
     pairs
@@ -64,21 +66,23 @@ pub(crate) fn contended_holds(history: &History, set: &Admissions) -> u64 {
 /// Returns the number of denied acquires, and how many of them were wrong. A denial is wrong if
 /// every acquisition of the key, including those with an unknown outcome, had certainly expired.
 pub(crate) fn denials(history: &History, window: Nanos) -> (u64, u64) {
+    let margin = history.clocks.widest;
     let mut denied = 0;
-    let mut wrongly = 0;
-    for waits in history.waits().chunk_by(|a, b| a.key == b.key) {
+    let mut wrongly_denied = 0;
+    for waits in history.waits().chunk_by(|one, next| one.key == next.key) {
         let in_force = in_force(history.holds_of(waits[0].key), waits, window);
         let ends = latest_ends(&in_force);
+
         for wait in waits.iter().filter(|wait| !wait.perhaps) {
             denied += 1;
-            let before = in_force
-                .partition_point(|one| one.from <= wait.to.saturating_add(history.clocks.widest));
-            wrongly += u64::from(
-                before == 0 || ends[before - 1] < wait.from.saturating_sub(history.clocks.widest),
-            );
+            let begun =
+                in_force.partition_point(|lock| lock.from <= wait.to.saturating_add(margin));
+            if begun == 0 || ends[begun - 1] < wait.from.saturating_sub(margin) {
+                wrongly_denied += 1;
+            }
         }
     }
-    (denied, wrongly)
+    (denied, wrongly_denied)
 }
 
 /// The intervals in which one key may have been locked, sorted by start.
@@ -95,6 +99,7 @@ fn in_force(holds: &[Hold], waits: &[Wait], window: Nanos) -> Vec<Wait> {
     });
     let perhaps = waits.iter().filter(|wait| wait.perhaps);
     let perhaps = perhaps.map(|wait| Wait { to: until(wait.at_latest()), ..*wait });
+
     let mut in_force: Vec<Wait> = granted.chain(perhaps).collect();
     in_force.sort_by_key(|one| one.from);
     in_force

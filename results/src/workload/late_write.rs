@@ -41,10 +41,12 @@ pub(crate) fn max_lost_decrements(history: &History, pool: &Pool) -> u64 {
     if late().next().is_none() {
         return 0;
     }
+
     let taken: OpSet = pool.takings.iter().copied().collect();
     let holds = Index::of(history.holds(), |hold| taken.contains(hold.op).then_some(hold.op.0));
     let hold = |op: &OpId| holds.last(op.0).map(|at| &history.holds()[at]);
     let wrote: Paged<_> = pool.takings.iter().map(|op| hold(op).map_or(0, |it| it.wrote)).collect();
+
     let undone = |(index, op): (usize, &OpId)| {
         let read = hold(op).map_or(0, |hold| hold.entered);
         wrote[..index].iter().filter(|wrote| **wrote > read).count() as u64 + 1

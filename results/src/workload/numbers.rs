@@ -69,16 +69,17 @@ pub(crate) struct Review {
 }
 
 impl Review {
-    /// One for each series, in the order of `Aftermath::serials`.
+    /// The review of each series, in the order of `Aftermath::serials`.
     pub(crate) fn all(history: &History) -> Arc<Vec<Self>> {
-        let all = history.aftermath.serials.iter().flatten();
-        history.derived(|| all.map(|series| Self::of(series, history)).collect())
+        let serials = history.aftermath.serials.iter().flatten();
+        history.derived(|| serials.map(|series| Self::of(series, history)).collect())
     }
 
     fn of(series: &Series, history: &History) -> Self {
         let used: RoaringTreemap = series.issued.iter().map(|used| used.number).collect();
         let unused =
             Index::of(&series.drawn, |it| (!used.contains(it.number)).then_some(it.number));
+
         let mut gaps = Paged::default();
         let mut torn = 0;
         for allocations in unused.groups() {
@@ -91,6 +92,8 @@ impl Review {
     }
 }
 
+/// The allocations that were based on a stale counter, then the numbers used out of allocation
+/// order.
 fn out_of_order(series: &Series, history: &History) -> Paged<Numbered> {
     let mut next = ReadableValues::new(1);
     let mut offending = Paged::default();
@@ -100,6 +103,8 @@ fn out_of_order(series: &Series, history: &History) -> Paged<Numbered> {
             offending.push(*drawn);
         }
     }
+
+    // An operation whose allocation was stale is already listed, and is not listed again.
     let stale: OpSet = offending.iter().map(|drawn| drawn.op).collect();
     let indices = Index::of(&series.drawn, |drawn| Some(drawn.op.0));
     let mut latest = None;

@@ -47,6 +47,7 @@ pub(crate) fn permits(history: &History) -> Option<Permits> {
     for (holds, _) in by_key(history.holds(), history.waits()) {
         visit(holds, |_, others| most = most.max(others.len() as u64 + 1));
     }
+
     let sum = Permits::sum(pools.iter().map(|pool| {
         let limit = u64::from(pool.limit);
         Permits {
@@ -60,33 +61,35 @@ pub(crate) fn permits(history: &History) -> Option<Permits> {
 }
 
 /// The current permit holders, with the hold that ends first on top.
-pub(crate) type Inside<'a> = BinaryHeap<Reverse<Ending<'a>>>;
+pub(crate) type ActiveHolds<'a> = BinaryHeap<Reverse<HoldByEnd<'a>>>;
 
 /// A hold, ordered by its end.
 #[derive(Clone, Copy)]
-pub(crate) struct Ending<'a>(pub(crate) &'a Hold);
+pub(crate) struct HoldByEnd<'a> {
+    pub(crate) hold: &'a Hold,
+}
 
-impl Ending<'_> {
+impl HoldByEnd<'_> {
     fn sort_key(self) -> (Nanos, u64) {
-        (self.0.end(), self.0.op.0)
+        (self.hold.end(), self.hold.op.0)
     }
 }
 
-impl PartialEq for Ending<'_> {
+impl PartialEq for HoldByEnd<'_> {
     fn eq(&self, other: &Self) -> bool {
         self.sort_key() == other.sort_key()
     }
 }
 
-impl Eq for Ending<'_> {}
+impl Eq for HoldByEnd<'_> {}
 
-impl PartialOrd for Ending<'_> {
+impl PartialOrd for HoldByEnd<'_> {
     fn partial_cmp(&self, other: &Self) -> Option<std::cmp::Ordering> {
         Some(self.cmp(other))
     }
 }
 
-impl Ord for Ending<'_> {
+impl Ord for HoldByEnd<'_> {
     fn cmp(&self, other: &Self) -> std::cmp::Ordering {
         self.sort_key().cmp(&other.sort_key())
     }
@@ -100,18 +103,18 @@ impl Ord for Ending<'_> {
 pub(crate) fn sweep<'a>(
     holds: &'a [Hold],
     epsilon: Nanos,
-    mut see: impl FnMut(&'a Hold, &Inside<'a>),
+    mut see: impl FnMut(&'a Hold, &ActiveHolds<'a>),
 ) {
-    let mut inside = Inside::new();
+    let mut active = ActiveHolds::new();
     for hold in holds.iter().filter(|hold| hold.end() - hold.start > epsilon) {
-        let over = |Reverse(other): &Reverse<Ending<'_>>| {
-            other.0.end() <= hold.start.saturating_add(epsilon)
+        let has_ended = |Reverse(other): &Reverse<HoldByEnd<'_>>| {
+            other.hold.end() <= hold.start.saturating_add(epsilon)
         };
-        while inside.peek().is_some_and(over) {
-            inside.pop();
+        while active.peek().is_some_and(has_ended) {
+            active.pop();
         }
-        inside.push(Reverse(Ending(hold)));
-        see(hold, &inside);
+        active.push(Reverse(HoldByEnd { hold }));
+        see(hold, &active);
     }
 }
 
@@ -123,6 +126,7 @@ pub(crate) type Occupants = BinaryHeap<Reverse<(u32, OpId)>>;
 pub(crate) fn visit<'a>(holds: &'a [Hold], mut see: impl FnMut(&'a Hold, &Occupants)) {
     let visits: Paged<&Hold> =
         holds.iter().filter(|hold| hold.entered != 0 && hold.wrote > hold.entered).collect();
+
     let mut others = Occupants::new();
     for &visit in &*visits.sorted_by_key(|visit| visit.entered) {
         while others.peek().is_some_and(|Reverse((gone, _))| *gone < visit.entered) {
@@ -142,24 +146,33 @@ pub(crate) fn over_issue_opportunities(history: &History, limit: u32) -> Option<
     let mut estimated = 0;
     let mut resolved = 0;
     for (holds, waits) in by_key(history.holds(), history.waits()) {
-        let certain = (clocks.widest > 0).then(|| rivals(holds, waits, clocks.widest));
-        let rivals = rivals(holds, waits, 0);
+        let certain_rivals = (clocks.widest > 0).then(|| rivals(holds, waits, clocks.widest));
+        let estimated_rivals = rivals(holds, waits, 0);
+
         // If the resource store's sequence numbers show every permit in use, they could also have
         // shown one holder too many. Such an acquisition is an opportunity whatever the clock
         // error.
-        let mut last = Paged::default();
+        let mut took_last_permit = Paged::default();
         across::concurrent(history, holds, |hold, others| {
-            last.extend((others.len() + 1 >= limit).then_some((hold.start, hold.op)));
+            if others.len() + 1 >= limit {
+                took_last_permit.push((hold.start, hold.op));
+            }
         });
-        let last = last.sorted_by_key(|it| *it);
-        for hold in holds.iter().filter(|hold| rivals(hold) >= limit) {
+        let took_last_permit = took_last_permit.sorted_by_key(|start_and_op| *start_and_op);
+
+        for hold in holds.iter().filter(|hold| estimated_rivals(hold) >= limit) {
             estimated += 1;
-            resolved += u64::from(certain.as_ref().is_none_or(|rivals| {
+            let is_certain = certain_rivals.as_ref().is_none_or(|rivals| {
                 history.is_opportunity(hold)
-                    && (rivals(hold) >= limit || last.binary_search(&(hold.start, hold.op)).is_ok())
-            }));
+                    && (rivals(hold) >= limit
+                        || took_last_permit.binary_search(&(hold.start, hold.op)).is_ok())
+            });
+            if is_certain {
+                resolved += 1;
+            }
         }
     }
+
     (resolved > 0 || estimated == 0).then_some(resolved)
 }
 
@@ -168,15 +181,20 @@ pub(crate) fn over_issue_opportunities(history: &History, limit: u32) -> Option<
 fn rivals(holds: &[Hold], waits: &[Wait], margin: Nanos) -> impl Fn(&Hold) -> usize {
     let certain =
         move |from: Nanos, to: Nanos| from.saturating_add(margin)..=to.saturating_sub(margin);
-    let of = move |hold: &Hold| certain(hold.wait_start(), hold.last_seen());
-    let all = holds.iter().map(of).chain(waits.iter().map(|wait| certain(wait.from, wait.to)));
-    let (begun, over): (Paged<_>, Paged<_>) =
-        all.filter(|it| !it.is_empty()).map(RangeInclusive::into_inner).unzip();
-    let [begun, over] = [begun, over].map(|times| times.sorted_by_key(|at| *at));
+    let interval_of = move |hold: &Hold| certain(hold.wait_start(), hold.last_seen());
+    let intervals =
+        holds.iter().map(interval_of).chain(waits.iter().map(|wait| certain(wait.from, wait.to)));
+
+    let (starts, ends): (Paged<_>, Paged<_>) =
+        intervals.filter(|it| !it.is_empty()).map(RangeInclusive::into_inner).unzip();
+    let starts = starts.sorted_by_key(|at| *at);
+    let ends = ends.sorted_by_key(|at| *at);
+
     move |hold| {
-        begun.partition_point(|from| *from <= hold.start)
-            - over.partition_point(|to| *to < hold.start)
-            - usize::from(of(hold).contains(&hold.start))
+        let begun = starts.partition_point(|from| *from <= hold.start);
+        let ended = ends.partition_point(|to| *to < hold.start);
+        let itself = usize::from(interval_of(hold).contains(&hold.start));
+        begun - ended - itself
     }
 }
 

@@ -55,9 +55,12 @@ pub(crate) struct Waits {
 }
 
 impl Waits {
-    fn note(&mut self, marks: u16, wait: Nanos) {
-        let reads = marks & flags::READER != 0;
-        if reads { &mut self.readers } else { &mut self.writers }.push(wait);
+    fn note(&mut self, operation_flags: u16, wait: Nanos) {
+        if operation_flags & flags::READER != 0 {
+            self.readers.push(wait);
+        } else {
+            self.writers.push(wait);
+        }
     }
 }
 
@@ -70,6 +73,7 @@ pub(crate) fn reading(history: &History, window: Window<'_>) -> Option<(Reading,
         let count = granted().filter(|hold| hold.has(flags::READER) == reads).count();
         count as f64 / window.seconds()
     };
+
     let mut waits = Waits::default();
     for hold in history.holds().iter().filter(|hold| window.holds(hold.wait_start())) {
         waits.note(hold.flags, hold.start - hold.wait_start());
@@ -81,6 +85,7 @@ pub(crate) fn reading(history: &History, window: Window<'_>) -> Option<(Reading,
     {
         waits.note(wait.flags, wait.to.saturating_sub(wait.from));
     }
+
     let overwritten =
         documents.iter().map(|document| lost_revisions(document, history).len() as u64);
     let reading = Reading {

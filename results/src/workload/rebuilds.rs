@@ -32,22 +32,29 @@ pub(crate) struct Duplicate<'a> {
 /// epochs are legitimately rebuilt again.
 pub(crate) fn duplicates<'a>(entry: &'a CacheEntry, history: &History) -> Vec<Duplicate<'a>> {
     let late = |rebuild: &Rebuild| history.interrupted(rebuild.op);
-    let rollbacks = entry.rebuilds.iter().filter(|one| one.overwrote && late(one));
-    let rollbacks: Vec<u64> = rollbacks.filter_map(|one| one.ended).collect();
+    let rollbacks = entry.rebuilds.iter().filter(|rebuild| rebuild.overwrote && late(rebuild));
+    let rollbacks: Vec<u64> = rollbacks.filter_map(|rebuild| rebuild.ended).collect();
+
     let mut by_epoch: BTreeMap<u64, Vec<&Rebuild>> = BTreeMap::new();
     for rebuild in &entry.rebuilds {
         by_epoch.entry(rebuild.epoch).or_default().push(rebuild);
     }
+
     let mut duplicates = Vec::new();
     for rebuilds in by_epoch.values_mut() {
         rebuilds.sort_by_key(|rebuild| rebuild.began);
         for (index, again) in rebuilds.iter().copied().enumerate().skip(1) {
             let before = rebuilds[..index].iter().copied();
-            let certain = before.filter(|one| !late(one) && !late(again));
-            let in_progress =
-                certain.clone().find(|one| one.ended.is_some_and(|e| e > again.began));
-            let stands = |from| !rollbacks.iter().any(|at| (from..again.began).contains(at));
-            let written = certain.clone().find(|one| one.written && one.ended.is_some_and(stands));
+            let certain = before.filter(|earlier| !late(earlier) && !late(again));
+            let in_progress = certain
+                .clone()
+                .find(|earlier| earlier.ended.is_some_and(|ended| ended > again.began));
+            let not_rolled_back =
+                |from| !rollbacks.iter().any(|at| (from..again.began).contains(at));
+            let written = certain
+                .clone()
+                .find(|earlier| earlier.written && earlier.ended.is_some_and(not_rolled_back));
+
             let (kind, first) = match (in_progress, written) {
                 (Some(first), _) => (Kind::Concurrent, first),
                 (None, Some(first)) => (Kind::Serial, first),

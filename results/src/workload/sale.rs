@@ -49,26 +49,27 @@ impl Sale {
     /// parts.
     pub(crate) fn sum<'a>(parts: impl Iterator<Item = &'a Self>) -> Option<Self> {
         let sales: Vec<&Self> = parts.collect();
-        let all = |field: fn(&Self) -> u64| {
+        let total = |field: fn(&Self) -> u64| {
             sales.iter().fold(0_u64, |sum, sale| sum.saturating_add(field(sale)))
         };
         // A total is known only if every sale has the value.
-        let known = |field: fn(&Self) -> Option<u64>| {
+        let total_if_known = |field: fn(&Self) -> Option<u64>| {
             sales.iter().try_fold(0_u64, |sum, sale| Some(sum.saturating_add(field(sale)?)))
         };
-        let middle = |field: fn(&Self) -> Option<f64>| {
+        let median_of = |field: fn(&Self) -> Option<f64>| {
             median(sales.iter().filter_map(|sale| field(sale)).collect())
         };
+
         (!sales.is_empty()).then(|| Self {
-            sold: all(|sale| sale.sold),
-            rounds: all(|sale| sale.rounds),
-            orders_per_second: middle(|sale| sale.orders_per_second),
-            sell_out_us: middle(|sale| sale.sell_out_us),
-            undersold: all(|sale| sale.undersold),
-            duplicates: all(|sale| sale.duplicates),
-            retries: known(|sale| sale.retries),
-            doubles: known(|sale| sale.doubles),
-            refused_before_lock: known(|sale| sale.refused_before_lock),
+            sold: total(|sale| sale.sold),
+            rounds: total(|sale| sale.rounds),
+            orders_per_second: median_of(|sale| sale.orders_per_second),
+            sell_out_us: median_of(|sale| sale.sell_out_us),
+            undersold: total(|sale| sale.undersold),
+            duplicates: total(|sale| sale.duplicates),
+            retries: total_if_known(|sale| sale.retries),
+            doubles: total_if_known(|sale| sale.doubles),
+            refused_before_lock: total_if_known(|sale| sale.refused_before_lock),
         })
     }
 }
@@ -80,9 +81,12 @@ pub(crate) fn sale(history: &History, window: Window<'_>) -> Option<Sale> {
     for pool in pools {
         let distinct = pool.takings.iter().copied().collect::<OpSet>().len();
         sale.sold += distinct;
+
+        // A duplicate is a repeated operation or a repeated order number.
         let orders = pool.orders.iter().collect::<RoaringTreemap>().len();
         let repeated = pool.orders.len() as u64 - orders;
         sale.duplicates += (pool.takings.len() as u64 - distinct).max(repeated);
+
         if pool.exhausted {
             sale.undersold += u64::try_from(pool.initial).unwrap_or(0).saturating_sub(distinct);
         }
@@ -105,22 +109,31 @@ pub(crate) struct BuyerCounts {
 impl BuyerCounts {
     /// Counts one operation.
     pub(crate) fn count(&mut self, operation: &Operation) {
-        let has = |flag: u16| u64::from(operation.flags & flag != 0);
-        self.retries += has(flags::RETRY);
-        self.doubles += has(flags::DOUBLE);
-        let early = operation.outcome == Outcome::Refused && operation.acquire_call == 0;
-        self.refused_before_lock += u64::from(early);
+        if operation.flags & flags::RETRY != 0 {
+            self.retries += 1;
+        }
+        if operation.flags & flags::DOUBLE != 0 {
+            self.doubles += 1;
+        }
+        if operation.outcome == Outcome::Refused && operation.acquire_call == 0 {
+            self.refused_before_lock += 1;
+        }
     }
 }
 
-/// The time does not include the pauses between slices.
+/// The median time in which a pool sold out, in microseconds. It does not include the pauses
+/// between slices.
 fn median_sell_out(pools: &[Pool], history: &History, window: Window<'_>) -> Option<f64> {
     let last_orders: OpSet = pools.iter().filter_map(|pool| pool.takings.last().copied()).collect();
-    let holds = history.holds().iter().take_while(|_| window.is_sliced());
+
+    // The end of a pool's last order places its sale among the pauses, which only slices have.
+    let holds = if window.is_sliced() { history.holds() } else { &[] };
     let ends: HashMap<_, _> = holds
+        .iter()
         .filter(|hold| last_orders.contains(hold.op))
         .map(|hold| (hold.op, hold.end()))
         .collect();
+
     let times = pools.iter().filter_map(|pool| {
         let time = pool.sold_out_after?;
         let end = pool.takings.last().and_then(|op| ends.get(op));

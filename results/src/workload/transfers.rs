@@ -85,18 +85,28 @@ impl Review {
     fn of(accounts: &[Account], history: &History) -> Self {
         let mut review = Self::default();
         for (index, account) in accounts.iter().enumerate() {
-            chain(account, history, |before, after| {
+            replay_writes(account, history, |before, after| {
                 review.overwritten.push(Overwritten { account: index, before, after });
             });
         }
+
+        // The two sides of a complete transfer cancel out.
         let moves = accounts.iter().flat_map(|account| &account.moves);
-        let amounts: Paged<_> = moves.map(|it| (it.op, it.left.saturating_sub(it.seen))).collect();
-        for sides in amounts.sorted_by_key(|it| it.0).chunk_by(|one, next| one.0 == next.0) {
+        let amounts: Paged<_> =
+            moves.map(|write| (write.op, write.left.saturating_sub(write.seen))).collect();
+        let amounts = amounts.sorted_by_key(|(op, _)| *op);
+        for sides in amounts.chunk_by(|(op, _), (next_op, _)| op == next_op) {
             review.made += 1;
-            match (sides[0].0, sides.iter().map(|it| it.1).fold(0, i64::saturating_add)) {
-                (_, 0) => {}
-                (op, _) if history.interrupted(op) => review.torn += 1,
-                (op, _) => review.halves.push(op),
+            let (op, _) = sides[0];
+            let net = sides.iter().map(|(_, amount)| *amount).fold(0, i64::saturating_add);
+            if net == 0 {
+                continue;
+            }
+
+            if history.interrupted(op) {
+                review.torn += 1;
+            } else {
+                review.halves.push(op);
             }
         }
         review
@@ -105,7 +115,11 @@ impl Review {
 
 /// Replays the writes of `account`, and calls `broken` for each balance that does not follow from
 /// the previous one.
-fn chain(account: &Account, history: &History, mut broken: impl FnMut(Option<Move>, Option<Move>)) {
+fn replay_writes(
+    account: &Account,
+    history: &History,
+    mut broken: impl FnMut(Option<Move>, Option<Move>),
+) {
     let mut current = ReadableValues::new(account.initial);
     let mut before = None;
     for step in &account.moves {
@@ -114,6 +128,7 @@ fn chain(account: &Account, history: &History, mut broken: impl FnMut(Option<Mov
         }
         before = Some(*step);
     }
+
     if before.map_or(account.initial, |last| last.left) != account.balance {
         broken(before, None);
     }

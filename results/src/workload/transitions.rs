@@ -61,27 +61,29 @@ pub(crate) struct Stale {
 }
 
 impl Review {
-    /// One for each key, in the order of `Aftermath::orders`.
+    /// The review of each key, in the order of `Aftermath::orders`.
     pub(crate) fn all(history: &History) -> Arc<Vec<Self>> {
-        let all = history.aftermath.orders.iter().flatten();
-        history.derived(|| all.map(|file| Self::of(file, history)).collect())
+        let files = history.aftermath.orders.iter().flatten();
+        history.derived(|| files.map(|file| Self::of(file, history)).collect())
     }
 
     fn of(file: &OrderFile, history: &History) -> Self {
         let steps = &file.transitions;
         let mut orders = 0;
         let mut stale = Paged::default();
-        for of_order in Index::of(steps, |step| Some(step.order)).groups() {
+        for positions in Index::of(steps, |step| Some(step.order)).groups() {
             orders += 1;
             let mut current = ReadableValues::new(0);
             let mut last = None;
-            for (at, step) in of_order.map(|at| (at, steps[at])) {
+            for (at, step) in positions.map(|at| (at, steps[at])) {
                 let before = last.replace(step);
                 if !current.record_write((step.from, step.to), history.interrupted(step.op)) {
                     stale.push((at, Stale { step, before }));
                 }
             }
         }
+
+        // Return the stale transitions in the order of the log, not grouped by order.
         let logged = Index::of(&stale, |(at, _)| Some(*at as u64));
         Self { orders, stale: logged.positions().map(|at| stale[at].1).collect() }
     }

@@ -3,7 +3,7 @@
 use std::any::Any;
 use std::sync::{Arc, Mutex, PoisonError};
 
-/// At most one value of each type.
+/// A cache that holds at most one value of each type.
 #[derive(Debug, Default)]
 pub(crate) struct Derived(Mutex<Vec<Arc<dyn Any + Send + Sync>>>);
 

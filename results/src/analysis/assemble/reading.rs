@@ -3,7 +3,7 @@
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 
-use crate::analysis::assemble::part::Source;
+use crate::analysis::assemble::history_file::Source;
 use crate::analysis::stopped;
 use crate::history::event::{Event, Nanos};
 use crate::history::host::HostFacts;
@@ -37,37 +37,47 @@ pub(super) fn read(
 ) -> Corrected {
     let mut injections = facts.injections.clone();
     let mut host = facts.host.clone();
-    let pauses = stopped::any_pause(&injections);
+    let has_pauses = stopped::any_pause(&injections);
     let mut span = (Nanos::MAX, 0);
     let mut blocks = Vec::new();
-    let mut count = 0;
+    let mut pending_events = 0;
+
     // Always read the next block from the file that is furthest behind. Holds then arrive nearly in
     // time order, which makes sorting them cheap.
     let mut behind: BinaryHeap<_> = (0..sources.len()).map(|file| Reverse((0, file))).collect();
     while let Some(Reverse((_, file))) = behind.pop() {
         let source = &mut *sources[file];
         let Some(events) = source.reader.batch() else { continue };
-        let converted: Option<Vec<Event>> =
-            source.host.map(|host| events.iter().map(|it| it.converted(&maps[host])).collect());
+
+        // The facts have the controller's times, so convert the events before comparing them.
+        let converted: Option<Vec<Event>> = source
+            .host
+            .map(|host| events.iter().map(|event| event.converted(&maps[host])).collect());
         match &converted {
             Some(events) => {
-                span = events.iter().fold(span, |(from, to), it| (from.min(it.at), to.max(it.at)));
+                span = events
+                    .iter()
+                    .fold(span, |(from, to), event| (from.min(event.at), to.max(event.at)));
             }
             None => stopped::trim_stalls(events, &mut host.standstills),
         }
         let timed = converted.as_deref().unwrap_or(events);
-        if pauses {
+        if has_pauses {
             stopped::verify_pauses(timed, &mut injections);
         }
+
         source.at = timed.last().map_or(source.at, |event| event.at);
         behind.push(Reverse((source.at, file)));
+
+        // The block keeps the times of its own host. Its operations are converted when they close.
         blocks.push(Block { file, host: source.host, events: events.to_vec() });
-        count += events.len();
-        if count >= EVENTS_AT_ONCE {
+        pending_events += events.len();
+        if pending_events >= EVENTS_AT_ONCE {
             emit(std::mem::take(&mut blocks));
-            count = 0;
+            pending_events = 0;
         }
     }
+
     emit(blocks);
     Corrected { injections, host, span }
 }

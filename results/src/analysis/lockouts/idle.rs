@@ -14,7 +14,9 @@ use crate::text::message::text;
 pub(crate) fn find(history: &History, handoff: Handoff) -> Vec<Lockout<'_>> {
     let mut found = Vec::new();
     for waits in history.waits().chunk_by(|one, next| one.key == next.key) {
-        let key = Key { history, handoff, holds: history.holds_of(waits[0].key), waits };
+        let key = KeyHistory { history, handoff, holds: history.holds_of(waits[0].key), waits };
+
+        // Search the gap before each hold.
         let mut free_from = 0;
         for (index, hold) in key.holds.iter().enumerate() {
             if handoff.rejects_only_if_held && hold.start.saturating_sub(free_from) > SLACK {
@@ -22,21 +24,27 @@ pub(crate) fn find(history: &History, handoff: Handoff) -> Vec<Lockout<'_>> {
             }
             free_from = free_from.max(key.freed(hold));
         }
-        let proved =
-            handoff.rejects_only_if_held.then(|| key.rejections(key.holds.len(), free_from));
-        found.extend(proved.flatten().or_else(|| key.stall(free_from)));
+
+        // After the last hold, a suspected lockout is reported too, unless there is a proved one.
+        let proved = if handoff.rejects_only_if_held {
+            key.rejections(key.holds.len(), free_from)
+        } else {
+            None
+        };
+        found.extend(proved.or_else(|| key.stall(free_from)));
     }
     found
 }
 
-struct Key<'a> {
+/// The holds and waits of one key. It has at least one wait.
+struct KeyHistory<'a> {
     history: &'a History,
     handoff: Handoff,
     holds: &'a [Hold],
     waits: &'a [Wait],
 }
 
-impl<'a> Key<'a> {
+impl<'a> KeyHistory<'a> {
     /// The time by which the server has certainly removed `hold`, through release or expiry.
     fn freed(&self, hold: &Hold) -> Nanos {
         if reported(hold, Released::Removed) && !hold.has(flags::STILL_HELD) {
@@ -90,9 +98,11 @@ impl<'a> Key<'a> {
         let later = &self.holds[index..];
         // This cheap test rules out nearly every gap before the scans below.
         self.rejected(free_from, later.first().map_or(Nanos::MAX, |next| next.start))?;
+
         let until = later.iter().map(Hold::request_sent).min().unwrap_or(Nanos::MAX);
         let margin = self.history.clocks.widest;
         let free_from = free_from.max(self.settled(until.saturating_add(margin)));
+
         let (from, to) =
             self.rejected(free_from.saturating_add(margin), until.saturating_sub(margin))?;
         Some(self.lockout(index, from, to, true))

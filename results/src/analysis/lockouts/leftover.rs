@@ -39,6 +39,7 @@ pub(crate) fn find(holds: &[Hold]) -> impl Iterator<Item = Lockout<'_>> {
         let first = &holds[run.start];
         let last = &holds[run.end - 1];
         let proved = holds[run.clone()].iter().any(|hold| hold.has(flags::STILL_HELD));
+
         let worker = first.op.worker();
         let cause = if proved {
             text!("lockout-leftover-reentered", count_worker = worker)

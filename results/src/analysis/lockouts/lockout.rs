@@ -49,6 +49,7 @@ impl Lockout<'_> {
             time = Millis(self.to.saturating_sub(self.from)),
             why = self.cause
         );
+
         let mut evidence = self.after.map(released).unwrap_or_default();
         evidence.extend(self.after.map(granted));
         evidence

@@ -24,38 +24,52 @@ pub(crate) fn find<'a>(
     if waits.is_empty() {
         return Vec::new();
     }
+
     let same_worker = |one: &Hold, next: &Hold| one.op.worker() == next.op.worker();
-    let runs = holds.chunk_by(same_worker).filter(|run| run.len() > SKIPPED_MIN);
+    let streaks = holds.chunk_by(same_worker).filter(|streak| streak.len() > SKIPPED_MIN);
+
     // Skip streaks in which the server replied to a release that the worker still held the lock
     // (`STILL_HELD`), because `leftover::find` reports them.
-    let runs = runs
-        .filter(|run| run.iter().all(|hold| hold.is_exclusive() && !hold.has(flags::STILL_HELD)));
-    runs.filter_map(|run| {
-        let pairs =
-            run.windows(2).filter(|pair| skips_queue(history, &pair[0], &pair[1], waits, timeout));
-        let skipped: Vec<&[Hold]> = pairs.collect();
-        let first = &skipped.first()?[0];
-        let last = &skipped.last()?[1];
-        let from = first.last_seen();
-        let to = last.start;
-        let worker = first.op.worker();
-        (skipped.len() >= SKIPPED_MIN
-            && history.host.running_time(from, to) > SLACK + history.clocks.widest)
-            .then(|| {
-                let times = skipped.len();
-                let cause = text!("lockout-monopoly", count_worker = worker, count = times);
-                Lockout {
-                    key: first.key,
-                    from,
-                    to,
-                    after: Some(first),
-                    owner: Some(worker),
-                    proved: true,
-                    cause,
-                }
-            })
+    let streaks = streaks.filter(|streak| {
+        streak.iter().all(|hold| hold.is_exclusive() && !hold.has(flags::STILL_HELD))
+    });
+    streaks.filter_map(|streak| lockout_in(history, streak, waits, timeout)).collect()
+}
+
+/// The lockout within a `streak` of holds of one worker, if the worker skipped the queue often
+/// enough and for long enough.
+fn lockout_in<'a>(
+    history: &History,
+    streak: &'a [Hold],
+    waits: &[Wait],
+    timeout: Nanos,
+) -> Option<Lockout<'a>> {
+    let skipped: Vec<&[Hold]> = streak
+        .windows(2)
+        .filter(|pair| skips_queue(history, &pair[0], &pair[1], waits, timeout))
+        .collect();
+    if skipped.len() < SKIPPED_MIN {
+        return None;
+    }
+
+    let first = &skipped.first()?[0];
+    let last = &skipped.last()?[1];
+    let from = first.last_seen();
+    let to = last.start;
+    if history.host.running_time(from, to) <= SLACK + history.clocks.widest {
+        return None;
+    }
+
+    let worker = first.op.worker();
+    Some(Lockout {
+        key: first.key,
+        from,
+        to,
+        after: Some(first),
+        owner: Some(worker),
+        proved: true,
+        cause: text!("lockout-monopoly", count_worker = worker, count = skipped.len()),
     })
-    .collect()
 }
 
 /// Whether `next` acquired the key at once although a waiter should have received it after `hold`.
@@ -71,11 +85,13 @@ fn skips_queue(
     let margin = (timeout / 4).min(SLACK);
     let Some(released) = hold.release_return() else { return false };
     let released = released.saturating_add(history.clocks.widest);
+
     let expired =
         waits.partition_point(|wait| wait.from.saturating_add(timeout - margin) <= released);
     let mut ahead = waits[expired..].iter().take_while(|wait| {
         wait.from.saturating_add(margin + history.clocks.widest) < next.wait_start()
     });
+
     next.start - next.wait_start() < margin
         && ahead.any(|wait| {
             wait.op.worker() != hold.op.worker()

@@ -22,20 +22,26 @@ impl OpenOperation {
         if operation.acquired != StepOutcome::Ok || operation.acquire_return == 0 {
             return 0;
         }
+
         let start = operation.acquire_return;
         if self.expires_at != 0 {
             return self.expires_at.min(operation.valid_until).max(start);
         }
-        let called = if operation.release_call == 0 { self.last } else { operation.release_call };
-        let blocked = operation.again.filter(|again| !again.entered(operation.valid_until));
-        let mut called = blocked.map_or(called, |again| again.called.min(called));
+
+        let mut end = if operation.release_call == 0 { self.last } else { operation.release_call };
+        if let Some(again) = operation.again
+            && !again.entered(operation.valid_until)
+        {
+            end = end.min(again.called);
+        }
         if operation.flags & flags::ABORTED != 0 && operation.told_of_loss != 0 {
-            called = called.min(operation.told_of_loss);
+            end = end.min(operation.told_of_loss);
         }
         if operation.flags & flags::CHECKING_CALLER == 0 {
-            return called.max(start);
+            return end.max(start);
         }
+
         let lost = if operation.told_of_loss == 0 { Nanos::MAX } else { operation.told_of_loss };
-        self.last_valid_check.min(lost).min(called).max(start)
+        self.last_valid_check.min(lost).min(end).max(start)
     }
 }

@@ -12,22 +12,31 @@ pub(super) fn without_contenders<T>(
     history: &mut History,
     measure: impl FnOnce(&History) -> T,
 ) -> T {
-    let arrays = history.encounters.arrays.as_mut().filter(|_| !history.injections.is_empty());
-    let Some(arrays) = arrays else { return measure(history) };
-    let load = arrays.waits.iter().filter(|it| it.flags & flags::CONTENDER == 0).copied().collect();
-    let all = std::mem::replace(&mut arrays.waits, load);
+    // Only a trial with faults has contenders.
+    if history.injections.is_empty() {
+        return measure(history);
+    }
+    let Some(arrays) = &mut history.encounters.arrays else { return measure(history) };
+
+    let load_waits = arrays.waits.iter().filter(|wait| wait.flags & flags::CONTENDER == 0);
+    let load_waits = load_waits.copied().collect();
+    let all_waits = std::mem::replace(&mut arrays.waits, load_waits);
+
     let measured = measure(history);
+
     if let Some(arrays) = &mut history.encounters.arrays {
-        arrays.waits = all;
+        arrays.waits = all_waits;
     }
     measured
 }
 
 /// Whether some `counted` findings are not `valid`, and lack of contention is the only reason.
 pub(super) fn only_uncontended(facts: &TrialFacts, counted: &[Finding]) -> bool {
-    let mut open =
+    let mut not_valid =
         counted.iter().filter(|it| it.verdict != Verdict::Valid && !it.untried).peekable();
-    facts.injections.is_empty() && open.peek().is_some() && open.all(Finding::lacks_contention)
+    facts.injections.is_empty()
+        && not_valid.peek().is_some()
+        && not_valid.all(Finding::lacks_contention)
 }
 
 /// For a finding about the protected data, such as lost updates, caps the number of opportunities
@@ -36,6 +45,7 @@ pub(super) fn cap_opportunities(findings: &mut [Finding], history: &History) {
     if history.http_trial().is_some() {
         return;
     }
+
     let contended = history.holds().iter().filter(|hold| hold.contended).count() as u64;
     for finding in findings.iter_mut().filter(|it| it.kind.is_damage()) {
         finding.exposures = finding.exposures.min(contended.max(finding.count));

@@ -31,49 +31,77 @@ pub(super) fn attach(
 }
 
 /// Counts successful requests in place of acquisitions, and removes the metrics that need those.
-pub(super) fn measure(trial: &HttpTrial, facts: &TrialFacts, figures: &mut TrialMetrics) {
+pub(super) fn measure(trial: &HttpTrial, facts: &TrialFacts, metrics: &mut TrialMetrics) {
     let window = Window::new(facts.window_start, facts.window_end);
-    let sold =
+    let succeeded =
         trial.requests.iter().filter(|it| it.outcome == Outcome::Granted && it.op != CONTROLLER);
-    figures.grants = sold.filter(|it| window.holds(it.ended)).count() as u64;
-    figures.throughput = figures.grants as f64 / window.seconds();
-    (figures.locks, figures.locks_seen) = (None, None);
-    (figures.jain, figures.availability) = (None, None);
-    (figures.commands, figures.bytes, figures.server_cpu_us) = (None, None, None);
-    (figures.syncs, figures.sync_us, figures.watches) = (None, None, None);
-    (figures.agent_cpu_us, figures.server_requests) = (None, None);
-    for (call, name) in
-        (0..=u8::MAX).zip(trial.record.invariants().iter().flat_map(|log| &log.requests))
-    {
-        let own = trial
+    metrics.grants = succeeded.filter(|it| window.holds(it.ended)).count() as u64;
+    metrics.throughput = metrics.grants as f64 / window.seconds();
+    remove_lock_metrics(metrics);
+
+    let names = trial.record.invariants().into_iter().flat_map(|log| &log.requests);
+    for (call, name) in (0..=u8::MAX).zip(names) {
+        let requests = trial
             .requests
             .iter()
             .filter(|request| request.call == call && request.op != CONTROLLER);
-        measure_request(name, own, window, figures);
+        measure_request(name, requests, window, metrics);
     }
-    let mut count = |name: &str, count| {
-        figures.activity.get_or_insert_default().counts.insert(name.to_owned(), count);
-    };
+
+    measure_cache(trial, metrics);
+    measure_sale(trial, metrics);
+}
+
+/// Removes the metrics that count acquisitions or are divided by their number.
+fn remove_lock_metrics(metrics: &mut TrialMetrics) {
+    metrics.locks = None;
+    metrics.locks_seen = None;
+    metrics.jain = None;
+    metrics.availability = None;
+    metrics.commands = None;
+    metrics.bytes = None;
+    metrics.server_cpu_us = None;
+    metrics.syncs = None;
+    metrics.sync_us = None;
+    metrics.watches = None;
+    metrics.agent_cpu_us = None;
+    metrics.server_requests = None;
+}
+
+/// Sets a count that has no field in `TrialMetrics`.
+fn set_count(metrics: &mut TrialMetrics, name: &str, count: u64) {
+    metrics.activity.get_or_insert_default().counts.insert(name.to_owned(), count);
+}
+
+/// Adds the expiries and the updates of a cache, if the trial has them.
+fn measure_cache(trial: &HttpTrial, metrics: &mut TrialMetrics) {
     if let Some(log) = trial.record.cache() {
-        count(EXPIRIES, log.epochs(&trial.requests).count() as u64);
-        count(PEAK_STATEMENTS, log.peak_statements);
+        set_count(metrics, EXPIRIES, log.epochs(&trial.requests).count() as u64);
+        set_count(metrics, PEAK_STATEMENTS, log.peak_statements);
     }
+
     if let Some(updates) = trial.record.updates() {
         let acknowledged = updates.all.iter().filter_map(|update| update.acknowledged).count();
-        count(UPDATES, acknowledged as u64);
+        set_count(metrics, UPDATES, acknowledged as u64);
         if acknowledged > 0 {
-            count(STALE_US, updates.stalest(&trial.requests).map_or(0, |read| read.age / 1_000));
+            let stale_us = updates.stalest(&trial.requests).map_or(0, |read| read.age / 1_000);
+            set_count(metrics, STALE_US, stale_us);
         }
     }
+}
+
+/// Adds the results of a sale, if the trial is one and its rows could be read.
+fn measure_sale(trial: &HttpTrial, metrics: &mut TrialMetrics) {
     if trial.record.sale().is_none_or(|log| log.rows.is_none()) {
         return;
     }
-    count(UNORDERED, trial.total(Balance::unordered));
-    count(REJECTED_ORDERS, trial.total(|it| it.rejected_orders));
-    figures.sale = Some(Sale {
+
+    set_count(metrics, UNORDERED, trial.total(Balance::unordered));
+    set_count(metrics, REJECTED_ORDERS, trial.total(|it| it.rejected_orders));
+    metrics.sale = Some(Sale {
         sold: trial.total(|it| it.orders),
         rounds: trial.balances.len() as u64,
-        orders_per_second: Some(figures.throughput),
+        orders_per_second: Some(metrics.throughput),
         undersold: trial.total(Balance::undersold),
         duplicates: trial.total(|it| it.count(Anomaly::DuplicateOrder)),
         ..Sale::default()
@@ -85,18 +113,22 @@ fn measure_request<'a>(
     name: &str,
     requests: impl Iterator<Item = &'a HttpRequest>,
     window: Window<'_>,
-    figures: &mut TrialMetrics,
+    metrics: &mut TrialMetrics,
 ) {
     let mut counts = [0; Outcome::ALL.len()];
     let mut latencies = Latencies::new();
     for request in requests {
-        counts[request.outcome as usize] += u64::from(window.holds(request.ended));
+        if window.holds(request.ended) {
+            counts[request.outcome as usize] += 1;
+        }
+
         let scheduled = request.sent.saturating_sub(u64::from(request.lead_us) * 1_000);
         if request.succeeded() && window.holds(scheduled) {
             latencies.record(request.ended.saturating_sub(scheduled));
         }
     }
+
     let keys = Outcome::ALL.map(|outcome| request_key(name, outcome.name()));
-    figures.activity.get_or_insert_default().counts.extend(keys.into_iter().zip(counts));
-    figures.latencies.insert(request_key(name, "response"), latencies.percentiles());
+    metrics.activity.get_or_insert_default().counts.extend(keys.into_iter().zip(counts));
+    metrics.latencies.insert(request_key(name, "response"), latencies.percentiles());
 }

@@ -30,6 +30,7 @@ pub(super) fn run(
 ) -> serde_json::Result<(Vec<OpenKind>, Vec<Finding>)> {
     let emptied = hosts::without_evidence(facts, history);
     let history = emptied.as_ref().unwrap_or(history);
+
     let run = |(name, parameters): (&String, &Value)| {
         let entry =
             OPEN_CHECKERS.iter().find(|entry| entry.kind.name == *name).ok_or_else(|| {
@@ -46,9 +47,9 @@ pub(super) fn run(
 pub(super) fn set_apart(
     kinds: Vec<OpenKind>,
     findings: &mut Vec<Finding>,
-    figures: &mut TrialMetrics,
+    metrics: &mut TrialMetrics,
 ) {
     for (finding, kind) in findings.drain(..kinds.len()).zip(kinds) {
-        figures.activity.get_or_insert_default().open_findings.push(OpenFinding { kind, finding });
+        metrics.activity.get_or_insert_default().open_findings.push(OpenFinding { kind, finding });
     }
 }

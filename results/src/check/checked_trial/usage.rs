@@ -8,21 +8,25 @@ use crate::history::event::Nanos;
 use crate::history::trial::TrialFacts;
 use crate::metrics::deadlocks::Deadlocks;
 
+/// Adds the deadlocks, the requests, the use of leases and the waiting time to `metrics`.
 pub(super) fn add(
-    figures: &mut TrialMetrics,
+    metrics: &mut TrialMetrics,
     facts: &TrialFacts,
     history: &History,
     window: Window<'_>,
 ) {
-    if let (Some(service), Some(_)) = (&mut figures.service, &history.aftermath.accounts) {
+    // Only transfers between accounts take several locks, and so can deadlock.
+    if let (Some(service), Some(_)) = (&mut metrics.service, &history.aftermath.accounts) {
         service.deadlocks = Some(Deadlocks::of(history, window));
     }
+
     let requests =
         facts.agents.iter().try_fold(0, |sum: u64, agent| sum.checked_add(agent.requests?));
-    figures.requests = requests.map(|requests| (requests, history.holds().len() as u64));
-    figures.leased = history
+    metrics.requests = requests.map(|requests| (requests, history.holds().len() as u64));
+
+    metrics.leased = history
         .holds()
         .first()
         .map(|hold| hold.valid_until() != Nanos::MAX || facts.renewed_lease_ns.is_some());
-    figures.waiting_ns = facts.servers_seen.map(|seen| impact::waiting_time(history, seen));
+    metrics.waiting_ns = facts.servers_seen.map(|seen| impact::waiting_time(history, seen));
 }

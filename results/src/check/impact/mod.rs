@@ -1,4 +1,8 @@
 //! Measures the impact of the faults of a trial.
+//!
+//! For availability, `outage` finds the gaps between acquisitions, over all clients or on each side
+//! of a partition. For safety, `causes` decides whether each overlap was a double grant or an
+//! overrun. `measure` merges both into one `Impact`.
 
 mod causes;
 pub(super) mod outage;
@@ -6,7 +10,7 @@ pub(super) mod outage;
 mod tests;
 
 use crate::analysis::checker::History;
-use crate::analysis::partition::{Partition, refused};
+use crate::analysis::partition::{Partition, PartitionSide, refused};
 use crate::check::impact::outage::{Acquires, outage};
 use crate::history::event::{Nanos, OpId, Released};
 use crate::history::operation::Operation;
@@ -40,14 +44,18 @@ pub(super) fn measure(
     findings: &[Finding],
     losses: &[Loss],
 ) -> Option<Impact> {
-    let each = history.injections.iter().filter_map(|injection| {
+    let impacts = history.injections.iter().filter_map(|injection| {
         injection.active_interval()?;
-        let [minority, majority] = [true, false]
-            .map(|minority| Some(side(history, Partition::of(injection)?, minority, losses)));
+
+        let partition = Partition::of(injection);
+        let measure_side = |which| Some(side(history, partition?, which, losses));
+        let minority = measure_side(PartitionSide::Minority);
+        let majority = measure_side(PartitionSide::Majority);
         let outage = match majority {
             Some(side) => side.outage,
             None => outage(injection, history).map(|gap| gap.length),
         };
+
         Some(Impact {
             refused: refused(injection, history).into(),
             outage,
@@ -56,13 +64,22 @@ pub(super) fn measure(
             ..Impact::default()
         })
     });
+    let availability = impacts.reduce(Impact::merge)?;
+
     let learned = losses.iter().map(|loss| (loss.op, loss.learned)).collect();
-    Some(each.reduce(Impact::merge)?.merge(causes::count(facts, history, findings, &learned)))
+    Some(availability.merge(causes::count(facts, history, findings, &learned)))
 }
 
-fn side(history: &History, partition: Partition<'_>, minority: bool, losses: &[Loss]) -> Side {
+/// What the clients on one side of `partition` saw.
+fn side(
+    history: &History,
+    partition: Partition<'_>,
+    which: PartitionSide,
+    losses: &[Loss],
+) -> Side {
     let Partition { cut, from, .. } = partition;
-    let here = |op| cut.isolates(op) == minority;
+    let here = |op| partition.side_of(op) == which;
+
     let acquires = Acquires::of(history, here);
     let (requests, served) = acquires.served(from, cut.healed);
     let new_acquisitions =
@@ -70,6 +87,7 @@ fn side(history: &History, partition: Partition<'_>, minority: bool, losses: &[L
             as u64;
     let losses =
         losses.iter().filter(|loss| here(loss.op) && (loss.acquired..loss.learned).contains(&from));
+
     Side {
         requests,
         served,
@@ -84,7 +102,8 @@ fn side(history: &History, partition: Partition<'_>, minority: bool, losses: &[L
 /// The time that all clients together spent in acquire between `from` and `to`.
 pub(super) fn waiting_time(history: &History, (from, to): (Nanos, Nanos)) -> Nanos {
     let granted = history.holds().iter().map(|hold| (hold.wait_start(), hold.start));
-    let all = granted.chain(history.waits().iter().map(|wait| (wait.from, wait.to)));
-    all.map(|(called, returned)| returned.min(to).saturating_sub(called.max(from)))
+    let acquires = granted.chain(history.waits().iter().map(|wait| (wait.from, wait.to)));
+    acquires
+        .map(|(called, returned)| returned.min(to).saturating_sub(called.max(from)))
         .fold(0, Nanos::saturating_add)
 }

@@ -2,7 +2,9 @@
 
 use crate::analysis::by_key::by_key;
 use crate::analysis::checker::History;
+use crate::analysis::wait::Wait;
 use crate::history::event::{Nanos, OpId, flags};
+use crate::history::hold::Hold;
 use crate::history::injection::Injection;
 use crate::metrics::impact::Span;
 use crate::paging::array::Paged;
@@ -30,42 +32,26 @@ struct Acquire {
 }
 
 impl Acquires {
+    /// Collects the acquires of the operations that `include` selects.
     pub(super) fn of(history: &History, include: impl Fn(OpId) -> bool) -> Self {
-        let mut all = Paged::default();
+        let mut acquires = Paged::default();
         for (holds, waits) in by_key(history.holds(), history.waits()) {
             let holds: Paged<_> = holds.iter().filter(|hold| include(hold.op)).collect();
-            let granted = holds.iter().map(|hold| (hold.wait_start(), hold.start, true));
-            let others = waits
-                .iter()
-                .filter(|wait| include(wait.op) && wait.flags & flags::CONTENDER == 0)
-                .map(|wait| (wait.from, wait.to, false));
-            let of_key: Paged<_> = granted.chain(others).collect();
-            let of_key = of_key.sorted_by_key(|(_, returned, _)| *returned);
-            let mut first_call = Nanos::MAX;
-            all.extend(of_key.iter().rev().map(|&(called, returned, granted)| {
-                // An acquisition also ends the outage of the waiters that it overtakes.
-                first_call = first_call.min(called);
-                let wanted = if granted { first_call } else { called };
-                // Time spent waiting for an included client to release the key is not an outage.
-                let holder = holds[..holds.partition_point(|hold| hold.start < returned)].last();
-                let waiting_since = match holder.and_then(|hold| hold.release_call()) {
-                    Some(released) if released <= returned => wanted.max(released),
-                    Some(_) if !granted => Nanos::MAX,
-                    Some(_) => called,
-                    None => wanted,
-                };
-                Acquire { called, returned, granted, waiting_since }
-            }));
+            let waits =
+                waits.iter().filter(|wait| include(wait.op) && wait.flags & flags::CONTENDER == 0);
+            add_key(&holds, waits, &mut acquires);
         }
-        let mut all = all.sorted_by_key(|it| it.returned);
+
+        let mut acquires = acquires.sorted_by_key(|acquire| acquire.returned);
         let mut waiting_since = Nanos::MAX;
-        for acquire in all.iter_mut().rev() {
+        for acquire in acquires.iter_mut().rev() {
             waiting_since = waiting_since.min(acquire.waiting_since);
             acquire.waiting_since = waiting_since;
         }
-        Self(all)
+        Self(acquires)
     }
 
+    /// The acquires that returned after `from`.
     fn after(&self, from: Nanos) -> &[Acquire] {
         &self.0[self.0.partition_point(|it| it.returned <= from)..]
     }
@@ -73,18 +59,28 @@ impl Acquires {
     /// How many acquires were pending between `from` and `to`, and how many of them succeeded
     /// before `to`.
     pub(super) fn served(&self, from: Nanos, to: Nanos) -> (u64, u64) {
-        let pending = self.after(from).iter().filter(|it| it.called < to);
-        pending.fold((0, 0), |(all, served), it| {
-            (all + 1, served + u64::from(it.granted && it.returned < to))
-        })
+        let mut pending = 0;
+        let mut served = 0;
+        for acquire in self.after(from).iter().filter(|acquire| acquire.called < to) {
+            pending += 1;
+            if acquire.granted && acquire.returned < to {
+                served += 1;
+            }
+        }
+        (pending, served)
     }
 
     /// The gaps between acquisitions after `from`.
     pub(super) fn gaps(&self, mut from: Nanos) -> impl Iterator<Item = Gap> {
         self.after(from).split_inclusive(|it| it.granted).filter_map(move |gap| {
-            let last = gap.last().filter(|_| gap[0].waiting_since != Nanos::MAX)?;
+            let last = gap.last()?;
+            let waiting_since = gap[0].waiting_since;
+            if waiting_since == Nanos::MAX {
+                return None;
+            }
+
             let start = std::mem::replace(&mut from, last.returned);
-            let waited = last.returned.saturating_sub(start.max(gap[0].waiting_since));
+            let waited = last.returned.saturating_sub(start.max(waiting_since));
             let end = last.granted.then_some(last.returned);
             Some(Gap { start, end, length: Span::of(waited, !last.granted) })
         })
@@ -96,9 +92,41 @@ impl Acquires {
     }
 }
 
+/// Adds the `holds` and `waits` of one key to `acquires`, latest first.
+fn add_key<'a>(
+    holds: &[&Hold],
+    waits: impl Iterator<Item = &'a Wait>,
+    acquires: &mut Paged<Acquire>,
+) {
+    let granted = holds.iter().map(|hold| (hold.wait_start(), hold.start, true));
+    let calls: Paged<_> = granted.chain(waits.map(|wait| (wait.from, wait.to, false))).collect();
+    let calls = calls.sorted_by_key(|(_, returned, _)| *returned);
+
+    let mut first_call = Nanos::MAX;
+    for &(called, returned, granted) in calls.iter().rev() {
+        // An acquisition also ends the outage of the waiters that it overtakes.
+        first_call = first_call.min(called);
+        let wanted = if granted { first_call } else { called };
+
+        // Time spent waiting for an included client to release the key is not an outage.
+        let holder = holds[..holds.partition_point(|hold| hold.start < returned)].last();
+        let waiting_since = match holder.and_then(|hold| hold.release_call()) {
+            Some(released) if released <= returned => wanted.max(released),
+            Some(_) if !granted => Nanos::MAX,
+            Some(_) => called,
+            None => wanted,
+        };
+        acquires.push(Acquire { called, returned, granted, waiting_since });
+    }
+}
+
 /// The outage of all clients that `injection` caused; `None` unless it affected the servers.
 pub(crate) fn outage(injection: &Injection, history: &History) -> Option<Gap> {
-    let (begun, ended) = injection.active_interval().filter(|_| injection.workers.is_none())?;
-    let all = history.derived(|| Acquires::of(history, |_| true));
-    all.longest_gap(injection.degraded.map_or(begun, |(from, _)| from), ended)
+    if injection.workers.is_some() {
+        return None;
+    }
+
+    let (begun, ended) = injection.active_interval()?;
+    let acquires = history.derived(|| Acquires::of(history, |_| true));
+    acquires.longest_gap(injection.degraded.map_or(begun, |(from, _)| from), ended)
 }

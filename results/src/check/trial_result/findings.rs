@@ -4,7 +4,8 @@ use crate::check::trial_result::TrialResult;
 use crate::history::verdict::kind::Kind;
 use crate::history::verdict::{Finding, Violation, ViolationKind};
 
-/// Every finding of `result`, with its kind. `Finding::kind` is not that of an open kind.
+/// Every finding of `result`, with its kind. Use that kind instead of `Finding::kind`, which for an
+/// open kind names the released kind whose rules it follows.
 pub fn findings_of(result: &TrialResult) -> impl Iterator<Item = (Kind<'_>, &Finding)> {
     let released = result.findings.iter().map(|finding| (finding.kind.into(), finding));
     let open = result.figures.activity.iter().flat_map(|activity| &activity.open_findings);
@@ -30,9 +31,9 @@ pub struct Numbered<'a> {
     pub violation: &'a Violation,
 }
 
-/// Those of [`TrialResult::violations`], followed by the violations of open kinds.
+/// The violations of [`TrialResult::violations`], followed by those of open kinds.
 pub fn violations_of(result: &TrialResult) -> impl Iterator<Item = Numbered<'_>> {
-    let all = findings_of(result)
+    let violations = findings_of(result)
         .flat_map(|(kind, finding)| finding.violations.iter().map(move |found| (kind, found)));
-    (1..).zip(all).map(|(number, (kind, violation))| Numbered { number, kind, violation })
+    (1..).zip(violations).map(|(number, (kind, violation))| Numbered { number, kind, violation })
 }

@@ -28,6 +28,7 @@ impl Checker for Balance {
         let Some(accounts) = &history.aftermath.accounts else {
             return tally.undecided(history, &text!("unknown-resources-unreadable"));
         };
+
         let review = Review::all(history);
         for overwritten in &*review.overwritten {
             let ops = [overwritten.before, overwritten.after].into_iter().flatten();
@@ -40,6 +41,7 @@ impl Checker for Balance {
                 (what, evidence::of(history, &[*half]))
             });
         }
+
         for account in accounts {
             tally.add_opportunities(account.moves.len() as u64);
             let logged = account.moves.iter().map(|step| step.op).collect();
@@ -59,6 +61,7 @@ fn describe(accounts: &[Account], Overwritten { account, before, after }: &Overw
         }
         None => text!("balance-initial", what_name = name, count = held),
     };
+
     match after {
         Some(after) => text!(
             "balance-overwritten",

@@ -4,9 +4,11 @@
 use crate::analysis::checker::{Checker, History};
 use crate::analysis::evidence;
 use crate::analysis::tally::{Named, Tally};
+use crate::history::books::Job;
+use crate::history::event::Event;
 use crate::history::verdict::{Finding, ViolationKind};
 use crate::text::message::text;
-use crate::workload::jobs::Review;
+use crate::workload::jobs::{Doubled, Review};
 
 /// Counts the runs that took effect after the first one for the same job and tick.
 ///
@@ -25,25 +27,28 @@ impl Checker for DoubleRun {
         let Some(jobs) = &history.aftermath.jobs else {
             return tally.undecided(history, &text!("unknown-resource-unreadable"));
         };
+
         for (job, review) in jobs.iter().zip(&*Review::all(history)) {
             tally.add_opportunities(review.ticks);
             for doubled in &review.doubled {
-                tally.violation(1, || {
-                    let first = doubled.first;
-                    let again = doubled.again;
-                    let name = &job.name;
-                    let count = first.tick;
-                    let what = Named(first.op);
-                    let what2 = Named(again.op);
-                    let what = if doubled.overlapping {
-                        text!("job-run-concurrently", what_name = name, count, what, what2)
-                    } else {
-                        text!("job-run-again", what_name = name, count, what, what2)
-                    };
-                    (what, evidence::of(history, &[first.op, again.op]))
-                });
+                tally.violation(1, || describe(history, job, doubled));
             }
         }
         tally.conclude(history, &text!("unknown-no-job"))
     }
+}
+
+fn describe(history: &History, job: &Job, doubled: &Doubled) -> (String, Vec<Event>) {
+    let Doubled { first, again, overlapping } = doubled;
+    let name = &job.name;
+    let count = first.tick;
+    let what = Named(first.op);
+    let what2 = Named(again.op);
+
+    let what = if *overlapping {
+        text!("job-run-concurrently", what_name = name, count, what, what2)
+    } else {
+        text!("job-run-again", what_name = name, count, what, what2)
+    };
+    (what, evidence::of(history, &[first.op, again.op]))
 }

@@ -39,6 +39,7 @@ impl Checker for DuplicateRebuild {
         let Some(entries) = &history.aftermath.cache else {
             return tally.undecided(history, &text!("unknown-resource-unreadable"));
         };
+
         for entry in entries {
             let wanted = entry.rebuilds.iter().filter(|rebuild| rebuild.missed > 1);
             tally.add_opportunities(wanted.count() as u64);

@@ -37,6 +37,7 @@ impl Checker for LostUpdate {
         let Some(pools) = &history.aftermath.pools else {
             return tally.undecided(history, &text!("unknown-resource-unreadable"));
         };
+
         let mut by_key: BTreeMap<u32, Vec<&Pool>> = BTreeMap::new();
         for pool in pools {
             by_key.entry(pool.key).or_default().push(pool);
@@ -50,34 +51,9 @@ impl Checker for LostUpdate {
 
 /// Checks the stock pools of one key. A pool is the stock of one round of the sale.
 fn check_pools(history: &History, pools: &[&Pool], tally: &mut Tally) {
-    let mut miscounted = 0;
-    let mut unnamed = 0;
     let mut messages = Vec::new();
-    for pool in pools {
-        let distinct = pool.takings.iter().copied().collect::<OpSet>().len();
-        let counted = pool.initial.saturating_sub(pool.remaining);
-        let difference = counted.abs_diff(i64::try_from(distinct).unwrap_or(i64::MAX));
-        let difference = match difference {
-            0 => 0,
-            difference => difference.saturating_sub(late_write::max_lost_decrements(history, pool)),
-        };
-        if difference > 0 && messages.len() == EVIDENCE_LIMIT {
-            unnamed += 1;
-        } else if difference > 0 {
-            messages.push(text!(
-                "counter-miscounted",
-                what_name = pool.name,
-                count_initial = pool.initial,
-                count_remaining = pool.remaining,
-                count = distinct
-            ));
-        }
-        miscounted += difference;
-        tally.add_opportunities(distinct);
-    }
-    if let Some(last) = messages.last_mut().filter(|_| unnamed > 0) {
-        *last = text!("history-more-problems", what = last, count = unnamed);
-    }
+    let miscounted = compare_counters(history, pools, tally, &mut messages);
+
     let taken: OpSet = pools.iter().flat_map(|pool| &pool.takings).copied().collect();
     let acknowledged = pools.iter().flat_map(|pool| &pool.acknowledged);
     let missing: Paged<OpId> = acknowledged.copied().filter(|op| !taken.contains(*op)).collect();
@@ -86,6 +62,7 @@ fn check_pools(history: &History, pools: &[&Pool], tally: &mut Tally) {
     }
     // These decrements are not in the log, so they have not been counted as opportunities yet.
     tally.add_opportunities(missing.len() as u64);
+
     let count = miscounted.max(missing.len() as u64);
     if count > 0 {
         tally.violation(count, || {
@@ -99,12 +76,59 @@ fn check_pools(history: &History, pools: &[&Pool], tally: &mut Tally) {
     }
 }
 
+/// Returns the total difference between the counters of `pools` and their logged decrements, less
+/// what late writes explain. Describes the first few such pools in `messages`, and counts the
+/// decrements as opportunities.
+fn compare_counters(
+    history: &History,
+    pools: &[&Pool],
+    tally: &mut Tally,
+    messages: &mut Vec<String>,
+) -> u64 {
+    let mut miscounted = 0;
+    let mut unnamed = 0;
+    for pool in pools {
+        let distinct = pool.takings.iter().copied().collect::<OpSet>().len();
+        tally.add_opportunities(distinct);
+
+        let counted = pool.initial.saturating_sub(pool.remaining);
+        let mut difference = counted.abs_diff(i64::try_from(distinct).unwrap_or(i64::MAX));
+        if difference > 0 {
+            difference = difference.saturating_sub(late_write::max_lost_decrements(history, pool));
+        }
+        if difference == 0 {
+            continue;
+        }
+
+        miscounted += difference;
+        if messages.len() == EVIDENCE_LIMIT {
+            unnamed += 1;
+        } else {
+            messages.push(text!(
+                "counter-miscounted",
+                what_name = pool.name,
+                count_initial = pool.initial,
+                count_remaining = pool.remaining,
+                count = distinct
+            ));
+        }
+    }
+
+    if unnamed > 0
+        && let Some(last) = messages.last_mut()
+    {
+        *last = text!("history-more-problems", what = last, count = unnamed);
+    }
+    miscounted
+}
+
 /// Finds two decrements of which one was written between the read and the write of the other. Empty
 /// if there are none.
 fn collision(history: &History, key: u32, taken: &OpSet) -> Vec<OpId> {
     if let Some(pair) = history.encounters.same_stock(key) {
         return pair.to_vec();
     }
+
     let written = evidence::writers(history, |op| taken.contains(op));
     let collide = |pair: &&[&Hold]| pair[1].entered < pair[0].wrote && pair[0].op != pair[1].op;
     written.windows(2).find(collide).map_or_else(Vec::new, |pair| vec![pair[0].op, pair[1].op])

@@ -1,4 +1,8 @@
 //! The checkers of the protected data.
+//!
+//! Most of them report what a replay in `workload` finds in the logs of the resource, and add the
+//! holds of the operations involved as evidence. Several report the same kind of violation,
+//! `lost-update`, each for another workload.
 
 pub(super) mod balance;
 pub(super) mod double_run;

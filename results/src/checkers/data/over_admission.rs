@@ -41,6 +41,7 @@ impl Checker for OverAdmission {
         let Some(sets) = &history.aftermath.admissions else {
             return tally.undecided(history, &text!("unknown-resource-unreadable"));
         };
+
         let mut set_back = false;
         for set in sets {
             if set.lapse {
@@ -51,6 +52,7 @@ impl Checker for OverAdmission {
                 check_counter(history, set, &mut tally);
             }
         }
+
         if set_back {
             return tally.undecided(history, &text!("unknown-clock-set-back"));
         }
@@ -58,18 +60,22 @@ impl Checker for OverAdmission {
     }
 }
 
+/// Replays the decisions of a limiter that counts admissions in the resource.
 fn check_counter(history: &History, set: &Admissions, tally: &mut Tally) {
     // Ignore the admissions of clients that died, were cancelled or got no reply. Their writes may
     // have arrived only after other clients had made their decisions.
-    let certain = || set.admitted.iter().filter(|one| !history.interrupted(one.op));
+    let certain = || set.admitted.iter().filter(|admission| !history.interrupted(admission.op));
     replay(set, certain(), |decision, left| {
-        tally.add_opportunities(u64::from(left <= 1));
-        if let Decision::Admitted(one) = decision
+        if left <= 1 {
+            tally.add_opportunities(1);
+        }
+        if let Decision::Admitted(admission) = decision
             && left < 1
         {
             tally.violation(1, || {
-                let before = certain().filter(|it| it.op != one.op && it.stamp_us <= one.stamp_us);
-                describe(history, set, one, &before.map(|it| it.op).collect())
+                let before = certain()
+                    .filter(|it| it.op != admission.op && it.stamp_us <= admission.stamp_us);
+                describe(history, set, admission, &before.map(|it| it.op).collect())
             });
         }
     });
@@ -80,19 +86,20 @@ fn check_counter(history: &History, set: &Admissions, tally: &mut Tally) {
 fn describe(
     history: &History,
     set: &Admissions,
-    one: &Admitted,
+    admission: &Admitted,
     before: &OpSet,
 ) -> (String, Vec<Event>) {
     let mut what = text!(
         "admitted-over-limit",
         what_name = set.name,
-        what = Named(one.op),
-        count = one.stamp_us,
+        what = Named(admission.op),
+        count = admission.stamp_us,
         what2 = set.rule
     );
-    let Some(hold) = history.holds().iter().find(|hold| hold.op == one.op) else {
+    let Some(hold) = history.holds().iter().find(|hold| hold.op == admission.op) else {
         return (what, Vec::new());
     };
+
     let mut evidence = vec![granted(hold), ended(hold)];
     if let Some((culprit, why)) = culprit(history, hold, before) {
         what = format!("{what}; {why}");
@@ -109,11 +116,13 @@ fn culprit<'a>(history: &'a History, hold: &Hold, before: &OpSet) -> Option<(&'a
     if let Some(late) = written.last().filter(|last| last.wrote > hold.entered) {
         return Some((late, text!("admitted-wrote-late", what = Named(late.op))));
     }
+
     let undid = |pair: &&[&Hold]| pair[1].entered < pair[0].wrote;
     let undone = written.windows(2).rev().find(undid)?;
     Some((undone[1], text!("admitted-overwrote", what = Named(undone[1].op))))
 }
 
+/// Checks a limiter that admits whoever acquires the lock, and lets the lock expire.
 fn check_lock_as_limiter(history: &History, set: &Admissions, tally: &mut Tally) {
     tally.add_opportunities(contended_holds(history, set));
     for Pair { earlier, later, apart } in too_close(history, set) {

@@ -39,6 +39,7 @@ impl Checker for Overcrowding {
                 }
             });
         }
+
         let Some(exposures) = over_issue_opportunities(history, self.limit) else {
             return tally.undecided(history, &history.clocks.unresolved());
         };
@@ -56,9 +57,7 @@ impl Overcrowding {
             count_step = visitor.entered,
             count = self.limit
         );
-        (
-            what,
-            other.into_iter().chain([visitor]).flat_map(|one| [granted(one), ended(one)]).collect(),
-        )
+        let shown = other.into_iter().chain([visitor]);
+        (what, shown.flat_map(|hold| [granted(hold), ended(hold)]).collect())
     }
 }

@@ -4,6 +4,7 @@ use crate::analysis::checker::{Checker, History};
 use crate::analysis::op_set::OpSet;
 use crate::analysis::tally::{Tally, ended, granted};
 use crate::checkers::http;
+use crate::history::books::Pool;
 use crate::history::verdict::{Finding, ViolationKind};
 use crate::http::balance::Anomaly;
 use crate::text::message::text;
@@ -33,35 +34,41 @@ impl Checker for Oversell {
         let Some(pools) = &history.aftermath.pools else {
             return tally.undecided(history, &text!("unknown-resource-unreadable"));
         };
+
         for pool in pools {
-            let initial = u64::try_from(pool.initial).unwrap_or(0);
-            let mut seen = OpSet::default();
-            let mut sold = 0;
-            let mut excess = OpSet::default();
-            for &op in pool.takings.iter().filter(|op| seen.insert(**op)) {
-                sold += 1;
-                if sold > initial {
-                    excess.insert(op);
-                }
-            }
-            if pool.exhausted || sold >= initial {
-                tally.add_opportunities(sold);
-            }
-            if sold <= initial {
-                continue;
-            }
-            let count = excess.len().saturating_sub(late_write::max_lost_decrements(history, pool));
-            if count == 0 {
-                continue;
-            }
-            tally.violation(count, || {
-                let what =
-                    text!("oversold", what_name = pool.name, count = sold, count_stock = initial);
-                let late = history.holds().iter().filter(|hold| excess.contains(hold.op));
-                let evidence = late.take(SHOWN).flat_map(|hold| [granted(hold), ended(hold)]);
-                (what, evidence.collect())
-            });
+            check_pool(history, pool, &mut tally);
         }
         tally.conclude_if_tried(history, &text!("unknown-not-sold-out"))
     }
+}
+
+fn check_pool(history: &History, pool: &Pool, tally: &mut Tally) {
+    let initial = u64::try_from(pool.initial).unwrap_or(0);
+    let mut seen = OpSet::default();
+    let mut sold = 0;
+    let mut excess = OpSet::default();
+    for &op in pool.takings.iter().filter(|op| seen.insert(**op)) {
+        sold += 1;
+        if sold > initial {
+            excess.insert(op);
+        }
+    }
+
+    if pool.exhausted || sold >= initial {
+        tally.add_opportunities(sold);
+    }
+    if sold <= initial {
+        return;
+    }
+
+    let count = excess.len().saturating_sub(late_write::max_lost_decrements(history, pool));
+    if count == 0 {
+        return;
+    }
+    tally.violation(count, || {
+        let what = text!("oversold", what_name = pool.name, count = sold, count_stock = initial);
+        let late = history.holds().iter().filter(|hold| excess.contains(hold.op));
+        let evidence = late.take(SHOWN).flat_map(|hold| [granted(hold), ended(hold)]);
+        (what, evidence.collect())
+    });
 }

@@ -26,6 +26,7 @@ impl Checker for Revisions {
         let Some(documents) = &history.aftermath.documents else {
             return tally.undecided(history, &text!("unknown-resource-unreadable"));
         };
+
         for document in documents {
             tally.add_opportunities(document.revisions.len() as u64);
             for lost in &*lost_revisions(document, history) {
@@ -35,7 +36,8 @@ impl Checker for Revisions {
                     (describe(document, lost), evidence::of(history, &ops))
                 });
             }
-            let logged = document.revisions.iter().map(|one| one.op).collect();
+
+            let logged = document.revisions.iter().map(|revision| revision.op).collect();
             evidence::count_lost_writes(history, document.key, &logged, &mut tally);
         }
         tally.conclude(history, &text!("unknown-no-write"))

@@ -38,6 +38,7 @@ impl Checker for SerialNumber {
 
 fn check_series(history: &History, series: &Series, review: &Review, tally: &mut Tally) {
     tally.add_opportunities(series.drawn.len() as u64);
+
     if let Some(first) = review.out_of_order.first() {
         let count = review.out_of_order.len();
         tally.violation(count as u64, || {
@@ -49,10 +50,11 @@ fn check_series(history: &History, series: &Series, review: &Review, tally: &mut
                 what = Named(first.op)
             );
             let mut shown = vec![first.op];
-            shown.extend(others_with(&series.drawn, first));
+            shown.extend(other_allocator(&series.drawn, first));
             (what, evidence::of(history, &shown))
         });
     }
+
     if let Some(first) = review.gaps.first() {
         let count = review.gaps.len();
         tally.violation(count as u64, || {
@@ -66,11 +68,12 @@ fn check_series(history: &History, series: &Series, review: &Review, tally: &mut
             (what, evidence::of(history, &[first.op]))
         });
     }
+
     let logged = series.drawn.iter().map(|drawn| drawn.op).collect();
     evidence::count_lost_writes(history, series.key, &logged, tally);
 }
 
-/// Another operation that allocated the same number as `one`.
-fn others_with(drawn: &[Numbered], one: &Numbered) -> Option<OpId> {
-    drawn.iter().find(|it| it.number == one.number && it.op != one.op).map(|it| it.op)
+/// Another operation that allocated the same number as `allocation`.
+fn other_allocator(drawn: &[Numbered], allocation: &Numbered) -> Option<OpId> {
+    drawn.iter().find(|it| it.number == allocation.number && it.op != allocation.op).map(|it| it.op)
 }

@@ -27,6 +27,7 @@ impl Checker for StaleTransition {
         let Some(files) = &history.aftermath.orders else {
             return tally.undecided(history, &text!("unknown-resource-unreadable"));
         };
+
         for (file, review) in files.iter().zip(&*Review::all(history)) {
             tally.add_opportunities(file.transitions.len() as u64);
             for stale in &*review.stale {
@@ -36,6 +37,7 @@ impl Checker for StaleTransition {
                     (describe(file, stale), evidence::of(history, &ops))
                 });
             }
+
             let logged = file.transitions.iter().map(|step| step.op).collect();
             evidence::count_lost_writes(history, file.key, &logged, &mut tally);
         }
@@ -44,17 +46,19 @@ impl Checker for StaleTransition {
 }
 
 fn describe(file: &OrderFile, stale: &Stale) -> String {
-    let name = |state: u64| {
+    let state_name = |state: u64| {
         let known = usize::try_from(state).ok().and_then(|state| file.states.get(state));
         known.map_or("unknown", String::as_str)
     };
+
     let Stale { step, before } = stale;
-    let to = name(step.to);
-    let from = name(step.from);
-    let current = name(before.map_or(0, |before| before.to));
+    let to = state_name(step.to);
+    let from = state_name(step.from);
+    let current = state_name(before.map_or(0, |before| before.to));
     let count = step.order;
     let name = &file.name;
     let what = Named(step.op);
+
     match before {
         Some(before) => text!(
             "order-of-other-overwritten",

@@ -30,6 +30,8 @@ impl Checker for StaleWriteAccepted {
 
         let mut unordered = false;
         for (holds, _) in by_key(history.holds(), history.waits()) {
+            // If the clocks cannot tell which of two holds on different hosts came first, a write
+            // after the other's access may or may not be stale.
             across::concurrent(history, holds, |later, others| {
                 unordered |= others.iter().any(|hold| {
                     let margin = history.clocks.margin(hold.op, later.op);
@@ -38,13 +40,14 @@ impl Checker for StaleWriteAccepted {
                         && later.request_sent().abs_diff(hold.start) < margin
                 });
             });
+
             for (index, hold) in holds.iter().enumerate() {
                 if hold.has(flags::SHARED | flags::PERMIT) {
                     continue;
                 }
-                tally.add_opportunities(u64::from(
-                    history.is_opportunity(hold) && hold.entered != 0,
-                ));
+                if history.is_opportunity(hold) && hold.entered != 0 {
+                    tally.add_opportunities(1);
+                }
                 if let Some(later) = overtaken_by(history, hold, &holds[index + 1..]) {
                     tally
                         .by(history.clocks.proof(hold.op, later.op))
@@ -52,6 +55,7 @@ impl Checker for StaleWriteAccepted {
                 }
             }
         }
+
         if unordered {
             return tally.undecided(history, &text!("unknown-write-unordered"));
         }
@@ -65,6 +69,7 @@ fn overtaken_by<'a>(history: &History, hold: &Hold, later: &'a [Hold]) -> Option
     if hold.wrote == 0 {
         return None;
     }
+
     let last = hold.last_seen();
     // A write after the release has no known time, only its sequence number.
     let before_write = |later: &Hold| {

@@ -6,7 +6,7 @@ use crate::analysis::checker::{Checker, History};
 use crate::analysis::lockouts::idle;
 use crate::analysis::tally::{Named, Tally, granted, released, reported};
 use crate::analysis::wait::Wait;
-use crate::history::event::{Released, flags};
+use crate::history::event::{Event, Released, flags};
 use crate::history::hold::Hold;
 use crate::history::trial::Handoff;
 use crate::history::verdict::{Finding, Proof, ViolationKind};
@@ -25,48 +25,46 @@ impl Checker for FalseRelease {
         let mut tally = Tally::new(self.kind());
         for (holds, waits) in by_key(history.holds(), history.waits()) {
             for (index, hold) in holds.iter().enumerate() {
-                tally.add_opportunities(u64::from(hold.release_return().is_some()));
+                if hold.release_return().is_some() {
+                    tally.add_opportunities(1);
+                }
                 if !reported(hold, Released::Removed) {
                     continue;
                 }
+
                 let owner = undisturbed_owner(history, holds, index, waits);
                 if owner.is_none() && !hold.has(flags::STILL_HELD) {
                     continue;
                 }
-                tally.by(owner.map_or(Proof::Server, |_| Proof::ClockBounds)).violation_at(
-                    hold.last_seen(),
-                    || {
-                        let why = owner.map_or_else(
-                            || text!("false-release-still-held"),
-                            |owner| text!("false-release-other-owner", what = Named(owner.op)),
-                        );
-                        let what = text!(
-                            "false-release",
-                            count_key = hold.key,
-                            what = Named(hold.op),
-                            why
-                        );
-                        (
-                            what,
-                            owner
-                                .into_iter()
-                                .chain([hold])
-                                .map(granted)
-                                .chain(released(hold))
-                                .collect(),
-                        )
-                    },
-                );
+                let proof = if owner.is_some() { Proof::ClockBounds } else { Proof::Server };
+                tally.by(proof).violation_at(hold.last_seen(), || describe(hold, owner));
             }
         }
+
         let success = |hold: &Hold| reported(hold, Released::Removed);
-        if idle::find(history, self.0).iter().any(|it| it.proved && it.after.is_some_and(success)) {
+        if idle::find(history, self.0)
+            .iter()
+            .any(|lockout| lockout.proved && lockout.after.is_some_and(success))
+        {
             // This does not prove a false release, because an acquire that was reported as rejected
             // but took the key would look the same. So the verdict is `unknown`.
             return tally.undecided(history, &text!("unknown-locked-after-release"));
         }
         tally.conclude_if_tried(history, &text!("unknown-no-release"))
     }
+}
+
+/// Describes the false release of `hold`. `owner` is the hold that had replaced it, if that is the
+/// proof.
+fn describe(hold: &Hold, owner: Option<&Hold>) -> (String, Vec<Event>) {
+    let why = match owner {
+        Some(owner) => text!("false-release-other-owner", what = Named(owner.op)),
+        None => text!("false-release-still-held"),
+    };
+    let what = text!("false-release", count_key = hold.key, what = Named(hold.op), why);
+
+    let acquisitions = owner.into_iter().chain([hold]).map(granted);
+    (what, acquisitions.chain(released(hold)).collect())
 }
 
 /// Finds the hold that replaced the one at `index` and survived its release. The proof is that the
@@ -82,12 +80,14 @@ fn undisturbed_owner<'a>(
     let later = &holds[index + 1..];
     let margin = history.clocks.widest;
     let owner = hold.successor(later, |one, other| history.margin(one, other))?;
+
     let end = owner.last_seen().saturating_add(margin);
     let unordered = holds[..index].iter().rev().take_while(|it| hold.start - it.start < margin);
     // After a server fault nothing is proved, because the fault can undo a release or leave two
     // servers in charge.
     let faulted =
         || history.injections.iter().any(|fault| fault.workers.is_none() && fault.planned < end);
+
     let survived = reported(owner, Released::Removed)
         && owner.release_call()? > hold.last_seen().saturating_add(margin)
         && !unordered.chain(later).any(|other| other.op != owner.op && other.request_sent() < end)

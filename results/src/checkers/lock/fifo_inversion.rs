@@ -20,34 +20,44 @@ impl Checker for FifoInversion {
 
     fn check(&self, history: &History) -> Finding {
         let mut tally = Tally::new(self.kind());
-        let tolerance = epsilon(history).saturating_add(UNIT + history.clocks.widest);
         for queue in history.queued().chunk_by(|one, next| one.key == next.key) {
-            let holds = history.holds_of(queue[0].key);
-            let mut served = holds.iter().peekable();
-            // Of the holds served so far, the one that called acquire last, and the same among
-            // exclusive holds only.
-            let mut latest: Option<&Hold> = None;
-            let mut latest_writer: Option<&Hold> = None;
-            for waiter in queue.iter().filter(|waiter| !is_faulted(history, waiter)) {
-                while let Some(hold) = served
-                    .next_if(|hold| hold.start.saturating_add(tolerance) < waiter.request_sent)
-                {
-                    let later = |known: &&Hold| known.wait_start() > hold.wait_start();
-                    latest = latest.filter(later).or(Some(hold));
-                    if hold.is_exclusive() {
-                        latest_writer = latest_writer.filter(later).or(Some(hold));
-                    }
-                }
-                tally.add_opportunities(1);
-                let rival = if waiter.shared { latest_writer } else { latest };
-                if let Some(rival) = rival
-                    && rival.wait_start() > waiter.acknowledged.saturating_add(tolerance)
-                {
-                    tally.violation_at(rival.start, || describe(holds, waiter, rival));
-                }
-            }
+            check_queue(history, queue, &mut tally);
         }
         tally.conclude_if_tried(history, &text!("unknown-no-queue-position"))
+    }
+}
+
+/// Checks the `queue` of one key, which is sorted by the time of each successful request.
+fn check_queue(history: &History, queue: &[Queued], tally: &mut Tally) {
+    let tolerance = epsilon(history).saturating_add(UNIT + history.clocks.widest);
+    let holds = history.holds_of(queue[0].key);
+    let mut served = holds.iter().peekable();
+
+    // Of the holds served so far, the one that called acquire last, and the same among exclusive
+    // holds only.
+    let mut latest: Option<&Hold> = None;
+    let mut latest_writer: Option<&Hold> = None;
+
+    for waiter in queue.iter().filter(|waiter| !is_faulted(history, waiter)) {
+        while let Some(hold) =
+            served.next_if(|hold| hold.start.saturating_add(tolerance) < waiter.request_sent)
+        {
+            let called_last = |known: &Hold| hold.wait_start() >= known.wait_start();
+            if latest.is_none_or(called_last) {
+                latest = Some(hold);
+            }
+            if hold.is_exclusive() && latest_writer.is_none_or(called_last) {
+                latest_writer = Some(hold);
+            }
+        }
+
+        tally.add_opportunities(1);
+        let rival = if waiter.shared { latest_writer } else { latest };
+        if let Some(rival) = rival
+            && rival.wait_start() > waiter.acknowledged.saturating_add(tolerance)
+        {
+            tally.violation_at(rival.start, || describe(holds, waiter, rival));
+        }
     }
 }
 
@@ -71,6 +81,6 @@ fn describe(holds: &[Hold], waiter: &Queued, rival: &Hold) -> (String, Vec<Event
         count_key = waiter.key,
         what2 = Named(rival.op)
     );
-    let own = holds.iter().find(|hold| hold.op == waiter.op);
-    (what, own.into_iter().chain([rival]).map(granted).collect())
+    let waiter_hold = holds.iter().find(|hold| hold.op == waiter.op);
+    (what, waiter_hold.into_iter().chain([rival]).map(granted).collect())
 }

@@ -19,6 +19,7 @@ impl Checker for GrantBornDead {
     fn check(&self, history: &History) -> Finding {
         let mut tally = Tally::new(self.kind());
         tally.add_opportunities(history.holds().len() as u64);
+
         let dead = |hold: &&Hold| hold.start >= hold.valid_until() && !held_until_release(hold);
         for hold in history.holds().iter().filter(dead) {
             tally.violation_at(hold.start, || {

@@ -25,6 +25,7 @@ impl Checker for Leak {
         let Some(leftovers) = &history.aftermath.leftovers else {
             return tally.undecided(history, &text!("unknown-leftovers-unchecked"));
         };
+
         let mut left_by_cancelled = false;
         for leftover in leftovers.iter().filter(|leftover| leftover.expires_in_ms.is_none()) {
             let key = leftover.key();
@@ -37,6 +38,7 @@ impl Checker for Leak {
                 (what, key.map_or_else(Vec::new, |key| last_user(history, key)))
             });
         }
+
         if left_by_cancelled {
             let reason = &text!("unknown-leftover-of-cancelled");
             return tally.undecided(history, reason);
@@ -69,11 +71,12 @@ fn last_unknown_acquire(history: &History, key: u32) -> Option<&Wait> {
 /// outcome, or the last hold.
 pub(crate) fn last_user(history: &History, key: u32) -> Vec<Event> {
     let holds = || history.holds_of(key).iter().rev();
-    let open = holds().find(|hold| !reported(hold, Released::Removed));
-    if let (None, Some(wait)) = (open, last_unknown_acquire(history, key)) {
+    let unreleased = holds().find(|hold| !reported(hold, Released::Removed));
+    if let (None, Some(wait)) = (unreleased, last_unknown_acquire(history, key)) {
         return vec![called(wait.op, key, wait.from)];
     }
-    let Some(hold) = open.or_else(|| holds().next()) else { return Vec::new() };
+
+    let Some(hold) = unreleased.or_else(|| holds().next()) else { return Vec::new() };
     [granted(hold)].into_iter().chain(released(hold)).collect()
 }
 

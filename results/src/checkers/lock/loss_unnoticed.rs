@@ -3,7 +3,8 @@
 use crate::analysis::by_key::by_key;
 use crate::analysis::checker::{Checker, History};
 use crate::analysis::tally::{Named, Tally, granted, released, reported};
-use crate::history::event::{Released, flags};
+use crate::history::event::{Event, Released, flags};
+use crate::history::hold::Hold;
 use crate::history::verdict::{Finding, ViolationKind};
 use crate::text::message::text;
 
@@ -22,32 +23,37 @@ impl Checker for LossUnnoticed {
         let margin = |one, other| history.margin(one, other);
         for (holds, _) in by_key(history.holds(), history.waits()) {
             for (index, hold) in holds.iter().enumerate() {
-                tally.add_opportunities(u64::from(
-                    history.is_opportunity(hold) && hold.is_exclusive(),
-                ));
+                if history.is_opportunity(hold) && hold.is_exclusive() {
+                    tally.add_opportunities(1);
+                }
+
                 let Some(next) = hold.successor(&holds[index + 1..], margin) else { continue };
-                let wrote = match next.entered {
-                    _ if hold.has(flags::LOSS_SIGNALLED) => continue,
-                    entered if entered != 0 && hold.wrote > entered => true,
-                    _ if reported(hold, Released::Removed) => false,
-                    _ => continue,
-                };
-                tally.by(history.clocks.proof(hold.op, next.op)).violation_at(next.start, || {
-                    let what = Named(hold.op);
-                    let count_key = hold.key;
-                    let what2 = Named(next.op);
-                    let what = if wrote {
-                        text!("loss-unnoticed-wrote", what, count_key, what2)
-                    } else {
-                        text!("loss-unnoticed-released", what, count_key, what2)
-                    };
-                    (
-                        what,
-                        [granted(hold), granted(next)].into_iter().chain(released(hold)).collect(),
-                    )
-                });
+                if hold.has(flags::LOSS_SIGNALLED) {
+                    continue;
+                }
+
+                let wrote = next.entered != 0 && hold.wrote > next.entered;
+                if wrote || reported(hold, Released::Removed) {
+                    tally
+                        .by(history.clocks.proof(hold.op, next.op))
+                        .violation_at(next.start, || describe(hold, next, wrote));
+                }
             }
         }
         tally.conclude(history, &text!("unknown-no-contended-acquisition"))
     }
+}
+
+/// Describes how `hold` used the lock after `next` had taken it over: it `wrote`, or else released.
+fn describe(hold: &Hold, next: &Hold, wrote: bool) -> (String, Vec<Event>) {
+    let what = Named(hold.op);
+    let count_key = hold.key;
+    let what2 = Named(next.op);
+
+    let what = if wrote {
+        text!("loss-unnoticed-wrote", what, count_key, what2)
+    } else {
+        text!("loss-unnoticed-released", what, count_key, what2)
+    };
+    (what, [granted(hold), granted(next)].into_iter().chain(released(hold)).collect())
 }

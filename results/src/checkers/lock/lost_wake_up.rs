@@ -50,18 +50,22 @@ impl Checker for LostWakeUp {
         let margin = history.clocks.widest;
         // Across hosts both ends of a gap are estimates, so allow for the clock error at each end.
         let bound = self.bound_ns.saturating_add(2 * margin);
+
         for (holds, waits) in by_key(history.holds(), history.waits()) {
             let mut gaps = self.gaps(holds, waits, margin, &mut tally);
             gaps.reverse();
+
             for gap in &mut gaps {
                 let waited = (&holds[gap.after + 1..], waits);
                 (gap.from, gap.to) =
                     longest_unobstructed(&history.injections, (gap.from, gap.to), waited);
             }
+
             for gap in gaps.into_iter().filter(|gap| gap.length() > self.bound_ns) {
                 if history.host.running_time(gap.from, gap.to) > bound {
                     tally.violation_at(gap.from, || self.describe(holds, &gap));
                 } else if gap.exposed {
+                    // A host stall or the clock error could explain this gap, so it shows nothing.
                     tally.remove_opportunity();
                 }
             }
@@ -71,37 +75,51 @@ impl Checker for LostWakeUp {
 }
 
 impl LostWakeUp {
-    /// The gaps of one key that are longer than the bound, latest first.
+    /// The gaps of one key that are longer than the bound, latest first. Adds the opportunities
+    /// among all gaps to `tally`.
     fn gaps(&self, holds: &[Hold], waits: &[Wait], margin: Nanos, tally: &mut Tally) -> Vec<Gap> {
-        let mut free = HoldEnds::new(holds);
+        let mut hold_ends = HoldEnds::new(holds);
         let mut unknown = UnknownAcquires::new(waits);
-        let ends = latest_ends(waits);
+        let wait_ends = latest_ends(waits);
         let lease = if unknown.any_unanswered() { shortest_lease(holds) } else { 0 };
-        let mut gaps = Vec::new();
+
         // Among the holds after the gap: the earliest successful request, and the earliest acquire
         // call with its operation.
-        let mut sent = Nanos::MAX;
-        let mut first = (Nanos::MAX, OpId(0));
+        let mut first_request = Nanos::MAX;
+        let mut first_acquire = (Nanos::MAX, OpId(0));
+
+        let mut gaps = Vec::new();
         for (after, hold) in holds.iter().enumerate().rev() {
-            let begin = free.at(after);
-            let free = sent.min(unknown.first_since(hold.start.saturating_sub(margin)));
-            let until = free.min(unknown.unanswered);
-            let brief = || {
+            let (first_call, first_caller) = first_acquire;
+
+            // The lock was certainly free in `begin..until`. It stayed free up to `likely_until`,
+            // unless an unanswered acquire took it.
+            let begin = hold_ends.at(after);
+            let likely_until =
+                first_request.min(unknown.first_since(hold.start.saturating_sub(margin)));
+            let until = likely_until.min(unknown.unanswered);
+
+            let ended_within_lease = || {
                 holds.get(after + 1).is_some_and(|next| next.start < begin.saturating_add(lease))
             };
-            let exposed = (begin < until || begin < free && brief())
-                && (first.0 <= begin || waiting_at(begin, waits, &ends));
-            tally.add_opportunities(u64::from(exposed));
+            let was_free = begin < until || begin < likely_until && ended_within_lease();
+            let exposed = was_free && (first_call <= begin || waiting_at(begin, waits, &wait_ends));
+            if exposed {
+                tally.add_opportunities(1);
+            }
+
+            // The longest waiter either acquired the lock later or never did.
             if until.saturating_sub(begin) > self.bound_ns {
                 let gap = |waiter, from, to| Gap { after, waiter, from, to, exposed };
-                let granted = gap(first.1, first.0.max(begin), until);
-                let longest = longest_wait(begin, until, waits, &ends);
-                let denied = longest.map(|(waiter, from, to)| gap(waiter, from, to));
-                let gap = [Some(granted), denied].into_iter().flatten().max_by_key(Gap::length);
-                gaps.extend(gap.filter(|gap| gap.length() > self.bound_ns));
+                let granted = gap(first_caller, first_call.max(begin), until);
+                let denied = longest_wait(begin, until, waits, &wait_ends)
+                    .map(|(waiter, from, to)| gap(waiter, from, to));
+                let longest = [Some(granted), denied].into_iter().flatten().max_by_key(Gap::length);
+                gaps.extend(longest.filter(|gap| gap.length() > self.bound_ns));
             }
-            sent = sent.min(hold.request_sent());
-            first = first.min((hold.wait_start(), hold.op));
+
+            first_request = first_request.min(hold.request_sent());
+            first_acquire = first_acquire.min((hold.wait_start(), hold.op));
         }
         gaps
     }
@@ -115,6 +133,7 @@ impl LostWakeUp {
             time = Millis(gap.to - gap.from),
             limit = Millis(self.bound_ns)
         );
+
         let mut evidence = released(before);
         evidence.push(called(gap.waiter, before.key, gap.from));
         evidence.extend(holds.get(gap.after + 1).map(granted));
@@ -253,5 +272,5 @@ fn longest_wait(
     let parts = overlapping.map(|index| &waits[index]).filter(|wait| wait.to > from);
     parts
         .map(|wait| (wait.op, wait.from.max(from), wait.to.min(to)))
-        .max_by_key(|part| part.2 - part.1)
+        .max_by_key(|(_, from, to)| to - from)
 }

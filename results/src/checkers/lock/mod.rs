@@ -1,4 +1,8 @@
 //! The checkers of the lock itself.
+//!
+//! Most of them sweep the holds and waits of one key at a time. A violation must be certain, so a
+//! checker that compares the times of two operations allows for the error between their clocks. The
+//! doc comment of each checker says what it counts as a violation and as an opportunity for one.
 
 pub(super) mod false_release;
 pub(super) mod fifo_inversion;

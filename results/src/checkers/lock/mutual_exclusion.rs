@@ -28,7 +28,8 @@ mod tests {
     fn unchecked_lease_is_not_reported_as_lack_of_contention() {
         let found = |flags: u16, contended: bool| {
             let mut hold = Hold::begun(OpId::new(1, 0), 0, 10);
-            (hold.flags, hold.contended) = (flags, contended);
+            hold.flags = flags;
+            hold.contended = contended;
             MutualExclusion.check(&History { holds: vec![hold], ..History::default() })
         };
         assert!(found(flags::CHECKING_CALLER, false).lacks_contention());

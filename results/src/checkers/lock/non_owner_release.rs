@@ -31,10 +31,12 @@ impl Checker for NonOwnerRelease {
         let margin = |one, other| history.margin(one, other);
         for (holds, _) in by_key(history.holds(), history.waits()) {
             for (index, hold) in holds.iter().enumerate() {
-                let told = reported(hold, Released::Removed) || reported(hold, Released::NotHeld);
-                tally.add_opportunities(u64::from(
-                    history.is_opportunity(hold) && hold.is_exclusive() && told,
-                ));
+                let reported_effect =
+                    reported(hold, Released::Removed) || reported(hold, Released::NotHeld);
+                if history.is_opportunity(hold) && hold.is_exclusive() && reported_effect {
+                    tally.add_opportunities(1);
+                }
+
                 if reported(hold, Released::Removed)
                     && let Some(successor) = hold.successor(&holds[index + 1..], margin)
                 {

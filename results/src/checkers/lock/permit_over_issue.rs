@@ -1,6 +1,8 @@
 //! Violation A13 (see `docs/correctness.md`): there were more holders than permits, or the number
 //! of permits changed.
 
+use std::cmp::Reverse;
+
 use crate::analysis::across;
 use crate::analysis::by_key::by_key;
 use crate::analysis::checker::{Checker, History};
@@ -35,6 +37,7 @@ impl Checker for PermitOverIssue {
             self.excess(history, holds, &mut tally);
         }
         self.check_final_count(history, tally.by(Proof::Server));
+
         let Some(exposures) = over_issue_opportunities(history, self.limit) else {
             return tally.undecided(history, &history.clocks.unresolved());
         };
@@ -51,33 +54,44 @@ impl PermitOverIssue {
         let limit = self.limit as usize;
         let margin = history.clocks.widest;
         let epsilon = epsilon(history).saturating_add(margin);
+
         let mut by_sequence = 0;
         let mut by_time = 0;
         across::concurrent(history, holds, |_, others| {
-            by_sequence += u64::from(others.len() >= limit);
+            if others.len() >= limit {
+                by_sequence += 1;
+            }
         });
         if by_sequence > 0 {
-            sweep(holds, epsilon, |_, inside| by_time += u64::from(inside.len() > limit));
+            sweep(holds, epsilon, |_, active| {
+                if active.len() > limit {
+                    by_time += 1;
+                }
+            });
         }
+
         let mut count = |proof, hold: &Hold, others: &[&Hold]| {
             if others.len() >= limit {
-                let all = others.iter().copied().chain([hold]);
+                let holders = others.iter().copied().chain([hold]);
                 let at = others.iter().fold(hold.start, |at, other| at.max(other.start));
-                tally.by(proof).overlap(at, valid_leases_exceed(all, (at, margin), limit), || {
-                    self.describe(hold, others)
-                });
+                let within_lease = valid_leases_exceed(holders, (at, margin), limit);
+                tally.by(proof).overlap(at, within_lease, || self.describe(hold, others));
             }
         };
+
         if by_sequence >= by_time.max(1) {
             return across::concurrent(history, holds, |hold, others| {
                 count(Proof::Sequence, hold, others);
             });
         }
+
         let proof = if margin == 0 { Proof::SameClock } else { Proof::ClockBounds };
-        sweep(holds, epsilon, |hold, inside| {
-            if inside.len() > limit {
-                let others =
-                    inside.iter().map(|other| other.0.0).filter(|other| other.op != hold.op);
+        sweep(holds, epsilon, |hold, active| {
+            if active.len() > limit {
+                let others = active
+                    .iter()
+                    .map(|Reverse(other)| other.hold)
+                    .filter(|other| other.op != hold.op);
                 count(proof, hold, &others.collect::<Vec<_>>());
             }
         });
@@ -85,21 +99,24 @@ impl PermitOverIssue {
 
     /// Compares the final number of permits with the initial one.
     fn check_final_count(&self, history: &History, tally: &mut Tally) {
+        let limit = u64::from(self.limit);
         for pool in history.aftermath.permits.iter().flatten() {
-            let (Some(free), limit) = (pool.free, u64::from(self.limit)) else { continue };
-            let gone = match limit.saturating_sub(free) {
-                0 => 0,
-                missing => missing.saturating_sub(excused(history, pool.key)),
-            };
-            let off = free.saturating_sub(limit).max(gone);
-            if off > 0 {
+            let Some(free) = pool.free else { continue };
+            let surplus = free.saturating_sub(limit);
+            let mut deficit = limit.saturating_sub(free);
+            if deficit > 0 {
+                deficit = deficit.saturating_sub(excused(history, pool.key));
+            }
+
+            let miscounted = surplus.max(deficit);
+            if miscounted > 0 {
                 let what = text!(
                     "permits-miscounted",
                     count_key = pool.key,
                     count_limit = limit,
                     count_free = free
                 );
-                tally.violation(off, || (what, Vec::new()));
+                tally.violation(miscounted, || (what, Vec::new()));
             }
         }
     }
@@ -112,8 +129,10 @@ impl PermitOverIssue {
             count = others.len(),
             count_limit = self.limit
         );
+
         // Show the holder that ended first: had it already released, a permit would have been free.
         let first = others.iter().copied().min_by_key(|other| (other.end(), other.op));
-        (what, first.into_iter().chain([hold]).flat_map(|one| [granted(one), ended(one)]).collect())
+        let shown = first.into_iter().chain([hold]);
+        (what, shown.flat_map(|hold| [granted(hold), ended(hold)]).collect())
     }
 }

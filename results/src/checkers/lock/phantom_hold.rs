@@ -22,6 +22,7 @@ impl Checker for PhantomHold {
     fn check(&self, history: &History) -> Finding {
         let mut tally = Tally::new(self.kind());
         tally.add_opportunities(history.holds().len() as u64);
+
         let mut lockouts = idle::find(history, self.0);
         for (holds, waits) in by_key(history.holds(), history.waits()) {
             lockouts.extend(leftover::find(holds));
@@ -29,6 +30,7 @@ impl Checker for PhantomHold {
                 lockouts.extend(monopoly::find(history, holds, waits, timeout));
             }
         }
+
         for lockout in lockouts.iter().filter(|lockout| lockout.proved) {
             let replied = lockout.owner.is_some()
                 && lockout.after.is_some_and(|it| it.has(flags::STILL_HELD));
@@ -36,8 +38,12 @@ impl Checker for PhantomHold {
                 .by(if replied { Proof::Server } else { Proof::ClockBounds })
                 .violation_at(lockout.from, || lockout.describe(history));
         }
+
         match lockouts.iter().find(|lockout| !lockout.proved) {
-            Some(stuck) => tally.undecided(history, &stuck.describe(history).0),
+            Some(suspected) => {
+                let (reason, _) = suspected.describe(history);
+                tally.undecided(history, &reason)
+            }
             None => tally.conclude(history, &text!("unknown-no-acquisition")),
         }
     }

@@ -2,9 +2,10 @@
 
 use crate::analysis::by_key::by_key;
 use crate::analysis::checker::{Checker, History};
-use crate::analysis::partition::{Partition, is_split, owned_until};
+use crate::analysis::partition::{Partition, PartitionSide, is_split, owned_until};
 use crate::analysis::tally::{Named, Tally, ended, granted};
-use crate::history::event::Nanos;
+use crate::history::event::{Event, Nanos};
+use crate::history::hold::Hold;
 use crate::history::verdict::{Finding, ViolationKind};
 use crate::text::message::text;
 
@@ -20,35 +21,39 @@ impl Checker for SplitGrant {
 
     fn check(&self, history: &History) -> Finding {
         let mut tally = Tally::new(self.kind());
-        tally.add_opportunities(
-            history.injections.iter().filter(|it| it.effective_at().is_some()).count() as u64,
-        );
-        let mut independent = false;
+        let effective = history.injections.iter().filter(|it| it.effective_at().is_some());
+        tally.add_opportunities(effective.count() as u64);
+
+        let mut minority_granted = false;
         for (holds, _) in by_key(history.holds(), history.waits()) {
-            independent |= history
-                .injections
-                .iter()
-                .filter_map(Partition::of)
-                .any(|it| it.granted(holds, true));
+            let mut partitions = history.injections.iter().filter_map(Partition::of);
+            minority_granted |=
+                partitions.any(|partition| partition.granted(holds, PartitionSide::Minority));
+
             for (index, earlier) in holds.iter().enumerate() {
                 let until = owned_until(earlier, Nanos::MAX);
                 let meanwhile = holds[index + 1..].iter().take_while(|later| later.start < until);
                 for later in meanwhile.filter(|later| is_split(history, earlier, later)) {
-                    tally.violation_at(later.start, || {
-                        let what = text!(
-                            "split-grant",
-                            count_key = later.key,
-                            what = Named(later.op),
-                            what2 = Named(earlier.op)
-                        );
-                        (what, vec![granted(earlier), granted(later), ended(earlier), ended(later)])
-                    });
+                    tally.violation_at(later.start, || describe(earlier, later));
                 }
             }
         }
-        if independent {
+
+        // A minority side that grants locks by itself could have granted one twice, even if no two
+        // holds happened to overlap.
+        if minority_granted {
             return tally.undecided(history, &text!("unknown-sides-did-not-overlap"));
         }
         tally.conclude(history, &text!("unknown-no-partition"))
     }
+}
+
+fn describe(earlier: &Hold, later: &Hold) -> (String, Vec<Event>) {
+    let what = text!(
+        "split-grant",
+        count_key = later.key,
+        what = Named(later.op),
+        what2 = Named(earlier.op)
+    );
+    (what, vec![granted(earlier), granted(later), ended(earlier), ended(later)])
 }

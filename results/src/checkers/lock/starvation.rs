@@ -36,6 +36,7 @@ struct Suspect {
     to: Nanos,
     /// The number of acquisitions of the key before the wait ended.
     grants: usize,
+    /// How many of those acquisitions went to operations that called acquire later.
     bypasses: u64,
 }
 
@@ -48,11 +49,13 @@ impl Checker for Starvation {
         let mut tally = Tally::new(self.kind());
         let workers = u64::from(history.workers.max(1));
         let limit = BYPASSES_MIN.max(BYPASSES_PER_WORKER * workers);
+
         for (holds, waits) in by_key(history.holds(), history.waits()) {
             if (holds.len() as u64) < GRANTS_PER_WORKER * workers {
                 continue;
             }
             tally.add_opportunities((holds.len() + waits.len()) as u64);
+
             let margin = history.clocks.widest;
             let suspects =
                 suspects(holds, waits, limit).filter(|Suspect { op, from, to, .. }| {
@@ -60,15 +63,21 @@ impl Checker for Starvation {
                         && !is_obstructed(&history.injections, *op, *from, *to)
                 });
             let mut suspects = suspects.collect::<Paged<_>>().sorted_by_key(|it| (it.from, it.op));
-            for suspect in suspects.iter_mut().filter(|_| margin > 0) {
-                suspect.grants =
-                    holds.partition_point(|hold| hold.start.saturating_add(margin) < suspect.to);
+
+            // Across hosts, count only the acquisitions that certainly preceded the end of a wait.
+            if margin > 0 {
+                for suspect in &mut *suspects {
+                    suspect.grants = holds
+                        .partition_point(|hold| hold.start.saturating_add(margin) < suspect.to);
+                }
             }
+
             count_bypasses(holds, &mut suspects, margin);
             for suspect in suspects.iter().filter(|it| it.bypasses > limit) {
                 tally.violation_at(suspect.from, || describe(holds, suspect));
             }
         }
+
         tally.conclude_if_tried(
             history,
             &text!("unknown-too-few-acquisitions", count = GRANTS_PER_WORKER * workers),
@@ -80,6 +89,7 @@ impl Checker for Starvation {
 /// often.
 fn suspects(holds: &[Hold], waits: &[Wait], limit: u64) -> impl Iterator<Item = Suspect> {
     let limit = usize::try_from(limit).unwrap_or(usize::MAX);
+
     let granted = holds.iter().enumerate().skip(limit.saturating_add(1));
     let granted = granted.filter_map(move |(grants, hold)| {
         let from = hold.wait_start();
@@ -91,6 +101,7 @@ fn suspects(holds: &[Hold], waits: &[Wait], limit: u64) -> impl Iterator<Item = 
             bypasses: 0,
         })
     });
+
     granted.chain(waits.iter().filter_map(move |&Wait { op, from, to, .. }| {
         let before = holds.partition_point(|hold| hold.start <= from);
         let grants = holds.partition_point(|hold| hold.start < to);
@@ -110,9 +121,12 @@ fn count_bypasses(holds: &[Hold], suspects: &mut [Suspect], margin: Nanos) {
     if suspects.is_empty() {
         return;
     }
+
     let arrivals: Paged<_> = holds.iter().map(Hold::wait_start).enumerate().collect();
-    let arrivals = arrivals.sorted_by_key(|it| it.1);
+    let arrivals = arrivals.sorted_by_key(|(_, called)| *called);
     let mut latest_first = arrivals.iter().rev().peekable();
+
+    // Going backwards in time, the tree marks the holds that called acquire after the suspect did.
     let mut counts = FenwickTree(std::iter::repeat_n(0, holds.len() + 1).collect());
     for suspect in suspects.iter_mut().rev() {
         while let Some((index, _)) =

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use crate::analysis::checker::{Checker, History, TokenGrant};
 use crate::analysis::tally::{Named, Tally};
-use crate::history::event::{Event, EventKind, Nanos, OpId, StepOutcome};
+use crate::history::event::{Event, EventKind, Nanos, StepOutcome};
 use crate::history::verdict::{Finding, Proof, ViolationKind};
 use crate::paging::array::Paged;
 use crate::text::message::text;
@@ -58,26 +58,34 @@ fn check_increasing(history: &History, grants: &[TokenGrant], tally: &mut Tally)
     let clocks = &history.clocks;
     let returned: Paged<&TokenGrant> = grants.iter().collect();
     let returned = returned.sorted_by_key(|grant| (grant.granted, grant.op));
-    let mut anywhere = returned.iter().copied().peekable();
-    let mut locally = anywhere.clone();
-    let mut highest = None;
-    let mut by_host = BTreeMap::new();
-    let mut ordered = 0;
     let token = |grant: &&TokenGrant| grant.token;
+
+    // Acquisitions on any host are ordered only if they are the widest clock margin apart.
+    let mut anywhere = returned.iter().copied().peekable();
+    let mut highest_anywhere = None;
+
+    // Acquisitions on the same host need no such margin, so they are tracked separately.
+    let mut locally = anywhere.clone();
+    let mut highest_by_host = BTreeMap::new();
+
+    let mut ordered = 0;
     for grant in grants {
         while let Some(before) =
             anywhere.next_if(|it| precedes(it, grant, step.saturating_add(clocks.widest)))
         {
-            highest = highest.into_iter().chain([before]).max_by_key(token);
+            highest_anywhere = highest_anywhere.into_iter().chain([before]).max_by_key(token);
         }
         while let Some(before) =
             locally.next_if(|it| clocks.widest > 0 && precedes(it, grant, step))
         {
-            let known = by_host.entry(clocks.host(before.op)).or_insert(before);
+            let known = highest_by_host.entry(clocks.host(before.op)).or_insert(before);
             *known = std::cmp::max_by_key(*known, before, token);
         }
-        let own = by_host.get(&clocks.host(grant.op)).copied();
-        let Some(highest) = highest.into_iter().chain(own).max_by_key(token) else { continue };
+
+        let highest_here = highest_by_host.get(&clocks.host(grant.op)).copied();
+        let highest = highest_anywhere.into_iter().chain(highest_here).max_by_key(token);
+        let Some(highest) = highest else { continue };
+
         ordered += 1;
         if grant.token <= highest.token {
             tally
@@ -94,14 +102,11 @@ fn check_unique(history: &History, grants: &[TokenGrant], tally: &mut Tally) {
     let by_token: Paged<&TokenGrant> = grants.iter().collect();
     let by_token = by_token.sorted_by_key(|grant| (grant.token, grant.granted, grant.op));
     for pair in by_token.windows(2) {
-        let apart = history.clocks.margin(pair[0].op, pair[1].op) > 0;
-        let step = history.host.clock_step_back_ns.saturating_add(if apart {
-            history.clocks.widest
-        } else {
-            0
-        });
-        let crossed = !precedes(pair[0], pair[1], step);
-        if pair[0].token == pair[1].token && crossed {
+        let on_different_hosts = history.clocks.margin(pair[0].op, pair[1].op) > 0;
+        let margin = if on_different_hosts { history.clocks.widest } else { 0 };
+        let step = history.host.clock_step_back_ns.saturating_add(margin);
+
+        if pair[0].token == pair[1].token && !precedes(pair[0], pair[1], step) {
             tally.by(Proof::Server).violation_at(pair[1].granted, || describe(pair[0], pair[1]));
         }
     }
@@ -121,10 +126,8 @@ fn describe(earlier: &TokenGrant, later: &TokenGrant) -> (String, Vec<Event>) {
 
 /// The `AcquireReturn` and `Token` events of `grant`.
 fn events(grant: &TokenGrant) -> [Event; 2] {
-    let event = |kind, arg| of(grant.op, grant.key, grant.granted, kind, arg);
+    let TokenGrant { op, key, granted: at, .. } = *grant;
+    let event =
+        |kind, arg| Event { at, op, key, kind, outcome: StepOutcome::Ok, flags: 0, arg, seq: 0 };
     [event(EventKind::AcquireReturn, grant.asked), event(EventKind::Token, grant.token)]
-}
-
-const fn of(op: OpId, key: u32, at: Nanos, kind: EventKind, arg: u64) -> Event {
-    Event { at, op, key, kind, outcome: StepOutcome::Ok, flags: 0, arg, seq: 0 }
 }

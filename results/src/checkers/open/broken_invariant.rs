@@ -31,32 +31,31 @@ fn check(mut tally: Tally, history: &History) -> Finding {
         return tally
             .undecided(history, &error.unwrap_or_else(|| text!("unknown-resource-unreadable")));
     };
+
     let mut raced = HashSet::new();
     for requests in trial.groups() {
         let mut pairs = races(requests).peekable();
-        tally.add_opportunities(pairs.peek().is_some().into());
+        if pairs.peek().is_some() {
+            tally.add_opportunities(1);
+        }
         raced.extend(pairs);
     }
-    // The counts of an incomplete history are too low.
-    for (result, item) in
-        log.broken().filter(|(result, _)| !result.uses_counts || history.truncated.is_none())
-    {
-        let all = requests_for(&trial.requests, item);
-        let effective =
-            all.iter().max_set_by_key(|request| request.succeeded() || request.is_in_doubt());
-        // The evidence begins at the first overlap.
-        let overlap =
-            effective.iter().tuple_windows().position(|(one, next)| next.sent < one.ended);
-        let start = overlap.unwrap_or(usize::MAX).min(effective.len().saturating_sub(SHOWN));
-        let shown = effective[start..].iter().copied().take(SHOWN);
-        let at = shown.clone().map(|request| request.ended).max().unwrap_or_default();
+
+    for (result, item) in log.broken() {
+        // The counts of an incomplete history are too low.
+        if result.uses_counts && history.truncated.is_some() {
+            continue;
+        }
+
+        let requests = requests_for(&trial.requests, item);
+        let shown = evidence(requests);
+        let at = shown.iter().map(|request| request.ended).max().unwrap_or_default();
         tally.by(Proof::Server).violation_at(at, || {
-            (
-                log.describe(result, trial.record.first_item, item, all),
-                shown.map(HttpRequest::event).collect(),
-            )
+            let what = log.describe(result, trial.record.first_item, item, requests);
+            (what, shown.into_iter().map(HttpRequest::event).collect())
         });
     }
+
     match log.missing_race(&raced) {
         Some(reason) => tally.undecided(history, &reason),
         None if trial.sellers() < 2 => tally.undecided(history, &text!("invariant-one-instance")),
@@ -65,4 +64,17 @@ fn check(mut tally: Tally, history: &History) -> Finding {
         }
         None => conclude(tally, history, trial, ""),
     }
+}
+
+/// Chooses the `requests` of an item to show, among those that may have taken effect if there are
+/// any. The evidence begins at the first overlap, or earlier if too few requests follow that.
+fn evidence(requests: &[HttpRequest]) -> Vec<&HttpRequest> {
+    let mut effective =
+        requests.iter().max_set_by_key(|request| request.succeeded() || request.is_in_doubt());
+    let overlap = effective.iter().tuple_windows().position(|(one, next)| next.sent < one.ended);
+    let start = overlap.unwrap_or(usize::MAX).min(effective.len().saturating_sub(SHOWN));
+
+    effective.drain(..start);
+    effective.truncate(SHOWN);
+    effective
 }

@@ -1,4 +1,4 @@
-//! What the file of a checker declares.
+//! The declaration by which the checker of an open kind is registered.
 
 use serde_json::Value;
 

@@ -23,33 +23,37 @@ pub(super) static ENTRY: Entry = Entry {
 
 fn check(mut tally: Tally, history: &History) -> Finding {
     let found = history.http_trial().and_then(|trial| Some((trial, trial.record.quota()?)));
-    // A missing request may be the one that used the quota.
-    let Some((trial, quota)) = found.filter(|_| history.truncated.is_none()) else {
-        return tally.undecided(history, &text!("unknown-resource-unreadable"));
+    let (trial, quota) = match found {
+        // In an incomplete history, a missing request may be the one that used the quota.
+        Some(found) if history.truncated.is_none() => found,
+        _ => return tally.undecided(history, &text!("unknown-resource-unreadable")),
     };
-    // A limiter may fail closed during a fault.
-    let since = healed_at(history).unwrap_or(u64::MAX);
-    let were_whole = trial.has_new_quotas() && since == 0;
+
+    // A limiter may fail closed during a fault, so a rejection counts only once the limiter can no
+    // longer remember that time. Without faults, `healed` is 0.
+    let healed = healed_at(history).unwrap_or(u64::MAX);
+    let quotas_were_full = trial.has_new_quotas() && healed == 0;
+    let is_after_faults = |sent: u64| {
+        healed == 0 || u128::from(sent.saturating_sub(healed)) > quota.memory().as_nanos()
+    };
+
     for requests in trial.groups() {
-        let shortfalls = quota.shortfalls(requests, were_whole, margin(history));
-        let is_late = |sent: u64| {
-            since == 0 || u128::from(sent.saturating_sub(since)) > quota.memory().as_nanos()
-        };
-        let proved = shortfalls.filter(|found| !found.had_rival && is_late(found.request.sent));
-        tally.add_opportunities(readmissions(
-            &requests[requests.partition_point(|request| request.sent < since)..],
-        ));
+        let first_healthy = requests.partition_point(|request| request.sent < healed);
+        tally.add_opportunities(readmissions(&requests[first_healthy..]));
+
+        let shortfalls = quota.shortfalls(requests, quotas_were_full, margin(history));
+        let proved =
+            shortfalls.filter(|found| !found.had_rival && is_after_faults(found.request.sent));
         let mut count = 0;
         if let Some(worst) = proved.inspect(|_| count += 1).min_by_key(|found| found.used) {
             tally.add_opportunities(count);
             tally.by(Proof::ClockBounds).violations_at(count, worst.request.ended, || {
-                let admitted = requests
+                let last_admitted = requests
                     .iter()
                     .rfind(|request| request.succeeded() && request.sent < worst.request.sent);
-                (
-                    worst.describe(quota, &trial.record.users),
-                    admitted.into_iter().chain([&worst.request]).map(HttpRequest::event).collect(),
-                )
+                let shown = last_admitted.into_iter().chain([&worst.request]);
+                let what = worst.describe(quota, &trial.record.users);
+                (what, shown.map(HttpRequest::event).collect())
             });
         }
     }

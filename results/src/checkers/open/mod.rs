@@ -1,4 +1,8 @@
 //! The checkers of open kinds, one file each.
+//!
+//! `ViolationKind` and `Check` are released and cannot gain variants, so a newer kind of violation
+//! is identified by its name. Its file declares an `Entry`, which is registered in `OPEN_CHECKERS`.
+//! A trial selects open kinds by name in `open-checks.json`.
 
 use crate::checkers::open::entry::Entry;
 use crate::history::verdict::kind::Kind;

@@ -34,14 +34,18 @@ fn check(mut tally: Tally, history: &History) -> Finding {
         return tally.undecided(history, &text!("unknown-resource-unreadable"));
     };
     tally.add_opportunities(updates.opportunities(&trial.requests, &log.expiries));
+
     let allowed = updates.stale_for_ns.saturating_add(margin(history));
     let stale = trial.requests.iter().filter_map(|request| updates.stale(request));
+
     // Each update counts once, by the last reader for whom it was the newest one that is due.
     let acknowledged = updates.all.iter().filter_map(|update| update.acknowledged).collect_vec();
     let due = |sent: u64| acknowledged.partition_point(|at| at.saturating_add(allowed) < sent);
     let mut latest = BTreeMap::new();
-    latest
-        .extend(stale.filter(|read| read.age > allowed).map(|read| (due(read.request.sent), read)));
+    for read in stale.filter(|read| read.age > allowed) {
+        latest.insert(due(read.request.sent), read);
+    }
+
     for read in latest.values().sorted_by_key(|read| Reverse(read.age)) {
         tally.by(Proof::ClockBounds).violation_at(read.request.ended, || {
             (updates.describe(read), vec![read.request.event()])

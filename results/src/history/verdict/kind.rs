@@ -25,9 +25,9 @@ pub struct OpenKind {
 /// Any kind of violation. Kinds with the same name are equal.
 #[derive(Debug, Clone, Copy)]
 pub enum Kind<'a> {
-    /// A kind that has a variant.
+    /// A variant of the released `ViolationKind`.
     Released(ViolationKind),
-    /// Any other.
+    /// A kind that `ViolationKind` lacks.
     Open(&'a OpenKind),
 }
 

@@ -86,8 +86,10 @@ fn every_report_shows_it_in_both_languages() {
     let folder = limited(49, &facts(100));
     let mut run = run(cell(&[&folder]));
     run.gates = vec![Gate::parse("violations == 0").unwrap().evaluate(&run, &Baselines::default())];
+
     let result = load_result(folder.path()).unwrap();
     let found = violations_of(&result).next().unwrap();
+
     for (lang, note, why) in [
         (Lang::En, "order-limit: 2 violations", "why: A rate or concurrency limit"),
         (Lang::Zh, "order-limit：2 次违规", "原因：不得超出"),
@@ -108,6 +110,7 @@ fn every_report_shows_it_in_both_languages() {
         for shown in [trace.text(), trace.svg()] {
             assert!(shown.contains("order-limit") && !shown.contains("oversell"), "{shown}");
         }
+
         let mut report = Report::new(&run, View { lang, details: true });
         report.add_timelines(|_, _| Ok(Picture::from(&trace)));
         for entry in REPORTERS {

@@ -25,6 +25,7 @@ fn record_at_random(directory: &Path, keys: u32) {
         let token = rng.random_range(0..3);
         let ok = StepOutcome::Ok;
         let denied = rng.random_ratio(1, 5);
+
         let mut push = |at, kind, outcome, (arg, seq)| {
             writer.push(Event { at, op, key, kind, outcome, flags: 0, arg, seq });
         };
@@ -35,6 +36,7 @@ fn record_at_random(directory: &Path, keys: u32) {
             push(at, Kind::Finish, ok, (Outcome::Denied as u64, 0));
             continue;
         }
+
         push(called + 1, Kind::Enqueued, ok, (0, 0));
         push(at, Kind::AcquireReturn, ok, (at - 1, at + SECOND));
         push(at, Kind::Token, ok, (number + token, 0));

@@ -19,10 +19,12 @@ fn with_fault(after: Option<Nanos>, overlap: Nanos, locked: bool, outcome: Outco
         });
         serde_json::from_value::<crate::history::injection::Injection>(fault).unwrap()
     }));
+
     let agent = &mut facts.agents[0];
     agent.histories.push("history-1.lbh".to_owned());
     agent.request_errors.add("acquire", "BUSY", 1);
     agent.request_errors.add("resource", "READONLY", 9);
+
     let folder = trial(100, overlap, &facts);
     let origin =
         Origin { run: "run", cell: "cell", trial: 1, agent: 0, instance: 1, strategy: "redis-lua" };
@@ -47,6 +49,7 @@ fn with_fault(after: Option<Nanos>, overlap: Nanos, locked: bool, outcome: Outco
         push(5_000, EventKind::Finish, StepOutcome::Ok, outcome as u64);
     }
     writer.finish().unwrap();
+
     check_trial(folder.path()).unwrap().result
 }
 

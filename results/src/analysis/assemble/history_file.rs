@@ -19,6 +19,7 @@ pub(super) struct Workers {
 }
 
 impl Workers {
+    /// The numbers of the workers that have recorded an event.
     pub(super) fn numbers(&self) -> Vec<u32> {
         self.open.iter().map(|open| open.op().worker()).collect()
     }
@@ -72,19 +73,20 @@ impl<'a> HistoryFile<'a> {
 pub(super) fn verify_finished_counts(
     problems: &mut Vec<String>,
     agents: &[AgentFacts],
-    parts: &[HistoryFile<'_>],
+    files: &[HistoryFile<'_>],
 ) {
     for agent in agents {
-        let read = parts.iter().filter(|part| part.agent == agent.agent);
-        let read: u64 = read.map(|part| part.workers.finished).sum();
-        match agent.finished {
-            Some(said) if said != read => problems.push(text!(
+        let read = files.iter().filter(|file| file.agent == agent.agent);
+        let read: u64 = read.map(|file| file.workers.finished).sum();
+        if let Some(reported) = agent.finished
+            && reported != read
+        {
+            problems.push(text!(
                 "history-count-differs",
                 count_agent = agent.agent,
-                count = said,
+                count = reported,
                 count_read = read
-            )),
-            _ => {}
+            ));
         }
     }
 }
@@ -95,15 +97,16 @@ pub(super) fn verify_kills(
     injections: &[Injection],
     problems: &mut Vec<String>,
     agents: &[AgentFacts],
-    parts: &[HistoryFile<'_>],
+    files: &[HistoryFile<'_>],
 ) {
     for agent in agents.iter().filter(|agent| agent.obituary.is_some()) {
-        let own = || parts.iter().filter(|part| part.agent == agent.agent);
-        let ended = own().count() > 0 && own().all(|part| part.source.reader.truncated().is_none());
-        let has_later_events = |part: &HistoryFile<'_>| {
-            stopped::recorded_after_death(injections, &part.workers.numbers(), part.source.at)
+        let agent_files = || files.iter().filter(|file| file.agent == agent.agent);
+        let all_complete = agent_files().count() > 0
+            && agent_files().all(|file| file.source.reader.truncated().is_none());
+        let has_later_events = |file: &HistoryFile<'_>| {
+            stopped::recorded_after_death(injections, &file.workers.numbers(), file.source.at)
         };
-        if ended || own().any(has_later_events) {
+        if all_complete || agent_files().any(has_later_events) {
             problems.push(text!("history-after-kill", count = agent.agent));
         }
     }
