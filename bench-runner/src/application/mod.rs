@@ -14,6 +14,7 @@ mod never;
 pub(crate) mod preflight;
 pub(crate) mod probe;
 pub(crate) mod process;
+mod redirect_address;
 #[cfg(test)]
 pub(crate) mod replay;
 pub(crate) mod running;

@@ -1,18 +1,19 @@
 //! What is checked for the applications of a plan before any server or process starts.
 
-use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+use std::net::SocketAddr;
 
 use anyhow::Result;
 use itertools::Itertools as _;
 use results::text::message::text;
 use strategies::internal::application::{Application, SchemaStep};
-use strategies::net::address::{is_loopback, split_host};
+use strategies::net::address::split_host;
 
 use crate::application::files::Files;
 use crate::application::isolation;
+use crate::application::redirect_address::RedirectAddress;
 use crate::application::schema::dump::Dump;
 use crate::application::schema::migrations;
-use crate::application::scope::{self, ScenarioFile, Written};
+use crate::application::scope::{self, ScenarioFile, SchemaFiles, Written};
 use crate::os::listeners;
 use crate::plan::Plan;
 
@@ -29,7 +30,8 @@ fn schema_paths(plan: &Plan) -> Vec<String> {
     paths.unique().cloned().collect()
 }
 
-/// Fails if a file of `plan` is missing or malformed. It may not have been written yet when a plan is only shown.
+/// Fails if a file of `plan` is missing or malformed. It may not have been written yet when a plan
+/// is only shown.
 pub(crate) fn check_files(plan: &Plan) -> Result<()> {
     for path in schema_paths(plan) {
         migrations::units(&path)?;
@@ -37,15 +39,20 @@ pub(crate) fn check_files(plan: &Plan) -> Result<()> {
     Files::read(plan).map(drop)
 }
 
-/// Fails if a schema of `plan` is too large, or if a statement would leave its database. Returns the databases
-/// that it writes to on external servers.
+/// Fails if a schema of `plan` is too large, or if a statement would leave its database. Returns
+/// the databases that it writes to on external servers.
 pub(crate) fn check_statements(plan: &Plan, scenario: ScenarioFile<'_>) -> Result<Vec<Written>> {
+    let mut schema_files = SchemaFiles::new();
     for path in schema_paths(plan) {
-        for file in migrations::units(&path).unwrap_or_default().concat() {
-            Dump::check_size(&file)?;
+        // `check_files` reports a path that cannot be listed.
+        let files = migrations::units(&path).unwrap_or_default().concat();
+        for file in &files {
+            Dump::check_size(file)?;
         }
+        schema_files.insert(path, files);
     }
-    scope::check(plan, scenario)
+
+    scope::check(plan, scenario, &schema_files)
 }
 
 /// Fails if an application of `plan` is to be isolated, and this machine cannot do that.
@@ -79,16 +86,16 @@ pub(crate) fn warnings(plan: &Plan) -> Vec<String> {
     warnings.into_iter().unique().collect()
 }
 
-/// Whether something listens at the redirected `address`, other than a server that `plan` names itself.
+/// Whether something listens at the redirected `address`, other than a server that `plan` names
+/// itself.
 fn has_real_server(plan: &Plan, address: &str) -> bool {
-    let (host, Some(port)) = split_host(address) else { return false };
+    let redirected = RedirectAddress::parse(address);
+    let (Some(ip), Some(port)) = (redirected.loopback_ip(), redirected.port) else { return false };
+
     let is_backend = plan.addresses().iter().any(|server| {
         let mut ports =
             server.hosts().map(|own| split_host(own).1.unwrap_or(server.default_port()));
         server.is_local() && ports.contains(&port)
     });
-    let ip = host.parse::<IpAddr>().unwrap_or(Ipv4Addr::LOCALHOST.into());
-    is_loopback(&host.to_lowercase())
-        && !is_backend
-        && !listeners::at_address(SocketAddr::new(ip, port)).is_empty()
+    !is_backend && !listeners::at_address(SocketAddr::new(ip, port)).is_empty()
 }

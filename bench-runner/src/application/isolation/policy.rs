@@ -1,7 +1,7 @@
 //! Decides which connections of an application are permitted, and keeps those that were not.
 
 use std::collections::{BTreeSet, HashSet};
-use std::net::{IpAddr, Ipv4Addr, SocketAddr, ToSocketAddrs as _};
+use std::net::{Ipv4Addr, SocketAddr, ToSocketAddrs as _};
 use std::path::Path;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
@@ -11,6 +11,7 @@ use strategies::strategy::ServerAddress;
 
 use super::denial::{Denial, server_at};
 use super::sockets;
+use crate::application::redirect_address::RedirectAddress;
 use crate::os::connect_filter::{Call, Destination, Judge};
 use crate::os::listeners::{self, canonical};
 
@@ -44,7 +45,8 @@ struct State {
     denials: Vec<Denial>,
 }
 
-/// Whether `entry`, which is `host:port`, is `address`. A name is resolved anew, because its addresses may change.
+/// Whether `entry`, which is `host:port`, is `address`. A name is resolved anew, because its
+/// addresses may change.
 fn names(entry: &str, address: SocketAddr) -> bool {
     let (host, port) = split_host(entry);
     port == Some(address.port())
@@ -138,15 +140,10 @@ impl Policy {
     fn is_redirected(&self, destination: &Destination) -> bool {
         match destination {
             Destination::Tcp(address) => self.application.redirect.keys().any(|entry| {
-                let (host, port) = split_host(entry);
+                let redirected = RedirectAddress::parse(entry);
                 // As in the preloaded library, a name matches its port on every host.
-                let ip = if host.eq_ignore_ascii_case("localhost") {
-                    Some(Ipv4Addr::LOCALHOST.into())
-                } else {
-                    host.parse::<IpAddr>().ok()
-                };
-                port == Some(address.port())
-                    && ip.is_none_or(|ip| canonical(ip) == canonical(address.ip()))
+                redirected.port == Some(address.port())
+                    && redirected.ip().is_none_or(|ip| canonical(ip) == canonical(address.ip()))
             }),
             Destination::Unix(path) => {
                 sockets::redirected(&self.application).iter().any(|(_, socket)| socket.is_at(path))

@@ -3,8 +3,9 @@
 use std::path::Path;
 
 use strategies::internal::application::Application;
-use strategies::net::address::{is_loopback, split_host};
 use strategies::net::protocol::{MYSQL, POSTGRES, REDIS};
+
+use crate::application::redirect_address::RedirectAddress;
 
 /// The file name of a socket of PostgreSQL, before its port.
 const OF_POSTGRES: &str = ".s.PGSQL.";
@@ -54,15 +55,15 @@ fn usual(application: &Application, port: u16) -> impl Iterator<Item = ServerSoc
     named.into_iter().chain([numbered]).chain(configured(application))
 }
 
-/// The sockets that `redirect` covers, each with its address there: those of the servers that it replaces on
-/// this host.
+/// The sockets that `redirect` covers, each with its address there: those of the servers that it
+/// replaces on this host.
 pub(crate) fn redirected(application: &Application) -> Vec<(&str, ServerSocket)> {
     let mut sockets = Vec::new();
     for (address, backend) in &application.redirect {
-        let (host, port) = split_host(address);
-        if is_loopback(&host.to_lowercase()) {
-            let own =
-                usual(application, port.unwrap_or(0)).filter(|socket| socket.product == backend);
+        let redirected = RedirectAddress::parse(address);
+        if redirected.loopback_ip().is_some() {
+            let own = usual(application, redirected.port.unwrap_or(0))
+                .filter(|socket| socket.product == backend);
             sockets.extend(own.map(|socket| (&**address, socket)));
         }
     }

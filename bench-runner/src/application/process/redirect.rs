@@ -1,11 +1,10 @@
-//! Sends the addresses in an application's source to its proxies, with a preloaded library that also
-//! lists where else it connects. See `docs/decisions/0025-unchanged-applications.md`.
+//! Sends the addresses in an application's source to its proxies, with a preloaded library that
+//! also lists where else it connects. See `docs/decisions/0025-unchanged-applications.md`.
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::fs::{self, File};
 use std::io::Write as _;
-use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Result, bail, ensure};
@@ -16,9 +15,9 @@ use results::fs::regular_file;
 use results::text::message::text;
 use server_setup::program;
 use strategies::internal::application::Application;
-use strategies::net::address::split_host;
 
 use crate::application::isolation::sockets;
+use crate::application::redirect_address::RedirectAddress;
 use crate::drivers::process::short_path;
 
 /// The name of the library among the mappings of a process.
@@ -27,7 +26,8 @@ const LIBRARY: &str = "lockbench-redirect";
 /// What the library resolves redirected names to.
 const STAND_IN: &str = "239.255.76.66";
 
-/// The files of the library. They are in memory, because a temporary directory may forbid execution.
+/// The files of the library. They are in memory, because a temporary directory may forbid
+/// execution.
 pub(super) struct Interposer {
     library: File,
     hosts: File,
@@ -49,11 +49,6 @@ fn in_memory(name: &str, contents: &[u8]) -> Result<File> {
     Ok(file)
 }
 
-fn host_of(address: &str) -> &str {
-    let host = split_host(address).0.trim_matches(['[', ']']);
-    if host.eq_ignore_ascii_case("localhost") { "127.0.0.1" } else { host }
-}
-
 impl Interposer {
     /// `None` on a platform without the library.
     pub(super) fn new(redirect: &BTreeMap<String, String>) -> Result<Option<Self>> {
@@ -63,8 +58,9 @@ impl Interposer {
         };
         let names = redirect
             .keys()
-            .map(|address| host_of(address))
-            .filter(|host| host.parse::<IpAddr>().is_err());
+            .map(|address| RedirectAddress::parse(address))
+            .filter(|address| address.ip().is_none())
+            .map(|address| address.host);
         let hosts = names.map(|name| format!("{STAND_IN} {name}\n")).join("")
             + &fs::read_to_string("/etc/hosts").unwrap_or_default();
         Ok(Some(Self {
@@ -74,8 +70,8 @@ impl Interposer {
         }))
     }
 
-    /// The variables that send each address of `targets` to its port on 127.0.0.1. So they do with the
-    /// Unix sockets that stand for it. The libraries that are `preloaded` already stay.
+    /// The variables that send each address of `targets` to its port on 127.0.0.1. So they do with
+    /// the Unix sockets that stand for it. The libraries that are `preloaded` already stay.
     pub(super) fn environment(
         &self,
         application: &Application,
@@ -83,7 +79,8 @@ impl Interposer {
         preloaded: Option<OsString>,
     ) -> [(&'static str, OsString); 5] {
         let mut rules = targets.iter().map(|(address, target)| {
-            format!("{},{},{target}", host_of(address), split_host(address).1.unwrap_or(0))
+            let RedirectAddress { host, port } = RedirectAddress::parse(address);
+            format!("{host},{},{target}", port.unwrap_or(0))
         });
         let sockets = sockets::redirected(application);
         let mut socket_rules = sockets
@@ -119,7 +116,8 @@ impl Interposer {
     }
 }
 
-/// Whether `program` connects without the system's C library, because it has no loader or is written in Go.
+/// Whether `program` connects without the system's C library, because it has no loader or is
+/// written in Go.
 fn avoids_libc(program: &Path) -> bool {
     const PT_INTERP: usize = 3;
     const PT_NOTE: usize = 4;

@@ -1,8 +1,9 @@
 //! Keeps the statements of a scenario in the databases that it was given.
 //!
-//! Before anything starts, `mysql`, `postgres` and `redis` list the databases that the files and statements
-//! for an external server select or change. One that is neither in its address nor in `other-databases` is
-//! rejected. This guards against accidents: a name that is computed on the server is not seen.
+//! Before anything starts, `mysql`, `postgres` and `redis` list the databases that the files and
+//! statements for an external server select or change. One that is neither in its address nor in
+//! `other-databases` is rejected. This guards against accidents: a name that is computed on the
+//! server is not seen.
 
 mod mysql;
 mod postgres;
@@ -12,8 +13,8 @@ mod redis;
 #[cfg(test)]
 mod tests;
 
-use std::collections::BTreeSet;
-use std::path::Path;
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
 
 use anyhow::{Result, bail, ensure};
 use itertools::Itertools as _;
@@ -26,15 +27,17 @@ use workloads::internal::Statement;
 
 use self::reach::{Reach, Target};
 use crate::application::schema::dump::Dump;
-use crate::application::schema::{migrations, redis_statement};
+use crate::application::schema::redis_statement;
 use crate::plan::Plan;
 use crate::plan::resolved::ResolvedCell;
 
 /// psql includes files to this depth at most, unless they include each other.
 const INCLUDES_MAX: usize = 16;
 
+/// The files that each path in a `schema` stands for, in order. A path that is missing has none.
+pub(super) type SchemaFiles = BTreeMap<String, Vec<PathBuf>>;
+
 /// An external server, and its databases that a run writes to.
-#[derive(PartialEq, Eq)]
 pub(crate) struct Written {
     pub(crate) backend: BackendKind,
     pub(crate) address: ServerAddress,
@@ -49,7 +52,8 @@ pub(crate) struct ScenarioFile<'a> {
 }
 
 impl ScenarioFile<'_> {
-    /// Where the `line` of `statement` is written. YAML may have escaped or folded it, and then only its option is known.
+    /// Where the `line` of `statement` is written. YAML may have escaped or folded it, and then
+    /// only its option is known.
     fn place(self, statement: &Statement, line: usize) -> String {
         let wanted = statement.text.lines().nth(line - 1).unwrap_or_default().trim();
         let found = self
@@ -82,7 +86,11 @@ fn own_database(address: &ServerAddress) -> String {
 }
 
 /// The databases on external servers that `plan` writes to. Fails if one was not given to it.
-pub(crate) fn check(plan: &Plan, scenario: ScenarioFile<'_>) -> Result<Vec<Written>> {
+pub(super) fn check(
+    plan: &Plan,
+    scenario: ScenarioFile<'_>,
+    schema_files: &SchemaFiles,
+) -> Result<Vec<Written>> {
     let mut all: Vec<Written> = Vec::new();
     let mut checked_schemas = Vec::new();
     for cell in plan.resolved() {
@@ -99,7 +107,7 @@ pub(crate) fn check(plan: &Plan, scenario: ScenarioFile<'_>) -> Result<Vec<Writt
             let mut scope = Scope { application, written: &mut all[index] };
             // Many cells share a schema, which may be large.
             if !checked_schemas.contains(&(index, application.clone())) {
-                scope.schema(scenario)?;
+                scope.schema(scenario, schema_files)?;
                 checked_schemas.push((index, application.clone()));
             }
             for statement in &workload.statements {
@@ -110,7 +118,8 @@ pub(crate) fn check(plan: &Plan, scenario: ScenarioFile<'_>) -> Result<Vec<Writt
     Ok(all)
 }
 
-/// The external servers on which `cell` writes to a database: those of an application, and those with its tables.
+/// The external servers on which `cell` writes to a database: those of an application, and those
+/// with its tables.
 fn external_servers(plan: &Plan, cell: &ResolvedCell) -> Vec<(BackendKind, ServerAddress)> {
     let mut servers = Vec::new();
     for (kind, spec) in plan.backends_of(cell).specs() {
@@ -125,13 +134,11 @@ fn external_servers(plan: &Plan, cell: &ResolvedCell) -> Vec<(BackendKind, Serve
 }
 
 impl Scope<'_> {
-    fn schema(&mut self, scenario: ScenarioFile<'_>) -> Result<()> {
+    fn schema(&mut self, scenario: ScenarioFile<'_>, schema_files: &SchemaFiles) -> Result<()> {
         for step in self.application.schema() {
             match step {
-                // A missing file is reported elsewhere.
                 SchemaStep::Path(path) if self.written.backend != BackendKind::Redis => {
-                    for file in migrations::units(path).unwrap_or_default().concat().iter().unique()
-                    {
+                    for file in schema_files.get(path).into_iter().flatten().unique() {
                         self.file(file, 0)?;
                     }
                 }
@@ -150,7 +157,8 @@ impl Scope<'_> {
             match target {
                 Target::Database(name) => self.admit(name, || format!("{}:{line}", dump.path))?,
                 Target::File { path: included, is_relative } => {
-                    // The first file is passed on standard input, so its directory is the current one.
+                    // The first file is passed on standard input, so its directory is the current
+                    // one.
                     let directory = path.parent().filter(|_| is_relative && depth > 0);
                     self.file(&directory.unwrap_or(Path::new("")).join(included), depth + 1)?;
                 }
