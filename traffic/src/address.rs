@@ -12,7 +12,12 @@ pub fn with_hosts(address: &ServerAddress, hosts: &str) -> ServerAddress {
 /// Splits the URL into the part before the hosts, the hosts, and the rest.
 fn split(address: &ServerAddress) -> (&str, &str, &str) {
     let url = address.reveal();
-    let start = url.rfind('@').map(|at| at + 1).or_else(|| Some(url.find("://")? + 3)).unwrap_or(0);
+    // A password may contain `@` or `/`, so the hosts begin after the last `@`.
+    let start = match url.rfind('@') {
+        Some(at) => at + 1,
+        None => url.find("://").map_or(0, |scheme_end| scheme_end + "://".len()),
+    };
+
     let (before, rest) = url.split_at(start);
     let (hosts, after) = rest.split_at(rest.find(['/', '?', '#']).unwrap_or(rest.len()));
     (before, hosts, after)
@@ -25,6 +30,8 @@ pub fn host_and_port(address: &ServerAddress) -> Result<String> {
         !host.is_empty() && !address.is_encrypted(),
         "{address} cannot be reached through a proxy"
     );
+
+    // The colons inside the brackets of an IPv6 address do not introduce a port.
     if host.rsplit_once(':').is_some_and(|(_, port)| !port.ends_with(']')) {
         return Ok(host.to_owned());
     }

@@ -7,13 +7,15 @@ use itertools::Itertools as _;
 /// The nesting limit of the parser. No Redis reply is nested this deeply.
 const DEPTH_MAX: usize = 64;
 
-/// A command or reply in RESP2 or RESP3, with its type byte. Unlike the client library's values, it is written
-/// back byte for byte.
+/// A command or reply in RESP2 or RESP3, with its type byte. Unlike the client library's values, it
+/// is written back byte for byte.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Frame {
+    /// A frame of one line, such as a status, an error, a number or a null.
     Line(u8, Vec<u8>),
+    /// A string that is preceded by its length.
     Blob(u8, Vec<u8>),
-    /// A map is a list of its keys and values.
+    /// An array, a set, a push message or a map. A map is a list of its keys and values.
     List(u8, Vec<Self>),
 }
 
@@ -31,17 +33,20 @@ impl Frame {
         }
     }
 
+    /// Reads one frame at this nesting `depth`. `UnexpectedEof` means that it is incomplete.
     fn read(bytes: &mut &[u8], depth: usize) -> Result<Self, io::ErrorKind> {
         use io::ErrorKind::{InvalidData, UnexpectedEof};
         let kind = *bytes.first().ok_or(UnexpectedEof)?;
         if depth >= DEPTH_MAX || !b"+-:,#(_$=!*~>%|".contains(&kind) {
             return Err(InvalidData);
         }
-        let end = bytes.windows(2).position(|it| it == b"\r\n").ok_or(UnexpectedEof)?;
+
+        let end = bytes.windows(2).position(|pair| pair == b"\r\n").ok_or(UnexpectedEof)?;
         let line = &bytes[1..end];
         *bytes = &bytes[end + 2..];
-        let length = str::from_utf8(line).ok().and_then(|it| it.parse::<u32>().ok());
-        Ok(match (kind, length.map(|it| it as usize)) {
+
+        let length = str::from_utf8(line).ok().and_then(|line| line.parse::<u32>().ok());
+        Ok(match (kind, length.map(|length| length as usize)) {
             (b'$' | b'=' | b'!', Some(length)) => {
                 let blob = bytes.split_off(..length + 2).ok_or(UnexpectedEof)?;
                 Self::Blob(kind, blob[..length].to_vec())
@@ -50,6 +55,7 @@ impl Frame {
                 let items = 0..length * Self::width(kind);
                 Self::List(kind, items.map(|_| Self::read(bytes, depth + 1)).try_collect()?)
             }
+            // The length -1 is the null of RESP2.
             (b'$' | b'*', None) if line != b"-1" => return Err(InvalidData),
             _ => Self::Line(kind, line.to_vec()),
         })
@@ -84,6 +90,7 @@ impl Frame {
         }
     }
 
+    /// Replaces the text of the frame. A frame that has no text, such as a null, becomes a string.
     pub(crate) fn set(&mut self, new: String) {
         match self {
             Self::Line(b'-' | b':' | b'+', text) | Self::Blob(_, text) => *text = new.into(),

@@ -8,7 +8,8 @@ use serde::{Deserialize, Serialize};
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Load {
-    /// Closed-loop load: each worker starts its next operation `think` after the previous one ended.
+    /// Closed-loop load: each worker starts its next operation `think` after the previous one
+    /// ended.
     Closed {
         /// Think time between two operations of a worker; the mean, if `spread` varies it.
         think: Duration,
@@ -48,8 +49,8 @@ pub enum Load {
     },
     /// Open-loop load that steps through a list of rates.
     Steps {
-        /// Operations per second in each step. The first also applies during warm-up; the last continues to the end of
-        /// the window.
+        /// Operations per second in each step. The first also applies during warm-up; the last
+        /// continues to the end of the window.
         rates: Vec<f64>,
         /// How long each step lasts.
         each: Duration,
@@ -159,8 +160,8 @@ impl Load {
         }
     }
 
-    /// The segments of a trial's schedule in order, covering `warmup` and then the measured window. Empty for a
-    /// closed-loop load.
+    /// The segments of a trial's schedule in order, covering `warmup` and then the measured window.
+    /// Empty for a closed-loop load.
     pub fn legs(&self, warmup: Duration, measure: Duration) -> Vec<Leg> {
         match self {
             Self::Closed { .. } => Vec::new(),
@@ -178,13 +179,15 @@ impl Load {
                     Leg::even(rest.saturating_sub(lasts), *base),
                 ]
             }
-            Self::Steps { rates, each, .. } => steps(rates, *each, (warmup, measure)),
+            Self::Steps { rates, each, .. } => steps(rates, *each, warmup, measure),
         }
     }
 }
 
-fn steps(rates: &[f64], each: Duration, (warmup, measure): (Duration, Duration)) -> Vec<Leg> {
+/// The segments of a [`Load::Steps`]. Steps that do not fit into the window get a length of zero.
+fn steps(rates: &[f64], each: Duration, warmup: Duration, measure: Duration) -> Vec<Leg> {
     let Some((first, last)) = rates.first().zip(rates.last()) else { return Vec::new() };
+
     let mut legs = vec![Leg::even(warmup, *first)];
     let mut left = measure;
     for rate in rates {

@@ -1,4 +1,12 @@
 //! What the controller tells an agent to run.
+//!
+//! An [`Assignment`] is plain data, which the agent reads as its first line of JSON. It names the
+//! strategy and the workload with their options, and the agent builds both from those names. It
+//! also has the number of clients, their lock settings, the [`Load`] and the server addresses. The
+//! agents of a trial get the same seed, so each can compute its share of the load alone.
+//!
+//! The Redis addresses have fields of their own because the format is released. All other servers
+//! are in `services`, as is an external Sentinel or Cluster, which is one address.
 
 pub mod clients;
 pub mod kinds;
@@ -85,8 +93,8 @@ impl Assignment {
     /// The first and last worker of each instance.
     #[doc(hidden)]
     pub fn workers(&self) -> impl Iterator<Item = (u32, u32)> {
-        let each = self.clients.workers;
-        self.instances.iter().map(move |number| (number * each, (number + 1) * each - 1))
+        let workers = self.clients.workers;
+        self.instances.iter().map(move |number| (number * workers, (number + 1) * workers - 1))
     }
 
     /// The worker number of this agent's contender: the extra client that tries to acquire held

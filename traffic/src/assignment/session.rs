@@ -7,7 +7,8 @@ use strategies::lock::LockInstance;
 use strategies::strategy::Strategy;
 use strategies::units::Period;
 
-/// The requested and granted session timeout of an `instance` of `strategy`; `None` for a lock without sessions.
+/// The requested and granted session timeout of an `instance` of `strategy`; `None` for a lock
+/// without sessions.
 pub fn granted(strategy: &dyn Strategy, instance: &dyn LockInstance) -> Option<SessionTimeout> {
     let micros = |length: Duration| u64::try_from(length.as_micros()).unwrap_or(u64::MAX);
     let granted_us = micros(instance.session_timeout()?);

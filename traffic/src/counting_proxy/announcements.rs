@@ -18,6 +18,7 @@ pub(super) enum Role {
     Sentinel,
 }
 
+/// A server of the deployment, by its real address.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Node {
     pub(super) host: String,
@@ -41,6 +42,7 @@ impl Frame {
     }
 }
 
+/// The rewriting of one reply. `Frame::redirect` describes its fields.
 struct Redirection<'a> {
     asked: &'a Node,
     by_name: bool,
@@ -55,6 +57,7 @@ impl Redirection<'_> {
         match reply {
             Frame::Line(b'-', _) if cluster => self.moved(reply),
             Frame::Blob(kind, _) if cluster => {
+                // A verbatim string of RESP3 begins with the name of its format.
                 let format = if *kind == b'=' { "txt:" } else { "" };
                 self.cluster_nodes(reply, format)
             }
@@ -92,6 +95,7 @@ impl Redirection<'_> {
         Ok(())
     }
 
+    /// Rewrites a `MOVED` or `ASK` error, and leaves any other error as it is.
     fn moved(&mut self, error: &mut Frame) -> io::Result<()> {
         if let Some((code @ ("MOVED" | "ASK"), slot, node)) =
             error.text().split(' ').collect_tuple()
@@ -108,19 +112,23 @@ impl Redirection<'_> {
         let mut lines = format.to_owned();
         for line in reply.text().strip_prefix(format).unwrap_or_default().split_inclusive('\n') {
             let Some((id, node, rest)) = line.splitn(3, ' ').collect_tuple() else { return Ok(()) };
-            let Some((node, bus)) = node.split_once('@').filter(|_| is_node_id(id)) else {
+            let Some((node, bus)) = node.split_once('@') else { return Ok(()) };
+            if !is_node_id(id) {
                 return Ok(());
-            };
+            }
+
             let (ip, port) = node.rsplit_once(':').unwrap_or_default();
             let mut extras = bus.split(',');
             let bus = extras.next().unwrap_or_default();
-            let name = extras.next().filter(|it| self.by_name && !it.is_empty());
+            let name = extras.next().filter(|name| self.by_name && !name.is_empty());
+
             let line = match self.port(name.unwrap_or(ip), port, Role::Cluster)? {
                 Some(local) => format!("{id} {LOOPBACK}:{local}@{bus} {rest}"),
                 None => line.to_owned(),
             };
             lines += &line;
         }
+
         if lines != format {
             reply.set(lines);
         }
@@ -129,6 +137,7 @@ impl Redirection<'_> {
 
     /// Rewrites one node in a reply to `CLUSTER SLOTS` or `CLUSTER SHARDS`.
     fn cluster_node(&mut self, items: &mut [Frame]) -> io::Result<()> {
+        // `CLUSTER SLOTS` lists the host, the port, the id, and then the node's other names.
         if let [_, Frame::Line(b':', _), id, rest @ ..] = items
             && is_node_id(id.text())
         {
@@ -137,10 +146,11 @@ impl Redirection<'_> {
             }
             return self.pair(items, (0, 1), Role::Cluster);
         }
+
+        // `CLUSTER SHARDS` lists names and values.
         if field(items, "id").is_some_and(|id| is_node_id(items[id].text()))
             && let Some(endpoint) = field(items, "endpoint")
-            && let Some(port) =
-                field(items, "tls-port").filter(|_| self.by_name).or(field(items, "port"))
+            && let Some(port) = self.port_field(items)
         {
             self.pair(items, (endpoint, port), Role::Cluster)?;
             for (name, source) in [("ip", endpoint), ("hostname", endpoint), ("port", port)] {
@@ -152,12 +162,19 @@ impl Redirection<'_> {
         Ok(())
     }
 
+    /// The position of the port that the proxy connects to, in a node of `CLUSTER SHARDS`.
+    fn port_field(&self, items: &[Frame]) -> Option<usize> {
+        let tls_port = if self.by_name { field(items, "tls-port") } else { None };
+        tls_port.or(field(items, "port"))
+    }
+
     /// Rewrites a Sentinel reply: the address of a master, the fields of a server or a Sentinel, or
     /// a failover event.
     fn sentinel_reply(&mut self, items: &mut [Frame]) -> io::Result<()> {
         match items {
             [Frame::Blob(..), Frame::Blob(..)] => return self.pair(items, (0, 1), Role::Server),
             [.., channel, event] if channel.text() == "+switch-master" => {
+                // The event is `name old-host old-port new-host new-port`.
                 let word = |it: &str| Frame::Blob(b'$', it.into());
                 let mut words = event.text().split(' ').map(word).collect_vec();
                 if words.len() == 5 {
@@ -169,9 +186,10 @@ impl Redirection<'_> {
             }
             _ => {}
         }
-        let sentinel =
-            field(items, "flags").is_some_and(|it| items[it].text().contains("sentinel"));
-        let role = if sentinel { Role::Sentinel } else { Role::Server };
+
+        let is_sentinel =
+            field(items, "flags").is_some_and(|flags| items[flags].text().contains("sentinel"));
+        let role = if is_sentinel { Role::Sentinel } else { Role::Server };
         for (host, port) in [("ip", "port"), ("master-host", "master-port")] {
             if let Some(positions) = field(items, host).zip(field(items, port)) {
                 self.pair(items, positions, role)?;
@@ -186,6 +204,7 @@ fn field(items: &[Frame], name: &str) -> Option<usize> {
     items.chunks_exact(2).position(|pair| pair[0].text() == name).map(|index| 2 * index + 1)
 }
 
+/// Whether `text` has the form of the id of a Redis Cluster node.
 fn is_node_id(text: &str) -> bool {
     text.len() == 40 && text.bytes().all(|it| it.is_ascii_hexdigit())
 }

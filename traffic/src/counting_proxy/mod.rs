@@ -1,6 +1,12 @@
 //! The proxy between drivers (processes of real client libraries) and an external deployment that
 //! has a ceiling: a limit on commands per second and on connections. It passes the commands through
 //! the deployment's rate limiter (its meter), and caps the number of upstream connections.
+//!
+//! [`CountingProxy::route`] opens a local port for each server in an address, and returns an
+//! address with those ports for the driver. Each accepted connection waits for a permit, and is
+//! then relayed through the meter. A Redis Cluster or a Sentinel announces further servers in its
+//! replies, which would let the driver bypass the proxy. `announcements` therefore replaces each
+//! such address with a local port, which is opened on first use.
 
 mod announcements;
 
@@ -26,20 +32,31 @@ use crate::address::with_hosts;
 use crate::counting_proxy::announcements::{LOOPBACK, Node, Role};
 use crate::resp::Frame;
 
+/// The length of the accept queue of each local port.
+const BACKLOG: u32 = 4096;
+
+/// The pause after a failed accept.
+const ACCEPT_BACKOFF: Duration = Duration::from_millis(10);
+
 /// Why the proxy cannot count the commands to `address`; `None` if it can. It must see them in
 /// plain text, so it opens any TLS connection itself.
 pub fn why_unsupported(address: &ServerAddress) -> Option<&'static str> {
     if address.socket().is_some() {
         return Some("the counting proxy does not support Unix sockets");
     }
-    (address.is_encrypted() && !address.protocol().is_ok_and(|it| it.proxy_can_encrypt))
-        .then_some("the counting proxy does not support TLS to this backend")
+    if address.is_encrypted()
+        && !address.protocol().is_ok_and(|protocol| protocol.proxy_can_encrypt)
+    {
+        return Some("the counting proxy does not support TLS to this backend");
+    }
+    None
 }
 
 /// A proxy that runs on its own thread. Dropping it closes every connection.
 #[derive(Debug)]
 pub struct CountingProxy {
     shared: Arc<Shared>,
+    /// The proxy's thread, and the sender that stops it when dropped.
     thread: Option<(oneshot::Sender<()>, JoinHandle<()>)>,
 }
 
@@ -50,6 +67,7 @@ struct Shared {
     runtime: Handle,
     /// The local port of each node.
     ports: Mutex<BTreeMap<(String, u16), u16>>,
+    /// One permit for each upstream connection that the ceiling allows.
     permits: Semaphore,
     /// The number of open client connections, including those that wait because the connection
     /// limit is reached.
@@ -73,6 +91,7 @@ impl CountingProxy {
                 Err(error) => drop(send.send(Err(error))),
             }
         })?;
+
         let shared = Shared {
             deployment: deployment.clone(),
             runtime: receive.recv().map_err(io::Error::other)??,
@@ -91,12 +110,14 @@ impl CountingProxy {
             (_, true) => Role::Sentinel,
             _ => Role::Server,
         };
+
         let route = |(host, port): (&str, Option<u16>)| {
             let port = port.unwrap_or_else(|| address.default_port());
             let local = self.shared.port_of(Node { host: host.to_owned(), port, role })?;
             io::Result::Ok(format!("{LOOPBACK}:{local}"))
         };
         let hosts: Vec<_> = address.hosts().map(split_host).map(route).try_collect()?;
+
         Ok(with_hosts(address, &hosts.join(",")).with_option(OPTION, None).without_tls())
     }
 
@@ -135,11 +156,13 @@ impl Shared {
         if let Some(port) = ports.get(&key) {
             return Ok(*port);
         }
+
         let _inside = self.runtime.enter();
         let socket = TcpSocket::new_v4()?;
         socket.bind((Ipv4Addr::LOCALHOST, 0).into())?;
-        let listener = socket.listen(4096)?;
+        let listener = socket.listen(BACKLOG)?;
         let port = listener.local_addr()?.port();
+
         self.runtime.spawn(Arc::clone(self).accept(listener, node));
         ports.insert(key, port);
         Ok(port)
@@ -156,9 +179,10 @@ impl Shared {
             loop {
                 let Ok((client, _)) = listener.accept().await else {
                     // Probably out of file descriptors: wait for a connection to close.
-                    sleep(Duration::from_millis(10)).await;
+                    sleep(ACCEPT_BACKOFF).await;
                     continue;
                 };
+
                 let shared = Arc::clone(&self);
                 let node = node.clone();
                 self.runtime.spawn(async move {
@@ -171,8 +195,10 @@ impl Shared {
         })
     }
 
+    /// Relays the connection of `client` to `node`, as soon as the connection limit allows.
     async fn forward(self: &Arc<Self>, mut client: TcpStream, node: &Node) -> io::Result<()> {
         let _permit = self.permits.acquire().await.map_err(io::Error::other)?;
+
         let Node { host, port, .. } = node;
         let server =
             if host.contains(':') { format!("[{host}]:{port}") } else { format!("{host}:{port}") };
@@ -180,6 +206,7 @@ impl Shared {
             split(relay(&with_hosts(&self.deployment, &server)).await?);
         client.set_nodelay(true)?;
         let (mut from_client, to_client) = client.split();
+
         let requests = async {
             copy(&mut from_client, &mut to_server).await?;
             to_server.shutdown().await?;
@@ -192,6 +219,7 @@ impl Shared {
         }
     }
 
+    /// Copies the replies of the server `asked` to `client`, and rewrites the addresses in them.
     async fn forward_replies(
         self: &Arc<Self>,
         mut server: impl AsyncRead + Unpin,
@@ -201,6 +229,7 @@ impl Shared {
         if asked.role == Role::Server {
             return copy(&mut server, &mut client).await.map(drop);
         }
+
         let mut received = Vec::with_capacity(16 << 10);
         let mut rewritten = Vec::new();
         while server.read_buf(&mut received).await? > 0 {
@@ -210,8 +239,11 @@ impl Shared {
                 reply.redirect(asked, by_name, &mut |node| self.port_of(node))?;
                 reply.write(&mut rewritten);
             }
+
+            // Keep the incomplete reply for the next read.
             check_reply_size(rest.len())?;
             received.drain(..received.len() - rest.len());
+
             client.write_all(&rewritten).await?;
             rewritten.clear();
         }

@@ -14,6 +14,7 @@ use crate::generator::queue::Due;
 pub struct Comebacks {
     /// Keyed by scheduled start and arrival number, which together are unique.
     pending: RefCell<BTreeMap<(u64, u64), Due>>,
+    /// Wakes `next` when a retry is added, because it may be due before the others.
     added: Notify,
 }
 
@@ -62,8 +63,10 @@ mod tests {
             let attempt = Attempt::Retry(1);
             comebacks.add(Due { arrival, attempt, intended, released: intended });
         };
+
         // Never due, however long the test stalls: the others must interrupt the wait for it.
         leave(0, 3_600_000);
+
         let seen = async {
             let mut seen = Vec::new();
             while seen.len() < 2 {

@@ -51,7 +51,8 @@ pub(super) struct Contender {
     /// Its index among the tasks that wait for the cancellation signal.
     slot: u32,
     pub(super) session: Session,
-    cues: ContenderInputs,
+    inputs: ContenderInputs,
+    /// How many operations it has begun.
     begun: u64,
 }
 
@@ -61,19 +62,20 @@ impl Contender {
     pub(super) async fn open(
         assignment: &Assignment,
         strategy: &dyn Strategy,
-        around: &Surroundings,
-        cues: ContenderInputs,
+        surroundings: &Surroundings,
+        inputs: ContenderInputs,
     ) -> Result<(Self, Box<dyn LockInstance>)> {
         // The contender gets a breakpoint of its own that is never set, so it never triggers a
         // fault.
-        let probe = Rc::new(Listener::new(Rc::clone(&around.recorder), Arc::default()));
+        let probe = Rc::new(Listener::new(Rc::clone(&surroundings.recorder), Arc::default()));
         let setup = setup(assignment, assignment.clients.instances + assignment.agent);
         let lock = strategy.open(&InstanceSetup { workers: 1, ..setup }, probe.clone()).await?;
+
         let number = assignment.contender();
         let slot = assignment.clients.workers;
-        let around = Surroundings { probe, ..around.clone() };
-        let session = Session::contender(lock.client(number).await?, around);
-        Ok((Self { number, slot, session, cues, begun: 0 }, lock))
+        let surroundings = Surroundings { probe, ..surroundings.clone() };
+        let session = Session::contender(lock.client(number).await?, surroundings);
+        Ok((Self { number, slot, session, inputs, begun: 0 }, lock))
     }
 
     /// Runs the requested rounds until the instance stops. A new round replaces the rest of the
@@ -81,18 +83,19 @@ impl Contender {
     pub(super) async fn run(mut self, shift: Rc<Shift>) {
         let mut round = None::<Round>;
         loop {
-            let pause = round.as_ref().and_then(|it| PAUSES_MS.get(it.attempts));
+            let pause = round.as_ref().and_then(|round| PAUSES_MS.get(round.attempts));
             tokio::select! {
                 biased;
                 // In `closing`, index `slot` belongs to the pacer (the task that dispatches
                 // arrivals), so the contender uses the next one.
                 () = shift.closing.wait(self.slot + 1) => return,
-                Ok(()) = self.cues.rounds.changed() => {
-                    let keys = *self.cues.rounds.borrow();
+                Ok(()) = self.inputs.rounds.changed() => {
+                    let keys = *self.inputs.rounds.borrow();
                     round = Some(Round { keys, began: Moment::now(), attempts: 0, answered: 0 });
                 }
                 () = shift.timer.sleep(Duration::from_millis(*pause.unwrap_or(&0))), if pause.is_some() => {}
             }
+
             if let Some(current) = round.take() {
                 round = self.attempt(current, &shift).await;
             }
@@ -102,16 +105,18 @@ impl Contender {
     /// Tries each key once. An acquisition ends the round, to limit interference with the workers.
     async fn attempt(&mut self, mut round: Round, shift: &Shift) -> Option<Round> {
         let mut failed = false;
-        for key in round.choose(self.cues.interests.current()) {
+        for key in round.choose(self.inputs.interests.current()) {
             if shift.closing.raised() {
                 return None;
             }
+
             let id = OpId::new(self.number, self.begun);
             let Moment(now) = Moment::now();
             self.begun += 1;
             let arrival = id.0;
             let attempt = Attempt::First;
             let op = Op { id, arrival, attempt, key, intended: now, released: now, taken: now };
+
             let cancel = Cancel { stop: &shift.cancel, slot: self.slot };
             match perform(&*shift.workload, &op, &mut self.session, cancel).await {
                 Outcome::Granted => return None,
@@ -119,12 +124,16 @@ impl Contender {
                 _ => {}
             }
         }
+
         round.attempts += 1;
-        round.answered += usize::from(!failed);
+        if !failed {
+            round.answered += 1;
+        }
         Some(round)
     }
 }
 
+/// The series of attempts that one request from the controller starts.
 struct Round {
     keys: Keys,
     began: Moment,
@@ -137,13 +146,22 @@ impl Round {
     /// Chooses the keys of the next attempt: first those awaited longest, then those acquired most
     /// recently, whose holders have the most work left.
     fn choose(&self, mut interests: Vec<Interest>) -> Vec<u32> {
-        let fresh = self.answered < FULL_ATTEMPTS;
-        interests.sort_by_key(|it| it.since);
-        let awaited = interests.iter().filter(|it| !it.held && fresh && self.keys == Keys::Awaited);
-        let (old, new): (Vec<_>, Vec<_>) =
-            interests.iter().rev().filter(|it| it.held).partition(|it| it.since < self.began);
-        let held = old.into_iter().chain(new.into_iter().filter(|_| fresh));
-        let awaited = awaited.map(|it| it.key).unique().take(KEYS_MAX);
-        awaited.chain(held.map(|it: &Interest| it.key).unique().take(KEYS_MAX)).unique().collect()
+        let tries_all_keys = self.answered < FULL_ATTEMPTS;
+        let tries_awaited_keys = tries_all_keys && self.keys == Keys::Awaited;
+        interests.sort_by_key(|interest| interest.since);
+
+        let awaited = interests.iter().filter(|interest| tries_awaited_keys && !interest.held);
+
+        let latest_first = interests.iter().rev().filter(|interest| interest.held);
+        let (held_before_round, mut acquired_in_round): (Vec<&Interest>, Vec<&Interest>) =
+            latest_first.partition(|interest| interest.since < self.began);
+        if !tries_all_keys {
+            acquired_in_round.clear();
+        }
+        let held = held_before_round.into_iter().chain(acquired_in_round);
+
+        let awaited_keys = awaited.map(|interest| interest.key).unique().take(KEYS_MAX);
+        let held_keys = held.map(|interest| interest.key).unique().take(KEYS_MAX);
+        awaited_keys.chain(held_keys).unique().collect()
     }
 }

@@ -24,8 +24,9 @@ impl EarlyEnd {
         drop(self.0.subscribe().wait_for(|raised| *raised).await);
     }
 
-    /// Drains `shift` after the signal, as after a whole window. Under open-loop load, the pacer stops
-    /// by itself, and workers still take what it has queued.
+    /// Returns a task that waits for the signal and then drains `shift`, as at the planned end of
+    /// the window. Under open-loop load, the pacer stops by itself, and workers still take the
+    /// operations that it has queued.
     pub(super) fn drain(
         &self,
         shift: Rc<Shift>,
@@ -34,11 +35,13 @@ impl EarlyEnd {
         let signal = self.clone();
         let is_closed_loop = assignment.load.arrivals().is_none();
         let drain = Duration::from_nanos(assignment.drain_ns);
+
         async move {
             signal.wait().await;
             if is_closed_loop {
                 shift.closing.raise();
             }
+
             shift.timer.sleep_until(Moment::now() + drain).await;
             shift.closing.raise();
             shift.cancel.raise();

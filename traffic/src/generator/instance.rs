@@ -5,7 +5,7 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
-use anyhow::{Context, Result, anyhow};
+use anyhow::{Context, Result};
 use futures_util::future::join_all;
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
 use results::history::event::OpId;
@@ -34,7 +34,7 @@ use crate::generator::comebacks::Comebacks;
 use crate::generator::contender::{Contender, ContenderInputs};
 use crate::generator::early_end::EarlyEnd;
 use crate::generator::pacer::pace;
-use crate::generator::parts::{equip, register, setup, terms, workload, writer};
+use crate::generator::parts::{equip, register, setup, strategy, terms, workload, writer};
 use crate::generator::queue::{CAPACITY, Due, Queue};
 use crate::generator::rehearsal::Rehearsal;
 use crate::generator::schedule::Schedule;
@@ -47,6 +47,10 @@ const CLOSE_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// How many clients connect to a database at once.
 const CONNECTING_MAX: usize = 16;
+
+/// The most undispatched arrivals that are counted after the pacer has stopped, so that an extreme
+/// rate cannot delay the agent's exit.
+const LEFTOVER_ARRIVALS_MAX: usize = 20_000_000;
 
 /// The start and stop times that the controller has requested. Once set, they are never cleared.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -101,23 +105,25 @@ impl Instance {
         assignment: &Assignment,
         number: u32,
         trap: Arc<Trap>,
-        cues: Option<ContenderInputs>,
+        contender_inputs: Option<ContenderInputs>,
     ) -> Result<Self> {
         let history = format!("history-{number}.lbh");
         let recorder = Rc::new(Recorder::new(Box::new(writer(assignment, number, &history)?)));
         let probe = Rc::new(Listener::new(Rc::clone(&recorder), trap));
+
+        // Build what the workers share.
         let workload = workload(assignment)?;
         let timer = Timer::new().context("could not create a timer")?;
-        let entry = strategies::catalog::roster::find(&assignment.strategy)
-            .ok_or_else(|| anyhow!("unknown strategy `{}`", assignment.strategy))?;
-        let strategy = (entry.build)(&assignment.strategy_options)?;
-        let around = Surroundings {
+        let strategy = strategy(assignment)?;
+        let surroundings = Surroundings {
             terms: Rc::new(Terms { readers: strategy.modes().shared, ..terms(assignment)? }),
             recorder: Rc::clone(&recorder),
             register: register(assignment, &*workload).await?,
             probe: Rc::clone(&probe) as _,
             timer: Rc::clone(&timer),
         };
+
+        // Connect to the lock, with one client for each worker.
         let lock = strategy.open(&setup(assignment, number), probe).await?;
         let session_timeout = granted(&*strategy, &*lock);
         let workers = first_worker(assignment, number)..first_worker(assignment, number + 1);
@@ -128,25 +134,31 @@ impl Instance {
             Rehearsal { assignment, instance: number, strategy, workload }.run(&mut clients).await;
         }
         let mut sessions: Vec<_> =
-            clients.into_iter().map(|client| Session::new(client, around.clone())).collect();
+            clients.into_iter().map(|client| Session::new(client, surroundings.clone())).collect();
+
         let mut locks = vec![lock];
         let mut contender = None;
-        if let Some(cues) = cues {
+        if let Some(inputs) = contender_inputs {
             for session in &mut sessions {
-                session.join(&cues.interests);
+                session.join(&inputs.interests);
             }
             // A contender is another instance, which a local lock is not meant to exclude.
             if assignment.instances.first() == Some(&number) && !strategy.is_local() {
-                let (opened, lock) = Contender::open(assignment, &*strategy, &around, cues).await?;
+                let (opened, lock) =
+                    Contender::open(assignment, &*strategy, &surroundings, inputs).await?;
                 contender = Some(opened);
                 locks.push(lock);
             }
         }
-        let all = sessions.iter_mut().chain(contender.iter_mut().map(|it| &mut it.session));
-        let equipping = stream::iter(all).map(|it| equip(it, assignment, &*workload));
+
+        let all_sessions =
+            sessions.iter_mut().chain(contender.iter_mut().map(|contender| &mut contender.session));
+        let equipping =
+            stream::iter(all_sessions).map(|session| equip(session, assignment, &*workload));
         equipping.buffer_unordered(CONNECTING_MAX).try_collect::<()>().await?;
+
         // A driver (the process of a client library) enforces its own timeouts.
-        let close_timeout = strategy.driver().map_or(CLOSE_TIMEOUT, |_| Duration::MAX);
+        let close_timeout = if strategy.driver().is_some() { Duration::MAX } else { CLOSE_TIMEOUT };
         Ok(Self {
             number,
             history,
@@ -185,10 +197,11 @@ impl Instance {
     ) -> Result<Ended> {
         let Self { number, history, locks, sessions, contender, workload, recorder, timer, .. } =
             self;
-        let connecting = strategies::requests::sent();
+        let requests_at_start = strategies::requests::sent();
+
         let mut scheduled = assignment.load.arrivals().map(|_| 0);
         if let Some(start) = wait_for_start(&mut wish).await {
-            let plan = Timetable::of(assignment, start);
+            let timetable = Timetable::of(assignment, start);
             let workers = assignment.clients.workers;
             let shift = Rc::new(Shift {
                 keys: workload.picker(assignment.clients.total(), assignment.seed),
@@ -201,31 +214,37 @@ impl Instance {
                 cancel: Stop::new(workers + 1),
                 timer,
                 start,
-                window: plan.window,
-                end: plan.end,
+                window: timetable.window,
+                end: timetable.end,
                 seed: assignment.seed,
                 doubles: Queue::new(CAPACITY),
                 comebacks: Comebacks::default(),
                 unasked: Cell::new(0),
             });
+
             let recorder = Rc::clone(&recorder);
             let early_end = self.early_end;
             let turns = self.turns;
             let pool = WorkerPool { assignment, number, shift, recorder, early_end, turns };
-            let counted = pool.work((sessions, contender), plan, wish).await?;
+            let counted = pool.work(sessions, contender, timetable, wish).await?;
+
             // Retries and duplicate submissions also count as offered load.
             let counted = counted + pool.shift.unasked.get();
             scheduled = scheduled.map(|_: u64| counted);
         }
+
         // If closing hangs, any remaining locks expire with their leases.
         let closing = locks.into_iter().map(|lock| timeout(self.close_timeout, lock.close()));
         for error in join_all(closing).await.into_iter().flatten().filter_map(Result::err) {
             recorder.error(error.class());
             recorder.request_failed("close", &error);
         }
+
         let recording_stopped = recorder.finish();
-        let tally =
-            Tally { requests: strategies::requests::sent() - connecting, ..recorder.tally() };
+        let tally = Tally {
+            requests: strategies::requests::sent() - requests_at_start,
+            ..recorder.tally()
+        };
         Ok(Ended { history, tally, recording_stopped, scheduled })
     }
 }
@@ -272,43 +291,56 @@ impl WorkerPool<'_> {
     /// Runs the load to completion. Returns the number of operations scheduled within the window.
     async fn work(
         &self,
-        (sessions, contender): (Vec<Session>, Option<Contender>),
-        plan: Timetable,
+        sessions: Vec<Session>,
+        contender: Option<Contender>,
+        timetable: Timetable,
         wish: watch::Receiver<Wish>,
     ) -> Result<u64> {
         let queue = Rc::new(Queue::new(CAPACITY));
         let workers = self.spawn_workers(sessions, &queue);
+
+        // The background tasks are aborted at the end, whereas the contender is awaited.
         let mut background = JoinSet::new();
         let mut contending = JoinSet::new();
         if let Some(contender) = contender {
             contending.spawn_local(contender.run(Rc::clone(&self.shift)));
         }
-        background.spawn_local(tick(Rc::clone(&self.shift), Rc::clone(&self.recorder)));
-        background.spawn_local(control(Rc::clone(&self.shift), plan.drained, wish));
+        background.spawn_local(drive_timer(Rc::clone(&self.shift), Rc::clone(&self.recorder)));
+        background.spawn_local(cancel_at_deadline(Rc::clone(&self.shift), timetable.drained, wish));
         background.spawn_local(self.early_end.drain(Rc::clone(&self.shift), self.assignment));
+
+        // Only open-loop load has a schedule. Closed-loop workers pace themselves.
         let mut record_rejected = self.record_rejected();
         let mut counted = 0;
         if let Some(mut schedule) = Schedule::of(self.assignment, self.number) {
-            let mut count = |due| counted += u64::from(plan.start.0 + due >= plan.window.0);
+            let mut count = |due| {
+                if timetable.start.0 + due >= timetable.window.0 {
+                    counted += 1;
+                }
+            };
             let counting = schedule.by_ref().inspect(|arrival| count(arrival.due));
+
             let alarm = Alarm::new()?;
             background.spawn_local(worker::readmit(Rc::clone(&self.shift), Rc::clone(&queue)));
-            let span = (plan.start, plan.end);
+            let span = (timetable.start, timetable.end);
             tokio::select! {
                 biased;
                 paced = pace(counting, span, &alarm, &queue, &mut record_rejected) => paced?,
                 () = self.shift.closing.wait(self.assignment.clients.workers) => queue.close(),
                 () = self.early_end.wait() => queue.close(),
             }
+
             // A pacer that fell behind is stopped with arrivals left. They still count as offered.
-            let elapsed = Moment::now().0.saturating_sub(plan.start.0);
-            // Count at most 20 million, so that an extreme rate cannot delay the agent's exit.
-            let left = schedule.take(20_000_000).map(|arrival| arrival.due);
+            let elapsed = Moment::now().0.saturating_sub(timetable.start.0);
+            let left = schedule.take(LEFTOVER_ARRIVALS_MAX).map(|arrival| arrival.due);
             left.take_while(|due| *due <= elapsed).for_each(count);
         }
+
         self.join(workers).await;
         self.shift.closing.raise();
         self.join(contending).await;
+
+        // Operations that are still queued will never run.
         while let Some(due) = queue.pop().or_else(|| self.shift.doubles.pop()) {
             record_rejected(due);
         }
@@ -316,6 +348,7 @@ impl WorkerPool<'_> {
         Ok(counted)
     }
 
+    /// Waits for all `tasks`, and counts each panic as an error.
     async fn join(&self, mut tasks: JoinSet<()>) {
         while let Some(task) = tasks.join_next().await {
             if task.is_err_and(|error| error.is_panic()) {
@@ -324,6 +357,7 @@ impl WorkerPool<'_> {
         }
     }
 
+    /// Starts one worker for each session. Only open-loop workers use `queue`.
     fn spawn_workers(&self, sessions: Vec<Session>, queue: &Rc<Queue>) -> JoinSet<()> {
         let mut workers = JoinSet::new();
         let first = first_worker(self.assignment, self.number);
@@ -332,8 +366,8 @@ impl WorkerPool<'_> {
             let shift = Rc::clone(&self.shift);
             match self.assignment.load {
                 Load::Closed { think, spread } => {
-                    let whose = (self.assignment.seed, worker.number);
-                    let thinking = Thinking::new(think, spread, whose);
+                    let seed_and_worker = (self.assignment.seed, worker.number);
+                    let thinking = Thinking::new(think, spread, seed_and_worker);
                     let turns = self.turns.as_ref().map(|turns| turns.follower(slot));
                     workers.spawn_local(worker::closed_in_turns(worker, shift, thinking, turns))
                 }
@@ -368,7 +402,7 @@ impl WorkerPool<'_> {
 }
 
 /// Drives the timer. If that fails, no sleeping worker would wake, so the instance stops.
-async fn tick(shift: Rc<Shift>, recorder: Rc<Recorder>) {
+async fn drive_timer(shift: Rc<Shift>, recorder: Rc<Recorder>) {
     if Rc::clone(&shift.timer).drive().await.is_err() {
         recorder.error("timer");
         shift.closing.raise();
@@ -377,12 +411,13 @@ async fn tick(shift: Rc<Shift>, recorder: Rc<Recorder>) {
 }
 
 /// Cancels operations in flight at the drain deadline, or earlier at the controller's request.
-async fn control(shift: Rc<Shift>, drained: Moment, mut wish: watch::Receiver<Wish>) {
+async fn cancel_at_deadline(shift: Rc<Shift>, drained: Moment, mut wish: watch::Receiver<Wish>) {
     let halted = tokio::select! {
         () = shift.timer.sleep_until(drained) => None,
         wish = wish.wait_for(|wish| wish.halt.is_some()) => wish.ok().and_then(|wish| wish.halt),
     };
     shift.closing.raise();
+
     let mut deadline = halted.unwrap_or(drained);
     // A later stop request may bring the deadline forward.
     while Moment::now() < deadline {
@@ -394,6 +429,7 @@ async fn control(shift: Rc<Shift>, drained: Moment, mut wish: watch::Receiver<Wi
             },
         }
     }
+
     shift.cancel.raise();
 }
 

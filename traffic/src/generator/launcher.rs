@@ -26,21 +26,31 @@ pub struct Launcher {
     pub(crate) assignment: Arc<Assignment>,
     trap: Arc<Trap>,
     wish: watch::Receiver<Wish>,
-    cues: Option<ContenderInputs>,
+    contender_inputs: Option<ContenderInputs>,
     pub(crate) early_end: EarlyEnd,
     pub(crate) turns: Option<Turns>,
 }
 
 impl Launcher {
-    /// With `rounds`, the agent has a contender, which tries the keys whenever they change.
+    /// Creates the launcher of an agent. With `rounds`, the agent has a contender (an extra client
+    /// that tries to acquire held locks during faults), which starts a round of attempts whenever a
+    /// value is sent on that channel.
     pub fn new(
         assignment: Arc<Assignment>,
         trap: Arc<Trap>,
         wish: watch::Receiver<Wish>,
         rounds: Option<watch::Receiver<Keys>>,
     ) -> Self {
-        let cues = rounds.map(|rounds| ContenderInputs { interests: Interests::default(), rounds });
-        Self { assignment, trap, wish, cues, early_end: EarlyEnd::default(), turns: None }
+        let contender_inputs =
+            rounds.map(|rounds| ContenderInputs { interests: Interests::default(), rounds });
+        Self {
+            assignment,
+            trap,
+            wish,
+            contender_inputs,
+            early_end: EarlyEnd::default(),
+            turns: None,
+        }
     }
 
     /// Runs the instance `number` to its end on this thread. Calls `ready` once it has connected.
@@ -49,16 +59,20 @@ impl Launcher {
         number: u32,
         ready: &dyn Fn(Arc<Gauge>, Option<SessionTimeout>),
     ) -> Result<Ended> {
-        let Self { assignment, trap, wish, cues, early_end, turns } = self;
+        let Self { assignment, trap, wish, contender_inputs, early_end, turns } = self;
+
         let mut builder = Builder::new_current_thread();
         if assignment.load.arrivals().is_some() {
             builder.event_interval(EVENT_INTERVAL);
         }
         let runtime = builder.enable_all().build_local(LocalOptions::default())?;
+
         runtime.block_on(async {
             let mut instance =
-                Box::pin(Instance::open_with(&assignment, number, trap, cues)).await?;
-            (instance.early_end, instance.turns) = (early_end, turns);
+                Box::pin(Instance::open_with(&assignment, number, trap, contender_inputs)).await?;
+            instance.early_end = early_end;
+            instance.turns = turns;
+
             ready(instance.gauge(), instance.session_timeout());
             Box::pin(instance.run(&assignment, wish)).await
         })

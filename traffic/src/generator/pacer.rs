@@ -28,6 +28,7 @@ pub async fn pace(
     let mut burst = 0;
     for arrival in schedule {
         let intended = Moment(start.0 + arrival.due);
+
         let mut now = Moment::now();
         if now < intended {
             burst = 0;
@@ -38,6 +39,8 @@ pub async fn pace(
             now = Moment::now();
         }
         burst += 1;
+
+        // The operation keeps its scheduled start, however late it is dispatched.
         let due = Due {
             arrival: arrival.number,
             attempt: Attempt::First,
@@ -48,6 +51,7 @@ pub async fn pace(
             rejected(due);
         }
     }
+
     alarm.until(end).await?;
     queue.close();
     Ok(())

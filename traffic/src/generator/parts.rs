@@ -5,7 +5,7 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 use anyhow::{Context, Result, anyhow};
 use results::history::writer::HistoryWriter;
 use results::history::{Header, Origin};
-use strategies::strategy::{Endpoints, InstanceSetup, ServerAddress};
+use strategies::strategy::{Endpoints, InstanceSetup, ServerAddress, Strategy};
 use workloads::caller::Caller;
 use workloads::mistake::Mistake;
 use workloads::register::guard::Guard;
@@ -16,6 +16,7 @@ use workloads::workload::Workload;
 
 use crate::assignment::Assignment;
 
+/// Creates the history file `name` of `instance`, and writes its header.
 pub(super) fn writer(assignment: &Assignment, instance: u32, name: &str) -> Result<HistoryWriter> {
     let header = Header::of_this_process(&Origin {
         run: &assignment.run,
@@ -28,16 +29,26 @@ pub(super) fn writer(assignment: &Assignment, instance: u32, name: &str) -> Resu
     Ok(HistoryWriter::create(&assignment.directory.join(name), &header)?)
 }
 
+pub(super) fn strategy(assignment: &Assignment) -> Result<Box<dyn Strategy>> {
+    let entry = strategies::catalog::roster::find(&assignment.strategy)
+        .ok_or_else(|| anyhow!("unknown strategy `{}`", assignment.strategy))?;
+    Ok((entry.build)(&assignment.strategy_options)?)
+}
+
 pub(super) fn workload(assignment: &Assignment) -> Result<Box<dyn Workload>> {
     let entry = workloads::catalog::find(&assignment.workload)
         .ok_or_else(|| anyhow!("unknown workload `{}`", assignment.workload))?;
     Ok((entry.build)(&assignment.workload_options)?)
 }
 
+/// The lock settings and the client behaviour. `readers` depends on the strategy, so it is left
+/// `false` here.
 pub(super) fn terms(assignment: &Assignment) -> Result<Terms> {
+    // A name on the `callers` axis may be that of a mistake, which a naive caller makes.
     let caller = Caller::ALL.into_iter().find(|caller| caller.name() == assignment.caller);
     let caller = caller.or_else(|| Mistake::named(&assignment.caller).map(|_| Caller::Naive));
     let guard = Guard::ALL.into_iter().find(|guard| guard.name() == assignment.guard);
+
     let lock = assignment.lock;
     Ok(Terms {
         caller: caller.ok_or_else(|| anyhow!("unknown caller `{}`", assignment.caller))?,
@@ -49,6 +60,7 @@ pub(super) fn terms(assignment: &Assignment) -> Result<Terms> {
     })
 }
 
+/// Connects to the Redis resource store; `None` if the workload has no resource, or has it in SQL.
 pub(super) async fn register(
     assignment: &Assignment,
     workload: &dyn Workload,
@@ -59,6 +71,7 @@ pub(super) async fn register(
     Ok(Some(Register::connect(&store(assignment)?).await?))
 }
 
+/// The location of the trial's resource.
 fn store(assignment: &Assignment) -> Result<RegisterSetup> {
     let witness = assignment.witness.as_deref().with_context(|| {
         format!("{} needs a witness, but none is configured", assignment.workload)
@@ -80,10 +93,13 @@ pub(super) async fn equip(
     Ok(())
 }
 
+/// The settings with which `instance` opens its lock. Its identity and its seed differ for each
+/// run, cell, trial and instance.
 pub(super) fn setup(assignment: &Assignment, instance: u32) -> InstanceSetup {
     let mut hasher = DefaultHasher::new();
     (&assignment.run, &assignment.cell, assignment.trial, instance).hash(&mut hasher);
     let unique = hasher.finish();
+
     InstanceSetup {
         endpoints: Endpoints {
             redis: assignment.redis.as_deref().map(ServerAddress::new),

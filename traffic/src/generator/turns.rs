@@ -18,18 +18,25 @@ pub enum Step {
     Run {
         /// The start of the measured part.
         start: u64,
-        /// Its end.
+        /// The end of the measured part.
         end: u64,
     },
+}
+
+/// A step with its number. The initial pause has the number 0.
+#[derive(Debug, Clone, Copy, Default)]
+struct NumberedStep {
+    number: u64,
+    step: Step,
 }
 
 /// The steps of one agent, which starts paused. Clones share them.
 #[derive(Debug, Clone)]
 pub struct Turns {
     workers: u64,
-    /// The current step and its number.
-    current: watch::Sender<(u64, Step)>,
-    /// The sum of the last step that each worker has completed.
+    current: watch::Sender<NumberedStep>,
+    /// The number of the last completed step, summed over all workers. Step `n` is complete when
+    /// this reaches `n * workers`.
     completed: watch::Sender<u64>,
 }
 
@@ -40,8 +47,9 @@ impl Turns {
 
     /// Begins the next step, and returns its number.
     pub fn begin(&self, step: Step) -> u64 {
-        self.current.send_modify(|current| *current = (current.0 + 1, step));
-        self.current.borrow().0
+        self.current
+            .send_modify(|current| *current = NumberedStep { number: current.number + 1, step });
+        self.current.borrow().number
     }
 
     /// Waits until all workers have completed the current step, which has this `number`.
@@ -61,8 +69,9 @@ impl Turns {
 /// One worker's view of the steps.
 pub(super) struct Follower {
     turns: Turns,
-    steps: watch::Receiver<(u64, Step)>,
-    current: (u64, Step),
+    steps: watch::Receiver<NumberedStep>,
+    current: NumberedStep,
+    /// The number of the last step that this worker has reported as complete.
     completed: u64,
     slot: u32,
 }
@@ -71,11 +80,11 @@ impl Follower {
     /// Whether an operation that is due at `now` can start without a call of [`Self::admit`].
     #[inline]
     pub(super) fn is_open(&self, now: Moment) -> bool {
-        matches!(self.current.1, Step::Run { end, .. } if now.0 < end)
+        matches!(self.current.step, Step::Run { end, .. } if now.0 < end)
     }
 
     /// Waits until an operation that is `due` may start, and returns its scheduled start. Think
-    /// time stands still during a pause. `None` once `closing` is raised.
+    /// time does not elapse during a pause. `None` once `closing` is raised.
     pub(super) async fn admit(
         &mut self,
         mut due: Moment,
@@ -87,11 +96,13 @@ impl Follower {
             if !self.is_open(due) {
                 self.complete();
             }
-            let is_paused = matches!(self.current.1, Step::Pause);
+
+            let is_paused = matches!(self.current.step, Step::Pause);
             let left = due.since(Moment::now());
             if !is_paused && left.is_zero() {
                 return Some(due);
             }
+
             tokio::select! {
                 biased;
                 () = closing.wait(self.slot) => return None,
@@ -104,10 +115,12 @@ impl Follower {
         }
     }
 
+    /// Reports that this worker has completed the current step, and any earlier ones.
     fn complete(&mut self) {
-        let number = self.current.0;
+        let number = self.current.number;
         let steps = number - std::mem::replace(&mut self.completed, number);
         if steps > 0 {
+            // Only the last worker to complete the step wakes `Turns::completion`.
             self.turns.completed.send_if_modified(|sum| {
                 *sum += steps;
                 *sum >= number * self.turns.workers

@@ -51,7 +51,7 @@ pub struct Shift {
 
 impl Shift {
     /// Counts a retry or duplicate submission if `due` is within the window.
-    fn unasked(&self, due: Moment) {
+    fn count_unscheduled(&self, due: Moment) {
         if due >= self.window && due < self.end {
             self.unasked.set(self.unasked.get() + 1);
         }
@@ -85,15 +85,20 @@ pub(super) async fn closed_in_turns(
     let mut due = shift.start;
     let mut now = Moment::now();
     let paced = over_http(&*shift.workload).filter(|http| http.has_ceiling());
+
     loop {
         if due >= shift.end {
             return;
         }
+
+        // Wait for this trial's turn, for the end of the think time, and for the ceiling of an
+        // application.
         if let Some(turns) = turns.as_mut().filter(|turns| !turns.is_open(due)) {
             let Some(admitted) = turns.admit(due, &shift.timer, &shift.closing).await else {
                 return;
             };
-            (due, now) = (admitted, Moment::now());
+            due = admitted;
+            now = Moment::now();
         }
         let Some(Moment(mut taken)) = wait(&shift, worker.slot, now, due).await else { return };
         if let Some(http) = paced {
@@ -104,11 +109,14 @@ pub(super) async fn closed_in_turns(
             }
             taken = due.0;
         }
+
         // Without think time, there is no scheduled start that the worker could be late for.
         let intended = if thinking.is_none() { taken } else { due.0 };
         let arrival = OpId::new(worker.number, worker.begun).0;
         let first = Due { arrival, attempt: Attempt::First, intended, released: taken };
         run_with_retries(&mut worker, &shift, first).await;
+
+        // A closed-loop worker sends a duplicate submission itself, right after the original.
         if shift.workload.doubles(arrival, shift.seed) && !shift.closing.raised() {
             let Moment(taken) = Moment::now();
             let attempt = Attempt::Double;
@@ -119,6 +127,7 @@ pub(super) async fn closed_in_turns(
             )
             .await;
         }
+
         now = Moment::now();
         due = now + thinking.time();
     }
@@ -126,12 +135,12 @@ pub(super) async fn closed_in_turns(
 
 /// Runs an operation and its retries.
 async fn run_with_retries(worker: &mut Worker, shift: &Shift, mut due: Due) {
-    while let Some(again) = run_once(worker, shift, due, due.released).await {
-        let comes = Moment(again.intended);
-        let Some(Moment(released)) = wait(shift, worker.slot, Moment::now(), comes).await else {
+    while let Some(retry) = run_once(worker, shift, due, due.released).await {
+        let retry_at = Moment(retry.intended);
+        let Some(Moment(released)) = wait(shift, worker.slot, Moment::now(), retry_at).await else {
             return;
         };
-        due = Due { released, ..again };
+        due = Due { released, ..retry };
     }
 }
 
@@ -158,17 +167,20 @@ pub async fn open(mut worker: Worker, shift: Rc<Shift>, queue: Rc<Queue>) {
             due = queue.take() => due.or_else(|| shift.doubles.pop()),
         };
         let Some(due) = due else { return };
+
         let taken = Moment::now();
+        // Queue a duplicate submission first, so that another worker runs it at the same time.
         if due.attempt == Attempt::First && shift.workload.doubles(due.arrival, shift.seed) {
             let attempt = Attempt::Double;
-            let again = Due { attempt, intended: taken.0, released: taken.0, ..due };
+            let duplicate = Due { attempt, intended: taken.0, released: taken.0, ..due };
             // If the queue is full, the duplicate is dropped.
-            if shift.doubles.push(again).is_ok() {
-                shift.unasked(taken);
+            if shift.doubles.push(duplicate).is_ok() {
+                shift.count_unscheduled(taken);
             }
         }
-        if let Some(again) = run_once(&mut worker, &shift, due, taken.0).await {
-            shift.comebacks.add(again);
+
+        if let Some(retry) = run_once(&mut worker, &shift, due, taken.0).await {
+            shift.comebacks.add(retry);
         }
     }
 }
@@ -179,7 +191,7 @@ pub async fn readmit(shift: Rc<Shift>, queue: Rc<Queue>) {
         let due = shift.comebacks.next(&shift.timer).await;
         // If the queue is full, the retry is dropped.
         if queue.push(Due { released: Moment::now().0, ..due }).is_ok() {
-            shift.unasked(Moment(due.intended));
+            shift.count_unscheduled(Moment(due.intended));
         }
     }
 }
@@ -196,26 +208,27 @@ async fn run_once(worker: &mut Worker, shift: &Shift, due: Due, taken: u64) -> O
         taken,
     };
     worker.begun += 1;
+
     let cancel = Cancel { stop: &shift.cancel, slot: worker.slot };
     let outcome = perform(&*shift.workload, &op, &mut worker.session, cancel).await;
+
     // Yield occasionally, so that other workers still run if the lock under test never yields.
     consume_budget().await;
-    again(shift, &op, outcome)
+    retry_of(shift, &op, outcome)
 }
 
 /// The retry of `op`; `None` if the client gives up or the window would end first.
-fn again(shift: &Shift, op: &Op, outcome: Outcome) -> Option<Due> {
+fn retry_of(shift: &Shift, op: &Op, outcome: Outcome) -> Option<Due> {
     let pause = shift.workload.again(op, outcome)?;
     let due = Moment::now() + pause;
+    if due >= shift.end {
+        return None;
+    }
+
     let tries = match op.attempt {
         Attempt::Retry(tries) => tries,
         Attempt::First | Attempt::Double => 0,
     };
     let attempt = Attempt::Retry(tries + 1);
-    (due < shift.end).then_some(Due {
-        arrival: op.arrival,
-        attempt,
-        intended: due.0,
-        released: due.0,
-    })
+    Some(Due { arrival: op.arrival, attempt, intended: due.0, released: due.0 })
 }

@@ -1,7 +1,7 @@
-//! Taps for a given protocol.
+//! Creates taps for a given protocol, and configures what they record and trap.
 
+use std::sync::Arc;
 use std::sync::atomic::Ordering;
-use std::sync::{Arc, PoisonError};
 
 use strategies::driver::secrets::Mask;
 
@@ -29,17 +29,18 @@ pub const fn track(mut track: Track, decoding: Decoding) -> Track {
     track
 }
 
-/// Lets `observer` choose what `tap` records and traps, unless it has one.
+/// Lets `observer` choose what `tap` records and traps. Does nothing if `tap` has an observer.
 pub fn observe(tap: &Tap, observer: Observer) {
     tap.observer.get_or_init(|| observer);
 }
 
 /// Applies `effect` to the `nth` request after the one that triggers the trap of `tap`.
 pub fn arm_next(tap: &Tap, effect: Effect, nth: usize) {
-    *tap.next_trap.lock().unwrap_or_else(PoisonError::into_inner) = Some((effect, nth));
+    tap.arm_next(effect, nth);
 }
 
-/// Sets whether `tap` keeps a MySQL server's offer of TLS from its clients, which then stay readable.
+/// Sets whether `tap` removes the offer of TLS from the greeting of a MySQL server, so that the
+/// traffic of its clients stays readable.
 pub fn hide_tls(tap: &Tap, hides: bool) {
     tap.hides_tls.store(hides, Ordering::Relaxed);
 }
@@ -54,7 +55,8 @@ pub fn has_accepted_password(tap: &Tap) -> bool {
     tap.has_accepted_password.load(Ordering::Relaxed)
 }
 
-/// Makes `tap` write all traffic to `recording` as that of `client`, also that of its open connections.
+/// Makes `tap` write all its traffic to `recording` under the name `client`, including the traffic
+/// of connections that are already open.
 pub fn record_into(tap: &Tap, recording: Arc<Recording>, client: String) {
     *tap.diversion() = Some(Box::new(move |connection, mut step| {
         step.client.clone_from(&client);

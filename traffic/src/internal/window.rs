@@ -11,8 +11,8 @@ pub fn early_end(launcher: &Launcher) -> EarlyEnd {
     launcher.early_end.clone()
 }
 
-/// The number of operations scheduled in the first `length_ns` of the window; `None` for closed-loop
-/// load.
+/// The number of operations scheduled in the first `length_ns` of the window; `None` for
+/// closed-loop load.
 pub fn due_within(assignment: &Assignment, length_ns: u64) -> Option<u64> {
     schedule::due_within(assignment, length_ns)
 }

@@ -16,6 +16,15 @@ use crate::proxy::pump::{Broken, Pipe, Pump};
 use crate::proxy::recording::Track;
 use crate::proxy::tap::conversation::Conversation;
 
+/// How often, and at what interval, a refused upstream connection is retried if the proxy's
+/// `Adapter` asks for that.
+const CONNECT_RETRIES: u32 = 50;
+const CONNECT_RETRY_PAUSE: Duration = Duration::from_millis(20);
+
+/// How long to wait for the reply to a stranded request, and how many of its bytes to read.
+const LATE_REPLY_TIMEOUT: Duration = Duration::from_secs(1);
+const LATE_REPLY_SIZE: usize = 1 << 12;
+
 /// Proxies the connection of `client` until it closes or fails.
 pub(crate) async fn proxy_connection(
     link: Rc<Link>,
@@ -23,7 +32,8 @@ pub(crate) async fn proxy_connection(
     conditions: watch::Receiver<Condition>,
 ) {
     link.meters.accepted.add(1);
-    let ended = tokio::select! {
+
+    let server = tokio::select! {
         biased;
         () = reset_requested(conditions.clone()) => {
             link.meters.reset.add(1);
@@ -31,27 +41,33 @@ pub(crate) async fn proxy_connection(
             let _ = client.set_zero_linger();
             None
         }
-        pipe = connect_upstream(&link, &client, conditions.clone()) => pipe,
+        server = connect_upstream(&link, &client, conditions.clone()) => server,
     };
-    if let Some(server) = ended {
+
+    if let Some(server) = server {
         let ports =
             client.peer_addr().and_then(|from| Ok((from.port(), server.local_addr()?.port()))).ok();
         link.meters.source_ports().extend(ports);
+
         let tap = link.tap.clone().or_else(|| link.meters.track().as_ref().map(Track::tap));
         let tapped = tap.map(|tap| RefCell::new(Conversation::new(tap)));
         let pipe = Pipe { client, server, drop_reply: Cell::new(false), tapped };
         let ended = both_ways(&link, &pipe, &conditions).await;
+
+        // Without a stranded request or a reset, dropping the pipe closes both ends in order.
         if pipe.tapped.as_ref().is_some_and(|tapped| tapped.borrow().has_stranded()) {
             deliver_late(&link, pipe).await;
         } else if let Err(broken) = ended
-            && pipe.tapped.as_ref().is_none_or(|it| !it.borrow().closes())
+            && pipe.tapped.as_ref().is_none_or(|tapped| !tapped.borrow().closes())
         {
             reset_both_ends(&link, &pipe, broken, conditions).await;
         }
+
         if let Some((client, _)) = ports {
             link.meters.source_ports().remove(&client);
         }
     }
+
     link.meters.ended.add(1);
 }
 
@@ -68,12 +84,14 @@ async fn connect_upstream(
         now.to_server.delay + now.to_client.delay
     };
     link.timer.sleep(handshake).await;
+
     let Ok(server) = connect(link).await else {
         link.meters.unreachable.add(1);
         // Fails only if the connection is already closed.
         let _ = client.set_zero_linger();
         return None;
     };
+
     // Nagle's algorithm would add about 40 ms of latency.
     server.set_nodelay(true).ok()?;
     // Fails for a Unix socket, which has no such delay.
@@ -82,24 +100,25 @@ async fn connect_upstream(
 }
 
 async fn connect(link: &Link) -> io::Result<TcpStream> {
-    let mut retries = if link.adapter.retry { 50 } else { 0 };
+    let mut retries = if link.adapter.retry { CONNECT_RETRIES } else { 0 };
     loop {
         match TcpStream::connect(&link.server).await {
-            Err(_) if retries > 0 => link.timer.sleep(Duration::from_millis(20)).await,
+            Err(_) if retries > 0 => link.timer.sleep(CONNECT_RETRY_PAUSE).await,
             connected => return connected,
         }
         retries -= 1;
     }
 }
 
+/// Forwards both directions until both have ended, one breaks, or a reset is requested.
 async fn both_ways(
     link: &Link,
     pipe: &Pipe,
     conditions: &watch::Receiver<Condition>,
 ) -> Result<(), Broken> {
-    let there = Pump::new(link, pipe, Direction::ToServer, conditions.clone());
-    let back = Pump::new(link, pipe, Direction::ToClient, conditions.clone());
-    let both = async { tokio::try_join!(there.run(), back.run()).map(|_| ()) };
+    let requests = Pump::new(link, pipe, Direction::ToServer, conditions.clone());
+    let replies = Pump::new(link, pipe, Direction::ToClient, conditions.clone());
+    let both = async { tokio::try_join!(requests.run(), replies.run()).map(|_| ()) };
     tokio::select! {
         biased;
         () = reset_requested(conditions.clone()) => Err(Broken::Dropped),
@@ -107,19 +126,22 @@ async fn both_ways(
     }
 }
 
-/// Resets the client's end, and sends its stranded request when that is due. The tap records the reply.
+/// Resets the client's end, and sends its stranded request to the server once the trap is removed.
+/// The tap records the reply, which no client receives.
 async fn deliver_late(link: &Link, pipe: Pipe) -> Option<()> {
     let Pipe { client, mut server, tapped, .. } = pipe;
     link.meters.reset.add(1);
     // Fails only if the connection is already closed.
     let _ = client.set_zero_linger();
     drop(client);
+
     let mut conversation = tapped?.into_inner();
     server.write_all(&conversation.due_request().await?).await.ok()?;
-    let mut reply = vec![0; 1 << 12];
+
+    let mut reply = vec![0; LATE_REPLY_SIZE];
     let count = tokio::select! {
         count = server.read(&mut reply) => count.ok().filter(|count| *count > 0)?,
-        () = link.timer.sleep(Duration::from_secs(1)) => return None,
+        () = link.timer.sleep(LATE_REPLY_TIMEOUT) => return None,
     };
     conversation.pass(Direction::ToClient, &reply[..count]).map(drop)
 }
@@ -151,6 +173,7 @@ async fn reset_both_ends(
         // An error means that the proxy is shutting down.
         let _ = conditions.wait_for(free).await;
     }
+
     for end in [&pipe.client, &pipe.server] {
         // Fails only if the connection is already closed.
         let _ = end.set_zero_linger();

@@ -80,12 +80,12 @@ impl ReservedAddress {
     }
 
     /// Accepts connections according to `conditions` until their sender is dropped. Reports on
-    /// `tell` whether it could start listening.
+    /// `started` whether it could start listening.
     pub(crate) async fn serve(
         self,
         link: Rc<Link>,
         mut conditions: watch::Receiver<Condition>,
-        tell: &mpsc::Sender<io::Result<()>>,
+        started: &mpsc::Sender<io::Result<()>>,
     ) {
         let mut connections = JoinSet::new();
         connections.spawn_local({
@@ -93,13 +93,15 @@ impl ReservedAddress {
             // Fails only for a deadline outside the clock's range.
             async move { drop(timer.drive().await) }
         });
+
         let mut listener = match self.open() {
             Ok(listener) => Some(listener),
             // The send fails only if the starting thread is no longer waiting.
-            Err(error) => return drop(tell.send(Err(error))),
+            Err(error) => return drop(started.send(Err(error))),
         };
         link.meters.listening.store(true, Ordering::Relaxed);
-        let _ = tell.send(Ok(()));
+        let _ = started.send(Ok(()));
+
         loop {
             tokio::select! {
                 biased;
@@ -112,8 +114,9 @@ impl ReservedAddress {
                     self.update_listener(&mut listener, refuses);
                     link.meters.listening.store(listener.is_some(), Ordering::Relaxed);
                 }
+                // Remove the tasks of connections that have ended.
                 Some(_) = connections.join_next() => {}
-                taken = accept(listener.as_ref()), if listener.is_some() => match taken {
+                accepted = accept(listener.as_ref()), if listener.is_some() => match accepted {
                     Ok(client) => {
                         let connection = proxy_connection(Rc::clone(&link), client, conditions.clone());
                         connections.spawn_local(connection);
@@ -135,6 +138,7 @@ impl ReservedAddress {
     }
 }
 
+/// Accepts the next connection. Without a listener it never completes.
 async fn accept(listener: Option<&Listener>) -> io::Result<tokio::net::TcpStream> {
     match listener {
         Some(Listener::Tcp(listener)) => Ok(listener.accept().await?.0),

@@ -27,14 +27,15 @@ pub(crate) struct Link {
     pub(crate) timer: Rc<Timer>,
     /// The read buffer, shared by all connections.
     pub(crate) scratch: RefCell<Vec<u8>>,
-    seeds: Cell<u64>,
+    next_seed: Cell<u64>,
 }
 
 impl Link {
     /// A link to `server`. Must be called within a tokio runtime.
     pub(crate) fn new(
         server: String,
-        (adapter, tap): (Adapter, Option<Arc<Tap>>),
+        adapter: Adapter,
+        tap: Option<Arc<Tap>>,
         seed: u64,
         meters: Arc<Meters>,
     ) -> io::Result<Rc<Self>> {
@@ -45,14 +46,14 @@ impl Link {
             meters,
             timer: Timer::new()?,
             scratch: RefCell::new(vec![0; READ_SIZE]),
-            seeds: Cell::new(seed),
+            next_seed: Cell::new(seed),
         }))
     }
 
     /// A new seed, unique to one direction of one connection.
     pub(crate) fn seed(&self) -> u64 {
-        let seed = self.seeds.get();
-        self.seeds.set(seed.wrapping_add(1));
+        let seed = self.next_seed.get();
+        self.next_seed.set(seed.wrapping_add(1));
         seed
     }
 }

@@ -3,6 +3,12 @@
 //!
 //! Each proxy has its own thread and runtime. It modifies no data except advertised addresses, and
 //! a request that its tap rejects.
+//!
+//! A [`Proxy`] is the handle to that thread: it sends a new `Condition` through a watch channel,
+//! and reads the `Meters`. On the thread, `doorway` accepts connections, and `connection` pairs
+//! each with one to the server. A `Pump` then runs for each direction. It reads bytes, applies the
+//! drop rules, passes the bytes through the `Tap` and the `Rewriter` if there are any, and keeps
+//! them in a `Queue` until their delay is over.
 
 pub mod adapter;
 pub mod condition;
@@ -77,13 +83,21 @@ impl Proxy {
         let port = doorway.port();
         let meters = Arc::new(Meters::default());
         let (condition, conditions) = watch::channel(order.condition);
-        let (tell, told) = mpsc::channel();
-        let thread_meters = Arc::clone(&meters);
-        let thread = thread::Builder::new().name(format!("proxy-{port}")).spawn(move || {
-            let link = (order.server, (adapter, tap), order.seed, thread_meters, conditions);
-            serve(doorway, link, &tell);
-        })?;
-        told.recv().map_err(io::Error::other)??;
+
+        let inputs = ThreadInputs {
+            server: order.server,
+            adapter,
+            tap,
+            seed: order.seed,
+            meters: Arc::clone(&meters),
+            conditions,
+        };
+        let (started, start_result) = mpsc::channel();
+        let thread = thread::Builder::new()
+            .name(format!("proxy-{port}"))
+            .spawn(move || serve(doorway, inputs, &started))?;
+        start_result.recv().map_err(io::Error::other)??;
+
         Ok(Self { port, condition: Some(condition), meters, thread: Some(thread) })
     }
 
@@ -104,6 +118,7 @@ impl Proxy {
     pub fn refuse(&self, refuse: bool) {
         self.meters.refusing.store(refuse, Ordering::Relaxed);
         if let Some(sender) = &self.condition {
+            // The accept loop reads `refusing` only when the condition changes, so wake it.
             sender.send_modify(|_| {});
         }
     }
@@ -136,24 +151,31 @@ impl Drop for Proxy {
     }
 }
 
-type Parts = (String, (Adapter, Option<Arc<Tap>>), u64, Arc<Meters>, watch::Receiver<Condition>);
+/// What the thread of a proxy needs to build its `Link` and to follow its condition.
+struct ThreadInputs {
+    server: String,
+    adapter: Adapter,
+    tap: Option<Arc<Tap>>,
+    seed: u64,
+    meters: Arc<Meters>,
+    conditions: watch::Receiver<Condition>,
+}
 
-fn serve(
-    doorway: ReservedAddress,
-    (server, adapter, seed, meters, conditions): Parts,
-    tell: &mpsc::Sender<io::Result<()>>,
-) {
+/// The body of a proxy's thread. Reports on `started` whether it could start listening.
+fn serve(doorway: ReservedAddress, inputs: ThreadInputs, started: &mpsc::Sender<io::Result<()>>) {
+    let ThreadInputs { server, adapter, tap, seed, meters, conditions } = inputs;
     let runtime = match Builder::new_current_thread().enable_all().build() {
         Ok(runtime) => runtime,
         // The send fails only if the starting thread is no longer waiting.
-        Err(error) => return drop(tell.send(Err(error))),
+        Err(error) => return drop(started.send(Err(error))),
     };
+
     LocalSet::new().block_on(&runtime, async move {
-        let link = match Link::new(server, adapter, seed, meters) {
+        let link = match Link::new(server, adapter, tap, seed, meters) {
             Ok(link) => link,
-            Err(error) => return drop(tell.send(Err(error))),
+            Err(error) => return drop(started.send(Err(error))),
         };
-        doorway.serve(link, conditions, tell).await;
+        doorway.serve(link, conditions, started).await;
     });
 }
 

@@ -40,6 +40,7 @@ pub(crate) struct Pipe {
     pub(crate) server: TcpStream,
     /// Whether the reply to the command in flight is to be dropped.
     pub(crate) drop_reply: Cell<bool>,
+    /// The state of the tap for this connection, if the proxy has a tap.
     pub(crate) tapped: Option<RefCell<Conversation>>,
 }
 
@@ -51,7 +52,7 @@ pub(crate) struct Pump<'a> {
     direction: Direction,
     conditions: watch::Receiver<Condition>,
     condition: Condition,
-    /// The changes of the trap, if the proxy has a tap.
+    /// Wakes the pump when the tap's trap triggers or is removed, if the proxy has a tap.
     trap: Option<watch::Receiver<Option<Effect>>>,
     delays: Delays,
     queue: Queue,
@@ -107,8 +108,9 @@ impl<'a> Pump<'a> {
         let sink = self.sink();
         let reads = !self.ended && !self.queue.is_full();
         let holds = self.holds();
-        let due = self.queue.next_due().filter(|_| !holds && !self.congested);
+        let due = if holds || self.congested { None } else { self.queue.next_due() };
         let trap_changed = OptionFuture::from(self.trap.as_mut().map(watch::Receiver::changed));
+
         tokio::select! {
             biased;
             changed = self.conditions.changed() => match changed {
@@ -124,9 +126,10 @@ impl<'a> Pump<'a> {
         Ok(())
     }
 
+    /// Whether the condition or the tap holds back the bytes of this direction.
     fn holds(&self) -> bool {
         self.condition.holds(self.direction)
-            || self.pipe.tapped.as_ref().is_some_and(|it| it.borrow().holds(self.direction))
+            || self.pipe.tapped.as_ref().is_some_and(|tapped| tapped.borrow().holds(self.direction))
     }
 
     fn update_condition(&mut self) {
@@ -136,6 +139,7 @@ impl<'a> Pump<'a> {
         }
     }
 
+    /// Reads once from the source, and queues the bytes for delivery after their delay.
     fn receive(&mut self) -> Result<(), Broken> {
         let link = self.link;
         let mut scratch = link.scratch.borrow_mut();
@@ -145,21 +149,33 @@ impl<'a> Pump<'a> {
             Err(_) => return Err(self.source_broke()),
         };
         let now = Moment::now();
-        let piece = &scratch[..count];
+
+        let mut piece = &scratch[..count];
         self.ended = piece.is_empty();
         self.count_and_filter(piece)?;
-        let tapped = self.pipe.tapped.as_ref().filter(|_| !self.ended);
-        let passed = tapped.map(|it| it.borrow_mut().pass(self.direction, piece));
-        let piece = match &passed {
-            None => piece,
-            Some(None) => return Err(Broken::Dropped),
-            Some(Some(complete)) if complete.is_empty() => return Ok(()),
-            Some(Some(complete)) => complete,
-        };
+
+        // The tap and the rewriter may keep incomplete data for the next read. They then return
+        // nothing, which must not be queued: an empty piece marks the end of the stream.
+        let passed;
+        if let Some(tapped) = &self.pipe.tapped
+            && !self.ended
+        {
+            passed = tapped.borrow_mut().pass(self.direction, piece).ok_or(Broken::Dropped)?;
+            if passed.is_empty() {
+                return Ok(());
+            }
+            piece = &passed;
+        }
+
         let delay = self.delays.next(self.condition.way(self.direction));
-        match self.rewriter.as_mut().filter(|_| !self.ended).map(|it| it.push(piece)) {
-            Some(ready) if ready.is_empty() => {}
-            ready => self.queue.push(now + delay, ready.as_deref().unwrap_or(piece)),
+        match &mut self.rewriter {
+            Some(rewriter) if !self.ended => {
+                let ready = rewriter.push(piece);
+                if !ready.is_empty() {
+                    self.queue.push(now + delay, &ready);
+                }
+            }
+            _ => self.queue.push(now + delay, piece),
         }
         Ok(())
     }
@@ -170,12 +186,15 @@ impl<'a> Pump<'a> {
         let meters = self.meters();
         let count = piece.len() as u64;
         meters.received.add(count);
+
+        // A rule that drops replies names a word of the command, so it is matched on the way there.
         if self.direction == Direction::ToServer
             && let Flow::Drop(Some(word)) = &self.condition.to_client.flow
             && contains(piece, word)
         {
             self.pipe.drop_reply.set(true);
         }
+
         let lost = match (&self.condition.way(self.direction).flow, self.direction) {
             (Flow::Pass, _) => false,
             (Flow::BlackHole, _) => {
@@ -199,11 +218,13 @@ impl<'a> Pump<'a> {
         if self.congested || self.holds() {
             return Ok(());
         }
+
         while let Some(due) = self.queue.next_due() {
             let now = Moment::now();
             if due > now {
                 break;
             }
+
             let piece = self.queue.due(now);
             let count = match piece {
                 [] => 0,

@@ -17,6 +17,7 @@ pub(crate) struct Queue {
     bytes: VecDeque<u8>,
     /// The delivery time and length of each piece.
     pieces: VecDeque<(Moment, usize)>,
+    /// The delivery time of the piece that was pushed last.
     last: Moment,
 }
 

@@ -17,11 +17,20 @@ use crate::proxy::tap::decoding::Decoding;
 #[derive(Debug)]
 pub struct Recording {
     mask: Arc<Mask>,
+    /// The number that the next connection gets.
     connections: AtomicU64,
-    /// The most bytes that are written, besides the record that says so.
+    /// The size limit in bytes. The final record, which says that the limit was reached, is not
+    /// counted.
     limit: u64,
-    /// The file and its size, or why nothing more is written.
-    file: Mutex<io::Result<(BufWriter<File>, u64)>>,
+    /// The file, or why nothing more is written.
+    file: Mutex<io::Result<OpenFile>>,
+}
+
+#[derive(Debug)]
+struct OpenFile {
+    writer: BufWriter<File>,
+    /// The bytes of all steps so far.
+    size: u64,
 }
 
 /// The part of a recording that one proxy contributes.
@@ -36,15 +45,18 @@ pub struct Track {
 impl Recording {
     /// Starts a recording of at most `limit` bytes, in which `secrets` are masked.
     pub fn create(path: &Path, secrets: &[String], limit: u64) -> io::Result<Arc<Self>> {
-        let file = Mutex::new(Ok((BufWriter::new(File::create(path)?), 0)));
+        let file =
+            Mutex::new(Ok(OpenFile { writer: BufWriter::new(File::create(path)?), size: 0 }));
         let mask = Arc::new(Mask::new(secrets));
         let connections = AtomicU64::new(0);
         Ok(Arc::new(Self { mask, connections, limit, file }))
     }
 
+    /// Appends `step`. After an error or at the size limit the recording stops, and `end` says why.
     pub(crate) fn add(&self, connection: u64, step: Step) {
         let mut file = self.file.lock().unwrap_or_else(PoisonError::into_inner);
-        let Ok((writer, size)) = &mut *file else { return };
+        let Ok(OpenFile { writer, size }) = &mut *file else { return };
+
         let at_us = step.at_us;
         let append = || {
             let line = serde_json::to_string(&Record::Step(connection, step))?;
@@ -52,12 +64,14 @@ impl Recording {
             if *size <= self.limit {
                 return writeln!(writer, "{line}");
             }
+
             writeln!(writer, "{}", serde_json::to_string(&Record::Full(at_us))?)?;
             Err(io::Error::other(format!(
                 "it reached its limit of {} MiB; lower the load or `measure`",
                 self.limit >> 20
             )))
         };
+
         if let Err(error) = append() {
             // Dropping the writer flushes it.
             *file = Err(error);
@@ -67,7 +81,7 @@ impl Recording {
     /// Closes the file, even if connections remain. Fails if some traffic was not written.
     pub fn end(&self) -> io::Result<()> {
         let mut file = self.file.lock().unwrap_or_else(PoisonError::into_inner);
-        std::mem::replace(&mut *file, Err(io::Error::other("it has ended")))?.0.flush()
+        std::mem::replace(&mut *file, Err(io::Error::other("it has ended")))?.writer.flush()
     }
 }
 

@@ -3,10 +3,12 @@
 use crate::proxy::adapter::Rewrite;
 use crate::proxy::condition::Direction;
 
+/// The length of every port that is rewritten.
 const DIGITS: usize = 5;
 /// The size of the version and the server id at the start of a ZooKeeper election greeting (the
 /// first message of a connection). The length of the sender's address follows them.
 const GREETING_HEAD: usize = 16;
+/// The most bytes of the sender's address that are awaited.
 const GREETING_MAX: usize = 256;
 
 /// The byte sequences that precede a port in `MOVED`, `ASK`, `CLUSTER NODES`, `SLOTS` and `SHARDS`,
@@ -25,6 +27,7 @@ const BEFORE_PORT: [&[u8]; 8] = [
 /// [`BEFORE_PORT`].
 const CONTEXT: usize = 16;
 
+/// Applies a rule to one direction of one connection.
 #[derive(Debug)]
 pub(super) struct Rewriter<'a> {
     rule: &'a Rewrite,
@@ -44,6 +47,7 @@ impl<'a> Rewriter<'a> {
     pub(super) fn push(&mut self, piece: &[u8]) -> Vec<u8> {
         let buffer = &mut self.buffer;
         buffer.extend(piece);
+
         let mut end = buffer.len();
         match self.rule {
             Rewrite::Redirects(ports) => {
@@ -53,7 +57,7 @@ impl<'a> Rewriter<'a> {
                     .iter()
                     .rev()
                     .take(DIGITS + 1)
-                    .take_while(|it| it.is_ascii_digit())
+                    .take_while(|byte| byte.is_ascii_digit())
                     .count();
                 replace(buffer, self.sent..end, ports);
             }
@@ -61,8 +65,10 @@ impl<'a> Rewriter<'a> {
                 Some(length) => replace(&mut buffer[..length], 0..length, &[(*real, *proxy)]),
                 None => return Vec::new(),
             },
+            // The greeting has been forwarded already.
             Rewrite::Greeting(..) => {}
         }
+
         let ready = buffer[self.sent..end].to_vec();
         self.sent = end.min(CONTEXT);
         buffer.drain(..end - self.sent);
@@ -72,9 +78,9 @@ impl<'a> Rewriter<'a> {
 
 /// The length of the greeting at the start of `bytes`; `None` until all of it has arrived.
 fn greeting_length(bytes: &[u8]) -> Option<usize> {
-    let address = u32::from_be_bytes(*bytes.get(GREETING_HEAD..)?.first_chunk()?) as usize;
-    Some(GREETING_HEAD + size_of::<u32>() + address.min(GREETING_MAX))
-        .filter(|length| *length <= bytes.len())
+    let address_length = u32::from_be_bytes(*bytes.get(GREETING_HEAD..)?.first_chunk()?) as usize;
+    let length = GREETING_HEAD + size_of::<u32>() + address_length.min(GREETING_MAX);
+    (length <= bytes.len()).then_some(length)
 }
 
 /// Replaces each announced port that begins at an offset in `starts`. `ports` has pairs of a real
@@ -82,7 +88,7 @@ fn greeting_length(bytes: &[u8]) -> Option<usize> {
 fn replace(bytes: &mut [u8], starts: std::ops::Range<usize>, ports: &[(u16, u16)]) {
     for start in starts {
         let (before, rest) = bytes.split_at_mut(start);
-        if rest.iter().take(DIGITS + 1).take_while(|it| it.is_ascii_digit()).count() == DIGITS
+        if rest.iter().take(DIGITS + 1).take_while(|byte| byte.is_ascii_digit()).count() == DIGITS
             && BEFORE_PORT.iter().any(|prefix| before.ends_with(prefix))
             && let Some((_, proxy)) =
                 ports.iter().find(|(real, _)| real.to_string().as_bytes() == &rest[..DIGITS])

@@ -244,6 +244,7 @@ fn a_stranded_request_arrives_only_after_later_ones() {
     };
     let tap = Tap::new("A", "", Arc::new(drop), Arc::new(Mask::new(&[])));
     let proxy = Proxy::tapped(order, Adapter::default(), Some(Arc::clone(&tap))).unwrap();
+
     let send = |request: &[u8]| {
         let mut client = client(&proxy);
         client.write_all(request).unwrap();
@@ -255,15 +256,18 @@ fn a_stranded_request_arrives_only_after_later_ones() {
         server.read_exact(&mut received).unwrap();
         assert_eq!(received, request);
     };
+
     let [old, new] = [b"*1\r\n$3\r\nOLD\r\n", b"*1\r\n$3\r\nNEW\r\n"];
     tap.arm(Effect::Strand, 1);
     let (mut first, stranded) = send(old);
     assert!(broken(&mut first));
+
     let (_second, current) = send(new);
     receive(&current, new);
     stranded.set_nonblocking(true).unwrap();
     assert_eq!(stranded.peek(&mut [0]).unwrap_err().kind(), std::io::ErrorKind::WouldBlock);
     stranded.set_nonblocking(false).unwrap();
+
     tap.disarm();
     receive(&stranded, old);
 }

@@ -56,9 +56,11 @@ pub struct Schedule {
     rhythm: Rhythm,
     share: Share,
     spread: Spread,
+    /// The number of the next arrival, over all instances.
     next: u64,
 }
 
+/// The state of the distribution of arrivals.
 #[derive(Debug, Clone)]
 enum Spread {
     Uniform,
@@ -69,6 +71,7 @@ enum Spread {
     },
 }
 
+/// One second in nanoseconds.
 const SECOND: f64 = 1e9;
 
 /// The number of operations that `assignment` schedules within the window; `None` for closed-loop
@@ -77,6 +80,7 @@ pub fn due_in_window(assignment: &Assignment) -> Option<u64> {
     due_within(assignment, assignment.measure_ns)
 }
 
+/// Like [`due_in_window`], for the first `length_ns` of the window.
 pub(crate) fn due_within(assignment: &Assignment, length_ns: u64) -> Option<u64> {
     let end = assignment.warmup_ns.saturating_add(length_ns);
     let due = |instance| {
@@ -138,6 +142,7 @@ impl Iterator for Schedule {
             if due >= self.rhythm.length as f64 {
                 return None;
             }
+
             self.next += 1;
             if number % u64::from(self.share.of) == u64::from(self.share.instance) {
                 #[allow(

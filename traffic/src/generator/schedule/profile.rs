@@ -34,18 +34,19 @@ impl Profile {
         let mut segments = Vec::with_capacity(legs.len() + 1);
         let mut begin = 0.0;
         let mut passed = 0.0;
-        let mut last = 0.0;
+        let mut last_rate = 0.0;
         for leg in legs.iter().filter(|leg| !leg.length.is_zero()) {
             let length = leg.length.as_secs_f64();
             let growth = (leg.to - leg.from) / length;
             segments.push(Segment { begin, passed, rate: leg.from, growth });
             begin += length;
             passed += leg.operations();
-            last = leg.to;
+            last_rate = leg.to;
         }
+
         // An open-ended last segment, so that rounding cannot leave a final operation without a
         // time.
-        segments.push(Segment { begin, passed, rate: last, growth: 0.0 });
+        segments.push(Segment { begin, passed, rate: last_rate, growth: 0.0 });
         Self { segments }
     }
 

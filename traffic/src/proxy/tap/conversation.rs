@@ -1,4 +1,5 @@
-//! One connection through a tap.
+//! One connection through a tap: it splits the bytes into requests and replies, records them, and
+//! applies the effect of the trap.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -26,24 +27,29 @@ const REJECTION: &[u8] = b"*3\r\n$4\r\nEVAL\r\n$63\r\n\
 /// A frame that is longer than this ends the decoding of its connection.
 const FRAME_MAX: usize = 1 << 20;
 
+/// The number that the next connection gets, in any tap.
 static CONNECTIONS: AtomicU64 = AtomicU64::new(0);
 
+/// The state that a tap keeps for one connection.
 #[derive(Debug)]
 pub(crate) struct Conversation {
     tap: Arc<Tap>,
     connection: u64,
-    /// The Redis database that it has selected.
+    /// The Redis database that the client has selected.
     database: u32,
-    /// Changes the first bytes of the server.
-    greet: Option<fn(&mut [u8])>,
-    /// Whether the latest request that is not RESP was ignored.
+    /// Edits the first bytes that the server sends.
+    edit_greeting: Option<fn(&mut [u8])>,
+    /// Whether the observer ignored the latest request that is not RESP. Its reply is then ignored
+    /// too.
     ignored: bool,
-    /// The bytes of the incomplete request, which are not forwarded yet, and of the incomplete reply.
+    /// The bytes of the incomplete request, which are not forwarded yet.
     request: Vec<u8>,
+    /// The bytes of the incomplete reply, which are not forwarded yet.
     reply: Vec<u8>,
     /// Whether the protocol is not RESP, or a peer has broken it.
     opaque: bool,
     decoder: Decoder,
+    /// Whether a Redis `MULTI` is open. The decoder tracks SQL transactions.
     in_transaction: bool,
     /// For each unanswered command, whether it was recorded.
     unanswered: VecDeque<bool>,
@@ -59,10 +65,12 @@ impl Conversation {
             opaque: tap.decoding != Decoding::Resp,
             decoder: Decoder::new(tap.decoding),
             database: 0,
-            // An observer has not asked for the greeting of the server.
+            // With an observer, only replies to chosen requests are recorded, and the server's
+            // greeting answers no request.
             ignored: tap.observer.get().is_some(),
-            greet: (tap.decoding == Decoding::MySql && tap.hides_tls.load(Ordering::Relaxed))
-                .then_some(mysql::hide_tls),
+            edit_greeting: (tap.decoding == Decoding::MySql
+                && tap.hides_tls.load(Ordering::Relaxed))
+            .then_some(mysql::hide_tls),
             tap,
             connection: CONNECTIONS.fetch_add(1, Ordering::Relaxed),
             request: Vec::new(),
@@ -110,43 +118,20 @@ impl Conversation {
 
     fn pass_request(&mut self, piece: &[u8]) -> Option<Vec<u8>> {
         let (commands, mut bytes) = split(&mut self.request, piece, &mut self.opaque);
-        if self.tap.accepts_passwords.load(Ordering::Relaxed)
-            && !self.opaque
-            && commands.iter().any(|command| without_login(command).is_some())
-        {
-            self.tap.has_accepted_password.store(true, Ordering::Relaxed);
-            let words = commands
-                .iter()
-                .map(|command| without_login(command).unwrap_or_else(|| command.words()));
-            bytes =
-                words.flat_map(|words| redis::Cmd::new().arg(words).get_packed_command()).collect();
+        if let Some(replaced) = self.replace_logins(&commands) {
+            bytes = replaced;
         }
-        let mut counts = self.opaque && self.record_opaque(Direction::ToServer, &bytes);
+
+        // Only a request that is recorded counts towards the trap.
+        let mut is_recorded = self.opaque && self.record_opaque(Direction::ToServer, &bytes);
         let was_in_transaction = self.in_transaction;
         for command in &commands {
-            let name = command.name();
-            if name == "SELECT"
-                && let [_, number] = command.words()[..]
-            {
-                self.database = String::from_utf8_lossy(number).parse().unwrap_or(self.database);
-            }
-            let recorded =
-                !HOUSEKEEPING.contains(&&*name) && self.attends(Content::Command(&command.words()));
-            if recorded {
-                self.tap.record(
-                    self.connection,
-                    Kind::Request,
-                    &command.as_command(&|it| self.tap.safe(it)),
-                );
-            }
-            self.unanswered.push_back(recorded);
-            self.in_transaction =
-                name == "MULTI" || self.in_transaction && !matches!(&*name, "EXEC" | "DISCARD");
-            counts |= recorded;
+            is_recorded |= self.record_command(command);
         }
-        if !counts {
+        if !is_recorded {
             return Some(bytes);
         }
+
         let effect = match self.tap.count() {
             Some(Effect::Reject) if self.opaque || was_in_transaction || self.in_transaction => {
                 Effect::LoseRequest
@@ -154,14 +139,19 @@ impl Conversation {
             Some(effect) => effect,
             None => {
                 // A reply that an earlier trap held back has been delivered.
-                self.reply_effect.take_if(|_| self.tap.triggered().is_none());
+                if self.reply_effect.is_some() && self.tap.triggered().is_none() {
+                    self.reply_effect = None;
+                }
                 return Some(bytes);
             }
         };
+
         self.reply_effect = Some(effect);
+        // A lost reply is noted in `pass_reply`, when it is dropped.
         if !effect.loses_reply() {
             self.tap.remark(effect);
         }
+
         match effect {
             Effect::LoseRequest | Effect::Crash => None,
             Effect::Strand => {
@@ -173,10 +163,54 @@ impl Conversation {
         }
     }
 
-    fn attends(&self, content: Content<'_>) -> bool {
+    /// The bytes to send instead of `commands`, if the tap accepts any password and they contain a
+    /// login that a server without a password would reject.
+    fn replace_logins(&self, commands: &[Frame]) -> Option<Vec<u8>> {
+        let must_replace = self.tap.accepts_passwords.load(Ordering::Relaxed)
+            && !self.opaque
+            && commands.iter().any(|command| without_login(command).is_some());
+        if !must_replace {
+            return None;
+        }
+
+        self.tap.has_accepted_password.store(true, Ordering::Relaxed);
+        let replaced = commands
+            .iter()
+            .map(|command| without_login(command).unwrap_or_else(|| command.words()));
+        Some(replaced.flat_map(|words| redis::Cmd::new().arg(words).get_packed_command()).collect())
+    }
+
+    /// Tracks the effect of a Redis `command` on the connection, and records it unless it is
+    /// housekeeping or the observer ignores it. Returns whether it was recorded.
+    fn record_command(&mut self, command: &Frame) -> bool {
+        let name = command.name();
+        if name == "SELECT"
+            && let [_, number] = command.words()[..]
+        {
+            self.database = String::from_utf8_lossy(number).parse().unwrap_or(self.database);
+        }
+
+        let is_recorded =
+            !HOUSEKEEPING.contains(&&*name) && self.observe(Content::Command(&command.words()));
+        if is_recorded {
+            let text = command.as_command(&|word| self.tap.safe(word));
+            self.tap.record(self.connection, Kind::Request, &text);
+        }
+        self.unanswered.push_back(is_recorded);
+
+        match &*name {
+            "MULTI" => self.in_transaction = true,
+            "EXEC" | "DISCARD" => self.in_transaction = false,
+            _ => {}
+        }
+        is_recorded
+    }
+
+    /// Shows a request to the tap's observer, and returns whether it is to be recorded.
+    fn observe(&self, content: Content<'_>) -> bool {
         let connection = self.connection;
         let in_transaction = self.decoder.in_transaction();
-        self.tap.attends(Observed { connection, in_transaction, database: self.database, content })
+        self.tap.observe(Observed { connection, in_transaction, database: self.database, content })
     }
 
     /// Records `bytes` that are not RESP, and returns whether they are more than housekeeping.
@@ -184,10 +218,13 @@ impl Conversation {
         let kind = if direction == Direction::ToServer { Kind::Request } else { Kind::Reply };
         let mut lines = self.decoder.lines(direction, bytes);
         if direction == Direction::ToServer && !lines.is_empty() {
-            lines.retain(|line| self.attends(line.content()));
+            lines.retain(|line| self.observe(line.content()));
             self.ignored = lines.is_empty();
         }
-        lines.retain(|_| !self.ignored);
+        if self.ignored {
+            return false;
+        }
+
         for line in &lines {
             self.tap.record(self.connection, kind, &self.tap.safe_line(&line.text()));
         }
@@ -196,22 +233,22 @@ impl Conversation {
 
     fn pass_reply(&mut self, piece: &[u8]) -> Option<Vec<u8>> {
         let (replies, mut bytes) = split(&mut self.reply, piece, &mut self.opaque);
-        if let Some(greet) = self.greet.take() {
-            greet(&mut bytes);
+        if let Some(edit_greeting) = self.edit_greeting.take() {
+            edit_greeting(&mut bytes);
         }
+
         let mut answered = self.opaque && self.record_opaque(Direction::ToClient, &bytes);
         for reply in &replies {
+            // A Pub/Sub message answers no command, so it takes no entry from `unanswered`.
             let published = matches!(&*reply.name(), "MESSAGE" | "PMESSAGE" | "SMESSAGE");
             if published || self.unanswered.pop_front().unwrap_or(true) {
-                self.tap.record(
-                    self.connection,
-                    Kind::Reply,
-                    &reply.as_reply(&|it| self.tap.safe(it)),
-                );
+                let text = reply.as_reply(&|word| self.tap.safe(word));
+                self.tap.record(self.connection, Kind::Reply, &text);
                 answered |= !published;
             }
         }
-        if answered && let Some(effect) = self.reply_effect.filter(|it| it.loses_reply()) {
+
+        if answered && let Some(effect) = self.reply_effect.filter(|effect| effect.loses_reply()) {
             self.tap.remark(effect);
             return None;
         }
@@ -219,13 +256,20 @@ impl Conversation {
     }
 }
 
-/// A command with the reply that `command` would get for the right password, if a server without one rejects it.
+/// A substitute for a login that a server without a password would reject. The substitute gets the
+/// reply that `command` would get for the right password. `None` if `command` needs no substitute.
 fn without_login(command: &Frame) -> Option<Vec<&[u8]>> {
-    let name = Some(command.name()).filter(|name| matches!(&**name, "AUTH" | "HELLO"))?;
+    let name = command.name();
+    if !matches!(&*name, "AUTH" | "HELLO") {
+        return None;
+    }
+
     let mut words = command.words();
     let login = words.iter().position(|word| word.eq_ignore_ascii_case(b"AUTH"))?;
     match words[login + 1..] {
+        // Such a server accepts any password for the user `default`.
         [b"default", _, ..] => None,
+        // `UNWATCH` replies `OK`, as a successful `AUTH` does.
         _ if name == "AUTH" => Some(vec![b"UNWATCH"]),
         _ => {
             *words.get_mut(login + 1)? = b"default";
@@ -238,6 +282,7 @@ fn without_login(command: &Frame) -> Option<Vec<&[u8]>> {
 /// the bytes are not RESP, after which all are returned undecoded.
 fn split(buffer: &mut Vec<u8>, piece: &[u8], opaque: &mut bool) -> (Vec<Frame>, Vec<u8>) {
     buffer.extend(piece);
+
     let mut frames = Vec::new();
     let mut rest = &buffer[..];
     while !*opaque {
@@ -247,6 +292,7 @@ fn split(buffer: &mut Vec<u8>, piece: &[u8], opaque: &mut bool) -> (Vec<Frame>, 
             _ => *opaque = true,
         }
     }
+
     let complete = if *opaque { buffer.len() } else { buffer.len() - rest.len() };
     (frames, buffer.drain(..complete).collect())
 }

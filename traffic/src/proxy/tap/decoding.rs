@@ -1,5 +1,5 @@
-//! How a tap reads the traffic of a server. The bytes cannot tell: a MySQL packet starts with its
-//! length, which may be any marker of RESP.
+//! Chooses and drives the decoder for the protocol of a server. The protocol cannot be detected
+//! from the bytes: a MySQL packet starts with its length, which may equal any type marker of RESP.
 
 use serde::{Deserialize, Serialize};
 use strategies::net::address::ServerAddress;
@@ -22,9 +22,9 @@ pub enum Decoding {
     Resp,
     /// The statements and replies of MySQL.
     MySql,
-    /// The same for PostgreSQL.
+    /// The statements and replies of PostgreSQL.
     Postgres,
-    /// None: only sizes are recorded.
+    /// No decoding: only sizes are recorded.
     Sizes,
     /// The requests and replies of ZooKeeper.
     ZooKeeper,
@@ -49,7 +49,7 @@ impl Decoding {
 pub(super) enum Line {
     Sql(Request),
     Text(String),
-    /// So many bytes.
+    /// The number of bytes that were not decoded, and the reason.
     Unreadable(usize, Obstacle),
 }
 
@@ -107,8 +107,8 @@ impl Decoder {
         }
     }
 
-    /// The requests or replies that the next `piece` of `direction` completes: none if it only maintains
-    /// the connection, and its size if it is not understood.
+    /// The requests or replies that the next `piece` of `direction` completes: none if it only
+    /// maintains the connection, and its size if it is not understood.
     pub(super) fn lines(&mut self, direction: Direction, piece: &[u8]) -> Vec<Line> {
         let obstacle = match self.decode(direction, piece) {
             Ok(Some(lines)) => return lines,
@@ -121,39 +121,49 @@ impl Decoder {
         vec![Line::Unreadable(piece.len(), obstacle)]
     }
 
-    /// Fails if nothing further can be decoded.
+    /// Decodes `piece`. Returns `None` if only this piece is not understood, and fails if the rest
+    /// of the connection cannot be decoded either.
     fn decode(
         &mut self,
         direction: Direction,
         piece: &[u8],
     ) -> Result<Option<Vec<Line>>, Obstacle> {
-        // Statements that are sent together get one reply.
+        // Statements that are sent together get one reply, so they form one line.
         let sql = |request: Request| {
-            Vec::from_iter((request != Request::default()).then_some(Line::Sql(request)))
+            if request == Request::default() { Vec::new() } else { vec![Line::Sql(request)] }
         };
-        let texts = |all: Vec<String>| all.into_iter().map(Line::Text).collect();
+        let texts = |texts: Vec<String>| texts.into_iter().map(Line::Text).collect();
+
         let Self { state, requests, replies } = self;
         Ok(match (state, direction) {
             (State::Unreadable(obstacle), _) => {
                 return Err(if is_tls(piece) { Obstacle::Tls } else { *obstacle });
             }
-            (State::MySql(own), Direction::ToServer) => {
+            (State::MySql(connection), Direction::ToServer) => {
                 let packets = requests.push(piece, mysql::length)?;
-                own.check_login(&packets)?;
-                own.request(&packets).map(sql)
+                connection.check_login(&packets)?;
+                connection.request(&packets).map(sql)
             }
-            (State::MySql(own), Direction::ToClient) => {
-                own.reply(&replies.push(piece, mysql::length)?).map(texts)
+            (State::MySql(connection), Direction::ToClient) => {
+                connection.reply(&replies.push(piece, mysql::length)?).map(texts)
             }
-            (State::Postgres(own), Direction::ToServer) => {
-                own.request(&requests.push(piece, postgres::length)?).map(sql)
+            (State::Postgres(connection), Direction::ToServer) => {
+                connection.request(&requests.push(piece, postgres::length)?).map(sql)
             }
-            (State::Postgres(own), Direction::ToClient) if own.negotiates_tls(piece) => None,
-            (State::Postgres(own), Direction::ToClient) => {
-                own.reply(&replies.push(piece, postgres::length)?).map(texts)
+            (State::Postgres(connection), Direction::ToClient)
+                if connection.negotiates_tls(piece) =>
+            {
+                None
             }
-            (State::ZooKeeper(own), Direction::ToServer) => own.request(piece).map(texts),
-            (State::ZooKeeper(own), Direction::ToClient) => own.reply(piece).map(texts),
+            (State::Postgres(connection), Direction::ToClient) => {
+                connection.reply(&replies.push(piece, postgres::length)?).map(texts)
+            }
+            (State::ZooKeeper(connection), Direction::ToServer) => {
+                connection.request(piece).map(texts)
+            }
+            (State::ZooKeeper(connection), Direction::ToClient) => {
+                connection.reply(piece).map(texts)
+            }
         })
     }
 }

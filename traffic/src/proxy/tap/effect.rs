@@ -6,28 +6,31 @@ use results::audit::message::Code;
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Effect {
-    /// It and all later requests of the client are held back until `Tap::disarm`.
+    /// The request and all later requests of the client are held back until `Tap::disarm`.
     HoldRequest,
-    /// It is delivered, and the replies on its connection are held back until `Tap::disarm`.
+    /// The request is delivered, and the replies on its connection are held back until
+    /// `Tap::disarm`.
     HoldReply,
-    /// It is dropped, and its connection is reset.
+    /// The request is dropped, and its connection is reset.
     LoseRequest,
-    /// It is delivered, its reply is dropped, and its connection is reset.
+    /// The request is delivered, its reply is dropped, and its connection is reset.
     LoseReply,
-    /// It gets an error reply, and is not executed. Within a transaction, or in a protocol other
-    /// than RESP, it is lost instead.
+    /// The request gets an error reply, and is not executed. Within a transaction, or in a protocol
+    /// other than RESP, it is lost instead.
     Reject,
-    /// Neither it nor any later request is delivered.
+    /// Neither the request nor any later request is delivered.
     Crash,
     /// Like `LoseReply`, and no later request is delivered until `Tap::disarm`.
     Outage,
     /// Like `LoseReply`, but its connection is closed in order. Some clients resend only then.
     CloseBeforeReply,
-    /// The client's connection is reset, and the request is delivered on the server's at `Tap::disarm`.
+    /// The client's connection is reset. The connection to the server stays open, and the request
+    /// is delivered on it at `Tap::disarm`.
     Strand,
 }
 
 impl Effect {
+    /// The message that marks this effect in a timeline.
     pub(super) const fn remark(self) -> Code {
         match self {
             Self::HoldRequest => Code::RequestHeld,

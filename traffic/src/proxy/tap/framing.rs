@@ -16,14 +16,15 @@ impl Framing {
     /// The messages that `piece` completes.
     pub(super) fn push(&mut self, piece: &[u8], length: Length) -> Result<Vec<u8>, Obstacle> {
         self.0.extend(piece);
-        let mut whole = 0;
+
+        let mut complete = 0;
         loop {
-            let rest = &self.0[whole..];
+            let rest = &self.0[complete..];
             match length(rest) {
                 _ if is_tls(rest) => return Err(Obstacle::Tls),
                 Some(0 | MESSAGE_MAX..) => return Err(Obstacle::Unknown),
-                Some(length) if length <= rest.len() => whole += length,
-                _ => return Ok(self.0.drain(..whole).collect()),
+                Some(length) if length <= rest.len() => complete += length,
+                _ => return Ok(self.0.drain(..complete).collect()),
             }
         }
     }
@@ -31,5 +32,6 @@ impl Framing {
 
 /// Whether `bytes` begin with the hello of a TLS client.
 pub(super) const fn is_tls(bytes: &[u8]) -> bool {
+    // A handshake record, its version and length, and the type of a ClientHello.
     matches!(bytes, [0x16, 3, 1..=3, _, _, 1, ..])
 }

@@ -4,6 +4,12 @@
 //! A *request* is what a client sends at once, such as one command or a pipeline. Commands that
 //! only maintain a connection are neither counted nor recorded, which also keeps logins out of the
 //! record. Traffic that the tap does not decode is recorded by size.
+//!
+//! A [`Tap`] is shared by the connections of its proxy, and each connection has a `Conversation`.
+//! That splits RESP into frames itself, and passes other protocols to a `Decoder` for MySQL,
+//! PostgreSQL or ZooKeeper. An optional `Observer` chooses which requests are recorded. Each of
+//! those goes to the [`Sink`] as a step of a timeline, with secrets masked, and counts towards the
+//! *trap*: an [`Effect`] that is armed for the nth request.
 
 pub(super) mod conversation;
 pub(crate) mod decoding;
@@ -43,20 +49,28 @@ pub struct Tap {
     server: String,
     sink: Sink,
     mask: Arc<Mask>,
-    /// Without one, every request is recorded.
+    /// Chooses the requests to record. Without an observer, every request is recorded.
     pub(crate) observer: OnceLock<Observer>,
+    /// Whether the offer of TLS is removed from the greeting of a MySQL server.
     pub(crate) hides_tls: AtomicBool,
-    /// While there is one, it gets all traffic in the place of `sink`, whatever the observer says.
+    /// If set, this receives all traffic instead of `sink`, including what the observer ignores.
     diversion: Mutex<Option<Diversion>>,
-    /// Whether it accepts any Redis password in the place of its server, and whether it has had to.
+    /// Whether the tap accepts any password on behalf of a Redis server that has none.
     pub(crate) accepts_passwords: AtomicBool,
+    /// Whether a client has sent a password that the server would have rejected.
     pub(crate) has_accepted_password: AtomicBool,
-    /// The effect, and how many requests are left up to the one that triggers it.
-    trap: Mutex<Option<(Effect, usize)>>,
-    /// The trap that is set when that one triggers.
-    pub(crate) next_trap: Mutex<Option<(Effect, usize)>>,
+    trap: Mutex<Option<ArmedTrap>>,
+    /// The trap that is armed when `trap` triggers.
+    next_trap: Mutex<Option<ArmedTrap>>,
     /// The effect of the trap, once it has triggered.
     triggered: watch::Sender<Option<Effect>>,
+}
+
+/// A trap that has not triggered yet.
+struct ArmedTrap {
+    effect: Effect,
+    /// The number of requests up to and including the one that triggers it.
+    requests_left: usize,
 }
 
 /// Takes each step with the number of its connection.
@@ -81,31 +95,33 @@ impl Tap {
         sink: Sink,
         mask: Arc<Mask>,
     ) -> Arc<Self> {
-        let client = client.to_owned();
-        let server = server.to_owned();
-        let trap = Mutex::default();
-        let triggered = watch::Sender::new(None);
-        let (observer, hides_tls, accepts_passwords, has_accepted_password) = Default::default();
         Arc::new(Self {
             decoding,
-            client,
-            server,
+            client: client.to_owned(),
+            server: server.to_owned(),
             sink,
             mask,
-            observer,
-            hides_tls,
-            accepts_passwords,
-            has_accepted_password,
-            trap,
-            next_trap: Mutex::default(),
+            observer: OnceLock::new(),
+            hides_tls: AtomicBool::new(false),
             diversion: Mutex::default(),
-            triggered,
+            accepts_passwords: AtomicBool::new(false),
+            has_accepted_password: AtomicBool::new(false),
+            trap: Mutex::default(),
+            next_trap: Mutex::default(),
+            triggered: watch::Sender::new(None),
         })
     }
 
     /// Applies `effect` to the `nth` request from now, counted from 1.
     pub fn arm(&self, effect: Effect, nth: usize) {
-        *self.trap.lock().unwrap_or_else(PoisonError::into_inner) = Some((effect, nth));
+        *self.trap.lock().unwrap_or_else(PoisonError::into_inner) =
+            Some(ArmedTrap { effect, requests_left: nth });
+    }
+
+    /// Applies `effect` to the `nth` request after the one that triggers the current trap.
+    pub(crate) fn arm_next(&self, effect: Effect, nth: usize) {
+        *self.next_trap.lock().unwrap_or_else(PoisonError::into_inner) =
+            Some(ArmedTrap { effect, requests_left: nth });
     }
 
     /// The effect of the trap, if it has triggered.
@@ -127,7 +143,7 @@ impl Tap {
     }
 
     /// Whether `request` is to be recorded. Sets the trap if the observer asks for it.
-    fn attends(&self, request: Observed<'_>) -> bool {
+    fn observe(&self, request: Observed<'_>) -> bool {
         let attention = self.observer.get().map_or(Attention::Record, |observe| observe(request));
         if let Attention::Trap(effect) = attention {
             self.arm(effect, 1);
@@ -142,17 +158,18 @@ impl Tap {
     /// Counts a request, and returns the effect if it triggers the trap.
     fn count(&self) -> Option<Effect> {
         let mut trap = self.trap.lock().unwrap_or_else(PoisonError::into_inner);
-        let (effect, left) = trap.take()?;
-        if left > 1 {
-            *trap = Some((effect, left - 1));
+        let ArmedTrap { effect, requests_left } = trap.take()?;
+        if requests_left > 1 {
+            *trap = Some(ArmedTrap { effect, requests_left: requests_left - 1 });
             return None;
         }
+
         *trap = self.take_next_trap();
         self.triggered.send_replace(Some(effect));
         Some(effect)
     }
 
-    fn take_next_trap(&self) -> Option<(Effect, usize)> {
+    fn take_next_trap(&self) -> Option<ArmedTrap> {
         self.next_trap.lock().unwrap_or_else(PoisonError::into_inner).take()
     }
 
@@ -166,6 +183,7 @@ impl Tap {
         self.mask.apply(text).split_whitespace().collect::<Vec<_>>().join(" ")
     }
 
+    /// Passes a request or a reply to the diversion if there is one, and otherwise to the sink.
     fn record(&self, connection: u64, kind: Kind, text: &str) {
         let mut step = Step::new(now_us(), kind, &self.client, shortened(text, LINE_MAX));
         match &*self.diversion() {
@@ -177,6 +195,7 @@ impl Tap {
         }
     }
 
+    /// Records that the trap has applied `effect`.
     fn remark(&self, effect: Effect) {
         self.send(Step::event(now_us(), &self.client, effect.remark().into()));
     }
@@ -198,6 +217,8 @@ pub fn shortened(text: &str, most: usize) -> String {
     if characters.len() <= most {
         return text.to_owned();
     }
+
+    // The last fifth is kept, and the ellipsis takes one character.
     let head = most - most / 5 - 1;
     let tail = characters.len() - most / 5;
     characters[..head].iter().chain(&['…']).chain(&characters[tail..]).collect()

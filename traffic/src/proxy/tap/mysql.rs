@@ -9,6 +9,7 @@ use super::observer::Obstacle;
 use super::reader::Reader;
 use super::sql::{NULL, Request, literal, remember, row, text};
 
+// The first byte of a command.
 const QUERY: u8 = 0x03;
 const PING: u8 = 0x0e;
 const PREPARE: u8 = 0x16;
@@ -17,16 +18,24 @@ const LONG_DATA: u8 = 0x18;
 const CLOSE: u8 = 0x19;
 const EXECUTE_BULK: u8 = 0xfa;
 
-/// Capabilities. Compression is by zlib or zstd.
+// The first byte of a packet in a reply.
+const OK: u8 = 0x00;
+const EOF: u8 = 0xfe;
+const ERROR: u8 = 0xff;
+
+/// The capability flag of TLS.
 const TLS: u64 = 1 << 11;
+/// The capability flags of compression with zlib and with zstd.
 const COMPRESSION: u64 = 1 << 5 | 1 << 26;
 
-/// The id of the statement that was prepared last. MariaDB's clients use it before they know another.
+/// The id that stands for the statement that was prepared last. MariaDB's clients use it to execute
+/// a statement before the server has told them its real id.
 const LATEST: u64 = 0xffff_ffff;
 
 /// The state of one connection.
 #[derive(Debug, Default)]
 pub(super) struct MySql {
+    /// The prepared statements by id.
     statements: HashMap<u64, Statement>,
     has_login: bool,
     /// Whether a preparation is not answered yet.
@@ -49,11 +58,19 @@ impl MySql {
     /// Fails if `bytes` are a login that makes the connection unreadable.
     pub(super) fn check_login(&mut self, bytes: &[u8]) -> Result<(), Obstacle> {
         let [_, _, _, 1, login @ ..] = bytes else { return Ok(()) };
-        match Reader(login).little(4).filter(|_| !std::mem::replace(&mut self.has_login, true)) {
-            Some(capabilities) if capabilities & TLS != 0 => Err(Obstacle::Tls),
-            Some(capabilities) if capabilities & COMPRESSION != 0 => Err(Obstacle::Compression),
-            _ => Ok(()),
+        let Some(capabilities) = Reader(login).little(4) else { return Ok(()) };
+        if self.has_login {
+            return Ok(());
         }
+        self.has_login = true;
+
+        if capabilities & TLS != 0 {
+            return Err(Obstacle::Tls);
+        }
+        if capabilities & COMPRESSION != 0 {
+            return Err(Obstacle::Compression);
+        }
+        Ok(())
     }
 
     /// The statements that `bytes` prepare or execute.
@@ -61,7 +78,11 @@ impl MySql {
         let mut request = Request::default();
         for (sequence, mut packet) in packets(bytes)? {
             // Only a command has the sequence number 0.
-            match packet.byte().filter(|_| sequence == 0)? {
+            if sequence != 0 {
+                return None;
+            }
+
+            match packet.byte()? {
                 QUERY => {
                     self.executed = None;
                     request.execute(text(after_attributes(packet)?), Vec::new());
@@ -70,21 +91,15 @@ impl MySql {
                 PREPARE => {
                     let text = text(packet.0);
                     request.others.push(format!("PREPARE {text}"));
-                    let marks =
-                        Lexer::MySql.tokens(text.as_bytes()).filter(|token| token.text == b"?");
-                    let statement =
-                        Statement { types: vec![0; marks.count()], text, columns: Vec::new() };
-                    remember(&mut self.statements, LATEST, statement);
-                    self.is_preparing = true;
+                    self.begin_preparation(text);
                 }
                 command @ (EXECUTE | EXECUTE_BULK) => {
-                    let statement =
-                        self.statements.get_mut(self.executed.insert(packet.little(4)?))?;
-                    // The flags and the number of iterations.
-                    let plain = packet.take(5).filter(|_| command == EXECUTE);
-                    let values = plain.and_then(|_| {
-                        [false, true].iter().find_map(|named| statement.bind(packet, *named))
-                    });
+                    let id = packet.little(4)?;
+                    self.executed = Some(id);
+                    let statement = self.statements.get_mut(&id)?;
+
+                    // The parameters of a bulk execution are not decoded.
+                    let values = if command == EXECUTE { statement.values(packet) } else { None };
                     request.execute(statement.text.clone(), values.unwrap_or_default());
                 }
                 LONG_DATA => {}
@@ -95,41 +110,44 @@ impl MySql {
         Some(request)
     }
 
+    /// Remembers the statement `text` as the latest one, until the reply gives it an id.
+    fn begin_preparation(&mut self, text: String) {
+        let placeholders =
+            Lexer::MySql.tokens(text.as_bytes()).filter(|token| token.text == b"?").count();
+        let statement = Statement { text, types: vec![0; placeholders], columns: Vec::new() };
+        remember(&mut self.statements, LATEST, statement);
+        self.is_preparing = true;
+    }
+
     /// The rows, the number of affected rows, or the error of each reply in `bytes`.
     pub(super) fn reply(&mut self, bytes: &[u8]) -> Option<Vec<String>> {
         let packets = packets(bytes)?;
-        let replies = packets.chunk_by(|(one, _), (next, _)| one.wrapping_add(1) == *next);
+        // The packets of one reply have consecutive sequence numbers.
+        let replies =
+            packets.chunk_by(|(previous, _), (next, _)| previous.wrapping_add(1) == *next);
         let shown: Vec<_> = replies.map(|reply| self.one_reply(reply)).collect::<Option<_>>()?;
-        Some(Vec::from_iter((!shown.is_empty()).then(|| shown.join("; "))))
+        Some(if shown.is_empty() { Vec::new() } else { vec![shown.join("; ")] })
     }
 
+    /// The text of one reply, given its packets with their sequence numbers.
     fn one_reply(&mut self, numbered: &[(u8, Reader<'_>)]) -> Option<String> {
         let [(1, first), rest @ ..] = numbered else { return None };
         let mut body = Reader(first.0.get(1..)?);
         let rest = rest.iter().map(|(_, packet)| *packet).collect_vec();
-        let is_prepared = std::mem::take(&mut self.is_preparing);
-        // A binary row begins as an OK does.
-        let last = rest.last().map_or(Some(first), |last| {
-            (self.executed.is_none() || !last.0.starts_with(&[0])).then_some(last)
-        });
-        if let Some(status) = last.filter(|_| !is_prepared).and_then(status) {
-            self.in_transaction = status & 1 == 1;
+
+        let answers_preparation = std::mem::take(&mut self.is_preparing);
+        if !answers_preparation {
+            self.track_transaction(*first, &rest);
         }
+
         Some(match first.0[0] {
-            0 if is_prepared => {
-                let id = body.little(4)?;
-                let count = body.little(2)?.try_into().ok()?;
-                let statement = self.statements.get_mut(&LATEST)?;
-                statement.columns = column_types(
-                    rest.iter().filter(|packet| !packet.0.starts_with(&[0xfe])).tail(count),
-                );
-                let statement = statement.clone();
-                remember(&mut self.statements, id, statement);
+            OK if answers_preparation => {
+                self.finish_preparation(body, &rest)?;
                 "OK".to_owned()
             }
-            0 => format!("OK, affected rows: {}", number(&mut body)?),
+            OK => format!("OK, affected rows: {}", number(&mut body)?),
             // The error number and the SQLSTATE come first.
-            0xff => format!("(error) {}", text(body.0.get(8..)?)),
+            ERROR => format!("(error) {}", text(body.0.get(8..)?)),
             // MariaDB omits the columns that the client knows.
             _ if body.0 == [0] => {
                 self.rows(&self.statements.get(&self.executed?)?.columns, &rest)?
@@ -141,14 +159,49 @@ impl MySql {
         })
     }
 
+    /// Updates `in_transaction` from the status flags in the last packet of a reply.
+    fn track_transaction(&mut self, first: Reader<'_>, rest: &[Reader<'_>]) {
+        let flags = match rest.last() {
+            None => status(&first),
+            // A binary row begins with the same byte as an OK, but has no status.
+            Some(last) if self.executed.is_some() && last.0.starts_with(&[OK]) => None,
+            Some(last) => status(last),
+        };
+        if let Some(flags) = flags {
+            self.in_transaction = flags & 1 == 1;
+        }
+    }
+
+    /// Stores the latest statement under the id in the `body` of its reply. The `definitions` that
+    /// follow are those of its parameters, and then those of its columns.
+    fn finish_preparation(
+        &mut self,
+        mut body: Reader<'_>,
+        definitions: &[Reader<'_>],
+    ) -> Option<()> {
+        let id = body.little(4)?;
+        let column_count = body.little(2)?.try_into().ok()?;
+
+        let statement = self.statements.get_mut(&LATEST)?;
+        let definitions = definitions.iter().filter(|packet| !packet.0.starts_with(&[EOF]));
+        statement.columns = column_types(definitions.tail(column_count));
+
+        let statement = statement.clone();
+        remember(&mut self.statements, id, statement);
+        Some(())
+    }
+
+    /// The text of the rows in `rest`, whose columns have these `types`.
     fn rows(&self, types: &[u8], rest: &[Reader<'_>]) -> Option<String> {
         let mut shown = Vec::new();
         for mut packet in rest.iter().copied() {
-            let values = match packet.0.first()? {
+            let values = match *packet.0.first()? {
                 // The end of the columns or of the rows.
-                0xfe => continue,
-                0xff => return Some(format!("(error) {}", text(packet.0.get(9..)?))),
+                EOF => continue,
+                ERROR => return Some(format!("(error) {}", text(packet.0.get(9..)?))),
                 _ if self.executed.is_some() => {
+                    // A header byte precedes the bitmap of nulls, whose first two bits are
+                    // reserved.
                     let nulls = packet.take(1).and(packet.take((types.len() + 9) / 8))?;
                     binary(&mut packet, types, |index| is_set(nulls, index + 2))
                 }
@@ -161,20 +214,31 @@ impl MySql {
 }
 
 impl Statement {
-    /// The parameters of an execution, if `packet` has exactly these. `named` is the form of clients
-    /// that support query attributes, which follow the parameters.
+    /// The parameters in the `packet` of an execution, which has been read up to the statement's
+    /// id.
+    fn values(&mut self, mut packet: Reader<'_>) -> Option<Vec<String>> {
+        // Skip the flags and the number of iterations.
+        packet.take(5)?;
+        self.bind(packet, false).or_else(|| self.bind(packet, true))
+    }
+
+    /// The parameters of an execution, if `packet` has exactly these. `named` is the form of
+    /// clients that support query attributes, which follow the parameters.
     fn bind(&mut self, mut packet: Reader<'_>, named: bool) -> Option<Vec<String>> {
         let mut types = self.types.clone();
         let count = self.types.len();
         if named {
             types.resize(u16::try_from(number(&mut packet)?).ok()?.into(), 0);
         }
+
         let mut values = parameters(&mut packet, &mut types, named)?;
-        (packet.0.is_empty() && values.len() >= count).then(|| {
-            self.types.copy_from_slice(&types[..count]);
-            values.truncate(count);
-            values
-        })
+        if !packet.0.is_empty() || values.len() < count {
+            return None;
+        }
+
+        self.types.copy_from_slice(&types[..count]);
+        values.truncate(count);
+        Some(values)
     }
 }
 
@@ -192,14 +256,15 @@ fn parameters(packet: &mut Reader<'_>, types: &mut [u8], named: bool) -> Option<
     binary(packet, types, |index| is_set(nulls, index))
 }
 
-/// The text of a `query`. A MySQL 8 client puts the number of its attributes, a 1 and their values first.
+/// The text of a `query`. A MySQL 8 client puts the number of its attributes, a 1 and their values
+/// first.
 fn after_attributes(query: Reader<'_>) -> Option<&[u8]> {
     let [count, 1, rest @ ..] = query.0 else { return Some(query.0) };
     let mut rest = Reader(rest);
     parameters(&mut rest, &mut vec![0; (*count).into()], true).and(Some(rest.0))
 }
 
-/// The type is the sixth byte from the end of a column's definition.
+/// The type of each column, which is the sixth byte from the end of its definition.
 fn column_types<'a>(columns: impl Iterator<Item = &'a Reader<'a>>) -> Vec<u8> {
     columns.filter_map(|column| column.0.iter().nth_back(5).copied()).collect()
 }
@@ -235,8 +300,12 @@ pub(super) fn hide_tls(greeting: &mut [u8]) {
 fn status(packet: &Reader<'_>) -> Option<u8> {
     let mut body = Reader(packet.0.get(1..)?);
     match packet.0[0] {
-        0 => number(&mut body).and_then(|_| number(&mut body)).and_then(|_| body.byte()),
-        0xfe => packet.0.get(3).copied(),
+        OK => {
+            let _affected_rows = number(&mut body)?;
+            let _last_insert_id = number(&mut body)?;
+            body.byte()
+        }
+        EOF => packet.0.get(3).copied(),
         _ => None,
     }
 }
@@ -273,14 +342,18 @@ fn binary(
     let value = |(index, kind)| {
         let size = match kind {
             _ if is_null(index) => return Some(NULL.to_owned()),
+            // `TINYINT`; `SMALLINT` and `YEAR`; `INT` and `MEDIUMINT`; `BIGINT`.
             0x01 => 1,
             0x02 | 0x0d => 2,
             0x03 | 0x09 => 4,
             0x08 => 8,
+            // `FLOAT` and `DOUBLE`.
             0x04 => return Some(f32::from_bits(packet.little(4)?.try_into().ok()?).to_string()),
             0x05 => return Some(f64::from_bits(packet.little(8)?).to_string()),
             _ => return string(packet),
         };
+
+        // Shifting left and back extends the sign of the integer.
         let unused = 64 - 8 * size;
         Some(((packet.little(size)? << unused).cast_signed() >> unused).to_string())
     };

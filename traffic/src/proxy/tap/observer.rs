@@ -20,14 +20,14 @@ pub enum Content<'a> {
 pub struct Execution {
     /// Its text, which may hold several statements.
     pub text: String,
-    /// Each as a literal.
+    /// The value of each parameter, as a literal.
     pub values: Vec<String>,
 }
 
 /// Why traffic was not decoded.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Obstacle {
-    /// It is a login, or not understood.
+    /// The traffic is a login, or is not understood.
     Unknown,
     /// The connection is compressed.
     Compression,
@@ -44,18 +44,18 @@ pub struct Observed<'a> {
     pub in_transaction: bool,
     /// The Redis database that the connection has selected.
     pub database: u32,
-    /// What it is.
+    /// The command or the statements of the request.
     pub content: Content<'a>,
 }
 
 /// What a tap does with a request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Attention {
-    /// It records neither the request nor its reply.
+    /// The tap records neither the request nor its reply.
     Ignore,
-    /// It records both.
+    /// The tap records the request and its reply.
     Record,
-    /// It also applies this effect, until it is disarmed.
+    /// The tap records both, and applies this effect until it is disarmed.
     Trap(Effect),
 }
 

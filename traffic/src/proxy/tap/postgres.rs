@@ -7,6 +7,7 @@ use super::sql::{NULL, Request, literal, printable, remember, row, text};
 
 /// The OIDs of `bigint`, `smallint` and `integer`.
 const INTEGERS: [i64; 3] = [20, 21, 23];
+/// The OIDs of `real`, `double precision` and `numeric`.
 const REAL: i64 = 700;
 const DOUBLE: i64 = 701;
 const NUMERIC: i64 = 1_700;
@@ -14,7 +15,7 @@ const NUMERIC: i64 = 1_700;
 #[derive(Debug)]
 struct Statement {
     text: String,
-    /// The OID of each parameter, as far as the client or the server has said it.
+    /// The type OID of each parameter, if the client or the server has sent them.
     types: Vec<i64>,
 }
 
@@ -23,7 +24,7 @@ struct Statement {
 pub(super) struct Postgres {
     /// Its prepared statements by name.
     statements: HashMap<Vec<u8>, Statement>,
-    /// The name of the one that was prepared last.
+    /// The name of the statement that was prepared last.
     latest: Vec<u8>,
     has_replied: bool,
     pub(super) in_transaction: bool,
@@ -35,7 +36,9 @@ impl Postgres {
         let mut request = Request::default();
         for (kind, mut body) in messages(bytes)? {
             match kind {
+                // A simple query.
                 b'Q' => request.execute(text(body.terminated()?), Vec::new()),
+                // Parse, which prepares a statement.
                 b'P' => {
                     self.latest = body.terminated()?.to_vec();
                     let text = text(body.terminated()?);
@@ -43,25 +46,30 @@ impl Postgres {
                     request.others.push(format!("PREPARE {text}"));
                     remember(&mut self.statements, self.latest.clone(), Statement { text, types });
                 }
-                b'B' => {
-                    let _portal = body.terminated()?;
-                    let name = body.terminated()?;
-                    let Statement { text, types } = self.statements.get(name)?;
-                    let formats = numbers(&mut body, 2)?;
-                    let binary_type = |index: usize| {
-                        types
-                            .get(index)
-                            .copied()
-                            .filter(|_| formats.get(index).or(formats.first()) == Some(&1))
-                    };
-                    request.execute(text.clone(), values(body, binary_type)?);
-                }
+                // Bind, which has the parameters of an execution.
+                b'B' => self.bind(body, &mut request)?,
                 // Describe, execute, sync, flush, close and terminate.
                 b'D' | b'E' | b'S' | b'H' | b'C' | b'X' => {}
                 _ => return None,
             }
         }
         Some(request)
+    }
+
+    /// Adds the execution that the `body` of a Bind message describes to `request`.
+    fn bind(&self, mut body: Reader<'_>, request: &mut Request) -> Option<()> {
+        let _portal = body.terminated()?;
+        let name = body.terminated()?;
+        let Statement { text, types } = self.statements.get(name)?;
+
+        // A single format applies to all parameters. The format 1 is binary.
+        let formats = numbers(&mut body, 2)?;
+        let binary_type = |index: usize| {
+            let is_binary = formats.get(index).or(formats.first()) == Some(&1);
+            if is_binary { types.get(index).copied() } else { None }
+        };
+        request.execute(text.clone(), values(body, binary_type)?);
+        Some(())
     }
 
     /// Whether `reply` is the single byte that accepts or declines TLS.
@@ -75,34 +83,38 @@ impl Postgres {
             return Some(Vec::new());
         }
         self.has_replied = true;
+
         let mut parts = Vec::new();
         for (kind, mut body) in messages(bytes)? {
             match kind {
+                // A row, and the tag of a completed command.
                 b'D' => parts.push(row(&values(body, |_| None)?)),
                 b'C' => parts.push(text(body.terminated()?)),
+                // The parameter types of a statement.
                 b't' => {
                     if let Some(statement) = self.statements.get_mut(&self.latest) {
                         statement.types = numbers(&mut body, 4)?;
                     }
                 }
+                // An error, whose field `M` is the message.
                 b'E' => {
                     let mut fields = std::iter::from_fn(|| body.terminated());
-                    parts.push(format!(
-                        "(error) {}",
-                        text(fields.find_map(|field| field.strip_prefix(b"M"))?)
-                    ));
+                    let message = fields.find_map(|field| field.strip_prefix(b"M"))?;
+                    parts.push(format!("(error) {}", text(message)));
                 }
+                // Ready for a query. The status `I` means that no transaction is open.
                 b'Z' => self.in_transaction = body.byte()? != b'I',
                 // Authentication.
                 b'R' => return None,
                 _ => {}
             }
         }
+
         Some(vec![if parts.is_empty() { "OK".to_owned() } else { parts.join(" ") }])
     }
 }
 
-/// The length of the first message. Those that start a connection have no kind.
+/// The length of the first message. The messages that start a connection have no kind byte.
 pub(super) fn length(bytes: &[u8]) -> Option<usize> {
     let kind = usize::from(*bytes.first()? != 0);
     Some(kind + u32::from_be_bytes(*bytes[kind..].first_chunk()?) as usize)
@@ -124,13 +136,16 @@ fn messages(bytes: &[u8]) -> Option<Vec<(u8, Reader<'_>)>> {
     Some(messages)
 }
 
-/// The parameters of a statement, or the columns of a row. A value of an integer's size is shown as one if
-/// it is no text, unless its index has a `binary_type` that is known.
+/// The parameters of a statement, or the columns of a row. `binary_type` gives the type OID at an
+/// index, if that value is known to be binary. A value whose type is not a known number is shown as
+/// an integer if it has the size of one and is not printable text.
 fn values(mut body: Reader<'_>, binary_type: impl Fn(usize) -> Option<i64>) -> Option<Vec<String>> {
     let count = usize::try_from(body.big(2)?).ok()?;
     let value = |index| {
+        // A null has the length -1.
         let Ok(length) = usize::try_from(body.big(4)?) else { return Some(NULL.to_owned()) };
         let bytes = body.take(length)?;
+
         if let Some(number) = binary_type(index).and_then(|oid| number(oid, bytes)) {
             return Some(number);
         }
@@ -144,36 +159,39 @@ fn values(mut body: Reader<'_>, binary_type: impl Fn(usize) -> Option<i64>) -> O
 
 /// The binary value `bytes`, if the type `oid` is a number.
 fn number(oid: i64, bytes: &[u8]) -> Option<String> {
-    let mut body = Reader(bytes);
     match oid {
         REAL => Some(f32::from_be_bytes(bytes.try_into().ok()?).to_string()),
         DOUBLE => Some(f64::from_be_bytes(bytes.try_into().ok()?).to_string()),
-        NUMERIC => {
-            // Groups of four digits follow. The first has this weight, and zeros at the end are left out.
-            let _count = body.big(2)?;
-            let weight = body.big(2)?;
-            let sign = body.big(2)?;
-            let scale = body.big(2)?;
-            let sign = match sign {
-                0 => "",
-                0x4000 => "-",
-                _ => return None,
-            };
-            let mut group =
-                |place| format!("{:04}", if place > weight { 0 } else { body.big(2).unwrap_or(0) });
-            let whole: String = (0..=weight).rev().map(&mut group).collect();
-            let fraction: String = (-(scale + 3) / 4..0).rev().map(group).collect();
-            let text = format!(
-                "{sign}{:0>1}.{}",
-                whole.trim_start_matches('0'),
-                fraction.get(..scale.try_into().ok()?)?
-            );
-            Some(text.trim_end_matches('.').to_owned())
-        }
-        _ => {
-            body.big(bytes.len()).filter(|_| INTEGERS.contains(&oid)).map(|value| value.to_string())
-        }
+        NUMERIC => decimal(Reader(bytes)),
+        _ if INTEGERS.contains(&oid) => Some(Reader(bytes).big(bytes.len())?.to_string()),
+        _ => None,
     }
+}
+
+/// A binary value of the type `numeric`; `None` for NaN and the infinities.
+///
+/// Groups of four decimal digits follow the header. The first group is multiplied by 10,000 to the
+/// power of `weight`, and groups of zeros at the end are left out.
+fn decimal(mut body: Reader<'_>) -> Option<String> {
+    let _count = body.big(2)?;
+    let weight = body.big(2)?;
+    let sign = body.big(2)?;
+    let scale = body.big(2)?;
+    let sign = match sign {
+        0 => "",
+        0x4000 => "-",
+        _ => return None,
+    };
+
+    let mut group =
+        |place| format!("{:04}", if place > weight { 0 } else { body.big(2).unwrap_or(0) });
+    let whole: String = (0..=weight).rev().map(&mut group).collect();
+    let fraction: String = (-(scale + 3) / 4..0).rev().map(group).collect();
+
+    let whole = whole.trim_start_matches('0');
+    let fraction = fraction.get(..scale.try_into().ok()?)?;
+    let text = format!("{sign}{whole:0>1}.{fraction}");
+    Some(text.trim_end_matches('.').to_owned())
 }
 
 #[cfg(test)]

@@ -34,6 +34,7 @@ impl Frame {
         }
     }
 
+    /// The frame as the text of a reply. `safe` masks and shortens each string.
     pub(super) fn as_reply(&self, safe: &dyn Fn(&str) -> String) -> String {
         let shown = |bytes: &[u8]| safe(&String::from_utf8_lossy(bytes));
         match self {

@@ -14,6 +14,7 @@ const STATEMENTS_MAX: usize = 1_000;
 
 pub(super) const NULL: &str = "NULL";
 
+/// Stores a prepared statement. At the limit, all others are forgotten first.
 pub(super) fn remember<K: Hash + Eq, V>(statements: &mut HashMap<K, V>, name: K, statement: V) {
     if statements.len() >= STATEMENTS_MAX {
         statements.clear();
@@ -29,6 +30,8 @@ pub(super) fn literal(bytes: &[u8]) -> String {
     }
 }
 
+/// The text of `bytes`, unless it cannot be decoded or has control characters other than
+/// whitespace.
 pub(super) fn printable(bytes: &[u8]) -> Option<Cow<'_, str>> {
     let is_binary = |it: char| it.is_control() && !it.is_whitespace();
     decoded(bytes).filter(|text| !text.contains(is_binary))
@@ -47,6 +50,7 @@ impl Request {
         self.executed.push(Execution { text, values });
     }
 
+    /// The text of each statement, followed by its parameters if it has any.
     pub(super) fn shown(&self) -> Vec<String> {
         let show = |Execution { text, values }: &Execution| {
             if values.is_empty() { text.clone() } else { format!("{text} {}", row(values)) }

@@ -10,6 +10,17 @@ use super::reader::Reader;
 const PACKET_MAX: usize = 4 << 20;
 /// The id of a notification, in the place of a request's. Other negative ids are housekeeping.
 const NOTIFICATION: i64 = -1;
+
+// The operation codes that are used outside the table in `operation_name`.
+const CREATE: i64 = 1;
+const EXISTS: i64 = 3;
+const GET_DATA: i64 = 4;
+const GET_CHILDREN: i64 = 8;
+const GET_CHILDREN_2: i64 = 12;
+const CREATE_2: i64 = 15;
+const CREATE_CONTAINER: i64 = 19;
+
+// The operation codes that are not shown.
 const CLOSE_SESSION: i64 = -11;
 const SASL: i64 = 102;
 
@@ -26,7 +37,9 @@ pub(super) struct ZooKeeper {
 #[derive(Debug, Default)]
 struct Packets {
     incomplete: Vec<u8>,
+    /// Whether the handshake, which is the first packet, has passed.
     greeted: bool,
+    /// Whether a packet exceeded `PACKET_MAX`, which ends the decoding.
     broken: bool,
 }
 
@@ -37,11 +50,15 @@ impl Packets {
         if self.broken {
             return None;
         }
+
         self.incomplete.extend(piece);
         let mut packets = Vec::new();
         while let Some(packet) = Reader(&self.incomplete).counted().map(<[u8]>::to_vec) {
             self.incomplete.drain(..4 + packet.len());
-            packets.extend(std::mem::replace(&mut self.greeted, true).then_some(packet));
+            if self.greeted {
+                packets.push(packet);
+            }
+            self.greeted = true;
         }
         Some(packets)
     }
@@ -50,41 +67,29 @@ impl Packets {
 impl ZooKeeper {
     pub(super) fn request(&mut self, piece: &[u8]) -> Option<Vec<String>> {
         let packets = self.requests.push(piece)?;
-        Some(packets.iter().filter_map(|it| self.show_request(Reader(it))).collect())
+        Some(packets.iter().filter_map(|packet| self.show_request(Reader(packet))).collect())
     }
 
     pub(super) fn reply(&mut self, piece: &[u8]) -> Option<Vec<String>> {
         let packets = self.replies.push(piece)?;
-        Some(packets.iter().filter_map(|it| self.show_reply(Reader(it))).collect())
+        Some(packets.iter().filter_map(|packet| self.show_reply(Reader(packet))).collect())
     }
 
     fn show_request(&mut self, mut packet: Reader<'_>) -> Option<String> {
-        let id = packet.big(4).filter(|it| *it >= 0)?;
+        let id = packet.big(4).filter(|id| *id >= 0)?;
         let code = packet.big(4)?;
-        let operation = match code {
-            1 | 15 | 19 | 21 => "create",
-            2 => "delete",
-            3 => "exists",
-            4 => "getData",
-            5 => "setData",
-            8 | 12 => "getChildren",
-            9 => "sync",
-            14 | 22 => "multi",
-            17 => "checkWatches",
-            18 => "removeWatches",
-            106 => "addWatch",
-            CLOSE_SESSION | SASL => return None,
-            _ => "other",
-        };
+        let operation = operation_name(code)?;
         self.unanswered.insert(id, operation);
-        let path = string(&mut packet).filter(|it| it.starts_with('/')).unwrap_or_default();
-        // The data and the ACL of a new node are not shown.
+
+        let path = string(&mut packet).filter(|path| path.starts_with('/')).unwrap_or_default();
+        // The data and the ACL of a new node are not shown. Its mode is in the last byte, as is the
+        // watch flag of a read.
         let detail = match (code, packet.0) {
-            (1 | 15, [.., 1]) => " ephemeral",
-            (1 | 15, [.., 2]) => " sequential",
-            (1 | 15, [.., 3]) => " ephemeral sequential",
-            (19, _) => " container",
-            (3 | 4 | 8 | 12, [1]) => " watch",
+            (CREATE | CREATE_2, [.., 1]) => " ephemeral",
+            (CREATE | CREATE_2, [.., 2]) => " sequential",
+            (CREATE | CREATE_2, [.., 3]) => " ephemeral sequential",
+            (CREATE_CONTAINER, _) => " container",
+            (EXISTS | GET_DATA | GET_CHILDREN | GET_CHILDREN_2, [1]) => " watch",
             _ => "",
         };
         Some(format!("{operation} {path}{detail}"))
@@ -95,15 +100,9 @@ impl ZooKeeper {
         let _transaction = packet.big(8)?;
         let error = packet.big(4)?;
         if id == NOTIFICATION {
-            let event = match (packet.big(4)?, packet.big(4)?).0 {
-                1 => "NodeCreated",
-                2 => "NodeDeleted",
-                3 => "NodeDataChanged",
-                4 => "NodeChildrenChanged",
-                _ => return None,
-            };
-            return Some(format!("({event}) {}", string(&mut packet)?));
+            return show_notification(packet);
         }
+
         Some(match (self.unanswered.remove(&id)?, error) {
             ("create", 0) => string(&mut packet)?,
             ("getChildren", 0) => {
@@ -121,6 +120,39 @@ impl ZooKeeper {
             (_, other) => format!("(error) {other}"),
         })
     }
+}
+
+/// The name of the operation `code`; `None` if it is not shown.
+const fn operation_name(code: i64) -> Option<&'static str> {
+    Some(match code {
+        CREATE | CREATE_2 | CREATE_CONTAINER | 21 => "create",
+        2 => "delete",
+        EXISTS => "exists",
+        GET_DATA => "getData",
+        5 => "setData",
+        GET_CHILDREN | GET_CHILDREN_2 => "getChildren",
+        9 => "sync",
+        14 | 22 => "multi",
+        17 => "checkWatches",
+        18 => "removeWatches",
+        106 => "addWatch",
+        CLOSE_SESSION | SASL => return None,
+        _ => "other",
+    })
+}
+
+/// The event and the path of a watch that has fired; `None` for any other notification.
+fn show_notification(mut packet: Reader<'_>) -> Option<String> {
+    let kind = packet.big(4)?;
+    let _session_state = packet.big(4)?;
+    let event = match kind {
+        1 => "NodeCreated",
+        2 => "NodeDeleted",
+        3 => "NodeDataChanged",
+        4 => "NodeChildrenChanged",
+        _ => return None,
+    };
+    Some(format!("({event}) {}", string(&mut packet)?))
 }
 
 fn string(packet: &mut Reader<'_>) -> Option<String> {
@@ -158,12 +190,14 @@ mod tests {
         ];
         let requests = requests.concat();
         let replies = replies.concat();
+
         for size in 1..=requests.len() {
             let mut connection = ZooKeeper::default();
             let sent = requests.chunks(size).flat_map(|it| connection.request(it).unwrap());
             let expected =
                 ["create /k/ ephemeral sequential", "getChildren /k watch", "delete /k/1"];
             assert_eq!(sent.collect_vec(), expected);
+
             let received = replies.chunks(size).flat_map(|it| connection.reply(it).unwrap());
             let expected = ["/k/1", "[0, 1]", "(NodeDeleted) /k/0", "(error) NoNode"];
             assert_eq!(received.collect_vec(), expected);
