@@ -60,6 +60,7 @@ impl KeyPicker {
     /// Makes the picker choose an item first, and spread the arrivals of item `k` evenly over the
     /// keys from `first_keys[k]` up to `first_keys[k + 1]`.
     pub(crate) fn split(self, first_keys: Arc<[u32]>) -> Self {
+        // If every item has one key, items and keys are the same.
         let split = first_keys.last() != Some(&self.keys);
         Self { first_keys: split.then_some(first_keys), ..self }
     }
@@ -74,6 +75,8 @@ impl KeyPicker {
                 rank(zipf.sample(&mut random)).min(self.keys - 1)
             }
         };
+
+        // With segments, `choice` is an item, and a second hash chooses among its keys.
         let Some(first_keys) = &self.first_keys else { return choice };
         let first = first_keys[choice as usize];
         let next = first_keys[choice as usize + 1];

@@ -7,7 +7,8 @@
 //!
 //! ```
 //! let entry = workloads::catalog::find("seckill").expect("it is in the catalogue");
-//! let sale = (entry.build)(&serde_json::json!({ "items": 4, "stock": 50, "work": "2ms" })).expect("good options");
+//! let options = serde_json::json!({ "items": 4, "stock": 50, "work": "2ms" });
+//! let sale = (entry.build)(&options).expect("good options");
 //! assert_eq!(sale.keys(64), 4);
 //! ```
 //!

@@ -25,7 +25,7 @@ impl Mistake {
 
     /// The mistake of the caller `name`, if it makes one.
     pub fn named(name: &str) -> Option<Self> {
-        Self::ALL.iter().copied().find(|it| it.name() == name)
+        Self::ALL.iter().copied().find(|mistake| mistake.name() == name)
     }
 
     /// One line, for `lockbench list`.

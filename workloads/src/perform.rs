@@ -40,6 +40,8 @@ pub async fn perform(
     if let Some(outcome) = run(workload, op, session, cancel).await {
         finish.outcome = outcome;
         finish.at = Some(finish.recorder.latest());
+
+        // If the lock itself is the rate limit, a denial is a regular answer too.
         let is_served = matches!(outcome, Outcome::Granted | Outcome::Refused)
             || outcome == Outcome::Denied && workload.lapses();
         if is_served && finish.flags & flags::CONTENDER == 0 {
@@ -66,6 +68,9 @@ async fn run(
 ) -> Option<Outcome> {
     let recorder = session.recorder();
     let mut operation = workload.operate(op, session);
+
+    // The workers of a thread share the recorder, so its current operation is set for each poll.
+    // Its cached time is valid only in the first poll, because the clock advances at every await.
     let mut current = Some((op.id, op.key));
     let mut begun = Some(Moment(op.taken));
     poll_fn(|cx| {
@@ -74,6 +79,8 @@ async fn run(
         if let Poll::Ready(outcome) = operation.as_mut().poll(cx) {
             return Poll::Ready(Some(outcome));
         }
+
+        // The operation may have moved on to another key.
         current = recorder.current();
         recorder.set_current(None);
         cancel.stop.poll(cancel.slot, cx).map(|()| None)

@@ -85,9 +85,13 @@ pub struct Timer {
 struct Sleepers {
     /// The deadline and slot of each sleeper, earliest first.
     due: BinaryHeap<Reverse<(Moment, usize)>>,
+    /// The waker of each sleeper; `None` once it has been woken or dropped.
     slots: Vec<Option<Waker>>,
+    /// The slots that neither a sleeper nor an entry of `due` refers to.
     free: Vec<usize>,
+    /// Wakes the task that runs [`Timer::drive`].
     drive_task: Option<Waker>,
+    /// The deadline to which the alarm is set.
     armed: Option<Moment>,
 }
 
@@ -111,6 +115,7 @@ impl Timer {
                 self.sleepers.borrow_mut().armed = None;
                 return Poll::Pending;
             };
+
             if self.sleepers.borrow().armed != Some(next) {
                 self.alarm.set(next)?;
                 self.sleepers.borrow_mut().armed = Some(next);
@@ -170,12 +175,15 @@ struct Sleeper<'a> {
 }
 
 impl Sleeper<'_> {
+    /// Arranges for the task of `cx` to be woken at `moment`.
     fn register(&mut self, moment: Moment, cx: &Context<'_>) {
         let mut sleepers = self.timer.sleepers.borrow_mut();
+        // A sleeper that is polled again before it is woken only replaces its waker.
         if let Some(slot) = self.slot.filter(|slot| sleepers.slots[*slot].is_some()) {
             sleepers.slots[slot] = Some(cx.waker().clone());
             return;
         }
+
         let slot = self.slot.or_else(|| sleepers.free.pop()).unwrap_or_else(|| {
             sleepers.slots.push(None);
             sleepers.slots.len() - 1
@@ -183,6 +191,8 @@ impl Sleeper<'_> {
         self.slot = Some(slot);
         sleepers.slots[slot] = Some(cx.waker().clone());
         sleepers.due.push(Reverse((moment, slot)));
+
+        // The driving task must set the alarm again if this deadline is the earliest.
         if sleepers.armed.is_none_or(|armed| moment < armed)
             && let Some(drive_task) = &sleepers.drive_task
         {

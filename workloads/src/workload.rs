@@ -63,8 +63,8 @@ pub trait Workload {
     /// The longest intended work time under the lock, which is validated against the lease.
     fn work(&self) -> Duration;
 
-    /// How long its resource needs load to forget a pause, if its state runs on the clock. `None` if
-    /// a pause would change its results for good.
+    /// How long its resource needs to be under load again to recover from a pause, if its state
+    /// depends on the clock. `None` if a pause would change its results permanently.
     #[doc(hidden)]
     fn settling_time(&self) -> Option<Duration> {
         Some(Duration::ZERO)
@@ -169,8 +169,8 @@ pub trait Workload {
     /// lock mode.
     fn checks(&self) -> Vec<Check>;
 
-    /// Its invariants that [`Check`] has no variant for: the parameters of each checker, by the name
-    /// of its kind of violation. They always decide the verdict.
+    /// Its invariants that [`Check`] has no variant for: the parameters of each checker, by the
+    /// name of its kind of violation. They always decide the verdict.
     fn open_checks(&self) -> BTreeMap<String, Value> {
         BTreeMap::new()
     }

@@ -154,14 +154,18 @@ impl Workload for CacheRebuild {
         if precheck.applied {
             return Outcome::Granted;
         }
+
+        // A reader that may serve the expired value tries the lock only once.
         let epoch = precheck.value;
-        let expired = epoch > 0 && self.options.others == Others::Stale;
-        let asked = if expired { session.try_acquire(op).await } else { session.acquire(op).await };
-        let held = match asked {
+        let may_serve_stale = epoch > 0 && self.options.others == Others::Stale;
+        let acquired =
+            if may_serve_stale { session.try_acquire(op).await } else { session.acquire(op).await };
+        let held = match acquired {
             Ok(held) => held,
-            Err(Outcome::Denied) if expired => return Outcome::Granted,
+            Err(Outcome::Denied) if may_serve_stale => return Outcome::Granted,
             Err(outcome) => return outcome,
         };
+
         let rebuilt = self.rebuild([i64::from(op.key), epoch], &held, session).await;
         session.release(held).await;
         rebuilt.map_or_else(|outcome| outcome, |()| Outcome::Granted)
@@ -201,17 +205,19 @@ impl CacheRebuild {
         if !session.read(held, &STEPS.read, &[key, epoch]).await?.applied {
             return Ok(());
         }
+
         session.work(self.options.rebuild.0).await;
         if session.check(held) == Standing::Gone {
             session.leave(held, &STEPS.leave, &[key, epoch]).await;
             return Ok(());
         }
+
         let write = match session.guard() {
             Guard::Cas => &STEPS.cas,
             _ => &STEPS.put,
         };
-        let fresh = i64::try_from(self.options.expire_after.0.as_micros()).unwrap_or(i64::MAX);
+        let ttl_us = i64::try_from(self.options.expire_after.0.as_micros()).unwrap_or(i64::MAX);
         // A rejected write means that the cache has a newer value, so the request is still served.
-        session.commit(held, write, &[key, epoch, fresh]).await.map(|_| ())
+        session.commit(held, write, &[key, epoch, ttl_us]).await.map(|_| ())
     }
 }

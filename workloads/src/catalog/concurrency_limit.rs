@@ -143,6 +143,7 @@ impl Workload for ConcurrencyLimit {
             Ok(held) => held,
             Err(outcome) => return outcome,
         };
+
         let visited = self.visit(i64::from(op.key), &held, session).await;
         session.release(held).await;
         visited.unwrap_or_else(|outcome| outcome)
@@ -193,11 +194,13 @@ impl ConcurrencyLimit {
         } else {
             session.read(held, &STEPS.enter, &[resource]).await?;
         }
+
         session.work(self.options.work.0).await;
         if session.check(held) == Standing::Gone {
             session.leave(held, &STEPS.leave, &[resource]).await;
             return Ok(Outcome::Granted);
         }
+
         session.commit(held, &STEPS.leave, &[resource]).await?;
         Ok(Outcome::Granted)
     }

@@ -88,17 +88,18 @@ enum Update {
     Parts(Box<WrittenStep>),
 }
 
-fn versioning(own: &Options, common: &Common) -> Result<Option<Box<Versioning>>, OptionError> {
-    let update = match own.update.clone() {
+/// The settings for detecting stale reads; `None` if there is no `update` request.
+fn versioning(options: &Options, common: &Common) -> Result<Option<Box<Versioning>>, OptionError> {
+    let update = match options.update.clone() {
         Some(Update::Line(request)) => request.as_str().into(),
         Some(Update::Parts(step)) => *step,
-        None if own.value.is_none() && own.stale_for.is_none() => return Ok(None),
+        None if options.value.is_none() && options.stale_for.is_none() => return Ok(None),
         None => {
             return invalid("update", "`value` and `stale-for` need an `update` request; add one");
         }
     };
-    let stale_for = own.stale_for.map(|time| time.0).unwrap_or_default();
-    Ok(Some(Versioning::new(update, common, own.value.as_deref(), stale_for)?.into()))
+    let stale_for = options.stale_for.map(|time| time.0).unwrap_or_default();
+    Ok(Some(Versioning::new(update, common, options.value.as_deref(), stale_for)?.into()))
 }
 
 impl Default for Options {
@@ -119,37 +120,40 @@ impl Default for Options {
 }
 
 fn build(block: &Value) -> Result<Box<dyn Workload>, OptionError> {
-    let (common, own) = settings::read::<Options>(block)?;
-    within("allowed", own.allowed.into(), 1..=1_000)?;
-    let versioning = versioning(&own, &common)?;
-    if own
-        .rebuild
-        .as_ref()
-        .map_or(versioning.is_none(), |pattern| pattern.trim_matches(['*', ' ']).is_empty())
-    {
+    let (common, options) = settings::read::<Options>(block)?;
+    within("allowed", options.allowed.into(), 1..=1_000)?;
+
+    let versioning = versioning(&options, &common)?;
+    let lacks_pattern = match &options.rebuild {
+        Some(pattern) => pattern.trim_matches(['*', ' ']).is_empty(),
+        None => versioning.is_none(),
+    };
+    if lacks_pattern {
         return invalid("rebuild", "a pattern is required, as in rebuild: SELECT * FROM goods");
     }
-    if own.every.0.as_millis() < 10 {
+    if options.every.0.as_millis() < 10 {
         return invalid("every", "expiries must be at least 10ms apart");
     }
-    let expire = Statement::list("expire", &own.expire, Some(&["item"]))?;
-    if expire.is_empty() && own.rebuild.is_some() {
+
+    let expire = Statement::list("expire", &options.expire, Some(&["item"]))?;
+    if expire.is_empty() && options.rebuild.is_some() {
         return invalid(
             "expire",
             "a statement is required, as in { redis: \"DEL goods:{{item}}\" }",
         );
     }
     let statements =
-        [Statement::list("each-item", &own.each_item, Some(&["item"]))?, expire].concat();
+        [Statement::list("each-item", &options.each_item, Some(&["item"]))?, expire].concat();
+
     let rules = Rules::new(&[
-        ("served", Outcome::Granted, &own.served),
-        ("busy", Outcome::Denied, &own.busy),
+        ("served", Outcome::Granted, &options.served),
+        ("busy", Outcome::Denied, &options.busy),
     ])?;
     let terms = Terms::Cache {
-        rebuild: own.rebuild.clone(),
-        allowed: own.allowed,
-        every: own.every.0,
+        rebuild: options.rebuild.clone(),
+        allowed: options.allowed,
+        every: options.every.0,
         versioning,
     };
-    HttpWorkload::build(common, &own, terms, rules, statements)
+    HttpWorkload::build(common, &options, terms, rules, statements)
 }

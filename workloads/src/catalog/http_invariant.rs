@@ -1,4 +1,5 @@
-//! `http-invariant`: any requests of a user's application, checked by queries that must return no row.
+//! `http-invariant`: any requests of a user's application, checked by queries that must return no
+//! row.
 
 use std::collections::BTreeMap;
 
@@ -47,11 +48,12 @@ A reply that matches `done` is **granted**, one that matches `refused` is **refu
 It also takes `users`, `login`, `reset`, `each-user` and `timeout`, as [`http-sale`](#http-sale) does.
 ";
 
-/// An audit plays every pair of them.
+/// The most named requests. An audit tests every pair of them.
 const REQUESTS_MAX: usize = 8;
 
-/// The common options that belong to each request here.
-const OF_REQUEST: [&str; 3] = ["request", "json", "form"];
+/// The options that other HTTP workloads take at the top level, and this one takes for each
+/// request.
+const PER_REQUEST_OPTIONS: [&str; 3] = ["request", "json", "form"];
 
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default, rename_all = "kebab-case")]
@@ -81,29 +83,32 @@ impl Default for Options {
 }
 
 fn schema() -> Value {
-    let mut all = settings::schema::<Options>();
-    if let Some(options) = all["properties"].as_object_mut() {
-        options.retain(|name, _| !OF_REQUEST.contains(&&**name));
+    let mut schema = settings::schema::<Options>();
+    if let Some(properties) = schema["properties"].as_object_mut() {
+        properties.retain(|name, _| !PER_REQUEST_OPTIONS.contains(&&**name));
     }
-    all
+    schema
 }
 
 fn build(block: &Value) -> Result<Box<dyn Workload>, OptionError> {
-    if let Some(option) = OF_REQUEST.iter().find(|option| block.get(option).is_some()) {
+    if let Some(option) = PER_REQUEST_OPTIONS.iter().find(|option| block.get(option).is_some()) {
         return invalid(option, "this belongs to one request; move it under a name in `requests`");
     }
-    let (common, own) = settings::read::<Options>(block)?;
-    within("per-item", own.per_item.into(), 2..=200)?;
-    if !(1..=REQUESTS_MAX).contains(&own.requests.len()) {
+
+    let (common, options) = settings::read::<Options>(block)?;
+    within("per-item", options.per_item.into(), 2..=200)?;
+
+    if !(1..=REQUESTS_MAX).contains(&options.requests.len()) {
         return invalid("requests", "name one to eight requests, each with `request` and `done`");
     }
-    let calls = own
+    let calls = options
         .requests
         .iter()
         .map(|(name, written)| Call::named(name, written, &common))
         .collect::<Result<_, _>>()?;
-    let names: Vec<_> = own.requests.keys().cloned().collect();
-    let never: Vec<_> = own
+
+    let names: Vec<_> = options.requests.keys().cloned().collect();
+    let never: Vec<_> = options
         .never
         .iter()
         .map(|(name, written)| Invariant::new(name, written, &names))
@@ -114,9 +119,14 @@ fn build(block: &Value) -> Result<Box<dyn Workload>, OptionError> {
             "name a query that must return no row, with the item as its first column",
         );
     }
-    let mut statements = Statement::list("each-item", &own.each_item, Some(&["item", "uuid"]))?;
+
+    let mut statements = Statement::list("each-item", &options.each_item, Some(&["item", "uuid"]))?;
     statements.extend(never.iter().map(|invariant| invariant.query.clone()));
-    let terms =
-        Terms::Invariants(Mix { names, never, per_item: own.per_item, settle: own.settle.0 });
-    HttpWorkload::with_calls(common, &own, terms, calls, statements)
+    let terms = Terms::Invariants(Mix {
+        names,
+        never,
+        per_item: options.per_item,
+        settle: options.settle.0,
+    });
+    HttpWorkload::with_calls(common, &options, terms, calls, statements)
 }

@@ -1,4 +1,5 @@
-//! `http-rate-limit`: the rate limiter of a user's application, checked by the times of its replies.
+//! `http-rate-limit`: the rate limiter of a user's application, checked by the times of its
+//! replies.
 
 use results::history::event::Outcome;
 use results::internal::http::{Limiting, Quota, Scope};
@@ -75,10 +76,9 @@ struct Options {
 
 impl Default for Options {
     fn default() -> Self {
-        let [admitted, limited] = [200, 429].map(settings::status).map(Some);
         Self {
-            admitted,
-            limited,
+            admitted: Some(settings::status(200)),
+            limited: Some(settings::status(429)),
             limit: None,
             window: None,
             algorithm: None,
@@ -92,35 +92,37 @@ impl Default for Options {
 }
 
 fn build(block: &Value) -> Result<Box<dyn Workload>, OptionError> {
-    let (common, own) = settings::read::<Options>(block)?;
-    let Options { limit: Some(limit), window: Some(window), algorithm, .. } = own else {
+    let (common, options) = settings::read::<Options>(block)?;
+    let Options { limit: Some(limit), window: Some(window), algorithm, .. } = options else {
         let example = "limit: 10, window: 1s";
         return invalid("limit", format!("state what the limiter promises, as in {example}"));
     };
     let burst = match algorithm {
-        Some(Limiting::LeakyBucket) => own.burst.unwrap_or(0).saturating_add(1),
-        _ => own.burst.unwrap_or(limit),
+        // The `burst` of nginx counts only the requests beyond the first.
+        Some(Limiting::LeakyBucket) => options.burst.unwrap_or(0).saturating_add(1),
+        _ => options.burst.unwrap_or(limit),
     };
+
     within("limit", limit.into(), 1..=10_000_000)?;
     within("burst", burst.into(), 1..=10_000_000)?;
-    within("active-users", own.active_users.into(), 1..=1_000_000)?;
+    within("active-users", options.active_users.into(), 1..=1_000_000)?;
     if !(10..=86_400_000).contains(&window.0.as_millis()) {
         return invalid("window", "a window must be between 10ms and 24h");
     }
-    if own.burst.is_some()
-        && matches!(
-            algorithm,
-            Some(Limiting::FixedWindow | Limiting::SlidingWindow | Limiting::SlidingCounter)
-        )
-    {
+    let counts_in_windows = matches!(
+        algorithm,
+        Some(Limiting::FixedWindow | Limiting::SlidingWindow | Limiting::SlidingCounter)
+    );
+    if options.burst.is_some() && counts_in_windows {
         return invalid(
             "burst",
             "only a bucket has one; remove it, or use stepped-bucket or token-bucket",
         );
     }
+
     let rules = Rules::new(&[
-        ("admitted", Outcome::Granted, &own.admitted),
-        ("limited", Outcome::Refused, &own.limited),
+        ("admitted", Outcome::Granted, &options.admitted),
+        ("limited", Outcome::Refused, &options.limited),
     ])?;
     let terms = Terms::Limit {
         quota: Quota {
@@ -128,11 +130,11 @@ fn build(block: &Value) -> Result<Box<dyn Workload>, OptionError> {
             limit,
             burst,
             window_ns: nanos(window.0),
-            per: own.per.unwrap_or_default(),
-            counts_limited: own.counts_limited.unwrap_or_default(),
-            block_ns: own.block_for.map_or(0, |time| nanos(time.0)),
+            per: options.per.unwrap_or_default(),
+            counts_limited: options.counts_limited.unwrap_or_default(),
+            block_ns: options.block_for.map_or(0, |time| nanos(time.0)),
         },
-        users: own.active_users,
+        users: options.active_users,
     };
-    HttpWorkload::build(common, &own, terms, rules, Vec::new())
+    HttpWorkload::build(common, &options, terms, rules, Vec::new())
 }

@@ -102,8 +102,8 @@ impl Default for Options {
 }
 
 fn build(block: &Value) -> Result<Box<dyn Workload>, OptionError> {
-    let (common, own) = settings::read::<Options>(block)?;
-    let Options { stock, buyers, per_user, settle: Period(settle), .. } = own;
+    let (common, options) = settings::read::<Options>(block)?;
+    let Options { stock, buyers, per_user, settle: Period(settle), .. } = options;
     within("stock", stock.into(), 1..=1_000_000)?;
     within("buyers", buyers.into(), 2..=10_000_000)?;
     within("per-user", per_user.unwrap_or(1).into(), 1..=stock.into())?;
@@ -113,26 +113,26 @@ fn build(block: &Value) -> Result<Box<dyn Workload>, OptionError> {
             format!("an oversell needs more `buyers` than the stock of {stock}"),
         );
     }
+
     let rules = Rules::new(&[
-        ("sold", Outcome::Granted, &own.sold),
-        ("refused", Outcome::Refused, &own.refused),
-        ("busy", Outcome::Denied, &own.busy),
+        ("sold", Outcome::Granted, &options.sold),
+        ("refused", Outcome::Refused, &options.refused),
+        ("busy", Outcome::Denied, &options.busy),
     ])?;
+
     let mut statements =
-        Statement::list("each-item", &own.each_item, Some(&["item", "stock", "uuid"]))?;
-    if ["item", "stock"].iter().any(|name| !statements.iter().any(|it| it.uses(name))) {
+        Statement::list("each-item", &options.each_item, Some(&["item", "stock", "uuid"]))?;
+    let is_used = |name: &str| statements.iter().any(|statement| statement.uses(name));
+    if !is_used("item") || !is_used("stock") {
         let example = "INSERT INTO goods (id, stock) VALUES ({{item}}, {{stock}})";
         return invalid("each-item", format!("create each item with its stock: {example}"));
     }
     statements.extend([
-        Statement::query("orders", own.orders.as_ref(), "goods_id, user_id FROM orders")?,
-        Statement::query("remaining", own.remaining.as_ref(), "id, stock FROM goods")?,
+        Statement::query("orders", options.orders.as_ref(), "goods_id, user_id FROM orders")?,
+        Statement::query("remaining", options.remaining.as_ref(), "id, stock FROM goods")?,
     ]);
-    HttpWorkload::build(
-        common,
-        &own,
-        Terms::Sale { stock, buyers, per_user, settle, is_hot: own.hot_item == Some(true) },
-        rules,
-        statements,
-    )
+
+    let is_hot = options.hot_item == Some(true);
+    let terms = Terms::Sale { stock, buyers, per_user, settle, is_hot };
+    HttpWorkload::build(common, &options, terms, rules, statements)
 }

@@ -1,5 +1,15 @@
 //! The catalogue of workloads. To add one, create its file here, declare the module, and list its
 //! entry below.
+//!
+//! An `Entry` has a workload's name, its documentation, the schema of its options, and a `build`
+//! function that validates them and returns a `Workload`. The `operate` method of a lock workload
+//! acquires, reads, works, checks the lease, writes and releases, all through a `Session`. A
+//! submodule defines its resource: the Lua steps on the Redis resource store, and the code that
+//! reads the final state for the checkers. A workload whose `database` names a SQL backend keeps
+//! its resource there instead, as `seckill` can.
+//!
+//! The `http_*` entries only validate their options. Each builds an `HttpWorkload`, which acquires
+//! nothing and sends requests to an application.
 
 use crate::workload::Entry;
 

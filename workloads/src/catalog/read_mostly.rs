@@ -150,6 +150,7 @@ impl Workload for ReadMostly {
             Ok(held) => held,
             Err(outcome) => return outcome,
         };
+
         let document = i64::from(op.key);
         let done = match session.guard() {
             Guard::Atomic => self.access_atomically(document, reads, &held, session).await,
@@ -205,6 +206,7 @@ impl ReadMostly {
                 session.leave(held, &STEPS.leave, &[document]).await;
                 return Ok(Outcome::Granted);
             }
+
             if session.guard() != Guard::Cas {
                 session.read_again(held, &STEPS.reread, &[document, seen]).await?;
                 return Ok(Outcome::Granted);
@@ -234,6 +236,7 @@ impl ReadMostly {
                 session.leave(held, &STEPS.leave, &[document]).await;
                 return Ok(Outcome::Granted);
             }
+
             if session.commit(held, step, &[document, seen]).await?.applied {
                 return Ok(Outcome::Granted);
             }

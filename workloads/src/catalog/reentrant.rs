@@ -118,7 +118,8 @@ impl Workload for Reentrant {
             Err(outcome) => return outcome,
         };
         session.work(self.options.work.0).await;
-        let again = match session.acquire_again(op).await {
+
+        let inner_outcome = match session.acquire_again(op).await {
             Ok(inner) => {
                 session.work(self.options.work.0).await;
                 session.release(inner).await;
@@ -126,8 +127,9 @@ impl Workload for Reentrant {
             }
             Err(outcome) => outcome,
         };
+
         session.release(outer).await;
-        again
+        inner_outcome
     }
 
     fn commands(&self) -> &'static [&'static str] {

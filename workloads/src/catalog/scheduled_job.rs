@@ -147,12 +147,17 @@ impl Workload for ScheduledJob {
             Ok(held) => held,
             Err(outcome) => return outcome,
         };
+
         let kept_until = self.options.lock_at_least_for.map(|least| Moment::now() + least.0);
         let ran = match session.guard() {
             Guard::Atomic => self.claim(job_and_tick, &held, session).await,
             _ => self.run(job_and_tick, &held, session).await,
         };
-        if let Some(until) = kept_until.filter(|_| ran != Ok(Outcome::Refused)) {
+
+        // `lock-at-least-for` does not apply to a run that was refused.
+        if let Some(until) = kept_until
+            && ran != Ok(Outcome::Refused)
+        {
             session.work(until.since(Moment::now())).await;
         }
         session.release(held).await;
@@ -209,6 +214,7 @@ impl ScheduledJob {
                 acquired => acquired,
             };
         }
+
         if session.look(op, &STEPS.precheck, &[job, tick]).await?.value >= tick {
             return Err(Outcome::Refused);
         }
@@ -228,11 +234,13 @@ impl ScheduledJob {
         if last_tick >= tick {
             return Ok(Outcome::Refused);
         }
+
         session.work(self.options.work.0).await;
         if session.check(held) == Standing::Gone {
             session.leave(held, &STEPS.leave, &[job, tick]).await;
             return Ok(Outcome::Granted);
         }
+
         let write = match session.guard() {
             Guard::Cas => &STEPS.cas,
             _ => &STEPS.put,

@@ -124,6 +124,7 @@ impl Workload for SerialNumber {
             Ok(held) => held,
             Err(outcome) => return outcome,
         };
+
         let series = i64::from(op.key);
         let numbered = match session.guard() {
             Guard::Atomic => self.allocate_atomically(series, &held, session).await,
@@ -172,11 +173,13 @@ impl SerialNumber {
             session.leave(held, &STEPS.leave, &[series]).await;
             return Ok(Outcome::Granted);
         }
+
         let number = session.commit(held, &STEPS.put, &[series, last]).await?.value;
         if session.check(held) == Standing::Gone {
             session.leave(held, &STEPS.leave, &[series]).await;
             return Ok(Outcome::Unknown);
         }
+
         let used = session.commit(held, &STEPS.issue, &[series, number]).await;
         // The number is already allocated, so the operation has taken effect even if using the
         // number failed.
@@ -198,6 +201,7 @@ impl SerialNumber {
                 session.leave(held, &STEPS.leave, &[series]).await;
                 return Ok(Outcome::Granted);
             }
+
             if session.commit(held, &STEPS.cas, &[series, last]).await?.applied {
                 return Ok(Outcome::Granted);
             }

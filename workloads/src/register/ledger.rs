@@ -94,6 +94,9 @@ pub(crate) async fn pages<Entry: FromRedisValue, Ledger: Default>(
         }
         register.query::<Vec<Vec<Entry>>>(&pipe).await
     };
+
+    // One pipeline reads the first page of every ledger in a batch. A ledger whose page is full is
+    // then read alone, in larger pages, until one is not full.
     let mut ledgers = Vec::new();
     for batch in batches(keys, register.batch) {
         for (key, mut page) in batch.chunks(1).zip(read(&batch, 0..FIRST_PAGE).await?) {
@@ -111,7 +114,8 @@ pub(crate) async fn pages<Entry: FromRedisValue, Ledger: Default>(
     Ok(ledgers)
 }
 
-/// Reads those of `fields` that the hash `name` has, one by one, because it is too large for a reply.
+/// Reads those of `fields` that the hash `name` has, one by one, because it is too large for a
+/// reply.
 pub(crate) async fn fields<T: FromRedisValue>(
     register: &Register,
     name: &str,

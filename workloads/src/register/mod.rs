@@ -5,6 +5,11 @@
 //!
 //! A step is a small Lua script. The resource store runs it atomically and gives it the next
 //! sequence number, so sequence numbers order all steps of a trial independently of client clocks.
+//!
+//! A workload builds each [`Step`] from fragments, and its session runs it through a [`Register`]
+//! and records the [`Answer`]. The [`Guard`](guard::Guard) determines which steps a workload uses,
+//! and whether they carry a [`Fence`]. `ledger` loads the steps before a trial, and reads and
+//! deletes their keys after it.
 
 pub(crate) mod certainty;
 pub mod guard;
@@ -231,8 +236,11 @@ impl Register {
         texts.extend(args.iter().map(i64::to_string));
         texts.extend(fence.map(|fence| fence.token.to_string()));
         let texts: Vec<&str> = texts.iter().map(String::as_str).collect();
-        let seen = fence.map(|fence| format!("{}:fence:{}", self.prefix, fence.key));
-        let keys: Vec<&str> = [&*self.prefix].into_iter().chain(seen.as_deref()).collect();
+
+        // `KEYS[2]` exists only with a fence, and holds the highest token seen.
+        let fence_key = fence.map(|fence| format!("{}:fence:{}", self.prefix, fence.key));
+        let keys: Vec<&str> = [&*self.prefix].into_iter().chain(fence_key.as_deref()).collect();
+
         let reply = self.link.run(&step.script, &keys, &texts, reloaded).await;
         self.answer(&reply.map_err(RegisterError)?)
     }

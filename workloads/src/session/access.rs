@@ -2,9 +2,9 @@
 //! carry the lock's fencing token if fencing is on.
 
 use results::history::event::{EventKind, OpId, Outcome, StepOutcome, flags};
-use strategies::clock::Moment;
 use strategies::probe::Point;
 
+use super::draft::Draft;
 use super::{Held, Session};
 use crate::op::Op;
 use crate::register::certainty::{op_outcome, outcome};
@@ -15,10 +15,10 @@ impl Session {
     /// Runs a step on the resource outside the lock, without a token. An error is the outcome with
     /// which the operation must end.
     pub async fn look(&self, op: &Op, step: &Step, args: &[i64]) -> Result<Answer, Outcome> {
-        match self.take(op.id, step, args, None).await {
+        match self.run_step(op.id, step, args, None).await {
             Ok(answer) => Ok(answer),
             Err(error) => {
-                self.around.recorder.error(error.class());
+                self.surroundings.recorder.error(error.class());
                 Err(op_outcome(error.certainty()))
             }
         }
@@ -31,19 +31,20 @@ impl Session {
     /// The outcome with which the operation must end after releasing the lock. If the resource
     /// rejects a stale token, that is [`Outcome::Granted`], because the lock was acquired.
     pub async fn read(&self, held: &Held, step: &Step, args: &[i64]) -> Result<Answer, Outcome> {
-        let answer = match self.take(held.op, step, args, self.fence(held)).await {
+        let answer = match self.run_step(held.op, step, args, self.fence(held)).await {
             Ok(answer) if answer.stale => {
                 return Err(self.record_stale(held, EventKind::Enter, answer));
             }
             Ok(answer) => answer,
             Err(error) => {
-                self.record(held, EventKind::Enter, outcome(error.certainty()), (0, 0));
+                self.record(held, Draft::new(EventKind::Enter, outcome(error.certainty())));
                 return Err(self.resource_failed(held, EventKind::Read, &error));
             }
         };
-        self.record(held, EventKind::Enter, StepOutcome::Ok, (answer.others, answer.seq));
-        let read = (answer.value.unsigned_abs(), answer.seq);
-        self.record(held, EventKind::Read, StepOutcome::Ok, read);
+
+        self.record(held, Draft::ok(EventKind::Enter).with_arg(answer.others).with_seq(answer.seq));
+        let read = Draft::ok(EventKind::Read).with_arg(answer.value.unsigned_abs());
+        self.record(held, read.with_seq(answer.seq));
         self.record_exit(held, answer);
         Ok(answer)
     }
@@ -58,12 +59,14 @@ impl Session {
         step: &Step,
         args: &[i64],
     ) -> Result<Answer, Outcome> {
-        let answer = match self.take(held.op, step, args, None).await {
+        let answer = match self.run_step(held.op, step, args, None).await {
             Ok(answer) => answer,
             Err(error) => return Err(self.resource_failed(held, EventKind::Read, &error)),
         };
+
         let same = if answer.applied { StepOutcome::Ok } else { StepOutcome::Fail };
-        self.record(held, EventKind::Read, same, (answer.value.unsigned_abs(), answer.seq));
+        let read = Draft::new(EventKind::Read, same).with_arg(answer.value.unsigned_abs());
+        self.record(held, read.with_seq(answer.seq));
         self.record_exit(held, answer);
         Ok(answer)
     }
@@ -71,16 +74,18 @@ impl Session {
     /// Runs a step that writes and, usually, leaves the critical section. After a compare-and-set
     /// conflict, the answer is not `applied`. Fails like [`Session::read`].
     pub async fn write(&self, held: &Held, step: &Step, args: &[i64]) -> Result<Answer, Outcome> {
-        self.around.probe.point(Point::BeforeWrite).await;
-        let answer = match self.take(held.op, step, args, self.fence(held)).await {
+        self.surroundings.probe.point(Point::BeforeWrite).await;
+        let answer = match self.run_step(held.op, step, args, self.fence(held)).await {
             Ok(answer) if answer.stale => {
                 return Err(self.record_stale(held, EventKind::Write, answer));
             }
             Ok(answer) => answer,
             Err(error) => return Err(self.resource_failed(held, EventKind::Write, &error)),
         };
+
         let applied = if answer.applied { StepOutcome::Ok } else { StepOutcome::Fail };
-        self.record(held, EventKind::Write, applied, (answer.round.unsigned_abs(), answer.seq));
+        let write = Draft::new(EventKind::Write, applied).with_arg(answer.round.unsigned_abs());
+        self.record(held, write.with_seq(answer.seq));
         self.record_exit(held, answer);
         Ok(answer)
     }
@@ -88,7 +93,7 @@ impl Session {
     /// Leaves the critical section without writing. This touches no protected data, so it carries
     /// no token.
     pub async fn leave(&self, held: &Held, step: &Step, args: &[i64]) {
-        match self.take(held.op, step, args, None).await {
+        match self.run_step(held.op, step, args, None).await {
             Ok(answer) => self.record_exit(held, answer),
             Err(error) => {
                 self.resource_failed(held, EventKind::Exit, &error);
@@ -102,44 +107,51 @@ impl Session {
         if self.guard() != Guard::Fence {
             return None;
         }
-        let lock = self.taken.iter().find(|lock| lock.key == held.key);
-        let early = || self.released_early.iter().find(|it| it.0 == held.key)?.1;
-        let token = lock.map_or_else(early, |lock| lock.lease.token).unwrap_or(0);
-        Some(Fence { key: held.key, token })
+
+        let token = if let Some(lock) = self.held_locks.iter().find(|lock| lock.key == held.key) {
+            lock.lease.token
+        } else {
+            // A client that releases before it commits still writes with its token.
+            let released = self.released_early.iter().find(|release| release.key == held.key);
+            released.and_then(|release| release.token)
+        };
+        Some(Fence { key: held.key, token: token.unwrap_or(0) })
     }
 
-    async fn take(
+    async fn run_step(
         &self,
         op: OpId,
         step: &Step,
         args: &[i64],
         fence: Option<Fence>,
     ) -> Result<Answer, RegisterError> {
-        let register = self.around.register.as_ref().expect("a workload with steps has a register");
+        let register =
+            self.surroundings.register.as_ref().expect("a workload with steps has a register");
         register
-            .take(step, (op.0, args), fence, || self.around.recorder.script_reloaded())
+            .take(step, (op.0, args), fence, || self.surroundings.recorder.script_reloaded())
             .await
-            .inspect_err(|error| self.around.recorder.request_failed("resource", error))
+            .inspect_err(|error| self.surroundings.recorder.request_failed("resource", error))
     }
 
     /// Records that the resource rejected a stale token. Nothing was read or written, and the
     /// client has left the critical section.
     fn record_stale(&self, held: &Held, kind: EventKind, answer: Answer) -> Outcome {
-        let refused = (kind, StepOutcome::Fail, flags::STALE);
-        self.record_at(Moment::now(), held, refused, (0, answer.seq));
+        let rejected = Draft::new(kind, StepOutcome::Fail).with_flags(flags::STALE);
+        self.record(held, rejected.with_seq(answer.seq));
         self.record_exit(held, answer);
         Outcome::Granted
     }
 
     fn record_exit(&self, held: &Held, answer: Answer) {
         if answer.left {
-            self.record(held, EventKind::Exit, StepOutcome::Ok, (0, answer.seq));
+            self.record(held, Draft::ok(EventKind::Exit).with_seq(answer.seq));
         }
     }
 
+    /// Counts and records an access that failed, and returns the outcome of its operation.
     fn resource_failed(&self, held: &Held, kind: EventKind, error: &RegisterError) -> Outcome {
-        self.around.recorder.error(error.class());
-        self.record(held, kind, outcome(error.certainty()), (0, 0));
+        self.surroundings.recorder.error(error.class());
+        self.record(held, Draft::new(kind, outcome(error.certainty())));
         op_outcome(error.certainty())
     }
 }

@@ -4,7 +4,7 @@ use std::rc::Rc;
 
 use strategies::sql::session::SqlSession;
 
-/// The session, and what its transactions stand for.
+/// A connection to the database that stores the resource.
 #[derive(Debug, Clone)]
 pub(crate) struct Database {
     pub(crate) session: Rc<SqlSession>,

@@ -22,9 +22,18 @@ pub struct Interest {
 pub(super) struct Slot(Arc<Mutex<Option<Interest>>>);
 
 impl Slot {
-    /// Replaces the entry with a key and whether it is held.
-    pub(super) fn set(&self, interest: Option<(u32, bool)>) {
-        *lock(&self.0) = interest.map(|(key, held)| Interest { key, held, since: Moment::now() });
+    /// Notes that the worker waits for `key` from now on.
+    pub(super) fn set_awaited(&self, key: u32) {
+        *lock(&self.0) = Some(Interest { key, held: false, since: Moment::now() });
+    }
+
+    /// Notes that the worker holds `key` from now on.
+    pub(super) fn set_held(&self, key: u32) {
+        *lock(&self.0) = Some(Interest { key, held: true, since: Moment::now() });
+    }
+
+    pub(super) fn clear(&self) {
+        *lock(&self.0) = None;
     }
 }
 

@@ -6,7 +6,7 @@ use results::history::event::Outcome;
 use strategies::clock::Moment;
 use strategies::probe::Point;
 
-use super::{Held, Session};
+use super::{EarlyRelease, Held, Session};
 use crate::mistake::Mistake;
 use crate::register::{Answer, Step};
 
@@ -17,7 +17,7 @@ const COMMIT_DELAY: Duration = Duration::from_millis(2);
 const HANDOFF_ROUND_TRIPS: u32 = 3;
 
 impl Session {
-    /// Makes the client commit `mistake` in every operation.
+    /// Lets the client make `mistake` in every operation.
     pub const fn set_mistake(&mut self, mistake: Option<Mistake>) {
         self.mistake = mistake;
     }
@@ -42,13 +42,20 @@ impl Session {
 
     /// Releases all locks of the operation, and gives the next holder time to read.
     pub(super) async fn release_early(&mut self, held: &Held) {
-        if self.taken.is_empty() {
+        if self.held_locks.is_empty() {
             return;
         }
-        self.released_early.extend(self.taken.iter().map(|it| (it.key, it.lease.token)));
-        self.around.probe.point(Point::BeforeRelease).await;
+
+        self.released_early.extend(
+            self.held_locks
+                .iter()
+                .map(|lock| EarlyRelease { key: lock.key, token: lock.lease.token }),
+        );
+        self.surroundings.probe.point(Point::BeforeRelease).await;
+
+        // The duration of the releases gives the length of a round trip.
         let called = Moment::now();
-        let locks = u32::try_from(self.taken.len()).unwrap_or(1);
+        let locks = u32::try_from(self.held_locks.len()).unwrap_or(1);
         self.release_all(held.op).await;
         let round_trip = Moment::now().since(called) / locks;
         self.work(COMMIT_DELAY + round_trip * HANDOFF_ROUND_TRIPS).await;

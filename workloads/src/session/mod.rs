@@ -1,8 +1,20 @@
 //! One client's access to its lock and the protected resource. This is the only place where those
 //! calls become events.
+//!
+//! A workload calls a [`Session`] to acquire a lock, which returns a [`Held`], and passes that to
+//! each access and to the release. The session calls the lock client or the resource, reads the
+//! clock, and hands the event to the instance's [`Recorder`]. This file has the acquire and the
+//! check of the lease, and `release` ends a hold. The lock reports its internal activity through
+//! the `Listener`, which also lets a `Trap` pause or kill the process at a fault injection point.
+//!
+//! The resource is in the Redis resource store (`access`), or in the SQL backend that
+//! `Workload::database` names (`transaction`). Accesses in SQL have no sequence numbers, and a row
+//! lock on the same server shares its transaction with them. The client of an application acquires
+//! nothing, and only records its requests (`request`).
 
 mod access;
 mod database;
+mod draft;
 pub mod interest;
 pub mod listener;
 mod mistakes;
@@ -30,6 +42,7 @@ use crate::op::Op;
 use crate::register::certainty::{op_outcome, outcome};
 use crate::register::guard::Guard;
 use crate::session::database::Database;
+use crate::session::draft::Draft;
 use crate::session::interest::{Interests, Slot};
 use crate::session::recorder::Recorder;
 use crate::surroundings::{Surroundings, Terms};
@@ -56,13 +69,27 @@ pub enum Standing {
 
 /// A lock that the current operation holds.
 #[derive(Debug)]
-struct Taken {
+struct HeldLock {
     key: u32,
     lease: Lease,
     /// The [`flags`] set on every event of this hold.
     flags: u16,
     /// Whether it is deliberately left to expire instead of being released.
     lapses: bool,
+}
+
+/// An acquire or a release whose call has been recorded, but not its return.
+struct InFlight {
+    key: u32,
+    /// The kind of event that will complete it.
+    completion: EventKind,
+}
+
+/// A lock that the operation released before its write, by mistake.
+struct EarlyRelease {
+    key: u32,
+    /// The fencing token of its lease.
+    token: Option<u64>,
 }
 
 /// The parameters of one acquire.
@@ -80,20 +107,18 @@ struct AcquireParams {
 /// One client of a lock, owned by one worker. It keeps no state of an operation after that ends.
 pub struct Session {
     client: Box<dyn LockClient>,
-    around: Surroundings,
+    surroundings: Surroundings,
     /// The held locks, in acquisition order.
-    taken: Vec<Taken>,
-    /// The most recently used key and its lock name, as a cache.
-    name: Option<(u32, Rc<str>)>,
-    /// The key of the acquire or release in flight, and the kind of event that will complete it.
-    in_flight: Option<(u32, EventKind)>,
+    held_locks: Vec<HeldLock>,
+    /// The most recently used key and its lock name.
+    cached_name: Option<(u32, Rc<str>)>,
+    in_flight: Option<InFlight>,
     /// The [`flags`] set on every event of this session.
     pub(crate) flags: u16,
     /// Where the session publishes the key that it holds or waits for.
     slot: Option<Slot>,
     mistake: Option<Mistake>,
-    /// The keys and fencing tokens of the locks that the operation released by mistake.
-    released_early: Vec<(u32, Option<u64>)>,
+    released_early: Vec<EarlyRelease>,
     /// The connection to a resource in SQL.
     database: Option<Database>,
 }
@@ -103,9 +128,9 @@ impl Session {
     pub fn new(client: Box<dyn LockClient>, around: Surroundings) -> Self {
         Self {
             client,
-            around,
-            taken: Vec::new(),
-            name: None,
+            surroundings: around,
+            held_locks: Vec::new(),
+            cached_name: None,
             in_flight: None,
             flags: 0,
             slot: None,
@@ -129,37 +154,39 @@ impl Session {
 
     /// Publishes the `awaited` key, or else the most recently acquired one.
     fn publish_interest(&self, awaited: Option<u32>) {
-        if let Some(slot) = &self.slot {
-            let held = self.taken.last().map(|taken| (taken.key, true));
-            slot.set(awaited.map(|key| (key, false)).or(held));
+        let Some(slot) = &self.slot else { return };
+        match (awaited, self.held_locks.last()) {
+            (Some(key), _) => slot.set_awaited(key),
+            (None, Some(lock)) => slot.set_held(lock.key),
+            (None, None) => slot.clear(),
         }
     }
 
     /// The recorder shared by all workers on this thread.
     pub(crate) fn recorder(&self) -> Rc<Recorder> {
-        Rc::clone(&self.around.recorder)
+        Rc::clone(&self.surroundings.recorder)
     }
 
     /// How the protected resource defends itself if the lock fails, for example by fencing.
     pub fn guard(&self) -> Guard {
-        self.around.terms.guard
+        self.surroundings.terms.guard
     }
 
     /// The acquire timeout, which also limits retries after conflicts.
     pub fn patience(&self) -> Duration {
-        self.around.terms.patience
+        self.surroundings.terms.patience
     }
 
     /// Acquires the lock of `op`. An error is the outcome with which the operation must end:
     /// denied, error or unknown.
     pub async fn acquire(&mut self, op: &Op) -> Result<Held, Outcome> {
-        self.ask(op, self.params(op.key)).await
+        self.acquire_with(op, self.params(op.key)).await
     }
 
     /// Acquires the lock `key` for `op`. It can deadlock unless all locks that `op` already holds
     /// have lower keys. Fails like [`Session::acquire`].
     pub async fn acquire_key(&mut self, op: &Op, key: u32) -> Result<Held, Outcome> {
-        self.ask(op, self.params(key)).await
+        self.acquire_with(op, self.params(key)).await
     }
 
     /// Tries once to acquire the lock of `op` with a fixed lease of `length`, ignoring the timeout
@@ -169,7 +196,11 @@ impl Session {
     pub async fn acquire_to_lapse(&mut self, op: &Op, length: Duration) -> Result<Held, Outcome> {
         let patience = Duration::ZERO;
         let lease = LeasePolicy::Fixed(length);
-        self.ask(op, AcquireParams { patience, lease, lapses: true, ..self.params(op.key) }).await
+        self.acquire_with(
+            op,
+            AcquireParams { patience, lease, lapses: true, ..self.params(op.key) },
+        )
+        .await
     }
 
     /// Tries once to acquire the lock, ignoring the acquire timeout, for an operation that can
@@ -177,46 +208,50 @@ impl Session {
     pub async fn try_acquire(&mut self, op: &Op) -> Result<Held, Outcome> {
         let flags = flags::OPTIONAL;
         let patience = Duration::ZERO;
-        self.ask(op, AcquireParams { flags, patience, ..self.params(op.key) }).await
+        self.acquire_with(op, AcquireParams { flags, patience, ..self.params(op.key) }).await
     }
 
     /// The default parameters for acquiring `key`.
     fn params(&self, key: u32) -> AcquireParams {
-        let Terms { patience, lease, .. } = *self.around.terms;
+        let Terms { patience, lease, .. } = *self.surroundings.terms;
         AcquireParams { key, mode: Mode::Exclusive, flags: 0, patience, lease, lapses: false }
     }
 
-    async fn ask(&mut self, op: &Op, params: AcquireParams) -> Result<Held, Outcome> {
+    /// Calls the lock client, and records the call and its return.
+    async fn acquire_with(&mut self, op: &Op, params: AcquireParams) -> Result<Held, Outcome> {
         let AcquireParams { key, mode, flags, patience, lease, lapses } = params;
         let held = Held { op: op.id, key, flags };
         self.released_early.clear();
         let request = AcquireRequest { key: self.name(key), mode, patience, lease };
-        self.around.recorder.set_current_key(key);
-        self.in_flight = Some((key, EventKind::AcquireReturn));
-        let asked = self.around.recorder.latest();
-        self.record_at(asked, &held, (EventKind::AcquireCall, StepOutcome::Ok, 0), (0, 0));
+
+        self.surroundings.recorder.set_current_key(key);
+        self.in_flight = Some(InFlight { key, completion: EventKind::AcquireReturn });
+        // This reads the clock only if the operation has awaited since its last event.
+        let asked = self.surroundings.recorder.latest();
+        self.record_at(asked, &held, Draft::ok(EventKind::AcquireCall));
         self.publish_interest(Some(key));
+
         let acquired = self.client.acquire(&request).await;
         self.in_flight = None;
         self.publish_interest(None);
+
         match acquired {
             Ok(Acquisition::Granted(lease)) => {
-                self.taken.push(Taken { key, lease, flags, lapses });
+                self.held_locks.push(HeldLock { key, lease, flags, lapses });
                 self.record_grant(&held, asked, request.lease);
                 self.publish_interest(None);
-                self.around.probe.point(Point::AfterGrant).await;
+                self.surroundings.probe.point(Point::AfterGrant).await;
                 Ok(held)
             }
             Ok(Acquisition::Denied) => {
-                self.record(&held, EventKind::AcquireReturn, StepOutcome::Fail, (0, 0));
+                self.record(&held, Draft::new(EventKind::AcquireReturn, StepOutcome::Fail));
                 Err(Outcome::Denied)
             }
             Err(error) => {
                 let failed = self.lock_failed("acquire", &error);
                 let deadlock = matches!(error, LockError::Deadlock { .. });
-                let step =
-                    (EventKind::AcquireReturn, failed, if deadlock { flags::ABORTED } else { 0 });
-                self.record_at(Moment::now(), &held, step, (0, 0));
+                let flags = if deadlock { flags::ABORTED } else { 0 };
+                self.record(&held, Draft::new(EventKind::AcquireReturn, failed).with_flags(flags));
                 Err(op_outcome(error.certainty()))
             }
         }
@@ -224,11 +259,11 @@ impl Session {
 
     /// The name of the lock `key` on its server.
     fn name(&mut self, key: u32) -> Rc<str> {
-        match &self.name {
+        match &self.cached_name {
             Some((last, name)) if *last == key => Rc::clone(name),
             _ => {
-                let name: Rc<str> = format!("{}:{key}", self.around.terms.locks).into();
-                self.name = Some((key, Rc::clone(&name)));
+                let name: Rc<str> = format!("{}:{key}", self.surroundings.terms.locks).into();
+                self.cached_name = Some((key, Rc::clone(&name)));
                 name
             }
         }
@@ -236,40 +271,46 @@ impl Session {
 
     /// Records the latest acquisition, which was requested at `asked`.
     fn record_grant(&mut self, held: &Held, asked: Moment, policy: LeasePolicy) {
-        let Some(Taken { lease, lapses, .. }) = self.taken.last_mut() else { return };
+        let Some(HeldLock { lease, lapses, .. }) = self.held_locks.last_mut() else { return };
+
         // For a lock that sends no request, use the time of the acquire call.
         lease.request_sent = lease.request_sent.max(asked);
         let until = if lease.valid_until == Moment::NEVER { 0 } else { lease.valid_until.0 };
-        let facts = (lease.request_sent.0, until);
+        let granted =
+            Draft::ok(EventKind::AcquireReturn).with_arg(lease.request_sent.0).with_seq(until);
         let token = lease.token;
-        if let (true, LeasePolicy::Fixed(length)) = (*lapses, policy) {
+
+        if *lapses && let LeasePolicy::Fixed(length) = policy {
             // Even if the lock never expires, the client claims it only for the requested lease.
             lease.valid_until = lease.valid_until.min(lease.request_sent + length);
         }
-        self.record(held, EventKind::AcquireReturn, StepOutcome::Ok, facts);
+
+        self.record(held, granted);
         if let Some(token) = token {
-            self.record(held, EventKind::Token, StepOutcome::Ok, (token, 0));
+            self.record(held, Draft::ok(EventKind::Token).with_arg(token));
         }
     }
 
     /// Checks the lease as the client's `Caller` setting requires; `Caller::Naive` checks nothing.
     /// Call it before each write.
     pub fn check(&self, held: &Held) -> Standing {
-        let taken = self.taken.iter().find(|taken| taken.key == held.key);
-        let Some(Taken { lease, .. }) = taken else {
+        let lock = self.held_locks.iter().find(|lock| lock.key == held.key);
+        let Some(HeldLock { lease, .. }) = lock else {
+            // A client that has released by mistake carries on as if it held the lock.
             return if self.released_early.is_empty() { Standing::Gone } else { Standing::Good };
         };
-        let caller = self.around.terms.caller;
+        let caller = self.surroundings.terms.caller;
         if caller == Caller::Naive {
             return Standing::Good;
         }
+
         let lost = caller == Caller::LostSignal && lease.lost();
         self.record_loss(held, lease);
         if lost || Moment::now() >= lease.valid_until {
-            self.record(held, EventKind::Check, StepOutcome::Fail, (0, 0));
+            self.record(held, Draft::new(EventKind::Check, StepOutcome::Fail));
             return Standing::Gone;
         }
-        self.record(held, EventKind::Check, StepOutcome::Ok, (0, 0));
+        self.record(held, Draft::ok(EventKind::Check));
         Standing::Good
     }
 
@@ -277,48 +318,45 @@ impl Session {
     /// client checks only the expiry time, so nothing is recorded for it.
     fn record_loss(&self, held: &Held, lease: &Lease) {
         if let Some(at) = lease.lost_at()
-            && self.around.terms.caller != Caller::Deadline
+            && self.surroundings.terms.caller != Caller::Deadline
         {
-            self.record(held, EventKind::LostSignal, StepOutcome::Ok, (at.0, 0));
+            self.record(held, Draft::ok(EventKind::LostSignal).with_arg(at.0));
         }
     }
 
     /// Simulates application work by sleeping for `duration`.
     pub async fn work(&self, duration: Duration) {
-        self.around.timer.sleep(duration).await;
+        self.surroundings.timer.sleep(duration).await;
     }
 
+    /// Counts a failed `request` of the lock, and returns the outcome to record for it.
     fn lock_failed(&self, request: &str, error: &LockError) -> StepOutcome {
-        self.around.recorder.request_failed(request, error);
-        self.around.recorder.error(error.class());
+        self.surroundings.recorder.request_failed(request, error);
+        self.surroundings.recorder.error(error.class());
         outcome(error.certainty())
     }
 
-    fn record(&self, held: &Held, kind: EventKind, outcome: StepOutcome, facts: (u64, u64)) {
-        self.record_at(Moment::now(), held, (kind, outcome, 0), facts);
+    /// Records an event of `held` at the current time.
+    fn record(&self, held: &Held, draft: Draft) {
+        self.record_at(Moment::now(), held, draft);
     }
 
-    /// Records an event with an explicit time and additional [`flags`].
-    fn record_at(
-        &self,
-        at: Moment,
-        held: &Held,
-        (kind, outcome, flags): (EventKind, StepOutcome, u16),
-        facts: (u64, u64),
-    ) {
-        let checks_lease = self.around.terms.caller != Caller::Naive;
-        self.around.recorder.record(Event {
+    /// Records an event of `held` at an explicit time.
+    fn record_at(&self, at: Moment, held: &Held, draft: Draft) {
+        let mut all_flags = self.flags | held.flags | draft.flags;
+        if self.surroundings.terms.caller != Caller::Naive {
+            all_flags |= flags::CHECKING_CALLER;
+        }
+
+        self.surroundings.recorder.record(Event {
             at: at.0,
             op: held.op,
             key: held.key,
-            kind,
-            outcome,
-            flags: self.flags
-                | held.flags
-                | flags
-                | if checks_lease { flags::CHECKING_CALLER } else { 0 },
-            arg: facts.0,
-            seq: facts.1,
+            kind: draft.kind,
+            outcome: draft.outcome,
+            flags: all_flags,
+            arg: draft.arg,
+            seq: draft.seq,
         });
     }
 }

@@ -12,12 +12,12 @@ impl Session {
     /// Acquires the lock of `op` for reading: shared if the lock supports that, otherwise
     /// exclusive. Fails like [`Session::acquire`].
     pub async fn acquire_to_read(&mut self, op: &Op) -> Result<Held, Outcome> {
-        let (mode, flags) = if self.around.terms.readers {
+        let (mode, flags) = if self.surroundings.terms.readers {
             (Mode::Shared, flags::READER | flags::SHARED)
         } else {
             (Mode::Exclusive, flags::READER)
         };
-        self.ask(op, AcquireParams { mode, flags, ..self.params(op.key) }).await
+        self.acquire_with(op, AcquireParams { mode, flags, ..self.params(op.key) }).await
     }
 
     /// Acquires one permit of the semaphore of `op`, which has `of` permits. Fails like
@@ -25,7 +25,7 @@ impl Session {
     pub async fn acquire_permit(&mut self, op: &Op, of: NonZeroU32) -> Result<Held, Outcome> {
         let mode = Mode::Permit { of };
         let flags = flags::PERMIT;
-        self.ask(op, AcquireParams { mode, flags, ..self.params(op.key) }).await
+        self.acquire_with(op, AcquireParams { mode, flags, ..self.params(op.key) }).await
     }
 
     /// Reentrantly acquires the lock that `op` already holds. Release the inner hold before the
@@ -34,6 +34,6 @@ impl Session {
     /// Fails like [`Session::acquire`]. A lock that is not reentrant denies it after the acquire
     /// timeout.
     pub async fn acquire_again(&mut self, op: &Op) -> Result<Held, Outcome> {
-        self.ask(op, AcquireParams { flags: flags::AGAIN, ..self.params(op.key) }).await
+        self.acquire_with(op, AcquireParams { flags: flags::AGAIN, ..self.params(op.key) }).await
     }
 }

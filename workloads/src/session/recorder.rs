@@ -101,6 +101,7 @@ pub struct Recorder {
     sink: RefCell<Box<dyn Sink>>,
     tally: RefCell<Tally>,
     gauge: Arc<Gauge>,
+    /// The operation whose code is running on this thread, and its key.
     current: Cell<Option<(OpId, u32)>>,
     /// The cached current time, if the clock was read since the running task last awaited.
     latest: Cell<Option<Moment>>,

@@ -5,31 +5,27 @@ use results::internal::http::HttpRequest;
 use strategies::clock::Moment;
 use strategies::internal::application::Failure;
 
+use super::draft::Draft;
 use super::{Held, Session};
 use crate::op::Op;
 
 impl Session {
-    /// Records `purchase` before it is sent, so that it is known even if this process is killed.
-    pub(crate) fn record_request(&self, op: &Op, purchase: &HttpRequest) {
-        let step = (EventKind::Write, StepOutcome::Info, 0);
+    /// Records `request` before it is sent, so that it is known even if this process is killed.
+    pub(crate) fn record_request(&self, op: &Op, request: &HttpRequest) {
+        let sent = Draft::new(EventKind::Write, StepOutcome::Info).with_arg(request.argument());
         let unlocked = Held { op: op.id, key: op.key, flags: 0 };
-        self.record_at(Moment(purchase.sent), &unlocked, step, (purchase.argument(), 0));
+        self.record_at(Moment(request.sent), &unlocked, sent);
     }
 
     /// Records the version in the reply of a cache, or which of several requests is sent.
     pub(crate) fn record_detail(&self, op: &Op, argument: u64) {
         let unlocked = Held { op: op.id, key: op.key, flags: 0 };
-        self.record_at(
-            Moment::now(),
-            &unlocked,
-            (EventKind::Read, StepOutcome::Info, 0),
-            (argument, 0),
-        );
+        self.record(&unlocked, Draft::new(EventKind::Read, StepOutcome::Info).with_arg(argument));
     }
 
     /// Counts a successful request for the progress line.
     pub(crate) fn count_successful_request(&self) {
-        self.around.recorder.count_success();
+        self.surroundings.recorder.count_success();
     }
 
     /// Counts a request that failed, or whose reply with this `status` matched no single rule.
@@ -39,7 +35,7 @@ impl Session {
             Err(Failure::NotSent(_)) => ("unreachable", "connect".to_owned()),
             Err(Failure::Unanswered(_)) => ("lost", "HTTP".to_owned()),
         };
-        self.around.recorder.error(class);
-        self.around.recorder.request_failed(&request, &shown);
+        self.surroundings.recorder.error(class);
+        self.surroundings.recorder.request_failed(&request, &shown);
     }
 }

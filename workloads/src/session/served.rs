@@ -7,6 +7,7 @@ use strategies::clock::Moment;
 /// The served operations of one instance. Another thread starts and reads the count.
 #[derive(Debug)]
 pub struct ServedCount {
+    /// The earliest scheduled start that counts. Until `start` is called, none does.
     from: AtomicU64,
     count: AtomicU64,
 }

@@ -5,14 +5,14 @@ use std::rc::Rc;
 
 use results::history::event::{EventKind, Outcome, StepOutcome, flags};
 use results::history::request_errors::REJECTED_TRANSACTION;
-use strategies::clock::Moment;
-use strategies::lock::Certainty;
+use strategies::lock::{Certainty, LockError};
 use strategies::probe::Point;
 use strategies::sql::connection::Cause;
 use strategies::sql::dialect::Dialect;
 use strategies::sql::session::{RESPONSE_TIMEOUT, SqlError, SqlSession};
 
 use super::database::Database;
+use super::draft::Draft;
 use super::{Held, Session};
 use crate::mistake::Mistake;
 use crate::register::certainty::{op_outcome, outcome};
@@ -23,9 +23,10 @@ impl Session {
     /// shares its connection, because a run has one server of each kind.
     pub async fn connect_database(&mut self, setup: &RegisterSetup) -> Result<(), RegisterError> {
         let dialect = Dialect::of(&setup.witness);
-        let own = self.client.transaction().filter(|it| Some(it.dialect()) == dialect).cloned();
-        let is_lock = own.is_some();
-        let session = if let Some(session) = own {
+        let lock_session =
+            self.client.transaction().filter(|sql| Some(sql.dialect()) == dialect).cloned();
+        let is_lock = lock_session.is_some();
+        let session = if let Some(session) = lock_session {
             session
         } else {
             let opened = SqlSession::open(&setup.witness, RESPONSE_TIMEOUT).await;
@@ -50,52 +51,53 @@ impl Session {
     pub(crate) fn statement_failed(&self, error: SqlError) -> Outcome {
         let rejected = matches!(error.cause, Cause::Conflict | Cause::Deadlock);
         let error = RegisterError::from(error);
-        self.around.recorder.request_failed("resource", error.of_client());
-        self.around.recorder.error(if rejected { REJECTED_TRANSACTION } else { error.class() });
+        self.surroundings.recorder.request_failed("resource", error.of_client());
+        let class = if rejected { REJECTED_TRANSACTION } else { error.class() };
+        self.surroundings.recorder.error(class);
         Outcome::Error
     }
 
     pub(crate) fn record_read(&self, held: &Held, value: i64) {
-        self.record(held, EventKind::Read, StepOutcome::Ok, (value.max(0).unsigned_abs(), 0));
+        self.record(held, Draft::ok(EventKind::Read).with_arg(value.max(0).unsigned_abs()));
     }
 
     /// Records a read or a write that the resource-side protection rejected.
     pub(crate) fn record_rejection(&self, held: &Held, kind: EventKind) {
         let stale = if self.fence(held).is_some() { flags::STALE } else { 0 };
-        self.record_at(Moment::now(), held, (kind, StepOutcome::Fail, stale), (0, 0));
+        self.record(held, Draft::new(kind, StepOutcome::Fail).with_flags(stale));
     }
 
     /// The fault injection point before the first write of a transaction.
     pub(crate) async fn before_write(&self) {
-        self.around.probe.point(Point::BeforeWrite).await;
+        self.surroundings.probe.point(Point::BeforeWrite).await;
     }
 
-    /// Commits the transaction that wrote under `held`, and records the write with `detail`. Without
-    /// a reply the outcome is unknown.
+    /// Commits the transaction that wrote under `held`, and records the write with `detail`.
+    /// Without a reply the outcome is unknown.
     pub(crate) async fn commit_transaction(&mut self, held: &Held, detail: u64) -> Outcome {
         let Database { session, is_lock, .. } = self.database();
         let mut lease = None;
         if is_lock {
             // The commit frees the lock, so the hold must end before it is sent.
-            self.around.probe.point(Point::BeforeRelease).await;
+            self.surroundings.probe.point(Point::BeforeRelease).await;
             lease = self.begin_release(held);
         } else if self.makes(Mistake::ReleaseBeforeCommit) {
             self.release_early(held).await;
         }
+
         let committed = session.commit().await;
-        let failure = committed.as_ref().err().map(|it| it.error.clone());
-        let certainty = failure.as_ref().map(strategies::lock::LockError::certainty);
-        self.record(
-            held,
-            EventKind::Write,
-            certainty.map_or(StepOutcome::Ok, outcome),
-            (detail, 0),
-        );
+        let failure = committed.as_ref().err().map(|failed| failed.error.clone());
+        let certainty = failure.as_ref().map(LockError::certainty);
+        let write = Draft::new(EventKind::Write, certainty.map_or(StepOutcome::Ok, outcome));
+        self.record(held, write.with_arg(detail));
+
         if let Some(lease) = lease {
             let released = self.client.release(lease).await;
-            let unanswered = failure.filter(|it| it.certainty() == Certainty::Unknown);
+            // If the commit got no reply, it is also unknown whether the lock was released.
+            let unanswered = failure.filter(|error| error.certainty() == Certainty::Unknown);
             self.end_release(held, unanswered.map_or(released, Err));
         }
+
         if let Err(error) = committed {
             self.statement_failed(error);
         }

@@ -24,6 +24,7 @@ pub enum Snap {
 /// then be set again.
 #[derive(Debug)]
 pub struct Trap {
+    /// The `code` of the point and the action, or `UNSET`.
     set: AtomicU8,
     /// The breakpoint does not fire after this time, because nothing would resume the process.
     end: AtomicU64,
@@ -88,6 +89,7 @@ impl Trap {
         if set == Self::UNSET || Moment::now().0 >= self.end.load(Ordering::Relaxed) {
             return;
         }
+
         for (snap, signal) in [(Snap::Stop, Signal::SIGSTOP), (Snap::Kill, Signal::SIGKILL)] {
             // Only one thread may trigger the breakpoint.
             let triggered = set == code(point, snap)

@@ -113,31 +113,40 @@ pub(super) async fn entries(
 ) -> Result<Vec<CacheEntry>, RegisterError> {
     let register = Register::connect(setup).await?;
     let prefix = register.prefix();
-    let add = |log: &mut Vec<_>, page: Vec<String>| log.extend(page.iter().map(|it| numbers(it)));
+
+    let add =
+        |log: &mut Vec<_>, page: Vec<String>| log.extend(page.iter().map(|line| numbers(line)));
     let logs =
         ledger::pages(&register, ledger::names("began", keys), Pipeline::lrange, add).await?;
     let rebuilt: Vec<_> = keys.iter().zip(logs).filter(|(_, log)| !log.is_empty()).collect();
-    // Each hash has at most as many entries as the log.
-    let whole = |log: &[[u64; 3]]| log.len() <= ledger::PAGE;
-    let longest = rebuilt.iter().filter(|(_, log)| whole(log)).map(|(_, log)| log.len()).max();
+
+    // Each hash has at most as many entries as the log. The hashes of a short log are read whole,
+    // in batches that shrink as the logs grow. Those of a long log are read field by field.
+    let is_short = |log: &[[u64; 3]]| log.len() <= ledger::PAGE;
+    let longest = rebuilt.iter().filter(|(_, log)| is_short(log)).map(|(_, log)| log.len()).max();
     let pages = longest.unwrap_or(0).div_ceil(ledger::FIRST_PAGE).max(1);
+
     let mut entries = Vec::new();
     for batch in register.batches(&rebuilt, 2 * pages) {
         let names = |key| ["ended", "missed"].map(|kind| format!("{prefix}:{kind}:{key}"));
         let mut pipe = pipe();
-        for name in batch.iter().filter(|(_, log)| whole(log)).flat_map(|(key, _)| names(**key)) {
+        for name in batch.iter().filter(|(_, log)| is_short(log)).flat_map(|(key, _)| names(**key))
+        {
             pipe.hgetall(name);
         }
         let answers =
             if pipe.is_empty() { Vec::new() } else { register.query::<Vec<Value>>(&pipe).await? };
+
         let mut answers = answers.chunks(2);
         for (key, began) in batch {
-            let replies = if let Some(two) = whole(began).then(|| answers.next()).flatten() {
-                register.read(&Value::Array(two.to_vec()))?
+            let replies = if is_short(began)
+                && let Some(both_hashes) = answers.next()
+            {
+                register.read(&Value::Array(both_hashes.to_vec()))?
             } else {
                 let [ended, missed] = names(**key);
-                let ops = began.iter().map(|it| it[0]);
-                let epochs = began.iter().map(|it| it[1]);
+                let ops = began.iter().map(|&[op, _, _]| op);
+                let epochs = began.iter().map(|&[_, epoch, _]| epoch);
                 (
                     ledger::fields(&register, &ended, ops).await?,
                     ledger::fields(&register, &missed, epochs).await?,
@@ -149,6 +158,7 @@ pub(super) async fn entries(
     Ok(entries)
 }
 
+/// Joins the start of each rebuild of the value `key` with its end and the misses of its epoch.
 fn entry(key: u32, began: &[[u64; 3]], (ended, missed): &Replies) -> CacheEntry {
     let rebuild = |&[op, epoch, began]: &[u64; 3]| {
         let end = ended.get(&op).map(|line| numbers(line));

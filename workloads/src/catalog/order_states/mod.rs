@@ -134,17 +134,19 @@ impl Workload for OrderStates {
             Err(outcome) => return outcome,
         };
         let Some(action) = Action::wanted(precheck.value, op.id) else { return Outcome::Refused };
+
         let held = match session.acquire(op).await {
             Ok(held) => held,
             Err(outcome) => return outcome,
         };
+
         let order = [file, precheck.round];
-        let stepped = match session.guard() {
+        let advanced = match session.guard() {
             Guard::Atomic => self.advance_atomically(order, action, &held, session).await,
             _ => self.advance(order, action, &held, session).await,
         };
         session.release(held).await;
-        stepped.unwrap_or_else(|outcome| outcome)
+        advanced.unwrap_or_else(|outcome| outcome)
     }
 
     async fn aftermath_of(
@@ -185,17 +187,20 @@ impl OrderStates {
             Guard::Cas => &STEPS.cas,
             _ => &STEPS.put,
         };
-        let [one, other] = action.from();
+        let [from, or_from] = action.from();
+
         loop {
-            let read = session.read(held, &STEPS.read, &[file, order, one, other]).await?;
+            let read = session.read(held, &STEPS.read, &[file, order, from, or_from]).await?;
             if read.left {
                 return Ok(Outcome::Refused);
             }
+
             session.work(self.options.work.0).await;
             if session.check(held) == Standing::Gone {
                 session.leave(held, &STEPS.leave, &[file, order]).await;
                 return Ok(Outcome::Granted);
             }
+
             let change = [file, order, read.value, action.to()];
             if session.commit(held, write, &change).await?.applied {
                 return Ok(Outcome::Granted);
@@ -216,8 +221,8 @@ impl OrderStates {
         session: &mut Session,
     ) -> Result<Outcome, Outcome> {
         session.work(self.options.work.0).await;
-        let [one, other] = action.from();
-        let change = [file, order, one, other, action.to()];
+        let [from, or_from] = action.from();
+        let change = [file, order, from, or_from, action.to()];
         let taken = session.commit(held, &STEPS.atomic, &change).await?;
         Ok(if taken.applied { Outcome::Granted } else { Outcome::Refused })
     }

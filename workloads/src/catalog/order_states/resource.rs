@@ -120,13 +120,13 @@ pub(super) async fn order_files(
     let register = Register::connect(setup).await?;
     let logs = ledger::names("log", files);
     let logs = ledger::records(&register, logs, transition).await?;
-    let of = |(key, transitions)| OrderFile {
+    let order_file = |(key, transitions)| OrderFile {
         name: format!("file {key}"),
         key,
         states: STATES.map(str::to_owned).to_vec(),
         transitions,
     };
-    Ok(files.iter().copied().zip(logs).map(of).collect())
+    Ok(files.iter().copied().zip(logs).map(order_file).collect())
 }
 
 fn transition([order, from, to, op]: [u64; 4]) -> Transition {

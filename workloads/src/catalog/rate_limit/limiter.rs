@@ -186,19 +186,15 @@ pub(super) async fn admissions(
     let prefix = register.prefix();
     let (clock_set_back,): (bool,) =
         register.query(pipe().exists(format!("{prefix}:setback"))).await?;
-    #[expect(
-        clippy::cast_possible_truncation,
-        clippy::cast_sign_loss,
-        reason = "a stamp is a whole number of microseconds that a double holds exactly"
-    )]
-    let one = |(op, stamp): (u64, f64)| Admitted { op: OpId(op), stamp_us: stamp as u64 };
-    let add = |log: &mut Vec<_>, page: Vec<_>| log.extend(page.into_iter().map(one));
+
+    let add = |log: &mut Vec<_>, page: Vec<_>| log.extend(page.into_iter().map(to_admitted));
     let mut admissions = Vec::new();
     for users in register.batches(users, 1) {
         let names_of = |kind| ledger::names(kind, users);
         let logs =
             ledger::pages(&register, names_of("log"), Pipeline::zrange_withscores, add).await?;
         let refused = ledger::records(&register, names_of("refused"), |[stamp]| stamp).await?;
+
         for ((&key, mut admitted), refused) in users.iter().zip(logs).zip(refused) {
             // A late write between two pages shifts the set, so that an entry is read twice.
             admitted.dedup();
@@ -216,6 +212,16 @@ pub(super) async fn admissions(
         }
     }
     Ok(admissions)
+}
+
+/// Converts a member of a user's `log` and its score.
+#[expect(
+    clippy::cast_possible_truncation,
+    clippy::cast_sign_loss,
+    reason = "a stamp is a whole number of microseconds that a double holds exactly"
+)]
+fn to_admitted((op, stamp): (u64, f64)) -> Admitted {
+    Admitted { op: OpId(op), stamp_us: stamp as u64 }
 }
 
 /// Deletes all keys that the steps created.

@@ -147,6 +147,7 @@ impl Workload for RateLimit {
         if self.lapses() {
             return self.admit_by_lease(op, session).await.unwrap_or_else(|outcome| outcome);
         }
+
         let held = match session.acquire(op).await {
             Ok(held) => held,
             Err(outcome) => return outcome,
@@ -192,16 +193,19 @@ impl RateLimit {
             Guard::Cas => &steps.cas,
             _ => &steps.put,
         };
+
         loop {
             let seen = session.read(held, &steps.check, &user).await?;
             if !seen.applied {
                 return Ok(Outcome::Refused);
             }
+
             session.work(self.options.work.0).await;
             if session.check(held) == Standing::Gone {
                 session.leave(held, &steps.leave, &user).await;
                 return Ok(Outcome::Granted);
             }
+
             let [user, limit, window] = user;
             let decision = [user, limit, window, seen.value, seen.round];
             if session.commit(held, write, &decision).await?.applied {
@@ -230,11 +234,13 @@ impl RateLimit {
     async fn admit_by_lease(&self, op: &Op, session: &mut Session) -> Result<Outcome, Outcome> {
         let held = session.acquire_to_lapse(op, self.options.window.0).await?;
         session.work(self.options.work.0).await;
+
         let mut admitted = Ok(Outcome::Granted);
         if session.check(&held) == Standing::Good {
             let written = session.write(&held, &self.steps().record, &self.step_args(op)).await;
             admitted = written.map(|_| Outcome::Granted);
         }
+
         session.let_lapse(held);
         admitted
     }

@@ -111,11 +111,12 @@ pub(super) async fn documents(
     let revision = |[op, seen]: [u64; 2]| Revision { op: OpId(op), seen };
     let revisions = ledger::records(&register, names_of("revisions"), revision).await?;
     let torn = ledger::records(&register, names_of("torn"), |[op]| OpId(op)).await?;
-    let of = |(key, (revisions, torn))| Document {
+
+    let document = |(key, (revisions, torn))| Document {
         name: format!("document {key}"),
         key,
         revisions,
         torn,
     };
-    Ok(documents.iter().copied().zip(revisions.into_iter().zip(torn)).map(of).collect())
+    Ok(documents.iter().copied().zip(revisions.into_iter().zip(torn)).map(document).collect())
 }

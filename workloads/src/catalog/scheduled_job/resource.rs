@@ -105,10 +105,11 @@ pub(super) async fn jobs(setup: &RegisterSetup, jobs: &[u32]) -> Result<Vec<Job>
     let names_of = |name| ledger::names(name, jobs);
     let begun = ledger::records(&register, names_of("begun"), identity).await?;
     let ended = ledger::records(&register, names_of("ended"), identity).await?;
+
     let jobs = jobs.iter().copied().zip(begun.into_iter().zip(ended));
-    let of =
+    let job =
         |(key, (begun, ended))| Job { name: format!("job {key}"), key, runs: runs(begun, ended) };
-    Ok(jobs.map(of).collect())
+    Ok(jobs.map(job).collect())
 }
 
 /// Pairs the start and end records of each run.

@@ -55,9 +55,14 @@ impl Options {
         self.marker != Some(false)
     }
 
-    /// `None` if operations do not wait for a tick.
+    /// The time after a tick within which the nodes wake; `None` if operations do not wait for a
+    /// tick.
     pub(super) fn skew(&self) -> Option<Duration> {
-        self.skew.map(|skew| skew.0).or_else(|| (!self.has_marker()).then(|| self.every.0 / 10))
+        match self.skew {
+            Some(skew) => Some(skew.0),
+            None if self.has_marker() => None,
+            None => Some(self.every.0 / 10),
+        }
     }
 
     pub(super) fn shortest_hold(&self) -> Duration {

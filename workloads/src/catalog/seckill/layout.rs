@@ -17,6 +17,15 @@ pub(super) struct Layout {
     stock: u32,
 }
 
+/// The place of a lock key in the sale.
+struct Location {
+    item: usize,
+    /// The index of the segment within its item.
+    segment: u32,
+    /// The item's number of segments.
+    segments: u32,
+}
+
 impl Layout {
     pub(super) fn new(options: &Options) -> Result<Self, OptionError> {
         let Options { items, stock, .. } = *options;
@@ -30,6 +39,7 @@ impl Layout {
                 counts.len()
             ));
         }
+
         let mut first_keys = vec![0];
         let mut keys = 0_u32;
         for count in (0..items).map(|item| segments.of(item)) {
@@ -41,6 +51,7 @@ impl Layout {
             keys = keys.saturating_add(count);
             first_keys.push(keys);
         }
+
         if keys > KEYS_MAX {
             return invalid(format!(
                 "all items together have more than {KEYS_MAX} segments: split only the first items, as in [3, 2]"
@@ -53,26 +64,29 @@ impl Layout {
         self.first_keys.last().copied().unwrap_or(0)
     }
 
-    /// The item of `key`, the index of the segment within that item, and the item's number of
-    /// segments.
-    fn locate(&self, key: u32) -> (usize, u32, u32) {
+    fn locate(&self, key: u32) -> Location {
         let items = &self.first_keys[..self.first_keys.len() - 1];
         let item = items.partition_point(|first| *first <= key) - 1;
-        (item, key - items[item], self.first_keys[item + 1] - items[item])
+        let first_key = items[item];
+        Location { item, segment: key - first_key, segments: self.first_keys[item + 1] - first_key }
     }
 
     /// The initial stock of the segment `key`, restored whenever it sells out and a new round of
     /// the sale opens. The segments of an item add up to the item's stock.
     pub(super) fn stock(&self, key: u32) -> u32 {
-        let (_, segment, count) = self.locate(key);
-        self.stock / count + u32::from(segment < self.stock % count)
+        let Location { segment, segments, .. } = self.locate(key);
+        let share = self.stock / segments;
+        // The first segments get one unit of the remainder each.
+        if segment < self.stock % segments { share + 1 } else { share }
     }
 
     /// The name of the stock of `key` in one round of the sale.
     pub(super) fn name(&self, key: u32, round: u32) -> String {
         match self.locate(key) {
-            (item, _, 1) => format!("item {item}, round {round}"),
-            (item, segment, _) => format!("item {item}, segment {segment}, round {round}"),
+            Location { item, segments: 1, .. } => format!("item {item}, round {round}"),
+            Location { item, segment, .. } => {
+                format!("item {item}, segment {segment}, round {round}")
+            }
         }
     }
 }

@@ -148,7 +148,8 @@ impl Workload for Seckill {
             // A stricter level would protect the stock without a lock. Commits may be slow, so the
             // stock is small enough to sell out.
             exposed["isolation"] = json!("read-committed");
-            (exposed["store"], exposed["stock"]) = (json!(self.options.store), json!(5));
+            exposed["store"] = json!(self.options.store);
+            exposed["stock"] = json!(5);
         }
         exposed
     }
@@ -190,8 +191,10 @@ impl Workload for Seckill {
 
     async fn operate(&self, op: &Op, session: &mut Session) -> Outcome {
         if self.database().is_some() {
+            // Boxed, so that the SQL path does not enlarge the future of every operation on Redis.
             return Box::pin(purchase::buy(&self.options, &self.layout, op, session)).await;
         }
+
         let rounds = self.options.rounds.0.unwrap_or(0);
         let args = [op.key, rounds, self.layout.stock(op.key)].map(i64::from);
         let precheck = match session.look(op, &STEPS.precheck, &args).await {
@@ -201,6 +204,7 @@ impl Workload for Seckill {
         if precheck.value <= 0 {
             return Outcome::Refused;
         }
+
         let held = match session.acquire(op).await {
             Ok(held) => held,
             Err(outcome) => return outcome,
@@ -273,16 +277,19 @@ impl Seckill {
             Guard::Cas => &STEPS.cas,
             _ => &STEPS.put,
         };
+
         loop {
             let seen = session.read(held, &STEPS.read, &pool).await?.value;
             if seen <= 0 {
                 return Ok(Outcome::Refused);
             }
+
             session.work(self.options.work.0).await;
             if session.check(held) == Standing::Gone {
                 session.leave(held, &STEPS.leave, &pool).await;
                 return Ok(Outcome::Granted);
             }
+
             if session.commit(held, write, &[item, round, order, seen]).await?.applied {
                 return Ok(Outcome::Granted);
             }

@@ -27,6 +27,7 @@ pub(super) async fn buy(
     sql.set_isolation(options.isolation);
     let mut purchase =
         Purchase { options, layout, op, sql, tables, round: 0, is_lock: database.is_lock };
+
     let acquired = match purchase.prepare(session).await {
         Ok(true) => session.acquire(op).await,
         Ok(false) => Err(Outcome::Refused),
@@ -39,8 +40,10 @@ pub(super) async fn buy(
             return outcome;
         }
     };
+
     let bought = purchase.under_lock(&held, session).await;
     let outcome = bought.unwrap_or_else(|error| session.statement_failed(error));
+
     // The transaction of a row lock ends with its release.
     if !database.is_lock {
         sql.roll_back().await;
@@ -49,6 +52,7 @@ pub(super) async fn buy(
     outcome
 }
 
+/// One operation on the tables of the sale.
 struct Purchase<'a> {
     options: &'a Options,
     layout: &'a Layout,
@@ -57,7 +61,8 @@ struct Purchase<'a> {
     tables: Tables,
     /// The round that was open at the pre-check.
     round: i64,
-    /// Whether the transaction is that of the lock.
+    /// Whether the lock is a row lock in the same transaction, so that ending the transaction
+    /// releases it.
     is_lock: bool,
 }
 
@@ -70,6 +75,7 @@ impl Purchase<'_> {
         );
         let reply = self.sql.query(&latest).await?;
         let rows = reply.values::<i64, 2>().ok_or_else(|| self.sql.unexpected(&reply))?;
+
         match rows.first() {
             None => self.open_round(1).await?,
             Some(&[round, stock]) if stock > 0 => self.round = round,
@@ -80,6 +86,7 @@ impl Purchase<'_> {
                 return Ok(false);
             }
         }
+
         if session.makes(Mistake::SnapshotBeforeLock) {
             session.prepare_lock(self.op.key).await;
             self.read().await?;
@@ -87,6 +94,7 @@ impl Purchase<'_> {
         Ok(true)
     }
 
+    /// Inserts the stock row of `round`, unless another buyer has done so.
     async fn open_round(&mut self, round: i64) -> Result<(), SqlError> {
         let item = self.op.key;
         let dialect = self.sql.dialect();
@@ -110,6 +118,7 @@ impl Purchase<'_> {
         let Tables { stock, orders } = &self.tables;
         let pool = self.pool();
         self.sql.begin().await?;
+
         let statement = format!(
             "SELECT stock, version, (SELECT count(*) FROM {orders} WHERE {pool} AND number = {}) \
              FROM {stock} WHERE {pool}",
@@ -132,6 +141,7 @@ impl Purchase<'_> {
         Ok(self.sql.write(&statement).await?.matched == 1)
     }
 
+    /// Reads the stock, works and places the order, with the resource-side protection of `session`.
     async fn under_lock(&self, held: &Held, session: &mut Session) -> Result<Outcome, SqlError> {
         if session.guard() == Guard::Atomic {
             session.work(self.options.work.0).await;
@@ -142,15 +152,19 @@ impl Purchase<'_> {
             }
             return self.place_order(held, session).await;
         }
-        let token = session.fence(held).map(|it| it.token.min(i64::MAX.unsigned_abs()));
-        let fence = token.map(|it| format!(" AND token <= {it}"));
-        // Without this, an earlier holder could still write between this holder's read and write.
+
+        let token = session.fence(held).map(|fence| fence.token.min(i64::MAX.unsigned_abs()));
+        let fence = token.map(|token| format!(" AND token <= {token}"));
+        // Store the token before the read. Otherwise an earlier holder could still write between
+        // this holder's read and write.
         if let (Some(token), Some(fence)) = (token, &fence)
             && !self.update(&format!("token = {token}"), fence).await?
         {
             session.record_rejection(held, EventKind::Read);
             return Ok(Outcome::Granted);
         }
+
+        // Only compare-and-set repeats the loop.
         let deadline = Moment::now() + session.patience();
         loop {
             let [stock, version] = self.read().await?;
@@ -158,10 +172,12 @@ impl Purchase<'_> {
             if stock <= 0 {
                 return Ok(Outcome::Refused);
             }
+
             session.work(self.options.work.0).await;
             if session.check(held) == Standing::Gone {
                 return Ok(Outcome::Granted);
             }
+
             let cas = (session.guard() == Guard::Cas).then(|| format!(" AND version = {version}"));
             let changes = format!("stock = {}, version = version + 1", stock - 1);
             session.before_write().await;
@@ -173,7 +189,9 @@ impl Purchase<'_> {
             if cas.is_none() {
                 return Ok(Outcome::Granted);
             }
-            // A retry needs a new snapshot, and so a new transaction.
+
+            // A retry needs a new snapshot, and so a new transaction. That would release a row
+            // lock.
             if self.is_lock || Moment::now() >= deadline {
                 return Ok(Outcome::Denied);
             }
@@ -184,6 +202,8 @@ impl Purchase<'_> {
     /// Inserts the order and commits.
     async fn place_order(&self, held: &Held, session: &mut Session) -> Result<Outcome, SqlError> {
         let op = self.op.id.0.cast_signed();
+        // With the same `submission` for all orders, the unique key rejects a duplicate. Only the
+        // guard `atomic` relies on that.
         let submission = if session.guard() == Guard::Atomic { 0 } else { op };
         let statement = format!(
             "INSERT INTO {} (item, round, number, submission, op, placed) \
@@ -194,6 +214,7 @@ impl Purchase<'_> {
             self.op.order(),
             self.sql.dialect().now()
         );
+
         match self.sql.write(&statement).await {
             Ok(_) => Ok(session.commit_transaction(held, self.round.unsigned_abs()).await),
             Err(error) if error.cause == Cause::Duplicate => Ok(Outcome::Refused),

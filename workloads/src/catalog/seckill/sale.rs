@@ -159,13 +159,17 @@ pub(super) async fn pools(
             pipe.hgetall(format!("{}:pool:{item}:{round}", register.prefix()));
         }
         let answers = register.query::<Vec<Value>>(&pipe).await?;
+
         let lists = item_rounds.iter().map(|(item, round)| format!("orders:{item}:{round}"));
         let add = |sales: &mut Sales, page: Vec<String>| {
             sales.extend(page.iter().filter_map(|order| parse_order(order)));
         };
         let sales = ledger::pages(&register, lists, Pipeline::lrange, add).await?;
-        for ((item_round, two), sales) in item_rounds.iter().zip(answers.chunks(2)).zip(sales) {
-            let replies = register.read(&Value::Array(two.to_vec()))?;
+
+        for ((item_round, stock_and_pool), sales) in
+            item_rounds.iter().zip(answers.chunks(2)).zip(sales)
+        {
+            let replies = register.read(&Value::Array(stock_and_pool.to_vec()))?;
             pools.push(pool(*item_round, replies, sales, layout));
         }
     }
@@ -175,10 +179,11 @@ pub(super) async fn pools(
 /// The `(item, round)` pair of every round that was opened for `items`.
 async fn item_rounds(register: &Register, items: &[u32]) -> Result<Vec<(u32, u32)>, RegisterError> {
     let rounds = ledger::numbers(register, ledger::names("round", items)).await?;
-    let of = |(&item, rounds): (&u32, Option<i64>)| {
-        (1..=rounds.and_then(|it| it.try_into().ok()).unwrap_or(0)).map(move |round| (item, round))
+    let rounds_of_item = |(&item, rounds): (&u32, Option<i64>)| {
+        let last_round = rounds.and_then(|round| round.try_into().ok()).unwrap_or(0);
+        (1..=last_round).map(move |round| (item, round))
     };
-    Ok(items.iter().zip(rounds).flat_map(of).collect())
+    Ok(items.iter().zip(rounds).flat_map(rounds_of_item).collect())
 }
 
 fn pool(

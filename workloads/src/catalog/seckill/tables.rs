@@ -56,6 +56,15 @@ pub(super) async fn drop(setup: &RegisterSetup) -> Result<(), RegisterError> {
     Ok(())
 }
 
+/// The pools of the sale by item and round.
+type Pools = BTreeMap<(i64, i64), OpenedPool>;
+
+struct OpenedPool {
+    pool: Pool,
+    /// When its round was opened, in microseconds on the database's clock.
+    opened: i64,
+}
+
 /// Reads the pool of every round that was opened. Both tables are read in one snapshot, because the
 /// commit of a killed client may still be under way.
 pub(super) async fn pools(
@@ -65,15 +74,25 @@ pub(super) async fn pools(
     let (session, Tables { stock, orders }) = connect(setup)?;
     session.set_isolation(Some(Isolation::RepeatableRead));
     session.begin().await?;
-    let mut pools = BTreeMap::new();
+
+    let mut pools = read_stock(&session, &stock, layout).await?;
+    add_orders(&session, &orders, &mut pools).await?;
+
+    session.roll_back().await;
+    Ok(pools.into_values().map(|entry| entry.pool).collect())
+}
+
+/// Reads a pool without orders from each row of the table `stock`.
+async fn read_stock(session: &SqlSession, stock: &str, layout: &Layout) -> Result<Pools, SqlError> {
+    let mut pools = Pools::new();
     let stocks = |[item, round, ..]: [i64; 4]| {
         format!(
             "SELECT item, round, stock, opened FROM {stock} \
              WHERE item > {item} OR item = {item} AND round > {round} ORDER BY item, round"
         )
     };
-    each_row(&session, stocks, |[item, round, remaining, opened]| {
-        let key = u32::try_from(item).ok().filter(|it| *it < layout.keys())?;
+    each_row(session, stocks, |[item, round, remaining, opened]| {
+        let key = u32::try_from(item).ok().filter(|key| *key < layout.keys())?;
         let pool = Pool {
             name: layout.name(key, round.try_into().ok()?),
             key,
@@ -85,29 +104,33 @@ pub(super) async fn pools(
             orders: Vec::new(),
             sold_out_after: None,
         };
+
         // A later round proves that a buyer found no stock, even if a stale write restored some.
-        pools.entry((item, round - 1)).and_modify(|it: &mut (Pool, i64)| it.0.exhausted = true);
-        pools.insert((item, round), (pool, opened));
+        pools.entry((item, round - 1)).and_modify(|earlier| earlier.pool.exhausted = true);
+        pools.insert((item, round), OpenedPool { pool, opened });
         Some(())
     })
     .await?;
+    Ok(pools)
+}
+
+/// Adds each row of the table `orders` to its pool, in the order of the commits.
+async fn add_orders(session: &SqlSession, orders: &str, pools: &mut Pools) -> Result<(), SqlError> {
     let sales = |[id, ..]: [i64; 6]| {
         format!(
             "SELECT id, item, round, number, op, placed FROM {orders} WHERE id > {id} ORDER BY id"
         )
     };
-    each_row(&session, sales, |[_, item, round, number, op, placed]| {
-        let (pool, opened) = pools.get_mut(&(item, round))?;
+    each_row(session, sales, |[_, item, round, number, op, placed]| {
+        let OpenedPool { pool, opened } = pools.get_mut(&(item, round))?;
         pool.takings.push(OpId(op.cast_unsigned()));
         pool.orders.push(number.cast_unsigned());
         if i64::try_from(pool.takings.len()) == Ok(pool.initial) {
-            pool.sold_out_after = u64::try_from(placed - *opened).ok().map(|it| it * 1000);
+            pool.sold_out_after = u64::try_from(placed - *opened).ok().map(|micros| micros * 1000);
         }
         Some(())
     })
-    .await?;
-    session.roll_back().await;
-    Ok(pools.into_values().map(|it| it.0).collect())
+    .await
 }
 
 /// Passes every row of a table to `take`, which returns `None` for one that lockbench cannot have
@@ -120,7 +143,8 @@ async fn each_row<const N: usize>(
     let mut last = [-1; N];
     loop {
         let reply = session.query(&format!("{} LIMIT {PAGE_ROWS}", after(last))).await?;
-        let rows = reply.values().filter(|rows| rows.iter().all(|it| take(*it).is_some()));
+        let rows = reply.values().filter(|rows| rows.iter().all(|row| take(*row).is_some()));
+        // A page that is not full is the last one.
         match rows.ok_or_else(|| session.unexpected(&reply))?.get(PAGE_ROWS - 1) {
             Some(row) => last = *row,
             None => return Ok(()),

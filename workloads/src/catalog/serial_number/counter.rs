@@ -100,9 +100,11 @@ pub(super) async fn serials(
     let names_of = |name| ledger::names(name, series);
     let drawn = ledger::records(&register, names_of("drawn"), numbered).await?;
     let issued = ledger::records(&register, names_of("issued"), numbered).await?;
+
     let serials = series.iter().copied().zip(drawn.into_iter().zip(issued));
-    let of = |(key, (drawn, issued))| Series { name: format!("series {key}"), key, drawn, issued };
-    Ok(serials.map(of).collect())
+    let to_series =
+        |(key, (drawn, issued))| Series { name: format!("series {key}"), key, drawn, issued };
+    Ok(serials.map(to_series).collect())
 }
 
 const fn numbered([number, op]: [u64; 2]) -> Numbered {

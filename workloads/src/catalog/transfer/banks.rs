@@ -87,14 +87,15 @@ pub(super) async fn accounts(
     let register = Register::connect(setup).await?;
     let balances = ledger::numbers(&register, keys("balance", accounts)).await?;
     let moves = ledger::records(&register, keys("moves", accounts), to_move).await?;
-    let of = |(key, (balance, moves)): (u32, (Option<i64>, Vec<Move>))| Account {
+
+    let account = |(key, (balance, moves)): (u32, (Option<i64>, Vec<Move>))| Account {
         name: format!("account {key}"),
         key,
         initial: BALANCE,
         balance: balance.unwrap_or(BALANCE),
         moves,
     };
-    Ok(accounts.iter().copied().zip(balances.into_iter().zip(moves)).map(of).collect())
+    Ok(accounts.iter().copied().zip(balances.into_iter().zip(moves)).map(account).collect())
 }
 
 fn to_move([op, seen, left]: [u64; 3]) -> Move {
@@ -105,7 +106,8 @@ fn to_move([op, seen, left]: [u64; 3]) -> Move {
 /// Deletes all keys of the resource.
 pub(super) async fn clear(setup: &RegisterSetup, accounts: &[u32]) -> Result<(), RegisterError> {
     let register = Register::connect(setup).await?;
-    let all = ["balance", "moves", "present"].into_iter().flat_map(|kind| keys(kind, accounts));
-    ledger::unlink(&register, all).await?;
+    let bank_keys =
+        ["balance", "moves", "present"].into_iter().flat_map(|kind| keys(kind, accounts));
+    ledger::unlink(&register, bank_keys).await?;
     ledger::unlink_kinds(&register, &["fence"], accounts).await
 }

@@ -159,6 +159,7 @@ impl Workload for Transfer {
             Some(LockOrder::AsGiven) => [order.payer, order.receiver],
             Some(LockOrder::Ascending) | None => order.lock_order(),
         };
+
         let first = match session.acquire_key(op, keys[0]).await {
             Ok(held) => held,
             Err(outcome) => return outcome,
@@ -170,6 +171,7 @@ impl Workload for Transfer {
                 return outcome;
             }
         };
+
         let [payer, receiver] =
             if keys[0] == order.payer { [&first, &second] } else { [&second, &first] };
         let locked = LockedTransfer { order, payer, receiver };
@@ -182,6 +184,7 @@ impl Workload for Transfer {
             // bank's critical section, so leave both.
             locked.leave(session).await;
         }
+
         session.release(second).await;
         session.release(first).await;
         moved.unwrap_or_else(|outcome| outcome)
@@ -248,12 +251,14 @@ impl Transfer {
         if let Some(ended) = self.prepare_debit(locked, payer_balance, session).await {
             return Ok(ended);
         }
+
         let debit = change(order.payer, payer_balance, -order.amount);
         session.commit(payer, &STEPS.put, &debit).await?;
         if locked.check(session) == Standing::Gone {
             session.leave(receiver, &STEPS.leave, &location(order.receiver)).await;
             return Ok(Outcome::Unknown);
         }
+
         let credit = change(order.receiver, receiver_balance, order.amount);
         let written = session.commit(receiver, &STEPS.put, &credit).await;
         // The payer is already debited, so the operation has taken effect even if the credit
@@ -275,6 +280,7 @@ impl Transfer {
             if let Some(ended) = self.prepare_debit(locked, payer_balance, session).await {
                 return Ok(ended);
             }
+
             let debit = change(order.payer, payer_balance, -order.amount);
             if session.commit(payer, &STEPS.cas, &debit).await?.applied {
                 break;
@@ -284,6 +290,7 @@ impl Transfer {
                 return Ok(Outcome::Denied);
             }
         }
+
         // The payer is already debited, so a failed credit makes the outcome unknown, not an error
         // without effect.
         Ok(credit_with_cas(locked, session).await.unwrap_or(Outcome::Unknown))
@@ -301,6 +308,7 @@ impl Transfer {
             locked.leave(session).await;
             return Some(Outcome::Refused);
         }
+
         session.work(self.options.work.0).await;
         if locked.check(session) == Standing::Gone {
             locked.leave(session).await;
@@ -323,6 +331,7 @@ async fn credit_with_cas(
             session.leave(receiver, &STEPS.leave, &location(order.receiver)).await;
             return Ok(Outcome::Unknown);
         }
+
         let credit = change(order.receiver, receiver_balance, order.amount);
         if session.commit(receiver, &STEPS.cas, &credit).await?.applied {
             return Ok(Outcome::Granted);

@@ -21,9 +21,12 @@ impl Order {
     /// Derives the transfer of `op`, given the total number of `accounts`.
     pub(super) fn of(op: &Op, accounts: u32) -> Self {
         let hash = op_hash(op.id);
+
+        // The receiver is at the other bank. Bank 0 has the even accounts, and bank 1 the odd ones.
         let bank = 1 - op.key % 2;
         let bank_accounts = u64::from((accounts + 1 - bank) / 2);
         let index = u32::try_from(hash % bank_accounts).expect("less than the number of accounts");
+
         let amount =
             i64::try_from(hash / bank_accounts % MAX_AMOUNT).expect("less than the most") + 1;
         Self { payer: op.key, receiver: 2 * index + bank, amount }
